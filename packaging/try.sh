@@ -23,7 +23,7 @@ finish() {
     pkill -KILL -P "$container" || true
   done
   wait
-  ((status == 0)) || cat "$work/log" >&2 || true
+  ((status == 0)) || tail -v -n 100 "$work"/*.log >&2 || true
   rm -rf "$work"
 }
 
@@ -31,33 +31,48 @@ need_packages() {
   compgen -G "$target/package/klamm_*.deb" >/dev/null || (cd "$repo" && cargo xtask package release)
 }
 
-# free_ports N: prints N free ports.
+# free_ports N: prints N ports that are free now, and too low for Linux to hand them out. Another program may still take one, so
+# connect only after `announced`.
 free_ports() {
-  python3 -c 'import socket, sys
-sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(int(sys.argv[1]))]
-print(*(s.getsockname()[1] for s in sockets))' "$1"
+  python3 -c 'import sys, nodes; print(*(nodes.free_port() for _ in range(int(sys.argv[1]))))' "$1"
+}
+
+# launch COMMAND...: starts a process, and sets `log` to the file with its output.
+launch() {
+  log=$(mktemp "$work/$SECONDS-XXXXXX.log")
+  "$@" >>"$log" 2>&1 &
+  nodes+=($!)
+}
+
+# announced TEXT: waits until the process that was launched last logs this text, and prints the port that follows it, if any.
+announced() {
+  local line
+  for _ in {1..600}; do
+    kill -0 $! 2>/dev/null || break
+    if line=$(grep -m 1 -o "$1[^ ]*" "$log"); then
+      [[ ! $line =~ :([0-9]+)$ ]] || echo "${BASH_REMATCH[1]}"
+      return
+    fi
+    sleep 0.2
+  done
+  echo "$log lacks '$1'" >&2
+  exit 1
 }
 
 # round_trip KLAMM PORT: writes a record with the tools of that program and reads it.
 round_trip() {
   local klamm=$1 server=localhost:$2 sent="hello $RANDOM" read
-  for _ in {1..300}; do
-    "$klamm" kafka-broker-api-versions --bootstrap-server "$server" >/dev/null 2>&1 && break
-    sleep 0.1
-  done
   echo "$sent" | "$klamm" kafka-console-producer --bootstrap-server "$server" --topic greetings
   read=$("$klamm" kafka-console-consumer --bootstrap-server "$server" --topic greetings --from-beginning \
     --max-messages 1 --timeout-ms 20000 2>/dev/null)
   [[ $read == "$sent" ]] || { echo "sent '$sent', read '$read'" >&2; exit 1; }
 }
 
-# serves KLAMM: starts a node for development with that program and sends a record through it.
+# serves KLAMM: starts a node for development with that program and sends a record through it. Sets `development` to its port.
 serves() {
-  local port
-  port=$(free_ports 1)
-  (cd "$work" && exec "$1" dev --ephemeral --port "$port" >>"$work/log" 2>&1) &
-  nodes+=($!)
-  round_trip "$1" "$port"
+  launch env --chdir="$work" "$1" dev --ephemeral --port 0
+  development=$(announced 'Kafka on ')
+  round_trip "$1" "$development"
 }
 
 # configured FILE KLAMM DIR: starts a node with the sample configuration, free ports and its data in DIR, and sends a
@@ -66,8 +81,8 @@ configured() {
   local controller
   read -r broker controller < <(free_ports 2)
   sed -i "s/:9092/:$broker/; s/:9093/:$controller/; s|^log.dirs=.*|log.dirs=$3|" "$1"
-  (exec "$2" serve --format "$1" >>"$work/log" 2>&1) &
-  nodes+=($!)
+  launch "$2" serve --format "$1"
+  announced 'Kafka Server started'
   round_trip "$2" "$broker"
 }
 
@@ -95,48 +110,43 @@ stops_cleanly() {
   grep -qx "SuccessExitStatus=$status" "$repo/packaging/klamm-connect.service"
 }
 
-# through_connector KLAMM PORT REST_PORT FILE: has a distributed worker send that file, which has the line `greeting`.
+# through_connector KLAMM PORT FILE: has the worker that was launched last send that file, which has the line `greeting`.
 through_connector() {
-  eventually python3 -c 'import json, sys, urllib.request as web
+  local rest
+  rest=$(announced 'the REST API is at ')
+  python3 -c 'import json, sys, urllib.request as web
 config = json.dumps({"connector.class": "FileStreamSource", "file": sys.argv[2], "topic": "lines"}).encode()
 request = web.Request(f"http://127.0.0.1:{sys.argv[1]}/connectors/lines/config", config, {"Content-Type": "application/json"}, method="PUT")
-web.build_opener(web.ProxyHandler({})).open(request, timeout=30)' "$3" "$4"
+web.build_opener(web.ProxyHandler({})).open(request, timeout=100)' "$rest" "$3"
   eventually has_record "$1" "$2" lines greeting
 }
 
-# quickstart PORT: the steps of Kafka's quickstart for Connect in the unpacked archive, then its other samples.
+# quickstart PORT OTHER_PORT: the steps of Kafka's quickstart for Connect in the unpacked archive, then its other samples.
 quickstart() {
-  local second
-  bin/klamm dev --ephemeral --port 0 >second.log 2>&1 &
-  nodes+=($!)
-  eventually grep 'Kafka on ' second.log
-  second=$(sed -n 's/.*Kafka on [^ ]*:\([0-9]*\).*/\1/p' second.log)
-  sed -i "s/:9092/:$1/; s/:9192/:$second/; s/:8083/:0/; s|=/tmp/|=$work/|" config/connect-*.properties
+  sed -i "s/:9092/:$1/; s/:9192/:$2/; s/:8083/:0/; s|=/tmp/|=$work/|" config/connect-*.properties
   echo "plugin.path=libs/connect-file-4.4.0.jar" >>config/connect-standalone.properties
   echo -e "foo\nbar" >test.txt
-  bin/connect-standalone.sh config/connect-standalone.properties config/connect-file-source.properties \
-    config/connect-file-sink.properties >>"$work/log" 2>&1 &
-  nodes+=($!)
+  launch bin/connect-standalone.sh config/connect-standalone.properties config/connect-file-source.properties \
+    config/connect-file-sink.properties
   eventually cmp test.txt test.sink.txt
   has_record bin/klamm "$1" connect-test '{"schema":{"type":"string","optional":false},"payload":"foo"}'
   echo "Another line" >>test.txt
   eventually cmp test.txt test.sink.txt
   stops_cleanly
 
-  bin/connect-standalone.sh config/connect-{standalone,console-source,console-sink}.properties <<<typed >printed 2>&1 &
+  bin/connect-standalone.sh config/connect-{standalone,console-source,console-sink}.properties <<<typed >"$work/printed.log" 2>&1 &
   nodes+=($!)
-  eventually grep -qx typed printed
+  eventually grep -qx typed "$work/printed.log"
   stops_cleanly
 
-  bin/connect-mirror-maker.sh config/connect-mirror-maker.properties >>"$work/log" 2>&1 &
-  nodes+=($!)
-  eventually has_record bin/klamm "$second" A.connect-test typed
+  launch bin/connect-mirror-maker.sh config/connect-mirror-maker.properties
+  eventually has_record bin/klamm "$2" A.connect-test typed
   stops_cleanly
 }
 
 try_archive() {
   need_packages
-  local broker command
+  local broker development command
   tar -xzf "$target"/package/klamm-*-linux-*.tar.gz -C "$work"
   [[ $("$work/klamm/bin/kafka-topics.sh" --version) == 4.4.0 ]]
   serves "$work/klamm/bin/klamm"
@@ -146,20 +156,21 @@ try_archive() {
       { echo "the man page of klamm-connect lacks $command" >&2; exit 1; }
   done
   pushd "$work/klamm" >/dev/null
-  quickstart "$broker"
+  quickstart "$broker" "$development"
   popd >/dev/null
 }
 
 try_debian() {
   command -v dpkg >/dev/null || { echo "left out: dpkg is not installed"; return; }
   need_packages
-  local root=$work/debian package program broker rest command
+  local root=$work/debian package program broker command
+  local settings=$root/etc/klamm/connect-distributed.properties dpkg=(dpkg --root="$root" --force-script-chrootless --force-depends)
   package=$(echo "$target"/package/klamm_*.deb)
   if [[ $(id -u) == 0 ]]; then
     # The scripts run outside the root and leave this machine's users and services alone.
     mkdir -p "$root/var/lib/dpkg/updates" "$root/var/lib/dpkg/info"
     touch "$root/var/lib/dpkg/status"
-    dpkg --root="$root" --force-script-chrootless --force-depends -i "$package"
+    "${dpkg[@]}" -i "$package"
     [[ $(dpkg --root="$root" -s klamm) == *"Status: install ok installed"* ]]
   else
     dpkg -x "$package" "$root"
@@ -171,14 +182,28 @@ try_debian() {
   done
   configured "$root/etc/klamm/server.properties" "$root/opt/klamm/bin/klamm" "$work/debian-data"
 
-  rest=$(free_ports 1)
-  sed -i "s/:9092/:$broker/; s/:8083/:$rest/; s|^#\(klamm.connect.file.folders\)=.*|\1=$work|" "$root/etc/klamm/connect-distributed.properties"
+  sed -i "s/:9092/:$broker/; s/:8083/:0/; s|^#\(klamm.connect.file.folders\)=.*|\1=$work|" "$settings"
   read -r -a command < <(sed -n 's/^ExecStart=//p' "$work/klamm-connect.service")
-  "${command[@]}" >>"$work/log" 2>&1 &
-  nodes+=($!)
+  launch "${command[@]}"
   echo greeting >"$work/lines"
-  through_connector "$root/opt/klamm/bin/klamm" "$broker" "$rest" "$work/lines"
+  through_connector "$root/opt/klamm/bin/klamm" "$broker" "$work/lines"
   stops_cleanly
+
+  # The settings, which may have passwords, keep their content and their mode until the package is purged.
+  [[ $(id -u) == 0 ]] || return 0
+  chmod 640 "$settings"
+  "${dpkg[@]}" -i "$package"
+  "${dpkg[@]}" --remove klamm
+  [[ $(stat --format=%a "$settings") == 640 && $(<"$settings") == *":$broker"* && ! -e $root/opt/klamm ]]
+  "${dpkg[@]}" --purge klamm
+  [[ ! -e $root/etc/klamm ]]
+}
+
+# contain SCRIPT: launches a script with mounts and processes of its own.
+contain() {
+  launch unshare --mount --pid --fork --kill-child sh -e "$1"
+  unset 'nodes[-1]'
+  containers+=($!)
 }
 
 # Runs the steps of the Containerfile in a directory, with this system's /usr instead of the base image and its packages.
@@ -188,7 +213,7 @@ try_container() {
     return
   fi
   need_packages
-  local file=$repo/packaging/container/Containerfile root=$work/image host broker controller rest start
+  local file=$repo/packaging/container/Containerfile root=$work/image host broker controller start
   mkdir -p "$root"/{dev,etc,home,opt,proc,tmp,usr,var/lib}
   chmod 1777 "$root/tmp"
   cp -a /bin /sbin /lib* "$root" 2>/dev/null
@@ -204,10 +229,10 @@ try_container() {
 mount --rbind /usr '$root/usr' && mount --rbind /dev '$root/dev'
 mount -t tmpfs none '$root/usr/local'
 END
-  start="exec chroot --userspec=$(sed -n 's/^USER //p' "$file") '$root' env -i PATH=/usr/bin:/bin $(sed -n 's/^CMD \["\(.*\)"\]/\1/p' "$file")"
+  start="exec chroot --userspec=$(sed -n 's/^USER //p' "$file") '$root' env -i PATH=/usr/bin:/bin"
   cat "$work/mounts.sh" - >"$work/container.sh" <<END
 chroot '$root' $(sed -n 's/^RUN //p' "$file" | tail -n 1)
-$start KAFKA_NODE_ID=1 \
+$start $(sed -n 's/^CMD \["\(.*\)"\]/\1/p' "$file") KAFKA_NODE_ID=1 \
   KAFKA_PROCESS_ROLES=broker,controller KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER \
   KAFKA_LISTENERS=HOST://:$host,PLAINTEXT://:$broker,CONTROLLER://:$controller \
   KAFKA_ADVERTISED_LISTENERS=HOST://localhost:$host,PLAINTEXT://localhost:$broker \
@@ -215,20 +240,18 @@ $start KAFKA_NODE_ID=1 \
   KAFKA_CONTROLLER_QUORUM_VOTERS=1@localhost:$controller KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=1 \
   KAFKA_LOG_DIRS=/var/lib/kafka/data
 END
-  unshare --mount --pid --fork --kill-child sh -e "$work/container.sh" >>"$work/log" 2>&1 &
-  containers+=($!)
+  contain "$work/container.sh"
+  announced 'Kafka Server started'
   round_trip "$root/opt/kafka/bin/klamm" "$host"
 
-  # A second container with the same command, and the variables of the worker in the compose file.
-  rest=$(free_ports 1)
+  # A second container with the variables of the worker in the compose file.
   cat "$work/mounts.sh" - >"$work/worker.sh" <<END
 $start $(sed -n 's/^ *\(CONNECT_[A-Z_]*\): /\1=/p' "$repo/packaging/compose/connect.yaml" | xargs) \
-  CONNECT_BOOTSTRAP_SERVERS=localhost:$host CONNECT_LISTENERS=http://127.0.0.1:$rest
+  CONNECT_BOOTSTRAP_SERVERS=localhost:$host CONNECT_LISTENERS=http://127.0.0.1:0 /etc/confluent/docker/run
 END
-  unshare --mount --pid --fork --kill-child sh -e "$work/worker.sh" >>"$work/log" 2>&1 &
-  containers+=($!)
+  contain "$work/worker.sh"
   echo greeting >"$root/var/lib/kafka/files/lines"
-  through_connector "$root/opt/kafka/bin/klamm" "$host" "$rest" /var/lib/kafka/files/lines
+  through_connector "$root/opt/kafka/bin/klamm" "$host" /var/lib/kafka/files/lines
 }
 
 # Reuses the release build. The documented profile is that of the packages: `cargo xtask package` builds it.

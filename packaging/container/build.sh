@@ -66,7 +66,7 @@ mkdir -p "$work/image/blobs/sha256"
 cat >"$work/config" <<END
 {"architecture": "$(dpkg --print-architecture)", "os": "linux",
  "rootfs": {"type": "layers", "diff_ids": ["sha256:$(sha256sum <"$work/layer" | cut -d' ' -f1)"]},
- "config": {"User": "1000:1000", "Cmd": ["/etc/kafka/docker/run"], "ExposedPorts": {"9092/tcp": {}, "8083/tcp": {}},
+ "config": {"User": "1000:1000", "Cmd": ["/etc/kafka/docker/run"], "ExposedPorts": {"9092/tcp": {}},
   "Env": ["PATH=/usr/local/bin:/usr/bin:/bin:/opt/kafka/bin", "KLAMM_STATUS_FILE=/dev/shm/klamm-status"],
   "Volumes": {"/etc/kafka/secrets": {}, "/var/lib/kafka/data": {}, "/mnt/shared/config": {}},
   "Healthcheck": {"Test": ["CMD", "/opt/klamm/container/health"], "Interval": 5000000000, "StartPeriod": 300000000000},

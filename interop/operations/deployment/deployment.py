@@ -147,11 +147,14 @@ class Suite:
                      "CONTROLLER_QUORUM_VOTERS": "0@kafka:9093", "CONTROLLER_LISTENER_NAMES": "CONTROLLER",
                      "ADVERTISED_LISTENERS": "PLAINTEXT://kafka:9092"}
         environment = {f"KAFKA_CFG_{name}": value for name, value in variables.items()} | {"KAFKA_KRAFT_CLUSTER_ID": "abcdefghijklmnopqrstuw"}
-        # Services may share one file of variables.
-        environment["CONNECT_BOOTSTRAP_SERVERS"] = "kafka:9092"
         with self.services({"kafka": {"user": "1001:0", "environment": environment, "volumes": [{"target": "/bitnami"}]}}) as (container,):
             assert "cluster.id=abcdefghijklmnopqrstuw" in (container.mounts["/bitnami"] / "kafka/data/meta.properties").read_text()
             assert container.execute(["kafka-topics.sh", "--bootstrap-server", "kafka:9092", "--list"]).returncode == 0
+        # Containers may share one file of variables, and Kubernetes adds some for a Service named connect.
+        shared = {"CONNECT_BOOTSTRAP_SERVERS": "localhost:9092", "CONNECT_PORT": "tcp://localhost:8083", "CONNECT_SERVICE_HOST": "localhost"}
+        with self.services({"shared": {"environment": shared, "volumes": [{"target": "/tmp"}]}}) as (container,):
+            assert "use the command connect-distributed.sh" in container.log.read_text()
+        assert list(self.engine.config["ExposedPorts"]) == ["9092/tcp"]
 
     def compose_connect(self) -> None:
         """The worker of the compose file copies a file through a topic."""
@@ -176,11 +179,11 @@ class Suite:
             self.health_of_workers(services["connect"]["environment"])
 
     def health_of_workers(self, variables: Mapping[str, str]) -> None:
-        """With the variables alone, the image starts a worker. The health check finds its listener."""
+        """The health check finds the listener of a worker."""
         (tls := self.home / "worker-tls").mkdir()
         own = Authority(self.home / "worker-authority").issue("connect")
         (tls / "all.pem").write_text(own.key.read_text() + own.certificate.read_text())
-        usual, mirror = self.engine.config["Cmd"], ["connect-mirror-maker.sh", "/opt/kafka/config/connect-mirror-maker.properties"]
+        usual, mirror = ["connect-distributed.sh"], ["connect-mirror-maker.sh", "/opt/kafka/config/connect-mirror-maker.properties"]
         cases = [(usual, {"LISTENERS": "http://127.0.0.2:1234", "ADMIN_LISTENERS": "http://:1233"}, 0, "is ready"),
                  (["/etc/confluent/docker/run"], {"BOOTSTRAP_SERVERS": "localhost:9092"}, 1, "not ready: HTTP/1.1 503"),
                  (usual, {"LISTENERS": "https://:8443", "SSL_KEYSTORE_TYPE": "PEM", "SSL_KEYSTORE_LOCATION": "/etc/kafka/secrets/all.pem"}, 0, "has TLS"),
@@ -350,12 +353,24 @@ class Suite:
         pods = self.kubelet.pods.values()
         return [pod.container for pod in pods if pod.is_worker and pod.container.process.poll() is None]
 
+    def failed_workers(self) -> list[str]:
+        return [name for name, pod in self.kubelet.pods.copy().items() if pod.is_worker and pod.reported and pod.container.process.poll() == 2]
+
     def connect(self) -> None:
         """A worker next to three nodes sends a file of a Secret, and continues at its offset after an update."""
         self.secret("POST", "input", {"lines": "hello\n", "topic": "lines"})
         config = {"klamm.connect.file.folders": "/mnt/secrets", "offset.storage.partitions": 2}
         values = {"enabled": True, "replicas": 1, "secrets": ["input"], "config": config}
-        self.helm("install", {"connect": values})
+        self.kubelet.may_end.add("klamm-connect")
+        wrong = values | {"config": config | {"offset.flush.interval.ms": "soon"}}
+        self.helm("install", {"connect": wrong | {"replicas": 2}})
+        # Workers that cannot start do not block the drain of a machine.
+        name = wait_for("two workers have refused to start", lambda: names if len(names := self.failed_workers()) == 2 else None)[0]
+        wait_for("the budget is computed", lambda: self.kubelet.api.call(
+            "GET", f"/apis/policy/v1/namespaces/{NAMESPACE}/poddisruptionbudgets/klamm-connect")["status"]["expectedPods"] == 2)
+        eviction = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": name}}
+        self.kubelet.api.call("POST", f"{CORE}/pods/{name}/eviction?dryRun=All", eviction)
+        self.helm("upgrade", {"connect": values})
         self.kubelet.api.wait_until_updated()
         (worker,) = self.running_workers()
         rest = Rest(f"http://{worker.address}:8083")
@@ -367,6 +382,15 @@ class Suite:
         wait_for("the offset is stored", lambda: '"position":6' in rest.call("GET", "/connectors/in/offsets")[1])
         assert "kafka_connect_worker_task_count 1" in rest.call("GET", "/metrics")[1]
         assert "ReplicationFactor: 3" in klamm(worker, f"kafka-topics --bootstrap-server klamm-0.{DOMAIN}:9092 --describe --topic connect-configs")
+        for replicas, is_refused in ((1, True), (0, False)):
+            regrouped = values | {"replicas": replicas, "config": config | {"group.id": "other"}}
+            done = self.kubelet.api.helm("upgrade", "klamm", {"config": CONFIG, "connect": regrouped}, "--dry-run=server")
+            assert (done.returncode != 0, "connect.replicas=0 first" in done.stderr) == (is_refused, is_refused), done.stderr
+        # A worker with an invalid setting replaces none that runs.
+        failed = len(self.failed_workers())
+        self.helm("upgrade", {"connect": wrong})
+        wait_for("the new worker has refused to start", lambda: len(self.failed_workers()) > failed)
+        assert rest.call("GET", "/health")[0] == 200
         self.helm("upgrade", {"connect": values | {"config": config | {"offset.flush.interval.ms": 500}}})
         wait_for("the worker has stopped", lambda: worker.process.poll() is not None)
         self.kubelet.api.wait_until_updated()
@@ -374,6 +398,7 @@ class Suite:
         wait_for("the task runs", lambda: "kafka_connect_worker_task_count 1" in Rest(f"http://{worker.address}:8083").call("GET", "/metrics")[1])
         assert klamm(self.kubelet.pods["klamm-0"].container, "record consume lines").count("hello") == 1
         self.remove()
+        self.kubelet.may_end.remove("klamm-connect")
 
     def secure_connect(self) -> None:
         """Two workers with TLS and logins next to one node. Helm waits for them before it runs its hooks."""
@@ -392,6 +417,9 @@ class Suite:
         assert "has no key klamm-connect" in self.kubelet.api.helm("install", "klamm", values, "--dry-run=server").stderr
         self.secret("PUT", "connect-passwords", passwords | {"klamm-connect": "fedcba9876543210+/=\n"})
         self.helm("install", values, "--wait")
+        # While an update adds or removes the workers, a broker's container may restart with its old command and the new files.
+        without = self.kubelet.api.helm("template", "klamm", values | {"connect": {"enabled": False}}).stdout
+        assert f"command: [{', '.join(self.kubelet.pods['klamm-0'].wanted['command'])}]" in without
         first, second = self.running_workers()
         admin = Rest(f"https://{service}:8083", context, "admin:a")
         # One of the two passes its request to the other.

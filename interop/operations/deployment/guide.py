@@ -62,8 +62,16 @@ class Hosts:
             self.executed += 1
 
 
+def upgrade_worker(hosts: Hosts) -> None:
+    """An upgrade restarts the worker, unless systemd would first wait for a node that is starting."""
+    for state, expected in (("inactive", "the worker is restarted"), ("activating", "still runs the old version")):
+        printed = hosts.shell("kafka-1", f"NODE_STATE={state} sudo dpkg -i klamm.deb")
+        assert expected in printed, printed
+
+
 def follow(engine: Engine) -> None:
     hosts = Hosts(engine)
+    upgrade_worker(hosts)
     hosts.follow("Three nodes")
     hosts.shell("kafka-1", f"klamm topic create {Records.TOPIC} --partitions 6; "
                            f"klamm acl create --principal app --preset producer,consumer --topic {Records.TOPIC} --group check")

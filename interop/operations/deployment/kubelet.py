@@ -30,7 +30,7 @@ class Kubelet:
         self.pods: dict[str, Pod] = {}
         # Names of pods that are not scheduled.
         self.held: set[str] = set()
-        # Names of pods that may refuse to start.
+        # Names of pods that may refuse to start, or their label app.kubernetes.io/name.
         self.may_end: set[str] = set()
         # What a healthy cluster never does.
         self.failures: list[str] = []
@@ -146,7 +146,8 @@ class Pod:
         while "deletionTimestamp" not in self.api.call("GET", self.path)["metadata"]:
             if (code := self.container.process.poll()) is not None:
                 self.report("Running" if self.spec["restartPolicy"] == "Always" else "Failed" if code else "Succeeded", False)
-                assert self.spec["restartPolicy"] != "Always" or self.name in self.kubelet.may_end, f"{self.name} has ended with {code}"
+                may_end = {self.name, self.metadata["labels"]["app.kubernetes.io/name"]} & self.kubelet.may_end
+                assert self.spec["restartPolicy"] != "Always" or may_end, f"{self.name} has ended with {code}"
             else:
                 has_started = has_started or self.probe("startupProbe")
                 assert not has_started or self.probe("livenessProbe") or self.container.process.poll() is not None, self.name

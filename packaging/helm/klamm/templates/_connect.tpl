@@ -20,11 +20,11 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{ empty .Values.tls.secretName | ternary "http" "https" }}
 {{- end }}
 
-{{/* The script that must run before a broker's settings are read, if its console needs TLS or a login for the workers. */}}
-{{- define "klamm.consoleScript" -}}
-{{- if and .Values.console.enabled (include "klamm.connect" . | fromJson) (ne (include "klamm.protocol" .) "PLAINTEXT") }}
-{{- .Files.Get "connect/console" }}
-{{- end }}
+{{/* The group and its three topics, between spaces. All running workers must agree on them. */}}
+{{- define "klamm.connectGroup" -}}
+{{- $settings := include "klamm.chosenConnectSettings" . | fromJson }}
+{{- get $settings "group.id" }}
+{{- range list "config" "offset" "status" }} {{ printf "%s.storage.topic" . | get $settings }}{{ end }}
 {{- end }}
 
 {{/* Defaults that `connect.config` may override, and `connect.config` itself. */}}

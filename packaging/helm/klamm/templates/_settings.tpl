@@ -86,7 +86,7 @@ klamm.console.allow.anonymous: {{ empty $values.auth.secretName | quote }}
 klamm.console.host.names: {{ concat (list (printf "%s-console" $name) $service (printf "%s.svc" $service) (printf "%s.svc.%s" $service $values.clusterDomain)) $values.console.hostNames | join "," }}
 {{- if include "klamm.connect" $root | fromJson }}
 klamm.console.connect.url: {{ include "klamm.connectScheme" $root }}://{{ include "klamm.connectHost" $root }}:8083
-{{- if include "klamm.consoleScript" $root }}
+{{- if ne $protocol "PLAINTEXT" }}
 klamm.console.connect.properties.file: /tmp/console-connect.properties
 {{- end }}
 {{- end }}

@@ -12,9 +12,7 @@
 
 {{- $settings := include "klamm.chosenConnectSettings" $ | fromJson }}
 {{- $inSync := get (include "klamm.chosenSettings" $ | fromJson) "min.insync.replicas" }}
-{{- $topics := list }}
 {{- range list "config" "offset" "status" }}
-{{- $topics = printf "%s.storage.topic" . | get $settings | append $topics }}
 {{- $setting := printf "%s.storage.replication.factor" . }}
 {{- $factor := get $settings $setting | int }}
 {{- $least := printf "%s.storage.min.insync.replicas" . | get $settings | default $inSync | int }}
@@ -22,8 +20,16 @@
 {{- fail (printf "connect.config: %s must be between min.insync.replicas, %d, and brokers.replicas, %d" $setting $least (int $values.brokers.replicas)) }}
 {{- end }}
 {{- end }}
-{{- if ne (uniq $topics | len) 3 }}
+{{- $group := include "klamm.connectGroup" $ }}
+{{- if ne (splitList " " $group | rest | uniq | len) 3 }}
 {{- fail "connect.config: the workers need three different topics" }}
+{{- end }}
+{{- /* An update starts new workers before it stops the old ones, and two groups would each run all connectors. */}}
+{{- with lookup "apps/v1" "Deployment" $.Release.Namespace (printf "%s-connect" (include "klamm.name" $)) }}
+{{- $before := dig "metadata" "annotations" "klamm/group" $group . }}
+{{- if and (ne $before $group) (int .spec.replicas) (dig "replicas" 2 $connect | int) }}
+{{- fail (printf "connect.config: the group and the topics of running workers cannot change from %q to %q; upgrade with connect.replicas=0 first" $before $group) }}
+{{- end }}
 {{- end }}
 
 {{- range .secrets }}

@@ -3,7 +3,7 @@
 {{- $name := printf "%s-connect" (include "klamm.name" $) }}
 {{- $selector := include "klamm.connectSelector" $ | fromYaml }}
 {{- $metadata := dict "name" $name "namespace" $.Release.Namespace "labels" (include "klamm.labels" $ | fromYaml) }}
-{{- $settings := include "klamm.chosenConnectSettings" $ | fromJson }}
+{{- $group := include "klamm.connectGroup" $ }}
 {{- $properties := include "klamm.connectProperties" $ }}
 {{- $scripts := ($.Files.Glob "{connect/prepare,connect/start,scripts/profile}").AsConfig }}
 {{- $health := dict "path" "/health" "port" "rest" "scheme" (include "klamm.connectScheme" $ | upper) | toJson }}
@@ -17,7 +17,7 @@ data:
 ---
 apiVersion: apps/v1
 kind: Deployment
-metadata: {{ toJson $metadata }}
+metadata: {{ merge (dict "annotations" (dict "klamm/group" $group)) $metadata | toJson }}
 spec:
   replicas: {{ dig "replicas" 2 $connect }}
   # A worker that refuses its settings replaces none that runs.
@@ -46,12 +46,7 @@ spec:
       # Only this container gets the password of the nodes.
       initContainers:
         - {{ merge (dict "name" "prepare") (include "klamm.container" $ | fromYaml) | toYaml | nindent 10 | trim }}
-          command:
-            - bash
-            - /mnt/chart/prepare
-            {{- range list "group.id" "config.storage.topic" "offset.storage.topic" "status.storage.topic" }}
-            - {{ get $settings . | quote }}
-            {{- end }}
+          command: {{ splitList " " $group | concat (list "bash" "/mnt/chart/prepare") | toJson }}
           env: {{- include "klamm.profileVariables" $ | nindent 12 }}
           resources: {requests: {cpu: 50m, memory: 64Mi}, limits: {memory: 512Mi}}
           volumeMounts:
@@ -106,6 +101,8 @@ kind: PodDisruptionBudget
 metadata: {{ toJson $metadata }}
 spec:
   maxUnavailable: 1
+  # Workers have no data, so those that cannot start must not block the drain of a machine.
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector: {matchLabels: {{ toJson $selector }}}
 {{- if $values.monitoring.podMonitor }}
 {{- with .metricsUser }}

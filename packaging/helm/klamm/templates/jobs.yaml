@@ -20,7 +20,7 @@
 {{- end }}
 {{- $base := printf "cat >$base <<'END'%s\nEND" (include "klamm.properties" (dict "root" . "role" "broker")) }}
 {{- $check := printf "CLUSTER_ID=%s klamm serve --check $file || (($? == 3))" (include "klamm.clusterId" .) }}
-{{ include "klamm.job" (dict "root" . "name" "check" "hooks" "pre-install,pre-upgrade" "weight" -1 "script" (list $variables $base (.Files.Get "scripts/settings") (include "klamm.consoleScript" .) $check | compact | join "\n")) }}
+{{ include "klamm.job" (dict "root" . "name" "check" "hooks" "pre-install,pre-upgrade" "weight" -1 "script" (list $variables $base (.Files.Get "scripts/settings") $check | join "\n")) }}
 {{- end }}
 
 {{- /* The first start stores this setting for the cluster, and that value overrides the files. */}}

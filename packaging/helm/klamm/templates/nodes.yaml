@@ -8,7 +8,6 @@
 {{- $pods := get $values (printf "%ss" $role) }}
 {{- $properties := include "klamm.properties" $kind }}
 {{- $scripts := ($.Files.Glob "scripts/*").AsConfig }}
-{{- $console := eq $role "broker" | ternary (include "klamm.consoleScript" $) "" }}
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -20,9 +19,6 @@ data:
   server.properties: {{ trim $properties | printf "%s\n" | quote }}
   controllers: {{ include "klamm.addresses" (dict "root" $ "port" 9404 "role" $voterRole "count" $voters) }}
   brokers: {{ include "klamm.addresses" (dict "root" $ "port" 9404 "role" "broker" "count" $values.brokers.replicas) }}
-  {{- with $console }}
-  console: {{ quote . }}
-  {{- end }}
   {{- $scripts | nindent 2 }}
 ---
 apiVersion: apps/v1
@@ -80,11 +76,7 @@ spec:
       {{- end }}
       containers:
         - {{ include "klamm.container" $ | nindent 10 | trim }}
-          {{- if $console }}
-          command: [bash, -c, "bash /mnt/chart/console && exec bash /mnt/chart/start"]
-          {{- else }}
           command: [bash, /mnt/chart/start]
-          {{- end }}
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: DOMAIN, value: {{ include "klamm.domain" $ }}}
