@@ -1,11 +1,12 @@
 //! A worker of Kafka Connect: its group, its config and status topics, and its REST API. `klamm_connect_runtime` runs
 //! the connectors and tasks that it gets.
 //!
-//! - `options`, `settings`, `fault`: what a program passes and gets; `worker`: the start
+//! - `options`, `settings`, `fault`: what a program passes and gets; `worker`: the start; `brokers`: why it waits
 //! - `configs`, `statuses`: the two topics; `group`: the protocol and the assignor; `job`: what is assigned
 //! - `herder`: makes the worker do what these say; `changes`: wakes its parts
 //! - `rest`: the API; `refusal`: its errors; `peers`, `signature`: requests to other workers
 
+mod brokers;
 mod changes;
 mod configs;
 mod fault;
@@ -45,7 +46,8 @@ pub fn run(
 /// Reads the connectors of the cluster that a worker's file describes, sorted by name. It creates nothing and joins no group.
 ///
 /// # Errors
-/// A setting would stop the worker's start, or the config topic is not named, does not exist or cannot be read.
+/// A setting would stop the worker's start, or the config topic is not named, does not exist or cannot be read. It does
+/// not wait for brokers that are down.
 pub fn read_connectors(
     properties: Properties,
 ) -> LocalFuture<'static, Result<Vec<StoredConnector>, WorkerFault>> {

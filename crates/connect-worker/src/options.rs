@@ -70,7 +70,8 @@ pub trait LogLevels {
         self.list().into_iter().find(|logger| logger.name == name)
     }
 
-    /// Sets the level of a logger and of those below it, and returns their names. `level` is as in [`LoggerLevel::level`].
+    /// Sets the level of a logger and of those below it, and returns the names of those that change.
+    /// `level` is as in [`LoggerLevel::level`].
     fn set(&self, name: &str, level: &str) -> Vec<String>;
 }
 

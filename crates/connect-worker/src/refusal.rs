@@ -25,6 +25,11 @@ impl Refusal {
         Refusal::not_found(format!("Connector {name} not found"))
     }
 
+    /// As [`Refusal::no_connector`], in Java's words for a restart.
+    pub fn unknown_connector(name: &str) -> Refusal {
+        Refusal::not_found(format!("Unknown connector: {name}"))
+    }
+
     pub fn conflict(message: impl Into<String>) -> Refusal {
         Refusal::Error(Status::Conflict, message.into())
     }

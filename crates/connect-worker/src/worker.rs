@@ -9,9 +9,10 @@ use klamm_client_core::runtime::now_ms;
 use klamm_connect_api::{Failure, FailureKind, LocalFuture, Plugins, Properties};
 use klamm_connect_runtime::{self as runtime, Event, Worker, WorkerConfig};
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 use tracing::{info, warn};
 
+use crate::brokers::{ANSWER_TIME_MAX, Brokers};
 use crate::changes::Changes;
 use crate::configs::{ConfigState, ConfigStore};
 use crate::fault::WorkerFault;
@@ -22,6 +23,7 @@ use crate::settings::{self, JOINS_WITH_UNSUPPORTED};
 use crate::statuses::StatusStore;
 
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
+const WARNING_INTERVAL: Duration = Duration::from_secs(30);
 
 pub async fn run(options: Options, mut stop: LocalFuture<'static, ()>) -> Result<(), WorkerFault> {
     let Options { mode, properties, plugins, file_folders, log_levels, access, on_ready } = options;
@@ -37,7 +39,8 @@ pub async fn run(options: Options, mut stop: LocalFuture<'static, ()>) -> Result
     remarks(&config, &dedicated).iter().for_each(|remark| warn!("{remark}"));
     initial.iter().chain(&dedicated).try_for_each(|connector| check_given(&config, &plugins, connector))?;
 
-    let api = Rc::new(Api::new(&settings, access).map_err(hidden)?);
+    let brokers = Brokers::new(&config).map_err(invalid)?;
+    let api = Rc::new(Api::new(&settings, access, brokers.clone()).map_err(hidden)?);
     let listeners = if is_dedicated { None } else { Some(Listeners::bind(&settings).await?) };
     let (url, tls) = listeners.as_ref().map(|bound| (bound.url.clone(), bound.tls.clone())).unzip();
     let worker_id = listeners.as_ref().map_or_else(unique_id, |bound| bound.worker_id.clone());
@@ -46,7 +49,7 @@ pub async fn run(options: Options, mut stop: LocalFuture<'static, ()>) -> Result
     let (changes, (sender, events)) = (Changes::default(), unbounded_channel());
     let may_lack = settings.flag(&JOINS_WITH_UNSUPPORTED);
     let (cluster_id, worker, configs, statuses) = tokio::select! {
-        opened = open(&config, &plugins, (&changes, sender), (&dedicated, may_lack)) => opened?,
+        opened = open(&config, &brokers, &plugins, (&changes, sender), (&dedicated, may_lack)) => opened?,
         () = &mut stop => return Ok(()),
     };
     let (with_path, tls) = (url.as_ref().map(|url| format!("{url}/")), tls.flatten());
@@ -79,13 +82,15 @@ pub async fn run(options: Options, mut stop: LocalFuture<'static, ()>) -> Result
 }
 
 pub async fn read_connectors(properties: Properties) -> Result<Vec<StoredConnector>, WorkerFault> {
-    let config = WorkerConfig::new(&properties, runtime::Mode::Distributed, Vec::new()).map_err(invalid)?;
+    let config =
+        Arc::new(WorkerConfig::new(&properties, runtime::Mode::Distributed, Vec::new()).map_err(invalid)?);
+    let brokers = Brokers::new(&config).map_err(invalid)?;
     settings::read(config.properties())
-        .and_then(|settings| Api::new(&settings, None))
+        .and_then(|settings| Api::new(&settings, None, brokers.clone()))
         .map_err(|message| WorkerFault::Settings(config.hide(&message)))?;
-    let store = ConfigStore::open(&config, false, Changes::default())
-        .await
-        .map_err(|failure| WorkerFault::Cluster(failure.message))?;
+    let unread = |failure: Failure| WorkerFault::Cluster(failure.message);
+    brokers.reach_config_topic().await.map_err(unread)?;
+    let store = ConfigStore::open(&config, false, Changes::default()).await.map_err(unread)?;
     let configs = store.state();
     let stored = configs.connectors.iter().map(|(name, connector)| StoredConnector {
         name: name.clone(),
@@ -162,17 +167,15 @@ fn check_stored(
 /// Waits for the brokers, which may start at the same time as the worker, and reads the topics. Returns the cluster's id first.
 async fn open(
     config: &Arc<WorkerConfig>,
+    brokers: &Brokers,
     plugins: &Plugins,
     (changes, events): (&Changes, UnboundedSender<Event>),
     (dedicated, may_lack): (&[NewConnector], bool),
 ) -> Result<(Option<String>, Worker, ConfigStore, StatusStore), WorkerFault> {
-    let cluster = config.cluster("connect-admin").map_err(invalid)?;
     let description = persist(&|| {
         Box::pin(async {
-            describe_cluster(&cluster, false).await.map_err(|fault| {
-                let kind = if fault.is_retriable() { FailureKind::Transient } else { FailureKind::Fatal };
-                Failure { kind, message: config.hide(&format!("cannot reach bootstrap.servers: {fault}")) }
-            })
+            brokers.reach(ANSWER_TIME_MAX).await?;
+            describe_cluster(&brokers.cluster, false).await.map_err(|fault| brokers.failure(&fault))
         })
     })
     .await?;
@@ -195,9 +198,15 @@ async fn open(
 
 /// Repeats a step while its failures are transient.
 async fn persist<'a, T>(step: &dyn Fn() -> LocalFuture<'a, Result<T, Failure>>) -> Result<T, WorkerFault> {
+    let mut next_warning = Instant::now();
     loop {
         match step().await {
-            Err(failure) if failure.kind == FailureKind::Transient => warn!("{failure}; trying again"),
+            Err(failure) if failure.kind == FailureKind::Transient => {
+                if Instant::now() >= next_warning {
+                    warn!("{failure}; trying again");
+                    next_warning = Instant::now() + WARNING_INTERVAL;
+                }
+            }
             result => return result.map_err(|failure| WorkerFault::Cluster(failure.message)),
         }
         sleep(RETRY_PAUSE).await;

@@ -1,7 +1,10 @@
 //! `klamm-connect check`: which connectors of a running cluster can move to this worker.
 
+use std::io::Write;
+
 use klamm_connect_api::Plugins;
-use klamm_connect_runtime::{self as runtime, WorkerConfig};
+use klamm_connect_api::settings::Support;
+use klamm_connect_runtime::{self as runtime, Validation, WorkerConfig};
 use klamm_connect_worker::{StoredConnector, read_connectors};
 use klamm_process::java_options;
 
@@ -22,6 +25,13 @@ pub fn run(arguments: &WorkerArguments, plugins: &Plugins) -> Result<Report, Str
     java_options::apply(properties.values(), None)?;
     let config = WorkerConfig::new(&properties, runtime::Mode::Distributed, Vec::new())
         .map_err(|failure| failure.message)?;
+    let setting = |name| config.properties().get(name).map_or("", |value| value.trim());
+    let progress = format!(
+        "reading the topic {} from {}",
+        setting("config.storage.topic"),
+        setting("bootstrap.servers")
+    );
+    let _ = writeln!(std::io::stderr(), "klamm-connect: {}", config.hide(&progress));
     let connectors =
         serve::block_on(async { read_connectors(properties).await.map_err(|fault| fault.to_string()) })?;
     Ok(report(&config, plugins, &connectors))
@@ -31,9 +41,7 @@ fn report(config: &WorkerConfig, plugins: &Plugins, connectors: &[StoredConnecto
     let (mut lines, mut movable) = (Vec::new(), 0);
     for connector in connectors {
         let (obstacles, notes) = match runtime::check(config, plugins, &connector.config) {
-            Ok(validation) => {
-                (validation.problems().into_iter().map(|it| it.message).collect(), validation.remarks)
-            }
+            Ok(validation) => (obstacles(&validation), validation.remarks),
             Err(message) => match connector.config.get("connector.class") {
                 Some(class) => (vec![format!("this worker has no connector {class}")], Vec::new()),
                 None => (vec![message], Vec::new()),
@@ -52,4 +60,16 @@ fn report(config: &WorkerConfig, plugins: &Plugins, connectors: &[StoredConnecto
     // Names and values come from the topic, and must not control the terminal.
     let text = lines.iter().map(|line| line.replace(char::is_control, "?") + "\n").collect();
     Report { text, all_can_move: movable == connectors.len() }
+}
+
+/// For a value that is not supported, adds the setting's description: another value may not continue the connector's work.
+fn obstacles(validation: &Validation) -> Vec<String> {
+    let mut lines = Vec::new();
+    for row in validation.rows.iter().filter(|row| !row.errors.is_empty()) {
+        lines.extend(row.errors.iter().cloned());
+        let setting = row.definition.as_ref().map(|definition| &definition.setting);
+        let limited = setting.filter(|it| matches!(it.support, Support::Only(_)) && !it.doc.is_empty());
+        lines.extend(limited.map(|setting| format!("{}: {}", setting.name, setting.doc)));
+    }
+    lines
 }

@@ -20,8 +20,10 @@ const LOGGERS: [(&str, &str); 6] = [
 ];
 
 /// The loggers by name, each with the filter of its level.
+type ByName = BTreeMap<String, (Level, LoggerLevel)>;
+
 #[derive(Clone)]
-pub struct Loggers(Arc<RwLock<BTreeMap<String, (Level, LoggerLevel)>>>);
+pub struct Loggers(Arc<RwLock<ByName>>);
 
 impl Loggers {
     /// Starts the log of the process with the levels of `CONNECT_LOG4J_*` or `KAFKA_LOG4J_*`.
@@ -54,9 +56,7 @@ impl Loggers {
         let name =
             LOGGERS.iter().find(|(start, _)| module.starts_with(start)).map_or(module, |(_, name)| name);
         let loggers = self.0.read().unwrap_or_else(PoisonError::into_inner);
-        let over = loggers.iter().filter(|(parent, _)| is_over(parent, name));
-        let nearest = over.max_by_key(|(parent, _)| (*parent != ROOT, parent.len()));
-        nearest.map_or(Level::INFO, |(_, (level, _))| *level)
+        nearest(&loggers, name).map_or(Level::INFO, |(level, _)| *level)
     }
 }
 
@@ -76,15 +76,27 @@ impl LogLevels for Loggers {
         let mut loggers = self.0.write().unwrap_or_else(PoisonError::into_inner);
         let mut names = vec![name.to_owned()];
         names.extend(loggers.keys().filter(|other| *other != name && is_over(name, other)).cloned());
+        // As in Java, a new logger has the level of its parent at first, and only those that change are returned.
+        if let Some((filter, parent)) = nearest(&loggers, name).filter(|_| !loggers.contains_key(name)) {
+            let shown =
+                LoggerLevel { name: name.to_owned(), level: parent.level.clone(), last_modified: None };
+            let inherited = (*filter, shown);
+            loggers.insert(name.to_owned(), inherited);
+        }
+        names.retain(|name| loggers.get(name).is_none_or(|(_, old)| old.level != level));
         for name in &names {
             let shown =
                 LoggerLevel { name: name.clone(), level: level.to_owned(), last_modified: Some(now_ms()) };
-            if loggers.get(name).is_none_or(|(_, old)| old.level != level) {
-                loggers.insert(name.clone(), (filter, shown));
-            }
+            loggers.insert(name.clone(), (filter, shown));
         }
         names
     }
+}
+
+/// The logger with this name, or else its nearest parent.
+fn nearest<'a>(loggers: &'a ByName, name: &str) -> Option<&'a (Level, LoggerLevel)> {
+    let over = loggers.iter().filter(|(parent, _)| is_over(parent, name));
+    over.max_by_key(|(parent, _)| (*parent != ROOT, parent.len())).map(|(_, logger)| logger)
 }
 
 fn is_over(parent: &str, name: &str) -> bool {
@@ -111,6 +123,7 @@ mod tests {
         assert_eq!(levels(), [Level::WARN, Level::INFO, Level::INFO, Level::TRACE, Level::INFO]);
         assert_eq!(loggers.set("org.apache.kafka.connect", "DEBUG").len(), 3);
         assert_eq!(levels(), [Level::WARN, Level::DEBUG, Level::INFO, Level::TRACE, Level::INFO]);
+        assert!(loggers.set("my.other", "TRACE").is_empty() && loggers.get("my.other").is_some());
         loggers.set("ROOT", "ERROR");
         assert_eq!(levels(), [Level::ERROR; 5]);
         assert!(loggers.get("io.debezium").is_some_and(|logger| logger.last_modified.is_some()));

@@ -128,15 +128,19 @@ impl Herder {
 
     /// Asks all workers to restart their parts of a connector.
     pub async fn request_restart(&self, name: &str, restart: Restart) -> Result<(), Refusal> {
-        self.change(name, vec![ConfigRecord::Restart(name.to_owned(), restart)], unknown_connector(name))
-            .await
+        self.change(
+            name,
+            vec![ConfigRecord::Restart(name.to_owned(), restart)],
+            Refusal::unknown_connector(name),
+        )
+        .await
     }
 
     /// Restarts one job, and waits until it has stopped. Only the leader knows where the jobs of others are.
     pub async fn restart(&self, job: &Job) -> Result<(), Refusal> {
         self.configs.refresh().await?;
         self.settle().await;
-        self.config_of(&job.connector).map_err(|_| unknown_connector(&job.connector))?;
+        self.config_of(&job.connector).map_err(|_| Refusal::unknown_connector(&job.connector))?;
         self.configs
             .state()
             .version_of(job)
@@ -205,8 +209,4 @@ impl Herder {
         let is_idle = run.reported.as_ref().is_some_and(|(state, _)| *state != State::Running);
         is_idle || (run.plan.is_some() && roster.unstored_plan(&job, &configs).is_none())
     }
-}
-
-fn unknown_connector(name: &str) -> Refusal {
-    Refusal::not_found(format!("Unknown connector: {name}"))
 }

@@ -12,6 +12,7 @@ use super::browser::BrowserRules;
 use super::route::{Route, flag};
 use super::views::{Views, empty, respond};
 use super::{connectors, internal, plugins, server};
+use crate::brokers::Brokers;
 use crate::herder::Herder;
 use crate::options::{Access, Rights};
 use crate::peers::{self, Call, REQUEST_TIME_MAX, encode_segment};
@@ -41,13 +42,19 @@ pub struct Api {
     pub phase: RefCell<Phase>,
     access: Option<Rc<dyn Access>>,
     browser: BrowserRules,
+    brokers: Brokers,
 }
 
 impl Api {
     /// # Errors
     /// The message about an invalid or unsupported setting.
-    pub fn new(settings: &Settings, access: Option<Rc<dyn Access>>) -> Result<Api, String> {
-        Ok(Api { phase: RefCell::new(Phase::Starting), access, browser: BrowserRules::new(settings)? })
+    pub fn new(settings: &Settings, access: Option<Rc<dyn Access>>, brokers: Brokers) -> Result<Api, String> {
+        Ok(Api {
+            phase: RefCell::new(Phase::Starting),
+            access,
+            browser: BrowserRules::new(settings)?,
+            brokers,
+        })
     }
 
     pub async fn respond(&self, request: Request, scope: Scope) -> Response {
@@ -83,23 +90,28 @@ impl Api {
         if rights == Rights::ReadOnly && !matches!(head.method, Method::Get | Method::Head) {
             return Err(Refusal::Error(Status::Forbidden, "This user may only read".to_owned()));
         }
+        self.handle_in_phase(request, &route, rights).await
+    }
+
+    async fn handle_in_phase(
+        &self,
+        request: &Request,
+        route: &Route,
+        rights: Rights,
+    ) -> Result<Response, Refusal> {
         let phase = self.phase.borrow().clone();
         let (word, message) = match phase {
             Phase::Ready(herder, cluster_id) => {
-                return handle_or_forward(
-                    Views { herder: &herder, rights },
-                    request,
-                    &route,
-                    cluster_id.as_deref(),
-                )
-                .await;
+                let cluster = (&self.brokers, cluster_id.as_deref());
+                return handle_or_forward(Views { herder: &herder, rights }, request, route, cluster).await;
             }
             Phase::Starting => ("starting", "Worker is still starting up."),
             Phase::Stopping => ("unhealthy", "Worker is shutting down."),
         };
+        let status = Status::ServiceUnavailable;
         match route {
-            Route::Health => Ok(server::health_response(Status::ServiceUnavailable, word, message)),
-            _ => Err(Refusal::Error(Status::ServiceUnavailable, message.to_owned())),
+            Route::Health => Ok(server::health_response(status, word, message, &self.brokers).await),
+            _ => Err(Refusal::Error(status, message.to_owned())),
         }
     }
 }
@@ -109,7 +121,7 @@ async fn handle_or_forward(
     views: Views<'_>,
     request: &Request,
     route: &Route,
-    cluster_id: Option<&str>,
+    cluster: (&Brokers, Option<&str>),
 ) -> Result<Response, Refusal> {
     let (herder, may_forward) = (views.herder, flag(&request.head, "forward"));
     // By then, a worker that has crashed is no longer in the group, and this one knows that.
@@ -117,7 +129,7 @@ async fn handle_or_forward(
         + herder.settings.millis(&SESSION_TIMEOUT)
         + herder.settings.millis(&HEARTBEAT_INTERVAL) * 2;
     loop {
-        let worker = match handle(views, request, route, cluster_id).await {
+        let worker = match handle(views, request, route, cluster).await {
             Err(Refusal::Elsewhere(worker)) if may_forward != Some(false) => worker,
             result => return result,
         };
@@ -135,11 +147,11 @@ async fn handle(
     views: Views<'_>,
     request: &Request,
     route: &Route,
-    cluster_id: Option<&str>,
+    (brokers, cluster_id): (&Brokers, Option<&str>),
 ) -> Result<Response, Refusal> {
     let herder = views.herder;
     let body = match route {
-        Route::Health => return Ok(server::health(herder).await),
+        Route::Health => return Ok(server::health(herder, brokers).await),
         Route::Metrics => return Ok(server::metrics(herder)),
         Route::List => return Ok(connectors::list(views, request)),
         Route::Create => return connectors::create(views, request).await,

@@ -82,8 +82,11 @@ pub fn creation(json: &Value) -> Result<(NewConnector, Vec<String>), String> {
     if let Some(field) = json.as_object().into_iter().flat_map(|fields| fields.keys()).find(is_unknown) {
         return Err(format!("Unrecognized field \"{field}\"; the fields are name, config and initial_state"));
     }
-    let name = json["name"].as_str().map(|name| java_trim(name).to_owned());
-    let name = name.or_else(|| json["name"].as_number().map(ToString::to_string)).unwrap_or_default();
+    let name = match &json["name"] {
+        Value::String(name) => java_trim(name).to_owned(),
+        name @ (Value::Bool(_) | Value::Number(_)) => name.to_string(),
+        _ => String::new(),
+    };
     let initial_state = match json["initial_state"].as_str().map(str::to_ascii_uppercase).as_deref() {
         None if json["initial_state"].is_null() => None,
         Some("RUNNING") => Some(TargetState::Started),

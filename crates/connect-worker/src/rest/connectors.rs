@@ -1,12 +1,13 @@
 //! The resources under `/connectors` (Kafka: `ConnectorsResource`).
 
+use klamm_base::SortedSet;
 use klamm_connect_api::Properties;
 use klamm_connect_runtime::Target;
 use klamm_http::{Request, Response, Status};
 use serde_json::{Value, json};
 
 use super::body::{self, Config};
-use super::route::{Action, View, flag};
+use super::route::{Action, View, flag, values};
 use super::views::{Views, empty, respond};
 use crate::configs::Restart;
 use crate::herder::{Herder, Put};
@@ -17,18 +18,17 @@ use crate::settings::{RESETS_TOPICS, TRACKS_TOPICS};
 
 pub fn list(views: Views<'_>, request: &Request) -> Response {
     let names: Vec<String> = views.herder.configs.state().connectors.keys().cloned().collect();
-    let expansions: Vec<&str> =
-        request.head.query.split('&').filter_map(|pair| pair.strip_prefix("expand=")).collect();
+    let expansions = values(&request.head, "expand");
     if expansions.is_empty() {
         return respond(Status::Ok, &json!(names));
     }
     // As in Java, a connector without a status is left out.
     let expand = |name: String| {
         let mut parts = json!({});
-        if expansions.contains(&"status") {
+        if expansions.iter().any(|part| part == "status") {
             parts["status"] = views.status(&name, None)?;
         }
-        if expansions.contains(&"info") {
+        if expansions.iter().any(|part| part == "info") {
             parts["info"] = views.info(&name).ok()?;
         }
         Some((name, parts))
@@ -61,7 +61,7 @@ pub async fn handle(
         Action::Resume => herder.set_target(name, Target::Started).await.map(accepted),
         Action::Stop => herder.set_target(name, Target::Stopped).await.map(done),
         Action::Restart => restart(views, request, name).await,
-        Action::RestartTask(task) => herder.restart(&Job::task(name, task)).await.map(done),
+        Action::RestartTask(task) => restart_task(herder, name, task).await.map(done),
         Action::ResetTopics => reset_topics(herder, name).map(accepted),
         Action::AlterOffsets => modify_offsets(herder, name, Some(body::json(request)?)).await,
         Action::ResetOffsets => modify_offsets(herder, name, None).await,
@@ -76,7 +76,9 @@ async fn show(views: Views<'_>, name: &str, view: View) -> Result<Value, Refusal
             .status(name, None)
             .ok_or_else(|| Refusal::not_found(format!("No status found for connector {name}"))),
         View::Tasks => views.tasks(name),
-        View::TaskStatus(task) => views.task_status(&Job::task(name, task)),
+        View::TaskStatus(task) => (u32::try_from(task).ok())
+            .and_then(|task| views.task_status(&Job::task(name, task)))
+            .ok_or_else(|| Refusal::not_found(format!("No status found for task {name}-{task}"))),
         View::Topics => tracks_topics(views.herder).map(|()| views.topics(name)),
         View::Offsets => Ok(views.herder.worker.offsets(name, views.herder.config_of(name)?).await?),
     }
@@ -119,13 +121,39 @@ async fn restart(views: Views<'_>, request: &Request, name: &str) -> Result<Resp
     ))
 }
 
-async fn modify_offsets(herder: &Herder, name: &str, body: Option<Value>) -> Result<Response, Refusal> {
-    if body.as_ref().is_some_and(|body| body["offsets"].as_array().is_none_or(Vec::is_empty)) {
-        return Err(Refusal::bad_request(
-            "Partitions / offsets need to be provided for an alter offsets request",
-        ));
+async fn restart_task(herder: &Herder, name: &str, task: i32) -> Result<(), Refusal> {
+    match u32::try_from(task) {
+        Ok(task) => herder.restart(&Job::task(name, task)).await,
+        Err(_) if herder.config_of(name).is_err() => Err(Refusal::unknown_connector(name)),
+        Err(_) => Err(Refusal::not_found(format!("Unknown task: {name}-{task}"))),
     }
+}
+
+async fn modify_offsets(herder: &Herder, name: &str, body: Option<Value>) -> Result<Response, Refusal> {
+    let body = body.as_ref().map(last_changes).transpose()?;
     Ok(respond(Status::Ok, &json!({"message": herder.modify_offsets(name, body).await?})))
+}
+
+/// As in Java, only the last change of each partition counts.
+fn last_changes(body: &Value) -> Result<Value, Refusal> {
+    let changes = body["offsets"].as_array().filter(|changes| !changes.is_empty()).ok_or_else(|| {
+        Refusal::bad_request("Partitions / offsets need to be provided for an alter offsets request")
+    })?;
+    // It would be stored as a floating-point number.
+    let is_too_large = |value: &Value| value.is_u64() && !value.is_i64();
+    if changes
+        .iter()
+        .filter_map(|change| change["offset"].as_object())
+        .flat_map(|it| it.values())
+        .any(is_too_large)
+    {
+        return Err(Refusal::bad_request("An integer in an offset must be less than 2^63"));
+    }
+    let mut seen = SortedSet::new();
+    let mut last: Vec<&Value> =
+        changes.iter().rev().filter(|change| seen.insert(change["partition"].to_string())).collect();
+    last.reverse();
+    Ok(json!({"offsets": last}))
 }
 
 fn tracks_topics(herder: &Herder) -> Result<(), Refusal> {

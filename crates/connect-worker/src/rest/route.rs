@@ -37,7 +37,7 @@ pub enum Action {
     Resume,
     Stop,
     Restart,
-    RestartTask(u32),
+    RestartTask(i32),
     ResetTopics,
     AlterOffsets,
     ResetOffsets,
@@ -49,7 +49,7 @@ pub enum View {
     Config,
     Status,
     Tasks,
-    TaskStatus(u32),
+    TaskStatus(i32),
     Topics,
     Offsets,
 }
@@ -121,6 +121,12 @@ fn action(method: Method, segments: &[&str]) -> Option<Action> {
         (Delete, ["offsets"]) => Action::ResetOffsets,
         _ => return None,
     })
+}
+
+/// The values of a parameter that may be repeated. Without `=`, the value is empty.
+pub fn values(head: &klamm_http::Head, name: &str) -> Vec<String> {
+    let pairs = head.query.split('&').map(|pair| pair.split_once('=').unwrap_or((pair, "")));
+    pairs.filter(|(other, _)| *other == name).filter_map(|(_, value)| decode(value)).collect()
 }
 
 /// A parameter as Java reads booleans: only `true`, in any case, is true.

@@ -8,6 +8,7 @@ use tokio::time::timeout;
 
 use super::body;
 use super::views::{empty, respond};
+use crate::brokers::Brokers;
 use crate::configs::ConfigRecord;
 use crate::group::Leader;
 use crate::herder::{Herder, VERSION};
@@ -16,29 +17,35 @@ use crate::refusal::Refusal;
 
 /// Maximum time for which a health check waits for the worker to be in its group.
 const HEALTH_TIME_MAX: Duration = Duration::from_secs(10);
+/// Maximum time for which it waits for a broker. Kubernetes gives a probe one second.
+const BROKER_TIME_MAX: Duration = Duration::from_millis(500);
 const LEVELS: [&str; 8] = ["OFF", "FATAL", "ERROR", "WARN", "INFO", "DEBUG", "TRACE", "ALL"];
 
 pub fn root(cluster_id: Option<&str>) -> Value {
     json!({"version": VERSION, "commit": concat!("klamm-", env!("CARGO_PKG_VERSION")), "kafka_cluster_id": cluster_id})
 }
 
-pub fn health_response(status: Status, word: &str, message: &str) -> Response {
+/// An outage of the brokers changes only the message, since a restart of the worker would not end it.
+pub async fn health_response(status: Status, word: &str, message: &str, brokers: &Brokers) -> Response {
+    let message = match brokers.reach(BROKER_TIME_MAX).await {
+        Ok(()) => message.to_owned(),
+        Err(failure) => format!("{message} It {}", failure.message),
+    };
     respond(status, &json!({"status": word, "message": message}))
 }
 
-pub async fn health(herder: &Herder) -> Response {
-    match timeout(HEALTH_TIME_MAX, herder.changes.until(&|| herder.leader() != Leader::Unknown)).await {
-        Ok(()) => health_response(
-            Status::Ok,
-            "healthy",
-            "Worker has completed startup and is ready to handle requests.",
+pub async fn health(herder: &Herder, brokers: &Brokers) -> Response {
+    let joined = timeout(HEALTH_TIME_MAX, herder.changes.until(&|| herder.leader() != Leader::Unknown)).await;
+    let (status, word, message) = match joined {
+        Ok(()) => (Status::Ok, "healthy", "Worker has completed startup and is ready to handle requests."),
+        Err(_) => (
+            Status::InternalServerError,
+            "unhealthy",
+            "Worker was unable to handle this request and may be unable to handle other requests. \
+             It cannot join its group.",
         ),
-        Err(_) => {
-            let message = "Worker was unable to handle this request and may be unable to handle other requests. \
-                           It cannot join its group.";
-            health_response(Status::InternalServerError, "unhealthy", message)
-        }
-    }
+    };
+    health_response(status, word, message, brokers).await
 }
 
 pub fn metrics(herder: &Herder) -> Response {
@@ -88,10 +95,11 @@ pub fn logger(herder: &Herder, name: &str) -> Result<Value, Refusal> {
 
 pub async fn set_logger(herder: &Herder, request: &Request, name: &str) -> Result<Response, Refusal> {
     let level = body::config(request)?.values.remove("level");
-    let level = level
+    let given = level
         .ok_or_else(|| Refusal::bad_request("Desired 'level' parameter was not specified in request."))?;
+    let level = given.to_ascii_uppercase();
     if !LEVELS.contains(&level.as_str()) {
-        return Err(Refusal::not_found(format!("invalid log level '{level}'.")));
+        return Err(Refusal::not_found(format!("invalid log level '{given}'.")));
     }
     if !request.head.parameter("scope").is_some_and(|scope| scope.eq_ignore_ascii_case("cluster")) {
         return Ok(respond(Status::Ok, &json!(herder.log_levels.set(name, &level))));

@@ -71,17 +71,15 @@ impl Views<'_> {
         )
     }
 
-    pub fn task_status(self, job: &Job) -> Result<Value, Refusal> {
+    pub fn task_status(self, job: &Job) -> Option<Value> {
         let exists = self.herder.configs.state().version_of(job).is_some();
-        let status = self
-            .herder
+        self.herder
             .statuses
             .state()
             .jobs
             .get(job)
             .filter(|_| exists)
-            .map(|status| job_status(job, status.state, status));
-        status.ok_or_else(|| Refusal::not_found(format!("No status found for task {job}")))
+            .map(|status| job_status(job, status.state, status))
     }
 
     pub fn topics(self, name: &str) -> Value {

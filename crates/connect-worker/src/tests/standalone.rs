@@ -9,6 +9,7 @@ use tokio::sync::mpsc::unbounded_channel;
 
 use super::harness::{Client, Levels, Users, eventually, in_local_set, properties};
 use super::plugins::{self, journal};
+use crate::brokers::Brokers;
 use crate::changes::Changes;
 use crate::configs::ConfigStore;
 use crate::herder::{Herder, Parts};
@@ -31,12 +32,12 @@ fn with_worker(more: &[(&str, &str)], test: impl AsyncFnOnce(Client)) {
         let (settings, changes, (sender, events)) =
             (settings::read(&given).unwrap(), Changes::default(), unbounded_channel());
         let (api, listeners) = (
-            Rc::new(Api::new(&settings, Some(Rc::new(Users))).unwrap()),
+            Rc::new(Api::new(&settings, Some(Rc::new(Users)), Brokers::new(&config).unwrap()).unwrap()),
             Listeners::bind(&settings).await.unwrap(),
         );
         let client = Client(listeners.url.clone());
         let _serving = listeners.serve(&api);
-        assert_eq!(client.send("GET /health", 503).await["status"], "starting");
+        assert_eq!(client.send("GET /connectors", 503).await["message"], "Worker is still starting up.");
         let herder = Rc::new(Herder::new(Parts {
             settings,
             worker: Worker::start(config, plugins::all(), sender).await.unwrap(),
@@ -77,9 +78,13 @@ fn a_connector_is_created_changed_and_deleted() {
         let tasks = json!([{"connector": "a/b", "task": 0}, {"connector": "a/b", "task": 1}]);
         let info = json!({"name": "a/b", "config": config, "type": "source", "tasks": tasks});
         assert_eq!(
-            client.send("GET /connectors?expand=info&expand=status", 200).await,
+            client.send("GET /connectors?expand=%69nfo&expand=status", 200).await,
             json!({"a/b": {"info": info, "status": status}})
         );
+
+        assert_eq!(client.send("GET /connectors?expand", 200).await, json!({"a/b": {}}));
+        let unknown = client.send("POST /connectors/a%2Fb/tasks/-1/restart", 404).await;
+        assert_eq!(unknown["message"], "Unknown task: a/b--1");
 
         let patched = client
             .call("PATCH /connectors/a%2Fb/config", json!({"tasks.max": null, "topic": "t"}), 200)
@@ -126,7 +131,9 @@ fn a_connector_is_paused_stopped_and_restarted() {
         client.call("PATCH /connectors/p/offsets", offsets.clone(), 400).await;
         client.send("PUT /connectors/p/stop", 204).await;
         client.wait_for_states("p", &["STOPPED"]).await;
-        client.call("PATCH /connectors/p/offsets", offsets.clone(), 200).await;
+        let twice =
+            json!({"offsets": [{"partition": {"task": 0}, "offset": {"next": []}}, offsets["offsets"][0]]});
+        client.call("PATCH /connectors/p/offsets", twice, 200).await;
         assert_eq!(client.send("GET /connectors/p/offsets", 200).await, offsets);
         client.send("DELETE /connectors/p/offsets", 200).await;
         assert_eq!(client.send("GET /connectors/p/offsets", 200).await, json!({"offsets": []}));
@@ -151,6 +158,7 @@ fn wrong_requests_are_refused_and_store_nothing() {
             ("POST /connectors", json!({"config": {"connector.class": "Counter"}}), 400, "name"),
             ("PATCH /connectors/x/config", json!({}), 404, "Connector x not found"),
             ("PATCH /connectors/x/offsets", json!({"offsets": []}), 400, "need to be provided"),
+            ("PATCH /connectors/x/offsets", json!({"offsets": [{"offset": {"n": u64::MAX}}]}), 400, "2^63"),
             ("PUT /connectors/x/pause", Value::Null, 404, "Unknown connector x"),
             ("POST /connectors/x/restart", Value::Null, 404, "Unknown connector: x"),
             ("PUT /connectors/x/topics/reset", Value::Null, 403, "reset is disabled"),
@@ -208,6 +216,17 @@ fn readers_see_no_passwords_and_neither_they_nor_other_sites_change_anything() {
 }
 
 #[test]
+fn health_names_a_broker_that_does_not_respond() {
+    with_worker(&[], async |client| {
+        let message = client.send("GET /health", 200).await["message"].to_string();
+        assert!(
+            message.contains("It cannot reach bootstrap.servers: no response from 127.0.0.1:"),
+            "{message}"
+        );
+    });
+}
+
+#[test]
 fn the_worker_describes_itself_and_its_plugins() {
     with_worker(&[], async |client| {
         assert_eq!(client.send("GET /", 200).await["kafka_cluster_id"], "id");
@@ -222,7 +241,7 @@ fn the_worker_describes_itself_and_its_plugins() {
         );
 
         client.call("PUT /admin/loggers/a", json!({"level": "LOUD"}), 404).await;
-        assert_eq!(client.call("PUT /admin/loggers/a", json!({"level": "DEBUG"}), 200).await, json!(["a"]));
+        assert_eq!(client.call("PUT /admin/loggers/a", json!({"level": "debug"}), 200).await, json!(["a"]));
         assert_eq!(
             client.send("GET /admin/loggers", 200).await,
             json!({"a": {"level": "DEBUG", "last_modified": null}})

@@ -1,5 +1,6 @@
 //! The program, as far as it needs no broker. `interop/connect` runs it with brokers.
 
+use std::net::TcpListener;
 use std::process::Command;
 
 /// Exit code, standard output and standard error.
@@ -37,6 +38,24 @@ fn a_start_that_fails_names_the_cause() {
     std::fs::write(file, "group.id=a\n").unwrap();
     assert!(fault(&["check", file]).contains("Missing required configuration"));
     assert!(fault(&["mirror-maker", file]).contains("clusters"));
+}
+
+#[test]
+fn check_says_what_it_waits_for_and_does_not_retry() {
+    // As a listener with TLS does for a client without it.
+    let broker = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = broker.local_addr().unwrap();
+    std::thread::spawn(move || broker.incoming().for_each(drop));
+    let mut text = format!("bootstrap.servers={address}\ngroup.id=a\n");
+    text.extend(["config", "offset", "status"].map(|kind| format!("{kind}.storage.topic={kind}\n")));
+    text.extend(["key", "value"].map(|part| format!("{part}.converter=StringConverter\n")));
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, text).unwrap();
+    let (code, out, err) = run(&["check", file.path().to_str().unwrap()]);
+    let expected = format!(
+        "klamm-connect: reading the topic config from {address}\nklamm-connect: cannot reach bootstrap.servers: {address} "
+    );
+    assert!(code == Some(2) && out.is_empty() && err.starts_with(&expected), "{err}");
 }
 
 #[test]
