@@ -2,9 +2,39 @@
 //! also has your own connectors; `docs/connect/own-connectors.md` is the guide.
 //!
 //! ```no_run
-//! use klamm_connect::{Connector, Context, Failure, Setting, Settings, Sink, SinkRecord};
+//! use klamm_connect::*;
 //!
+//! const TOPIC: Setting = Setting::string("topic").required().doc("Topic for the numbers.");
 //! const LABEL: Setting = Setting::string("label").default("record").doc("Text before each value.");
+//!
+//! /// A source that continues where it has stopped.
+//! struct Count {
+//!     topic: String,
+//!     partition: Fields,
+//!     next: i64,
+//! }
+//!
+//! impl Connector for Count {
+//!     const SETTINGS: &[Setting] = &[TOPIC];
+//!
+//!     async fn open(settings: &Settings, context: &Context) -> Result<Count, Failure> {
+//!         let partition = Fields::default().with("counter", "only");
+//!         let stored = context.offset(&partition).await?;
+//!         let next = stored.and_then(|offset| offset.get("next")?.as_i64()).unwrap_or(0);
+//!         Ok(Count { topic: settings.text(&TOPIC).to_owned(), partition, next })
+//!     }
+//! }
+//!
+//! impl Source for Count {
+//!     async fn poll(&mut self, batch: &mut Batch) -> Result<(), Failure> {
+//!         tokio::time::sleep(Batch::WAIT).await;
+//!         let value = SchemaAndValue::schemaless(format!("number {}", self.next));
+//!         batch.push(Record::new(self.topic.as_str(), value));
+//!         self.next += 1;
+//!         batch.set_offset(&self.partition, Fields::default().with("next", self.next));
+//!         Ok(())
+//!     }
+//! }
 //!
 //! struct Print {
 //!     label: String,
@@ -27,8 +57,22 @@
 //!     }
 //! }
 //!
+//! struct Upper;
+//!
+//! impl Transform for Upper {
+//!     fn apply(&mut self, record: &mut Record, _: Option<&Origin>) -> Result<Verdict, Failure> {
+//!         let text = record.value.value.as_str().ok_or_else(|| Failure::bad_record("not a string"))?;
+//!         record.value.value = text.to_uppercase().into();
+//!         Ok(Verdict::Keep)
+//!     }
+//! }
+//!
 //! fn main() -> std::process::ExitCode {
-//!     klamm_connect::main(klamm_connect::built_in().sink::<Print>("com.example.Print"))
+//!     let plugins = built_in()
+//!         .source::<Count>("com.example.Count")
+//!         .sink::<Print>("com.example.Print")
+//!         .transform("com.example.Upper", &[], |_| Ok(Box::new(Upper)));
+//!     klamm_connect::main(plugins)
 //! }
 //! ```
 
@@ -48,6 +92,8 @@ use clap::Parser;
 pub use klamm_connect_api::plugin::MemoryHost;
 pub use klamm_connect_api::settings::{Kind, Rule};
 pub use klamm_connect_api::*;
+/// The runtime on which tasks run.
+pub use tokio;
 
 /// The exit code if a command cannot do its work, as that of Java's worker.
 const FAULT: u8 = 2;
