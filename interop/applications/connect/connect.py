@@ -11,44 +11,22 @@ Lines are appended in parts. In the middle of each part the worker with the task
 """
 import argparse
 import functools
-import json
 import os
 import pathlib
 import random
-import subprocess
-import urllib.error
-import urllib.request
-from typing import Any
 
 from confluent_kafka import Consumer, KafkaException, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
 import applications
 import dataset
-import secured
-from nodes import Cluster, free_port
+from connect_workers import Worker, worker_settings
+from nodes import Cluster
 from topic_values import topic_values
 from wait import wait_for
 
-JAVA = ["java", "-Xmx256M", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dorg.slf4j.simpleLogger.defaultLogLevel=info",
-        "-cp", f"{os.environ['CONNECT']}/*", "org.apache.kafka.connect.cli.ConnectDistributed"]
-WORKER = """\
-bootstrap.servers={bootstrap}
-group.id=connect
-listeners=HTTP://127.0.0.1:{port}
-key.converter=org.apache.kafka.connect.storage.StringConverter
-value.converter=org.apache.kafka.connect.storage.StringConverter
-config.storage.topic=connect-configs
-offset.storage.topic=connect-offsets
-offset.storage.partitions=3
-status.storage.topic=connect-status
-exactly.once.source.support=enabled
-scheduled.rebalance.max.delay.ms=0
-session.timeout.ms=6000
-heartbeat.interval.ms=1000
-plugin.discovery=service_load
-plugin.path={plugins}
-"""
+SETTINGS = {"config.storage.topic": "connect-configs", "offset.storage.topic": "connect-offsets",
+            "status.storage.topic": "connect-status", "exactly.once.source.support": "enabled"}
 RIGHTS = ("Read Group connect", *(f"Read,Write,Create Topic connect-{name}" for name in ("configs", "offsets", "status")),
           "Write,Describe TransactionalId connect-cluster-connect", "Write Topic lines",
           "Write,Describe TransactionalId connect-lines-0")
@@ -58,42 +36,16 @@ PARTS, LINES = 4, 5000
 PATIENCE = 240
 
 
-class Worker:
-    """A process of Kafka Connect."""
+def new_worker(home: pathlib.Path, number: int, cluster: Cluster) -> Worker:
+    login = {prefix + name: value for prefix in ("", "producer.", "consumer.", "admin.")
+             for name, value in cluster.login(applications.USER).java().items()}
+    settings = {**worker_settings(cluster.bootstrap, replicas=3), **SETTINGS, **login}
+    return Worker(home, f"worker-{number}", settings, os.environ["CONNECT"])
 
-    def __init__(self, home: pathlib.Path, number: int, cluster: Cluster) -> None:
-        self.port, self.log = free_port(), home / f"worker-{number}.log"
-        self.properties = home / f"worker-{number}.properties"
-        login = [line for prefix in ("", "producer.", "consumer.", "admin.")
-                 for line in secured.lines(cluster.login(applications.USER).java(), prefix)]
-        self.properties.write_text(
-            WORKER.format(bootstrap=cluster.bootstrap, port=self.port, plugins=os.environ["CONNECT"]) + "\n".join(login))
-        self.start()
 
-    def start(self) -> None:
-        with open(self.log, "ab") as log:
-            self.process = subprocess.Popen([*JAVA, str(self.properties)], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-
-    def kill(self) -> None:
-        self.process.kill()
-        self.process.wait()
-
-    def ask(self, path: str, body: dict[str, str] | None = None) -> Any:
-        """The answer of the REST interface, `None` while there is none."""
-        request = urllib.request.Request(f"http://127.0.0.1:{self.port}{path}", method="PUT" if body else "GET",
-                                         data=json.dumps(body).encode() if body else None,
-                                         headers={"Content-Type": "application/json"})
-        try:
-            with urllib.request.urlopen(request, timeout=60) as answer:
-                return json.load(answer)
-        except (urllib.error.URLError, OSError):
-            return None
-
-    def runs_task(self) -> bool:
-        """Whether this worker runs the connector's only task."""
-        status = self.ask("/connectors/lines/status") or {}
-        return any(task["state"] == "RUNNING" and task["worker_id"] == f"127.0.0.1:{self.port}"
-                   for task in status.get("tasks", []))
+def runs_task(worker: Worker) -> bool:
+    """Whether it runs the connector's only task."""
+    return any((task["state"], task["worker_id"]) == ("RUNNING", worker.id) for task in worker.tasks("lines"))
 
 
 def has_written(consumer: Consumer, some: int) -> bool:
@@ -112,13 +64,8 @@ def run(arguments: argparse.Namespace, home: pathlib.Path) -> None:
         admin = AdminClient({"bootstrap.servers": cluster.bootstrap, "log_level": 0, **cluster.login().librdkafka()})
         admin.create_topics([NewTopic("lines", 1, 3)])["lines"].result()
         applications.give_rights(cluster, *RIGHTS)
-        workers: list[Worker] = []
-        try:
-            workers += (Worker(home, number, cluster) for number in range(2))
-            copy(lines, source, cluster, workers, arguments)
-        finally:
-            for worker in workers:
-                worker.kill()
+        with new_worker(home, 0, cluster) as first, new_worker(home, 1, cluster) as second:
+            copy(lines, source, cluster, [first, second], arguments)
     print(f"connect: {len(lines)} lines were copied exactly once")
 
 
@@ -129,10 +76,10 @@ def copy(lines: list[str], source: pathlib.Path, cluster: Cluster, workers: list
                          **cluster.login().librdkafka()})
     connector = {"connector.class": "org.apache.kafka.connect.file.FileStreamSourceConnector", "tasks.max": "1",
                  "file": str(source), "topic": "lines", "batch.size": "50", "exactly.once.support": "required"}
-    wait_for("the connector is created", lambda: workers[0].ask("/connectors/lines/config", connector),
-             PATIENCE)
+    wait_for("the connector is created", lambda: workers[0].call("PUT", "/connectors/lines/config", connector)[0] < 300,
+             PATIENCE, OSError)
     for part in range(PARTS):
-        at_work = wait_for("the task runs", lambda: next((one for one in workers if one.runs_task()), None),
+        at_work = wait_for("the task runs", lambda: next((one for one in workers if runs_task(one)), None),
                            PATIENCE)
         some = part * LINES + chance.randrange(LINES // 2)
         with open(source, "a") as file:
