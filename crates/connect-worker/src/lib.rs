@@ -28,7 +28,8 @@ use klamm_connect_api::{LocalFuture, Properties};
 
 pub use fault::WorkerFault;
 pub use options::{
-    Access, LogLevels, LoggerLevel, Mode, NewConnector, Options, Rights, StoredConnector, TargetState,
+    Access, LocalApi, LogLevels, LoggerLevel, Mode, NewConnector, Options, Rights, StoredConnector,
+    TargetState,
 };
 
 /// Runs a worker until `stop` completes; then it stops its tasks, which commit their offsets, and leaves its group. The future

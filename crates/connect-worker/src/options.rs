@@ -1,5 +1,6 @@
 //! What a program passes to a worker.
 
+use std::cell::OnceCell;
 use std::path::PathBuf;
 use std::rc::Rc;
 
@@ -31,8 +32,11 @@ pub enum Mode {
     Distributed,
     /// Like [`Mode::Distributed`], for MirrorMaker: the leader stores each of `connectors` whose configuration differs from the
     /// stored one. There is no listener, so the leader runs all connectors, and the group shares their tasks.
-    Dedicated { connectors: Vec<NewConnector> },
+    Dedicated { connectors: Vec<NewConnector>, api: LocalApi },
 }
+
+/// The REST API of a worker without a listener, for its program. The worker fills it when it starts.
+pub type LocalApi = Rc<OnceCell<Box<dyn Fn(Request) -> LocalFuture<'static, Response>>>>;
 
 /// A connector to create.
 #[derive(Clone, PartialEq, Eq)]

@@ -27,11 +27,12 @@ const WARNING_INTERVAL: Duration = Duration::from_secs(30);
 
 pub async fn run(options: Options, mut stop: LocalFuture<'static, ()>) -> Result<(), WorkerFault> {
     let Options { mode, properties, plugins, file_folders, log_levels, access, on_ready } = options;
-    let is_dedicated = matches!(mode, Mode::Dedicated { .. });
-    let (kind, initial, dedicated) = match mode {
-        Mode::Standalone(initial) => (runtime::Mode::Standalone, named(initial), Vec::new()),
-        Mode::Distributed => (runtime::Mode::Distributed, Vec::new(), Vec::new()),
-        Mode::Dedicated { connectors } => (runtime::Mode::Distributed, Vec::new(), named(connectors)),
+    let (kind, initial, dedicated, local) = match mode {
+        Mode::Standalone(initial) => (runtime::Mode::Standalone, named(initial), Vec::new(), None),
+        Mode::Distributed => (runtime::Mode::Distributed, Vec::new(), Vec::new(), None),
+        Mode::Dedicated { connectors, api } => {
+            (runtime::Mode::Distributed, Vec::new(), named(connectors), Some(api))
+        }
     };
     let config = Arc::new(WorkerConfig::new(&properties, kind, file_folders).map_err(invalid)?);
     let hidden = |message: String| WorkerFault::Settings(config.hide(&message));
@@ -41,7 +42,8 @@ pub async fn run(options: Options, mut stop: LocalFuture<'static, ()>) -> Result
 
     let brokers = Brokers::new(&config).map_err(invalid)?;
     let api = Rc::new(Api::new(&settings, access, brokers.clone()).map_err(hidden)?);
-    let listeners = if is_dedicated { None } else { Some(Listeners::bind(&settings).await?) };
+    local.iter().for_each(|local| api.offer(local));
+    let listeners = if local.is_some() { None } else { Some(Listeners::bind(&settings).await?) };
     let (url, tls) = listeners.as_ref().map(|bound| (bound.url.clone(), bound.tls.clone())).unzip();
     let worker_id = listeners.as_ref().map_or_else(unique_id, |bound| bound.worker_id.clone());
     let _serving = listeners.map(|bound| bound.serve(&api));

@@ -82,6 +82,7 @@ mod check;
 mod describe;
 mod files;
 mod log_levels;
+mod monitor;
 mod serve;
 
 use std::io::Write;

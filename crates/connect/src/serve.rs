@@ -10,7 +10,7 @@ use klamm_config::Properties;
 use klamm_connect_api::Plugins;
 use klamm_connect_mirror::dedicated::{Flow, flows};
 use klamm_connect_runtime::{self as runtime, WorkerConfig};
-use klamm_connect_worker::{Mode, NewConnector, Options};
+use klamm_connect_worker::{LocalApi, Mode, NewConnector, Options};
 use klamm_process::signals::StopSignals;
 use klamm_process::{heap, java_options, logging};
 use tokio::sync::watch;
@@ -19,6 +19,7 @@ use tracing::{error, info, warn};
 
 use crate::arguments::{Overrides, WorkerArguments};
 use crate::log_levels::Loggers;
+use crate::monitor::{LISTENER, Monitor};
 use crate::{access, files};
 
 const INTERNAL_REST: &str = "dedicated.mode.enable.internal.rest";
@@ -33,7 +34,7 @@ struct Planned {
 pub fn distributed(arguments: &WorkerArguments, plugins: &Plugins) -> Result<ExitCode, String> {
     let properties =
         files::worker(arguments.file.as_deref(), &arguments.overrides, &java_options::variables())?;
-    serve(vec![Planned { mode: Mode::Distributed, properties, file_folders: Vec::new() }], plugins)
+    serve(vec![Planned { mode: Mode::Distributed, properties, file_folders: Vec::new() }], None, plugins)
 }
 
 /// Its connectors may use the files below the working directory.
@@ -48,16 +49,19 @@ pub fn standalone(
     // Services and containers often run in the root, which would allow every file.
     let file_folders =
         std::env::current_dir().into_iter().filter(|folder| folder.parent().is_some()).collect();
-    serve(vec![Planned { mode: Mode::Standalone(connectors), properties, file_folders }], plugins)
+    serve(vec![Planned { mode: Mode::Standalone(connectors), properties, file_folders }], None, plugins)
 }
 
 /// Runs a worker for each flow. They coordinate through their topics alone, so they need no listeners.
 pub fn mirror_maker(file: &Path, clusters: &[String], plugins: &Plugins) -> Result<ExitCode, String> {
     let properties = files::properties(file)?;
-    let planned = |Flow { worker, connectors, .. }| {
+    let mut apis = Vec::new();
+    let planned = |Flow { source, target, worker, connectors }| {
+        let api = LocalApi::default();
+        apis.push((format!("{source}->{target}"), api.clone()));
         let connectors =
             connectors.into_iter().map(|(name, config)| NewConnector { name, config, initial_state: None });
-        let mode = Mode::Dedicated { connectors: connectors.collect() };
+        let mode = Mode::Dedicated { connectors: connectors.collect(), api };
         Planned { mode, properties: worker, file_folders: Vec::new() }
     };
     let flows = flows(&properties, clusters).map_err(|failure| format!("{}: {failure}", file.display()))?;
@@ -70,7 +74,10 @@ pub fn mirror_maker(file: &Path, clusters: &[String], plugins: &Plugins) -> Resu
             "klamm-connect: {INTERNAL_REST} has no effect: MirrorMaker needs no listener"
         );
     }
-    serve(flows.into_iter().map(planned).collect(), plugins)
+    let workers = flows.into_iter().map(planned).collect();
+    let address =
+        properties.get(LISTENER).map(|address| address.trim()).filter(|address| !address.is_empty());
+    serve(workers, address.map(|address| Monitor { address: address.to_owned(), flows: apis }), plugins)
 }
 
 /// Runs a future that may spawn local tasks.
@@ -82,7 +89,7 @@ pub fn block_on<T>(work: impl Future<Output = Result<T, String>>) -> Result<T, S
     result
 }
 
-fn serve(workers: Vec<Planned>, plugins: &Plugins) -> Result<ExitCode, String> {
+fn serve(workers: Vec<Planned>, monitor: Option<Monitor>, plugins: &Plugins) -> Result<ExitCode, String> {
     let variables = java_options::variables();
     let loggers = Loggers::start(&variables);
     logging::hide_with(runtime::hide_secrets);
@@ -95,6 +102,9 @@ fn serve(workers: Vec<Planned>, plugins: &Plugins) -> Result<ExitCode, String> {
     block_on(async {
         let signals = StopSignals::catch().map_err(system)?;
         tokio::task::spawn_local(heap::trim_after_work());
+        if let Some(monitor) = monitor {
+            monitor.start().await?;
+        }
         let options = workers.into_iter().map(|worker| options(worker, plugins, &loggers));
         run_all(options.collect::<Result<_, _>>()?, signals).await
     })

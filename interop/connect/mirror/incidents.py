@@ -9,7 +9,7 @@ import time
 from collections.abc import Iterator
 
 from confluent_kafka import ConsumerGroupTopicPartitions, KafkaException, Producer, TopicPartition
-from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, NewTopic, ResourceType
+from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, NewTopic, OffsetSpec, ResourceType
 
 from nodes import FEW_PARTITIONS, Cluster, Dev
 from topic_values import topic_values
@@ -59,6 +59,10 @@ class Side:
     def wait_for_commit(self, group: str, topic: str, least: int) -> int:
         wait_for(f"{group} is at {least} or later", lambda: self.committed(group, topic) >= least, PATIENCE, KafkaException)
         return self.committed(group, topic)
+
+    def end(self, topic: str) -> int:
+        partition = TopicPartition(topic, 0)
+        return int(self.admin.list_offsets({partition: OffsetSpec.latest()})[partition].result().offset)
 
     def delete_before(self, topic: str, offset: int) -> None:
         for deleted in self.admin.delete_records([TopicPartition(topic, 0, offset)]).values():
@@ -118,6 +122,50 @@ def one_coordinator_down(home: pathlib.Path) -> None:
             wait_for("the end is translated", lambda: target.committed(alive[0], "A.t") == 1000, PATIENCE)
 
 
+def target_coordinator_down(home: pathlib.Path) -> None:
+    """The same for a broker of the target cluster."""
+    groups = [f"group-{number}" for number in range(6)]
+    with cluster() as source, Cluster(home, [1, 2], [1], settings=SETTINGS) as brokers:
+        target = Side(brokers.nodes[1].bootstrap)
+        for topic in ("A.t", "A.checkpoints.internal", *(f"mm2-{kind}.A.internal" for kind in ("offsets", "status", "configs"))):
+            target.create(topic, {} if topic == "A.t" else {"cleanup.policy": "compact"})
+        source.create("t")
+        source.write("t", range(1000))
+        for group in groups:
+            source.commit(group, "t", 200)
+            target.commit(group, "A.t", 0)
+        coordinators = {group: found.result().coordinator.id for group, found in target.admin.describe_consumer_groups(groups).items()}
+        alive = [group for group in groups if coordinators[group] == 1]
+        assert 1 < len(alive) < len(groups), alive
+        # The worker takes the name of one group, so that its own coordinator stays up.
+        with mirror(home, source, target, f"B.group.id = {alive.pop()}"):
+            target.wait_for_commit(alive[0], "A.t", 100)
+            brokers.nodes[2].kill()
+            for offset in (600, 1000):
+                for group in groups:
+                    source.commit(group, "t", offset)
+                for group in alive:
+                    assert target.wait_for_commit(group, "A.t", offset - 300) <= offset
+
+
+def source_down(home: pathlib.Path) -> None:
+    """The last checkpoint is committed in the target before its interval has passed."""
+    with Dev(SETTINGS) as broker, cluster() as target:
+        source = Side(broker.bootstrap)
+        source.create("t")
+        source.write("t", range(1000))
+        with mirror(home, source, target, "emit.checkpoints.enabled = false"):
+            wait_for("the syncs are written", lambda: source.end("mm2-offset-syncs.B.internal") > 10, PATIENCE, KafkaException)
+        source.commit("g", "t", 200)
+        with mirror(home, source, target, "sync.group.offsets.interval.seconds = 3600", "admin.timeout.ms = 5000"):
+            first = target.wait_for_commit("g", "A.t", 100)
+            source.commit("g", "t", 1000)
+            wait_for("there is a second checkpoint", lambda: target.end("A.checkpoints.internal") > 1, PATIENCE)
+            assert target.committed("g", "A.t") == first
+            broker.stop()
+            assert target.wait_for_commit("g", "A.t", 900) <= 1000
+
+
 def large_records(home: pathlib.Path) -> None:
     """A record that both topics accept is copied (Strimzi's issues 5933 and 11037)."""
     with cluster() as source, cluster() as target:
@@ -138,6 +186,15 @@ def old_timestamps(home: pathlib.Path) -> None:
             changed.result()
         with mirror(home, source, target):
             target.wait_for_last("A.t", "old")
+
+
+def future_timestamps(home: pathlib.Path) -> None:
+    """The copy accepts records that are further ahead than the default allows, as the original does."""
+    with cluster() as source, cluster() as target:
+        source.create("t", {"message.timestamp.after.max.ms": "86400000"})
+        source.write("t", ["ahead"], int(time.time() + 7200) * 1000)
+        with mirror(home, source, target):
+            target.wait_for_last("A.t", "ahead")
 
 
 def empty_partition(home: pathlib.Path) -> None:
@@ -196,7 +253,8 @@ def new_target(home: pathlib.Path) -> None:
                 assert offset <= 50, f"the group skips from record 550 to {offset + 500}"
 
 
-CASES = (one_coordinator_down, large_records, old_timestamps, empty_partition, deleted_copy, new_target)
+CASES = (one_coordinator_down, target_coordinator_down, source_down, large_records, old_timestamps, future_timestamps,
+         empty_partition, deleted_copy, new_target)
 
 if __name__ == "__main__":
     for case in CASES:

@@ -1,11 +1,13 @@
-"""A worker with the source and checkpoint connectors shows their metrics."""
+"""A worker with the source and checkpoint connectors shows their metrics, and so does the listener of `mirror-maker`."""
+import itertools
+import json
 import os
 import pathlib
 import subprocess
 import tempfile
 import urllib.request
 
-from incidents import Side, cluster
+from incidents import Side, cluster, mirror
 from nodes import free_port
 from wait import wait_for
 
@@ -13,7 +15,7 @@ BYTES = "org.apache.kafka.connect.converters.ByteArrayConverter"
 SOURCE, CHECKPOINT = (f"kafka_connect_mirror_mirror{kind}connector" for kind in ("source", "checkpoint"))
 
 
-def main(home: pathlib.Path, source: Side, target: Side) -> None:
+def in_worker(home: pathlib.Path, source: Side, target: Side) -> None:
     source.create("t")
     source.write("t", ["four"] * 500)
     source.commit("g", "t", 500)
@@ -44,7 +46,28 @@ def main(home: pathlib.Path, source: Side, target: Side) -> None:
             process.terminate()
 
 
+def dedicated(home: pathlib.Path, source: Side, target: Side) -> None:
+    address = f"127.0.0.1:{free_port()}"
+
+    def get(path: str) -> str:
+        with urllib.request.urlopen(f"http://{address}{path}", timeout=60) as response:
+            return str(response.read().decode())
+
+    with mirror(home, source, target, f"klamm.connect.metrics.listener = {address}", "B->A.emit.heartbeats.enabled = true"):
+        wait_for("all flows are healthy", lambda: bool(get("/health")), retried=OSError)
+        assert {flow: health["status"] for flow, health in json.loads(get("/health")).items()} == {"A->B": "healthy", "B->A": "healthy"}
+        wait_for("the records are counted", lambda: any(
+            line.startswith(f'{SOURCE}_record_count{{flow="A->B",') and line.endswith(" 500") for line in get("/metrics").splitlines()))
+        lines = get("/metrics").splitlines()
+        series = [line.rsplit(" ", 1)[0] for line in lines if not line.startswith("#")]
+        families = [name for name, _ in itertools.groupby(one.split("{")[0] for one in series)]
+        assert families == [line.split()[2] for line in lines if line.startswith("# TYPE")]
+        assert len(set(series)) == len(series) and len(set(families)) == len(families)
+        assert {f'kafka_connect_worker_task_count{{flow="{flow}"}}' for flow in ("A->B", "B->A")} <= set(series)
+
+
 if __name__ == "__main__":
     with tempfile.TemporaryDirectory(prefix="klamm-mirror-") as folder, cluster() as first, cluster() as second:
-        main(pathlib.Path(folder), first, second)
+        in_worker(pathlib.Path(folder), first, second)
+        dedicated(pathlib.Path(folder), first, second)
     print("the metrics are shown", flush=True)

@@ -14,7 +14,7 @@ use super::views::{Views, empty, respond};
 use super::{connectors, internal, plugins, server};
 use crate::brokers::Brokers;
 use crate::herder::Herder;
-use crate::options::{Access, Rights};
+use crate::options::{Access, LocalApi, Rights};
 use crate::peers::{self, Call, REQUEST_TIME_MAX, encode_segment};
 use crate::refusal::Refusal;
 use crate::settings::{HEARTBEAT_INTERVAL, SESSION_TIMEOUT, SYNC_TIMEOUT};
@@ -55,6 +55,15 @@ impl Api {
             browser: BrowserRules::new(settings)?,
             brokers,
         })
+    }
+
+    /// Lets the program send requests without a listener.
+    pub fn offer(self: &Rc<Api>, local: &LocalApi) {
+        let (api, scope) = (self.clone(), Scope { has_main: true, has_admin: false });
+        let _ = local.set(Box::new(move |request| {
+            let api = api.clone();
+            Box::pin(async move { api.respond(request, scope).await })
+        }));
     }
 
     pub async fn respond(&self, request: Request, scope: Scope) -> Response {

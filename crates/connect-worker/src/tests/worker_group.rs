@@ -175,7 +175,8 @@ fn dedicated_workers_need_no_listener() {
     let (name, file) = group("dedicated", &[EXACTLY_ONCE]);
     let start = async |tasks: u32| {
         let text = json!({"name": name, "connector.class": "Counter", "tasks.max": tasks}).to_string();
-        let mode = Mode::Dedicated { connectors: vec![NewConnector::from_json(text.as_bytes()).unwrap()] };
+        let connectors = vec![NewConnector::from_json(text.as_bytes()).unwrap()];
+        let mode = Mode::Dedicated { connectors, api: Default::default() };
         Running::try_start(mode, &file, plugins::all()).await.unwrap()
     };
     let runs =

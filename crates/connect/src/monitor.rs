@@ -1,0 +1,136 @@
+//! The optional listener of `klamm-connect mirror-maker`: the metrics and the health of all its flows.
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use klamm_connect_worker::LocalApi;
+use klamm_http::{Request, Response, Status};
+use serde_json::{Map, Value};
+use tokio::net::TcpListener;
+use tokio::task::spawn_local;
+use tracing::info;
+
+pub const LISTENER: &str = "klamm.connect.metrics.listener";
+
+/// The listener, before it is bound.
+pub struct Monitor {
+    /// `HOST:PORT`
+    pub address: String,
+    /// The name and the worker of each flow.
+    pub flows: Vec<(String, LocalApi)>,
+}
+
+impl Monitor {
+    /// Accepts connections until the runtime ends. The error is a whole line.
+    pub async fn start(self) -> Result<(), String> {
+        let Monitor { address, flows } = self;
+        let unbound = |error| format!("cannot listen on {address}: {error}; set {LISTENER}=HOST:PORT");
+        let socket = TcpListener::bind(&address).await.map_err(unbound)?;
+        info!("the metrics are at http://{}/metrics", socket.local_addr().map_err(unbound)?);
+        let options = klamm_http::Options::new(address.rsplit_once(':').unwrap_or_default().0);
+        let handler = async move |request: Request| respond(&flows, request).await;
+        spawn_local(klamm_http::serve(socket, Rc::new(options), Rc::new(handler)));
+        Ok(())
+    }
+}
+
+async fn respond(flows: &[(String, LocalApi)], request: Request) -> Response {
+    let combine = match request.head.path.as_str() {
+        "/metrics" => metrics,
+        "/health" => health,
+        _ => return Response::text(Status::NotFound, "This listener has only /metrics and /health."),
+    };
+    // A worker may wait for its brokers or its group, so all are asked at once.
+    let ask = |api: &LocalApi| Some(spawn_local(api.get()?(Request::new(request.head.clone(), ""))));
+    let mut answers = Vec::new();
+    for (name, asked) in Vec::from_iter(flows.iter().map(|(name, api)| (name.as_str(), ask(api)))) {
+        let answer = if let Some(asked) = asked { asked.await.ok() } else { None };
+        answers.push((name, answer.unwrap_or_else(|| Response::text(Status::ServiceUnavailable, ""))));
+    }
+    combine(&answers)
+}
+
+fn health(answers: &[(&str, Response)]) -> Response {
+    let is_healthy = answers.iter().all(|(_, answer)| answer.status == Status::Ok);
+    let mut bodies = Map::new();
+    for (flow, answer) in answers {
+        bodies.insert((*flow).to_owned(), serde_json::from_slice(&answer.body).unwrap_or_default());
+    }
+    let status = if is_healthy { Status::Ok } else { Status::ServiceUnavailable };
+    Response::new(status, "application/json", Value::Object(bodies).to_string())
+}
+
+/// Gives each series the label `flow`. Prometheus wants all lines of a name together, after one copy of its comments.
+fn metrics(answers: &[(&str, Response)]) -> Response {
+    let mut families: BTreeMap<String, String> = BTreeMap::new();
+    for (flow, answer) in answers.iter().filter(|(_, answer)| answer.status == Status::Ok) {
+        let flow = flow.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n");
+        let mut comments = String::new();
+        for line in String::from_utf8_lossy(&answer.body).lines() {
+            if line.starts_with('#') {
+                comments.extend([line, "\n"]);
+                continue;
+            }
+            let (name, rest) = line.split_at(line.find(['{', ' ']).unwrap_or_default());
+            let (joint, rest) = rest.strip_prefix('{').map_or(("}", rest), |labels| (",", labels));
+            let family = families.entry(name.to_owned()).or_insert(std::mem::take(&mut comments));
+            family.extend([name, "{flow=\"", &flow, "\"", joint, rest, "\n"]);
+        }
+    }
+    Response::new(
+        Status::Ok,
+        "text/plain; version=0.0.4; charset=utf-8",
+        String::from_iter(families.into_values()),
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use klamm_http::{Head, Method};
+    use tokio::task::LocalSet;
+
+    use super::*;
+
+    /// The response for flows whose workers give these answers.
+    async fn get(path: &str, answers: &[(&str, Status, &'static str)]) -> (u16, String) {
+        let flow = |&(name, status, body): &(&str, Status, &'static str)| {
+            let api = LocalApi::default();
+            api.get_or_init(|| Box::new(move |_| Box::pin(async move { Response::new(status, "", body) })));
+            (name.to_owned(), api)
+        };
+        let head = Head::parse(format!("GET {path} HTTP/1.1\r\nhost: h\r\n\r\n").as_bytes(), &[Method::Get]);
+        let (flows, request) =
+            (Vec::from_iter(answers.iter().map(flow)), Request::new(head.unwrap().unwrap(), ""));
+        let response = LocalSet::new().run_until(respond(&flows, request)).await;
+        (response.status.code(), String::from_utf8(response.body.to_vec()).unwrap())
+    }
+
+    #[tokio::test]
+    async fn the_series_of_flows_differ_by_a_label_and_share_their_comments() {
+        let text = "# HELP a A.\n# TYPE a gauge\na 1\n# TYPE b counter\nb{x=\"{ }\"} 2\n";
+        let answers = [
+            ("A->B", Status::Ok, text),
+            ("\"", Status::Ok, text),
+            ("C->B", Status::ServiceUnavailable, "{}"),
+        ];
+        let expected = r#"# HELP a A.
+# TYPE a gauge
+a{flow="A->B"} 1
+a{flow="\""} 1
+# TYPE b counter
+b{flow="A->B",x="{ }"} 2
+b{flow="\"",x="{ }"} 2
+"#;
+        assert_eq!(get("/metrics", &answers).await, (200, expected.to_owned()));
+    }
+
+    #[tokio::test]
+    async fn health_needs_every_flow_and_no_other_path_reaches_a_worker() {
+        let answers = [("A->B", Status::Ok, "1"), ("B->A", Status::InternalServerError, "2")];
+        assert_eq!(get("/health", &answers[..1]).await, (200, r#"{"A->B":1}"#.to_owned()));
+        assert_eq!(get("/health", &answers).await, (503, r#"{"A->B":1,"B->A":2}"#.to_owned()));
+        for path in ["/", "/connectors", "/metrics/../connectors"] {
+            assert_eq!(get(path, &answers).await.0, 404);
+        }
+    }
+}
