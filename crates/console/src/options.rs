@@ -10,6 +10,7 @@ use klamm_security::sasl::{Identity, Login, Mechanism};
 use klamm_transport::{TlsAcceptor, TlsConnector};
 
 use crate::node::LocalNode;
+use crate::workers::Workers;
 
 pub struct Options {
     /// `host_names` includes the advertised names of the node.
@@ -24,6 +25,7 @@ pub struct Options {
     pub cluster_id: String,
     pub cluster: ClusterAccess,
     pub registry: Option<RegistryAccess>,
+    pub workers: Option<Workers>,
     /// `None` if the console serves every client as the user ANONYMOUS.
     pub logins: Option<Logins>,
     pub accounts: Arc<dyn Accounts>,

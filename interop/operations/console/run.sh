@@ -35,4 +35,5 @@ for argument; do
   if [[ $argument == -* ]]; then options+=("$argument"); else files+=("$interop/operations/console/$argument.test.js"); fi
 done
 ((${#files[@]})) || files=("$interop"/operations/console/*.test.js)
+[[ ${files[*]} != */connectors.test.js* ]] || need_klamm_connect
 exec node --test --test-concurrency=1 --test-reporter=spec "${options[@]}" "${files[@]}"

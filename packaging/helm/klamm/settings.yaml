@@ -146,6 +146,8 @@ klamm.connection.max.requests.in.flight: {kind: INT, min: 1}
 klamm.connection.max.unsent.bytes: {kind: INT, min: 1}
 klamm.console.allow.anonymous: {kind: BOOLEAN}
 klamm.console.allow.anonymous.changes: {kind: BOOLEAN}
+klamm.console.connect.properties.file: {kind: STRING}
+klamm.console.connect.url: {kind: LIST}
 klamm.console.host.names: {kind: LIST}
 klamm.console.listener: {kind: STRING}
 klamm.console.read.only: {kind: BOOLEAN}

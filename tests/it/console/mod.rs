@@ -6,6 +6,7 @@ mod harness;
 
 mod access;
 mod cluster;
+mod connectors;
 mod groups;
 mod guards;
 mod listener;

@@ -14,7 +14,7 @@ use std::sync::Arc;
 use klamm_client_core::Address;
 use klamm_config::Settings;
 use klamm_config::settings::{ConsoleSettings, Endpoint, HttpListener, RegistrySettings};
-use klamm_console::{ClusterAccess, Console, Logins, Options, RegistryAccess};
+use klamm_console::{ClusterAccess, Console, Logins, Options, RegistryAccess, Workers};
 use klamm_node::Services;
 use klamm_security::sasl::Mechanism;
 use klamm_server::OsRng;
@@ -33,24 +33,26 @@ use node::LocalView;
 
 const LOGGER: &str = "klamm_console";
 
-/// The sockets of a node's console, and the broker's listener to which it connects; empty without a console.
-pub struct BoundConsole(Option<(Vec<TcpListener>, Endpoint)>);
+/// The sockets of a node's console, and the broker's listener and the workers to which it connects; empty without a
+/// console.
+pub struct BoundConsole(Option<(Vec<TcpListener>, Endpoint, Option<Workers>)>);
 
 impl BoundConsole {
     /// Listens, and sets the port that the system chose. Clients wait until the start.
     ///
     /// # Errors
-    /// The address cannot be bound, or users could not log in.
+    /// The address cannot be bound, users could not log in, or the file for Kafka Connect cannot be used.
     pub fn bind(settings: &mut Settings) -> Result<BoundConsole, ServerFault> {
         let client_listener = client_listener(settings).map_err(ServerFault::Security)?;
         let Some((own, client_listener)) = settings.console.listener.as_ref().zip(client_listener) else {
             return Ok(BoundConsole(None));
         };
+        let workers = Workers::load(&settings.console).map_err(ServerFault::Security)?;
         logging::keep_recent();
         let failed = |fault| ServerFault::Listener { name: ConsoleSettings::LISTENER.to_owned(), fault };
         let bound = bind(&own.host, own.port).map_err(failed)?;
         settings.set_console_port(bound.port);
-        Ok(BoundConsole(Some((bound.listen(BACKLOG).map_err(failed)?, client_listener))))
+        Ok(BoundConsole(Some((bound.listen(BACKLOG).map_err(failed)?, client_listener, workers))))
     }
 
     /// # Errors
@@ -61,7 +63,8 @@ impl BoundConsole {
         security: &NodeSecurity,
         observed: Arc<Observed>,
     ) -> Result<Option<Console>, ServerFault> {
-        let Some(((sockets, endpoint), listener)) = self.0.zip(settings.console.listener.clone()) else {
+        let Some(((sockets, endpoint, workers), listener)) = self.0.zip(settings.console.listener.clone())
+        else {
             return Ok(None);
         };
         let (name, node, clock) = (ConsoleSettings::LISTENER_NAME, &observed.work.node, observed.work.clock);
@@ -81,6 +84,7 @@ impl BoundConsole {
                 tls: security.connector_of(&endpoint.name),
             },
             registry: registry(settings, security, &endpoint),
+            workers,
             logins: logins(&endpoint, security)?,
             accounts: Arc::new(NodeAccounts(LocalBroker {
                 node: node.clone(),
@@ -138,7 +142,7 @@ fn logins(
     Ok(Some(Logins { mechanisms }))
 }
 
-fn announce(Options { listener, settings, .. }: &Options) {
+fn announce(Options { listener, settings, workers, .. }: &Options) {
     info!(target: LOGGER, "the console is at {listener}");
     if settings.allows_anonymous && !settings.is_for_development {
         let what = if settings.is_read_only {
@@ -150,5 +154,12 @@ fn announce(Options { listener, settings, .. }: &Options) {
     }
     if !listener.is_https && !listener.is_loopback() {
         warn!(target: LOGGER, "passwords, tokens and records pass to and from the console unencrypted; use https");
+    }
+    let is_plain = |url: &&String| {
+        url.starts_with("http://") && !HttpListener::parse(url).is_some_and(|it| it.is_loopback())
+    };
+    let has_login = workers.as_ref().is_some_and(Workers::has_login);
+    if let Some(url) = settings.connect_urls.iter().find(is_plain).filter(|_| has_login) {
+        warn!(target: LOGGER, "the console's login passes to {url} unencrypted; use https");
     }
 }

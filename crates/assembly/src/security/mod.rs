@@ -48,6 +48,7 @@ pub fn check_security(settings: &Settings) -> Vec<String> {
         certificates.iter().filter_map(|loaded| loaded.as_ref().err().cloned()).collect();
     let uses_tls = !certificates.is_empty() || sasl.as_ref().is_ok_and(Sasl::has_issuers);
     faults.extend(java_options::refusals(&java_options::variables(), uses_tls));
+    faults.extend(klamm_console::Workers::load(&settings.console).err());
     match sasl {
         Ok(sasl) => faults.extend(caller(settings, &[], &sasl).err()),
         Err(fault) => faults.push(fault.to_string()),

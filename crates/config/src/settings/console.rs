@@ -18,6 +18,10 @@ const NO_ADDRESS: Refusal = Refusal {
 };
 const NO_HOST: Refusal =
     Refusal { reason: "it is not a list of host names", advice: "write it as kafka.example.com,kafka" };
+const NO_WORKERS: Refusal = Refusal {
+    reason: "it is not a list of http or https URLs without a login and a query",
+    advice: "write it as http://connect-1:8083,http://connect-2:8083; a login belongs in the file that klamm.console.connect.properties.file names",
+};
 const NO_BROKER: Refusal = Refusal { reason: "this node is not a broker", advice: "set it on the brokers" };
 const NO_USERS: Refusal = Refusal {
     reason: "users log in to the console with SASL, and no listener of the broker has it",
@@ -46,6 +50,10 @@ pub struct ConsoleSettings {
     pub allows_anonymous: bool,
     /// Set by `klamm dev`, whose console on loopback is open without a warning.
     pub is_for_development: bool,
+    /// URLs of the workers of a Kafka Connect cluster, without a `/` at the end; may be empty.
+    pub connect_urls: Vec<String>,
+    /// The path of the client properties for these workers; may be empty.
+    pub connect_file: String,
 }
 
 impl ConsoleSettings {
@@ -53,6 +61,8 @@ impl ConsoleSettings {
     pub const LISTENER: &str = "klamm.console.listener";
     pub const ANONYMOUS: &str = "klamm.console.allow.anonymous";
     pub const ANONYMOUS_CHANGES: &str = "klamm.console.allow.anonymous.changes";
+    pub const CONNECT_URL: &str = "klamm.console.connect.url";
+    pub const CONNECT_FILE: &str = "klamm.console.connect.properties.file";
     /// The name by which `listener.name.` gives the console its own `ssl.*` settings.
     pub const LISTENER_NAME: &str = "KLAMM_CONSOLE";
     /// The protocol of a broker's listener that `https` corresponds to.
@@ -64,6 +74,8 @@ impl ConsoleSettings {
         let host_names: Option<_> = names.map(|name| host_name(name)).collect();
         let allows_anonymous = values.boolean(ConsoleSettings::ANONYMOUS);
         let lifetime_ms = values.int("klamm.console.session.lifetime.ms");
+        let urls = values.list(ConsoleSettings::CONNECT_URL).iter().filter(|url| !url.is_empty());
+        let connect_urls: Option<_> = urls.map(|url| worker_url(url)).collect();
         Ok(ConsoleSettings {
             listener: listener(text(ConsoleSettings::LISTENER))?,
             is_read_only: values.boolean("klamm.console.read.only")
@@ -73,6 +85,9 @@ impl ConsoleSettings {
             session_lifetime: Duration::from_millis(lifetime_ms.unsigned_abs().into()),
             allows_anonymous,
             is_for_development: false,
+            connect_urls: connect_urls
+                .ok_or(ConfigFault::Refused { name: ConsoleSettings::CONNECT_URL, refusal: NO_WORKERS })?,
+            connect_file: text(ConsoleSettings::CONNECT_FILE).to_owned(),
         })
     }
 
@@ -142,6 +157,14 @@ fn host_name(text: &str) -> Option<String> {
     (!host.is_empty() && host.chars().all(is_host_char)).then_some(host)
 }
 
+/// Checks the URL of a worker. It must not contain a login, because clients can read the setting.
+fn worker_url(text: &str) -> Option<String> {
+    let url = text.trim_end_matches('/');
+    let rest = url.strip_prefix("http://").or_else(|| url.strip_prefix("https://"))?;
+    let is_plain = rest.chars().all(|c| is_host_char(c) || matches!(c, '[' | ']' | '/' | '~'));
+    (is_plain && !rest.starts_with(['/', ':'])).then(|| url.to_owned())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -161,5 +184,13 @@ mod tests {
             assert_eq!(host_name(text).as_deref(), Some("kafka.example"));
         }
         assert_eq!((host_name("*.example"), host_name("https://a/b")), (None, None));
+    }
+
+    #[test]
+    fn the_url_of_a_worker_has_no_login() {
+        assert_eq!(worker_url("https://[::1]:8083/connect/").as_deref(), Some("https://[::1]:8083/connect"));
+        for text in ["connect:8083", "http://", "http://:8083", "http://ann:secret@a:8083", "http://a?b"] {
+            assert_eq!(worker_url(text), None, "{text}");
+        }
     }
 }

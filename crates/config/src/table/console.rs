@@ -16,4 +16,8 @@ pub(super) const ROWS: &[Definition] = &[
     int("klamm.console.session.lifetime.ms", 43_200_000)
         .at_least(1)
         .works("Maximum time from a login to the console until the user must log in again."),
+    list("klamm.console.connect.url", "")
+        .works("URLs of workers of one Kafka Connect cluster, whose connectors the console shows and changes."),
+    string("klamm.console.connect.properties.file", "")
+        .works("File with the login and the TLS settings that the console uses for the workers of Kafka Connect."),
 ];

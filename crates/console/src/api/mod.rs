@@ -4,6 +4,7 @@ mod access;
 mod balance;
 mod cluster;
 mod configs;
+mod connectors;
 mod groups;
 mod reassignments;
 mod records;
@@ -18,6 +19,7 @@ pub fn routes() -> Routes {
     let mut api = Routes::default();
     access::routes(&mut api);
     schemas::routes(&mut api);
+    connectors::routes(&mut api);
     session::routes(&mut api);
     cluster::routes(&mut api);
     groups::routes(&mut api);

@@ -35,6 +35,8 @@ struct Session {
     version: &'static str,
     /// Whether the node has a Schema Registry.
     has_registry: bool,
+    /// Whether the console knows a Kafka Connect cluster.
+    has_connect: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Serialize, JsonSchema)]
@@ -93,6 +95,7 @@ fn session(Context { options, .. }: &Context, user: Option<&User>) -> Session {
         cluster_id: options.cluster_id.clone(),
         version: env!("CARGO_PKG_VERSION"),
         has_registry: options.registry.is_some(),
+        has_connect: options.workers.is_some(),
     }
 }
 

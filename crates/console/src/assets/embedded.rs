@@ -14,6 +14,7 @@ const FILES: &[(&str, &[u8])] = files! {
     "pages/access/" ["access.js" "acl-check.js" "acl-create.js" "acl-delete.js" "acls.js" "quota-dialogs.js"
         "quotas.js" "terms.js" "topic-tab.js" "user-dialogs.js" "users.js"]
     "pages/config/" ["dialogs.js" "view.js"]
+    "pages/connectors/" ["connector.js" "connectors.css" "dialogs.js" "list.js" "settings.js" "terms.js"]
     "pages/groups/" ["cells.js" "dialogs.js" "group.js" "lag.js" "list.js" "queue.js" "reset.js" "tables.js"
         "topic-tab.js"]
     "pages/overview/" ["activity.js" "logs.js" "node.js" "overview.css" "overview.js" "shared.js"]

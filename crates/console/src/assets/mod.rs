@@ -13,7 +13,7 @@ use klamm_http::{Head, Method, Response, Status};
 /// The file for the URLs of all pages.
 const INDEX: &str = "index.html";
 /// The first segments of pages whose URLs contain names, and so may end like the name of a file.
-const PAGES_WITH_NAMES: [&str; 5] = ["topics", "groups", "schemas", "access", "transactions"];
+const PAGES_WITH_NAMES: [&str; 6] = ["topics", "groups", "schemas", "connectors", "access", "transactions"];
 
 pub fn respond(head: &Head) -> Response {
     if !matches!(head.method, Method::Get | Method::Head) {

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use klamm_client_core::Cluster;
 use klamm_client_core::registry::Registry;
+use klamm_operations::cluster::permissions::Permissions;
 use klamm_operations::{Fault, Result};
 use serde::de::DeserializeOwned;
 
@@ -13,6 +14,10 @@ use crate::access::{RECHECK_INTERVAL, Sender};
 use crate::context::Context;
 use crate::node::LocalNode;
 use crate::user::User;
+use crate::workers::Workers;
+
+/// Maximum time for which a permission outlasts its ACL.
+const PERMISSIONS_MAX_AGE: Duration = Duration::from_secs(4);
 
 /// An authenticated request, or any request if the console needs no login.
 #[derive(Clone)]
@@ -31,6 +36,25 @@ impl Call {
     /// The Schema Registry of the node, with the user's credentials.
     pub fn registry(&self) -> Option<&Registry> {
         self.user.registry.as_ref()
+    }
+
+    /// The workers of Kafka Connect. They do not check the user's permissions, so the handler must.
+    pub fn workers(&self) -> Option<&Workers> {
+        self.context.options.workers.as_ref()
+    }
+
+    /// The user's permissions on the cluster.
+    ///
+    /// # Errors
+    /// No broker responds.
+    pub async fn permissions(&self) -> Result<Permissions> {
+        let load = Permissions::of(self.cluster());
+        Ok(*self.cached("cluster/permissions", PERMISSIONS_MAX_AGE, load).await?)
+    }
+
+    /// Whether the console refuses all changes.
+    pub fn is_read_only(&self) -> bool {
+        self.context.options.settings.is_read_only
     }
 
     /// `None` in a console without logins.

@@ -21,6 +21,7 @@ import { withQuery } from './url.js';
  * @property {string} cluster_id
  * @property {string} version
  * @property {boolean} has_registry
+ * @property {boolean} has_connect
  */
 
 /** Filled before any page is drawn. */

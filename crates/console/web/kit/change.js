@@ -28,8 +28,10 @@ import { faultNotice, toast } from './states.js';
  * @property {Content} title
  * @property {string} submit The text of the button.
  * @property {Content} [description]
- * @property {Content | ((values: Values) => Content)} [fields] A function is drawn again after each input, at first
- *   without values. After changing controls by script, dispatch an `input` event that bubbles.
+ * @property {Content | ((values: Values, fault?: Error) => Content)} [fields] A function is drawn again after each input,
+ *   at first without values. After changing controls by script, dispatch an `input` event that bubbles.
+ * @property {boolean} [manual] For a dry run that must not get half-typed values: it runs only when the user asks for
+ *   it. Its fault stays until the next one, and `fields` gets it.
  * @property {(values: Values) => Request | null | Promise<Request | null>} request `null` while the form is incomplete.
  *   The message of an error that it throws is shown.
  * @property {(outcome: any, values: Values) => Content} [preview]
@@ -48,7 +50,7 @@ export function changeDialog(options) {
 }
 
 class ChangeDialog {
-  /** @type {'incomplete' | 'checking' | 'checked' | 'failed' | 'applying'} */ state = 'checking';
+  /** @type {'incomplete' | 'unchecked' | 'checking' | 'checked' | 'failed' | 'applying'} */ state = 'checking';
   /** It stays visible, dimmed, while the next one loads. @type {Preview | undefined} */ preview;
   /** @type {any} */ fault;
   typed = '';
@@ -64,6 +66,7 @@ class ChangeDialog {
     const onsubmit = (/** @type {Event} */ event) => {
       event.preventDefault();
       if (this.canApply()) this.apply();
+      else if (this.needsCheck()) this.checkNow();
     };
     const body = h('div', { class: 'dialog-body stack' }, options.description && h('div', { class: 'muted' }, options.description), this.fields, this.result);
     this.form = h('form', { onsubmit, novalidate: true }, body, this.footer);
@@ -77,27 +80,41 @@ class ChangeDialog {
     this.drawFields();
     this.draw();
     /** @type {HTMLElement | null} */ (this.form.querySelector('[autofocus]') ?? this.form.querySelector('input, select, textarea'))?.focus();
-    this.check();
+    if (this.options.manual) this.enter('unchecked');
+    else this.check();
   }
 
   drawFields() {
     const { fields } = this.options;
-    if (typeof fields === 'function') patch(this.fields, () => fields(readForm(this.fields)));
+    if (typeof fields === 'function') patch(this.fields, () => fields(readForm(this.fields), this.fault));
     else if (!this.fields.firstChild) this.fields.append(...h('div', null, fields).childNodes);
   }
 
   edited() {
     this.dryRun.abort();
+    if (this.options.manual) return this.enter('unchecked', this.fault);
     this.drawFields();
     this.enter('checking');
     this.checkSoon();
+  }
+
+  needsCheck() {
+    return !!this.options.manual && (this.state === 'unchecked' || this.state === 'failed');
+  }
+
+  async checkNow() {
+    if (!this.form.reportValidity()) return;
+    this.enter('checking');
+    await this.check();
+    (this.fields.querySelector('[aria-invalid=true]') ?? this.result).scrollIntoView({ block: 'nearest' });
   }
 
   /** @param {ChangeDialog['state']} state @param {unknown} [fault] */
   enter(state, fault) {
     this.state = state;
     this.fault = fault;
-    if (state === 'incomplete' || state === 'failed') this.preview = undefined;
+    if (state === 'incomplete' || state === 'unchecked' || state === 'failed') this.preview = undefined;
+    if (this.options.manual) this.drawFields();
     this.draw();
   }
 
@@ -144,7 +161,7 @@ class ChangeDialog {
   }
 
   draw() {
-    const { submit, confirm, danger = confirm !== undefined } = this.options;
+    const { submit, confirm, manual, danger = confirm !== undefined } = this.options;
     const isBusy = this.state === 'checking' || this.state === 'applying';
     this.fields.disabled = this.state === 'applying';
     patch(this.result, () => [
@@ -154,15 +171,17 @@ class ChangeDialog {
     ]);
     patch(this.footer, () => [
       isBusy && h('span', { class: 'spinner' }),
-      this.state === 'failed' && button('Check again', () => this.edited(), { kind: 'quiet', key: 'again' }),
+      this.state === 'failed' && !manual && button('Check again', () => this.edited(), { kind: 'quiet', key: 'again' }),
       button('Cancel', this.dialog.close, { key: 'cancel' }),
+      manual && button('Check', () => this.needsCheck() && this.checkNow(), { key: 'check', 'aria-disabled': !this.needsCheck() }),
       button(submit, null, { type: 'submit', kind: 'primary', class: ['button primary', danger && 'danger'], 'aria-disabled': !this.canApply() }),
     ]);
   }
 
   drawPreview() {
     if (this.state === 'failed') return null;
-    if (!this.preview) return h('p', { class: 'preview-pending' }, 'The preview and the equivalent command appear here.');
+    const when = this.options.manual ? ' after the check' : '';
+    if (!this.preview) return h('p', { class: 'preview-pending' }, `The preview and the equivalent command appear here${when}.`);
     const outcome = this.options.preview?.(this.preview.outcome, this.preview.values);
     return h('div', { class: 'preview stack', key: 'preview', 'aria-busy': this.state === 'checking' },
       outcome && h('div', { class: 'stack', key: 'outcome' }, h('h3', { class: 'label' }, 'Preview'), outcome),

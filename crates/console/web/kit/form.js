@@ -74,6 +74,8 @@ export function radios(label, { name, value: chosen }, choices) {
  * @property {string} item What a row is, such as `header`.
  * @property {[string, string][]} [pairs] The rows at first.
  * @property {string[]} [keys] Suggestions.
+ * @property {string[]} [needed] Each of these names gets an empty row once, unless it has a row.
+ * @property {(key: string) => { hint?: Content, error?: Content }} [explain] The texts below the row with this name.
  */
 
 /** @type {WeakMap<Element, () => [string, unknown]>} */
@@ -81,9 +83,10 @@ const readers = new WeakMap();
 
 const pairsWidget = widget((host) => {
   /** @type {PairsOptions} */ let options;
-  /** @type {{ id: string, pair: string[] }[]} */ let rows;
+  /** @type {{ id: string, pair: string[], hasLines: boolean }[]} */ let rows;
   const list = uniqueId();
-  const newRow = (pair = ['', '']) => ({ id: uniqueId(), pair: [...pair] });
+  const offered = new Set();
+  const newRow = (pair = ['', '']) => ({ id: uniqueId(), pair: [...pair], hasLines: /[\r\n]/.test(pair[1]) });
 
   /** @param {typeof rows} changed @param {string} focus */
   function setRows(changed, focus) {
@@ -95,12 +98,16 @@ const pairsWidget = widget((host) => {
 
   /** @param {typeof rows[0]} row @param {number} index */
   function drawRow(row, index) {
-    const inputs = ['Name', 'Value'].map((part, side) => input({
+    const { hint, error } = options.explain?.(row.pair[0]) ?? {};
+    const note = (hint || error) && h('div', { class: 'hint', id: row.id }, error && h('p', { class: 'tone-danger' }, error), hint);
+    // An `input` drops line ends.
+    const inputs = ['Name', 'Value'].map((part, side) => (side && row.hasLines ? textarea : input)({
       'aria-label': `${part} of ${options.item} ${index + 1}`, placeholder: part, value: row.pair[side], list: side ? null : list,
+      'aria-describedby': note ? row.id : null, 'aria-invalid': side && error ? true : null,
       oninput: (/** @type {any} */ event) => (row.pair[side] = event.target.value),
     }));
     const remove = () => setRows(rows.filter((other) => other !== row), 'button');
-    return h('div', { class: 'pair', key: row.id }, inputs, iconButton('close', `Remove ${options.item} ${index + 1}`, remove));
+    return h('div', { class: 'pair', key: row.id }, inputs, iconButton('close', `Remove ${options.item} ${index + 1}`, remove), note);
   }
 
   const add = () => setRows([...rows, newRow()], '.pair > :first-child');
@@ -110,6 +117,10 @@ const pairsWidget = widget((host) => {
   return (/** @type {PairsOptions} */ latest) => {
     options = latest;
     rows ??= (options.pairs ?? []).map((pair) => newRow(pair));
+    for (const key of options.needed ?? []) {
+      if (!offered.has(key) && rows.every((row) => row.pair[0].trim() !== key)) rows.push(newRow([key, '']));
+      offered.add(key);
+    }
     draw();
   };
 });

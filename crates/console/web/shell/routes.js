@@ -25,6 +25,9 @@ export const ROUTES = [
   { path: '/schemas', module: 'schemas/list.js', css: ['schemas/schemas.css'] },
   { path: '/schemas/:subject', module: 'schemas/subject.js', css: ['schemas/schemas.css'] },
 
+  { path: '/connectors', module: 'connectors/list.js', css: ['connectors/connectors.css'] },
+  { path: '/connectors/:name/:tab?', module: 'connectors/connector.js', css: ['connectors/connectors.css'] },
+
   { path: '/access/:tab?', module: 'access/access.js' },
 ];
 
@@ -34,6 +37,7 @@ export const SECTIONS = [
   { label: 'Topics', href: '/topics', icon: 'topic', matches: /^\/topics/ },
   { label: 'Groups', href: '/groups', icon: 'group', matches: /^\/groups/ },
   { label: 'Schemas', href: '/schemas', icon: 'schema', matches: /^\/schemas/ },
+  { label: 'Connectors', href: '/connectors', icon: 'plug', matches: /^\/connectors/ },
   { label: 'Access', href: '/access/acls', icon: 'lock', matches: /^\/access/ },
   { label: 'Transactions', href: '/transactions', icon: 'transaction', matches: /^\/transactions/ },
   { label: 'Reassignments', href: '/reassignments', icon: 'move', matches: /^\/reassignments/ },

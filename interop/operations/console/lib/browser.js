@@ -65,7 +65,7 @@ export async function applyChange(page) {
   const command = await dialog.getByRole('group', { name: 'Command', exact: true }).textContent();
   await submit.click();
   await dialog.waitFor({ state: 'detached' });
-  const target = / (?:-b |--registry https?:\/\/)localhost:\d+/;
+  const target = / (?:-b |--(?:registry|connect-url) https?:\/\/)localhost:\d+/;
   if (!target.test(command) && !command.startsWith('klamm example')) throw new Error(`the command names no cluster: ${command}`);
   return command.replace(target, '');
 }

@@ -10,7 +10,8 @@ export const PAGES = [
   '/', '/nodes/1', '/nodes/1/activity', '/nodes/1/settings', '/nodes/1/loggers',
   '/topics', '/topics/orders/records', '/topics/orders/partitions', '/topics/orders/config',
   '/topics/orders/consumers', '/topics/orders/access', '/groups', '/groups/billing', '/groups/billing/members', '/groups/billing/config',
-  '/schemas', '/schemas/shipments-value', '/access/acls', '/access/users', '/access/quotas', '/transactions', '/transactions/checkout-1',
+  '/schemas', '/schemas/shipments-value', '/connectors',
+  '/access/acls', '/access/users', '/access/quotas', '/transactions', '/transactions/checkout-1',
   '/transactions?view=hanging', '/transactions?view=producers', '/reassignments', '/logs', '/topics/absent', '/absent',
 ];
 

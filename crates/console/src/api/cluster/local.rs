@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use klamm_operations::Result;
-use klamm_operations::cluster::permissions::Permissions;
 use klamm_operations::page::Search;
 use klamm_security::acl::Operation;
 use schemars::JsonSchema;
@@ -12,8 +11,6 @@ use serde::{Deserialize, Serialize};
 use crate::node::{Activity, LogLevel, LogLine, NodeHistory};
 use crate::routing::Call;
 
-/// Maximum time for which a permission outlasts its ACL.
-const PERMISSIONS_MAX_AGE: Duration = Duration::from_secs(4);
 const ACTIVITY_MAX_AGE: Duration = Duration::from_secs(2);
 
 #[derive(Default, Deserialize, JsonSchema)]
@@ -36,9 +33,7 @@ pub struct LogLines {
 }
 
 pub async fn check(call: &Call, operation: Operation, subject: &str) -> Result<()> {
-    let permissions =
-        call.cached("cluster/permissions", PERMISSIONS_MAX_AGE, Permissions::of(call.cluster()));
-    permissions.await?.check(operation, subject)
+    call.permissions().await?.check(operation, subject)
 }
 
 pub async fn history(call: Call, (): ()) -> Result<NodeHistory> {

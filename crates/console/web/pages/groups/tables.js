@@ -52,7 +52,7 @@ function offsetCell({ topic, partition, offset, outside, lag }) {
 const ownerCell = (member) => (member ? h('span', { title: member.member_id }, name(memberName(member)), ' ', h('span', { class: 'muted' }, name(member.host))) : MISSING);
 
 /** @param {any} group */
-function partitionTable(group) {
+export function partitionTable(group) {
   const members = new Map(group.members?.map((/** @type {any} */ member) => [member.member_id, member]));
   const rows = group.topics.flatMap((/** @type {any} */ topic) =>
     topic.partitions.map((/** @type {any} */ at) => ({ ...at, topic: topic.name, member: members.get(at.member_id) })));
