@@ -3,13 +3,20 @@
 use klamm_connect_api::settings::{Kind, Support};
 use klamm_connect_api::{Properties, Setting};
 
+use super::worker_table::OFFSET_TOPIC;
+
 /// The setting that the unknown property `name` was most likely meant to be.
 ///
 /// Java accepts any name, so this must be nearly certain: the names differ in one letter at most, besides case and separators
 /// (two letters would turn `min` into `max`), and the setting has an effect and is not set.
 pub fn meant_setting(table: &[Setting], properties: &Properties, name: &str) -> Option<String> {
-    let has_effect =
-        |row: &&Setting| !row.is_internal && matches!(row.support, Support::Full | Support::Only(_));
+    // Files of connectors often repeat this setting of the worker, and `offsets.storage.topic` has another meaning.
+    if name == OFFSET_TOPIC.name {
+        return None;
+    }
+    let is_candidate = |row: &&Setting| {
+        !row.is_internal && matches!(row.support, Support::Full | Support::Only(_)) && !is_vague(table, row)
+    };
     let corrected = |row: &Setting, edits| {
         let end = match row.kind {
             Kind::Prefix => name.match_indices('.').nth(row.name.matches('.').count().checked_sub(1)?)?.0 + 1,
@@ -19,7 +26,14 @@ pub fn meant_setting(table: &[Setting], properties: &Properties, name: &str) -> 
         let is_close = is_within(&plain(&name[..end]), &plain(row.name), edits);
         (is_close && !properties.contains_key(&meant)).then_some(meant)
     };
-    (0..=1).find_map(|edits| table.iter().filter(has_effect).find_map(|row| corrected(row, edits)))
+    (0..=1).find_map(|edits| table.iter().filter(is_candidate).find_map(|row| corrected(row, edits)))
+}
+
+/// A prefix of one word is close to other real ones, as `ssl.` is to `sasl.`. That of a list of aliases, such as `transforms.`,
+/// is not.
+fn is_vague(table: &[Setting], row: &Setting) -> bool {
+    let word = row.name.trim_end_matches('.');
+    row.kind == Kind::Prefix && !word.contains('.') && table.iter().all(|other| other.name != word)
 }
 
 /// The class whose name without the package is closest to that of `name`. Each four letters allow one edit, up to three.
@@ -74,6 +88,10 @@ mod tests {
             Setting::string("topic"),
             Setting::int("cache.size").no_effect("it is fixed"),
             Setting::prefix("consumer.override."),
+            Setting::prefix("ssl."),
+            Setting::list("transforms"),
+            Setting::prefix("transforms."),
+            Setting::string("offsets.storage.topic"),
         ];
         let set = Properties::from([("topic".to_owned(), "t".to_owned())]);
         for (name, meant) in [
@@ -87,6 +105,9 @@ mod tests {
             ("cache.sise", None),
             ("consumer.overrides.group.id", Some("consumer.override.group.id")),
             ("consumer.group.id", None),
+            ("sasl.mechanism", None),
+            ("transform.a.type", Some("transforms.a.type")),
+            ("offset.storage.topic", None),
             ("", None),
         ] {
             assert_eq!(meant_setting(&table, &set, name).as_deref(), meant, "{name}");
