@@ -1,5 +1,6 @@
 //! The task: it passes records to the writer, and carries out its uploads.
 
+use std::cell::Cell;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use klamm_config::settings::remote::{Backend, CredentialSource, S3Settings};
@@ -23,6 +24,9 @@ pub struct S3Sink {
     context: Context,
     /// Whether objects are uploaded without looking for existing ones.
     replaces: bool,
+    /// Whether credentials that may not read the bucket fail the task.
+    must_read: bool,
+    has_warned_of_reading: Cell<bool>,
     /// A call has failed or was dropped, so that the writer does not know what is stored.
     is_interrupted: bool,
 }
@@ -65,12 +69,13 @@ impl S3Sink {
     ) -> Result<S3Sink, Failure> {
         let store = Store::new(backend, environment).map_err(Failure::fatal)?;
         tracing::info!("connector {} writes to {}", context.connector, store.description());
-        let replaces = settings.is(&EXISTING, "replace");
         Ok(S3Sink {
             writer: Writer::new(settings)?,
             store,
             context: context.clone(),
-            replaces,
+            replaces: settings.is(&EXISTING, "replace"),
+            must_read: settings.is(&EXISTING, "fail"),
+            has_warned_of_reading: Cell::new(false),
             is_interrupted: false,
         })
     }
@@ -123,9 +128,7 @@ impl S3Sink {
             Ok(stored) => object.compare(&stored, is_repetition),
             Err(fault) if fault.kind == StoreFaultKind::NotFound => return Ok(None),
             Err(fault) if fault.kind == StoreFaultKind::Refused => {
-                return Err(
-                    failure(fault).remedy("the sink reads the bucket only with klamm.existing.objects=fail")
-                );
+                return self.accept_refusal(&object.key, fault).await.map(|()| None);
             }
             Err(fault) => return Err(failure(fault)),
         };
@@ -134,6 +137,26 @@ impl S3Sink {
             tracing::warn!("connector {connector} replaces {location}, which an interrupted upload has left");
         }
         Ok(Some(existing))
+    }
+
+    /// Returns if the credentials may not read at all, and need not. They are then also refused for a name without an object.
+    /// Otherwise the object exists, for instance in an archive or with another key of encryption.
+    async fn accept_refusal(&self, key: &str, refusal: StoreFault) -> Result<(), Failure> {
+        let refusal = failure(refusal).remedy("with klamm.existing.objects=replace, the bucket is not read");
+        if self.must_read {
+            return Err(refusal);
+        }
+        let absent = StoreRequest::Get { key: format!("{key}.absent"), range: Some(0..1) };
+        match self.store.execute(absent).await {
+            Err(fault) if fault.kind == StoreFaultKind::Refused => {}
+            Err(fault) if fault.kind != StoreFaultKind::NotFound => return Err(failure(fault)),
+            _ => return Err(refusal),
+        }
+        if !self.has_warned_of_reading.replace(true) {
+            let connector = &self.context.connector;
+            tracing::warn!("connector {connector} uploads without looking for existing objects: {refusal}");
+        }
+        Ok(())
     }
 }
 

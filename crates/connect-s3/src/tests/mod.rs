@@ -1,5 +1,6 @@
 //! - `objects`: names and contents; `rotation`: when objects end; `crashes`: repeated uploads; `validation`: settings
 //! - `task`: the sink with a directory as its store; `existing`: objects that it finds there
+//! - `rights`: with a server that refuses to read
 //! - `real_server`: with a bucket; `fixtures`: what they share
 
 mod crashes;
@@ -7,6 +8,7 @@ mod existing;
 mod fixtures;
 mod objects;
 mod real_server;
+mod rights;
 mod rotation;
 mod task;
 mod validation;
