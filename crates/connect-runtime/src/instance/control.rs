@@ -16,6 +16,12 @@ use crate::config::classes::ConnectorType;
 use crate::config::secrets::Secrets;
 use crate::event::{Event, State, Target, TaskId};
 
+/// The last part of a lease, in which tasks commit often. An idle sink needs a second to notice it.
+const LEASE_END: Duration = Duration::from_secs(2);
+const LEASE_END_COMMIT_INTERVAL: Duration = Duration::from_millis(100);
+/// Time between two checks whether a lease was renewed.
+const RENEWAL_CHECK_INTERVAL: Duration = Duration::from_millis(20);
+
 /// What an instance has to do. It never goes back from stopping to running.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Command {
@@ -132,11 +138,18 @@ impl Instance {
         }
     }
 
-    /// Never returns if it is abandoned, so that its thread drops its work without another call of the plug-in.
+    /// Never returns if it is abandoned, so that its thread drops its work without another call of the plug-in. After the end
+    /// of the lease, it waits until the herder has abandoned it or renewed the lease.
     pub async fn halt_if_abandoned(&self) {
-        if self.command() == Command::Abandon {
-            std::future::pending::<()>().await;
+        while self.check_not_abandoned().is_err() {
+            tokio::time::sleep(RENEWAL_CHECK_INTERVAL).await;
         }
+    }
+
+    /// Shortens the time between commits near the end of the lease, because an abandoned task cannot commit.
+    pub fn commit_interval(&self, configured: Duration) -> Duration {
+        let is_ending = self.lease.lock().is_some_and(|end| end <= Instant::now() + LEASE_END);
+        if is_ending { configured.min(LEASE_END_COMMIT_INTERVAL) } else { configured }
     }
 
     pub async fn until(&self, is_wanted: impl Fn(Command) -> bool) -> Command {

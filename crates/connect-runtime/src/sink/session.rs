@@ -39,7 +39,7 @@ struct Session<'a> {
     tracks_topics: bool,
     commit_interval: Duration,
     commit_timeout: Duration,
-    next_commit: Instant,
+    committed_at: Instant,
     next_tick: Instant,
     is_paused: bool,
 }
@@ -79,7 +79,7 @@ async fn attempt(
             tracks_topics: setup.tracks_topics(),
             commit_interval,
             commit_timeout: config.worker.duration(&FLUSH_TIMEOUT),
-            next_commit: Instant::now() + commit_interval,
+            committed_at: Instant::now(),
             next_tick: Instant::now() + TICK,
             is_paused: false,
         })
@@ -116,7 +116,7 @@ impl Session<'_> {
             }
             let wait = match self.is_paused {
                 true => TICK,
-                false => self.next_commit.min(self.next_tick).saturating_duration_since(Instant::now()),
+                false => self.next_commit().min(self.next_tick).saturating_duration_since(Instant::now()),
             };
             let arrival = tokio::select! {
                 biased;
@@ -129,10 +129,14 @@ impl Session<'_> {
                 Arrival::Assigned(partitions) => self.assign(partitions).await?,
                 Arrival::Revoked { partitions, are_lost } => self.revoke(partitions, are_lost).await?,
             }
-            if !self.is_paused && Instant::now() >= self.next_commit {
+            if !self.is_paused && Instant::now() >= self.next_commit() {
                 self.commit().await?;
             }
         }
+    }
+
+    fn next_commit(&self) -> Instant {
+        self.committed_at + self.instance.commit_interval(self.commit_interval)
     }
 
     /// A paused task stays in its group.
@@ -254,7 +258,7 @@ impl Session<'_> {
             let offsets = select(&positions, &self.host.member.committed.borrow(), flushed);
             self.store(&offsets).await?;
         }
-        self.next_commit = Instant::now() + self.commit_interval;
+        self.committed_at = Instant::now();
         Ok(())
     }
 

@@ -15,6 +15,7 @@ use crate::config::common::{BOUNDARY, BOUNDARY_INTERVAL};
 use crate::config::connector::ConnectorConfig;
 use crate::errors::kinds::of_transaction;
 use crate::event::TaskId;
+use crate::instance::Instance;
 use crate::offsets::connector::ConnectorOffsets;
 use crate::offsets::json::Entry;
 
@@ -121,8 +122,12 @@ impl Output {
         self.boundary != Boundary::Connector || self.since.is_none()
     }
 
-    pub fn is_commit_due(&self, connector_ends: bool) -> bool {
-        self.since.is_some_and(|since| self.boundary.is_due(since.elapsed(), connector_ends))
+    pub fn is_commit_due(&self, instance: &Instance, connector_ends: bool) -> bool {
+        let boundary = match self.boundary {
+            Boundary::Periodic(interval) => Boundary::Periodic(instance.commit_interval(interval)),
+            transactional => transactional,
+        };
+        self.since.is_some_and(|since| boundary.is_due(since.elapsed(), connector_ends))
     }
 
     /// Without transactions, begins the next interval.

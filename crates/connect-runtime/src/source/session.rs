@@ -113,7 +113,7 @@ impl Session<'_> {
             // The producer runs on this thread, and a source with a backlog may never wait.
             tokio::task::yield_now().await;
             self.settle(self.output.waiting_bytes_max).await?;
-            if self.output.is_commit_due(batch.ends_transaction) {
+            if self.output.is_commit_due(self.instance, batch.ends_transaction) {
                 self.commit().await?;
             } else if !self.output.is_transactional() {
                 self.deliver_receipts().await?;

@@ -73,18 +73,30 @@ async fn abandoned_tasks_end_without_a_commit() {
 }
 
 #[tokio::test]
-async fn a_task_that_wakes_after_its_lease_commits_nothing_until_it_is_renewed() {
+async fn a_task_that_wakes_after_its_lease_is_not_closed_and_commits_nothing() {
     let site = Site::new();
-    let mut harness = site.worker(NO_COMMITS).await;
+    let harness = site.worker(&format!("{NO_COMMITS}\ntask.shutdown.graceful.timeout.ms=500")).await;
     harness.start_task(id("frozen", 0), &source("script=block@3"), None);
     noted("frozen", "[block@3]").await;
     harness.worker.set_lease(Duration::ZERO);
     note("frozen", "release".to_owned());
-    assert!(harness.expect(&[Running, Restarting]).await.contains("session has run out"));
+    // A task that is still there at the end of its stop is abandoned.
+    harness.worker.stop_all().await;
+    noted("frozen", "drop").await;
     assert_eq!(harness.offsets("frozen", &source("")).await, "[]");
-    harness.worker.set_lease(PATIENCE);
-    harness.start_task(id("frozen", 0), &source("count=9\nscript=transient@9"), None);
-    noted("frozen", "open 8").await;
+    assert!(journal("frozen", "close").is_empty());
+}
+
+#[tokio::test]
+async fn a_source_commits_shortly_before_the_end_of_its_lease() {
+    let site = Site::new();
+    let harness = site.worker(NO_COMMITS).await;
+    harness.start_task(id("ending", 0), &source("count=3"), None);
+    until("a commit", || {
+        harness.worker.set_lease(Duration::from_secs(2));
+        journal("ending", "committed").contains(&"3".to_owned())
+    })
+    .await;
 }
 
 #[tokio::test]

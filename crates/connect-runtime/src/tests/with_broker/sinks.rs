@@ -257,3 +257,19 @@ async fn an_abandoned_sink_leaves_its_group_without_a_flush() {
     until("the record again", || journal(name, "put").len() == 2).await;
     assert!(journal(name, "wrote").is_empty());
 }
+
+#[tokio::test]
+#[ignore = "needs the broker that KLAMM_TEST_BOOTSTRAP names"]
+async fn a_sink_commits_shortly_before_the_end_of_its_lease() {
+    let site = Site::new("ending");
+    let (name, harness) = (&site.name, site.worker("offset.flush.interval.ms=600000").await);
+    site.create(name, 1).await;
+    site.write(1, &["a"]).await;
+    harness.start_task(id(name, 0), &sink(&site, ""), None);
+    noted(name, "put a").await;
+    until("a flush", || {
+        harness.worker.set_lease(std::time::Duration::from_secs(2));
+        !journal(name, "wrote").is_empty()
+    })
+    .await;
+}
