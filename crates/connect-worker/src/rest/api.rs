@@ -10,6 +10,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::browser::BrowserRules;
 use super::route::{Route, flag};
+use super::server::BrokerCheck;
 use super::views::{Views, empty, respond};
 use super::{connectors, internal, plugins, server};
 use crate::brokers::Brokers;
@@ -42,7 +43,7 @@ pub struct Api {
     pub phase: RefCell<Phase>,
     access: Option<Rc<dyn Access>>,
     browser: BrowserRules,
-    brokers: Brokers,
+    broker_check: BrokerCheck,
 }
 
 impl Api {
@@ -51,9 +52,9 @@ impl Api {
     pub fn new(settings: &Settings, access: Option<Rc<dyn Access>>, brokers: Brokers) -> Result<Api, String> {
         Ok(Api {
             phase: RefCell::new(Phase::Starting),
+            broker_check: BrokerCheck { brokers, shows_cause: access.is_none() },
             access,
             browser: BrowserRules::new(settings)?,
-            brokers,
         })
     }
 
@@ -111,7 +112,7 @@ impl Api {
         let phase = self.phase.borrow().clone();
         let (word, message) = match phase {
             Phase::Ready(herder, cluster_id) => {
-                let cluster = (&self.brokers, cluster_id.as_deref());
+                let cluster = (&self.broker_check, cluster_id.as_deref());
                 return handle_or_forward(Views { herder: &herder, rights }, request, route, cluster).await;
             }
             Phase::Starting => ("starting", "Worker is still starting up."),
@@ -119,7 +120,7 @@ impl Api {
         };
         let status = Status::ServiceUnavailable;
         match route {
-            Route::Health => Ok(server::health_response(status, word, message, &self.brokers).await),
+            Route::Health => Ok(server::health_response(status, word, message, &self.broker_check).await),
             _ => Err(Refusal::Error(status, message.to_owned())),
         }
     }
@@ -130,7 +131,7 @@ async fn handle_or_forward(
     views: Views<'_>,
     request: &Request,
     route: &Route,
-    cluster: (&Brokers, Option<&str>),
+    cluster: (&BrokerCheck, Option<&str>),
 ) -> Result<Response, Refusal> {
     let (herder, may_forward) = (views.herder, flag(&request.head, "forward"));
     // By then, a worker that has crashed is no longer in the group, and this one knows that.
@@ -156,11 +157,11 @@ async fn handle(
     views: Views<'_>,
     request: &Request,
     route: &Route,
-    (brokers, cluster_id): (&Brokers, Option<&str>),
+    (broker_check, cluster_id): (&BrokerCheck, Option<&str>),
 ) -> Result<Response, Refusal> {
     let herder = views.herder;
     let body = match route {
-        Route::Health => return Ok(server::health(herder, brokers).await),
+        Route::Health => return Ok(server::health(herder, broker_check).await),
         Route::Metrics => return Ok(server::metrics(herder)),
         Route::List => return Ok(connectors::list(views, request)),
         Route::Create => return connectors::create(views, request).await,

@@ -139,21 +139,22 @@ fn last_changes(body: &Value) -> Result<Value, Refusal> {
     let changes = body["offsets"].as_array().filter(|changes| !changes.is_empty()).ok_or_else(|| {
         Refusal::bad_request("Partitions / offsets need to be provided for an alter offsets request")
     })?;
-    // It would be stored as a floating-point number.
-    let is_too_large = |value: &Value| value.is_u64() && !value.is_i64();
-    if changes
-        .iter()
-        .filter_map(|change| change["offset"].as_object())
-        .flat_map(|it| it.values())
-        .any(is_too_large)
-    {
-        return Err(Refusal::bad_request("An integer in an offset must be less than 2^63"));
-    }
     let mut seen = SortedSet::new();
     let mut last: Vec<&Value> =
         changes.iter().rev().filter(|change| seen.insert(change["partition"].to_string())).collect();
     last.reverse();
+    let parts = last.iter().flat_map(|change| [&change["partition"], &change["offset"]]);
+    if parts.filter_map(Value::as_object).flat_map(|fields| fields.values()).any(exceeds_64_bits) {
+        return Err(Refusal::bad_request(
+            "A number in a partition or an offset must be between -2^63 and 2^63",
+        ));
+    }
     Ok(json!({"offsets": last}))
+}
+
+/// Such an integer would be rounded. From 2^64 on, the parser has already done that.
+fn exceeds_64_bits(value: &Value) -> bool {
+    !value.is_i64() && value.as_f64().is_some_and(|number| number.abs() >= i64::MAX as f64)
 }
 
 fn tracks_topics(herder: &Herder) -> Result<(), Refusal> {

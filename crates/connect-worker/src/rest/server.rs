@@ -25,16 +25,24 @@ pub fn root(cluster_id: Option<&str>) -> Value {
     json!({"version": VERSION, "commit": concat!("klamm-", env!("CARGO_PKG_VERSION")), "kafka_cluster_id": cluster_id})
 }
 
+/// What `/health` says about the brokers.
+pub struct BrokerCheck {
+    pub brokers: Brokers,
+    /// `/health` needs no login, and the cause can have addresses and the name of the worker's user.
+    pub shows_cause: bool,
+}
+
 /// An outage of the brokers changes only the message, since a restart of the worker would not end it.
-pub async fn health_response(status: Status, word: &str, message: &str, brokers: &Brokers) -> Response {
-    let message = match brokers.reach(BROKER_TIME_MAX).await {
+pub async fn health_response(status: Status, word: &str, message: &str, check: &BrokerCheck) -> Response {
+    let message = match check.brokers.reach(BROKER_TIME_MAX).await {
         Ok(()) => message.to_owned(),
-        Err(failure) => format!("{message} It {}", failure.message),
+        Err(failure) if check.shows_cause => format!("{message} It {}", failure.message),
+        Err(_) => format!("{message} It cannot reach bootstrap.servers."),
     };
     respond(status, &json!({"status": word, "message": message}))
 }
 
-pub async fn health(herder: &Herder, brokers: &Brokers) -> Response {
+pub async fn health(herder: &Herder, check: &BrokerCheck) -> Response {
     let joined = timeout(HEALTH_TIME_MAX, herder.changes.until(&|| herder.leader() != Leader::Unknown)).await;
     let (status, word, message) = match joined {
         Ok(()) => (Status::Ok, "healthy", "Worker has completed startup and is ready to handle requests."),
@@ -45,7 +53,7 @@ pub async fn health(herder: &Herder, brokers: &Brokers) -> Response {
              It cannot join its group.",
         ),
     };
-    health_response(status, word, message, brokers).await
+    health_response(status, word, message, check).await
 }
 
 pub fn metrics(herder: &Herder) -> Response {

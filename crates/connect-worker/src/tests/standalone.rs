@@ -159,6 +159,8 @@ fn wrong_requests_are_refused_and_store_nothing() {
             ("PATCH /connectors/x/config", json!({}), 404, "Connector x not found"),
             ("PATCH /connectors/x/offsets", json!({"offsets": []}), 400, "need to be provided"),
             ("PATCH /connectors/x/offsets", json!({"offsets": [{"offset": {"n": u64::MAX}}]}), 400, "2^63"),
+            ("PATCH /connectors/x/offsets", json!({"offsets": [{"offset": {"n": -1e20}}]}), 400, "2^63"),
+            ("PATCH /connectors/x/offsets", json!({"offsets": [{"partition": {"n": 1e20}}]}), 400, "2^63"),
             ("PUT /connectors/x/pause", Value::Null, 404, "Unknown connector x"),
             ("POST /connectors/x/restart", Value::Null, 404, "Unknown connector: x"),
             ("PUT /connectors/x/topics/reset", Value::Null, 403, "reset is disabled"),
@@ -216,13 +218,24 @@ fn readers_see_no_passwords_and_neither_they_nor_other_sites_change_anything() {
 }
 
 #[test]
-fn health_names_a_broker_that_does_not_respond() {
+fn health_names_a_silent_broker_unless_the_api_needs_a_login() {
     with_worker(&[], async |client| {
         let message = client.send("GET /health", 200).await["message"].to_string();
-        assert!(
-            message.contains("It cannot reach bootstrap.servers: no response from 127.0.0.1:"),
-            "{message}"
-        );
+        assert!(message.ends_with("It cannot reach bootstrap.servers.\""), "{message}");
+    });
+    let broker = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = broker.local_addr().unwrap().to_string();
+    let given = properties(&[("offset.storage.file.filename", "unused"), ("bootstrap.servers", &address)]);
+    in_local_set(async {
+        let config = Arc::new(WorkerConfig::new(&given, Mode::Standalone, Vec::new()).unwrap());
+        let settings = settings::read(&given).unwrap();
+        let api = Rc::new(Api::new(&settings, None, Brokers::new(&config).unwrap()).unwrap());
+        let listeners = Listeners::bind(&settings).await.unwrap();
+        let client = Client(listeners.url.clone());
+        let _serving = listeners.serve(&api);
+        let health = client.send("GET /health", 503).await;
+        let names_it = health["message"].to_string().contains(&format!("no response from {address}"));
+        assert!(health["status"] == "starting" && names_it, "{health}");
     });
 }
 
