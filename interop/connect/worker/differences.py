@@ -37,14 +37,15 @@ def is_busy(response: Response) -> bool:
     return response.status == 409 and bool(re.search("stale configuration|rebalance is expected", response.message))
 
 
-def without(names: set[str], value: Any) -> Any:
+def masked(names: set[str], value: Any) -> Any:
+    """Keeps only the types of the fields with these names, so that a missing or null one still differs."""
     if isinstance(value, dict):
-        return {name: without(names, member) for name, member in value.items() if name not in names}
-    return [without(names, member) for member in value] if isinstance(value, list) else value
+        return {name: type(member).__name__ if name in names else masked(names, member) for name, member in value.items()}
+    return [masked(names, member) for member in value] if isinstance(value, list) else value
 
 
 def without_variables(_: Request, response: Response) -> Any:
-    return without({"version", "commit", "kafka_cluster_id", "last_modified"}, response.body)
+    return masked({"version", "commit", "kafka_cluster_id", "last_modified"}, response.body)
 
 
 def in_order(request: Request, response: Response) -> Any:
@@ -69,7 +70,9 @@ def without_descriptions(request: Request, response: Response) -> Any:
         return response.body
     if request.path.endswith("/validate"):
         values = [row["value"] for row in response.body["configs"] if row["value"]]
-        return {"name": response.body["name"], **{value["name"]: value["errors"] for value in values if value["errors"]}}
+        errors = {value["name"]: value["errors"] for value in values if value["errors"]}
+        given = {f"value of {value['name']}": value["value"] for value in values if f'"{value["name"]}": ' in (request.body or "")}
+        return {"name": response.body["name"], "is_counted": response.body["error_count"] == len(errors), **errors, **given}
     return {row["name"]: (row["type"], row["required"], row["default_value"]) for row in response.body
             if not row["name"].endswith(("plugin.version", "converter.type"))}
 
@@ -83,6 +86,8 @@ def common_classes(request: Request, response: Response) -> Any:
 def common_loggers(request: Request, response: Response) -> Any:
     if (request.method, response.status) == ("PUT", 200) and request.path.startswith("/admin") and "OFF" in (request.body or ""):
         return []
+    if isinstance(response.body, dict) and response.body.get("level") == "OFF":
+        return {"level": "OFF"}
     if (request.path, response.status) != ("/admin/loggers", 200) or not response.body:
         return response.body
     return {name: row for name, row in response.body.items() if name.startswith("com.example") and row["level"] != "OFF"}
@@ -142,7 +147,7 @@ def patches_name(request: Request, ours: Response, theirs: Response) -> bool:
 
 VIEWS: dict[str, View] = {
     "report the version 4.4.0": without_variables,
-    "`trace` is a message": lambda _, response: without({"trace"}, response.body),
+    "`trace` is a message": lambda _, response: masked({"trace"}, response.body),
     "lists can have another order": in_order,
     "commits the start of a partition": without_starts,
     "descriptions of settings": without_descriptions,
@@ -161,7 +166,8 @@ CASES: dict[str, Case] = {
     "an invalid setting of a client": lambda _, ours, theirs: (ours.status, theirs.status) == (400, 500)
     and theirs.message.startswith("Invalid value") and theirs.message in ours.message,
     "cannot change or remove `name`": patches_name,
-    "beyond 64 bits": lambda _, ours, theirs: ours.status == 400 and ("2^63" in ours.message or "BigInteger" in theirs.message),
+    "beyond 64 bits": lambda _, ours, theirs: ours.status == 400 <= theirs.status
+    and ("2^63" in ours.message or "BigInteger" in theirs.message),
 }
 ADAPTATIONS: dict[str, Adaptation] = {
     "without `Content-Type`": lambda request: dataclasses.replace(request, content_type=request.content_type or "application/json"),

@@ -13,7 +13,7 @@ from typing import Any
 from confluent_kafka.admin import AdminClient, NewTopic
 
 from connect_workers import Worker, worker_settings
-from differences import STAND_INS, Response, check_documented, excuse, for_java, is_busy
+from differences import CASES, STAND_INS, Response, check_documented, excuse, for_java, is_busy
 from generated_requests import TOPICS, Generator, Request, path_of
 from nodes import Dev
 from wait import wait_for
@@ -140,4 +140,5 @@ def generated(home: pathlib.Path, options: argparse.Namespace) -> None:
         found = (f"request {number}: {text}" for number, twins in numbered if (text := pair.compare(twins)))
         differences = list(itertools.islice(found, REPORTED))
     assert not differences, f"responses differ with --seed {options.seed}:\n" + "\n".join(differences)
-    print(f"generated: {options.requests} responses are equal, but for {len(pair.excused)} documented differences")
+    uncompared = sum(pair.excused[words] for words in CASES)
+    print(f"generated: of {options.requests} responses, {uncompared} differ as documented, and the others are equal in the compared parts")
