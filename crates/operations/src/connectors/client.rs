@@ -73,16 +73,6 @@ impl Connect {
         Ok(Connect { workers, current: Arc::default(), tls, timeout })
     }
 
-    /// A copy that sends this value of the header field `Authorization`, or none, in place of its own logins.
-    #[must_use]
-    pub fn on_behalf(&self, authorization: Option<String>) -> Connect {
-        let mut copy = self.clone();
-        for (worker, login) in copy.workers.iter_mut().zip(std::iter::repeat(authorization)) {
-            worker.authorization = login;
-        }
-        copy
-    }
-
     /// The URLs without credentials, separated by commas.
     pub fn urls(&self) -> String {
         Vec::from_iter(self.workers.iter().map(|worker| worker.base.as_str())).join(",")
@@ -144,7 +134,8 @@ impl Connect {
             loop {
                 let left = self.timeout.saturating_sub(began.elapsed()).max(REBALANCE_PAUSE * 4);
                 let share = left / u32::try_from(self.workers.len() - failed.len()).unwrap_or(u32::MAX);
-                let limit = if request.is_change { left } else { share };
+                // The other requests follow a GET that this worker has answered, and may wait for a plug-in.
+                let limit = if matches!(request.method, Method::Get) { share } else { left };
                 match self.attempt(&self.workers[index], request, share, limit).await {
                     Ok(value) => {
                         self.current.store(index, Ordering::Relaxed);
@@ -198,10 +189,13 @@ impl Connect {
             Err(fault) => Err(Failure::Worker(unreachable(fault))),
         };
         match result {
-            Err(Failure::Worker(fault)) if request.is_change => Err(Failure::Final(
-                fault
-                    .with_remedy("The change may have taken effect; `klamm connector list` shows the state."),
-            )),
+            // After its own timeout, a worker responds with status 500 and still makes the change.
+            Err(Failure::Worker(fault) | Failure::Final(fault))
+                if request.is_change && fault.kind == FaultKind::Unavailable =>
+            {
+                let remedy = "The change may have taken effect; `klamm connector list` shows the state.";
+                Err(Failure::Final(fault.with_remedy(remedy)))
+            }
             result => result,
         }
     }

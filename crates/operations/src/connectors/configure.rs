@@ -8,6 +8,7 @@ use serde_json::{Map, Value};
 
 use super::change::{ChangedConnector, ChangedSetting, ConnectorChange};
 use super::client::{Connect, similar};
+use super::declared::Declarations;
 use super::secrets::{HIDDEN, Secrets};
 use super::status::{CLASS, ConnectorState, Status, config, items, text};
 use super::workers::segment;
@@ -121,14 +122,19 @@ impl SetConnector {
         }
         for (name, value) in &self.set {
             let value = match old.get(name) {
-                _ if value != HIDDEN => value,
-                Some(stored) => {
+                stored if !value.contains(HIDDEN) || stored == Some(value) => value,
+                Some(stored) if value.trim() == HIDDEN => {
                     warnings.push(format!("{name} is {HIDDEN}, so it keeps its value"));
                     stored
                 }
-                None => return Err(Fault::invalid(format_args!("{name} is {HIDDEN}; give its real value"))),
+                _ => {
+                    return Err(Fault::invalid(format_args!(
+                        "{name} contains {HIDDEN}; give its real value"
+                    )));
+                }
             };
-            new.insert(name.clone(), value.clone());
+            // Workers compare the class with that in the path, and a space at the end of a line is invisible.
+            new.insert(name.clone(), if name == CLASS { value.trim() } else { value }.to_owned());
         }
         match new.insert(NAME.to_owned(), self.name.clone()) {
             Some(other) if other.trim() != self.name => Err(Fault::invalid(format_args!(
@@ -201,10 +207,10 @@ fn validate<'a>(
         let definitions = items(&response["configs"]).iter().map(|row| &row["definition"]);
         let declared =
             definitions.filter(|it| it["type"] == "PASSWORD").map(|it| text(&it["name"]).to_owned());
-        let mut declared = Vec::from_iter(declared);
-        // The passwords of a class that is replaced are not among those of the new one.
-        if let Some(replaced) = old.get(CLASS).filter(|replaced| *replaced != class) {
-            declared.extend(plugins::passwords(connect, replaced).await.unwrap_or_default());
+        let (mut declared, mut declarations) = (Vec::from_iter(declared), Declarations::default());
+        // The response lacks the classes that are replaced or removed, and may lack converters.
+        for config in [old, new] {
+            declared.extend(declarations.passwords(connect, config).await);
         }
         let secrets = Secrets::new(declared, &[old, new]);
         check_errors(name, &response).map_err(|fault| without(&secrets, fault))?;

@@ -10,10 +10,10 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::client::Connect;
+use super::declared::Declarations;
 use super::lag::{self, Lagging};
-use super::plugins::passwords;
 use super::secrets::Secrets;
-use super::status::{CLASS, ConnectorSummary, ConnectorTask, Status, config, items, text};
+use super::status::{ConnectorSummary, ConnectorTask, Status, config, items, text};
 use crate::brokers::ask::{Missing, optional, within};
 use crate::groups::group::GroupTopic;
 use crate::page::natural;
@@ -58,10 +58,9 @@ pub fn describe<'a>(
     Box::pin(async move {
         let (path, info) = connect.find(name).await?;
         let (config, status) = (config(&info), Status::fetch(connect, &path).await?);
-        let mut missing = Vec::new();
-        let declared = passwords(connect, text(&info["config"][CLASS])).await;
-        let declared = optional(declared, "which settings are passwords", &mut missing);
-        let secrets = Secrets::new(declared.unwrap_or_default(), &[&config]);
+        let (mut declarations, mut missing) = (Declarations::default(), Vec::new());
+        let secrets = Secrets::new(declarations.passwords(connect, &config).await, &[&config]);
+        optional(declarations.fault.map_or(Ok(()), Err), "which settings are passwords", &mut missing);
         let topics = optional(connect.get(&format!("{path}/topics")).await, "the topics", &mut missing);
         let offsets = within(OFFSETS_TIME_LIMIT, connect.get(&format!("{path}/offsets"))).await;
         let offsets = optional(offsets, "the offsets", &mut missing).unwrap_or_default();

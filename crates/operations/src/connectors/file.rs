@@ -41,7 +41,17 @@ fn of_properties(text: &str) -> Result<Properties> {
             Err(_) => bytes.extend_from_slice(format!("\\u{unit:04x}").as_bytes()),
         }
     }
-    parse_properties(&bytes).map_err(|fault| Fault::invalid(format_args!("line {}: {fault}", fault.line)))
+    let config = parse_properties(&bytes);
+    let config = config.map_err(|fault| Fault::invalid(format_args!("line {}: {fault}", fault.line)))?;
+    // Almost any text is valid as properties, and Java's workers store settings that they do not know.
+    let is_foreign = |(name, value): (&String, &String)| {
+        name.starts_with(['"', '{', '`']) || (value.is_empty() && ["config", "spec"].contains(&name.as_str()))
+    };
+    if config.iter().any(is_foreign) {
+        let fault = Fault::invalid("the text is neither JSON nor properties");
+        return Err(fault.with_remedy("Remove what stands before and after the JSON. YAML is not read."));
+    }
+    Ok(config)
 }
 
 fn of_json(text: &str) -> Result<Content> {
@@ -161,6 +171,9 @@ mod tests {
             (r#"{"config": {}, "password": "hunter2"}"#, "password is outside"),
             (r#"{"name": "a", "config": {"name": "b"}}"#, "two names"),
             ("[{}]", "not an object"),
+            ("# A sink\n{\n\"password\": \"hunter2\"\n}", "neither JSON"),
+            ("```json\n{}\n```", "neither JSON"),
+            ("spec:\n  config:\n    password: hunter2", "neither JSON"),
             ("a=b\npassword=hunter2\\u1", "line 2"),
         ] {
             let message = parse(text).unwrap_err().message;

@@ -6,6 +6,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::client::Connect;
+use super::declared::Declarations;
 use super::lag::{self, Lagging};
 use super::secrets::Secrets;
 use super::status::{ConnectorSummary, Status, config};
@@ -45,11 +46,16 @@ pub fn all<'a>(
         // With both in one request, Java's worker leaves out the connectors that have no status yet.
         let infos = connect.get("/connectors?expand=info").await?;
         let statuses = connect.get("/connectors?expand=status").await?;
-        let mut connectors = Vec::new();
+        let (mut connectors, mut declarations) = (Vec::new(), Declarations::default());
         for (name, expanded) in infos.as_object().ok_or_else(|| connect.unexpected())? {
             let (info, config) = (&expanded["info"], config(&expanded["info"]));
-            let secrets = Secrets::new(Vec::new(), &[&config]);
-            let summary = Status::of(name, info, &statuses[name]["status"], &secrets).summary;
+            let summary =
+                |secrets: &Secrets| Status::of(name, info, &statuses[name]["status"], secrets).summary;
+            // Only an error can quote a secret.
+            let summary = match summary(&Secrets::default()) {
+                plain if plain.last_error.is_none() => plain,
+                _ => summary(&Secrets::new(declarations.passwords(connect, &config).await, &[&config])),
+            };
             connectors.push(Lagging { summary, config, positions: Vec::new() });
         }
         lag::add(connect, cluster, &mut connectors).await;

@@ -1,7 +1,7 @@
 //! The connectors of a Kafka Connect cluster, of Klamm's workers or of Java's. These operations use the workers' REST API
 //! through a [`Connect`], and the brokers only for the lag of sinks.
 //!
-//! - `workers`: URLs, logins and TLS; `client`: requests; `secrets`: what results hide
+//! - `workers`: URLs, logins and TLS; `client`: requests; `secrets`: what results hide; `declared`: passwords of classes
 //! - `status`: states of a connector and its tasks; `trace`: a stack trace in one line; `lag`: the groups of sinks
 //! - `list`: all connectors; `describe`: one; `plugins`: the classes and their settings
 //! - `change`: what changes have in common; `configure`: create and set; `file`: their input; `control`: the other changes
@@ -10,6 +10,7 @@ mod change;
 mod client;
 mod configure;
 mod control;
+mod declared;
 mod describe;
 mod file;
 mod lag;

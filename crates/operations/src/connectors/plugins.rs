@@ -65,12 +65,6 @@ pub fn plugin_settings<'a>(
     })
 }
 
-/// The names of the settings that the class declares as passwords.
-pub async fn passwords(connect: &Connect, class: &str) -> Result<Vec<String>> {
-    let settings = plugin_settings(connect, class).await?;
-    Ok(settings.into_iter().filter(|it| it.kind == "password").map(|it| it.name).collect())
-}
-
 pub fn path(class: &str) -> Result<String> {
     match class.trim() {
         "" => Err(Fault::invalid("connector.class is not set")

@@ -6,8 +6,11 @@ use klamm_config::Properties;
 pub const HIDDEN: &str = "[hidden]";
 
 /// Parts of the names of secrets.
-const NAMES: [&str; 16] = [
+const NAMES: [&str; 19] = [
     "password",
+    ".pass.",
+    "pwd",
+    "access.key",
     "passwd",
     "passphrase",
     "secret",
@@ -24,8 +27,19 @@ const NAMES: [&str; 16] = [
     "authorization",
     "connection.string",
 ];
-/// Parts of values with secrets, such as the parameters of URLs.
-const VALUES: [&str; 7] = ["password=", "pwd=", "secret=", "token=", "key=", "signature=", "authorization:"];
+/// Parts of values with secrets, such as parameters of URLs, header fields and PEM. Spaces do not count.
+const VALUES: [&str; 10] = [
+    "password=",
+    "pwd=",
+    "secret=",
+    "token=",
+    "key=",
+    "signature=",
+    "authorization:",
+    "-key:",
+    "-token:",
+    "privatekey-",
+];
 /// Shorter secrets stay in messages, where they are more likely parts of other words.
 const QUOTED_BYTES_MIN: usize = 4;
 
@@ -41,9 +55,12 @@ impl Secrets {
     pub fn new(declared: Vec<String>, configs: &[&Properties]) -> Secrets {
         let mut secrets = Secrets { declared, values: Vec::new() };
         for (name, value) in configs.iter().copied().flatten() {
-            if value.len() >= QUOTED_BYTES_MIN && secrets.is_secret(name, value) {
-                let place = secrets.values.partition_point(|other| other.len() > value.len());
-                secrets.values.insert(place, value.clone());
+            if !secrets.is_secret(name, value) {
+                continue;
+            }
+            for part in quotable(name, value).into_iter().filter(|part| part.len() >= QUOTED_BYTES_MIN) {
+                let place = secrets.values.partition_point(|other| other.len() > part.len());
+                secrets.values.insert(place, part.to_owned());
             }
         }
         secrets
@@ -60,16 +77,43 @@ impl Secrets {
     }
 
     fn is_secret(&self, name: &str, value: &str) -> bool {
-        let is_placeholder = value.starts_with("${") && value.find('}') == Some(value.len() - 1);
-        if value.is_empty() || is_placeholder {
+        if value.is_empty() || is_placeholder(value) {
             return false;
         }
-        let (words, text) = (name.to_ascii_lowercase().replace(['_', '-'], "."), value.to_ascii_lowercase());
+        let words = format!(".{}.", name.to_ascii_lowercase().replace(['_', '-'], "."));
+        let text = value.to_ascii_lowercase().replace(' ', "");
         self.declared.iter().any(|declared| declared == name)
             || (NAMES.iter().any(|part| words.contains(part)) && !matches!(&*text, "true" | "false"))
             || VALUES.iter().any(|part| text.contains(part))
             || text.split("://").skip(1).any(|rest| rest.contains('@'))
+            // Oracle's form is `jdbc:oracle:thin:user/password@host`.
+            || (text.starts_with("jdbc:") && text.split_once('@').is_some_and(|(login, _)| login.contains('/')))
     }
+}
+
+fn is_placeholder(value: &str) -> bool {
+    value.starts_with("${") && value.contains(':') && value.find('}') == Some(value.len() - 1)
+}
+
+/// What a message may quote of a secret value: all of it, or only a password in it.
+fn quotable<'a>(name: &str, value: &'a str) -> Vec<&'a str> {
+    let mut parts = vec![value.trim()];
+    let password = |login: &'a str| login.split_once(':').map(|(_, password)| password.trim());
+    parts.extend(password(value).filter(|_| name.ends_with("user.info")));
+    for rest in value.split("://").skip(1) {
+        parts.extend(rest.split_once('@').and_then(|(login, _)| password(login)));
+    }
+    let lower = value.to_ascii_lowercase();
+    for (at, key) in
+        ["password=", "pwd=", "secret=", "token="].iter().flat_map(|key| lower.match_indices(*key))
+    {
+        let rest = &value[at + key.len()..];
+        parts.extend(match rest.chars().next() {
+            Some(quote @ ('"' | '\'')) => rest[1..].split(quote).next(),
+            _ => rest.split(['&', ';', ' ']).next(),
+        });
+    }
+    parts
 }
 
 /// Leaves the parts of words and of class names: `org.[hidden]ql.Driver` would reveal the password.
@@ -99,15 +143,34 @@ mod tests {
             ("connection.url", "jdbc:postgresql://h/d?Password=p"),
             ("url", "https://u:p@h/"),
             ("database.password", "${env:A}x"),
+            ("a.password", "${no-provider}"),
+            ("db.pass", "p"),
+            ("db.url", "jdbc:oracle:thin:u/p@//h/d"),
+            ("dsn", "host=h password = p"),
+            ("http.headers", "X-Api-Key: p"),
         ];
         let shown =
             [("key.converter", "a.B"), ("password", "${file:/a:b}"), ("token", ""), ("use.token", "true")];
         let config = hidden.iter().chain(&shown).map(|(name, value)| (name.to_string(), value.to_string()));
         let secrets = Secrets::new(vec!["pin".to_owned()], &[&config.collect()]);
-        assert_eq!(hidden.map(|(name, value)| secrets.shown(name, value)), [HIDDEN; 5]);
+        assert_eq!(hidden.map(|(name, value)| secrets.shown(name, value)), [HIDDEN; 10]);
         assert_eq!(shown.map(|(name, value)| secrets.shown(name, value)), shown.map(|(_, value)| value));
         assert_eq!(secrets.hide("a.B: 4711-and-more at https://u:p@h/"), "a.B: [hidden] at [hidden]");
         let text = replaced("org.postgresql.A, io.postgres.B: password=postgres.", "postgres");
         assert_eq!(text, "org.postgresql.A, io.postgres.B: password=[hidden].");
+    }
+
+    #[test]
+    fn a_password_is_hidden_without_the_rest_of_its_value() {
+        for (name, value) in [
+            ("password", " hunter2 "),
+            ("url", "https://ann:hunter2@h/"),
+            ("url", "jdbc:postgresql://h/d?Password=hunter2&ssl=true"),
+            ("sasl.jaas.config", r#"Module required username="ann" password="hunter2";"#),
+            ("basic.auth.user.info", "ann:hunter2"),
+        ] {
+            let secrets = Secrets::new(Vec::new(), &[&[(name.to_owned(), value.to_owned())].into()]);
+            assert_eq!(secrets.hide("ann: 'hunter2' is wrong"), "ann: '[hidden]' is wrong", "{value}");
+        }
     }
 }

@@ -30,7 +30,7 @@ fn a_connector_is_validated_and_then_created() {
     );
     assert_eq!(worker.changed_paths(), [""; 0]);
 
-    let properties = "name=new\nconnector.class=FileStreamSource\ntasks.max=1\n";
+    let properties = "name=new\nconnector.class=FileStreamSource \ntasks.max=1\n";
     assert_eq!(
         shell.run_with_input("connector create - -c tasks.max=2 --initial-state paused", properties).status,
         0
@@ -50,6 +50,8 @@ fn only_changed_settings_are_sent() {
     let shell = shell(&worker.url);
     shell.ok("connector set in batch.size=5 --dry-run");
     assert!(shell.ok("connector set in topic=lines file=[hidden]").starts_with("Nothing to change"));
+    assert!(shell.ok("connector set in 'file=[hidden] '").starts_with("Nothing to change"));
+    assert!(shell.fails("connector set in file=https://ann:[hidden]@host").contains("real value"));
     assert!(shell.fails("connector set in --unset topics").contains("Did you mean topic?"));
     shell.file("out.properties", "name=out\ntopics=a");
     assert!(shell.fails("connector set in --file out.properties").contains("those of connector out"));

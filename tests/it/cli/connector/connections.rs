@@ -17,6 +17,10 @@ fn a_change_that_may_have_arrived_is_not_sent_again() {
     assert!(shell.fails("connector pause in").contains("may have taken effect"));
     assert_eq!((first.changed_paths().len(), second.seen().len()), (1, 0));
 
+    first.respond(PAUSE, 1, 500, json!({"error_code": 500, "message": "Request timed out"}));
+    assert!(shell.fails("connector pause in").contains("may have taken effect"));
+    assert_eq!((first.changed_paths().len(), second.seen().len()), (1, 0));
+
     first.respond("GET /connectors/in", 1, NO_RESPONSE, "");
     shell.ok("connector pause in");
     assert_eq!((first.changed_paths().len(), second.changed_paths().len()), (0, 1));

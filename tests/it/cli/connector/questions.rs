@@ -67,6 +67,35 @@ fn lag_comes_only_from_the_cluster_of_the_workers() {
 }
 
 #[test]
+fn declared_passwords_stay_hidden_in_lists_and_during_outages() {
+    let worker = Worker::start();
+    let config = json!({"connector.class": "Own", "pin": "first-4711", "table": "orders",
+        "transforms.t.type": "Seal", "transforms.t.pin": "second-4711"});
+    let info = json!({"config": config, "type": "source"});
+    let status = json!({"connector": {"state": "FAILED", "trace": "first-4711 or second-4711 is wrong"}});
+    let (both, pin) =
+        (json!({"own": {"info": info, "status": status}}), json!([{"name": "pin", "type": "PASSWORD"}]));
+    for (path, body) in [
+        ("connectors?expand=info", &both),
+        ("connectors?expand=status", &both),
+        ("connectors/own", &info),
+        ("connectors/own/status", &status),
+        ("connector-plugins/Own/config", &pin),
+        ("connector-plugins/Seal/config", &pin),
+    ] {
+        worker.respond(&format!("GET /{path}"), usize::MAX, 200, body);
+    }
+    let shell = shell(&worker.url);
+    for table in ["table orders", "table [hidden]"] {
+        let (list, described) = (shell.ok("connector list"), shell.ok("connector describe own"));
+        assert!(list.contains("[hidden] or [hidden] is wrong"), "{list}");
+        assert!(!described.contains("-4711"), "{described}");
+        assert_eq!(row(&described, "table"), table);
+        worker.respond("GET /connector-plugins/Own/config", usize::MAX, 503, "");
+    }
+}
+
+#[test]
 fn names_stay_text_and_passwords_stay_hidden() {
     let (worker, name) = (Worker::start(), "a/b é\u{1b}[2J?");
     let (shell, path) = (shell(&worker.url), "GET /connectors/a%2Fb%20%C3%A9%1B%5B2J%3F");
