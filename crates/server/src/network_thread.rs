@@ -23,10 +23,10 @@ use crate::admission::Ticket;
 use crate::connection::handshake::TlsListener;
 use crate::connection::{Connection, ConnectionLimits, End, Moving, Shared, closed, evict};
 use crate::handler::{Peer, Service};
+use crate::scheduling::BySender;
 use crate::scheduling::partner::{Partner, Running, ThreadKind};
 use crate::scheduling::pool::Pools;
 use crate::scheduling::run_queue::note_rest;
-use crate::scheduling::BySender;
 
 /// Maximum time that a stopping network thread waits for pending responses. Fetches may wait longer than that, but their
 /// clients continue with the next leader.

@@ -4,6 +4,7 @@ import pathlib
 
 from access import access
 from capture import capture
+from commands import commands
 from daemons import daemons
 from generated import generated
 from handover import handover, standalone
@@ -12,7 +13,7 @@ from rest import rest
 from takeover_check import check
 
 PARTS: dict[str, Part] = {"rest": rest, "generated": generated, "check": check, "daemons": daemons, "standalone": standalone,
-                          "handover": handover, "capture": capture, "access": access}
+                          "handover": handover, "capture": capture, "access": access, "commands": commands}
 
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)

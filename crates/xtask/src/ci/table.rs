@@ -68,6 +68,8 @@ const BEFORE_SUITES: &[Step] = &[
         seconds: 300,
         covers: &[
             "crates/client-core",
+            "crates/connect-converters",
+            "crates/connect-transforms",
             "crates/coordinator",
             "crates/node",
             "crates/raft",

@@ -76,6 +76,7 @@ pub const TURNS: [&[&str]; 8] = [
         "exactlyonce",
         "streams-group",
         "cli-jvm",
+        "connect-bench",
     ],
     &[
         "package",

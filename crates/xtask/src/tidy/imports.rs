@@ -93,7 +93,7 @@ const CRATES: &[Entry] = &[
         ],
     ),
     // The console and the command line use a cluster only as clients, through the same operations (ADR 0010).
-    // `klamm restore` also reads the store of tiered storage.
+    // `klamm restore` also reads the store of tiered storage, and `klamm connector` uses Connect's REST API.
     with_io(
         "operations",
         &[
@@ -107,6 +107,7 @@ const CRATES: &[Entry] = &[
             "balance",
             "remote",
             "store",
+            "http",
             "client-core",
         ],
     ),
@@ -207,7 +208,7 @@ const CRATES: &[Entry] = &[
     // Kafka Connect, which the program `klamm` does not contain (ADR 0019). Plug-ins do not know the worker.
     pure("connect-api", &["base", "java"]),
     with_io("connect-converters", &["base", "java", "connect-api", "schema", "client-core"]),
-    with_io("connect-transforms", &["base", "java", "connect-api"]),
+    with_io("connect-transforms", &["base", "java", "connect-api", "connect-converters"]),
     with_io("connect-basic", &["base", "config", "http", "transport", "connect-api", "connect-converters"]),
     with_io("connect-postgres", &["base", "config", "security", "transport", "connect-api"]),
     with_io("connect-debezium", &["base", "java", "security", "connect-api", "connect-postgres"]),

@@ -98,7 +98,8 @@ async fn records_that_would_spoil_a_request_are_bad() {
     ];
     let more = [NO_SCHEMA, ("routing.type", "value"), ("routing.type.record.value.path", "/n")];
     let (bodies, rejected) = sent::<Aiven>(&more, records).await;
-    let last = r#"{"index":{"_index":"t","_id":"k","routing":"9","version":7,"version_type":"external_gte"}}"#;
+    let last =
+        r#"{"index":{"_index":"t","_id":"k","routing":"9","version":7,"version_type":"external_gte"}}"#;
     assert_eq!((bodies, rejected), (vec![format!("{last}\n{{\"n\":9}}\n")], (0..7).collect()));
 }
 

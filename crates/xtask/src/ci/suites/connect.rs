@@ -1,5 +1,6 @@
 //! The steps for the suites in `interop/connect`.
 
+use super::variables::UNOPTIMISED;
 use crate::ci::needs::Need;
 use crate::ci::steps::{Run, Step};
 
@@ -8,8 +9,10 @@ pub const STEPS: &[Step] = &[
         name: "connect-worker",
         meaning: "the worker next to Java's: REST, handover, change capture with kills, logins",
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
-        seconds: 200,
+        seconds: 300,
         covers: &[
+            "crates/cli/src/commands/connector",
+            "crates/operations/src/connectors",
             "crates/connect",
             "crates/connect-worker",
             "crates/connect-runtime",
@@ -37,8 +40,8 @@ pub const STEPS: &[Step] = &[
     Step {
         name: "connect-postgres",
         meaning: "the PostgreSQL sink and change capture with a real server",
-        needs: &[Need::Python],
-        seconds: 25,
+        needs: &[Need::Python, Need::Klamm],
+        seconds: 65,
         covers: &["crates/connect-postgres", "crates/connect-debezium"],
         run: Run::Suite { folder: "connect/postgres", arguments: &[], variables: &[] },
     },
@@ -70,9 +73,32 @@ pub const STEPS: &[Step] = &[
         name: "connect-mirror",
         meaning: "MirrorMaker 2 between two clusters, and its handover to and from Java's",
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
-        seconds: 200,
+        seconds: 260,
         covers: &["crates/connect-mirror"],
         run: Run::Suite { folder: "connect/mirror", arguments: &[], variables: &[] },
+    },
+    Step {
+        name: "connect-bench",
+        meaning: "the benchmark of the worker runs; its figures are not judged",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        seconds: 90,
+        covers: &[],
+        run: Run::Suite {
+            folder: "connect/bench",
+            arguments: &[
+                "--rounds",
+                "1",
+                "--warm-up",
+                "0",
+                "--scale",
+                "0.01",
+                "--cases",
+                "capture",
+                "sink",
+                "mirror",
+            ],
+            variables: UNOPTIMISED,
+        },
     },
     Step {
         name: "connect-examples",

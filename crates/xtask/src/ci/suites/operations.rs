@@ -38,7 +38,7 @@ pub const STEPS: &[Step] = &[
         name: "deployment",
         meaning: "the image, the compose files, the guide and the Helm chart work, and lose no record",
         needs: &[Need::Python, Need::Iproute, Need::Fakeroot, Need::Klamm],
-        seconds: 420,
+        seconds: 450,
         covers: &[
             "packaging",
             "docs/operations/production.md",
@@ -51,7 +51,7 @@ pub const STEPS: &[Step] = &[
         name: "console",
         meaning: "the web console works in Chromium, also while a node fails",
         needs: &[Need::Node, Need::Chromium, Need::Klamm],
-        seconds: 240,
+        seconds: 280,
         covers: &[
             "crates/console",
             "crates/operations",
