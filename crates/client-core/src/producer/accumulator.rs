@@ -219,6 +219,10 @@ impl Accumulator {
         self.spare.lock().unwrap_or_else(|poisoned| poisoned.into_inner())
     }
 
+    pub fn free_spare(&self) {
+        *self.spare() = Vec::new();
+    }
+
     fn with_buffer(&self, memory: OwnedSemaphorePermit) -> (OwnedSemaphorePermit, BytesMut) {
         let (mut spare, size) = (self.spare(), memory.num_permits());
         let buffer = spare.pop_if(|buffer| buffer.capacity() == size);

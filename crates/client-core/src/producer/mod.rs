@@ -383,6 +383,11 @@ impl Producer {
         })
     }
 
+    /// Frees the buffers that are kept for further batches.
+    pub fn free_spare_buffers(&self) {
+        self.shared.accumulator.free_spare();
+    }
+
     /// Sends all records, and aborts the transaction that is open. After `timeout`, the records without a result get
     /// [`ProduceFault::Closed`], and the cluster aborts the transaction when it has timed out.
     pub async fn close(self, timeout: Duration) {

@@ -109,6 +109,9 @@ impl Session<'_> {
             let mut batch = Batch::default();
             self.task.poll(&mut batch).await?;
             self.instance.check_not_abandoned()?;
+            if batch.records.is_empty() {
+                self.output.producer.free_spare_buffers();
+            }
             self.send(&mut batch).await?;
             // The producer runs on this thread, and a source with a backlog may never wait.
             tokio::task::yield_now().await;
