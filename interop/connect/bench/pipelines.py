@@ -133,9 +133,12 @@ class Sink(Pipeline):
                    **({"name": f"org.apache.kafka.connect.data.{logical}", "version": 1} if logical else {}),
                    **({"parameters": {"scale": "2"}} if logical == "Decimal" else {})} for name, kind, logical in self.FIELDS]
         schema = json.dumps({"type": "struct", "fields": fields, "optional": False}, separators=(",", ":"))
-        self.input.write([(str(n), f'{{"schema":{schema},"payload":{{"id":{n},"customer":{n % 5000},"status":"shipped",'
-                                   f'"note":"order {n:032}","price":"AeJA","paid":true,"created":{1_767_225_600_000 + n}}}}}')
-                          for n in numbers])
+
+        def value(n: int) -> str:
+            return (f'{{"schema":{schema},"payload":{{"id":{n},"customer":{n % 5000},"status":"shipped",'
+                    f'"note":"order {n:032}","price":"AeJA","paid":true,"created":{1_767_225_600_000 + n}}}}}')
+
+        self.input.write([(str(n), value(n)) for n in numbers])
         self.first = numbers.start
 
     def has_arrived(self, count: int) -> bool:
