@@ -35,6 +35,22 @@ pub trait Serializer<T: ?Sized>: Send + Sync + 'static {
         self.serialize(topic, data)
     }
 
+    /// Appends the bytes of [`serialize`](Serializer::serialize) to a buffer. A serializer that implements this too saves
+    /// an allocation in `klamm-streams`. After an error, the buffer may have a part of the bytes.
+    ///
+    /// ```
+    /// use klamm_client::{Serializer, Standard};
+    ///
+    /// let mut buffer = vec![9];
+    /// Standard.serialize_into("counts", &7_i16, &mut buffer)?;
+    /// assert_eq!(buffer, [9, 0, 7]);
+    /// # Ok::<(), klamm_client::BoxError>(())
+    /// ```
+    fn serialize_into(&self, topic: &str, data: &T, buffer: &mut Vec<u8>) -> Result<(), BoxError> {
+        buffer.extend_from_slice(&self.serialize(topic, data)?);
+        Ok(())
+    }
+
     /// The same bytes as those of [`serialize`](Serializer::serialize), if they can be shared without a copy. A producer
     /// without compression keeps values of 64 KiB or more in this form, and with them their whole buffers, until they are
     /// acknowledged. [`Standard`] shares [`Bytes`]. Bytes that `serialize` returns as owned are not copied either.
@@ -97,6 +113,12 @@ pub struct Origin<'a> {
 }
 
 impl<'a> Origin<'a> {
+    /// For `klamm-streams`, which calls deserializers itself.
+    #[doc(hidden)]
+    pub fn new(topic: &'a str, is_key: bool, headers: &'a [(Bytes, Option<Bytes>)]) -> Origin<'a> {
+        Origin { topic, is_key, headers }
+    }
+
     /// The value of the last header with this name, unless it is null.
     ///
     /// ```
@@ -135,7 +157,16 @@ pub struct Standard;
 /// Implements a serializer or a deserializer of [`Standard`] by an expression.
 macro_rules! standard {
     (numbers: $($type:ty),*) => {$(
-        standard!($type as |number| number.to_be_bytes().to_vec());
+        impl Serializer<$type> for Standard {
+            fn serialize<'a>(&self, _: &str, number: &'a $type) -> Result<Cow<'a, [u8]>, BoxError> {
+                Ok(number.to_be_bytes().to_vec().into())
+            }
+
+            fn serialize_into(&self, _: &str, number: &$type, buffer: &mut Vec<u8>) -> Result<(), BoxError> {
+                buffer.extend_from_slice(&number.to_be_bytes());
+                Ok(())
+            }
+        }
         standard!($type, from |bytes| <$type>::from_be_bytes(exactly(bytes, stringify!($type))?));
     )*};
     ($type:ty as |$data:pat_param| $bytes:expr) => {
@@ -216,6 +247,10 @@ pub struct Json;
 impl<T: serde_core::Serialize + ?Sized> Serializer<T> for Json {
     fn serialize<'a>(&self, _: &str, data: &'a T) -> Result<Cow<'a, [u8]>, BoxError> {
         Ok(serde_json::to_vec(data)?.into())
+    }
+
+    fn serialize_into(&self, _: &str, data: &T, buffer: &mut Vec<u8>) -> Result<(), BoxError> {
+        Ok(serde_json::to_writer(buffer, data)?)
     }
 }
 
