@@ -1,0 +1,1 @@
+//! The committed state of one process of `klamm-streams`.

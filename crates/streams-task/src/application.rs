@@ -1,0 +1,92 @@
+//! A plan with the names of its topics and the options that affect processing.
+
+use std::sync::Arc;
+
+use crate::fault::{BadRecord, Reaction, Stage};
+use crate::plan::{Plan, StoreId, StorePlan, TopicId, TopicKind};
+
+/// The user's function that decides about bad records.
+pub type Handler = Arc<dyn Fn(&BadRecord) -> Reaction + Send + Sync>;
+
+#[derive(Clone)]
+pub struct Options {
+    /// Stores log and forward only the last change of a key in each commit (Kafka: `statestore.cache.max.bytes` above 0).
+    pub is_cached: bool,
+    /// All stores are in memory.
+    pub in_memory: bool,
+    /// Time for which a task waits for an input without lag; negative: it waits for no input (Kafka: `max.task.idle.ms`).
+    pub idle_ms: i64,
+    /// Maximum time by which a record may be ahead of the clock.
+    pub ahead_ms_max: Option<i64>,
+    /// Maximum size of a record that is written, unless [`Application::record_bytes_max`] has a lower one.
+    pub record_bytes_max: usize,
+    pub dead_letter_topic: Option<Arc<str>>,
+    /// Without a handler, the stages whose bad records are skipped if there is no dead letter topic.
+    pub skipped: Vec<Stage>,
+    pub handler: Option<Handler>,
+}
+
+impl Default for Options {
+    fn default() -> Options {
+        Options {
+            is_cached: true,
+            in_memory: false,
+            idle_ms: 0,
+            ahead_ms_max: None,
+            record_bytes_max: 1 << 20,
+            dead_letter_topic: None,
+            skipped: Vec::new(),
+            handler: None,
+        }
+    }
+}
+
+impl Options {
+    pub fn reaction(&self, record: &BadRecord) -> Reaction {
+        match &self.handler {
+            Some(handler) => handler(record),
+            None if self.dead_letter_topic.is_some() => Reaction::DeadLetter,
+            None if self.skipped.contains(&record.stage()) => Reaction::Skip,
+            None => Reaction::Stop,
+        }
+    }
+}
+
+/// What all tasks of a process share.
+pub struct Application {
+    pub id: String,
+    pub plan: Arc<Plan>,
+    pub options: Options,
+    /// The name in the cluster for each topic of the plan.
+    pub topics: Vec<Arc<str>>,
+    /// Maximum size of a record for each topic of the plan.
+    pub record_bytes_max: Vec<usize>,
+}
+
+impl Application {
+    pub fn new(id: &str, plan: Arc<Plan>, options: Options) -> Application {
+        let names = plan.topics.iter().map(|topic| match topic.kind {
+            TopicKind::External => topic.name.as_str().into(),
+            _ => format!("{id}-{}", topic.name).into(),
+        });
+        let (topics, record_bytes_max) = (names.collect(), vec![options.record_bytes_max; plan.topics.len()]);
+        Application { id: id.to_owned(), plan, options, topics, record_bytes_max }
+    }
+
+    pub fn topic(&self, topic: TopicId) -> &Arc<str> {
+        &self.topics[topic.0]
+    }
+
+    pub fn store(&self, store: StoreId) -> &StorePlan {
+        &self.plan.stores[store.0]
+    }
+
+    /// The topic from which a store is restored. Serializers of a registry derive their subject from it.
+    pub fn topic_of_store(&self, store: StoreId) -> &Arc<str> {
+        self.topic(self.store(store).log.topic())
+    }
+
+    pub fn is_in_memory(&self, store: StoreId) -> bool {
+        self.options.in_memory || self.store(store).in_memory
+    }
+}

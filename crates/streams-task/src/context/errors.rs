@@ -1,0 +1,95 @@
+//! Bad records, and records that operators drop by their rules.
+
+use super::Context;
+use crate::fault::{BadRecord, BoxError, DataFault, Fault, Reaction, Stage};
+use crate::outbox::{self, Destination, Placement};
+
+/// Why an operator ignores a record that is not bad.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Dropped {
+    /// Its key is null, or its value in an operator that needs one.
+    Null,
+    /// Its window has closed.
+    Late,
+}
+
+/// Totals of a task.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Counts {
+    pub processed: u64,
+    pub null: u64,
+    pub late: u64,
+    /// Includes dead letters.
+    pub skipped: u64,
+    pub dead_letters: u64,
+}
+
+impl Context {
+    /// Counts a dropped record. The first, tenth, hundredth and so on are logged.
+    pub fn drop_record(&mut self, reason: Dropped) {
+        let (count, reason) = match reason {
+            Dropped::Null => (&mut self.counts.null, "its key or value is null"),
+            Dropped::Late => (&mut self.counts.late, "its window has closed"),
+        };
+        *count += 1;
+        let count = *count;
+        if count == 10_u64.pow(count.ilog10()) {
+            let place = self.input().map_or_else(String::new, |(topic, partition, record)| {
+                format!(" of topic {topic}, partition {partition}, offset {}", record.offset)
+            });
+            tracing::warn!("Dropping a record{place}, because {reason}; {count} so far in this task");
+        }
+    }
+
+    /// Returns `Ok` if the record is skipped: the operator then returns without forwarding it.
+    pub fn bad_record(&mut self, stage: Stage, fault: DataFault) -> Result<(), Fault> {
+        let mut record = match fault {
+            DataFault::Bad(cause) => self.describe(stage, cause),
+            DataFault::Transient(cause) => return Err(Fault::Transient(cause)),
+        };
+        match self.application.options.reaction(&record) {
+            Reaction::Stop => return Err(Fault::Record(Box::new(record))),
+            Reaction::Skip => tracing::warn!("Skipping a record: {record}"),
+            Reaction::DeadLetter => {
+                if let Err(reason) = self.send_dead_letter(&record) {
+                    record.cause = format!("{}; no dead letter was written: {reason}", record.cause).into();
+                    return Err(Fault::Record(Box::new(record)));
+                }
+                tracing::warn!("Writing a dead letter: {record}");
+                self.counts.dead_letters += 1;
+            }
+        }
+        self.counts.skipped += 1;
+        Ok(())
+    }
+
+    /// A fault that no handler can skip.
+    pub fn failure(&self, cause: BoxError) -> Fault {
+        Fault::Record(Box::new(self.describe(Stage::Processing, cause)))
+    }
+
+    pub(crate) fn describe(&self, stage: Stage, cause: BoxError) -> BadRecord {
+        let place = self.input().map(|(topic, partition, _)| (topic.clone(), partition));
+        let record = self.input().map(|(_, _, record)| record.clone()).unwrap_or_default();
+        BadRecord { stage, place, record, cause }
+    }
+
+    fn send_dead_letter(&mut self, bad: &BadRecord) -> Result<(), String> {
+        let topic = self.application.options.dead_letter_topic.clone();
+        let topic = topic.ok_or("errors.dead.letter.queue.topic.name is not set")?;
+        // The broker would refuse a negative time, and may refuse one in the future.
+        let time =
+            bad.position().map(|_| bad.record.timestamp_ms).filter(|time| (0..=self.now_ms).contains(time));
+        let record = outbox::Entry {
+            destination: Destination::Named(topic),
+            placement: bad.key().map_or(Placement::Any, |key| Placement::Hash(klamm_base::murmur2(key))),
+            timestamp_ms: time.unwrap_or(self.now_ms),
+            key: bad.key().map(|key| self.outbox.append(key)),
+            value: bad.value().map(|value| self.outbox.append(value)),
+            headers: bad.dead_letter_headers(),
+        };
+        super::check_size(&self.application, &record)?;
+        self.outbox.records.push(record);
+        Ok(())
+    }
+}

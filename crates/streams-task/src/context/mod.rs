@@ -1,0 +1,187 @@
+//! What operators can do while a task calls them. Operators are shared by all tasks; their state is here.
+
+mod errors;
+mod sending;
+mod timers;
+
+use std::any::Any;
+use std::rc::Rc;
+use std::sync::Arc;
+
+use crate::application::Application;
+use crate::fault::{DataFault, Fault, Stage};
+use crate::metadata::NO_TIME;
+use crate::outbox::Outbox;
+use crate::plan::{MarkId, NodeId, StoreId, TopicId};
+use crate::record::{Headers, InputRecord};
+use crate::storage::{KEY_BYTES_MAX, Storage};
+use crate::store::{Cause, Place, Stamped, Store, stored};
+
+pub use errors::{Counts, Dropped};
+pub(crate) use sending::check_size;
+pub use sending::{Encode, Sending};
+pub(crate) use timers::Timers;
+pub use timers::{Clock, Timer};
+
+pub struct Context {
+    pub(crate) application: Arc<Application>,
+    pub(crate) partition: i32,
+    /// The partitions that the task reads.
+    pub(crate) inputs: Vec<(TopicId, i32)>,
+    pub(crate) cause: Cause,
+    pub(crate) now_ms: i64,
+    pub(crate) stream_time: i64,
+    /// The time of the record that is being processed, once its source has read it.
+    pub(crate) record_time: i64,
+    /// These four have a place for each id of the plan.
+    pub(crate) stores: Vec<Option<Store>>,
+    pub(crate) globals: Vec<Option<Arc<dyn Storage>>>,
+    pub(crate) marks: Vec<i64>,
+    states: Vec<Option<Box<dyn Any>>>,
+    pub(crate) timers: Timers,
+    pub(crate) outbox: Outbox,
+    pub(crate) counts: Counts,
+}
+
+impl Context {
+    pub(crate) fn new(application: Arc<Application>, partition: i32, inputs: Vec<(TopicId, i32)>) -> Context {
+        let plan = &application.plan;
+        Context {
+            partition,
+            inputs,
+            cause: None,
+            now_ms: 0,
+            stream_time: NO_TIME,
+            record_time: NO_TIME,
+            stores: plan.stores.iter().map(|_| None).collect(),
+            globals: vec![None; plan.stores.len()],
+            marks: vec![NO_TIME; plan.marks.len()],
+            states: plan.nodes.iter().map(|_| None).collect(),
+            timers: Timers::default(),
+            outbox: Outbox::default(),
+            counts: Counts::default(),
+            application,
+        }
+    }
+
+    pub fn application(&self) -> &Arc<Application> {
+        &self.application
+    }
+
+    /// The number of the task, which is that of the partitions that it reads.
+    pub fn partition(&self) -> i32 {
+        self.partition
+    }
+
+    /// The clock in ms since 1970, as read before the current group of records.
+    pub fn now_ms(&self) -> i64 {
+        self.now_ms
+    }
+
+    /// The largest time of the task's records, or [`NO_TIME`].
+    pub fn stream_time(&self) -> i64 {
+        self.stream_time
+    }
+
+    /// Topic, partition and contents of the input record that has caused the current work.
+    pub fn input(&self) -> Option<(&Arc<str>, i32, &InputRecord)> {
+        let (index, record) = &**self.cause.as_ref()?;
+        let (topic, partition) = self.inputs[*index];
+        Some((self.application.topic(topic), partition, record))
+    }
+
+    /// A source reports the time of its record before it forwards it. Returns false if the record is skipped.
+    pub fn observe(&mut self, time: i64) -> Result<bool, Fault> {
+        let ahead_ms = time.saturating_sub(self.now_ms);
+        let cause = match self.application.options.ahead_ms_max {
+            _ if time < 0 => format!("its time is {time}, which is negative"),
+            Some(max) if ahead_ms > max => {
+                format!("its time is {ahead_ms} ms ahead of the clock, and record.time.ahead.max.ms is {max}")
+            }
+            _ => {
+                (self.record_time, self.stream_time) = (time, self.stream_time.max(time));
+                return Ok(true);
+            }
+        };
+        self.bad_record(Stage::Deserialization, DataFault::bad(cause)).map(|()| false)
+    }
+
+    /// A time that is committed with the offsets, or [`NO_TIME`].
+    pub fn mark(&self, mark: MarkId) -> i64 {
+        self.marks[mark.0]
+    }
+
+    /// Sets a mark to `time` if that is later, and returns its value. Like Java, a task starts with the latest of its inputs.
+    pub fn raise_mark(&mut self, mark: MarkId, time: i64) -> i64 {
+        self.marks[mark.0] = self.marks[mark.0].max(time);
+        self.marks[mark.0]
+    }
+
+    /// A node's own state in this task. It is lost with the task.
+    pub fn state(&mut self, node: NodeId) -> &mut Option<Box<dyn Any>> {
+        &mut self.states[node.0]
+    }
+
+    pub fn store(&mut self, store: StoreId) -> &mut Store {
+        own(&mut self.stores, store)
+    }
+
+    /// Checks a key before it is written. Returns false if the record is skipped.
+    pub fn check_key(&mut self, store: StoreId, key: &[u8]) -> Result<bool, Fault> {
+        if self.store(store).accepts(key) {
+            return Ok(true);
+        }
+        let cause = format!("store {}: {}", self.application.store(store).name, long_key(key.len()));
+        self.bad_record(Stage::Processing, DataFault::bad(cause)).map(|()| false)
+    }
+
+    /// Sets or deletes a key without reading it. A table forwards the change with these headers. An index has the value `()`.
+    pub fn put(
+        &mut self,
+        store: StoreId,
+        key: &[u8],
+        value: (Option<Box<dyn Any>>, i64),
+        headers: Headers,
+    ) -> Result<(), Fault> {
+        let place = self.store(store).place_for_writing(key);
+        self.set(store, place, value, headers)
+    }
+
+    /// As [`Context::put`], for a key that was loaded.
+    pub fn set(
+        &mut self,
+        store: StoreId,
+        place: Place,
+        value: (Option<Box<dyn Any>>, i64),
+        headers: Headers,
+    ) -> Result<(), Fault> {
+        let (plan, store) = (self.application.store(store), own(&mut self.stores, store));
+        if let Some(expiry) = plan.expiry {
+            let latest = &mut self.marks[expiry.latest.0];
+            *latest = plan.layout.time(store.key(place)).max(*latest);
+            store.horizon = expiry.horizon(*latest);
+        }
+        store.set(place, value, (self.cause.clone(), headers), &mut self.outbox)
+    }
+
+    /// Reads a global table.
+    pub fn global(&self, store: StoreId, key: &[u8]) -> Result<Option<Stamped>, Fault> {
+        let storage = self.globals[store.0].as_deref().expect("a task has all global tables");
+        Ok(stored::get(&self.application, store, storage, key)?.map(|(value, _)| value))
+    }
+
+    /// Makes a record the cause of the following work, and returns it.
+    pub(crate) fn begin(&mut self, input: usize, record: InputRecord) -> Rc<(usize, InputRecord)> {
+        self.record_time = NO_TIME;
+        self.cause.insert(Rc::new((input, record))).clone()
+    }
+}
+
+fn own(stores: &mut [Option<Store>], store: StoreId) -> &mut Store {
+    stores[store.0].as_mut().expect("a task has the stores of its nodes")
+}
+
+/// Why a store does not accept a key.
+pub fn long_key(length: usize) -> String {
+    format!("a key has {length} bytes, and a store on disk allows {KEY_BYTES_MAX}; keep this store in memory")
+}

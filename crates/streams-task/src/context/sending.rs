@@ -1,0 +1,78 @@
+//! Sinks write records into the outbox.
+
+use std::ops::Range;
+
+use super::Context;
+use crate::application::Application;
+use crate::fault::{DataFault, Fault, Stage};
+use crate::outbox::{Destination, Entry, Placement};
+use crate::record::Headers;
+
+/// Appends a key or value for a topic, or returns false if it is null.
+pub type Encode<'a> = &'a dyn Fn(&str, &mut Vec<u8>) -> Result<bool, DataFault>;
+
+pub struct Sending<'a> {
+    pub destination: Destination,
+    /// `None`: the key chooses the partition.
+    pub partition: Option<i32>,
+    pub key: Encode<'a>,
+    /// Number of bytes at the end of the key that do not affect the partition: the times of a window.
+    pub key_suffix: usize,
+    pub value: Encode<'a>,
+    pub timestamp_ms: i64,
+    pub headers: Headers,
+}
+
+impl Context {
+    /// A record that cannot be encoded or is too large is a bad record.
+    pub fn send(&mut self, sending: Sending<'_>) -> Result<(), Fault> {
+        let start = self.outbox.bytes.len();
+        match encode(&self.application, sending, &mut self.outbox.bytes) {
+            Ok(record) => {
+                self.outbox.records.push(record);
+                Ok(())
+            }
+            Err(fault) => {
+                self.outbox.bytes.truncate(start);
+                self.bad_record(Stage::Production, fault)
+            }
+        }
+    }
+}
+
+fn encode(application: &Application, sending: Sending<'_>, bytes: &mut Vec<u8>) -> Result<Entry, DataFault> {
+    let Sending { destination, timestamp_ms, headers, .. } = sending;
+    let topic = destination.name(application);
+    if timestamp_ms < 0 {
+        return Err(DataFault::bad(format!("the timestamp {timestamp_ms} for topic {topic} is negative")));
+    }
+    let mut append = |encode: Encode<'_>| -> Result<Option<Range<usize>>, DataFault> {
+        let start = bytes.len();
+        Ok(encode(topic, bytes)?.then_some(start..bytes.len()))
+    };
+    let (key, value) = (append(sending.key)?, append(sending.value)?);
+    let placement = match (sending.partition, &key) {
+        (Some(partition), _) => Placement::Partition(partition),
+        (None, Some(key)) => {
+            Placement::Hash(klamm_base::murmur2(&bytes[key.start..key.end - sending.key_suffix]))
+        }
+        (None, None) => Placement::Any,
+    };
+    let record = Entry { destination, placement, timestamp_ms, key, value, headers };
+    check_size(application, &record).map_err(DataFault::bad)?;
+    Ok(record)
+}
+
+pub(crate) fn check_size(application: &Application, record: &Entry) -> Result<(), String> {
+    let (size, of_producer) = (record.size(), application.options.record_bytes_max);
+    let max = match record.destination {
+        Destination::Planned(topic) => application.record_bytes_max[topic.0],
+        Destination::Named(_) => of_producer,
+    };
+    if size <= max {
+        return Ok(());
+    }
+    let setting = if max < of_producer { "its max.message.bytes" } else { "max.request.size" };
+    let topic = record.destination.name(application);
+    Err(format!("a record for topic {topic} has {size} bytes, and {setting} is {max}"))
+}

@@ -1,0 +1,166 @@
+//! Why a task stops, and what can be done with a bad record instead.
+
+use std::fmt;
+use std::sync::Arc;
+
+use crate::record::{Headers, InputRecord};
+
+pub type BoxError = Box<dyn std::error::Error + Send + Sync>;
+
+/// After a fault, the task must be dropped, and its transaction aborted.
+#[derive(Debug)]
+pub enum Fault {
+    /// A record that was not skipped, or a panic of the user's code.
+    Record(Box<BadRecord>),
+    /// A new task may succeed, for example when the Schema Registry can be reached again.
+    Transient(BoxError),
+    /// A store cannot be read or written, or its contents cannot be decoded or encoded.
+    Store { name: Arc<str>, cause: BoxError },
+}
+
+impl Fault {
+    pub fn of_store(name: &Arc<str>, cause: impl Into<BoxError>) -> Fault {
+        Fault::Store { name: name.clone(), cause: cause.into() }
+    }
+}
+
+impl fmt::Display for Fault {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Fault::Record(record) => record.fmt(formatter),
+            Fault::Transient(cause) => cause.fmt(formatter),
+            Fault::Store { name, cause } => write!(formatter, "store {name}: {cause}"),
+        }
+    }
+}
+
+impl std::error::Error for Fault {}
+
+/// Why a key or value was not encoded or decoded.
+#[derive(Debug)]
+pub enum DataFault {
+    /// The data is wrong, and a repetition would fail too.
+    Bad(BoxError),
+    /// The data may be right. It is never skipped.
+    Transient(BoxError),
+}
+
+impl DataFault {
+    pub fn bad(cause: impl Into<BoxError>) -> DataFault {
+        DataFault::Bad(cause.into())
+    }
+
+    /// The fault for data of a store, which cannot be skipped.
+    pub fn in_store(self, name: &Arc<str>) -> Fault {
+        match self {
+            DataFault::Bad(cause) => Fault::of_store(name, cause),
+            DataFault::Transient(cause) => Fault::Transient(cause),
+        }
+    }
+}
+
+/// What was being done with a record when it failed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum Stage {
+    /// Its key, value or time was being read.
+    Deserialization,
+    /// An operator or a processor has returned an error.
+    Processing,
+    /// One of its results cannot be serialized or written.
+    Production,
+}
+
+/// What happens to a bad record.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Reaction {
+    /// The application stops before the record, and tries it again at its next start.
+    Stop,
+    /// The failed operator emits nothing for the record. Other branches of the topology still process it.
+    Skip,
+    /// As `Skip`, and the input record is copied to the topic in `errors.dead.letter.queue.topic.name`.
+    DeadLetter,
+}
+
+/// An input record that cannot be decoded or processed, or whose result cannot be written.
+#[derive(Debug)]
+pub struct BadRecord {
+    pub(crate) stage: Stage,
+    /// `None` in a timer.
+    pub(crate) place: Option<(Arc<str>, i32)>,
+    pub(crate) record: InputRecord,
+    pub(crate) cause: BoxError,
+}
+
+impl BadRecord {
+    /// What has failed.
+    pub fn stage(&self) -> Stage {
+        self.stage
+    }
+
+    /// Topic, partition and offset of the input record. `None` if a timer, an idle input or the start has caused the work.
+    pub fn position(&self) -> Option<(&str, i32, i64)> {
+        self.place.as_ref().map(|(topic, partition)| (&**topic, *partition, self.record.offset))
+    }
+
+    /// The key of the input record, unless it is null.
+    pub fn key(&self) -> Option<&[u8]> {
+        self.record.key.as_deref()
+    }
+
+    /// The value of the input record, unless it is null.
+    pub fn value(&self) -> Option<&[u8]> {
+        self.record.value.as_deref()
+    }
+
+    /// The headers of the input record.
+    pub fn headers(&self) -> &Headers {
+        &self.record.headers
+    }
+
+    /// The error of the serializer, the operator or the processor.
+    pub fn cause(&self) -> &(dyn std::error::Error + Send + Sync + 'static) {
+        &*self.cause
+    }
+
+    /// The record's headers, and those that Java adds to a dead letter (Kafka: `ExceptionHandlerUtils`).
+    pub(crate) fn dead_letter_headers(&self) -> Headers {
+        let mut headers = self.record.headers.clone();
+        let mut add =
+            |name: &str, value: &str| headers.push(&format!("__streams.errors.{name}"), value.as_bytes());
+        add("exception", &format!("{:?}", self.stage));
+        add("message", shortened(&self.cause.to_string()));
+        let causes = std::iter::successors(self.cause.source(), |cause| cause.source());
+        let trace = causes.fold(self.to_string(), |trace, cause| format!("{trace}\nCaused by: {cause}"));
+        add("stacktrace", shortened(&trace));
+        if let Some((topic, partition, offset)) = self.position() {
+            add("topic", topic);
+            add("partition", &partition.to_string());
+            add("offset", &offset.to_string());
+        }
+        headers
+    }
+}
+
+/// A message may quote a whole value, which would make the dead letter too large.
+fn shortened(message: &str) -> &str {
+    &message[..message.floor_char_boundary(4096)]
+}
+
+impl fmt::Display for BadRecord {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(match self.stage {
+            Stage::Deserialization => "cannot decode ",
+            Stage::Processing => "cannot process ",
+            Stage::Production => "cannot write a result of ",
+        })?;
+        match self.position() {
+            Some((topic, partition, offset)) => {
+                write!(formatter, "the record of topic {topic}, partition {partition}, offset {offset}")?;
+            }
+            None => formatter.write_str("the work of a timer or a start")?,
+        }
+        write!(formatter, ": {}", self.cause)
+    }
+}

@@ -1,0 +1,115 @@
+//! Records that tasks have produced, until the host sends them.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use crate::application::Application;
+use crate::plan::TopicId;
+use crate::record::Headers;
+
+/// Keys and values share one buffer, into which serializers write directly.
+#[derive(Debug, Default)]
+pub struct Outbox {
+    pub(crate) bytes: Vec<u8>,
+    pub(crate) records: Vec<Entry>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Destination {
+    Planned(TopicId),
+    /// A dynamic topic, or that of dead letters.
+    Named(Arc<str>),
+}
+
+impl Destination {
+    pub fn name<'a>(&'a self, application: &'a Application) -> &'a Arc<str> {
+        match self {
+            Destination::Planned(topic) => application.topic(*topic),
+            Destination::Named(name) => name,
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Placement {
+    Partition(i32),
+    /// The murmur2 hash of the key, or of a part of it.
+    Hash(i32),
+    /// The record has no key.
+    Any,
+}
+
+impl Placement {
+    /// The partition in a topic with this number of partitions, unless any will do.
+    pub fn among(self, partitions: i32) -> Option<i32> {
+        match self {
+            Placement::Partition(partition) => Some(partition),
+            Placement::Hash(hash) => Some((hash & i32::MAX) % partitions),
+            Placement::Any => None,
+        }
+    }
+}
+
+#[derive(Debug)]
+pub(crate) struct Entry {
+    pub destination: Destination,
+    pub placement: Placement,
+    pub timestamp_ms: i64,
+    pub key: Option<Range<usize>>,
+    pub value: Option<Range<usize>>,
+    pub headers: Headers,
+}
+
+impl Entry {
+    /// Maximum size of a batch with this record alone (Kafka: `AbstractRecords.estimateSizeInBytesUpperBound`).
+    pub fn size(&self) -> usize {
+        const BATCH_AND_RECORD: usize = 61 + 21 + 15;
+        let headers = self.headers.as_slice().iter();
+        let headers = headers.map(|(name, value)| 10 + name.len() + value.as_ref().map_or(0, |it| it.len()));
+        let length = |part: &Option<Range<usize>>| part.as_ref().map_or(0, Range::len);
+        BATCH_AND_RECORD + length(&self.key) + length(&self.value) + headers.sum::<usize>()
+    }
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct Outgoing<'a> {
+    pub destination: &'a Destination,
+    pub placement: Placement,
+    pub timestamp_ms: i64,
+    pub key: Option<&'a [u8]>,
+    pub value: Option<&'a [u8]>,
+    pub headers: &'a Headers,
+}
+
+impl Outbox {
+    /// The records in the order in which they were produced.
+    pub fn iter(&self) -> impl ExactSizeIterator<Item = Outgoing<'_>> {
+        self.records.iter().map(|entry| Outgoing {
+            destination: &entry.destination,
+            placement: entry.placement,
+            timestamp_ms: entry.timestamp_ms,
+            key: entry.key.clone().map(|key| &self.bytes[key]),
+            value: entry.value.clone().map(|value| &self.bytes[value]),
+            headers: &entry.headers,
+        })
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.records.is_empty()
+    }
+
+    /// Number of bytes of memory that the records need.
+    pub fn size(&self) -> usize {
+        self.bytes.len() + size_of_val(&self.records[..])
+    }
+
+    pub fn clear(&mut self) {
+        self.bytes.clear();
+        self.records.clear();
+    }
+
+    pub(crate) fn append(&mut self, bytes: &[u8]) -> Range<usize> {
+        self.bytes.extend_from_slice(bytes);
+        self.bytes.len() - bytes.len()..self.bytes.len()
+    }
+}

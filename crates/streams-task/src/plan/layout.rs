@@ -1,0 +1,61 @@
+//! How the keys and values of a store relate to the records of its changelog.
+
+use std::any::Any;
+
+use bytes::Bytes;
+
+use crate::fault::DataFault;
+use crate::record::Headers;
+
+/// Translates between the keys of a changelog, which are Java's, and local keys, whose order suits the operator.
+pub trait Layout: Send + Sync {
+    /// Local state that was written with another name is discarded, so it must change with the local keys.
+    fn name(&self) -> &'static str;
+
+    /// Appends the key in the changelog. Returns false for a key of an index, which is not logged.
+    fn logged_key(&self, local: &[u8], out: &mut Vec<u8>) -> bool;
+
+    /// Appends the local keys for the changelog's record at this offset.
+    fn restore(&self, logged: &[u8], offset: i64, out: &mut Restored) -> Result<(), DataFault>;
+
+    /// The time by which the entry expires. Only stores with an expiry call it.
+    fn time(&self, _local: &[u8]) -> i64 {
+        i64::MAX
+    }
+}
+
+/// The local keys of a record of a changelog.
+#[derive(Debug, Default)]
+pub struct Restored {
+    pub key: Vec<u8>,
+    /// If not empty, the key of an entry without a value, which is put and deleted together with the other.
+    pub index_key: Vec<u8>,
+}
+
+/// Local keys are those of the changelog.
+pub struct KeyValueLayout;
+
+impl Layout for KeyValueLayout {
+    fn name(&self) -> &'static str {
+        "key-value"
+    }
+
+    fn logged_key(&self, local: &[u8], out: &mut Vec<u8>) -> bool {
+        out.extend_from_slice(local);
+        true
+    }
+
+    fn restore(&self, logged: &[u8], _: i64, out: &mut Restored) -> Result<(), DataFault> {
+        out.key.extend_from_slice(logged);
+        Ok(())
+    }
+}
+
+/// The format of a store's values, without their type. `topic` is the one from which the store is restored.
+pub trait ValueCodec: Send + Sync {
+    fn encode(&self, topic: &str, value: &dyn Any, out: &mut Vec<u8>) -> Result<(), DataFault>;
+
+    fn decode(&self, topic: &str, bytes: &Bytes, headers: &Headers) -> Result<Box<dyn Any>, DataFault>;
+
+    fn duplicate(&self, value: &dyn Any) -> Box<dyn Any>;
+}

@@ -1,0 +1,59 @@
+//! Records as they are read, and their headers.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+
+/// The headers of a record, in their order. Several may have the same name. A clone shares them until one is changed.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Headers(Option<Arc<Vec<Header>>>);
+
+/// A name and a value. Brokers do not check that names are UTF-8.
+pub type Header = (Bytes, Option<Bytes>);
+
+impl Headers {
+    /// The value of the last header with this name, unless it is null.
+    pub fn get(&self, name: &str) -> Option<&[u8]> {
+        self.as_slice().iter().rfind(|(key, _)| key == name.as_bytes())?.1.as_deref()
+    }
+
+    /// Adds a header after the others.
+    pub fn push(&mut self, name: &str, value: &[u8]) {
+        let header = (Bytes::copy_from_slice(name.as_bytes()), Some(Bytes::copy_from_slice(value)));
+        Arc::make_mut(self.0.get_or_insert_default()).push(header);
+    }
+
+    /// Removes all headers with this name.
+    pub fn remove(&mut self, name: &str) {
+        let others = self.as_slice().iter().filter(|(key, _)| key != name.as_bytes());
+        *self = others.cloned().collect::<Vec<_>>().into();
+    }
+
+    /// All names and values; `None` is Kafka's null.
+    pub fn as_slice(&self) -> &[(Bytes, Option<Bytes>)] {
+        self.0.as_deref().map_or(&[], Vec::as_slice)
+    }
+}
+
+impl From<Vec<(Bytes, Option<Bytes>)>> for Headers {
+    fn from(headers: Vec<Header>) -> Headers {
+        Headers((!headers.is_empty()).then(|| Arc::new(headers)))
+    }
+}
+
+/// A record of an input topic or a changelog.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct InputRecord {
+    pub offset: i64,
+    pub timestamp_ms: i64,
+    pub key: Option<Bytes>,
+    pub value: Option<Bytes>,
+    pub headers: Headers,
+}
+
+impl InputRecord {
+    /// Number of bytes in the key and the value.
+    pub fn size(&self) -> usize {
+        self.key.as_ref().map_or(0, Bytes::len) + self.value.as_ref().map_or(0, Bytes::len)
+    }
+}

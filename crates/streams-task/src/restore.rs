@@ -1,0 +1,126 @@
+//! Copies a changelog into a storage, before a task starts or for a standby task.
+
+use std::sync::Arc;
+
+use klamm_base::Uuid;
+
+use crate::application::Application;
+use crate::fault::{DataFault, Fault};
+use crate::metadata::Metadata;
+use crate::plan::{Restored, StoreId, StoreLog};
+use crate::record::InputRecord;
+use crate::storage::{Batch, Checkpoint, KEY_BYTES_MAX, Storage};
+use crate::store::stored;
+
+pub struct Restorer {
+    application: Arc<Application>,
+    store: StoreId,
+    storage: Arc<dyn Storage>,
+    checkpoint: Checkpoint,
+}
+
+impl Restorer {
+    /// Clears the storage if it is from another topic of this name, or has another layout.
+    pub fn open(
+        application: Arc<Application>,
+        store: StoreId,
+        storage: Arc<dyn Storage>,
+        topic_id: Option<Uuid>,
+    ) -> Result<Restorer, Fault> {
+        let plan = application.store(store);
+        let found = storage.checkpoint().map_err(|cause| Fault::of_store(&plan.name, cause))?;
+        let checkpoint =
+            Checkpoint { layout: plan.layout.name().to_owned(), topic_id, ..Checkpoint::default() };
+        let mut restorer = Restorer { application, store, storage, checkpoint };
+        match found {
+            Some(found) if found.topic_id != topic_id => restorer.clear("its topic was created again")?,
+            Some(found) if found.layout != restorer.checkpoint.layout => {
+                restorer.clear("its operator has changed")?
+            }
+            Some(found) => restorer.checkpoint = found,
+            None => {}
+        }
+        Ok(restorer)
+    }
+
+    /// Its `position` is the offset of the next record that is needed; 0 means the start of the log.
+    pub fn checkpoint(&self) -> &Checkpoint {
+        &self.checkpoint
+    }
+
+    /// Discards the local state, so that the whole changelog is read.
+    pub fn clear(&mut self, reason: &str) -> Result<(), Fault> {
+        let name = &self.application.store(self.store).name;
+        tracing::warn!("Discarding the local state of store {name}, because {reason}");
+        let (layout, topic_id) = (self.checkpoint.layout.clone(), self.checkpoint.topic_id);
+        self.checkpoint = Checkpoint { layout, topic_id, ..Checkpoint::default() };
+        self.storage.clear().map_err(|cause| Fault::of_store(name, cause))
+    }
+
+    /// Lets entries expire according to the metadata of one of the task's committed offsets.
+    pub fn learn_committed(&mut self, metadata: &Metadata) {
+        if let Some(expiry) = self.application.store(self.store).expiry {
+            let horizon = expiry.horizon(metadata.mark(&self.application.plan.marks[expiry.latest.0]));
+            self.checkpoint.expired_before = self.checkpoint.expired_before.max(Some(horizon));
+        }
+    }
+
+    /// Applies committed records, which are all those between the last position and `position`. `current_at_ms` is the time,
+    /// if the changelog is known to have no tombstone that is older and not applied.
+    pub fn apply(
+        &mut self,
+        records: &[InputRecord],
+        position: i64,
+        current_at_ms: Option<i64>,
+    ) -> Result<(), Fault> {
+        let name = &self.application.store(self.store).name;
+        let (mut batch, mut keys) = (Batch::default(), Restored::default());
+        for record in records {
+            self.add(record, &mut keys, &mut batch).map_err(|fault| match fault {
+                DataFault::Bad(cause) => {
+                    let (offset, topic) = (record.offset, self.application.topic_of_store(self.store));
+                    Fault::of_store(name, format!("cannot restore offset {offset} of topic {topic}: {cause}"))
+                }
+                DataFault::Transient(cause) => Fault::Transient(cause),
+            })?;
+        }
+        let current_at_ms = current_at_ms.unwrap_or(self.checkpoint.current_at_ms);
+        let checkpoint =
+            Checkpoint { position, inputs: Vec::new(), current_at_ms, ..self.checkpoint.clone() };
+        self.storage.write(&batch, &checkpoint).map_err(|cause| Fault::of_store(name, cause))?;
+        self.checkpoint = checkpoint;
+        Ok(())
+    }
+
+    fn add(&self, record: &InputRecord, keys: &mut Restored, batch: &mut Batch) -> Result<(), DataFault> {
+        let plan = self.application.store(self.store);
+        let Some(key) = &record.key else { return Ok(()) };
+        keys.key.clear();
+        keys.index_key.clear();
+        plan.layout.restore(key, record.offset, keys)?;
+        let is_too_long = keys.key.len().max(keys.index_key.len()) > KEY_BYTES_MAX
+            && !self.application.is_in_memory(self.store);
+        if let StoreLog::Source(topic) = plan.log {
+            // The task has committed an offset after such a record, so it has skipped it.
+            let decode = |value| plan.values.decode(self.application.topic(topic), value, &record.headers);
+            match record.value.as_ref().map(decode) {
+                Some(Err(DataFault::Transient(cause))) => return Err(DataFault::Transient(cause)),
+                Some(Err(DataFault::Bad(_))) => return Ok(()),
+                _ if is_too_long => return Ok(()),
+                _ => {}
+            }
+        } else if is_too_long {
+            return Err(DataFault::bad(crate::context::long_key(keys.key.len())));
+        }
+        let is_expired =
+            self.checkpoint.expired_before.is_some_and(|before| plan.layout.time(&keys.key) < before);
+        if !is_expired {
+            stored::change(batch, plan, &keys.key, record.value.as_deref(), record.timestamp_ms);
+            if !keys.index_key.is_empty() {
+                let empty = record.value.as_ref().map(|_| &[][..]);
+                stored::change(batch, plan, &keys.index_key, empty, record.timestamp_ms);
+            }
+        }
+        Ok(())
+    }
+}

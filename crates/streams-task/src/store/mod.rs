@@ -1,0 +1,304 @@
+//! A store of a running task: the changes since the last commit, in front of the committed state.
+//!
+//! Values stay decoded until the commit, so a key that changes often is decoded and encoded once in each commit.
+
+mod scan;
+pub mod stored;
+
+use std::any::Any;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use std::sync::Arc;
+
+use crate::application::Application;
+use crate::fault::Fault;
+use crate::outbox::{self, Destination, Outbox, Placement};
+use crate::plan::{StoreId, StoreLog, StorePlan};
+use crate::record::{Headers, InputRecord};
+use crate::storage::{Batch, Checkpoint, KEY_BYTES_MAX, Storage};
+
+pub use scan::{Found, Scan};
+
+/// Estimated bytes of memory for an entry, without its key and value.
+const ENTRY_BYTES: usize = 256;
+
+/// A decoded value and its timestamp.
+pub type Stamped = (Box<dyn Any>, i64);
+
+/// An entry of the buffer. It is valid until the commit.
+#[derive(Clone, Copy, Debug)]
+pub struct Place(usize);
+
+/// The input record that is being processed, and the index of its input. Errors name it.
+pub(crate) type Cause = Option<Rc<(usize, InputRecord)>>;
+
+struct Entry {
+    key: Rc<[u8]>,
+    value: Option<Box<dyn Any>>,
+    timestamp_ms: i64,
+    /// Whether the storage has the key, if that is known.
+    is_stored: Option<bool>,
+    /// The change that has not been logged yet.
+    pending: Option<Pending>,
+    is_forwarded: bool,
+}
+
+struct Pending {
+    /// Orders the changes of the store.
+    number: u64,
+    cause: Cause,
+    headers: Headers,
+}
+
+/// The last change of a key since the commit.
+pub struct Changed {
+    pub place: Place,
+    pub key: Rc<[u8]>,
+    pub timestamp_ms: i64,
+    pub headers: Headers,
+}
+
+pub struct Store {
+    application: Arc<Application>,
+    id: StoreId,
+    partition: i32,
+    storage: Arc<dyn Storage>,
+    checkpoint: Checkpoint,
+    places: BTreeMap<Rc<[u8]>, usize>,
+    entries: Vec<Entry>,
+    /// The logged changes, which the storage receives after the commit.
+    batch: Batch,
+    size: usize,
+    changes: u64,
+    sequence: i64,
+    /// Entries with an earlier time have expired.
+    pub(crate) horizon: i64,
+}
+
+impl Store {
+    pub(crate) fn open(
+        application: Arc<Application>,
+        id: StoreId,
+        partition: i32,
+        storage: Arc<dyn Storage>,
+    ) -> Result<Store, Fault> {
+        let plan = application.store(id);
+        let checkpoint = storage.checkpoint().map_err(|cause| Fault::of_store(&plan.name, cause))?;
+        let checkpoint =
+            Checkpoint { layout: plan.layout.name().to_owned(), ..checkpoint.unwrap_or_default() };
+        Ok(Store {
+            application,
+            id,
+            partition,
+            storage,
+            sequence: checkpoint.position,
+            checkpoint,
+            places: BTreeMap::new(),
+            entries: Vec::new(),
+            batch: Batch::default(),
+            size: 0,
+            changes: 0,
+            horizon: i64::MIN,
+        })
+    }
+
+    pub fn plan(&self) -> &StorePlan {
+        self.application.store(self.id)
+    }
+
+    /// The topic that serializers are told.
+    pub fn topic(&self) -> &str {
+        self.application.topic_of_store(self.id)
+    }
+
+    pub(crate) fn id(&self) -> StoreId {
+        self.id
+    }
+
+    /// Estimated number of bytes of memory that the next commit frees.
+    pub(crate) fn size(&self) -> usize {
+        self.size + self.batch.size()
+    }
+
+    /// A number for a key that must differ from all earlier ones. It is at most the offset that the record will have in the
+    /// changelog, provided that each number is logged. So a layout can restore the record with its offset in this place.
+    pub fn next_sequence(&mut self) -> i64 {
+        self.sequence += 1;
+        self.sequence - 1
+    }
+
+    pub fn accepts(&self, key: &[u8]) -> bool {
+        key.len() <= KEY_BYTES_MAX || self.application.is_in_memory(self.id)
+    }
+
+    pub fn is_expired(&self, key: &[u8]) -> bool {
+        self.horizon > i64::MIN && self.plan().layout.time(key) < self.horizon
+    }
+
+    /// Reads a key into the buffer, unless it is there.
+    pub fn load(&mut self, key: &[u8]) -> Result<Place, Fault> {
+        if let Some(&index) = self.places.get(key) {
+            return Ok(Place(index));
+        }
+        let stored = stored::get(&self.application, self.id, &*self.storage, key)?;
+        let place = self.insert(key);
+        let entry = &mut self.entries[place.0];
+        entry.is_stored = Some(stored.is_some());
+        if let Some(((value, timestamp_ms), size)) = stored {
+            (entry.value, entry.timestamp_ms) = (Some(value), timestamp_ms);
+            self.size += 2 * size;
+        }
+        Ok(place)
+    }
+
+    /// The place for a value that replaces the old one unread.
+    pub(crate) fn place_for_writing(&mut self, key: &[u8]) -> Place {
+        self.places.get(key).copied().map_or_else(|| self.insert(key), Place)
+    }
+
+    fn insert(&mut self, key: &[u8]) -> Place {
+        let (key, index): (Rc<[u8]>, _) = (key.into(), self.entries.len());
+        self.size += ENTRY_BYTES + key.len();
+        self.places.insert(key.clone(), index);
+        let (value, is_stored, pending) = (None, None, None);
+        self.entries.push(Entry { key, value, timestamp_ms: 0, is_stored, pending, is_forwarded: true });
+        Place(index)
+    }
+
+    pub fn key(&self, place: Place) -> &[u8] {
+        &self.entries[place.0].key
+    }
+
+    /// The latest value and its timestamp, unless it has expired.
+    pub fn value(&self, place: Place) -> Option<(&dyn Any, i64)> {
+        let entry = &self.entries[place.0];
+        let value = entry.value.as_deref().filter(|_| !self.is_expired(&entry.key))?;
+        Some((value, entry.timestamp_ms))
+    }
+
+    /// As [`Store::value`], but moves the value out. The caller must then set the entry.
+    pub fn take(&mut self, place: Place) -> Option<Stamped> {
+        self.value(place)?;
+        let entry = &mut self.entries[place.0];
+        Some((entry.value.take()?, entry.timestamp_ms))
+    }
+
+    /// The committed value, even if it has expired.
+    pub fn committed(&self, place: Place) -> Result<Option<Stamped>, Fault> {
+        let entry = &self.entries[place.0];
+        if entry.is_stored == Some(false) {
+            return Ok(None);
+        }
+        Ok(stored::get(&self.application, self.id, &*self.storage, &entry.key)?.map(|(value, _)| value))
+    }
+
+    /// Whether the nodes after the store have received the latest value. If not, they have the committed one.
+    pub fn is_forwarded(&self, place: Place) -> bool {
+        self.entries[place.0].is_forwarded
+    }
+
+    pub(crate) fn set(
+        &mut self,
+        place: Place,
+        (value, timestamp_ms): (Option<Box<dyn Any>>, i64),
+        (cause, headers): (Cause, Headers),
+        outbox: &mut Outbox,
+    ) -> Result<(), Fault> {
+        // The size of a decoded value is not known. It grows by about the records that it is made of.
+        self.size += cause.as_ref().map_or(0, |cause| cause.1.size());
+        self.changes += 1;
+        let is_cached = self.application.options.is_cached;
+        let is_forwarded = !is_cached || self.plan().forwarder.is_none();
+        let entry = &mut self.entries[place.0];
+        (entry.value, entry.timestamp_ms, entry.is_forwarded) = (value, timestamp_ms, is_forwarded);
+        entry.pending = Some(Pending { number: self.changes, cause, headers });
+        if is_cached { Ok(()) } else { self.log(place, outbox) }
+    }
+
+    /// The changes that have not been logged, in their order. A key that was added and deleted again is left out.
+    pub(crate) fn pending(&mut self) -> Result<Vec<Place>, Fault> {
+        let mut changes: Vec<(u64, usize)> = Vec::new();
+        let name = &self.application.store(self.id).name;
+        for (index, entry) in self.entries.iter_mut().enumerate() {
+            let Some(pending) = &entry.pending else { continue };
+            if entry.value.is_none() && entry.is_stored.is_none() {
+                let stored = self.storage.get(&entry.key).map_err(|cause| Fault::of_store(name, cause))?;
+                entry.is_stored = Some(stored.is_some());
+            }
+            if entry.value.is_some() || entry.is_stored == Some(true) {
+                changes.push((pending.number, index));
+            }
+        }
+        changes.sort_unstable();
+        Ok(changes.into_iter().map(|(_, index)| Place(index)).collect())
+    }
+
+    /// Returns a pending change, which from now on counts as forwarded.
+    pub(crate) fn forward(&mut self, place: Place) -> (Changed, Cause) {
+        let entry = &mut self.entries[place.0];
+        entry.is_forwarded = true;
+        let headers = entry.pending.as_ref().map(|pending| pending.headers.clone()).unwrap_or_default();
+        let changed = Changed { place, key: entry.key.clone(), timestamp_ms: entry.timestamp_ms, headers };
+        (changed, self.cause(place))
+    }
+
+    /// The latest value, even if it has expired since it was set.
+    pub fn latest(&self, place: Place) -> Option<&dyn Any> {
+        self.entries[place.0].value.as_deref()
+    }
+
+    pub(crate) fn cause(&self, place: Place) -> Cause {
+        self.entries[place.0].pending.as_ref().and_then(|pending| pending.cause.clone())
+    }
+
+    /// Encodes a change for the changelog and the storage.
+    pub(crate) fn log(&mut self, place: Place, outbox: &mut Outbox) -> Result<(), Fault> {
+        let (application, entry) = (&*self.application, &mut self.entries[place.0]);
+        let plan = application.store(self.id);
+        entry.pending = None;
+        let start = outbox.bytes.len();
+        let is_logged = plan.layout.logged_key(&entry.key, &mut outbox.bytes);
+        let middle = outbox.bytes.len();
+        if let (true, Some(value)) = (is_logged, &entry.value) {
+            let encoded =
+                plan.values.encode(application.topic_of_store(self.id), &**value, &mut outbox.bytes);
+            encoded.map_err(|fault| fault.in_store(&plan.name))?;
+        }
+        let value = entry.value.as_ref().map(|_| middle..outbox.bytes.len());
+        let bytes = value.clone().map(|value| &outbox.bytes[value]);
+        stored::change(&mut self.batch, plan, &entry.key, bytes, entry.timestamp_ms);
+        let (true, StoreLog::Changelog(topic)) = (is_logged, plan.log) else {
+            outbox.bytes.truncate(start);
+            return Ok(());
+        };
+        let record = outbox::Entry {
+            destination: Destination::Planned(topic),
+            placement: Placement::Partition(self.partition),
+            timestamp_ms: entry.timestamp_ms,
+            key: Some(start..middle),
+            value,
+            headers: Headers::default(),
+        };
+        crate::context::check_size(application, &record)
+            .map_err(|cause| Fault::of_store(&plan.name, cause))?;
+        outbox.records.push(record);
+        Ok(())
+    }
+
+    /// Moves the logged changes to the storage, once they are committed. `position` is the offset after the last of them.
+    pub(crate) fn write(
+        &mut self,
+        position: Option<i64>,
+        inputs: &[(String, i32, i64)],
+        now_ms: i64,
+    ) -> Result<(), Fault> {
+        let checkpoint = &mut self.checkpoint;
+        checkpoint.position = checkpoint.position.max(position.unwrap_or(0));
+        checkpoint.expired_before = self.application.store(self.id).expiry.map(|_| self.horizon);
+        checkpoint.inputs = inputs.to_vec();
+        checkpoint.current_at_ms = now_ms;
+        let written = self.storage.write(&std::mem::take(&mut self.batch), &self.checkpoint);
+        (self.places, self.entries, self.size) = (BTreeMap::new(), Vec::new(), 0);
+        written.map_err(|cause| Fault::of_store(&self.plan().name, cause))
+    }
+}

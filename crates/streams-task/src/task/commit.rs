@@ -1,0 +1,103 @@
+//! The two steps of a task's commit: before the offsets are committed, and after.
+
+use super::Task;
+use crate::fault::{Fault, Stage};
+use crate::metadata::{Metadata, NO_TIME};
+use crate::outbox::Outbox;
+use crate::plan::{StoreId, StoreLog, TopicId};
+
+/// An offset to be committed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Offset {
+    pub topic: TopicId,
+    pub partition: i32,
+    /// The offset of the next record to be processed.
+    pub offset: i64,
+    pub metadata: Metadata,
+}
+
+impl Task {
+    /// Whether operators have run, or an input has passed markers of transactions.
+    pub fn needs_commit(&self) -> bool {
+        self.has_worked || self.inputs.iter().any(|input| input.next_offset() != input.committed)
+    }
+
+    /// Estimated number of bytes of memory that a commit frees.
+    pub fn uncommitted_bytes(&self) -> usize {
+        self.context.stores.iter().flatten().map(|store| store.size()).sum()
+    }
+
+    /// Forwards and logs the changes of all stores, and returns the offset of each input whose position is known.
+    pub fn prepare_commit(&mut self, now_ms: i64, outbox: &mut Outbox) -> Result<Vec<Offset>, Fault> {
+        self.run(now_ms, outbox, &mut |task| {
+            let stores = task.subtopology().stores.clone();
+            // A forwarded change can reach a processor that writes to any store, so nothing is logged before.
+            stores.iter().try_for_each(|&store| task.forward_changes(store))?;
+            stores.iter().try_for_each(|&store| task.log_changes(store))
+        })?;
+        let names = &self.context.application.plan.marks;
+        let marks =
+            self.subtopology().marks.iter().map(|&mark| (names[mark.0].clone(), self.context.mark(mark)));
+        let marks: Vec<(String, i64)> = marks.filter(|(_, time)| *time != NO_TIME).collect();
+        let offsets =
+            self.inputs.iter().zip(&self.context.inputs).filter_map(|(input, &(topic, partition))| {
+                let metadata = Metadata { partition_time: input.partition_time, marks: marks.clone() };
+                Some(Offset { topic, partition, offset: input.next_offset()?, metadata })
+            });
+        Ok(offsets.collect())
+    }
+
+    fn forward_changes(&mut self, store: StoreId) -> Result<(), Fault> {
+        let forwarder = self.context.application.store(store).forwarder;
+        let Some(forwarder) = forwarder.and_then(|node| self.operators.of(node)) else { return Ok(()) };
+        for place in self.context.store(store).pending()? {
+            let (changed, cause) = self.context.store(store).forward(place);
+            self.context.cause = cause;
+            forwarder.flush(&mut self.context, store, changed)?;
+        }
+        Ok(())
+    }
+
+    fn log_changes(&mut self, store: StoreId) -> Result<(), Fault> {
+        let context = &mut self.context;
+        let Some(mut opened) = context.stores[store.0].take() else { return Ok(()) };
+        for place in opened.pending()? {
+            context.cause = opened.cause(place);
+            opened.log(place, &mut context.outbox).map_err(|fault| match fault {
+                Fault::Store { .. } => {
+                    Fault::Record(Box::new(context.describe(Stage::Production, fault.into())))
+                }
+                other => other,
+            })?;
+        }
+        context.stores[store.0] = Some(opened);
+        Ok(())
+    }
+
+    /// Writes the changes to the storages. `end_of` returns the offset after the last acknowledged record in the task's
+    /// partition of a changelog, if one was sent.
+    pub fn committed(&mut self, end_of: &dyn Fn(TopicId) -> Option<i64>, now_ms: i64) -> Result<(), Fault> {
+        let (context, mut inputs) = (&mut self.context, Vec::new());
+        for (input, &(topic, partition)) in self.inputs.iter_mut().zip(&context.inputs) {
+            input.committed = input.next_offset();
+            inputs.extend(
+                input
+                    .committed
+                    .map(|offset| (context.application.topic(topic).to_string(), partition, offset)),
+            );
+        }
+        for store in context.stores.iter_mut().flatten() {
+            let position = match context.application.store(store.id()).log {
+                StoreLog::Changelog(topic) => end_of(topic),
+                StoreLog::Source(topic) => {
+                    let name = &**context.application.topic(topic);
+                    inputs.iter().find(|input| input.0 == name).map(|input| input.2)
+                }
+                StoreLog::Global(_) => None,
+            };
+            store.write(position, &inputs, now_ms)?;
+        }
+        self.has_worked = false;
+        Ok(())
+    }
+}

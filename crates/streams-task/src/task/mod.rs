@@ -1,0 +1,287 @@
+//! One task: a subtopology for one partition of each input (Kafka: `StreamTask`).
+//!
+//! The host calls [`Task::start`], and then repeats:
+//!
+//! 1. [`Task::receive`], [`Task::process`] and [`Task::punctuate`], sending what they put into the outbox.
+//! 2. [`Task::prepare_commit`]. It sends the outbox, waits for all acknowledgements, and commits the returned offsets.
+//! 3. [`Task::committed`], with no other call after step 2.
+
+mod commit;
+mod input;
+mod operators;
+
+use std::fmt;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
+
+use crate::application::Application;
+use crate::context::{Clock, Context, Counts};
+use crate::fault::Fault;
+use crate::metadata::{Metadata, NO_TIME};
+use crate::outbox::Outbox;
+use crate::plan::{StoreId, Subtopology, TopicId};
+use crate::record::InputRecord;
+use crate::storage::Storage;
+use crate::store::Store;
+
+pub use commit::Offset;
+use input::Input;
+pub use operators::{Operator, Operators, Prepared};
+
+/// [`Task::process`] returns when the outbox has this size.
+const OUTBOX_BYTES: usize = 1 << 20;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct TaskId {
+    /// An index into [`Plan::subtopologies`](crate::Plan).
+    pub subtopology: usize,
+    pub partition: i32,
+}
+
+impl fmt::Display for TaskId {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{}_{}", self.subtopology, self.partition)
+    }
+}
+
+/// A partition that a task reads.
+#[derive(Clone, Debug)]
+pub struct Assigned {
+    pub topic: TopicId,
+    pub partition: i32,
+    pub committed: Option<i64>,
+    pub metadata: Metadata,
+}
+
+pub struct Task {
+    id: TaskId,
+    operators: Operators,
+    inputs: Vec<Input>,
+    context: Context,
+    /// Counts the times that a record has become the first of its queue.
+    heads: u64,
+    /// Operators have run since the last commit.
+    has_worked: bool,
+}
+
+impl Task {
+    /// `storages` has those of the subtopology, restored completely, and those of all global tables.
+    pub fn new(
+        application: Arc<Application>,
+        operators: Operators,
+        id: TaskId,
+        assigned: &[Assigned],
+        storages: &[(StoreId, Arc<dyn Storage>)],
+    ) -> Result<Task, Fault> {
+        let subtopology = &application.plan.subtopologies[id.subtopology];
+        let partitions = assigned.iter().map(|input| (input.topic, input.partition)).collect();
+        let (mut context, mut inputs) =
+            (Context::new(application.clone(), id.partition, partitions), Vec::new());
+        for input in assigned {
+            let source = subtopology.sources.iter().find(|(_, topic)| *topic == input.topic);
+            let (source, _) = source.expect("a task is assigned only topics of its subtopology");
+            inputs.push(Input::new(*source, input.committed, input.metadata.partition_time));
+            context.stream_time = context.stream_time.max(input.metadata.partition_time);
+            for &mark in &subtopology.marks {
+                context.raise_mark(mark, input.metadata.mark(&application.plan.marks[mark.0]));
+            }
+        }
+        for (store, storage) in storages {
+            if subtopology.stores.contains(store) {
+                let mut opened = Store::open(application.clone(), *store, id.partition, storage.clone())?;
+                if let Some(expiry) = application.store(*store).expiry {
+                    opened.horizon = expiry.horizon(context.mark(expiry.latest));
+                }
+                context.stores[store.0] = Some(opened);
+            } else {
+                context.globals[store.0] = Some(storage.clone());
+            }
+        }
+        Ok(Task { id, operators, inputs, context, heads: 0, has_worked: false })
+    }
+
+    pub fn id(&self) -> TaskId {
+        self.id
+    }
+
+    pub fn counts(&self) -> Counts {
+        self.context.counts
+    }
+
+    pub fn stream_time(&self) -> i64 {
+        self.context.stream_time
+    }
+
+    fn subtopology(&self) -> &Subtopology {
+        &self.context.application.plan.subtopologies[self.id.subtopology]
+    }
+
+    /// Number of records of an input that are not processed yet, and their bytes.
+    pub fn buffered(&self, input: usize) -> (usize, usize) {
+        (self.inputs[input].records.len(), self.inputs[input].size)
+    }
+
+    /// The time of the clock at which a timer is due, or a wait for an input ends.
+    pub fn next_due_ms(&self) -> Option<i64> {
+        let has_records = self.inputs.iter().any(|input| !input.records.is_empty());
+        let waits_until =
+            self.inputs.iter().filter_map(|input| input.waits_until).max().filter(|_| has_records);
+        waits_until.into_iter().chain(self.context.timers.next_due(Clock::Wall)).min()
+    }
+
+    /// Adds the next record of an input, which is an index into the assigned partitions.
+    pub fn receive(&mut self, input: usize, record: InputRecord) {
+        let input = &mut self.inputs[input];
+        if input.records.is_empty() {
+            self.heads += 1;
+            input.head_since = self.heads;
+        }
+        input.position = Some(record.offset + 1);
+        input.size += record.size();
+        input.records.push_back(record);
+    }
+
+    /// Tells the consumer's position, once all records before it were received, and its distance from the end.
+    pub fn set_position(&mut self, input: usize, position: Option<i64>, lag: Option<i64>) {
+        let input = &mut self.inputs[input];
+        (input.position, input.lag) = (position.or(input.position), lag);
+    }
+
+    pub fn start(&mut self, now_ms: i64, outbox: &mut Outbox) -> Result<(), Fault> {
+        self.run(now_ms, outbox, &mut |task| task.call_all(&|operator, context| operator.start(context)))
+    }
+
+    /// Processes at most `limit` records in the order of their times, and returns their number.
+    pub fn process(&mut self, limit: usize, now_ms: i64, outbox: &mut Outbox) -> Result<usize, Fault> {
+        let mut count = 0;
+        self.run(now_ms, outbox, &mut |task| {
+            while count < limit
+                && (count == 0 || task.context.outbox.size() < OUTBOX_BYTES)
+                && let Some(input) = task.next_input()
+            {
+                task.process_first(input)?;
+                count += 1;
+            }
+            Ok(())
+        })?;
+        Ok(count)
+    }
+
+    /// The timestamp of the earliest record that waits, as the test driver orders tasks by it.
+    pub fn first_timestamp(&self) -> Option<i64> {
+        self.inputs.iter().filter_map(|input| Some(input.records.front()?.timestamp_ms)).min()
+    }
+
+    /// Runs the timers that are due by the clock.
+    pub fn punctuate(&mut self, now_ms: i64, outbox: &mut Outbox) -> Result<(), Fault> {
+        self.run(now_ms, outbox, &mut |task| task.run_timers(Clock::Wall, now_ms))
+    }
+
+    /// Closes windows and runs timers as if a record with this time had passed through the whole topology. The host must
+    /// know that no earlier records are on their way, also not through repartition topics or in caches.
+    pub fn advance(&mut self, time: i64, now_ms: i64, outbox: &mut Outbox) -> Result<(), Fault> {
+        self.run(now_ms, outbox, &mut |task| {
+            task.context.stream_time = task.context.stream_time.max(time);
+            for input in &mut task.inputs {
+                input.partition_time = input.partition_time.max(time);
+            }
+            task.run_timers(Clock::Stream, task.context.stream_time)?;
+            task.call_all(&|operator, context| operator.advance(context, time))
+        })
+    }
+
+    /// Lends the outbox to the operators, and turns their panics into faults.
+    fn run(
+        &mut self,
+        now_ms: i64,
+        outbox: &mut Outbox,
+        work: &mut dyn FnMut(&mut Task) -> Result<(), Fault>,
+    ) -> Result<(), Fault> {
+        self.context.now_ms = now_ms;
+        std::mem::swap(outbox, &mut self.context.outbox);
+        let result = catch_unwind(AssertUnwindSafe(|| work(self))).unwrap_or_else(|panic| {
+            let text = panic.downcast_ref::<String>().map(String::as_str);
+            let text = text.or(panic.downcast_ref::<&str>().copied()).unwrap_or("no message");
+            Err(self.context.failure(format!("panic: {text}").into()))
+        });
+        std::mem::swap(outbox, &mut self.context.outbox);
+        self.context.cause = None;
+        result
+    }
+
+    fn call_all(
+        &mut self,
+        call: &dyn Fn(&dyn Operator, &mut Context) -> Result<(), Fault>,
+    ) -> Result<(), Fault> {
+        self.has_worked = true;
+        let nodes = self.subtopology().nodes.clone();
+        nodes
+            .into_iter()
+            .filter_map(|node| self.operators.of(node))
+            .try_for_each(|it| call(it, &mut self.context))
+    }
+
+    fn next_input(&mut self) -> Option<usize> {
+        if let [only] = &self.inputs[..] {
+            return (!only.records.is_empty()).then_some(0);
+        }
+        let (idle_ms, now_ms) = (self.context.application.options.idle_ms, self.context.now_ms);
+        let mut must_wait = false;
+        if idle_ms >= 0 && !self.subtopology().is_global {
+            for input in &mut self.inputs {
+                must_wait |= input.is_awaited(idle_ms, now_ms);
+            }
+        }
+        if must_wait {
+            return None;
+        }
+        let heads = (0..self.inputs.len()).filter_map(|index| Some((self.head(index)?, index)));
+        heads.min().map(|(_, index)| index)
+    }
+
+    /// The time of an input's first record, and since when it is the first.
+    fn head(&mut self, index: usize) -> Option<(i64, u64)> {
+        let input = &mut self.inputs[index];
+        let record = input.records.front()?;
+        let (time, _) = input.head.get_or_insert_with(|| {
+            let topic = self.context.application.topic(self.context.inputs[index].0);
+            // A panic is repeated when the record is read, and is then reported with its offset.
+            let prepare = || self.operators.of(input.source)?.prepare(topic, record);
+            let prepared = catch_unwind(AssertUnwindSafe(prepare)).unwrap_or(None);
+            (prepared.as_ref().map_or(record.timestamp_ms, |(_, time)| *time), prepared)
+        });
+        Some((*time, input.head_since))
+    }
+
+    fn process_first(&mut self, index: usize) -> Result<(), Fault> {
+        let input = &mut self.inputs[index];
+        let (Some(record), Some(source)) = (input.records.pop_front(), self.operators.of(input.source))
+        else {
+            return Ok(());
+        };
+        self.heads += 1;
+        self.has_worked = true;
+        input.head_since = self.heads;
+        input.size -= record.size();
+        let (cause, prepared) =
+            (self.context.begin(index, record), input.head.take().and_then(|head| head.1));
+        source.read(&mut self.context, &cause.1, prepared)?;
+        input.partition_time = input.partition_time.max(self.context.record_time);
+        self.context.counts.processed += 1;
+        match self.context.stream_time {
+            NO_TIME => Ok(()),
+            time => self.run_timers(Clock::Stream, time),
+        }
+    }
+
+    fn run_timers(&mut self, clock: Clock, time: i64) -> Result<(), Fault> {
+        for (timer, node) in self.context.timers.take_due(clock, time) {
+            // An earlier timer may have cancelled it.
+            if let (true, Some(operator)) = (self.context.timers.contains(timer), self.operators.of(node)) {
+                (self.context.cause, self.has_worked) = (None, true);
+                operator.punctuate(&mut self.context, timer, time)?;
+            }
+        }
+        Ok(())
+    }
+}

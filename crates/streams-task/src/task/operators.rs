@@ -1,0 +1,56 @@
+//! The calls of a task into the nodes of its topology. Between nodes, records pass with their types.
+
+use std::any::Any;
+use std::sync::Arc;
+
+use crate::context::{Context, Timer};
+use crate::fault::Fault;
+use crate::plan::{NodeId, StoreId};
+use crate::record::InputRecord;
+use crate::store::Changed;
+
+/// A decoded input record and its time.
+pub type Prepared = (Box<dyn Any>, i64);
+
+/// A node implements the functions for what it has in the plan.
+pub trait Operator: Send + Sync {
+    /// Called once in each task, before any record.
+    fn start(&self, _: &mut Context) -> Result<(), Fault> {
+        Ok(())
+    }
+
+    /// A source decodes a record here if its time is not its timestamp. Errors are left to [`Operator::read`].
+    fn prepare(&self, _topic: &str, _: &InputRecord) -> Option<Prepared> {
+        None
+    }
+
+    /// A source decodes a record, calls [`Context::observe`], and forwards it.
+    fn read(&self, _: &mut Context, _: &InputRecord, _: Option<Prepared>) -> Result<(), Fault> {
+        Ok(())
+    }
+
+    /// The forwarder of a cached store forwards a change, as part of a commit.
+    fn flush(&self, _: &mut Context, _: StoreId, _: Changed) -> Result<(), Fault> {
+        Ok(())
+    }
+
+    /// A timer of this node is due.
+    fn punctuate(&self, _: &mut Context, _: Timer, _time: i64) -> Result<(), Fault> {
+        Ok(())
+    }
+
+    /// The inputs of the application are idle, and their time has reached `time`.
+    fn advance(&self, _: &mut Context, _time: i64) -> Result<(), Fault> {
+        Ok(())
+    }
+}
+
+/// The operator of each node of a plan. Nodes that only receive records from others have none.
+#[derive(Clone, Default)]
+pub struct Operators(pub Arc<[Option<Box<dyn Operator>>]>);
+
+impl Operators {
+    pub(super) fn of(&self, node: NodeId) -> Option<&dyn Operator> {
+        self.0[node.0].as_deref()
+    }
+}

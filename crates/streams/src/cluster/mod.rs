@@ -1,0 +1,1 @@
+//! The topics and offsets of an application, before it runs.

@@ -1,0 +1,21 @@
+//! The user's types, their formats, and the topics and stores that contain them.
+
+pub(crate) mod codec;
+mod format;
+mod record;
+mod serializers;
+mod store;
+mod topic;
+mod windowed;
+
+pub(crate) use format::Formats;
+pub use format::{Data, Format, Provided};
+pub use record::Record;
+pub use store::Store;
+pub use topic::Topic;
+pub use windowed::{Session, Windowed};
+
+/// A duration in milliseconds. Parts of a millisecond are cut off, as in Java.
+pub(crate) fn millis(duration: std::time::Duration) -> i64 {
+    i64::try_from(duration.as_millis()).unwrap_or(i64::MAX)
+}

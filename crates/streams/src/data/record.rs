@@ -1,0 +1,54 @@
+//! A record between two operators.
+
+use klamm_streams_task::Headers;
+
+/// A key and a value with their time and headers.
+///
+/// ```
+/// let mut record = klamm_streams::Record::new("truck-7", 83, 1_700_000_000_000);
+/// record.headers.push("unit", b"km/h");
+/// assert_eq!(record.with_value(83.0).headers.get("unit"), Some(&b"km/h"[..]));
+/// ```
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct Record<K, V> {
+    /// The key.
+    pub key: K,
+    /// The value.
+    pub value: V,
+    /// The time of the event in ms since 1970, which becomes the timestamp in a topic.
+    pub timestamp_ms: i64,
+    /// The headers. Operators pass on those of the record that has caused a result.
+    pub headers: Headers,
+}
+
+impl<K, V> Record<K, V> {
+    /// A record without headers.
+    pub fn new(key: K, value: V, timestamp_ms: i64) -> Record<K, V> {
+        Record { key, value, timestamp_ms, headers: Headers::default() }
+    }
+
+    /// The same record with another key.
+    pub fn with_key<L>(self, key: L) -> Record<L, V> {
+        Record { key, value: self.value, timestamp_ms: self.timestamp_ms, headers: self.headers }
+    }
+
+    /// The same record with another value.
+    pub fn with_value<W>(self, value: W) -> Record<K, W> {
+        self.split().0.join(value)
+    }
+
+    /// The record without its value, and the value.
+    pub(crate) fn split(self) -> (Record<K, ()>, V) {
+        (
+            Record { key: self.key, value: (), timestamp_ms: self.timestamp_ms, headers: self.headers },
+            self.value,
+        )
+    }
+}
+
+impl<K> Record<K, ()> {
+    pub(crate) fn join<V>(self, value: V) -> Record<K, V> {
+        Record { key: self.key, value, timestamp_ms: self.timestamp_ms, headers: self.headers }
+    }
+}

@@ -1,0 +1,75 @@
+//! Aggregations of a stream by its keys (Kafka: `KStreamAggregate`, `KStreamReduce`).
+
+use klamm_streams_task::context::Dropped;
+
+use super::stream::Stream;
+use super::table::{StoredTable, Table};
+use crate::data::{Data, Store};
+
+/// Records with a null key or value are dropped and counted. A result has the largest time of its records.
+impl<K: Data, V: Data> Stream<K, V> {
+    /// The number of records of each key.
+    pub fn count(self, store: impl Into<Store<K, i64>>) -> Table<K, i64> {
+        self.fold("count", store.into(), |count, _| adding(count, || 0, |count| *count += 1))
+    }
+
+    /// Combines the values of each key. The first value is taken as it is.
+    pub fn reduce(
+        self,
+        store: impl Into<Store<K, V>>,
+        combine: impl Fn(&mut V, V) + Send + Sync + 'static,
+    ) -> Table<K, V> {
+        self.fold("reduce", store.into(), move |total, value| reducing(total, value, &combine))
+    }
+
+    /// Adds the values of each key to an aggregate, which begins as `initial` returns it.
+    pub fn aggregate<A: Data>(
+        self,
+        store: impl Into<Store<K, A>>,
+        initial: impl Fn() -> A + Send + Sync + 'static,
+        add: impl Fn(&mut A, V) + Send + Sync + 'static,
+    ) -> Table<K, A> {
+        self.fold("aggregate", store.into(), move |total, value| {
+            adding(total, &initial, |total| add(total, value))
+        })
+    }
+
+    fn fold<A: Data>(
+        self,
+        label: &str,
+        store: Store<K, A>,
+        fold: impl Fn(Option<Box<A>>, V) -> Box<A> + Send + Sync + 'static,
+    ) -> Table<K, A> {
+        let input = self.partitioned(store.name());
+        let (graph, values) = (&input.graph, input.graph.codec::<V>());
+        let (stored, table) =
+            StoredTable::add(input.successor(label), graph.plain_store(&store), graph.codec(), graph.codec());
+        input.feed(move |context, record| {
+            let (record, value) = record.split();
+            if values.is_null(&value) {
+                context.drop_record(Dropped::Null);
+                return Ok(());
+            }
+            let Some(key) = stored.store.key_to_write(context, &record.key)? else { return Ok(()) };
+            let place = context.store(stored.store.id).load(&key)?;
+            stored.update(context, place, record, |_, total| Some(fold(total, value)))
+        });
+        table
+    }
+}
+
+pub(super) fn adding<A>(
+    total: Option<Box<A>>,
+    initial: impl FnOnce() -> A,
+    add: impl FnOnce(&mut A),
+) -> Box<A> {
+    let mut total = total.unwrap_or_else(|| Box::new(initial()));
+    add(&mut total);
+    total
+}
+
+pub(super) fn reducing<V>(total: Option<Box<V>>, value: V, combine: impl FnOnce(&mut V, V)) -> Box<V> {
+    let Some(mut total) = total else { return Box::new(value) };
+    combine(&mut total, value);
+    total
+}

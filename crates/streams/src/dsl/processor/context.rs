@@ -1,0 +1,208 @@
+//! What a processor can do.
+
+use std::fmt;
+use std::ops::{Bound, RangeBounds};
+use std::sync::Arc;
+use std::time::Duration;
+
+use klamm_streams_task::context::{Clock, Timer};
+use klamm_streams_task::metadata::NO_TIME;
+use klamm_streams_task::plan::{NodeId, StoreLog};
+use klamm_streams_task::store::Scan;
+use klamm_streams_task::{self as task, Application, DataFault, Fault, Headers};
+
+use crate::data::codec::{Field, typed_box};
+use crate::data::{Record, Store, millis};
+use crate::error::{Error, ErrorKind, Result};
+use crate::graph::{Keyed, Output};
+
+/// One call of a processor.
+pub(super) struct Call<'a> {
+    pub task: &'a mut task::Context,
+    pub node: NodeId,
+    /// The time of the record or timer, which the processor's changes get.
+    pub time: i64,
+    /// The first fault of the task. It takes effect whatever the processor does with its error.
+    pub fault: Option<Fault>,
+}
+
+impl Call<'_> {
+    fn attempt<T>(&mut self, work: impl FnOnce(&mut task::Context) -> Result<T, Fault>) -> Result<T> {
+        let fault = match self.fault.take() {
+            Some(fault) => fault,
+            None => match work(self.task) {
+                Ok(result) => return Ok(result),
+                Err(fault) => fault,
+            },
+        };
+        Err(Error::new(ErrorKind::State, self.fault.insert(fault).to_string()))
+    }
+}
+
+/// Forwards records with the keys `K` and the values `V`, and gives access to stores and timers.
+pub struct Context<'a, K, V> {
+    pub(super) call: Call<'a>,
+    pub(super) output: &'a Output<K, V>,
+}
+
+impl<'a, K: Clone, V: Clone> Context<'a, K, V> {
+    /// Passes a record to the next operators, which process it before this call returns.
+    pub fn forward(&mut self, record: Record<K, V>) {
+        // A fault stays in the call, and ends the task when the processor returns.
+        drop(self.call.attempt(|task| self.output.forward(task, record)));
+    }
+
+    /// One of the stores that [`Stream::process`](crate::Stream::process) has named.
+    ///
+    /// # Panics
+    /// The store was not named there, or with other types.
+    pub fn store<L: 'static, W: Clone + 'static>(
+        &mut self,
+        store: &Store<L, W>,
+    ) -> StoreAccess<'_, 'a, L, W> {
+        let application = self.call.task.application().clone();
+        let store = Keyed::find(&application.plan, store.name())
+            .unwrap_or_else(|problem| panic!("{problem}"))
+            .clone();
+        let plan = application.store(store.id);
+        let is_named = application.plan.nodes[self.call.node.0].stores.contains(&store.id);
+        assert!(
+            is_named || matches!(plan.log, StoreLog::Global(_)),
+            "Stream::process must name the store {}",
+            plan.name
+        );
+        StoreAccess { call: &mut self.call, application, store }
+    }
+
+    /// Starts a timer, for which [`Processor::punctuate`](crate::Processor::punctuate) is called. It ends with the task, so
+    /// [`Processor::start`](crate::Processor::start) is the usual place.
+    ///
+    /// # Panics
+    /// The interval is less than 1 ms.
+    pub fn schedule(&mut self, clock: Clock, interval: Duration) -> Timer {
+        self.call.task.schedule(self.call.node, clock, millis(interval))
+    }
+
+    /// Ends a timer.
+    pub fn cancel(&mut self, timer: Timer) {
+        self.call.task.cancel(timer);
+    }
+
+    /// The largest time of the task's records, once it has had one.
+    pub fn stream_time_ms(&self) -> Option<i64> {
+        Some(self.call.task.stream_time()).filter(|time| *time != NO_TIME)
+    }
+
+    /// The system's clock in ms since 1970, or that of the test driver.
+    pub fn now_ms(&self) -> i64 {
+        self.call.task.now_ms()
+    }
+
+    /// The number of the partitions that the task reads.
+    pub fn partition(&self) -> i32 {
+        self.call.task.partition()
+    }
+
+    /// Topic, partition and offset of the input record that has caused this call, if there is one.
+    pub fn position(&self) -> Option<(&str, i32, i64)> {
+        self.call.task.input().map(|(topic, partition, record)| (&**topic, partition, record.offset))
+    }
+}
+
+/// A store in the task of a processor, with the changes that are not committed yet. Stores of tables can only be read.
+pub struct StoreAccess<'a, 'b, K, V> {
+    call: &'a mut Call<'b>,
+    application: Arc<Application>,
+    store: Keyed<K, V>,
+}
+
+impl<K: 'static, V: Clone + 'static> StoreAccess<'_, '_, K, V> {
+    /// The value of a key.
+    pub fn get(&mut self, key: &K) -> Result<Option<V>> {
+        let (key, is_global, store) = (self.encode(key)?, self.is_global(), &self.store);
+        let found = self.call.attempt(|task| match is_global {
+            true => Ok(task.global(store.id, &key)?.map(Keyed::<K, V>::unboxed)),
+            false => store.get(task, &key),
+        });
+        Ok(found?.map(|(value, _)| value))
+    }
+
+    /// Sets the value of a key. The change is committed together with the current record.
+    pub fn put(&mut self, key: &K, value: V) -> Result<()> {
+        self.change(key, Some(value))
+    }
+
+    /// Removes a key.
+    pub fn delete(&mut self, key: &K) -> Result<()> {
+        self.change(key, None)
+    }
+
+    /// The first `limit` entries with keys in a range; `..` is the whole store. Keys are ordered by their bytes, so negative
+    /// numbers come last.
+    pub fn range(&mut self, keys: impl RangeBounds<K>, limit: usize) -> Result<Vec<(K, V)>> {
+        assert!(!self.is_global(), "a processor can read a global table only by key");
+        let (start, end) = (self.bound(keys.start_bound())?, self.bound(keys.end_bound())?);
+        let range = (start.as_ref().map(Vec::as_slice), end.as_ref().map(Vec::as_slice));
+        self.call.attempt(|task| {
+            let found = task.store(self.store.id).scan(Scan { limit, ..Scan::of(range) })?.into_iter();
+            let entries = found.filter(|it| it.value.is::<V>());
+            entries
+                .map(|it| Ok((self.store.decode_key(&self.application, &it.key)?, *typed_box(it.value))))
+                .collect()
+        })
+    }
+
+    fn is_global(&self) -> bool {
+        matches!(self.application.store(self.store.id).log, StoreLog::Global(_))
+    }
+
+    fn change(&mut self, key: &K, value: Option<V>) -> Result<()> {
+        let (key, id) = (self.encode(key)?, self.store.id);
+        let plan = self.application.store(id);
+        let is_own =
+            plan.forwarder.is_none() && plan.expiry.is_none() && matches!(plan.log, StoreLog::Changelog(_));
+        assert!(is_own, "a processor cannot change the store {} of a table", plan.name);
+        if !self.call.task.store(id).accepts(&key) {
+            return Err(Error::new(
+                ErrorKind::Usage,
+                format!("store {}: {}", plan.name, task::context::long_key(key.len())),
+            ));
+        }
+        let value = (self.store.boxed(value), self.call.time);
+        self.call.attempt(|task| task.put(id, &key, value, Headers::default()))
+    }
+
+    fn bound(&mut self, bound: Bound<&K>) -> Result<Bound<Vec<u8>>> {
+        Ok(match bound {
+            Bound::Included(key) => Bound::Included(self.encode(key)?),
+            Bound::Excluded(key) => Bound::Excluded(self.encode(key)?),
+            Bound::Unbounded => Bound::Unbounded,
+        })
+    }
+
+    fn encode(&mut self, key: &K) -> Result<Vec<u8>> {
+        let (id, mut bytes) = (self.store.id, Vec::new());
+        let cause =
+            match self.store.keys.encode(Field::key(self.application.topic_of_store(id)), key, &mut bytes) {
+                Ok(true) => return Ok(bytes),
+                Ok(false) => "a key is null".into(),
+                Err(DataFault::Bad(cause)) => cause,
+                Err(DataFault::Transient(cause)) => {
+                    return self.call.attempt(|_| Err(Fault::Transient(cause)));
+                }
+            };
+        Err(Error::new(ErrorKind::Usage, format!("store {}: {cause}", self.application.store(id).name)))
+    }
+}
+
+impl<K, V> fmt::Debug for Context<'_, K, V> {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.debug_struct("Context").finish_non_exhaustive()
+    }
+}
+
+impl<K, V> fmt::Debug for StoreAccess<'_, '_, K, V> {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.debug_tuple("StoreAccess").field(&self.application.store(self.store.id).name).finish()
+    }
+}

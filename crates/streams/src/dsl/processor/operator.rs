@@ -1,0 +1,189 @@
+//! A processor as a node of a topology.
+
+use std::sync::Arc;
+
+use klamm_streams_task::context::Timer;
+use klamm_streams_task::plan::NodeId;
+use klamm_streams_task::task::Operator;
+use klamm_streams_task::{self as task, BoxError, DataFault, Fault, Stage};
+
+use super::context::{Call, Context};
+use crate::data::codec::typed_box;
+use crate::data::{Data, Record, Store};
+use crate::dsl::stream::Stream;
+use crate::graph::{Flow, Graph, Keyed, Output};
+
+/// An operator of your own, with stores, headers and timers. Each task has one, and calls it from one thread.
+///
+/// Its fields are lost when the task moves or a transaction is aborted; only stores last. An error makes the current record a
+/// bad record. If that is skipped, what the processor has stored and forwarded before the error remains.
+///
+/// ```
+/// use klamm_streams::{BoxError, Builder, Context, Processor, Record, Store, Topic};
+///
+/// const EVENTS: Topic<String, String> = Topic::new("events");
+/// const CHANGES: Topic<String, String> = Topic::new("changes");
+/// const LAST: Store<String, String> = Store::new("last");
+///
+/// /// Drops a value that equals the last one of its key.
+/// struct Distinct;
+///
+/// impl Processor<String, String> for Distinct {
+///     type Key = String;
+///     type Value = String;
+///
+///     fn process(&mut self, context: &mut Context<String, String>, record: Record<String, String>) -> Result<(), BoxError> {
+///         if context.store(&LAST).get(&record.key)?.as_ref() != Some(&record.value) {
+///             context.store(&LAST).put(&record.key, record.value.clone())?;
+///             context.forward(record);
+///         }
+///         Ok(())
+///     }
+/// }
+///
+/// let app = Builder::new();
+/// app.stream(&EVENTS).process(&[&LAST], || Distinct).to(&CHANGES);
+/// # app.build().unwrap();
+/// ```
+pub trait Processor<K, V>: 'static {
+    /// The keys of the records that it forwards.
+    type Key: Clone + 'static;
+    /// Their values.
+    type Value: Clone + 'static;
+
+    /// Called when the task's stores are restored, before its first record. An error stops the application.
+    fn start(&mut self, _context: &mut Context<'_, Self::Key, Self::Value>) -> Result<(), BoxError> {
+        Ok(())
+    }
+
+    /// Called for each record.
+    fn process(
+        &mut self,
+        context: &mut Context<'_, Self::Key, Self::Value>,
+        record: Record<K, V>,
+    ) -> Result<(), BoxError>;
+
+    /// Called when a timer of [`Context::schedule`] is due, with the time of its clock.
+    fn punctuate(
+        &mut self,
+        _context: &mut Context<'_, Self::Key, Self::Value>,
+        _timer: Timer,
+        _time_ms: i64,
+    ) -> Result<(), BoxError> {
+        Ok(())
+    }
+}
+
+/// A [`Store`] with any types, for the list of [`Stream::process`].
+pub trait AnyStore {
+    #[doc(hidden)]
+    fn connect(&self, graph: &Graph, node: NodeId);
+}
+
+impl<K: Data, V: Data> AnyStore for Store<K, V> {
+    fn connect(&self, graph: &Graph, node: NodeId) {
+        if graph.draft().plan.store_named(self.name()).is_none() {
+            Keyed::<K, V>::add(graph, node, graph.plain_store(self), graph.codec(), graph.codec());
+            return;
+        }
+        let mut draft = graph.draft();
+        match Keyed::<K, V>::find(&draft.plan, self.name()).map(|store| store.id) {
+            Ok(store) => draft.use_stores(node, &[store]),
+            Err(problem) => draft.problems.push(problem),
+        }
+    }
+}
+
+impl<K: Clone + 'static, V: Clone + 'static> Stream<K, V> {
+    /// Passes each record to a processor that `create` returns for its task. It can use the named stores: new ones, those of
+    /// other processors, and those of earlier tables.
+    ///
+    /// The processor may change keys, so operators with state repartition its output, unless
+    /// [`assume_partitioned`](Stream::assume_partitioned) is called.
+    pub fn process<P: Processor<K, V>>(
+        self,
+        stores: &[&dyn AnyStore],
+        create: impl Fn() -> P + Send + Sync + 'static,
+    ) -> Stream<P::Key, P::Value> {
+        let flow: Flow<P::Key, P::Value> = self.flow.successor("processor");
+        for store in stores {
+            store.connect(&flow.graph, flow.node);
+        }
+        let mut draft = flow.graph.draft();
+        if let (true, Some(store)) = (self.flow.is_rekeyed, draft.plan.nodes[flow.node.0].stores.first()) {
+            let name = draft.plan.stores[store.0].name.clone();
+            let advice = "call repartition or assume_partitioned before it";
+            draft
+                .problems
+                .push(format!("keys may have changed before the processor with the store {name}; {advice}"));
+        }
+        let node = Arc::new(Node { id: flow.node, create: Box::new(create), output: flow.output.clone() });
+        draft.set_operator(flow.node, Box::new(Hooks(node.clone())));
+        drop(draft);
+        self.flow.feed(move |task, record| {
+            let time = record.timestamp_ms;
+            let result = node.call(task, time, |processor, context| processor.process(context, record))?;
+            result.or_else(|cause| task.bad_record(Stage::Processing, DataFault::Bad(cause)))
+        });
+        Stream { flow: flow.rekeyed() }
+    }
+}
+
+struct Node<K, V, P: Processor<K, V>> {
+    id: NodeId,
+    create: Box<dyn Fn() -> P + Send + Sync>,
+    output: Output<P::Key, P::Value>,
+}
+
+impl<K, V, P: Processor<K, V>> Node<K, V, P> {
+    /// A record can arrive before the task has started this node, from the start of an earlier one.
+    fn started(&self, task: &mut task::Context) -> Result<Box<P>, Fault> {
+        if let Some(processor) = task.state(self.id).take() {
+            return Ok(typed_box(processor));
+        }
+        let (mut processor, time) = (Box::new((self.create)()), task.stream_time().max(0));
+        let result = self.with_context(task, time, |context| processor.start(context))?;
+        result.map_err(|cause| task.failure(format!("a processor cannot start: {cause}").into()))?;
+        Ok(processor)
+    }
+
+    /// Returns the fault of the task, or else the result of the processor.
+    fn call(
+        &self,
+        task: &mut task::Context,
+        time: i64,
+        call: impl FnOnce(&mut P, &mut Context<'_, P::Key, P::Value>) -> Result<(), BoxError>,
+    ) -> Result<Result<(), BoxError>, Fault> {
+        let mut processor = self.started(task)?;
+        let result = self.with_context(task, time, |context| call(&mut processor, context));
+        *task.state(self.id) = Some(processor);
+        result
+    }
+
+    fn with_context<T>(
+        &self,
+        task: &mut task::Context,
+        time: i64,
+        call: impl FnOnce(&mut Context<'_, P::Key, P::Value>) -> T,
+    ) -> Result<T, Fault> {
+        let mut context =
+            Context { call: Call { task, node: self.id, time, fault: None }, output: &self.output };
+        let result = call(&mut context);
+        context.call.fault.map_or(Ok(result), Err)
+    }
+}
+
+struct Hooks<K, V, P: Processor<K, V>>(Arc<Node<K, V, P>>);
+
+impl<K, V, P: Processor<K, V>> Operator for Hooks<K, V, P> {
+    fn start(&self, task: &mut task::Context) -> Result<(), Fault> {
+        *task.state(self.0.id) = Some(self.0.started(task)?);
+        Ok(())
+    }
+
+    fn punctuate(&self, task: &mut task::Context, timer: Timer, time: i64) -> Result<(), Fault> {
+        let result =
+            self.0.call(task, time, |processor, context| processor.punctuate(context, timer, time))?;
+        result.or_else(|cause| task.bad_record(Stage::Processing, DataFault::Bad(cause)))
+    }
+}

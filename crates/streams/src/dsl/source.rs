@@ -1,0 +1,88 @@
+//! Nodes that read a topic.
+
+use klamm_streams_task::context::Dropped;
+use klamm_streams_task::plan::{NodeKind, TopicId};
+use klamm_streams_task::task::{Operator, Prepared};
+use klamm_streams_task::{Context, DataFault, Fault, InputRecord, Stage};
+
+use crate::data::Record;
+use crate::data::codec::{Codec, Field, typed_box};
+use crate::graph::{Flow, Graph, Output};
+
+/// Returns the time of a record, or `None` for its timestamp.
+pub type Time<K, V> = Box<dyn Fn(&K, &V) -> Option<i64> + Send + Sync>;
+
+pub struct Reading<K, V> {
+    pub keys: Codec<K>,
+    pub values: Codec<V>,
+    pub time: Option<Time<K, V>>,
+    /// For tables, in which a null key is no error whatever their type is.
+    pub drops_null_keys: bool,
+}
+
+impl<K: Clone + 'static, V: Clone + 'static> Reading<K, V> {
+    pub fn new(keys: Codec<K>, values: Codec<V>) -> Reading<K, V> {
+        Reading { keys, values, time: None, drops_null_keys: false }
+    }
+
+    pub fn add(self, graph: &Graph, topic: TopicId) -> Flow<K, V> {
+        let mut draft = graph.draft();
+        if draft.plan.nodes.iter().any(|node| node.kind == NodeKind::Source(topic)) {
+            let name = &draft.plan.topics[topic.0].name;
+            let problem = format!("topic {name} is read twice; read it once, and clone the stream or table");
+            draft.problems.push(problem);
+        }
+        let flow = Flow::new(graph, draft.add_node("source", NodeKind::Source(topic), &[]));
+        draft.set_operator(flow.node, Box::new(Source { reading: self, output: flow.output.clone() }));
+        flow
+    }
+
+    fn decode(&self, topic: &str, record: &InputRecord) -> Result<Record<K, V>, DataFault> {
+        let key = self.keys.decode(Field::key(topic), record.key.as_ref(), &record.headers)?;
+        let value = self.values.decode(Field::value(topic), record.value.as_ref(), &record.headers)?;
+        let time = self.time.as_ref().and_then(|time| time(&key, &value));
+        Ok(Record {
+            key,
+            value,
+            timestamp_ms: time.unwrap_or(record.timestamp_ms),
+            headers: record.headers.clone(),
+        })
+    }
+}
+
+struct Source<K, V> {
+    reading: Reading<K, V>,
+    output: Output<K, V>,
+}
+
+impl<K: Clone + 'static, V: Clone + 'static> Operator for Source<K, V> {
+    fn prepare(&self, topic: &str, record: &InputRecord) -> Option<Prepared> {
+        self.reading.time.as_ref()?;
+        let record = self.reading.decode(topic, record).ok()?;
+        let time = record.timestamp_ms;
+        Some((Box::new(record), time))
+    }
+
+    fn read(
+        &self,
+        context: &mut Context,
+        input: &InputRecord,
+        prepared: Option<Prepared>,
+    ) -> Result<(), Fault> {
+        if self.reading.drops_null_keys && input.key.is_none() {
+            if self.reading.time.is_some() || context.observe(input.timestamp_ms)? {
+                context.drop_record(Dropped::Null);
+            }
+            return Ok(());
+        }
+        let record = match prepared {
+            Some((record, _)) => Ok(*typed_box(record)),
+            None => self.reading.decode(context.input().map_or("", |(topic, _, _)| topic), input),
+        };
+        match record {
+            Ok(record) if context.observe(record.timestamp_ms)? => self.output.forward(context, record),
+            Ok(_) => Ok(()),
+            Err(fault) => context.bad_record(Stage::Deserialization, fault),
+        }
+    }
+}

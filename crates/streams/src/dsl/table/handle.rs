@@ -1,0 +1,82 @@
+//! A table while the topology is built.
+
+use std::fmt;
+use std::rc::Rc;
+use std::sync::Arc;
+
+use klamm_streams_task::plan::{StoreId, TopicKind};
+use klamm_streams_task::{Context, Fault};
+
+use crate::data::codec::Optional;
+use crate::data::{Data, Topic};
+use crate::dsl::sink::Writing;
+use crate::dsl::stream::Stream;
+use crate::graph::Flow;
+
+/// An update of a key. `old` is `None` unless a later operator has required it.
+#[derive(Clone)]
+pub struct Change<V> {
+    pub new: Option<V>,
+    pub old: Option<V>,
+}
+
+/// Which value of a key a lookup finds while a change waits in a cache.
+#[derive(Clone, Copy, PartialEq)]
+pub enum Freshness {
+    Latest,
+    /// The one that the table's successors have received. A join of tables needs it: with the latest value of the other side,
+    /// it would forward old values that it has never forwarded as new ones.
+    Forwarded,
+}
+
+/// Finds the value of a key and its timestamp (Kafka: `KTableValueGetter`).
+pub trait Lookup<K, V>: Send + Sync {
+    fn get(&self, context: &mut Context, key: &K, freshness: Freshness) -> Result<Option<(V, i64)>, Fault>;
+}
+
+/// The latest value of each key. Its updates are forwarded once for each key and commit, or all of them with
+/// `statestore.cache.max.bytes=0`. `clone` forks it.
+#[derive(Clone)]
+pub struct Table<K, V> {
+    pub(crate) flow: Flow<K, Change<V>>,
+    pub(crate) lookup: Arc<dyn Lookup<K, V>>,
+    /// The stores that the lookup reads.
+    pub(crate) stores: Vec<StoreId>,
+    /// Makes the table forward old values (Kafka: `enableSendingOldValues`).
+    pub(crate) require_old: Rc<dyn Fn()>,
+}
+
+impl<K: Clone + 'static, V: Clone + 'static> Table<K, V> {
+    /// The updates as a stream; `None` is a deletion.
+    pub fn changes(self) -> Stream<K, Option<V>> {
+        let flow = self.flow.then("changes", |context, record, output| {
+            let (record, change) = record.split();
+            output.forward(context, record.join(change.new))
+        });
+        Stream { flow }
+    }
+
+    /// The new values as a stream, without deletions.
+    pub fn updates(self) -> Stream<K, V> {
+        let flow = self.flow.then("updates", |context, record, output| {
+            let (record, change) = record.split();
+            change.new.map_or(Ok(()), |value| output.forward(context, record.join(value)))
+        });
+        Stream { flow }
+    }
+}
+
+impl<K: Data, V: Data> Table<K, V> {
+    /// Writes the updates to a topic. A deletion has a null value.
+    pub fn to(self, topic: &Topic<K, V>) {
+        let (keys, values) = self.flow.graph.codecs_of(topic);
+        let topic = self.flow.graph.draft().add_topic(topic.name(), TopicKind::External);
+        Writing { keys, values: Arc::new(Optional(values)) }.add(&self.changes().flow, topic);
+    }
+}
+
+impl<K, V> fmt::Debug for Table<K, V> {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.debug_struct("Table").finish_non_exhaustive()
+    }
+}

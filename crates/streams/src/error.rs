@@ -1,0 +1,85 @@
+//! The error of all calls.
+
+use std::fmt;
+
+use klamm_streams_task::{BadRecord, BoxError, Fault};
+
+/// The result of the calls of this crate.
+pub type Result<T, E = Error> = std::result::Result<T, E>;
+
+/// The cause of an [`Error`], as far as a program can react to it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum ErrorKind {
+    /// The topology cannot run, for example because two stores have the same name.
+    Topology,
+    /// A setting is unknown or invalid.
+    Config,
+    /// A call names a topic or store that the topology does not have, or has with other types.
+    Usage,
+    /// A record was not decoded, processed or written. [`Error::bad_record`] describes it.
+    Record,
+    /// A store cannot be read, written or restored.
+    State,
+    /// The cluster or the Schema Registry has refused a request, or cannot be reached.
+    Cluster,
+}
+
+/// Why a topology was not built, or an application has stopped. `Debug` prints the message too, for `main`.
+pub struct Error(Box<Details>);
+
+struct Details {
+    kind: ErrorKind,
+    cause: Cause,
+}
+
+enum Cause {
+    Record(BadRecord),
+    Other(BoxError),
+}
+
+impl Error {
+    pub(crate) fn new(kind: ErrorKind, cause: impl Into<BoxError>) -> Error {
+        Error(Box::new(Details { kind, cause: Cause::Other(cause.into()) }))
+    }
+
+    pub(crate) fn of_task(fault: Fault) -> Error {
+        match fault {
+            Fault::Record(record) => {
+                Error(Box::new(Details { kind: ErrorKind::Record, cause: Cause::Record(*record) }))
+            }
+            Fault::Transient(cause) => Error::new(ErrorKind::Cluster, cause),
+            Fault::Store { .. } => Error::new(ErrorKind::State, fault),
+        }
+    }
+
+    /// What has failed.
+    pub fn kind(&self) -> ErrorKind {
+        self.0.kind
+    }
+
+    /// The input record at which the application has stopped, for [`ErrorKind::Record`].
+    pub fn bad_record(&self) -> Option<&BadRecord> {
+        match &self.0.cause {
+            Cause::Record(record) => Some(record),
+            Cause::Other(_) => None,
+        }
+    }
+}
+
+impl fmt::Display for Error {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.0.cause {
+            Cause::Record(record) => record.fmt(formatter),
+            Cause::Other(cause) => cause.fmt(formatter),
+        }
+    }
+}
+
+impl fmt::Debug for Error {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, formatter)
+    }
+}
+
+impl std::error::Error for Error {}

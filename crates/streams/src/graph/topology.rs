@@ -1,0 +1,105 @@
+//! A complete topology.
+
+use std::fmt;
+use std::sync::Arc;
+
+use klamm_streams_task::application::Handler;
+use klamm_streams_task::plan::{NodeKind, TopicId, TopicKind};
+use klamm_streams_task::task::Operators;
+use klamm_streams_task::{BadRecord, Plan, Reaction};
+
+use super::assemble;
+use super::draft::Draft;
+use crate::data::Formats;
+use crate::error::{Error, ErrorKind, Result};
+
+/// The result of [`Builder::build`](crate::Builder::build). `Display` lists its subtopologies with their nodes.
+#[derive(Clone)]
+pub struct Topology {
+    pub(crate) plan: Arc<Plan>,
+    pub(crate) operators: Operators,
+    pub(crate) formats: Arc<Formats>,
+    pub(crate) handler: Option<Handler>,
+}
+
+impl Topology {
+    pub(crate) fn of(mut draft: Draft) -> Result<Topology> {
+        if draft.plan.nodes.is_empty() {
+            draft.problems.push("it reads no topic".to_owned());
+        }
+        if !draft.problems.is_empty() {
+            draft.problems.dedup();
+            return Err(Error::new(
+                ErrorKind::Topology,
+                format!("invalid topology: {}", draft.problems.join("; ")),
+            ));
+        }
+        draft.plan.subtopologies = assemble::subtopologies(&draft);
+        let (plan, formats) = (Arc::new(draft.plan), Arc::new(draft.formats));
+        Ok(Topology { plan, operators: Operators(draft.operators.into()), formats, handler: None })
+    }
+
+    /// Decides about each bad record. Without a handler, a bad record goes to the topic in
+    /// `errors.dead.letter.queue.topic.name`, or stops the application if that is not set. A panic always stops it.
+    ///
+    /// ```
+    /// # fn example(topology: klamm_streams::Topology) -> klamm_streams::Topology {
+    /// use klamm_streams::{Reaction, Stage};
+    ///
+    /// topology.on_bad_record(|record| match record.stage() {
+    ///     Stage::Deserialization => Reaction::DeadLetter,
+    ///     _ => Reaction::Stop,
+    /// })
+    /// # }
+    /// ```
+    #[must_use]
+    pub fn on_bad_record(self, handler: impl Fn(&BadRecord) -> Reaction + Send + Sync + 'static) -> Topology {
+        Topology { handler: Some(Arc::new(handler)), ..self }
+    }
+
+    fn topic(&self, topic: TopicId) -> String {
+        let topic = &self.plan.topics[topic.0];
+        let prefix = if topic.kind == TopicKind::External { "" } else { "<application.id>-" };
+        format!("{prefix}{}", topic.name)
+    }
+}
+
+impl fmt::Display for Topology {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let plan = &self.plan;
+        for (number, subtopology) in plan.subtopologies.iter().enumerate() {
+            writeln!(
+                formatter,
+                "Subtopology {number}{}",
+                if subtopology.is_global { " (global)" } else { "" }
+            )?;
+            for node in subtopology.nodes.iter().map(|node| &plan.nodes[node.0]) {
+                write!(formatter, "  {}", node.name)?;
+                match node.kind {
+                    NodeKind::Source(topic) => write!(formatter, " reads {}", self.topic(topic))?,
+                    NodeKind::Sink(Some(topic)) => write!(formatter, " writes {}", self.topic(topic))?,
+                    NodeKind::Sink(None) | NodeKind::Operator => {}
+                }
+                for store in &node.stores {
+                    write!(formatter, " [{}]", plan.stores[store.0].name)?;
+                }
+                for (index, next) in node.successors.iter().enumerate() {
+                    write!(
+                        formatter,
+                        "{} {}",
+                        if index == 0 { " ->" } else { "," },
+                        plan.nodes[next.0].name
+                    )?;
+                }
+                writeln!(formatter)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl fmt::Debug for Topology {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, formatter)
+    }
+}

@@ -1,0 +1,1 @@
+//! Membership in a streams group.

@@ -1,0 +1,31 @@
+//! Kafka Streams for Rust.
+#![warn(missing_docs)]
+
+mod cluster;
+mod data;
+mod driver;
+mod dsl;
+mod error;
+mod graph;
+mod group;
+mod query;
+mod runtime;
+mod settings;
+
+pub use klamm_client::{BoxError, Bytes, Config, Json, Standard};
+pub use klamm_streams_task::context::{Clock, Timer};
+pub use klamm_streams_task::{BadRecord, Headers, Reaction, Stage};
+
+pub use cluster::*;
+pub use data::{Data, Format, Provided, Record, Session, Store, Topic, Windowed};
+pub use driver::{CommitStep, TestDriver};
+pub use dsl::builder::Builder;
+pub use dsl::joins::*;
+pub use dsl::processor::{AnyStore, Context, Processor, StoreAccess};
+pub use dsl::stream::Stream;
+pub use dsl::table::*;
+pub use dsl::windows::*;
+pub use error::{Error, ErrorKind, Result};
+pub use graph::Topology;
+pub use query::*;
+pub use runtime::*;

@@ -1,0 +1,6 @@
+//! Reads committed state.
+
+mod reader;
+
+pub use reader::{Answer, QueryError, Reader};
+pub(crate) use reader::{Partition, Partitions};

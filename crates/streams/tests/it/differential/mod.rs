@@ -1,0 +1,1 @@
+//! Results compared with those of Java.

@@ -1,0 +1,7 @@
+//! Topologies in the test driver, through the public API.
+
+mod basics;
+mod differential;
+mod joins;
+mod tables;
+mod windows;
