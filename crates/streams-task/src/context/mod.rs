@@ -156,7 +156,7 @@ impl Context {
         headers: Headers,
     ) -> Result<(), Fault> {
         let (plan, store) = (self.application.store(store), own(&mut self.stores, store));
-        if let Some(expiry) = plan.expiry {
+        if let Some(expiry) = plan.expiry.filter(|_| value.0.is_some() || !plan.layout.is_appended()) {
             let latest = &mut self.marks[expiry.latest.0];
             *latest = plan.layout.time(store.key(place)).max(*latest);
             store.horizon = expiry.horizon(*latest);

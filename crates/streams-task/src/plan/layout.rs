@@ -22,6 +22,12 @@ pub trait Layout: Send + Sync {
     fn time(&self, _local: &[u8]) -> i64 {
         i64::MAX
     }
+
+    /// Whether each change has a new key, as in the windows of a join. It is logged at once and with its headers, even if it
+    /// is null. Null does not let other entries expire.
+    fn is_appended(&self) -> bool {
+        false
+    }
 }
 
 /// The local keys of a record of a changelog.
