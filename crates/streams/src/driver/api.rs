@@ -5,8 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use klamm_base::rng::SeededRng;
+use klamm_streams_task::context::Counts;
 use klamm_streams_task::outbox::Placement;
-use klamm_streams_task::{Application, DataFault, Fault, InputRecord, Options};
+use klamm_streams_task::{Application, DataFault, Fault, InputRecord, Options, Plan};
 
 use super::instance::{CommitStep, Instance};
 use super::log::{Log, Sent};
@@ -314,6 +315,22 @@ impl TestDriver {
             records.push(Record { key, value, timestamp_ms, headers });
         }
         Ok(records)
+    }
+
+    /// The names of the topics to which the application has written, with the internal ones.
+    pub fn written_topics(&self) -> Vec<String> {
+        let topics = self.instance.iter().flat_map(|instance| instance.log.topics.iter());
+        topics.filter(|(_, topic)| topic.is_written).map(|(name, _)| name.to_string()).collect()
+    }
+
+    /// The numbers of processed, dropped and skipped records.
+    pub fn counts(&self) -> Counts {
+        self.instance.as_ref().map(Instance::counts).unwrap_or_default()
+    }
+
+    #[doc(hidden)]
+    pub fn plan(&self) -> Arc<Plan> {
+        self.topology.plan.clone()
     }
 
     fn take_bytes(&mut self, name: &str) -> Vec<InputRecord> {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use klamm_base::SortedMap;
 use klamm_base::rng::{Rng, SeededRng};
+use klamm_streams_task::context::Counts;
 use klamm_streams_task::metadata::Metadata;
 use klamm_streams_task::plan::{StoreId, StoreLog, TopicId, TopicKind};
 use klamm_streams_task::storage::MemoryStorage;
@@ -47,6 +48,8 @@ pub struct Instance {
     /// The partition of a global table is 0.
     pub storages: Storages,
     tasks: Vec<Running>,
+    /// The totals of the tasks that have crashed.
+    earlier: Counts,
     outbox: Outbox,
     /// The records of the open transaction, or `None` for at least once.
     transaction: Option<Vec<Sent>>,
@@ -70,6 +73,7 @@ impl Instance {
             log,
             storages: SortedMap::default(),
             tasks: Vec::new(),
+            earlier: Counts::default(),
             outbox: Outbox::default(),
             transaction: is_exactly_once.then(Vec::new),
             now_ms,
@@ -109,8 +113,19 @@ impl Instance {
         self.tasks.iter().map(|running| &running.task)
     }
 
+    pub fn counts(&self) -> Counts {
+        self.tasks().map(Task::counts).fold(self.earlier, |sum, task| Counts {
+            processed: sum.processed + task.processed,
+            null: sum.null + task.null,
+            late: sum.late + task.late,
+            skipped: sum.skipped + task.skipped,
+            dead_letters: sum.dead_letters + task.dead_letters,
+        })
+    }
+
     /// Loses all that is not committed, restores the stores, and starts the tasks again, those of global tables first.
     pub fn restart(&mut self) -> Result<(), Fault> {
+        self.earlier = self.counts();
         self.tasks.clear();
         self.outbox.clear();
         self.transaction.iter_mut().for_each(Vec::clear);
@@ -207,7 +222,7 @@ impl Instance {
         let sent = Sent::take_all(&self.application, &mut self.outbox);
         match &mut self.transaction {
             Some(transaction) => transaction.extend(sent),
-            None => sent.into_iter().for_each(|sent| self.log.append(sent)),
+            None => sent.into_iter().for_each(|sent| self.log.write(sent)),
         }
     }
 
@@ -256,7 +271,7 @@ impl Instance {
         if self.crash_in_commit.take_if(|step| *step == CommitStep::Sent).is_some() {
             return self.restart().map(|()| true);
         }
-        self.transaction.iter_mut().flat_map(std::mem::take).for_each(|sent| self.log.append(sent));
+        self.transaction.iter_mut().flat_map(std::mem::take).for_each(|sent| self.log.write(sent));
         for offset in offsets {
             self.log
                 .committed

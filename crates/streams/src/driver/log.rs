@@ -41,6 +41,8 @@ pub struct TopicLog {
     pub order: Vec<(usize, usize)>,
     /// Number of those that the test has taken.
     pub taken: usize,
+    /// The application has written to it.
+    pub is_written: bool,
 }
 
 pub struct Log {
@@ -71,6 +73,12 @@ impl Log {
             .get(name)
             .and_then(|topic| topic.partitions.get(partition as usize))
             .map_or(&[], Vec::as_slice)
+    }
+
+    /// Appends a record of the application.
+    pub fn write(&mut self, sent: Sent) {
+        self.topic(&sent.topic, None).is_written = true;
+        self.append(sent);
     }
 
     /// Records without a key go to the partitions in turn.

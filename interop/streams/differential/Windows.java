@@ -1,0 +1,6 @@
+// Topologies with windows and sessions.
+
+final class Windows {
+    static void register(Family family) {
+    }
+}
