@@ -158,7 +158,9 @@ impl Context {
         let (plan, store) = (self.application.store(store), own(&mut self.stores, store));
         if let Some(expiry) = plan.expiry.filter(|_| value.0.is_some() || !plan.layout.is_appended()) {
             let latest = &mut self.marks[expiry.latest.0];
-            *latest = plan.layout.time(store.key(place)).max(*latest);
+            if !plan.layout.moves_entries() {
+                *latest = plan.layout.time(store.key(place)).max(*latest);
+            }
             store.horizon = expiry.horizon(*latest);
         }
         store.set(place, value, (self.cause.clone(), headers), &mut self.outbox)

@@ -28,6 +28,13 @@ pub trait Layout: Send + Sync {
     fn is_appended(&self) -> bool {
         false
     }
+
+    /// Whether an update deletes entries and puts their contents under another key, as sessions do. Without transactions, a
+    /// crash can leave any first part of a commit in the changelog. So a cache logs values before deletions, and since a
+    /// restored key may be from the future, the operator raises [`Expiry::latest`](super::Expiry::latest) itself.
+    fn moves_entries(&self) -> bool {
+        false
+    }
 }
 
 /// The local keys of a record of a changelog.

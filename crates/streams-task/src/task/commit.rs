@@ -61,7 +61,12 @@ impl Task {
     fn log_changes(&mut self, store: StoreId) -> Result<(), Fault> {
         let context = &mut self.context;
         let Some(mut opened) = context.stores[store.0].take() else { return Ok(()) };
-        for place in opened.pending()? {
+        let mut places = opened.pending()?;
+        if opened.plan().layout.moves_entries() {
+            let deleted: Vec<_> = places.extract_if(.., |place| opened.latest(*place).is_none()).collect();
+            places.extend(deleted);
+        }
+        for place in places {
             context.cause = opened.cause(place);
             opened.log(place, &mut context.outbox).map_err(|fault| match fault {
                 Fault::Store { .. } => {
