@@ -1,1 +1,15 @@
-//! Time windows and sessions.
+//! Aggregations in time windows and sessions, and queries of their stores.
+
+mod aggregation;
+mod keys;
+mod queries;
+mod session_index;
+mod session_operator;
+mod session_stream;
+mod shapes;
+mod window_operator;
+mod window_stream;
+
+pub use session_stream::SessionStream;
+pub use shapes::{Sessions, Windows};
+pub use window_stream::WindowStream;

@@ -1,0 +1,184 @@
+//! Aggregates records in sessions (Kafka: `KStreamSessionWindowAggregate`).
+//!
+//! The store's latest time is the largest time of the node's records. An entry has the timestamp of the record that wrote it, as
+//! in Java's changelog, while later nodes see the end of its session.
+
+use std::sync::Arc;
+
+use klamm_streams_task::plan::StoreId;
+use klamm_streams_task::store::Changed;
+use klamm_streams_task::task::Operator;
+use klamm_streams_task::{Context, Fault, Headers};
+
+use super::aggregation::Aggregation;
+use super::keys::{Span, session_owner};
+use super::session_index::SessionIndex;
+use super::shapes::Sessions;
+use crate::data::codec::{typed, typed_box};
+use crate::data::{Record, Session};
+use crate::dsl::table::{Change, Freshness, Lookup};
+
+/// Adds a value or the aggregate of a session to an aggregate, if there is one yet.
+pub type Fold<A, T> = Arc<dyn Fn(Option<Box<A>>, T) -> Box<A> + Send + Sync>;
+
+#[derive(Clone)]
+pub struct SessionOperator<K, V, A> {
+    pub parts: Aggregation<K, V, Session<K>, A>,
+    pub sessions: Sessions,
+    pub add: Fold<A, V>,
+    pub merge: Fold<A, Box<A>>,
+}
+
+impl<K: Clone + 'static, V: Clone + 'static, A: Clone + 'static> SessionOperator<K, V, A> {
+    fn index(&self) -> SessionIndex {
+        let parts = &self.parts;
+        SessionIndex { node: parts.node, store: parts.stored.store.id, is_by_end: parts.closed.is_some() }
+    }
+
+    /// Sessions that end before this time have closed.
+    fn closing_time(&self, observed: i64) -> i64 {
+        observed.saturating_sub(self.sessions.open_ms())
+    }
+
+    pub fn process(&self, context: &mut Context, record: Record<K, V>) -> Result<(), Fault> {
+        let Record { key, value, timestamp_ms: time, headers } = record;
+        let mut session = Session { key, start_ms: time, end_ms: time };
+        let Some(local) = self.parts.key_to_write(context, &session, time)? else { return Ok(()) };
+        let (owner, observed) = (session_owner(&local), context.raise_mark(self.parts.latest, time));
+        let (old, closing_time) =
+            (self.neighbours(context, owner, time, observed)?, self.closing_time(observed));
+        for span in &old {
+            (session.start_ms, session.end_ms) =
+                (session.start_ms.min(span.start), session.end_ms.max(span.end));
+        }
+        let record = Record { key: (), value, timestamp_ms: time, headers: headers.clone() };
+        if session.end_ms < closing_time {
+            self.parts.reject(context, || record.with_key(session.key))?;
+        } else {
+            let new = self.write(context, owner, &old, record.with_key(session))?;
+            let keep_from = closing_time.saturating_sub(self.sessions.gap_ms());
+            self.index().replace(context, owner, (&old, new), keep_from)?;
+        }
+        self.close(context, closing_time, &headers)
+    }
+
+    /// The sessions that a record joins, in the order of their ends.
+    fn neighbours(
+        &self,
+        context: &mut Context,
+        owner: &[u8],
+        time: i64,
+        observed: i64,
+    ) -> Result<Vec<Span>, Fault> {
+        let (gap_ms, expired) = (self.sessions.gap_ms(), observed.saturating_sub(self.parts.retention_ms));
+        let mut spans =
+            self.index().find(context, owner, expired.max(time - gap_ms), time.saturating_add(gap_ms))?;
+        // With the least retention, a session expires in Java 1 ms before it closes, and is not extended any more. A record with
+        // the same times then replaces it there, which loses its records. Here it is added.
+        let is_alone = spans.iter().all(|span| span.end == expired);
+        spans.retain(|span| span.end > expired || (is_alone && *span == Span { end: time, start: time }));
+        Ok(spans)
+    }
+
+    /// Replaces the sessions `old` by that of the record. Returns it, unless its aggregate is null.
+    fn write(
+        &self,
+        context: &mut Context,
+        owner: &[u8],
+        old: &[Span],
+        record: Record<Session<K>, V>,
+    ) -> Result<Option<Span>, Fault> {
+        let (stored, (record, value)) = (&self.parts.stored, record.split());
+        let (id, new) = (stored.store.id, Span { end: record.key.end_ms, start: record.key.start_ms });
+        let forwards_now = !context.application().options.is_cached && stored.output.is_used();
+        let (mut total, mut replaced) = (None, None);
+        for &span in old {
+            let place = context.store(id).load(&span.local_key(owner))?;
+            let Some((part, _)) = context.store(id).take(place) else { continue };
+            let part = typed_box::<A>(part);
+            let copy = (forwards_now && stored.sends_old()).then(|| (*part).clone());
+            total = Some((self.merge)(total, part));
+            // Java deletes a session even if it keeps its times, unless it is a single point.
+            if new.start == new.end {
+                replaced = copy;
+                continue;
+            }
+            context.set(id, place, (None, record.timestamp_ms), record.headers.clone())?;
+            if forwards_now {
+                self.forward(context, record.key.key.clone(), span, Change { new: None, old: copy })?;
+            }
+        }
+        let total = Some((self.add)(total, value)).filter(|total| !stored.store.values.is_null(total));
+        let (exists, change) = (total.is_some(), forwards_now.then(|| total.as_deref().cloned()));
+        let value = (total.map(|total| total as _), record.timestamp_ms);
+        context.put(id, &new.local_key(owner), value, record.headers)?;
+        if let Some(total) = change {
+            self.forward(context, record.key.key, new, Change { new: total, old: replaced })?;
+        }
+        Ok(exists.then_some(new))
+    }
+
+    /// Without a cache, updates have no headers, as in Java.
+    fn forward(&self, context: &mut Context, key: K, span: Span, change: Change<A>) -> Result<(), Fault> {
+        let key = Session { key, start_ms: span.start, end_ms: span.end };
+        self.parts.stored.output.forward(context, Record::new(key, change, span.end))
+    }
+
+    /// Emits the final results of the sessions that have closed since the last call.
+    fn close(&self, context: &mut Context, closing_time: i64, headers: &Headers) -> Result<(), Fault> {
+        let (Some(closed), index) = (self.parts.closed, self.index()) else { return Ok(()) };
+        let emitted_before = context.mark(closed).max(0);
+        if closing_time <= emitted_before {
+            return Ok(());
+        }
+        context.raise_mark(closed, closing_time);
+        let from = emitted_before.max(index.earliest_end(context));
+        if from >= closing_time {
+            return Ok(());
+        }
+        let [first, end] = [from, closing_time].map(|end| Span { end, start: 0 }.index_key(&[]));
+        self.parts.each_closed(context, (&first, &end), &mut |context, found| {
+            let span = Span::of(&found.key);
+            let (local, store) = (span.local_key(session_owner(&found.key)), context.store(index.store));
+            let place = store.load(&local)?;
+            let Some(total) = store.latest(place).map(|total| typed::<A>(total).clone()) else {
+                return Ok(());
+            };
+            self.parts.emit(context, &local, (total, span.end), headers)
+        })?;
+        index.emitted_before(context, closing_time)
+    }
+}
+
+impl<K: Clone + 'static, V: Clone + 'static, A: Clone + 'static> Operator for SessionOperator<K, V, A> {
+    /// After Java, the observed time is missing or old. A session whose result was emitted must stay closed.
+    fn start(&self, context: &mut Context) -> Result<(), Fault> {
+        if let Some(closing_time) = self.parts.last_closing_time(context) {
+            context.raise_mark(self.parts.latest, closing_time.saturating_add(self.sessions.open_ms()));
+        }
+        Ok(())
+    }
+
+    fn flush(&self, context: &mut Context, store: StoreId, mut changed: Changed) -> Result<(), Fault> {
+        changed.timestamp_ms = Span::of(&changed.key).end;
+        self.parts.stored.flush(context, store, changed)
+    }
+
+    fn advance(&self, context: &mut Context, time: i64) -> Result<(), Fault> {
+        let observed = context.raise_mark(self.parts.latest, time.saturating_sub(self.parts.input_delay_ms));
+        self.close(context, self.closing_time(observed), &Headers::default())
+    }
+}
+
+impl<K: Clone + 'static, V: Clone + 'static, A: Clone + 'static> Lookup<Session<K>, A>
+    for SessionOperator<K, V, A>
+{
+    fn get(
+        &self,
+        context: &mut Context,
+        key: &Session<K>,
+        freshness: Freshness,
+    ) -> Result<Option<(A, i64)>, Fault> {
+        Ok(self.parts.stored.get(context, key, freshness)?.map(|(total, _)| (total, key.end_ms)))
+    }
+}

@@ -1,0 +1,153 @@
+//! A stream that is divided into sessions (Kafka: `SessionWindowedKStream`).
+
+use std::fmt;
+use std::sync::Arc;
+
+use super::aggregation::{Grouped, Shape};
+use super::keys::{LocalKeys, SessionLayout};
+use super::session_operator::{Fold, SessionOperator};
+use super::shapes::Sessions;
+use crate::data::{Data, Session, Store};
+use crate::dsl::aggregate::{adding, reducing};
+use crate::dsl::stream::Stream;
+use crate::dsl::table::Table;
+
+/// The result of [`Stream::sessions`]. Its aggregations give a table with a value for each key and session.
+///
+/// The times of a session are part of its key. So a record that extends or connects sessions deletes them from the table, and
+/// adds one. A result has the time of its session's end. Records with a null key are dropped and counted; null values are
+/// aggregated, as in Java.
+#[must_use = "sessions have no effect until they are aggregated"]
+pub struct SessionStream<K, V> {
+    grouped: Grouped<K, V>,
+    sessions: Sessions,
+}
+
+impl<K: Data, V: Data> Stream<K, V> {
+    /// Divides the records of each key into sessions by their time.
+    ///
+    /// ```
+    /// use std::time::Duration;
+    /// use klamm_streams::{Builder, Session, Sessions, TestDriver, Topic};
+    ///
+    /// const CLICKS: Topic<String, ()> = Topic::new("clicks");
+    /// const VISITS: Topic<Session<String>, i64> = Topic::new("visits");
+    ///
+    /// let app = Builder::new();
+    /// let gap = Sessions::gap(Duration::from_mins(30));
+    /// app.stream(&CLICKS).sessions(gap).final_results().count("visits").to(&VISITS);
+    ///
+    /// let mut driver = TestDriver::new(app.build()?);
+    /// driver.send_at(&CLICKS, "ada", (), 1_000)?;
+    /// driver.send_at(&CLICKS, "ada", (), 9_000)?;
+    /// driver.advance_stream_time(Duration::from_mins(31))?;
+    /// let visit = Session { key: "ada".to_owned(), start_ms: 1_000, end_ms: 9_000 };
+    /// assert_eq!(driver.take(&VISITS)?, [(visit, 2)]);
+    /// # Ok::<(), klamm_streams::Error>(())
+    /// ```
+    pub fn sessions(self, sessions: Sessions) -> SessionStream<K, V> {
+        SessionStream { grouped: Grouped::new(self), sessions }
+    }
+}
+
+impl<K: Data, V: Data> SessionStream<K, V> {
+    /// Forwards one result for each session when it closes, and no updates or deletions (Java: `EmitStrategy.onWindowClose`). It
+    /// has the headers of the record that closed it.
+    ///
+    /// As in Java, a longer [`Store::retention`] lets a record that arrives out of order extend a closed session, whose records
+    /// are then in a second result.
+    pub fn final_results(mut self) -> SessionStream<K, V> {
+        self.grouped.is_final = true;
+        self
+    }
+
+    /// Gives a function the stream of the records whose session has closed, see
+    /// [`WindowStream::late_records`](crate::WindowStream::late_records).
+    pub fn late_records(mut self, take: impl FnOnce(Stream<K, V>) + 'static) -> SessionStream<K, V> {
+        self.grouped.late.push(Box::new(take));
+        self
+    }
+
+    /// The number of records in each session.
+    pub fn count(self, store: impl Into<Store<Session<K>, i64>>) -> Table<Session<K>, i64> {
+        self.fold(
+            "session-count",
+            &store.into(),
+            Arc::new(|count, _| adding(count, || 0, |count| *count += 1)),
+            Arc::new(|count, part| merging(count, part, |count, part| *count += part)),
+        )
+    }
+
+    /// Combines the values of each session. `combine` also merges sessions, the earlier one first, and then adds the record that
+    /// connects them.
+    pub fn reduce(
+        self,
+        store: impl Into<Store<Session<K>, V>>,
+        combine: impl Fn(&mut V, V) + Send + Sync + 'static,
+    ) -> Table<Session<K>, V> {
+        let combine = Arc::new(combine);
+        let merge = combine.clone();
+        self.fold(
+            "session-reduce",
+            &store.into(),
+            Arc::new(move |total, value| reducing(total, value, &*combine)),
+            Arc::new(move |total, part| merging(total, part, &*merge)),
+        )
+    }
+
+    /// Aggregates each session. For each record, `initial` returns an empty aggregate, `merge` adds the sessions that the record
+    /// joins in their order, and `add` adds its value.
+    pub fn aggregate<A: Data>(
+        self,
+        store: impl Into<Store<Session<K>, A>>,
+        initial: impl Fn() -> A + Send + Sync + 'static,
+        add: impl Fn(&mut A, V) + Send + Sync + 'static,
+        merge: impl Fn(&mut A, A) + Send + Sync + 'static,
+    ) -> Table<Session<K>, A> {
+        let initial = Arc::new(initial);
+        let empty = initial.clone();
+        self.fold(
+            "session-aggregate",
+            &store.into(),
+            Arc::new(move |total, value| adding(total, &*initial, |total| add(total, value))),
+            Arc::new(move |total, part| adding(total, &*empty, |total| merge(total, *part))),
+        )
+    }
+
+    fn fold<A: Data>(
+        self,
+        label: &str,
+        store: &Store<Session<K>, A>,
+        add: Fold<A, V>,
+        merge: Fold<A, Box<A>>,
+    ) -> Table<Session<K>, A> {
+        let SessionStream { grouped, sessions } = self;
+        let graph = grouped.stream.flow.graph.clone();
+        let shape = Shape {
+            layout: Arc::new(SessionLayout { has_index: grouped.is_final }),
+            open_ms: sessions.open_ms(),
+            open_name: "gap plus grace",
+            // A session is still open in the millisecond in which the least retention ends.
+            extra_ms: 1,
+        };
+        let (input, parts, mut table) =
+            grouped.add(label, store, &shape, Arc::new(LocalKeys(graph.codec::<K>())));
+        let operator = SessionOperator { parts, sessions, add, merge };
+        graph.draft().set_operator(operator.parts.node, Box::new(operator.clone()));
+        table.lookup = Arc::new(operator.clone());
+        input.feed(move |context, record| operator.process(context, record));
+        table
+    }
+}
+
+fn merging<A>(total: Option<Box<A>>, part: Box<A>, merge: impl FnOnce(&mut A, A)) -> Box<A> {
+    let Some(mut total) = total else { return part };
+    merge(&mut total, *part);
+    total
+}
+
+impl<K, V> fmt::Debug for SessionStream<K, V> {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.debug_tuple("SessionStream").field(&self.sessions).finish()
+    }
+}

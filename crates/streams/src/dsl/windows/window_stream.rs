@@ -1,0 +1,138 @@
+//! A stream that is divided into time windows (Kafka: `TimeWindowedKStream`).
+
+use std::fmt;
+use std::sync::Arc;
+
+use super::aggregation::{Grouped, Shape};
+use super::keys::{LocalKeys, WindowLayout};
+use super::shapes::Windows;
+use super::window_operator::WindowOperator;
+use crate::data::{Data, Store, Windowed};
+use crate::dsl::aggregate::{adding, reducing};
+use crate::dsl::stream::Stream;
+use crate::dsl::table::Table;
+
+/// The result of [`Stream::window`]. Its aggregations give a table with a value for each key and window.
+///
+/// A result has the largest time of its records. Records with a null key are dropped and counted; unlike aggregations without
+/// windows, these receive null values, as in Java.
+#[must_use = "windows have no effect until they are aggregated"]
+pub struct WindowStream<K, V> {
+    grouped: Grouped<K, V>,
+    windows: Windows,
+}
+
+impl<K: Data, V: Data> Stream<K, V> {
+    /// Divides the records of each key into windows by their time.
+    ///
+    /// ```
+    /// use std::time::Duration;
+    /// use klamm_streams::{Builder, TestDriver, Topic, Windowed, Windows};
+    ///
+    /// const CLICKS: Topic<String, ()> = Topic::new("clicks");
+    /// const PER_MINUTE: Topic<Windowed<String>, i64> = Topic::new("clicks-per-minute");
+    ///
+    /// let app = Builder::new();
+    /// let minutes = Windows::tumbling(Duration::from_mins(1));
+    /// app.stream(&CLICKS).window(minutes).final_results().count("per-minute").to(&PER_MINUTE);
+    ///
+    /// let mut driver = TestDriver::new(app.build()?);
+    /// for time_ms in [1_000, 59_999, 60_000] {
+    ///     driver.send_at(&CLICKS, "home", (), time_ms)?;
+    /// }
+    /// assert_eq!(driver.take(&PER_MINUTE)?, [(Windowed { key: "home".to_owned(), start_ms: 0 }, 2)]);
+    /// # Ok::<(), klamm_streams::Error>(())
+    /// ```
+    pub fn window(self, windows: Windows) -> WindowStream<K, V> {
+        WindowStream { grouped: Grouped::new(self), windows }
+    }
+}
+
+impl<K: Data, V: Data> WindowStream<K, V> {
+    /// Forwards one result for each key and window when the window closes, and no updates before (Java:
+    /// `EmitStrategy.onWindowClose`). It has the headers of the record that closed it. Queries and joins still see open windows.
+    pub fn final_results(mut self) -> WindowStream<K, V> {
+        self.grouped.is_final = true;
+        self
+    }
+
+    /// Gives a function the stream of the records that arrive after their window has closed. With hopping windows, such a record
+    /// is still added to those of its windows that are open.
+    ///
+    /// ```
+    /// # use std::time::Duration;
+    /// # use klamm_streams::{Builder, Topic, Windows};
+    /// const CLICKS: Topic<String, ()> = Topic::new("clicks");
+    /// const LATE: Topic<String, ()> = Topic::new("late-clicks");
+    ///
+    /// let app = Builder::new();
+    /// app.stream(&CLICKS)
+    ///     .window(Windows::tumbling(Duration::from_mins(1)))
+    ///     .late_records(|late| late.to(&LATE))
+    ///     .count("per-minute");
+    /// ```
+    pub fn late_records(mut self, take: impl FnOnce(Stream<K, V>) + 'static) -> WindowStream<K, V> {
+        self.grouped.late.push(Box::new(take));
+        self
+    }
+
+    /// The number of records of each key and window.
+    pub fn count(self, store: impl Into<Store<Windowed<K>, i64>>) -> Table<Windowed<K>, i64> {
+        self.fold("window-count", &store.into(), |count, _| adding(count, || 0, |count| *count += 1))
+    }
+
+    /// Combines the values of each key and window. The first value is taken as it is.
+    pub fn reduce(
+        self,
+        store: impl Into<Store<Windowed<K>, V>>,
+        combine: impl Fn(&mut V, V) + Send + Sync + 'static,
+    ) -> Table<Windowed<K>, V> {
+        self.fold("window-reduce", &store.into(), move |total, value| reducing(total, value, &combine))
+    }
+
+    /// Adds the values of each key and window to an aggregate, which begins as `initial` returns it.
+    pub fn aggregate<A: Data>(
+        self,
+        store: impl Into<Store<Windowed<K>, A>>,
+        initial: impl Fn() -> A + Send + Sync + 'static,
+        add: impl Fn(&mut A, V) + Send + Sync + 'static,
+    ) -> Table<Windowed<K>, A> {
+        self.fold("window-aggregate", &store.into(), move |total, value| {
+            adding(total, &initial, |total| add(total, value))
+        })
+    }
+
+    fn fold<A: Data>(
+        self,
+        label: &str,
+        store: &Store<Windowed<K>, A>,
+        add: impl Fn(Option<Box<A>>, V) -> Box<A> + Send + Sync + 'static,
+    ) -> Table<Windowed<K>, A> {
+        let WindowStream { grouped, windows } = self;
+        let graph = grouped.stream.flow.graph.clone();
+        if let Some(problem) = windows.problem() {
+            graph.problem(format!("store {}: {problem}", store.name()));
+        }
+        let shape = Shape {
+            layout: Arc::new(WindowLayout),
+            open_ms: windows.open_ms(),
+            open_name: "size plus grace",
+            // As in Java's store for final results, so that a join finds the window that has just closed.
+            extra_ms: grouped.is_final.into(),
+        };
+        let (input, parts, table) =
+            grouped.add(label, store, &shape, Arc::new(LocalKeys(graph.codec::<K>())));
+        let node = parts.node;
+        let observed = graph.draft().add_mark(node, format!("klamm.{}:t", store.name()));
+        let operator = WindowOperator { parts, windows, observed };
+        graph.draft().set_operator(node, Box::new(operator.clone()));
+        input.feed(move |context, record| operator.process(context, record, &add));
+        table
+    }
+}
+
+impl<K, V> fmt::Debug for WindowStream<K, V> {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.debug_tuple("WindowStream").field(&self.windows).finish()
+    }
+}
