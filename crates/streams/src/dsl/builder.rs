@@ -8,7 +8,7 @@ use klamm_streams_task::plan::{StoreLog, TopicId, TopicKind};
 
 use super::source::{Reading, Time};
 use super::stream::Stream;
-use super::table::{StoredTable, Table};
+use super::table::{GlobalTable, StoredTable, Table};
 use crate::data::codec::Optional;
 use crate::data::{Data, Store, Topic};
 use crate::error::Result;
@@ -82,6 +82,25 @@ impl Builder {
             .then(|| StoreLog::Source(self.external(topic.name())));
         let (keys, values) = self.graph.codecs_of(topic);
         StoredTable::of_records(
+            &self.updates(topic),
+            NewStore { log, ..self.graph.plain_store(&store) },
+            keys,
+            values,
+        )
+    }
+
+    /// As [`Builder::table`], but each instance reads all partitions, and has read them to their end before its tasks start. The
+    /// topic should be compacted: there is no changelog. Processors can read the store by key without naming it.
+    pub fn global_table<K: Data, V: Data>(
+        &self,
+        store: impl Into<Store<K, V>>,
+        topic: &Topic<K, V>,
+    ) -> GlobalTable<K, V> {
+        let mut store = store.into();
+        store.without_changelog = false;
+        let log = Some(StoreLog::Global(self.external(topic.name())));
+        let (keys, values) = self.graph.codecs_of(topic);
+        GlobalTable::add(
             &self.updates(topic),
             NewStore { log, ..self.graph.plain_store(&store) },
             keys,

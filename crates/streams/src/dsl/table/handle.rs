@@ -7,7 +7,7 @@ use std::sync::Arc;
 use klamm_streams_task::plan::{StoreId, TopicKind};
 use klamm_streams_task::{Context, Fault};
 
-use crate::data::codec::Optional;
+use crate::data::codec::{Codec, Optional};
 use crate::data::{Data, Topic};
 use crate::dsl::sink::Writing;
 use crate::dsl::stream::Stream;
@@ -32,6 +32,16 @@ pub enum Freshness {
 /// Finds the value of a key and its timestamp (Kafka: `KTableValueGetter`).
 pub trait Lookup<K, V>: Send + Sync {
     fn get(&self, context: &mut Context, key: &K, freshness: Freshness) -> Result<Option<(V, i64)>, Fault>;
+
+    /// The format of the table's keys in topics, if it may differ from that of their type. As in Java, later operators inherit it.
+    fn key_format(&self) -> Option<Codec<K>> {
+        None
+    }
+
+    /// As [`Lookup::key_format`], for values.
+    fn value_format(&self) -> Option<Codec<V>> {
+        None
+    }
 }
 
 /// The latest value of each key. Its updates are forwarded once for each key and commit, or all of them with
@@ -72,6 +82,12 @@ impl<K: Data, V: Data> Table<K, V> {
         let (keys, values) = self.flow.graph.codecs_of(topic);
         let topic = self.flow.graph.draft().add_topic(topic.name(), TopicKind::External);
         Writing { keys, values: Arc::new(Optional(values)) }.add(&self.changes().flow, topic);
+    }
+
+    pub(super) fn codecs(&self) -> (Codec<K>, Codec<V>) {
+        let graph = &self.flow.graph;
+        let keys = self.lookup.key_format().unwrap_or_else(|| graph.codec());
+        (keys, self.lookup.value_format().unwrap_or_else(|| graph.codec()))
     }
 }
 

@@ -1,8 +1,19 @@
 //! Tables: the latest value of each key.
 
+mod changed;
+mod derived;
+mod foreign;
+mod global;
+mod grouped;
 mod handle;
+mod internal;
+mod join;
 mod stored;
+mod stream_join;
 
+pub use foreign::ForeignJoin;
+pub use global::GlobalTable;
+pub use grouped::GroupedTable;
 pub use handle::Table;
 pub(crate) use handle::{Change, Freshness, Lookup};
 pub(crate) use stored::StoredTable;

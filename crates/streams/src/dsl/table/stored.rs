@@ -20,6 +20,8 @@ pub struct StoredTable<K, V> {
     pub store: Keyed<K, V>,
     pub output: Output<K, Change<V>>,
     sends_old: Arc<AtomicBool>,
+    /// The local keys of windows are not those of topics.
+    has_windows: bool,
 }
 
 impl<K: Clone + 'static, V: Clone + 'static> StoredTable<K, V> {
@@ -30,8 +32,10 @@ impl<K: Clone + 'static, V: Clone + 'static> StoredTable<K, V> {
         keys: Codec<K>,
         values: Codec<V>,
     ) -> (StoredTable<K, V>, Table<K, V>) {
+        let has_windows = store.retention_ms.is_some();
         let store = Keyed::add(&flow.graph, flow.node, store, keys, values);
-        let stored = StoredTable { store, output: flow.output.clone(), sends_old: Arc::default() };
+        let stored =
+            StoredTable { store, output: flow.output.clone(), sends_old: Arc::default(), has_windows };
         let mut draft = flow.graph.draft();
         draft.plan.stores[stored.store.id.0].forwarder = Some(flow.node);
         draft.set_operator(flow.node, Box::new(stored.clone()));
@@ -49,11 +53,15 @@ impl<K: Clone + 'static, V: Clone + 'static> StoredTable<K, V> {
         values: Codec<V>,
     ) -> Table<K, V> {
         let (stored, table) = StoredTable::add(input.successor("table"), store, keys, values);
-        input.feed(move |context, record| match stored.store.key_to_write(context, &record.key)? {
-            Some(key) => stored.put(context, &key, record),
+        stored.set_by(input);
+        table
+    }
+
+    pub(super) fn set_by(self, input: &Flow<K, Option<V>>) {
+        input.feed(move |context, record| match self.store.key_to_write(context, &record.key)? {
+            Some(key) => self.put(context, &key, record),
             None => Ok(()),
         });
-        table
     }
 
     pub fn sends_old(&self) -> bool {
@@ -131,6 +139,23 @@ impl<K: Clone + 'static, V: Clone + 'static> Lookup<K, V> for StoredTable<K, V> 
             return Ok(store.committed(place)?.map(Keyed::<K, V>::unboxed));
         }
         Ok(store.value(place).map(|(value, timestamp_ms)| (typed::<V>(value).clone(), timestamp_ms)))
+    }
+
+    fn key_format(&self) -> Option<Codec<K>> {
+        (!self.has_windows).then(|| self.store.keys.clone())
+    }
+
+    fn value_format(&self) -> Option<Codec<V>> {
+        Some(self.store.values.clone())
+    }
+}
+
+impl<K: Data, V: Data> Table<K, V> {
+    /// Keeps the values in a store, for queries, or so that later joins do not compute them again (Kafka: `Materialized`).
+    /// Tables of topics and of aggregations have a store already.
+    pub fn store(self, store: impl Into<Store<K, V>>) -> Table<K, V> {
+        let (store, (keys, values)) = (self.flow.graph.plain_store(&store.into()), self.codecs());
+        StoredTable::of_records(&self.changes().flow, store, keys, values)
     }
 }
 

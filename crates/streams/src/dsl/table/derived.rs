@@ -1,0 +1,116 @@
+//! Tables without a store, whose values are computed from those of another (Kafka: `KTableFilter`, `KTableMapValues`).
+
+use std::rc::Rc;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use klamm_streams_task::{Context, Fault};
+
+use super::handle::{Change, Freshness, Lookup, Table};
+use crate::data::codec::Codec;
+
+type Compute<K, V, W> = Box<dyn Fn(&K, V) -> Option<W> + Send + Sync>;
+
+struct Derived<K, V, W> {
+    parent: Arc<dyn Lookup<K, V>>,
+    compute: Compute<K, V, W>,
+    values: Option<Codec<W>>,
+    /// Nothing is forwarded for a key that neither was nor is in the table.
+    is_filter: bool,
+    sends_old: AtomicBool,
+}
+
+/// These operators store nothing. Their functions are called again for old values and for each lookup of a join, so they must
+/// always return the same result for the same arguments.
+impl<K: Clone + 'static, V: Clone + 'static> Table<K, V> {
+    /// Keeps the keys whose value matches. A key that no longer matches is deleted.
+    ///
+    /// ```
+    /// use klamm_streams::{Builder, Topic};
+    ///
+    /// const STOCK: Topic<String, i64> = Topic::new("stock");
+    /// const MISSING: Topic<String, i64> = Topic::new("missing");
+    ///
+    /// let app = Builder::new();
+    /// app.table("stock", &STOCK).filter(|pieces| *pieces < 10).map(|pieces| 10 - pieces).to(&MISSING);
+    /// # app.build().unwrap();
+    /// ```
+    pub fn filter(self, keep: impl Fn(&V) -> bool + Send + Sync + 'static) -> Table<K, V> {
+        self.filter_with_key(move |_, value| keep(value))
+    }
+
+    /// As [`Table::filter`], with the key.
+    pub fn filter_with_key(self, keep: impl Fn(&K, &V) -> bool + Send + Sync + 'static) -> Table<K, V> {
+        (self.require_old)();
+        let derived = Derived::of(&self, Box::new(move |key, value| keep(key, &value).then_some(value)));
+        let values = self.lookup.value_format();
+        Derived { values, is_filter: true, sends_old: true.into(), ..derived }.add(self)
+    }
+
+    /// Replaces each value.
+    pub fn map<W: Clone + 'static>(self, map: impl Fn(V) -> W + Send + Sync + 'static) -> Table<K, W> {
+        self.map_with_key(move |_, value| map(value))
+    }
+
+    /// As [`Table::map`], with the key.
+    pub fn map_with_key<W: Clone + 'static>(
+        self,
+        map: impl Fn(&K, V) -> W + Send + Sync + 'static,
+    ) -> Table<K, W> {
+        Derived::of(&self, Box::new(move |key, value| Some(map(key, value)))).add(self)
+    }
+
+    /// Replaces each value, and deletes the key for `None`, like a `mapValues` of Java that returns null. Unlike
+    /// [`Table::filter`], it also forwards the deletion of a key that was not in the result.
+    pub fn filter_map<W: Clone + 'static>(
+        self,
+        map: impl Fn(V) -> Option<W> + Send + Sync + 'static,
+    ) -> Table<K, W> {
+        Derived::of(&self, Box::new(move |_, value| map(value))).add(self)
+    }
+}
+
+impl<K: Clone + 'static, V: Clone + 'static, W: Clone + 'static> Derived<K, V, W> {
+    fn of(parent: &Table<K, V>, compute: Compute<K, V, W>) -> Derived<K, V, W> {
+        let parent = parent.lookup.clone();
+        Derived { parent, compute, values: None, is_filter: false, sends_old: false.into() }
+    }
+
+    fn add(self, Table { flow, stores, require_old, .. }: Table<K, V>) -> Table<K, W> {
+        let (label, lookup) = (if self.is_filter { "filter" } else { "map" }, Arc::new(self));
+        let derived = lookup.clone();
+        let flow = flow.then(label, move |context, record, output| {
+            let (record, change) = record.split();
+            let change = derived.change(&record.key, change);
+            change.map_or(Ok(()), |change| output.forward(context, record.join(change)))
+        });
+        let derived = lookup.clone();
+        let require_old = Rc::new(move || {
+            derived.sends_old.store(true, Ordering::Relaxed);
+            require_old();
+        });
+        Table { flow, lookup, stores, require_old }
+    }
+
+    fn change(&self, key: &K, Change { new, old }: Change<V>) -> Option<Change<W>> {
+        let compute = |value| (self.compute)(key, value);
+        let old = old.filter(|_| self.sends_old.load(Ordering::Relaxed));
+        let (new, old) = (new.and_then(compute), old.and_then(compute));
+        (!self.is_filter || new.is_some() || old.is_some()).then_some(Change { new, old })
+    }
+}
+
+impl<K, V, W> Lookup<K, W> for Derived<K, V, W> {
+    fn get(&self, context: &mut Context, key: &K, freshness: Freshness) -> Result<Option<(W, i64)>, Fault> {
+        let found = self.parent.get(context, key, freshness)?;
+        Ok(found.and_then(|(value, timestamp_ms)| Some(((self.compute)(key, value)?, timestamp_ms))))
+    }
+
+    fn key_format(&self) -> Option<Codec<K>> {
+        self.parent.key_format()
+    }
+
+    fn value_format(&self) -> Option<Codec<W>> {
+        self.values.clone()
+    }
+}

@@ -1,0 +1,133 @@
+//! The task of the left table (Kafka: `SubscriptionSendProcessorSupplier`, `ResponseJoinProcessorSupplier`).
+//!
+//! | Change of a row | To the old foreign key | To the new one, inner join | Left join, also without a key |
+//! |---|---|---|---|
+//! | it gets a foreign key | | `RespondIfFound` | `Respond` |
+//! | it keeps it | | `RespondIfFound` | `Respond` |
+//! | it gets another | `Delete` | `Respond` | `Respond` |
+//! | it loses it, or is deleted | inner `DeleteAndRespond`, left `Delete` | | `Respond` |
+
+use std::sync::Arc;
+
+use klamm_streams_task::context::Dropped;
+use klamm_streams_task::outbox::Destination;
+use klamm_streams_task::plan::TopicId;
+use klamm_streams_task::{Context, DataFault, Fault, Stage};
+
+use super::formats::Instruction::{Delete, DeleteAndRespond, Respond, RespondIfFound};
+use super::formats::{Instruction, PseudoTopics, Response, Subscription};
+use super::hash::{Hash, hash};
+use crate::data::Record;
+use crate::data::codec::{Codec, Field};
+use crate::dsl::sink::Writing;
+use crate::dsl::table::handle::{Change, Freshness, Lookup};
+use crate::dsl::table::internal::encoded;
+use crate::graph::Output;
+
+pub type Select<K, V, L> = Box<dyn Fn(&K, &V) -> Option<L> + Send + Sync>;
+
+/// The instruction for each foreign key, in their order.
+type Instructions<L> = Vec<(Option<L>, Instruction)>;
+
+pub struct Left<K, V, L> {
+    pub is_left_join: bool,
+    pub select: Select<K, V, L>,
+    pub table: Arc<dyn Lookup<K, V>>,
+    pub keys: Codec<K>,
+    pub values: Codec<V>,
+    pub topic: TopicId,
+    pub writing: Writing<Option<L>, Subscription>,
+}
+
+impl<K: Clone, V: Clone, L: Clone + 'static> Left<K, V, L> {
+    pub fn changed(&self, context: &mut Context, record: Record<K, Change<V>>) -> Result<(), Fault> {
+        let (record, Change { new, old }) = record.split();
+        if new.is_none() && old.is_none() {
+            return Ok(());
+        }
+        let [new_key, old_key] = [&new, &old].map(|value| self.foreign_key(&record.key, value.as_ref()));
+        if !self.is_left_join && new.is_some() && new_key.is_none() {
+            context.drop_record(Dropped::Null);
+        }
+        let planned = self.instructions(context, new_key, old_key);
+        match planned.and_then(|instructions| Ok((instructions, self.hash(context, new.as_ref())?))) {
+            Ok((instructions, hash)) => self.send(context, &record, hash, instructions),
+            Err(fault) => context.bad_record(Stage::Production, fault),
+        }
+    }
+
+    /// The lookup finds the value that has subscribed last. A newer one in the cache may be undone before it subscribes.
+    pub fn responded<W: Clone>(
+        &self,
+        context: &mut Context,
+        record: Record<K, Response<W>>,
+        output: &Output<K, Option<(V, Option<W>)>>,
+    ) -> Result<(), Fault> {
+        let (record, response) = record.split();
+        let current = self.table.get(context, &record.key, Freshness::Forwarded)?.map(|(value, _)| value);
+        let hash = match self.hash(context, current.as_ref()) {
+            Ok(hash) => hash,
+            Err(fault) => return context.bad_record(Stage::Processing, fault),
+        };
+        if hash == response.hash {
+            return output.forward(context, record.join(current.map(|value| (value, response.value))));
+        }
+        if self.is_left_join || response.value.is_some() {
+            return Ok(());
+        }
+        // This response was to delete a result. Java drops it, and keeps the result if the newer subscription is
+        // `RespondIfFound` and finds nothing. The newer response may have overtaken this one, so only a third can decide.
+        match self.foreign_key(&record.key, current.as_ref()) {
+            Some(key) => self.send(context, &record, hash, vec![(Some(key), Respond)]),
+            None => output.forward(context, record.join(None)),
+        }
+    }
+
+    fn foreign_key(&self, key: &K, value: Option<&V>) -> Option<L> {
+        let foreign_key = (self.select)(key, value?);
+        if self.writing.keys.is_null(&foreign_key) { None } else { foreign_key }
+    }
+
+    fn instructions(
+        &self,
+        context: &Context,
+        new: Option<L>,
+        old: Option<L>,
+    ) -> Result<Instructions<L>, DataFault> {
+        let topic = PseudoTopics(self.topic).foreign_key(context);
+        let bytes = |key| encoded(&self.writing.keys, Field::key(&topic), key);
+        let is_leaving = old.is_some() && (new.is_none() || bytes(&new)? != bytes(&old)?);
+        Ok(match (is_leaving, self.is_left_join, new.is_some()) {
+            (true, false, false) => vec![(old, DeleteAndRespond)],
+            (true, _, _) => vec![(old, Delete), (new, Respond)],
+            (false, true, _) => vec![(new, Respond)],
+            (false, false, true) => vec![(new, RespondIfFound)],
+            (false, false, false) => Vec::new(),
+        })
+    }
+
+    fn hash(&self, context: &Context, value: Option<&V>) -> Result<Option<Hash>, DataFault> {
+        let topic = PseudoTopics(self.topic).hashed_value(context);
+        value.map(|value| Ok(hash(&encoded(&self.values, Field::value(&topic), value)?))).transpose()
+    }
+
+    fn send(
+        &self,
+        context: &mut Context,
+        row: &Record<K, ()>,
+        hash: Option<Hash>,
+        instructions: Instructions<L>,
+    ) -> Result<(), Fault> {
+        let topic = PseudoTopics(self.topic).primary_key(context);
+        let primary_key = match encoded(&self.keys, Field::key(&topic), &row.key) {
+            Ok(bytes) => bytes::Bytes::from(bytes),
+            Err(fault) => return context.bad_record(Stage::Production, fault),
+        };
+        let partition = Some(context.partition());
+        instructions.into_iter().try_for_each(|(key, instruction)| {
+            let value = Subscription { hash, instruction, primary_key: primary_key.clone(), partition };
+            let record = Record { key, value, timestamp_ms: row.timestamp_ms, headers: row.headers.clone() };
+            self.writing.send(context, (Destination::Planned(self.topic), None), record)
+        })
+    }
+}

@@ -1,0 +1,209 @@
+//! Aggregations of a table by other keys (Kafka: `KTableRepartitionMap`, `KTableAggregate`, `KTableReduce`).
+
+use std::fmt;
+use std::sync::Arc;
+
+use klamm_streams_task::context::Dropped;
+use klamm_streams_task::outbox::Destination;
+use klamm_streams_task::plan::TopicId;
+use klamm_streams_task::{Context, DataFault, Fault, Stage};
+
+use super::changed::Changes;
+use super::handle::{Change, Table};
+use super::internal::{add_topic, encoded};
+use super::stored::StoredTable;
+use crate::data::codec::{Codec, Field};
+use crate::data::{Data, Record, Store};
+use crate::dsl::sink::Writing;
+use crate::dsl::source::Reading;
+use crate::graph::Flow;
+
+/// The rows of a table in groups, from [`Table::group_by`]. When a row changes, its old value is subtracted from its old group,
+/// and then its new value is added to its new one. A group whose rows are all gone keeps its aggregate, such as the count 0.
+///
+/// The changes pass through the topic `<application.id>-<store>-repartition`. A result has the largest time of its changes.
+#[derive(Clone)]
+#[must_use = "groups have no effect until they are aggregated"]
+pub struct GroupedTable<K, V>(Rows<K, V>);
+
+#[derive(Clone)]
+enum Rows<K, V> {
+    /// In the tasks of the table.
+    Selected(Flow<(), Change<(K, V)>>),
+    /// In the tasks of their groups.
+    Partitioned(Flow<K, Change<V>>),
+}
+
+impl<K: Clone + 'static, V: Clone + 'static> Table<K, V> {
+    /// Chooses a group and a value for each row. The function is called again for the old value when the row changes, and must
+    /// then return the same. A row with a null group or value is in no group.
+    ///
+    /// ```
+    /// use klamm_streams::{Builder, Topic};
+    ///
+    /// const CITY_OF_USER: Topic<String, String> = Topic::new("city-of-user");
+    /// const RESIDENTS: Topic<String, i64> = Topic::new("residents");
+    ///
+    /// let app = Builder::new();
+    /// app.table("cities", &CITY_OF_USER).group_by(|_, city| (city, ())).count("residents").to(&RESIDENTS);
+    /// # app.build().unwrap();
+    /// ```
+    pub fn group_by<L: Data, W: Data>(
+        self,
+        select: impl Fn(&K, V) -> (L, W) + Send + Sync + 'static,
+    ) -> GroupedTable<L, W> {
+        (self.require_old)();
+        GroupedTable(Rows::Selected(self.flow.then("group-by", move |context, record, output| {
+            let (record, Change { new, old }) = record.split();
+            let select = |value| select(&record.key, value);
+            let change = Change { new: new.map(select), old: old.map(select) };
+            output.forward(context, record.with_key(()).join(change))
+        })))
+    }
+}
+
+impl<K: Data, V: Data> GroupedTable<K, V> {
+    /// Sends the changes through the topic `<application.id>-<name>-repartition`, which the aggregations of all clones then
+    /// share (Kafka: `Grouped.as`).
+    pub fn repartition(self, name: &str) -> GroupedTable<K, V> {
+        if let Rows::Partitioned(flow) = &self.0 {
+            flow.graph.problem(format!("groups cannot be repartitioned a second time, as {name}"));
+        }
+        GroupedTable(Rows::Partitioned(self.partitioned(name)))
+    }
+
+    /// The number of rows in each group.
+    pub fn count(self, store: impl Into<Store<K, i64>>) -> Table<K, i64> {
+        let add = |count: Option<Box<i64>>, _| Box::new(count.map_or(1, |count| *count + 1));
+        self.fold("count", store.into(), add, |count, _| *count -= 1)
+    }
+
+    /// Combines the values of each group. The first value is taken as it is.
+    pub fn reduce(
+        self,
+        store: impl Into<Store<K, V>>,
+        add: impl Fn(&mut V, V) + Send + Sync + 'static,
+        subtract: impl Fn(&mut V, V) + Send + Sync + 'static,
+    ) -> Table<K, V> {
+        let add = move |total: Option<Box<V>>, value| {
+            let Some(mut total) = total else { return Box::new(value) };
+            add(&mut total, value);
+            total
+        };
+        self.fold("reduce", store.into(), add, subtract)
+    }
+
+    /// Adds the values of each group to an aggregate, which begins as `initial` returns it. If the aggregate is an `Option`,
+    /// `None` deletes the group.
+    pub fn aggregate<A: Data>(
+        self,
+        store: impl Into<Store<K, A>>,
+        initial: impl Fn() -> A + Send + Sync + 'static,
+        add: impl Fn(&mut A, V) + Send + Sync + 'static,
+        subtract: impl Fn(&mut A, V) + Send + Sync + 'static,
+    ) -> Table<K, A> {
+        let add = move |total: Option<Box<A>>, value| {
+            let mut total = total.unwrap_or_else(|| Box::new(initial()));
+            add(&mut total, value);
+            total
+        };
+        self.fold("aggregate", store.into(), add, subtract)
+    }
+
+    fn fold<A: Data>(
+        self,
+        label: &str,
+        store: Store<K, A>,
+        add: impl Fn(Option<Box<A>>, V) -> Box<A> + Send + Sync + 'static,
+        subtract: impl Fn(&mut A, V) + Send + Sync + 'static,
+    ) -> Table<K, A> {
+        let input = self.partitioned(store.name());
+        let graph = &input.graph;
+        let (stored, table) = StoredTable::<K, A>::add(
+            input.successor(label),
+            graph.plain_store(&store),
+            graph.codec(),
+            graph.codec(),
+        );
+        input.feed(move |context, record| {
+            let (record, Change { new, old }) = record.split();
+            let Some(key) = stored.store.key_to_write(context, &record.key)? else { return Ok(()) };
+            let place = context.store(stored.store.id).load(&key)?;
+            stored.update(context, place, record, |_, mut total| {
+                if let (Some(total), Some(old)) = (&mut total, old) {
+                    subtract(total, old);
+                }
+                let Some(new) = new else { return total };
+                Some(add(total.filter(|total| !stored.store.values.is_null(total)), new))
+            })
+        });
+        table
+    }
+
+    fn partitioned(self, name: &str) -> Flow<K, Change<V>> {
+        let flow = match self.0 {
+            Rows::Selected(flow) => flow,
+            Rows::Partitioned(flow) => return flow,
+        };
+        let (graph, values) = (&flow.graph, flow.graph.codec::<V>());
+        let topic = add_topic(graph, &format!("{name}-repartition"), &[flow.node]);
+        let writing = Writing { keys: graph.codec::<K>(), values: Arc::new(Changes(values.clone())) };
+        let reading = Reading::new(writing.keys.clone(), writing.values.clone());
+        let sink = Sink { topic, writing, values };
+        flow.feed(move |context, record| sink.send(context, record));
+        Flow { delay_ms: flow.delay_ms, ..reading.add(graph, topic) }
+    }
+}
+
+struct Sink<K, V> {
+    topic: TopicId,
+    writing: Writing<K, Change<V>>,
+    values: Codec<V>,
+}
+
+impl<K: Clone + 'static, V: Clone + 'static> Sink<K, V> {
+    fn send(&self, context: &mut Context, record: Record<(), Change<(K, V)>>) -> Result<(), Fault> {
+        let (record, Change { mut new, mut old }) = record.split();
+        let is_null =
+            |(key, value): &mut (K, V)| self.writing.keys.is_null_key(key) || self.values.is_null(value);
+        old.take_if(is_null);
+        if new.take_if(is_null).is_some() {
+            context.drop_record(Dropped::Null);
+        }
+        let changes = match self.changes(context.application().topic(self.topic), new, old) {
+            Ok(changes) => changes,
+            Err(fault) => return context.bad_record(Stage::Production, fault),
+        };
+        changes.into_iter().flatten().try_for_each(|(key, change)| {
+            let record = record.clone().with_key(key).join(change);
+            self.writing.send(context, (Destination::Planned(self.topic), None), record)
+        })
+    }
+
+    /// A row that stays in its group has one change, so that no result lacks it.
+    fn changes(
+        &self,
+        topic: &str,
+        new: Option<(K, V)>,
+        old: Option<(K, V)>,
+    ) -> Result<Sent<K, V>, DataFault> {
+        let bytes = |key: &K| encoded(&self.writing.keys, Field::key(topic), key);
+        Ok(match (new, old) {
+            (Some((key, new)), Some((old_key, old))) if bytes(&key)? == bytes(&old_key)? => {
+                [Some((key, Change { new: Some(new), old: Some(old) })), None]
+            }
+            (new, old) => [
+                old.map(|(key, old)| (key, Change { new: None, old: Some(old) })),
+                new.map(|(key, new)| (key, Change { new: Some(new), old: None })),
+            ],
+        })
+    }
+}
+
+type Sent<K, V> = [Option<(K, Change<V>)>; 2];
+
+impl<K, V> fmt::Debug for GroupedTable<K, V> {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.debug_struct("GroupedTable").finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,77 @@
+//! Joins of a stream with a table (Kafka: `KStreamKTableJoinProcessor`).
+
+use klamm_streams_task::context::Dropped;
+
+use super::handle::{Freshness, Table};
+use crate::data::Data;
+use crate::dsl::stream::Stream;
+use crate::graph::Flow;
+
+/// Each record is joined with the value that its key has in the table at that moment, and keeps its time. A change of the table
+/// forwards nothing. The inputs of both must have the same number of partitions, so a stream whose keys have changed needs a
+/// [`repartition`](Stream::repartition) first.
+///
+/// Values need no format, so `None` is a value like any other. Java drops null values, as `filter_map(|value| value)` does.
+impl<K: Data, V: Clone + 'static> Stream<K, V> {
+    /// The records whose key is in the table, with its value. Those with a null key are dropped and counted.
+    ///
+    /// ```
+    /// use klamm_streams::{Builder, Topic};
+    ///
+    /// const SOLD: Topic<String, i64> = Topic::new("sold");
+    /// const PRICES: Topic<String, i64> = Topic::new("prices");
+    /// const REVENUE: Topic<String, i64> = Topic::new("revenue");
+    ///
+    /// let app = Builder::new();
+    /// let prices = app.table("prices", &PRICES);
+    /// app.stream(&SOLD).join_table(&prices).map(|(pieces, cents)| pieces * cents).to(&REVENUE);
+    /// # app.build().unwrap();
+    /// ```
+    pub fn join_table<W: Clone + 'static>(self, table: &Table<K, W>) -> Stream<K, (V, W)> {
+        self.looked_up(table, false, |value, found| Some((value, found?)))
+    }
+
+    /// All records, with the value of their key if the table has one.
+    pub fn left_join_table<W: Clone + 'static>(self, table: &Table<K, W>) -> Stream<K, (V, Option<W>)> {
+        self.looked_up(table, true, |value, found| Some((value, found)))
+    }
+
+    fn looked_up<W: Clone + 'static, R: Clone + 'static>(
+        self,
+        table: &Table<K, W>,
+        is_left: bool,
+        combine: fn(V, Option<W>) -> Option<R>,
+    ) -> Stream<K, R> {
+        let label = if is_left { "left-join-table" } else { "join-table" };
+        assert!(
+            self.flow.graph.is_same(&table.flow.graph),
+            "the inputs of {label} are from different builders"
+        );
+        let lookup = table.lookup.clone();
+        let keys = lookup.key_format().unwrap_or_else(|| self.flow.graph.codec());
+        let flow: Flow<K, R> = self.flow.then(label, move |context, record, output| {
+            let (record, value) = record.split();
+            if !is_left && keys.is_null_key(&record.key) {
+                context.drop_record(Dropped::Null);
+                return Ok(());
+            }
+            let found = lookup.get(context, &record.key, Freshness::Latest)?.map(|(found, _)| found);
+            combine(value, found).map_or(Ok(()), |joined| output.forward(context, record.join(joined)))
+        });
+        let mut draft = flow.graph.draft();
+        if let (true, Some(store)) = (flow.is_rekeyed, table.stores.first()) {
+            let name = draft.plan.stores[store.0].name.clone();
+            let advice = "call repartition or assume_partitioned before it";
+            draft
+                .problems
+                .push(format!("keys may have changed before the join with the table {name}; {advice}"));
+        }
+        draft.use_stores(flow.node, &table.stores);
+        draft.copartitioned.push((flow.node, table.flow.node));
+        if is_left {
+            draft.keep_null_keys(flow.node);
+        }
+        drop(draft);
+        Stream { flow }
+    }
+}
