@@ -1,0 +1,109 @@
+//! The folder of one process: its lock and its process id.
+
+use std::fs::{self, DirBuilder, File, TryLockError};
+use std::io::{self, ErrorKind, Read, Write};
+use std::os::unix::fs::DirBuilderExt;
+use std::path::{Path, PathBuf};
+
+use klamm_base::Uuid;
+
+/// Locked until it is dropped.
+pub(crate) struct Directory {
+    path: PathBuf,
+    lock: File,
+}
+
+impl Directory {
+    /// Java's `StateDirectory` takes only `global` and names like `0_1` for state, so it leaves this folder alone.
+    pub fn lock(application: &Path) -> io::Result<Directory> {
+        let path = application.join("klamm");
+        let opened = fs::create_dir_all(application)
+            // Stores contain the application's data, and the default of state.dir is shared with other users.
+            .and_then(|()| DirBuilder::new().recursive(true).mode(0o700).create(&path))
+            .and_then(|()| File::options().create(true).truncate(false).write(true).open(path.join("lock")));
+        let lock = opened.map_err(|cause| error_in(&path, &cause))?;
+        match lock.try_lock() {
+            Ok(()) => Ok(Directory { path, lock }),
+            Err(TryLockError::Error(cause)) => Err(error_in(&path, &cause)),
+            Err(TryLockError::WouldBlock) => {
+                let message = format!(
+                    "another instance of the application uses {}; give each instance its own state.dir",
+                    application.display()
+                );
+                Err(io::Error::new(ErrorKind::ResourceBusy, message))
+            }
+        }
+    }
+
+    /// The folder of the database.
+    pub fn stores(&self) -> PathBuf {
+        self.path.join("stores")
+    }
+
+    pub fn has_stores(&self) -> io::Result<bool> {
+        self.stores().try_exists().map_err(|cause| self.error(&cause))
+    }
+
+    /// Deletes the database. It is renamed first, because some of its files could pass for all of it after a crash.
+    pub fn discard_stores(&self, reason: &str) -> io::Result<()> {
+        tracing::warn!("Discarding the local state in {}, because {reason}", self.stores().display());
+        self.delete_discarded()?;
+        fs::rename(self.stores(), self.path.join("discarded")).map_err(|cause| self.error(&cause))?;
+        self.delete_discarded()
+    }
+
+    pub fn delete_discarded(&self) -> io::Result<()> {
+        match fs::remove_dir_all(self.path.join("discarded")) {
+            Err(cause) if cause.kind() != ErrorKind::NotFound => Err(self.error(&cause)),
+            _ => Ok(()),
+        }
+    }
+
+    /// Reads the id, or creates one.
+    pub fn process_id(&self) -> io::Result<Uuid> {
+        let path = self.path.join("process-id");
+        match fs::read(&path).map(|text| String::from_utf8_lossy(&text).trim().parse()) {
+            Ok(Ok(id)) => return Ok(id),
+            Ok(Err(cause)) => tracing::warn!("Replacing the invalid id in {}: {cause}", path.display()),
+            Err(cause) if cause.kind() == ErrorKind::NotFound => {}
+            Err(cause) => return Err(self.error(&cause)),
+        }
+        let id = random_id()?;
+        write_atomically(&path, &format!("{id}\n")).map_err(|cause| self.error(&cause))?;
+        Ok(id)
+    }
+
+    /// Adds the path and the setting to an error.
+    pub fn error(&self, cause: &io::Error) -> io::Error {
+        error_in(&self.path, cause)
+    }
+}
+
+impl Drop for Directory {
+    fn drop(&mut self) {
+        // Closing would not release the lock while a child process, between fork and exec, has the file too.
+        let _ = self.lock.unlock();
+    }
+}
+
+fn error_in(path: &Path, cause: &io::Error) -> io::Error {
+    io::Error::new(cause.kind(), format!("cannot use {} in state.dir: {cause}", path.display()))
+}
+
+fn random_id() -> io::Result<Uuid> {
+    let mut id = Uuid::ZERO;
+    // As in Kafka, an id does not look like an option of a command.
+    while id.is_reserved() || id.to_string().starts_with('-') {
+        let read = File::open("/dev/urandom").and_then(|mut source| source.read_exact(&mut id.0));
+        read.map_err(|cause| io::Error::new(cause.kind(), format!("cannot read /dev/urandom: {cause}")))?;
+    }
+    Ok(id)
+}
+
+fn write_atomically(path: &Path, text: &str) -> io::Result<()> {
+    let temporary = path.with_extension("new");
+    let mut file = File::create(&temporary)?;
+    file.write_all(text.as_bytes())?;
+    file.sync_all()?;
+    fs::rename(temporary, path)
+}

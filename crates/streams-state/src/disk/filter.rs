@@ -1,0 +1,101 @@
+//! Leaves expired entries and those of removed storages out of the tables that a compaction writes.
+
+use std::io;
+use std::ops::Range;
+use std::panic::AssertUnwindSafe;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
+
+use fjall::compaction::filter::{
+    CompactionFilter, CompactionFilterResult, Context, Factory, ItemAccessor, Verdict,
+};
+use klamm_base::SortedMap;
+use klamm_base::lock::Mutex;
+use klamm_streams_task::storage::time_of;
+
+use super::format;
+
+/// What may be removed. The default allows nothing, which matters because fjall compacts as soon as it is open.
+#[derive(Default)]
+pub struct Rules {
+    /// This id and later ones are newer than the rules.
+    pub next_id: u32,
+    /// The ids in use, each with the time before which its entries have expired.
+    pub live: SortedMap<u32, Option<i64>>,
+}
+
+impl Rules {
+    /// The ids of storages that were cleared or removed.
+    pub fn dead(&self) -> Vec<Range<u32>> {
+        let starts = [0].iter().chain(self.live.keys()).map(|id| id + 1);
+        let ends = self.live.keys().chain([&self.next_id]);
+        starts.zip(ends).map(|(start, &end)| start..end).filter(|ids| !ids.is_empty()).collect()
+    }
+
+    fn verdict(&self, key: &[u8], value: &[u8]) -> Verdict {
+        let Some(id) = format::id_of(key).filter(|id| (1..self.next_id).contains(id)) else {
+            return Verdict::Keep;
+        };
+        match self.live.get(&id) {
+            None => Verdict::Destroy,
+            // This leaves a tombstone. Otherwise, an older value of the key in a deeper level would return.
+            Some(Some(before)) if time_of(value).is_some_and(|time| time < *before) => Verdict::Remove,
+            Some(_) => Verdict::Keep,
+        }
+    }
+}
+
+/// Gives each compaction the latest rules.
+pub struct Filters {
+    /// They are only ever replaced, so a panic cannot leave them half changed.
+    rules: AssertUnwindSafe<Mutex<Arc<Rules>>>,
+    is_stopped: Arc<AtomicBool>,
+}
+
+impl Filters {
+    pub fn new() -> Filters {
+        Filters { rules: AssertUnwindSafe(Mutex::new(Arc::default())), is_stopped: Arc::default() }
+    }
+
+    pub fn rules(&self) -> Arc<Rules> {
+        self.rules.lock().clone()
+    }
+
+    pub fn publish(&self, rules: Rules) {
+        *self.rules.lock() = Arc::new(rules);
+    }
+
+    /// Lets compactions fail, which is the only way to interrupt one. fjall deletes their files at the next start.
+    pub fn stop(&self) {
+        self.is_stopped.store(true, Relaxed);
+    }
+
+    pub fn is_stopped(&self) -> bool {
+        self.is_stopped.load(Relaxed)
+    }
+}
+
+impl Factory for Filters {
+    fn name(&self) -> &str {
+        "klamm"
+    }
+
+    fn make_filter(&self, _: &Context) -> Box<dyn CompactionFilter> {
+        Box::new(Filter { rules: self.rules(), is_stopped: self.is_stopped.clone() })
+    }
+}
+
+struct Filter {
+    rules: Arc<Rules>,
+    is_stopped: Arc<AtomicBool>,
+}
+
+impl CompactionFilter for Filter {
+    fn filter_item(&mut self, item: ItemAccessor<'_>, _: &Context) -> CompactionFilterResult {
+        if self.is_stopped.load(Relaxed) {
+            return Err(io::Error::other("the database is closing").into());
+        }
+        Ok(self.rules.verdict(item.key(), &item.value()?))
+    }
+}

@@ -1,0 +1,73 @@
+//! Storages on disk, in one keyspace of one fjall database.
+//!
+//! fjall limits the memtable of each keyspace, but not their sum, and keeps a journal until every keyspace in it has been
+//! flushed. With one keyspace, memory and recovery time do not depend on the number of tasks, and a new storage costs no
+//! files. In return, removing a storage does not delete a folder: [`compactor`] frees its space.
+
+mod compactor;
+mod database;
+mod engine;
+mod filter;
+mod format;
+mod storage;
+
+use std::io;
+use std::sync::Arc;
+
+use klamm_base::SortedMap;
+use klamm_streams_task::storage::{Checkpoint, Storage};
+
+use self::database::Database;
+use self::storage::DiskStorage;
+use crate::directory::Directory;
+use crate::name::Name;
+
+pub(crate) struct Disk {
+    directory: Arc<Directory>,
+    memtable_bytes: usize,
+    cache_bytes: usize,
+    database: Option<Arc<Database>>,
+    storages: SortedMap<Name, Arc<DiskStorage>>,
+}
+
+impl Disk {
+    pub fn new(directory: Directory, memtable_bytes: usize, cache_bytes: usize) -> io::Result<Disk> {
+        let (directory, storages) = (Arc::new(directory), SortedMap::default());
+        Ok(Disk { directory, memtable_bytes, cache_bytes, database: None, storages })
+    }
+
+    pub fn storage(&mut self, name: &Name) -> io::Result<Option<Arc<dyn Storage>>> {
+        let database = self.database()?;
+        let create = || Arc::new(DiskStorage::new(&database, name.clone()));
+        Ok(Some(self.storages.entry(name.clone()).or_insert_with(create).clone()))
+    }
+
+    pub fn checkpoints(&mut self) -> io::Result<Vec<(Name, Checkpoint)>> {
+        Ok(self.existing()?.map(|database| database.checkpoints()).unwrap_or_default())
+    }
+
+    pub fn remove(&mut self, name: &Name) -> io::Result<()> {
+        if let Some(storage) = self.storages.remove(name) {
+            storage.detach();
+        }
+        self.existing()?.map_or(Ok(()), |database| database.remove(name))
+    }
+
+    pub fn close(self) -> io::Result<()> {
+        self.storages.values().for_each(|storage| storage.detach());
+        self.database.map_or(Ok(()), |database| database.sync())
+    }
+
+    /// Opens the database if an earlier run has left one.
+    fn existing(&mut self) -> io::Result<Option<Arc<Database>>> {
+        (self.database.is_some() || self.directory.has_stores()?).then(|| self.database()).transpose()
+    }
+
+    fn database(&mut self) -> io::Result<Arc<Database>> {
+        if let Some(database) = &self.database {
+            return Ok(database.clone());
+        }
+        let database = Database::open(&self.directory, self.memtable_bytes, self.cache_bytes)?;
+        Ok(self.database.insert(Arc::new(database)).clone())
+    }
+}
