@@ -71,6 +71,8 @@ requests! {
     from 0: AlterShareGroupOffsetsRequest => AlterShareGroupOffsetsResponse;
     from 0: DeleteShareGroupOffsetsRequest => DeleteShareGroupOffsetsResponse;
     from 0: StreamsGroupDescribeRequest => StreamsGroupDescribeResponse;
+    from 0: StreamsGroupHeartbeatRequest => StreamsGroupHeartbeatResponse;
+    from 0: StreamsGroupTopologyDescriptionUpdateRequest => StreamsGroupTopologyDescriptionUpdateResponse;
     from 0: ListConfigResourcesRequest => ListConfigResourcesResponse;
     from 0: DescribeTopicPartitionsRequest => DescribeTopicPartitionsResponse;
     from 0: ListPartitionReassignmentsRequest => ListPartitionReassignmentsResponse;

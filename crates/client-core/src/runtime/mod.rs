@@ -1,9 +1,9 @@
 //! Time, retries and tasks, for all parts of the client.
 //!
 //! - `clock`: the time; `backoff`: pauses before retries; `repeated_fault_log`: log lines about lasting faults
-//! - [`concurrent`]: futures on the caller's task; `background`: the library's own thread
+//! - [`concurrent`]: futures on the caller's task; [`background`]: the library's own thread
 
-pub(crate) mod background;
+pub mod background;
 pub(crate) mod backoff;
 pub(crate) mod clock;
 pub mod concurrent;

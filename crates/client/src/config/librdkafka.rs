@@ -5,6 +5,10 @@ use klamm_client_core::properties::Properties;
 
 use crate::error::{Error, ErrorKind, Result};
 
+/// Names that [`translate`] replaces.
+pub const TRANSLATED: [&str; 5] =
+    ["sasl.username", "sasl.password", "ssl.ca.location", "ssl.certificate.location", "ssl.key.location"];
+
 /// The Java client's name of a setting that has the same values in both.
 pub fn kafka_name(name: &str) -> &str {
     match name {

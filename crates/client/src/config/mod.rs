@@ -43,6 +43,7 @@ pub struct Config {
 }
 
 /// A checked [`Config`].
+#[expect(missing_debug_implementations, reason = "values may be secrets")]
 pub struct Settings {
     /// The properties that the engine reads.
     pub properties: Properties,
@@ -198,21 +199,48 @@ impl Config {
     }
 
     fn check_name(&self, name: &str) -> Result<()> {
+        match Config::problem_of(name) {
+            Some(problem) if !self.from_file.contains(name) => return Err(Error::config(problem)),
+            Some(problem) => tracing::warn!("{problem}"),
+            None => {}
+        }
+        Ok(())
+    }
+}
+
+/// For `klamm-streams`, which creates the engine's clients itself. Not part of the stable API.
+#[doc(hidden)]
+impl Config {
+    /// Each name with its value, and whether it is from a file.
+    pub fn entries(&self) -> impl Iterator<Item = (&str, &str, bool)> {
+        self.properties.iter().map(|(name, value)| (&**name, &**value, self.from_file.contains(name)))
+    }
+
+    /// Why no client applies this setting.
+    pub fn problem_of(name: &str) -> Option<String> {
         #[cfg(feature = "registry")]
         if klamm_client_core::registry::is_setting(name) {
-            return Ok(());
+            return None;
         }
-        let problem = match properties::effect(name) {
-            Effect::Applied => return Ok(()),
+        let problem = match properties::effect(librdkafka::kafka_name(name)) {
+            Effect::Applied => return None,
+            Effect::Unknown if librdkafka::TRANSLATED.contains(&name) => return None,
             Effect::None => "has no effect in this client",
             Effect::Unknown => "is not a setting of Kafka's clients",
         };
         let hint = librdkafka::replacement(name).map(|hint| format!("; {hint}")).unwrap_or_default();
-        if !self.from_file.contains(name) {
-            return Err(Error::config(format_args!("{name} {problem}{hint}")));
-        }
-        tracing::warn!("{name} {problem}{hint}");
-        Ok(())
+        Some(format!("{name} {problem}{hint}"))
+    }
+
+    /// Whether it has a partitioner, an assignor or an interceptor.
+    pub fn has_extensions(&self) -> bool {
+        self.partitioner.is_some() || !self.assignors.is_empty() || !self.interceptors.is_empty()
+    }
+
+    /// Checks other settings, of which later ones replace earlier ones, and adds the connector.
+    pub fn engine_settings(&self, entries: &[(&str, &str)]) -> Result<Settings> {
+        let empty = Config { connector: self.connector.clone(), ..Config::default() };
+        entries.iter().fold(empty, |config, (name, value)| config.set(name, value)).settings()
     }
 }
 

@@ -1,1 +1,17 @@
-//! Membership in a streams group.
+//! Membership in a streams group (KIP-1071; Kafka: `StreamsMembershipManager`). Each thread is a member.
+//!
+//! - [`member`]: what a thread calls; [`tasks`]: sets of tasks, and the processes that have them
+//! - [`machine`]: the state machine; [`statuses`]: what the coordinator reports; [`heartbeats`]: its clock and requests
+//! - [`topology`]: the topology of requests; [`description`]: its nodes (KIP-1331)
+
+mod description;
+mod heartbeats;
+mod machine;
+mod member;
+mod statuses;
+mod tasks;
+mod topology;
+
+pub use machine::Change;
+pub use member::Member;
+pub use tasks::{Endpoints, TaskOffsets, Tasks};

@@ -1,0 +1,157 @@
+//! Compares the topics and offsets of a cluster with what a topology needs. It changes nothing.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use klamm_client_core::Cluster;
+use klamm_client_core::admin::groups;
+use klamm_client_core::runtime::BoxFuture;
+use klamm_streams_task::Application;
+use klamm_streams_task::plan::{NodeKind, StoreLog, TopicId, TopicKind};
+
+use super::topics::{self, TopicFacts, failure};
+use super::{partitions, samples, unclaimed};
+use crate::error::Result;
+use crate::settings::Settings;
+
+/// Maximum time by which samples delay a start.
+const SAMPLE_TIMEOUT: Duration = Duration::from_secs(3);
+
+#[derive(Default)]
+pub struct Survey {
+    /// For each topic of the plan.
+    pub facts: Vec<Option<TopicFacts>>,
+    /// The number of partitions that each topic has or needs. Without problems, all are known.
+    pub counts: Vec<Option<i32>>,
+    pub unclaimed: Vec<String>,
+    /// Reasons why the application cannot start.
+    pub problems: Vec<String>,
+    pub warnings: Vec<String>,
+}
+
+impl Survey {
+    pub fn of<'a>(
+        cluster: &'a Cluster,
+        settings: &'a Settings,
+        application: &'a Application,
+    ) -> BoxFuture<'a, Result<Survey>> {
+        Box::pin(async move {
+            let dead_letters = &application.options.dead_letter_topic;
+            let names: Vec<Arc<str>> = application.topics.iter().chain(dead_letters).cloned().collect();
+            let mut facts = topics::describe(cluster, &names).await?;
+            let lacks_dead_letters = facts.split_off(application.topics.len()).contains(&None);
+            let mut survey = Survey::of_topics(application, facts);
+            if let Some(name) = dead_letters.as_ref().filter(|_| lacks_dead_letters) {
+                survey.problems.push(format!("the dead letter topic {name} does not exist"));
+            }
+            survey.unclaimed = unclaimed::find(cluster, application).await?;
+            if !survey.unclaimed.is_empty() || survey.missing_internal(application).next().is_some() {
+                let offsets = groups::committed_offsets(cluster, &application.id).await;
+                let offsets = offsets.map_err(|fault| failure("read the offsets of the group", &fault))?;
+                if offsets.values().any(|committed| committed.offset >= 0) {
+                    survey.check_state(application, &settings.internal_topics.abandoned);
+                }
+            }
+            survey.check_keys(cluster, application).await;
+            Ok(survey)
+        })
+    }
+
+    pub fn of_topics(application: &Application, facts: Vec<Option<TopicFacts>>) -> Survey {
+        let mut counts: Vec<Option<i32>> = facts.iter().map(|facts| facts.map(|it| it.partitions)).collect();
+        let mut problems = partitions::derive(application, &mut counts);
+        let is_consistent = problems.is_empty() && counts.iter().all(Option::is_some);
+        for (index, (topic, name)) in application.plan.topics.iter().zip(&application.topics).enumerate() {
+            let is_input =
+                || application.plan.nodes.iter().any(|node| node.kind == NodeKind::Source(TopicId(index)));
+            match (topic.kind, facts[index], counts[index]) {
+                (TopicKind::External, None, _) => {
+                    problems.push(format!(
+                        "the {} topic {name} does not exist",
+                        if is_input() { "input" } else { "output" }
+                    ));
+                }
+                (_, Some(TopicFacts { partitions, .. }), Some(needed))
+                    if partitions != needed && is_consistent =>
+                {
+                    problems.push(format!(
+                        "the internal topic {name} has {partitions} partitions, and the inputs now need {needed}. Adding \
+                         partitions moves keys away from their state: use another application.id, or reset this one \
+                         with kafka-streams-application-reset"
+                    ));
+                }
+                _ => {}
+            }
+        }
+        if problems.is_empty() && !is_consistent {
+            problems.push(
+                "a repartition topic depends on no input, so its number of partitions is unknown".to_owned(),
+            );
+        }
+        Survey { facts, counts, problems, ..Survey::default() }
+    }
+
+    pub fn missing_internal<'a>(
+        &'a self,
+        application: &'a Application,
+    ) -> impl Iterator<Item = TopicId> + 'a {
+        let is_missing = |index: &usize| {
+            self.facts[*index].is_none() && application.plan.topics[*index].kind != TopicKind::External
+        };
+        (0..self.facts.len()).filter(is_missing).map(TopicId)
+    }
+
+    /// For an application with committed offsets, which does not read its input again.
+    pub fn check_state(&mut self, application: &Application, confirmed: &[String]) {
+        let (changelogs, others): (Vec<&str>, Vec<&str>) =
+            self.unclaimed.iter().map(String::as_str).partition(|name| name.ends_with("-changelog"));
+        if changelogs.iter().any(|name| !confirmed.iter().any(|it| it == name)) {
+            let names = changelogs.join(",");
+            self.problems.push(format!(
+                "no store claims {names}, and the application would continue at its offsets without that state. If a \
+                 store was renamed, give it its old name. If the state is not needed or belongs to another application, \
+                 set abandoned.changelog.topics={names}"
+            ));
+        }
+        for name in others {
+            self.warnings
+                .push(format!("the topology does not use {name}; records that wait there are not processed"));
+        }
+        for store in &application.plan.stores {
+            if let StoreLog::Changelog(topic) = store.log
+                && self.facts[topic.0].is_none()
+            {
+                let (store, topic) = (&store.name, application.topic(topic));
+                self.warnings.push(format!(
+                    "{topic} does not exist, so store {store} begins empty at the committed offsets"
+                ));
+            }
+        }
+    }
+
+    async fn check_keys(&mut self, cluster: &Cluster, application: &Application) {
+        let sets = application
+            .plan
+            .subtopologies
+            .iter()
+            .flat_map(|it| &it.copartitioned)
+            .filter(|set| set.len() > 1);
+        let inputs =
+            sets.flatten().filter(|topic| application.plan.topics[topic.0].kind == TopicKind::External);
+        let mut topics: Vec<(Arc<str>, i32)> = inputs
+            .filter_map(|topic| Some((application.topic(*topic).clone(), self.facts[topic.0]?.partitions)))
+            .collect();
+        topics.retain(|(_, partitions)| *partitions > 1);
+        if topics.is_empty() {
+            return;
+        }
+        match samples::read(cluster, &topics, SAMPLE_TIMEOUT).await {
+            Ok(records) => {
+                self.warnings.extend(topics.iter().filter_map(|it| samples::misplaced(&it.0, it.1, &records)))
+            }
+            Err(fault) => {
+                self.warnings.push(format!("the partitions of joined keys were not checked: {fault}"))
+            }
+        }
+    }
+}

@@ -1,0 +1,107 @@
+//! Describes and creates topics.
+
+use klamm_base::{ErrorCode, Uuid};
+use klamm_client_core::admin::configs::{self, Resource, ResourceType};
+use klamm_client_core::admin::topics::{self, CreatableTopic, CreatableTopicConfig};
+use klamm_client_core::runtime::BoxFuture;
+use klamm_client_core::{ClientFault, Cluster};
+use klamm_streams_task::plan::TopicKind;
+
+use crate::error::{Error, ErrorKind, Result};
+use crate::settings::InternalTopics;
+
+/// A topic as it exists.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct TopicFacts {
+    pub partitions: i32,
+    /// Zero if the cluster has no topic ids.
+    pub id: Uuid,
+    /// `None` if the application may not read the topic's settings. Kafka's default is one day.
+    pub delete_retention_ms: Option<i64>,
+    /// Kafka: `max.message.bytes`
+    pub batch_bytes_max: Option<usize>,
+}
+
+pub fn failure(action: &str, fault: &ClientFault) -> Error {
+    Error::new(ErrorKind::Cluster, format!("cannot {action}: {fault}"))
+}
+
+/// Asks the cluster for each topic; `None` if it does not exist. For all topics of a plan, pass `Application::topics`. The
+/// broker creates internal topics only after a member has joined, and other brokers learn of them a little later.
+pub fn describe<'a>(
+    cluster: &'a Cluster,
+    names: &'a [std::sync::Arc<str>],
+) -> BoxFuture<'a, Result<Vec<Option<TopicFacts>>>> {
+    Box::pin(async move {
+        let mut names: Vec<String> = names.iter().map(ToString::to_string).collect();
+        let asked = names.clone();
+        klamm_base::sorting::sort(&mut names);
+        names.dedup();
+        let described = topics::describe_topics(cluster, &names, 2000).await;
+        let described = described.map_err(|fault| failure("describe the topics", &fault))?;
+        let resource = |name: &String| Resource { kind: ResourceType::Topic, name: name.clone() };
+        let existing: Vec<Resource> =
+            described.iter().filter(|it| it.1.is_ok()).map(|it| resource(it.0)).collect();
+        let settings = match existing.is_empty() {
+            true => configs::ByResource::new(),
+            false => configs::describe_configs(cluster, &existing)
+                .await
+                .map_err(|it| failure("describe the topics", &it))?,
+        };
+        let facts = |name: &String| {
+            let topic = match described.get(name) {
+                Some(Ok(topic)) => topic,
+                Some(Err(fault)) if fault.error_code() != Some(ErrorCode::UnknownTopicOrPartition) => {
+                    return Err(failure(&format!("describe topic {name}"), fault));
+                }
+                _ => return Ok(None),
+            };
+            let all = settings.get(&resource(name)).and_then(|all| all.as_deref().ok()).unwrap_or_default();
+            let setting = |name: &str| all.iter().find(|it| it.name == name)?.value.as_deref();
+            Ok(Some(TopicFacts {
+                partitions: i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX),
+                id: topic.id,
+                delete_retention_ms: setting("delete.retention.ms").and_then(|text| text.parse().ok()),
+                batch_bytes_max: setting("max.message.bytes").and_then(|text| text.parse().ok()),
+            }))
+        };
+        asked.iter().map(facts).collect()
+    })
+}
+
+pub fn creatable(name: &str, kind: TopicKind, partitions: i32, internal: &InternalTopics) -> CreatableTopic {
+    let settings = internal.settings(kind).into_iter();
+    CreatableTopic {
+        name: name.to_owned(),
+        num_partitions: partitions,
+        replication_factor: internal.replication_factor,
+        configs: settings.map(|(name, value)| CreatableTopicConfig { name, value: Some(value) }).collect(),
+        ..CreatableTopic::default()
+    }
+}
+
+/// Returns `max.message.bytes` of the topics for which the cluster reports it. A topic may exist already.
+pub async fn create(
+    cluster: &Cluster,
+    wanted: Vec<CreatableTopic>,
+    validate_only: bool,
+) -> Result<Vec<(String, usize)>> {
+    let results = topics::create_topics(cluster, wanted, validate_only).await;
+    let (mut limits, mut problems) = (Vec::new(), Vec::new());
+    for (name, result) in results.map_err(|fault| failure("create the internal topics", &fault))? {
+        match result {
+            Ok(created) => {
+                let limit = created.configs.into_iter().flatten().find(|it| it.name == "max.message.bytes");
+                limits.extend(limit.and_then(|it| it.value?.parse().ok()).map(|limit| (name, limit)));
+            }
+            Err(fault) if fault.error_code() == Some(ErrorCode::TopicAlreadyExists) => {}
+            Err(fault) => problems.push(format!("{name}: {fault}")),
+        }
+    }
+    if problems.is_empty() {
+        return Ok(limits);
+    }
+    let message =
+        format!("cannot create internal topics with replication.factor and topic.*: {}", problems.join("; "));
+    Err(Error::new(ErrorKind::Cluster, message))
+}

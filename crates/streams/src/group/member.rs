@@ -1,0 +1,223 @@
+//! The membership of one thread.
+//!
+//! ```text
+//! loop: poll ─► Assigned ─► commit and close other tasks, start new ones ─► own
+//!          └──► Lost ─► abort, drop all tasks ─► rejoin
+//! ```
+
+use std::hash::{BuildHasher, RandomState};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use klamm_base::rng::{SeededRng, random_uuid};
+use klamm_base::{CollectByInserting, ErrorCode};
+use klamm_client_core::group::GroupMetadata;
+use klamm_client_core::runtime::{BoxFuture, background};
+use klamm_client_core::{ClientFault, Cluster};
+use klamm_wire::streams_group_heartbeat::request::{Endpoint, KeyValue};
+use klamm_wire::{StreamsGroupHeartbeatRequest, StreamsGroupTopologyDescriptionUpdateRequest};
+use tokio::task::AbortHandle;
+
+use super::heartbeats::{self, Shared};
+use super::machine::{self, Change, Machine};
+use super::tasks::{Endpoints, TaskOffsets, Tasks};
+use super::{description, topology};
+use crate::cluster::Prepared;
+use crate::error::{Error, ErrorKind, Result};
+use crate::settings::{Protocol, Settings};
+
+/// Maximum time for leaving. After that, the session expires instead.
+const LEAVE_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// A member of the application's group. Heartbeats are sent in the background until it leaves or is dropped.
+pub struct Member(Kind);
+
+enum Kind {
+    Group {
+        shared: Arc<Shared>,
+        cluster: Cluster,
+        heartbeats: AbortHandle,
+    },
+    /// With `group.protocol=none`.
+    Alone {
+        group_id: String,
+        tasks: Tasks,
+        has_change: AtomicBool,
+    },
+}
+
+impl Member {
+    /// Begins to join. `thread` counts from 0; `offsets` describe the local state of the process.
+    pub fn start(
+        settings: &Settings,
+        prepared: &Prepared,
+        process_id: &str,
+        thread: usize,
+        offsets: TaskOffsets,
+    ) -> Member {
+        if settings.protocol == Protocol::None {
+            let active = prepared.tasks().skip(thread).step_by(settings.threads).collect_by_inserting();
+            let (group_id, tasks) = (settings.application_id.clone(), Tasks { active, ..Tasks::default() });
+            return Member(Kind::Alone { group_id, tasks, has_change: AtomicBool::new(true) });
+        }
+        let join = join_request(settings, prepared, process_id, thread);
+        let description =
+            settings.member.sends_description.then(|| StreamsGroupTopologyDescriptionUpdateRequest {
+                group_id: join.group_id.clone(),
+                member_id: join.member_id.clone(),
+                topology_epoch: topology::EPOCH,
+                topology_description: description::of(&prepared.application),
+            });
+        let mut client = settings.clients.main.clone();
+        client.cluster_options.retries = 0;
+        let mut machine = Machine::new(machine::Options {
+            join,
+            task_counts: prepared.task_counts.clone(),
+            poll_interval_max: settings.clients.poll_interval_max,
+            creation_timeout: settings.task_timeout,
+            backoff: (client.cluster_options.retry_backoff, client.cluster_options.retry_backoff_max),
+        });
+        machine.set_offsets(offsets);
+        let role = format!("StreamThread-{}-consumer", thread + 1);
+        let (shared, runtime) = (Arc::new(Shared::new(machine)), background::runtime());
+        let heartbeats = runtime.spawn(heartbeats::run(client.cluster(&role), shared.clone(), description));
+        let cluster = settings.clients.main.cluster(&role);
+        Member(Kind::Group { shared, cluster, heartbeats: heartbeats.abort_handle() })
+    }
+
+    /// What the thread has to do. It is cheap, and must be called at least every `max.poll.interval.ms`. Each assignment is
+    /// returned once, and a loss until [`Member::rejoin`].
+    ///
+    /// # Errors
+    /// The application must stop.
+    pub fn poll(&self) -> Result<Option<Change>> {
+        match &self.0 {
+            Kind::Group { shared, .. } => shared.machine().poll(shared.now()).map_err(failure),
+            Kind::Alone { tasks, has_change, .. } => {
+                Ok(has_change.swap(false, Ordering::Relaxed).then(|| Change::Assigned(tasks.clone())))
+            }
+        }
+    }
+
+    /// Waits until [`Member::poll`] has something to return, or the endpoints change. It can be cancelled. An idle thread
+    /// must still poll.
+    pub async fn changed(&self) {
+        match &self.0 {
+            Kind::Group { shared, .. } => {
+                let endpoints = self.endpoints();
+                loop {
+                    let notified = shared.changed.notified();
+                    if shared.machine().has_change() || !Arc::ptr_eq(&endpoints, &self.endpoints()) {
+                        return;
+                    }
+                    notified.await;
+                }
+            }
+            Kind::Alone { has_change, .. } if has_change.load(Ordering::Relaxed) => {}
+            Kind::Alone { .. } => std::future::pending().await,
+        }
+    }
+
+    /// Reports the tasks that the thread has. Others that are not in its last assignment go to other members, so their
+    /// commits must be complete.
+    pub fn own(&self, tasks: Tasks) {
+        if let Kind::Group { shared, .. } = &self.0 {
+            shared.machine().own(tasks);
+            shared.due.notify_one();
+        }
+    }
+
+    /// Joins again without tasks, after [`Change::Lost`] or a fenced commit. A later poll returns the whole assignment.
+    pub fn rejoin(&self) {
+        match &self.0 {
+            Kind::Group { shared, .. } => {
+                shared.machine().rejoin(shared.now());
+                shared.due.notify_one();
+            }
+            Kind::Alone { has_change, .. } => has_change.store(true, Ordering::Relaxed),
+        }
+    }
+
+    /// They are sent with a later heartbeat.
+    pub fn set_offsets(&self, offsets: TaskOffsets) {
+        if let Kind::Group { shared, .. } = &self.0 {
+            shared.machine().set_offsets(offsets);
+        }
+    }
+
+    /// For commits. The epoch changes in the background: after STALE_MEMBER_EPOCH or ILLEGAL_GENERATION, a newer one may
+    /// be on its way. After a loss, the coordinator refuses it.
+    pub fn metadata(&self) -> GroupMetadata {
+        match &self.0 {
+            Kind::Group { shared, .. } => shared.machine().metadata(),
+            Kind::Alone { group_id, .. } => GroupMetadata::outside(group_id),
+        }
+    }
+
+    /// The pointer changes only when the coordinator has sent them again.
+    pub fn endpoints(&self) -> Arc<Endpoints> {
+        match &self.0 {
+            Kind::Group { shared, .. } => shared.machine().endpoints(),
+            Kind::Alone { .. } => Arc::default(),
+        }
+    }
+
+    /// Leaves the group, after the last commit. A failure is logged: the session then expires.
+    pub fn leave(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            let Kind::Group { shared, cluster, heartbeats } = &self.0 else { return };
+            let Some(request) = shared.machine().leave() else { return };
+            heartbeats.abort();
+            let sent = tokio::time::timeout(LEAVE_TIMEOUT, heartbeats::send(cluster, &request)).await;
+            let result = sent.unwrap_or(Err(ClientFault::TimedOut { api: None }));
+            if let Err(fault) = result.and_then(|it| ClientFault::check(it.error_code, it.error_message))
+                && !matches!(
+                    fault.error_code(),
+                    Some(ErrorCode::UnknownMemberId | ErrorCode::GroupIdNotFound)
+                )
+            {
+                tracing::warn!(
+                    "A thread has not left the group, which waits until its session expires: {fault}"
+                );
+            }
+        })
+    }
+}
+
+impl Drop for Member {
+    fn drop(&mut self) {
+        if let Kind::Group { heartbeats, .. } = &self.0 {
+            heartbeats.abort();
+        }
+    }
+}
+
+fn failure(reason: String) -> Error {
+    Error::new(ErrorKind::Cluster, reason)
+}
+
+fn join_request(
+    settings: &Settings,
+    prepared: &Prepared,
+    process_id: &str,
+    thread: usize,
+) -> StreamsGroupHeartbeatRequest {
+    let (member, clients) = (&settings.member, &settings.clients);
+    let seed = RandomState::new().hash_one((process_id, thread));
+    StreamsGroupHeartbeatRequest {
+        group_id: settings.application_id.clone(),
+        member_id: random_uuid(&mut SeededRng::new(seed)).to_string(),
+        instance_id: clients.instance_id.as_ref().map(|id| format!("{id}-{}", thread + 1)),
+        rack_id: Some(clients.main.options.rack.clone()).filter(|rack| !rack.is_empty()),
+        rebalance_timeout_ms: i32::try_from(clients.poll_interval_max.as_millis()).unwrap_or(i32::MAX),
+        topology: Some(topology::of(&prepared.application, &settings.internal_topics)),
+        process_id: Some(process_id.to_owned()),
+        user_endpoint: member
+            .endpoint
+            .clone()
+            .map(|address| Endpoint { host: address.host, port: address.port }),
+        client_tags: Some(member.tags.iter().cloned().map(|(key, value)| KeyValue { key, value }).collect()),
+        ..StreamsGroupHeartbeatRequest::default()
+    }
+}

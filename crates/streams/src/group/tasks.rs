@@ -1,0 +1,89 @@
+//! Sets of tasks, their offsets and their places, and their forms in heartbeats.
+
+use klamm_base::{SortedMap, SortedSet};
+use klamm_client_core::Address;
+use klamm_streams_task::task::TaskId;
+use klamm_wire::streams_group_heartbeat::{request, response};
+
+/// The tasks of a thread.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Tasks {
+    pub active: SortedSet<TaskId>,
+    pub standby: SortedSet<TaskId>,
+}
+
+impl Tasks {
+    pub(super) fn with(mut self, other: &Tasks) -> Tasks {
+        self.active.extend(other.active.iter().copied());
+        self.standby.extend(other.standby.iter().copied());
+        self
+    }
+}
+
+/// For each task with local state, a sum over its changelogs. The coordinator prefers the process with the least lag.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct TaskOffsets {
+    pub positions: Vec<(TaskId, i64)>,
+    /// Only for tasks whose ends are known.
+    pub ends: Vec<(TaskId, i64)>,
+}
+
+/// The `application.server` of the processes with active tasks.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Endpoints(SortedMap<(String, i32), Address>);
+
+impl Endpoints {
+    pub(super) fn of(endpoints: Vec<response::EndpointToPartitions>) -> Endpoints {
+        let mut all = SortedMap::new();
+        for response::EndpointToPartitions { user_endpoint, active_partitions, .. } in endpoints {
+            let address = Address { host: user_endpoint.host, port: user_endpoint.port };
+            for topic in active_partitions {
+                all.extend(
+                    topic.partitions.iter().map(|&index| ((topic.topic.clone(), index), address.clone())),
+                );
+            }
+        }
+        Endpoints(all)
+    }
+
+    /// The process whose active task reads this partition of an input or repartition topic.
+    pub fn active(&self, topic: &str, partition: i32) -> Option<&Address> {
+        self.0.get(&(topic.to_owned(), partition))
+    }
+}
+
+pub(super) fn ids_to_wire(tasks: &SortedSet<TaskId>) -> Vec<request::TaskIds> {
+    let tasks: Vec<TaskId> = tasks.iter().copied().collect();
+    let ids = |tasks: &[TaskId]| request::TaskIds {
+        subtopology_id: tasks[0].subtopology.to_string(),
+        partitions: tasks.iter().map(|task| task.partition).collect(),
+    };
+    tasks.chunk_by(|one, other| one.subtopology == other.subtopology).map(ids).collect()
+}
+
+/// `counts` has the number of tasks of each subtopology.
+pub(super) fn ids_from_wire(ids: &[response::TaskIds], counts: &[i32]) -> Result<SortedSet<TaskId>, String> {
+    let mut tasks = SortedSet::new();
+    for response::TaskIds { subtopology_id, partitions } in ids {
+        let subtopology = subtopology_id.parse().unwrap_or(usize::MAX);
+        for &partition in partitions {
+            if !(0..counts.get(subtopology).copied().unwrap_or(0)).contains(&partition) {
+                return Err(format!(
+                    "the group has assigned task {subtopology_id}_{partition}, which did not exist at the start. If \
+                     partitions were added to an input topic, start the application again"
+                ));
+            }
+            tasks.insert(TaskId { subtopology, partition });
+        }
+    }
+    Ok(tasks)
+}
+
+pub(super) fn offsets_to_wire(offsets: &[(TaskId, i64)]) -> Vec<request::TaskOffset> {
+    let offset = |&(task, offset): &(TaskId, i64)| request::TaskOffset {
+        subtopology_id: task.subtopology.to_string(),
+        partition: task.partition,
+        offset,
+    };
+    offsets.iter().map(offset).collect()
+}
