@@ -9,6 +9,7 @@
 //! - [`collect`]: records of a Fetch response; [`buffer`]: records that no poll has returned yet
 //! - [`refresh`]: when metadata is requested; [`session`]: what a node remembers of Fetch requests
 //! - [`requests`]: starts the requests that are due; [`responses`]: applies their results
+//! - [`steps`]: the parts of a poll, for a caller with its own loop
 //!
 //! [`crate::group`] shares partitions among several consumers.
 
@@ -25,13 +26,14 @@ mod refresh;
 mod requests;
 mod responses;
 mod session;
+mod steps;
 mod validate;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_base::{CollectByInserting, SortedMap, TopicPartition};
+use klamm_base::{CollectByInserting, SortedMap, SortedSet, TopicPartition};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
@@ -75,6 +77,8 @@ pub struct Consumer {
     /// responses are recognised.
     first_version: u64,
     buffer: Buffer,
+    /// Partitions for which no records are requested.
+    held: SortedSet<TopicPartition>,
     requests: JoinSet<Event>,
     /// The time at which each pending request was sent.
     in_flight: SortedMap<(Kind, i32), Instant>,
@@ -111,6 +115,7 @@ impl Consumer {
             positions: SortedMap::new(),
             first_version: 0,
             buffer: Buffer::default(),
+            held: SortedSet::new(),
             requests: JoinSet::new(),
             in_flight: SortedMap::new(),
             sessions: SortedMap::new(),
@@ -158,6 +163,7 @@ impl Consumer {
         }
         let positions = &self.positions;
         self.buffer.retain(|partition| positions.contains_key(partition));
+        self.held.retain(|partition| positions.contains_key(partition));
         self.missing_offsets.retain(|partition, _| positions.contains_key(partition));
         self.drop_fault(|partition| old.contains_key(partition));
         let positions = &self.positions;

@@ -75,6 +75,7 @@ impl Consumer {
                 {
                     continue;
                 }
+                Need::Fetch { .. } if self.held.contains(partition) => continue,
                 Need::Fetch { .. } => Kind::Fetch,
             };
             if !self.in_flight.contains_key(&(kind, node)) {

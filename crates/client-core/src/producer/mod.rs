@@ -98,6 +98,18 @@ impl Deliveries {
         })
     }
 
+    /// The last record alone. [`Producer::take_failure`] reports the faults of the others.
+    ///
+    /// # Errors
+    /// The fault of a record that was not appended to a batch.
+    #[doc(hidden)]
+    pub fn into_last(mut self) -> Result<Option<Delivery>, ProduceFault> {
+        match self.refused.into_iter().next() {
+            Some((_, fault)) => Err(fault),
+            None => Ok(self.placed.pop().map(|(_, delivery)| delivery)),
+        }
+    }
+
     /// Waits for all results; returns the faults, by the index of the record in the call.
     pub fn failed(self) -> SyncBoxFuture<'static, Vec<(usize, ProduceFault)>> {
         Box::pin(async move {

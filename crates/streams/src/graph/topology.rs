@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::sync::Arc;
+use std::time::Duration;
 
 use klamm_streams_task::application::Handler;
 use klamm_streams_task::plan::{NodeKind, TopicId, TopicKind};
@@ -20,6 +21,7 @@ pub struct Topology {
     pub(crate) operators: Operators,
     pub(crate) formats: Arc<Formats>,
     pub(crate) handler: Option<Handler>,
+    pub(crate) idle_after: Option<Duration>,
 }
 
 impl Topology {
@@ -36,7 +38,8 @@ impl Topology {
         }
         draft.plan.subtopologies = assemble::subtopologies(&draft);
         let (plan, formats) = (Arc::new(draft.plan), Arc::new(draft.formats));
-        Ok(Topology { plan, operators: Operators(draft.operators.into()), formats, handler: None })
+        let operators = Operators(draft.operators.into());
+        Ok(Topology { plan, operators, formats, handler: None, idle_after: None })
     }
 
     /// Decides about each bad record. Without a handler, a bad record goes to the topic in
@@ -55,6 +58,22 @@ impl Topology {
     #[must_use]
     pub fn on_bad_record(self, handler: impl Fn(&BadRecord) -> Reaction + Send + Sync + 'static) -> Topology {
         Topology { handler: Some(Arc::new(handler)), ..self }
+    }
+
+    /// Lets stream time follow the clock once all inputs of the application, on all instances, have had no lag and no new
+    /// records for this time. Without it, the last windows stay open until later records arrive.
+    ///
+    /// Stream time then is the latest time of the inputs plus the time for which they have been idle, and never ahead of the
+    /// clock. Records that arrive afterwards with earlier times can be late, so results depend on when records arrive.
+    ///
+    /// ```
+    /// # fn example(topology: klamm_streams::Topology) -> klamm_streams::Topology {
+    /// topology.close_when_idle(std::time::Duration::from_secs(30))
+    /// # }
+    /// ```
+    #[must_use]
+    pub fn close_when_idle(self, after: Duration) -> Topology {
+        Topology { idle_after: Some(after), ..self }
     }
 
     fn topic(&self, topic: TopicId) -> String {

@@ -1,0 +1,184 @@
+//! The thread that fills global tables (Kafka: `GlobalStreamThread`). Its offsets are in their checkpoints.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use klamm_base::{CollectByInserting, SortedMap, TopicPartition};
+use klamm_client_core::runtime::now_ms;
+use klamm_client_core::{Cluster, Consumer};
+use klamm_streams_task::metadata::Metadata;
+use klamm_streams_task::plan::{StoreId, TopicId};
+use klamm_streams_task::storage::Checkpoint;
+use klamm_streams_task::task::{Assigned, TaskId};
+use klamm_streams_task::{Outbox, Restorer, Storage, Task};
+
+use super::extent::{self, Extent, Shape};
+use super::feed::{Fed, Feed};
+use super::interruption::{Interruption, Outcome};
+use super::output::Output;
+use super::process::Process;
+use super::running::BUFFERED_RECORDS;
+use super::statistics::TaskPhase;
+use crate::error::{Error, ErrorKind};
+
+const FAILURE_PAUSE: Duration = Duration::from_secs(1);
+
+type Extents = SortedMap<TopicPartition, Extent>;
+
+struct Globals {
+    process: Arc<Process>,
+    cluster: Cluster,
+    /// Each task with the ends that its inputs had when it began.
+    feed: Feed<Extents>,
+    /// Tasks may read the tables.
+    is_loaded: bool,
+}
+
+pub async fn run(process: Arc<Process>) {
+    let client = &process.settings.clients.global;
+    let cluster = client.cluster("global-consumer");
+    let consumer = Consumer::new(cluster.with_own_connections(), client.options.clone());
+    let feed = Feed::new(consumer, BUFFERED_RECORDS);
+    let mut globals = Globals { process: process.clone(), cluster, feed, is_loaded: false };
+    let work = async {
+        loop {
+            match globals.follow().await {
+                Err(Interruption::Stop(error)) => return process.fail(error),
+                Err(Interruption::Retry(cause) | Interruption::Fenced(cause)) => {
+                    tracing::warn!("The global tables return to their checkpoints: {cause}");
+                }
+                Ok(()) => {}
+            }
+            globals.feed.retain(&|_| false);
+            tokio::time::sleep(FAILURE_PAUSE).await;
+        }
+    };
+    tokio::select! {
+        () = work => {}
+        () = process.closing() => {}
+    }
+}
+
+impl Globals {
+    /// Returns only with a fault.
+    async fn follow(&mut self) -> Outcome {
+        let process = self.process.clone();
+        let (client, mut outbox) = (&process.settings.clients.producer, Outbox::default());
+        // For dead letters. It connects with the first one.
+        let mut output = Output::new(
+            process.application.clone(),
+            client.cluster("global-producer"),
+            client.options.clone(),
+        );
+        let subtopologies = process.application.plan.subtopologies.iter().enumerate();
+        for (subtopology, _) in subtopologies.filter(|(_, it)| it.is_global) {
+            let mut fed = self.open(subtopology).await?;
+            fed.task.start(now_ms(), &mut outbox)?;
+            self.feed.add(vec![fed]);
+        }
+        loop {
+            let has_received = self.feed.receive()?;
+            for Fed { task, .. } in &mut self.feed.tasks {
+                while task.process(usize::MAX, now_ms(), &mut outbox)? > 0 {}
+                if task.needs_commit() {
+                    task.prepare_commit(now_ms(), &mut outbox)?;
+                    output.send(&mut outbox).await?;
+                    output.flush().await?;
+                    task.committed(&|_| None, now_ms())?;
+                }
+            }
+            self.report();
+            match has_received {
+                true => tokio::task::yield_now().await,
+                false => self.feed.responded().await,
+            }
+        }
+    }
+
+    fn report(&mut self) {
+        let is_at_ends =
+            |fed: &Fed<Extents>| fed.inputs.iter().all(|it| it.position >= fed.owner[&it.partition].end);
+        self.is_loaded |= self.feed.tasks.iter().all(is_at_ends);
+        let (records, tasks) = self.feed.statistics(TaskPhase::Global);
+        self.process.board.send_modify(|board| {
+            (board.global.records, board.global.tasks, board.are_globals_loaded) =
+                (records, tasks, self.is_loaded);
+        });
+    }
+
+    async fn open(&self, subtopology: usize) -> Outcome<Fed<Extents>> {
+        let (process, application) = (&self.process, &self.process.application);
+        let plan = &application.plan.subtopologies[subtopology];
+        let topics: Vec<TopicId> = plan.sources.iter().map(|(_, topic)| *topic).collect();
+        let shapes = extent::shapes(&self.cluster, application, &topics).await?;
+        shapes.iter().try_for_each(|(topic, shape)| process.check_topic(*topic, *shape))?;
+        let inputs =
+            shapes.iter().flat_map(|(topic, shape)| (0..shape.partitions).map(|index| (*topic, index)));
+        let inputs: Vec<(TopicId, TopicPartition)> = inputs
+            .map(|(topic, index)| (topic, TopicPartition::new(application.topic(topic).clone(), index)))
+            .collect();
+        let partitions: BTreeSet<TopicPartition> =
+            inputs.iter().map(|it| it.1.clone()).collect_by_inserting();
+        let extents = extent::extents(&self.cluster, &partitions).await?;
+        let mut checkpoints = Vec::new();
+        for (store, storage) in process.globals.iter().filter(|(store, _)| plan.stores.contains(store)) {
+            checkpoints.push(self.checkpoint(*store, storage, &shapes, &extents)?);
+        }
+        let assigned = inputs.iter().map(|(topic, partition)| {
+            let offset = checkpoints.iter().map(|it| offset_in(it, partition)).min().unwrap_or(0);
+            let committed = Some(offset.max(extents[partition].start));
+            Assigned {
+                topic: *topic,
+                partition: partition.partition,
+                committed,
+                metadata: Metadata::default(),
+            }
+        });
+        let (assigned, id) = (assigned.collect::<Vec<_>>(), TaskId { subtopology, partition: 0 });
+        let task =
+            Task::new(application.clone(), process.operators.clone(), id, &assigned, &process.globals)?;
+        Ok(Fed::new(application, task, assigned, extents))
+    }
+
+    /// Discards a table that its topic cannot complete, unless tasks read it already.
+    fn checkpoint(
+        &self,
+        store: StoreId,
+        storage: &Arc<dyn Storage>,
+        shapes: &SortedMap<TopicId, Shape>,
+        extents: &Extents,
+    ) -> Outcome<Checkpoint> {
+        let application = &self.process.application;
+        let topic = application.store(store).log.topic();
+        let mut restorer = Restorer::open(application.clone(), store, storage.clone(), shapes[&topic].id)?;
+        let (checkpoint, retention_ms) = (restorer.checkpoint(), self.process.delete_retention_ms(topic));
+        let unused_ms = if self.is_loaded { 0 } else { now_ms().saturating_sub(checkpoint.current_at_ms) };
+        let objection = extents.iter().find_map(|(partition, extent)| {
+            let reason = extent.objection(offset_in(checkpoint, partition), unused_ms, retention_ms)?;
+            Some(format!("in {partition} {reason}"))
+        });
+        match objection {
+            Some(reason) if self.is_loaded => {
+                let name = &application.store(store).name;
+                let text =
+                    format!("the next start must load the global table {name} again, because {reason}");
+                return Err(Error::new(ErrorKind::State, text).into());
+            }
+            Some(reason) => restorer.clear(&reason)?,
+            None => {}
+        }
+        if restorer.checkpoint().inputs.is_empty() {
+            // This stores the id of the topic.
+            restorer.apply(&[], 0, Some(now_ms()))?;
+        }
+        Ok(restorer.checkpoint().clone())
+    }
+}
+
+fn offset_in(checkpoint: &Checkpoint, partition: &TopicPartition) -> i64 {
+    let mut inputs = checkpoint.inputs.iter();
+    inputs
+        .find(|(topic, index, _)| **topic == *partition.topic && *index == partition.partition)
+        .map_or(0, |it| it.2)
+}

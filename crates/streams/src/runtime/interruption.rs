@@ -1,0 +1,133 @@
+//! Why a thread drops its tasks, and whether it then continues.
+
+use std::fmt::Display;
+
+use klamm_base::ErrorCode;
+use klamm_client_core::ClientFault;
+use klamm_client_core::consumer::ReadFault;
+use klamm_client_core::producer::{ProduceFault, TransactionFault};
+use klamm_streams_task::Fault;
+
+use crate::error::{Error, ErrorKind};
+
+pub type Outcome<T = ()> = Result<T, Interruption>;
+
+#[derive(Debug)]
+pub enum Interruption {
+    /// The tasks start again at the committed offsets.
+    Retry(String),
+    /// As `Retry`: the transaction has timed out, or another producer has taken its id.
+    Fenced(String),
+    /// The application stops.
+    Stop(Error),
+}
+
+impl Interruption {
+    pub fn stop(cause: String) -> Interruption {
+        Interruption::Stop(Error::new(ErrorKind::Cluster, cause))
+    }
+
+    /// `failed` says what was not done, as in "cannot commit".
+    pub fn of_request(failed: impl Display, fault: &ClientFault) -> Interruption {
+        let cause = format!("{failed}: {fault}");
+        match fault.error_code() {
+            Some(ErrorCode::ProducerFenced | ErrorCode::InvalidProducerEpoch) => Interruption::Fenced(cause),
+            // A broker refuses a record without a key in a compacted topic with this code, which counts as retriable.
+            Some(ErrorCode::CorruptMessage) => Interruption::stop(cause),
+            Some(code) if passes_with_new_tasks(code) => Interruption::Retry(cause),
+            _ if fault.is_retriable() => Interruption::Retry(cause),
+            _ => Interruption::stop(cause),
+        }
+    }
+
+    pub fn of_read(read: &ReadFault) -> Interruption {
+        Interruption::of_request("cannot read", &read.fault)
+    }
+
+    pub fn of_record(failed: impl Display, fault: &ProduceFault) -> Interruption {
+        match fault {
+            ProduceFault::Client(fault) => Interruption::of_request(failed, fault),
+            ProduceFault::Transaction(fault) => Interruption::of_transaction(&failed.to_string(), fault),
+            ProduceFault::NoSuchPartition { .. }
+            | ProduceFault::TooLarge { .. }
+            | ProduceFault::LargerThanMemory { .. } => Interruption::stop(format!("{failed}: {fault}")),
+            _ => Interruption::Retry(format!("{failed}: {fault}")),
+        }
+    }
+
+    pub fn of_transaction(failed: &str, fault: &TransactionFault) -> Interruption {
+        match fault {
+            TransactionFault::Abortable(cause) | TransactionFault::Fatal(cause) => {
+                Interruption::of_record(failed, cause)
+            }
+            TransactionFault::TimedOut { .. } => {
+                Interruption::Retry(format!("{failed}: no response within max.block.ms"))
+            }
+            _ => Interruption::stop(format!("{failed}: {fault}")),
+        }
+    }
+}
+
+/// Errors that no repetition of the request cures, but a new producer, a new membership or new offsets do.
+fn passes_with_new_tasks(code: ErrorCode) -> bool {
+    matches!(
+        code,
+        ErrorCode::StaleMemberEpoch
+            | ErrorCode::FencedMemberEpoch
+            | ErrorCode::UnknownMemberId
+            | ErrorCode::IllegalGeneration
+            | ErrorCode::RebalanceInProgress
+            | ErrorCode::GroupIdNotFound
+            | ErrorCode::InvalidTxnState
+            | ErrorCode::InvalidProducerIdMapping
+            | ErrorCode::UnknownProducerId
+            | ErrorCode::OutOfOrderSequenceNumber
+            | ErrorCode::TransactionAbortable
+            | ErrorCode::OffsetOutOfRange
+            | ErrorCode::UnknownServerError
+    )
+}
+
+impl From<Fault> for Interruption {
+    fn from(fault: Fault) -> Interruption {
+        match fault {
+            Fault::Transient(cause) => Interruption::Retry(cause.to_string()),
+            other => Interruption::Stop(Error::of_task(other)),
+        }
+    }
+}
+
+impl From<Error> for Interruption {
+    fn from(error: Error) -> Interruption {
+        Interruption::Stop(error)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use klamm_client_core::producer::Operation;
+
+    use super::*;
+
+    fn of_code(code: ErrorCode) -> Interruption {
+        let fault = TransactionFault::Fatal(Arc::new(ClientFault::refused(code).into()));
+        Interruption::of_record("cannot write", &fault.into())
+    }
+
+    #[test]
+    fn outages_and_rebalances_are_retried_and_refusals_stop() {
+        let timed_out = TransactionFault::TimedOut { operation: Operation::Commit };
+        assert!(matches!(Interruption::of_transaction("", &timed_out), Interruption::Retry(_)));
+        for code in [ErrorCode::NotEnoughReplicas, ErrorCode::IllegalGeneration, ErrorCode::InvalidTxnState] {
+            assert!(matches!(of_code(code), Interruption::Retry(_)), "{code:?}");
+        }
+        assert!(matches!(of_code(ErrorCode::ProducerFenced), Interruption::Fenced(_)));
+        for code in
+            [ErrorCode::TopicAuthorizationFailed, ErrorCode::CorruptMessage, ErrorCode::MessageTooLarge]
+        {
+            assert!(matches!(of_code(code), Interruption::Stop(_)), "{code:?}");
+        }
+    }
+}

@@ -1,0 +1,114 @@
+//! How many records a task processes between two looks at the clock, and when a thread commits.
+
+use std::time::Duration;
+
+/// Maximum number of records in one call. If all of them are slow, the transaction can time out.
+const RECORDS_MAX: usize = 32;
+/// A call that takes longer is followed by one with a single record.
+const SLOW: Duration = Duration::from_millis(2);
+/// Number of commits after a rollback until calls grow again, so that the same slow records cannot cause the next one.
+const CAREFUL_COMMITS: u32 = 100;
+
+#[derive(Debug)]
+pub struct Pace {
+    interval: Duration,
+    transaction_timeout: Duration,
+    bytes_max: usize,
+    records: usize,
+    /// The longest call since the last commit.
+    longest: Duration,
+    careful_commits: u32,
+}
+
+/// What a thread has not committed.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Uncommitted {
+    pub since_commit: Duration,
+    pub transaction_age: Option<Duration>,
+    pub bytes: usize,
+}
+
+impl Pace {
+    pub fn new(interval: Duration, transaction_timeout: Duration, bytes_max: usize) -> Pace {
+        Pace {
+            interval,
+            transaction_timeout,
+            bytes_max,
+            records: 1,
+            longest: Duration::ZERO,
+            careful_commits: 0,
+        }
+    }
+
+    /// Maximum number of records for the next call.
+    pub fn records(&self) -> usize {
+        self.records
+    }
+
+    pub fn called(&mut self, took: Duration) {
+        self.longest = self.longest.max(took);
+        let may_grow = took < SLOW && self.careful_commits == 0;
+        self.records = if may_grow { (self.records * 2).min(RECORDS_MAX) } else { 1 };
+    }
+
+    /// The time until the next commit. Half of the transaction's timeout is left for the commit itself.
+    pub fn until_commit(&self, uncommitted: Uncommitted) -> Duration {
+        if uncommitted.bytes > 0 && uncommitted.bytes >= self.bytes_max {
+            return Duration::ZERO;
+        }
+        let regular = self.interval.saturating_sub(uncommitted.since_commit);
+        let in_time = |age: Duration| (self.transaction_timeout / 2).saturating_sub(age + self.longest);
+        uncommitted.transaction_age.map_or(regular, |age| regular.min(in_time(age)))
+    }
+
+    pub fn committed(&mut self) {
+        self.longest = Duration::ZERO;
+        self.careful_commits = self.careful_commits.saturating_sub(1);
+    }
+
+    pub fn rolled_back(&mut self) {
+        (self.records, self.careful_commits) = (1, CAREFUL_COMMITS);
+    }
+}
+
+/// The pause before tasks start again, after this number of rollbacks without a commit between them.
+pub fn backoff(failures: u32) -> Duration {
+    Duration::from_millis(50 << failures.min(6))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const SECOND: Duration = Duration::from_secs(1);
+
+    #[test]
+    fn commits_at_the_interval_at_the_memory_limit_and_before_the_timeout() {
+        let mut pace = Pace::new(30 * SECOND, 10 * SECOND, 1000);
+        let open = Uncommitted { since_commit: 2 * SECOND, transaction_age: None, bytes: 999 };
+        assert_eq!(pace.until_commit(open), 28 * SECOND);
+        assert_eq!(pace.until_commit(Uncommitted { bytes: 1000, ..open }), Duration::ZERO);
+        let open = Uncommitted { transaction_age: Some(2 * SECOND), ..open };
+        assert_eq!(pace.until_commit(open), 3 * SECOND);
+        pace.called(3 * SECOND);
+        assert_eq!(pace.until_commit(open), Duration::ZERO);
+        pace.committed();
+        assert_eq!(pace.until_commit(open), 3 * SECOND);
+    }
+
+    #[test]
+    fn calls_shrink_after_a_slow_one_and_after_a_rollback() {
+        let mut pace = Pace::new(SECOND, SECOND, 1);
+        let grown = |pace: &mut Pace| {
+            (0..9).for_each(|_| pace.called(Duration::ZERO));
+            pace.records()
+        };
+        assert_eq!(grown(&mut pace), RECORDS_MAX);
+        pace.called(SLOW);
+        assert_eq!(pace.records(), 1);
+        pace.rolled_back();
+        assert_eq!(grown(&mut pace), 1);
+        (0..CAREFUL_COMMITS).for_each(|_| pace.committed());
+        assert_eq!(grown(&mut pace), RECORDS_MAX);
+    }
+}

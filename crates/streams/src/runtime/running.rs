@@ -1,0 +1,290 @@
+//! The tasks of a thread that process records, and their commits (Kafka: `TaskExecutor`).
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use klamm_base::{CollectByInserting, SortedSet, TopicPartition};
+use klamm_client_core::consumer::OffsetReset;
+use klamm_client_core::runtime::now_ms;
+use klamm_client_core::{Cluster, Consumer, ConsumerOptions};
+use klamm_streams_task::task::{Offset, TaskId};
+use klamm_streams_task::{Outbox, Task};
+
+use super::feed::{Fed, Feed};
+use super::idle::Advance;
+use super::interruption::Outcome;
+use super::leases::Lease;
+use super::offsets::{self, Offsets};
+use super::output::Output;
+use super::pace::{Pace, Uncommitted};
+use super::process::Process;
+use super::restoration::Restored;
+use crate::group::Member;
+use crate::settings::Protocol;
+
+/// Maximum time for which tasks keep the thread's connections waiting, unless one record takes longer.
+const ROUND: Duration = Duration::from_millis(10);
+/// Size at which the outbox is sent.
+const OUTBOX_BYTES: usize = 1 << 20;
+/// Number of records of one input at which a task that waits for another gets no more.
+pub const BUFFERED_RECORDS: usize = 10_000;
+/// Tasks without work commit at this interval too, so that neither their offsets nor their checkpoints expire.
+const RENEWAL: Duration = Duration::from_secs(600);
+/// Maximum age of the last proof of membership for writes without a transaction. Sessions last longer.
+const PROOF_AGE: Duration = Duration::from_secs(2);
+
+pub struct Running {
+    process: Arc<Process>,
+    thread: usize,
+    /// For commits and deletions.
+    cluster: Cluster,
+    pub feed: Feed<Lease>,
+    pub output: Output,
+    outbox: Outbox,
+    pace: Pace,
+    /// The task that begins the next round.
+    next_task: usize,
+    /// The last round has ended before the tasks had processed what they can.
+    has_backlog: bool,
+    committed_at: Instant,
+    renewed_at: Instant,
+    /// When the last commit that the group has accepted was sent.
+    proved_at: Instant,
+    pub commits: u64,
+}
+
+fn output(process: &Process, thread: usize) -> Output {
+    let (settings, number) = (&process.settings, thread + 1);
+    let (client, id) = (&settings.clients.producer, &settings.application_id);
+    let mut options = client.options.clone();
+    options.transactional_id = settings.is_exactly_once.then(|| match settings.protocol {
+        Protocol::Streams => format!("{id}-{}-{number}", process.state.process_id()),
+        Protocol::None => format!("{id}-{number}"),
+    });
+    Output::new(
+        process.application.clone(),
+        client.cluster(&format!("StreamThread-{number}-producer")),
+        options,
+    )
+}
+
+impl Running {
+    pub fn new(process: Arc<Process>, thread: usize, cluster: Cluster) -> Running {
+        let (settings, now) = (&process.settings, Instant::now());
+        let main = &settings.clients.main;
+        // A survey resets offsets, and reports it.
+        let options = ConsumerOptions { offset_reset: OffsetReset::Fail, ..main.options.clone() };
+        let consumer = Consumer::new(main.cluster(&format!("StreamThread-{}-consumer", thread + 1)), options);
+        let bytes_max = settings.state.uncommitted_bytes.min(process.state.buffer_bytes()) / settings.threads;
+        let transaction_timeout = settings.clients.producer.options.transaction_timeout;
+        Running {
+            feed: Feed::new(consumer, BUFFERED_RECORDS),
+            output: output(&process, thread),
+            outbox: Outbox::default(),
+            pace: Pace::new(settings.commit_interval, transaction_timeout, bytes_max),
+            next_task: 0,
+            has_backlog: false,
+            committed_at: now,
+            renewed_at: now,
+            proved_at: now,
+            commits: 0,
+            process,
+            thread,
+            cluster,
+        }
+    }
+
+    pub fn has(&self, task: TaskId) -> bool {
+        self.feed.tasks.iter().any(|fed| fed.task.id() == task)
+    }
+
+    pub fn start(&mut self, restored: Vec<Restored>) -> Outcome {
+        let (process, mut started) = (&self.process, Vec::new());
+        for Restored { id, lease, found, storages } in restored {
+            let all = [&storages[..], &process.globals[..]].concat();
+            let mut task =
+                Task::new(process.application.clone(), process.operators.clone(), id, &found.inputs, &all)?;
+            task.start(now_ms(), &mut self.outbox)?;
+            lease.publish(storages);
+            started.push(Fed::new(&process.application, task, found.inputs, lease));
+        }
+        self.feed.add(started);
+        Ok(())
+    }
+
+    /// Commits and drops all other tasks.
+    pub async fn keep(&mut self, kept: &SortedSet<TaskId>, member: &Member) -> Outcome {
+        if self.feed.tasks.iter().any(|fed| !kept.contains(&fed.task.id())) {
+            self.commit(member).await?;
+            self.feed.retain(&|fed| kept.contains(&fed.task.id()));
+        }
+        Ok(())
+    }
+
+    /// Drops all tasks with their uncommitted work. The new output must be initialized.
+    pub async fn roll_back(&mut self) {
+        self.feed.retain(&|_| false);
+        self.outbox.clear();
+        self.pace.rolled_back();
+        std::mem::replace(&mut self.output, output(&self.process, self.thread)).abandon().await;
+    }
+
+    /// Processes records for one round, and commits if that is due. Returns whether more may be waiting.
+    pub async fn step(&mut self, member: &Member) -> Outcome<bool> {
+        let has_received = !std::mem::take(&mut self.has_backlog) && self.feed.receive()?;
+        let has_processed = self.process()?;
+        self.send(member).await?;
+        if self.until_commit().is_some_and(|wait| wait.is_zero()) {
+            self.commit(member).await?;
+        }
+        Ok(has_received || has_processed)
+    }
+
+    fn process(&mut self) -> Outcome<bool> {
+        let (began, now_ms, count) = (Instant::now(), now_ms(), self.feed.tasks.len());
+        let (first, mut last) = (self.next_task, began);
+        let mut has_processed = false;
+        for index in (first..first + count).map(|index| index % count) {
+            let task = &mut self.feed.tasks[index].task;
+            let mut is_finished = false;
+            while !is_finished {
+                let (limit, is_due) =
+                    (self.pace.records(), task.next_due_ms().is_some_and(|due| due <= now_ms));
+                if is_due {
+                    task.punctuate(now_ms, &mut self.outbox)?;
+                }
+                let processed = task.process(limit, now_ms, &mut self.outbox)?;
+                if processed == 0 && !is_due {
+                    break;
+                }
+                let before = std::mem::replace(&mut last, Instant::now());
+                self.pace.called(last - before);
+                (has_processed, is_finished) = (has_processed || processed > 0, processed < limit);
+                if last - began >= ROUND || self.outbox.size() >= OUTBOX_BYTES {
+                    // Timers alone must not keep the thread from receiving.
+                    (self.next_task, self.has_backlog) = (index + 1, has_processed);
+                    return Ok(true);
+                }
+            }
+        }
+        Ok(has_processed)
+    }
+
+    async fn send(&mut self, member: &Member) -> Outcome {
+        if !self.outbox.is_empty() && !self.output.is_transactional() && self.proved_at.elapsed() > PROOF_AGE
+        {
+            self.prove_membership(member).await?;
+        }
+        self.output.send(&mut self.outbox).await
+    }
+
+    /// Commits an offset again. A thread that was paused would otherwise overwrite the changelog of its successor.
+    async fn prove_membership(&mut self, member: &Member) -> Outcome {
+        let inputs = self.feed.tasks.iter().flat_map(|fed| &fed.inputs);
+        let again = inputs.filter_map(|input| {
+            Some((
+                input.partition.clone(),
+                offsets::committed(input.assigned.committed?, &input.assigned.metadata),
+            ))
+        });
+        let (again, sent_at): (Offsets, _) = (again.take(1).collect_by_inserting(), Instant::now());
+        offsets::commit(&self.cluster, member, &again).await?;
+        self.proved_at = sent_at;
+        Ok(())
+    }
+
+    /// `None` if there is nothing to commit.
+    fn until_commit(&self) -> Option<Duration> {
+        let has_work =
+            self.feed.tasks.iter().any(|fed| fed.task.needs_commit() || self.renewed_at.elapsed() >= RENEWAL);
+        has_work.then(|| {
+            self.pace.until_commit(Uncommitted {
+                since_commit: self.committed_at.elapsed(),
+                transaction_age: self.output.transaction_age(),
+                bytes: self.feed.uncommitted_bytes(),
+            })
+        })
+    }
+
+    /// The time until a commit or a timer is due.
+    pub fn until_due(&self) -> Option<Duration> {
+        let due_ms = self.feed.tasks.iter().filter_map(|fed| fed.task.next_due_ms()).min();
+        // A wait that has ended stays due while the task also waits for an input with lag.
+        let wait =
+            |due_ms: i64| u64::try_from(due_ms.saturating_sub(now_ms())).map_or(ROUND, Duration::from_millis);
+        due_ms.map(wait).into_iter().chain(self.until_commit()).min()
+    }
+
+    pub async fn commit(&mut self, member: &Member) -> Outcome {
+        let (renews, mut prepared) = (self.renewed_at.elapsed() >= RENEWAL, Vec::new());
+        for index in 0..self.feed.tasks.len() {
+            let task = &mut self.feed.tasks[index].task;
+            if renews || task.needs_commit() {
+                prepared.push((index, task.prepare_commit(now_ms(), &mut self.outbox)?));
+            }
+        }
+        if prepared.is_empty() {
+            return Ok(());
+        }
+        self.send(member).await?;
+        let ends = self.output.flush().await?;
+        let (offsets, sent_at) = (self.named(&prepared), Instant::now());
+        match self.output.is_transactional() {
+            true => self.output.commit(offsets, member.metadata()).await?,
+            false => offsets::commit(&self.cluster, member, &offsets).await?,
+        }
+        for (index, offsets) in prepared {
+            let Fed { task, inputs, .. } = &mut self.feed.tasks[index];
+            let partition = task.id().partition;
+            task.committed(&|topic| ends.get(&(topic, partition)).copied(), now_ms())?;
+            for (input, offset) in inputs.iter_mut().zip(offsets) {
+                (input.assigned.committed, input.assigned.metadata) = (Some(offset.offset), offset.metadata);
+            }
+        }
+        (self.committed_at, self.proved_at, self.commits) = (Instant::now(), sent_at, self.commits + 1);
+        self.renewed_at = if renews { sent_at } else { self.renewed_at };
+        self.pace.committed();
+        Ok(())
+    }
+
+    fn named(&self, prepared: &[(usize, Vec<Offset>)]) -> Offsets {
+        let named = prepared.iter().flat_map(|(_, offsets)| offsets).map(|offset| {
+            let topic = self.process.application.topic(offset.topic).clone();
+            (
+                TopicPartition::new(topic, offset.partition),
+                offsets::committed(offset.offset, &offset.metadata),
+            )
+        });
+        named.collect_by_inserting()
+    }
+
+    /// Advances the tasks that have no records since the observation. The commit before empties their caches, and that
+    /// afterwards lets later subtopologies follow.
+    pub async fn advance(&mut self, advance: &Advance, member: &Member) -> Outcome {
+        self.commit(member).await?;
+        for &(subtopology, time) in &advance.times {
+            for fed in self.feed.tasks.iter_mut().filter(|fed| fed.task.id().subtopology == subtopology) {
+                let is_at_ends = fed.inputs.iter().all(|input| {
+                    let place = (input.assigned.topic, input.assigned.partition, input.position);
+                    advance.inputs.iter().any(|seen| (seen.topic, seen.partition, seen.end) == place)
+                });
+                let is_behind = fed.inputs.iter().any(|input| input.assigned.metadata.partition_time < time);
+                if is_at_ends && is_behind && fed.is_drained() {
+                    fed.task.advance(time, now_ms(), &mut self.outbox)?;
+                }
+            }
+        }
+        self.commit(member).await
+    }
+
+    /// The committed offsets in repartition topics.
+    pub fn purgeable(&self) -> BTreeMap<TopicPartition, i64> {
+        let inputs = self.feed.tasks.iter().flat_map(|fed| &fed.inputs);
+        let purged =
+            inputs.filter(|input| offsets::is_purged(&self.process.application, input.assigned.topic));
+        purged
+            .filter_map(|input| Some((input.partition.clone(), input.assigned.committed?)))
+            .collect_by_inserting()
+    }
+}

@@ -1,0 +1,120 @@
+//! What an instance reports about itself.
+
+use klamm_streams_task::context::Counts;
+use klamm_streams_task::task::TaskId;
+
+/// What an instance is doing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum Phase {
+    /// It loads global tables, or waits for its tasks from the group.
+    Starting,
+    /// Some of its active tasks do not run yet, or not again after a fault. The others process records.
+    Restoring,
+    /// All its active tasks run. It may have none.
+    Running,
+    /// It was closed or has failed, and its threads are ending.
+    Closing,
+    /// All its threads have ended.
+    Stopped,
+}
+
+/// What a task is doing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum TaskPhase {
+    /// It waits for its offsets, or reads the changelogs of its stores.
+    Restoring,
+    /// It processes records.
+    Running,
+    /// It follows the changelogs of a task of another instance.
+    Standby,
+    /// It fills a global table.
+    Global,
+}
+
+/// Numbers of records. One that is processed again after a rollback counts again.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct RecordCounts {
+    /// Read from inputs, including repartition topics.
+    pub processed: u64,
+    /// Dropped because of a null key or value.
+    pub null: u64,
+    /// Dropped because their window had closed.
+    pub late: u64,
+    /// Bad records that were skipped, including dead letters.
+    pub skipped: u64,
+    /// Copied to the dead letter topic.
+    pub dead_letters: u64,
+}
+
+impl RecordCounts {
+    pub(super) fn of(Counts { processed, null, late, skipped, dead_letters }: Counts) -> RecordCounts {
+        RecordCounts { processed, null, late, skipped, dead_letters }
+    }
+
+    pub(super) fn add(&mut self, other: RecordCounts) {
+        self.processed += other.processed;
+        self.null += other.null;
+        self.late += other.late;
+        self.skipped += other.skipped;
+        self.dead_letters += other.dead_letters;
+    }
+}
+
+/// One task of an instance.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct TaskStatistics {
+    /// The number of its subtopology, as the [`Topology`](crate::Topology) prints it.
+    pub subtopology: usize,
+    /// The partition of its inputs.
+    pub partition: i32,
+    /// What it is doing.
+    pub phase: TaskPhase,
+    /// Its records since it last began to run.
+    pub records: RecordCounts,
+    /// Number of offsets that it has not read: of its inputs if it runs, otherwise of its changelogs. `None`: not known yet.
+    pub lag: Option<u64>,
+    /// Number of records of changelogs that it has applied, while it restores or is a standby task.
+    pub restored: u64,
+    /// The largest time of its records, in ms since 1970.
+    pub stream_time: Option<i64>,
+}
+
+impl TaskStatistics {
+    pub(super) fn new(TaskId { subtopology, partition }: TaskId, phase: TaskPhase) -> TaskStatistics {
+        let records = RecordCounts::default();
+        TaskStatistics { subtopology, partition, phase, records, lag: None, restored: 0, stream_time: None }
+    }
+}
+
+/// The totals of an instance since its start, and its current tasks. Threads update them ten times a second.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Statistics {
+    /// The records of all tasks, including those that have moved away.
+    pub records: RecordCounts,
+    /// Number of records of changelogs that were applied to stores.
+    pub restored: u64,
+    /// Number of commits.
+    pub commits: u64,
+    /// Number of times that a thread has dropped its uncommitted work after a fault.
+    pub rollbacks: u64,
+    /// Number of times that a committed offset was outside its log, so that `auto.offset.reset` chose another.
+    pub offset_resets: u64,
+    /// Sorted by subtopology and partition.
+    pub tasks: Vec<TaskStatistics>,
+}
+
+impl Statistics {
+    pub(super) fn add(&mut self, other: &Statistics) {
+        self.records.add(other.records);
+        self.restored += other.restored;
+        self.commits += other.commits;
+        self.rollbacks += other.rollbacks;
+        self.offset_resets += other.offset_resets;
+        self.tasks.extend_from_slice(&other.tasks);
+    }
+}

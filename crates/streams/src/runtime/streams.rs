@@ -1,0 +1,148 @@
+//! The handle of a running instance.
+
+use std::fmt;
+use std::sync::Arc;
+
+use klamm_client::Config;
+use klamm_client_core::runtime::BoxFuture;
+use klamm_streams_state::{State, StateOptions};
+
+use super::process::Process;
+use super::statistics::{Phase, Statistics};
+use super::supervisor;
+use crate::cluster;
+use crate::data::{Data, Formats, Store};
+use crate::error::{Error, ErrorKind, Result};
+use crate::graph::Topology;
+use crate::query::Reader;
+use crate::settings::Settings;
+
+/// One instance of an application (Kafka: `KafkaStreams`). It runs on threads of its own.
+///
+/// While the cluster cannot be reached, it waits. After any other fault it stops, and [`Streams::close`] returns the error.
+/// Dropping it begins to close it, but does not wait: the program may then end before the last commit.
+///
+/// ```no_run
+/// use klamm_streams::{Config, Result, Streams, Topology};
+///
+/// async fn run(topology: Topology) -> Result<()> {
+///     let config = Config::new("localhost:9092").set("application.id", "wordcount");
+///     let streams = Streams::start(topology, &config).await?;
+///     streams.run_until(tokio::signal::ctrl_c()).await
+/// }
+/// ```
+#[must_use = "dropping it stops the application"]
+pub struct Streams {
+    process: Arc<Process>,
+    formats: Arc<Formats>,
+}
+
+impl Streams {
+    /// Checks the settings and the topics, opens the local state, and starts the threads. Tasks are assigned and restored
+    /// afterwards. It must be called on a tokio runtime.
+    ///
+    /// # Errors
+    /// A setting is invalid, the cluster cannot be reached or does not fit the topology, or another instance has `state.dir`.
+    pub fn start(
+        topology: Topology,
+        config: &Config,
+    ) -> impl Future<Output = Result<Streams>> + Send + use<> {
+        let settings = Settings::of(config, &topology);
+        Box::pin(async move { Streams::start_with(topology, settings?).await }) as BoxFuture<'static, _>
+    }
+
+    async fn start_with(topology: Topology, settings: Settings) -> Result<Streams> {
+        let (directory, memory_bytes) = (settings.state.directory.clone(), settings.state.memory_bytes);
+        let opened =
+            tokio::task::spawn_blocking(move || State::open(&StateOptions { directory, memory_bytes })).await;
+        let state = opened.unwrap_or_else(|ended| Err(ended.into())).map_err(|cause| {
+            let directory = settings.state.directory.display();
+            Error::new(ErrorKind::State, format!("cannot open {directory} in state.dir: {cause}"))
+        })?;
+        let prepared =
+            cluster::prepare(&settings.clients.admin.cluster("admin"), &settings, &topology).await?;
+        let process = Arc::new(Process::new(settings, prepared, topology.operators, state)?);
+        supervisor::start(&process, topology.idle_after)?;
+        Ok(Streams { process, formats: topology.formats })
+    }
+
+    /// Runs until `stop` completes or the instance fails, and then closes it.
+    ///
+    /// # Errors
+    /// As [`Streams::close`].
+    pub async fn run_until(self, stop: impl Future) -> Result<()> {
+        tokio::select! {
+            _ = stop => {}
+            () = self.stopped() => {}
+        }
+        self.close().await
+    }
+
+    /// Commits, leaves the group, and releases the local state. The commit has 30 s.
+    ///
+    /// # Errors
+    /// The fault that has stopped the instance, or that of the last commit.
+    pub async fn close(self) -> Result<()> {
+        self.process.close();
+        self.stopped().await;
+        self.process.take_failure().map_or(Ok(()), Err)
+    }
+
+    /// Waits until a fault has stopped the instance. [`Streams::close`] then returns it.
+    pub async fn stopped(&self) {
+        self.process.wait_for(|board| board.is_stopped).await;
+    }
+
+    /// Waits until all active tasks of this instance run. Returns false if a fault stops it first.
+    pub async fn running(&self) -> bool {
+        self.process.wait_for(|board| board.is_closing || board.phase() == Phase::Running).await;
+        !self.process.is_closing()
+    }
+
+    /// What the instance is doing.
+    pub fn phase(&self) -> Phase {
+        self.process.board.borrow().phase()
+    }
+
+    /// Numbers of records and commits, and the lag of each task.
+    ///
+    /// ```
+    /// # fn example(streams: &klamm_streams::Streams) {
+    /// for task in streams.statistics().tasks {
+    ///     println!("{}_{} {:?} lag {:?}", task.subtopology, task.partition, task.phase, task.lag);
+    /// }
+    /// # }
+    /// ```
+    pub fn statistics(&self) -> Statistics {
+        self.process.board.borrow().statistics()
+    }
+
+    /// Queries the committed state of a store, in the partitions whose active tasks run in this instance.
+    ///
+    /// ```
+    /// use klamm_streams::{BoxError, Store, Streams};
+    ///
+    /// fn count(streams: &Streams, counts: &Store<String, i64>, word: &str) -> Result<Option<i64>, BoxError> {
+    ///     Ok(streams.read(counts)?.get(&word.to_owned())?.value)
+    /// }
+    /// ```
+    ///
+    /// # Errors
+    /// The topology has no store with this name and these types.
+    pub fn read<K: Data, V: Data>(&self, store: &Store<K, V>) -> Result<Reader<K, V>> {
+        Reader::new(self.process.application.clone(), self.formats.clone(), self.process.clone(), store)
+    }
+}
+
+impl Drop for Streams {
+    fn drop(&mut self) {
+        self.process.close();
+    }
+}
+
+impl fmt::Debug for Streams {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let id = &self.process.application.id;
+        formatter.debug_struct("Streams").field("application_id", id).field("phase", &self.phase()).finish()
+    }
+}

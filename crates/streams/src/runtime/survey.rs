@@ -1,0 +1,173 @@
+//! Asks the cluster where tasks continue, and how far their stores must be restored.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use klamm_base::{CollectByInserting, SortedMap, TopicPartition};
+use klamm_client_core::Cluster;
+use klamm_client_core::consumer::{IsolationLevel, OffsetReset, OffsetSpec};
+use klamm_client_core::group::{Committed, commits};
+use klamm_client_core::runtime::now_ms;
+use klamm_streams_task::Application;
+use klamm_streams_task::metadata::Metadata;
+use klamm_streams_task::plan::{StoreId, StoreLog, TopicId, TopicKind};
+use klamm_streams_task::task::{Assigned, TaskId};
+
+use super::extent::{self, Extent, Shape};
+use super::interruption::{Interruption, Outcome};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Role {
+    Active,
+    Standby,
+}
+
+/// The answer for one task.
+pub struct Found {
+    /// Each input of an active task has an offset, so that each commit names the member and can be refused.
+    pub inputs: Vec<Assigned>,
+    /// The records that each store must have.
+    pub logs: Vec<(StoreId, Extent)>,
+    /// Its inputs and changelogs.
+    pub topics: SortedMap<TopicId, Shape>,
+    /// A time before the ends were read.
+    pub at_ms: i64,
+    /// Number of committed offsets that were out of range.
+    pub resets: u64,
+}
+
+#[derive(Clone)]
+pub struct Surveyor {
+    pub application: Arc<Application>,
+    pub cluster: Cluster,
+    pub reset: OffsetReset,
+    pub isolation: IsolationLevel,
+}
+
+/// The answers for all tasks.
+struct Facts {
+    shapes: SortedMap<TopicId, Shape>,
+    committed: BTreeMap<TopicPartition, Committed>,
+    extents: SortedMap<TopicPartition, Extent>,
+    at_ms: i64,
+}
+
+impl Surveyor {
+    /// The ends are read after the offsets are stable: then they include all changes that were committed with them.
+    pub async fn survey(self, tasks: Vec<TaskId>, role: Role) -> Outcome<Vec<(TaskId, Found)>> {
+        let topics: Vec<TopicId> = tasks.iter().flat_map(|task| self.topics(*task)).collect();
+        let shapes = extent::shapes(&self.cluster, &self.application, &topics).await?;
+        let (mut inputs, mut all) = (BTreeSet::new(), BTreeSet::new());
+        for &task in &tasks {
+            inputs.extend(self.inputs(task, &shapes).map(|topic| self.partition(topic, task)));
+            all.extend(self.changelogs(task).map(|topic| self.partition(topic, task)));
+        }
+        all.extend(inputs.iter().cloned());
+        let fetch =
+            || commits::fetch(&self.cluster, &self.application.id, Some(&inputs), role == Role::Active);
+        let committed = self.cluster.retry(fetch).await;
+        let committed = committed
+            .map_err(|fault| Interruption::of_request("cannot read the committed offsets", &fault))?;
+        let at_ms = now_ms();
+        let facts = Facts { shapes, committed, extents: extent::extents(&self.cluster, &all).await?, at_ms };
+        let mut found = Vec::new();
+        for task in tasks {
+            found.push((task, self.of_task(task, role, &facts).await?));
+        }
+        Ok(found)
+    }
+
+    fn partition(&self, topic: TopicId, task: TaskId) -> TopicPartition {
+        TopicPartition::new(self.application.topic(topic).clone(), task.partition)
+    }
+
+    fn topics(&self, task: TaskId) -> Vec<TopicId> {
+        let sources = self.application.plan.subtopologies[task.subtopology].sources.iter();
+        sources.map(|(_, topic)| *topic).chain(self.changelogs(task)).collect()
+    }
+
+    /// An input with fewer partitions than others is not read by the last tasks.
+    fn inputs(&self, task: TaskId, shapes: &SortedMap<TopicId, Shape>) -> impl Iterator<Item = TopicId> {
+        let sources = self.application.plan.subtopologies[task.subtopology].sources.iter();
+        sources.map(|(_, topic)| *topic).filter(move |topic| task.partition < shapes[topic].partitions)
+    }
+
+    fn changelogs(&self, task: TaskId) -> impl Iterator<Item = TopicId> {
+        let stores = self.application.plan.subtopologies[task.subtopology].stores.iter();
+        stores.filter_map(|store| match self.application.store(*store).log {
+            StoreLog::Changelog(topic) => Some(topic),
+            StoreLog::Source(_) | StoreLog::Global(_) => None,
+        })
+    }
+
+    async fn of_task(&self, task: TaskId, role: Role, facts: &Facts) -> Outcome<Found> {
+        let (mut inputs, mut resets) = (Vec::new(), 0);
+        for topic in self.inputs(task, &facts.shapes).collect::<Vec<_>>() {
+            let partition = self.partition(topic, task);
+            let stored = facts.committed.get(&partition);
+            let mut committed = stored.map(|stored| stored.offset);
+            if role == Role::Active {
+                let first =
+                    self.first_offset(topic, &partition, committed, facts.extents[&partition]).await?;
+                resets += u64::from(committed.replace(first).is_some_and(|before| before != first));
+            }
+            let metadata = stored.map(|stored| metadata(&partition, stored, role)).unwrap_or_default();
+            inputs.push(Assigned { topic, partition: task.partition, committed, metadata });
+        }
+        let log = |&store: &StoreId| {
+            let log = self.application.store(store).log;
+            let mut extent =
+                facts.extents.get(&self.partition(log.topic(), task)).copied().unwrap_or_default();
+            if let StoreLog::Source(topic) = log {
+                let input = inputs.iter().find(|input| input.topic == topic);
+                extent.end = input.and_then(|input| input.committed).unwrap_or(0);
+            }
+            (store, extent)
+        };
+        let logs = self.application.plan.subtopologies[task.subtopology].stores.iter().map(log).collect();
+        let topics = self.topics(task).into_iter().map(|topic| (topic, facts.shapes[&topic])).collect();
+        Ok(Found { inputs, logs, topics, at_ms: facts.at_ms, resets })
+    }
+
+    async fn first_offset(
+        &self,
+        topic: TopicId,
+        partition: &TopicPartition,
+        committed: Option<i64>,
+        Extent { start, end }: Extent,
+    ) -> Outcome<i64> {
+        let problem = match committed {
+            Some(offset) if (start..=end).contains(&offset) => return Ok(offset),
+            Some(offset) => {
+                format!("the committed offset {offset} of {partition} is outside its log ({start} to {end})")
+            }
+            None => format!("the application has no committed offset for {partition}"),
+        };
+        let is_internal = self.application.plan.topics[topic.0].kind != TopicKind::External;
+        let first = match if is_internal { Some(OffsetSpec::Earliest) } else { self.reset.spec() } {
+            None => return Err(Interruption::stop(format!("{problem}, and auto.offset.reset is none"))),
+            Some(OffsetSpec::Earliest) => start,
+            Some(spec) => {
+                let only = [partition.clone()].into_iter().collect_by_inserting();
+                let found = extent::offsets(&self.cluster, &only, spec, self.isolation).await?[partition];
+                // No record is as late as the time.
+                if found < 0 { end } else { found }
+            }
+        };
+        if committed.is_some() {
+            tracing::warn!("Records may be lost or repeated: {problem}. Continuing at offset {first}");
+        }
+        Ok(first)
+    }
+}
+
+fn metadata(partition: &TopicPartition, committed: &Committed, role: Role) -> Metadata {
+    Metadata::decode(&committed.metadata).unwrap_or_else(|| {
+        if role == Role::Active {
+            tracing::warn!(
+                "The offset of {partition} has metadata of another program; its stream time begins anew"
+            );
+        }
+        Metadata::default()
+    })
+}
