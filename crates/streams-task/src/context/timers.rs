@@ -38,11 +38,16 @@ impl Timers {
     /// The timers that are due, the earliest first. Each is scheduled again; intervals that it has missed are skipped.
     pub fn take_due(&mut self, clock: Clock, time: i64) -> Vec<(Timer, NodeId)> {
         let mut due: Vec<(Timer, NodeId)> = Vec::new();
-        let is_due = |it: &&mut Scheduled| it.clock == clock && it.due <= time && it.due < i64::MAX;
-        while let Some(next) = self.scheduled.iter_mut().filter(is_due).min_by_key(|it| it.due) {
+        let is_due = |(_, it): &(usize, &Scheduled)| it.clock == clock && it.due <= time && it.due < i64::MAX;
+        while let Some((index, _)) =
+            self.scheduled.iter().enumerate().filter(is_due).min_by_key(|(_, it)| it.due)
+        {
+            // Of two that are due at the same time, the one that has waited longer is first.
+            let mut next = self.scheduled.remove(index);
             let intervals = (time - next.due) / next.interval_ms;
             next.due = (next.due + intervals * next.interval_ms).saturating_add(next.interval_ms);
             due.push((next.timer, next.node));
+            self.scheduled.push(next);
         }
         due
     }

@@ -70,7 +70,10 @@ impl<K: Clone + 'static, V: Clone + 'static> Operator for Source<K, V> {
         prepared: Option<Prepared>,
     ) -> Result<(), Fault> {
         if self.reading.drops_null_keys && input.key.is_none() {
-            if self.reading.time.is_some() || context.observe(input.timestamp_ms)? {
+            // The function of `Topic::time` has no result if the type of the keys cannot be null.
+            let decoded = || self.prepare(context.input()?.0, input).map(|(_, time)| time);
+            let time = if self.reading.time.is_some() { decoded() } else { Some(input.timestamp_ms) };
+            if time.map_or(Ok(true), |time| context.observe(time))? {
                 context.drop_record(Dropped::Null);
             }
             return Ok(());

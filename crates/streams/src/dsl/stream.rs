@@ -184,7 +184,7 @@ impl<K: Data, V: Data> Stream<K, V> {
     /// Operators with state do this themselves; several of them share the topic if it comes before the fork. As in Java, records
     /// with a null key are dropped unless a left or outer join follows.
     pub fn repartition(self, name: &str) -> Stream<K, V> {
-        Stream { flow: self.writing().repartition(&self.flow, name, None) }
+        self.repartition_by_name(name, None)
     }
 
     /// As [`Stream::repartition`], with a number of partitions. By default it is that of the largest input.
@@ -192,7 +192,14 @@ impl<K: Data, V: Data> Stream<K, V> {
         if partitions == 0 {
             self.flow.graph.problem(format!("the repartition topic {name} needs at least 1 partition"));
         }
-        Stream { flow: self.writing().repartition(&self.flow, name, Some(partitions.into())) }
+        self.repartition_by_name(name, Some(partitions.into()))
+    }
+
+    fn repartition_by_name(self, name: &str, partitions: Option<i32>) -> Stream<K, V> {
+        if name.is_empty() {
+            self.flow.graph.problem("a repartition topic has an empty name".to_owned());
+        }
+        Stream { flow: self.writing().repartition(&self.flow, name, partitions) }
     }
 
     /// The records in the tasks of their keys, through a repartition topic with this name if that is needed.

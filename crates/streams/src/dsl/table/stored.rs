@@ -99,7 +99,7 @@ impl<K: Clone + 'static, V: Clone + 'static> StoredTable<K, V> {
         mut record: Record<K, ()>,
         update: impl FnOnce(&K, Option<Box<V>>) -> Option<Box<V>>,
     ) -> Result<(), Fault> {
-        let forwards_now = self.forwards_now(context);
+        let (forwards_now, own_ms) = (self.forwards_now(context), record.timestamp_ms);
         let old = context.store(self.store.id).take(place).map(|(value, timestamp_ms)| {
             record.timestamp_ms = record.timestamp_ms.max(timestamp_ms);
             typed_box::<V>(value)
@@ -107,7 +107,8 @@ impl<K: Clone + 'static, V: Clone + 'static> StoredTable<K, V> {
         let forwarded_old = old.as_deref().filter(|_| forwards_now && self.sends_old()).cloned();
         let new = update(&record.key, old).filter(|value| !self.store.values.is_null(value));
         let change = forwards_now.then(|| Change { new: new.as_deref().cloned(), old: forwarded_old });
-        let value = (new.map(|value| value as _), record.timestamp_ms);
+        // Java's stores have no timestamp for null, so the changelog and the cache take that of the record.
+        let value = new.map_or((None, own_ms), |value| (Some(value as _), record.timestamp_ms));
         context.set(self.store.id, place, value, record.headers.clone())?;
         change.map_or(Ok(()), |change| self.output.forward(context, record.join(change)))
     }
