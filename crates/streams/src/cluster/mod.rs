@@ -11,5 +11,6 @@ mod survey;
 mod topics;
 mod unclaimed;
 
+pub(crate) use partitions::derive as derive_partitions;
 pub(crate) use prepare::{Prepared, prepare};
 pub(crate) use topics::{TopicFacts, describe};

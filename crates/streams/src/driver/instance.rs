@@ -6,7 +6,7 @@ use klamm_base::SortedMap;
 use klamm_base::rng::{Rng, SeededRng};
 use klamm_streams_task::context::Counts;
 use klamm_streams_task::metadata::Metadata;
-use klamm_streams_task::plan::{StoreId, StoreLog, TopicId, TopicKind};
+use klamm_streams_task::plan::{StoreId, StoreLog, TopicId};
 use klamm_streams_task::storage::MemoryStorage;
 use klamm_streams_task::task::{Assigned, Operators, TaskId};
 use klamm_streams_task::{Application, Fault, Outbox, Restorer, Storage, Task};
@@ -67,7 +67,7 @@ impl Instance {
         is_exactly_once: bool,
         now_ms: i64,
     ) -> Instance {
-        let mut instance = Instance {
+        Instance {
             application: Arc::new(application),
             operators,
             log,
@@ -79,30 +79,10 @@ impl Instance {
             now_ms,
             rng: None,
             crash_in_commit: None,
-        };
-        instance.create_internal_topics();
-        instance
-    }
-
-    fn create_internal_topics(&mut self) {
-        let application = self.application.clone();
-        let plan = &application.plan;
-        for (topic, name) in plan.topics.iter().zip(&application.topics) {
-            if let TopicKind::Repartition { partitions } = topic.kind {
-                self.log.topic(name, partitions.map(|count| count as usize));
-            }
-        }
-        for (number, subtopology) in plan.subtopologies.iter().enumerate() {
-            for store in &subtopology.stores {
-                if let StoreLog::Changelog(topic) = application.store(*store).log {
-                    let tasks = self.task_count(number);
-                    self.log.topic(application.topic(topic), Some(tasks));
-                }
-            }
         }
     }
 
-    pub fn task_count(&self, subtopology: usize) -> usize {
+    fn task_count(&self, subtopology: usize) -> usize {
         let subtopology = &self.application.plan.subtopologies[subtopology];
         let partitions =
             subtopology.sources.iter().map(|(_, topic)| self.log.partitions(self.application.topic(*topic)));
@@ -120,6 +100,13 @@ impl Instance {
             late: sum.late + task.late,
             skipped: sum.skipped + task.skipped,
             dead_letters: sum.dead_letters + task.dead_letters,
+        })
+    }
+
+    /// The storages themselves stay, because readers have them.
+    pub fn lose_local_state(&mut self) -> Result<(), Fault> {
+        self.storages.iter().try_for_each(|((store, _), storage)| {
+            storage.clear().map_err(|cause| Fault::of_store(&self.application.store(*store).name, cause))
         })
     }
 
@@ -203,17 +190,25 @@ impl Instance {
                 task.committed(&|_| None, self.now_ms)?;
             }
         }
-        self.send();
+        Sent::take_all(&self.application, &mut self.outbox).into_iter().for_each(|sent| self.log.write(sent));
         Ok(())
     }
 
+    /// Inputs receive their records in the order in which these were written, which decides between equal times.
     fn deliver(&mut self) {
-        for running in &mut self.tasks {
-            for (index, (topic, partition, received)) in running.inputs.iter_mut().enumerate() {
-                let records = self.log.records(self.application.topic(*topic), *partition);
-                records[*received..].iter().for_each(|record| running.task.receive(index, record.clone()));
+        for Running { task, inputs } in &mut self.tasks {
+            let name = |topic| self.application.topic(topic);
+            let first_new = |(index, &(topic, partition, received)): (usize, &(TopicId, i32, usize))| {
+                Some((self.log.number(name(topic), partition, received)?, index))
+            };
+            while let Some((_, index)) = inputs.iter().enumerate().filter_map(first_new).min() {
+                let (topic, partition, received) = &mut inputs[index];
+                let records = self.log.records(name(*topic), *partition);
+                records[*received..].iter().for_each(|record| task.receive(index, record.clone()));
                 *received = records.len();
-                running.task.set_position(index, Some(records.len() as i64), Some(0));
+            }
+            for (index, (_, _, received)) in inputs.iter().enumerate() {
+                task.set_position(index, Some(*received as i64), Some(0));
             }
         }
     }

@@ -1,0 +1,107 @@
+//! A test lets records be processed and time pass, and causes crashes.
+
+use std::time::Duration;
+
+use klamm_streams_task::Task;
+
+use super::handle::TestDriver;
+use super::instance::{CommitStep, Instance};
+use super::topics;
+use crate::data::millis;
+use crate::error::{Error, ErrorKind, Result};
+
+/// Processing, time and crashes.
+impl TestDriver {
+    /// Lets sent records wait in their topics until [`TestDriver::run`], as if the application had a lag.
+    pub fn hold(&mut self) {
+        self.is_held = true;
+    }
+
+    /// Processes all records that wait, and ends a [`hold`](TestDriver::hold).
+    pub fn run(&mut self) -> Result<()> {
+        // With the default, the results of timers are committed too.
+        self.work(self.setup.commit_every == 1)
+    }
+
+    /// As [`TestDriver::run`], and commits until no work is left, also behind repartition topics.
+    pub fn commit(&mut self) -> Result<()> {
+        self.work(true)
+    }
+
+    pub(super) fn run_unless_held(&mut self) -> Result<()> {
+        if self.is_held { Ok(()) } else { self.run() }
+    }
+
+    fn work(&mut self, commits_all: bool) -> Result<()> {
+        self.is_held = false;
+        let limit = match topics::may_have_cycle(&self.instance()?.application) {
+            true => self.setup.cycle_limit.saturating_add(100 * self.sent),
+            false => usize::MAX,
+        };
+        let mut processed = 0;
+        while processed <= limit {
+            let has_processed = self.attempt(Instance::step)?;
+            processed += usize::from(has_processed);
+            self.uncommitted += usize::from(has_processed);
+            let is_due = self.uncommitted >= self.setup.commit_every || (commits_all && !has_processed);
+            let has_committed = is_due && self.commit_once()?;
+            if !has_processed && !has_committed {
+                return Ok(());
+            }
+        }
+        let problem = format!(
+            "the topology reads its own results, and has not ended after {limit} records; if it does end, raise TestDriver::cycle_limit"
+        );
+        Err(self.stop(Error::new(ErrorKind::Topology, problem)))
+    }
+
+    fn commit_once(&mut self) -> Result<bool> {
+        self.uncommitted = 0;
+        self.attempt(Instance::commit)
+    }
+
+    /// Moves the clock forward, and runs the timers that are due by it.
+    pub fn advance_clock(&mut self, by: Duration) -> Result<()> {
+        self.attempt(|instance| {
+            instance.now_ms = instance.now_ms.saturating_add(millis(by));
+            instance.each_task(&|task, now_ms, outbox| task.punctuate(now_ms, outbox))
+        })?;
+        self.run_unless_held()
+    }
+
+    /// Lets this much time pass after the latest record, in all tasks, and commits: windows close, and timers of stream time run.
+    pub fn advance_stream_time(&mut self, by: Duration) -> Result<()> {
+        self.commit()?;
+        let plan = self.topology.plan.clone();
+        let tasks =
+            self.instance()?.tasks().filter(|task| !plan.subtopologies[task.id().subtopology].is_global);
+        let latest = tasks.map(Task::stream_time).max().unwrap_or(0);
+        let time = latest.max(0).saturating_add(millis(by));
+        // A later subtopology receives all results of the earlier ones before its time moves.
+        for subtopology in plan.upstream_first() {
+            self.attempt(|instance| {
+                instance.each_task(&|task, now_ms, outbox| match task.id().subtopology == subtopology {
+                    true => task.advance(time, now_ms, outbox),
+                    false => Ok(()),
+                })
+            })?;
+            self.commit()?;
+        }
+        Ok(())
+    }
+
+    /// Ends the instance without a commit, and deletes its local state. Another instance restores the stores from their
+    /// changelogs, and continues at the committed offsets. This also restarts an application that has stopped with an error.
+    pub fn crash_and_restore(&mut self) -> Result<()> {
+        (self.failure, self.uncommitted) = (None, 0);
+        self.attempt(Instance::lose_local_state)?;
+        self.attempt(Instance::restart)?;
+        self.run_unless_held()
+    }
+
+    /// Ends the instance in its next commit, and starts it again with its local state.
+    pub fn crash_in_commit(&mut self, step: CommitStep) -> Result<()> {
+        self.instance()?.crash_in_commit = Some(step);
+        Ok(())
+    }
+}

@@ -1,0 +1,122 @@
+//! A test sends records.
+
+use bytes::Bytes;
+use klamm_streams_task::outbox::Placement;
+use klamm_streams_task::{DataFault, InputRecord};
+
+use super::handle::TestDriver;
+use super::log::Sent;
+use super::topics;
+use crate::data::codec::{Codec, Field};
+use crate::data::{Data, Record, Topic};
+use crate::error::{Error, ErrorKind, Result};
+
+/// Input. A record goes to the partition of its key, and those without a key to all partitions in turn.
+impl TestDriver {
+    /// Sends a record with the time of the driver's clock.
+    pub fn send<K: Data, V: Data>(
+        &mut self,
+        topic: &Topic<K, V>,
+        key: impl Into<K>,
+        value: impl Into<V>,
+    ) -> Result<()> {
+        let now_ms = self.instance()?.now_ms;
+        self.send_at(topic, key, value, now_ms)
+    }
+
+    /// Sends a record with a timestamp in ms.
+    pub fn send_at<K: Data, V: Data>(
+        &mut self,
+        topic: &Topic<K, V>,
+        key: impl Into<K>,
+        value: impl Into<V>,
+        timestamp_ms: i64,
+    ) -> Result<()> {
+        self.send_record(topic, Record::new(key.into(), Some(value.into()), timestamp_ms))
+    }
+
+    /// Sends a record with headers. The value `None` is null, which deletes the key in a table.
+    pub fn send_record<K: Data, V: Data>(
+        &mut self,
+        topic: &Topic<K, V>,
+        record: Record<K, Option<V>>,
+    ) -> Result<()> {
+        let (keys, values) = self.codecs(topic)?;
+        let key = encode(&keys, Field::key(topic.name()), Some(&record.key))?;
+        let value = encode(&values, Field::value(topic.name()), record.value.as_ref())?;
+        let placement = placement(key.as_deref().map(|key| &key[..key.len() - keys.suffix()]));
+        self.append(topic.name(), placement, record.with_key(key).with_value(value))
+    }
+
+    /// Sends bytes as they are, for example to test what happens to a bad record. `None` is null.
+    ///
+    /// ```
+    /// use klamm_streams::{Builder, Record, TestDriver, Topic};
+    ///
+    /// let app = Builder::new();
+    /// app.stream(&Topic::<(), i64>::new("numbers")).for_each(|(), _| {});
+    /// let mut driver = TestDriver::new(app.build()?).dead_letters("dead");
+    /// driver.send_bytes("numbers", Record::new(None, Some("seven".into()), 0))?;
+    /// assert_eq!(driver.take_bytes("dead")?.len(), 1);
+    /// # Ok::<(), klamm_streams::Error>(())
+    /// ```
+    pub fn send_bytes(&mut self, topic: &str, record: Record<Option<Bytes>, Option<Bytes>>) -> Result<()> {
+        self.append(topic, placement(record.key.as_deref()), record)
+    }
+
+    /// As [`TestDriver::send_bytes`], like a producer that places keys by another rule.
+    pub fn send_bytes_to(
+        &mut self,
+        topic: &str,
+        partition: u16,
+        record: Record<Option<Bytes>, Option<Bytes>>,
+    ) -> Result<()> {
+        if usize::from(partition) >= self.instance()?.log.partitions(topic) {
+            return Err(Error::new(
+                ErrorKind::Usage,
+                format!("the topic {topic} has no partition {partition}"),
+            ));
+        }
+        self.append(topic, Placement::Partition(partition.into()), record)
+    }
+
+    fn append(
+        &mut self,
+        topic: &str,
+        placement: Placement,
+        record: Record<Option<Bytes>, Option<Bytes>>,
+    ) -> Result<()> {
+        let instance = self.instance()?;
+        if !topics::is_read(&instance.application, topic) {
+            return Err(Error::new(
+                ErrorKind::Usage,
+                format!("the topology does not read the topic {topic}"),
+            ));
+        }
+        let Record { key, value, timestamp_ms, headers } = record;
+        let record = InputRecord { offset: 0, timestamp_ms, key, value, headers };
+        instance.log.append(Sent { topic: topic.into(), placement, record });
+        self.sent += 1;
+        self.run_unless_held()
+    }
+
+    pub(super) fn codecs<K: Data, V: Data>(&self, topic: &Topic<K, V>) -> Result<(Codec<K>, Codec<V>)> {
+        let (formats, missing) = (&self.topology.formats, |problem| Error::new(ErrorKind::Usage, problem));
+        Ok((topic.key_codec(formats).map_err(missing)?, topic.value_codec(formats).map_err(missing)?))
+    }
+}
+
+fn placement(key: Option<&[u8]>) -> Placement {
+    key.map_or(Placement::Any, |key| Placement::Hash(klamm_base::murmur2(key)))
+}
+
+fn encode<T>(codec: &Codec<T>, field: Field<'_>, data: Option<&T>) -> Result<Option<Bytes>> {
+    let (Some(data), mut bytes) = (data, Vec::new()) else { return Ok(None) };
+    let is_present = codec.encode(field, data, &mut bytes).map_err(|fault| of_data(field.topic, fault))?;
+    Ok(is_present.then(|| bytes.into()))
+}
+
+pub(super) fn of_data(topic: &str, fault: DataFault) -> Error {
+    let (DataFault::Bad(cause) | DataFault::Transient(cause)) = fault;
+    Error::new(ErrorKind::Usage, format!("topic {topic}: {cause}"))
+}

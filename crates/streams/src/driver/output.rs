@@ -1,0 +1,92 @@
+//! A test reads topics, stores and counts.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use klamm_streams_task::context::Counts;
+use klamm_streams_task::{DataFault, Headers, InputRecord};
+
+use super::handle::TestDriver;
+use super::input::of_data;
+use super::instance::Instance;
+use super::topics;
+use crate::data::codec::Field;
+use crate::data::{Data, Record, Store, Topic};
+use crate::error::Result;
+use crate::query::Reader;
+
+/// Results. Topics can also be read after the application has stopped. Internal ones begin with `test-`.
+impl TestDriver {
+    /// Keys and values that were committed to a topic since the last call, in their order. Null values are left out, unless
+    /// their type is an `Option` or `()`.
+    pub fn take<K: Data, V: Data>(&mut self, topic: &Topic<K, V>) -> Result<Vec<(K, V)>> {
+        let (_, values) = self.codecs(topic)?;
+        let null = values.decode(Field::value(topic.name()), None, &Headers::default()).ok();
+        let records = self.take_records(topic)?.into_iter();
+        Ok(records.filter_map(|record| Some((record.key, record.value.or_else(|| null.clone())?))).collect())
+    }
+
+    /// As [`TestDriver::take`], with timestamps, headers and null values. If a record cannot be decoded, none is taken.
+    pub fn take_records<K: Data, V: Data>(
+        &mut self,
+        topic: &Topic<K, V>,
+    ) -> Result<Vec<Record<K, Option<V>>>> {
+        let (keys, values) = self.codecs(topic)?;
+        let name = topic.name();
+        self.take_with(name, &|InputRecord { key, value, timestamp_ms, headers, .. }| {
+            let key = keys.decode(Field::key(name), key.as_ref(), headers)?;
+            let value = value.as_ref().map(|value| values.decode(Field::value(name), Some(value), headers));
+            Ok(Record {
+                key,
+                value: value.transpose()?,
+                timestamp_ms: *timestamp_ms,
+                headers: headers.clone(),
+            })
+        })
+    }
+
+    /// As [`TestDriver::take_records`], without decoding.
+    pub fn take_bytes(&mut self, topic: &str) -> Result<Vec<Record<Option<Bytes>, Option<Bytes>>>> {
+        self.take_with(topic, &|record| {
+            let InputRecord { key, value, timestamp_ms, headers, .. } = record.clone();
+            Ok(Record { key, value, timestamp_ms, headers })
+        })
+    }
+
+    fn take_with<T>(
+        &mut self,
+        name: &str,
+        decode: &dyn Fn(&InputRecord) -> Result<T, DataFault>,
+    ) -> Result<Vec<T>> {
+        let instance = match &mut self.instance {
+            Some(instance) => instance,
+            None => self.instance()?,
+        };
+        topics::check_known(&instance.application, name)?;
+        let Some(topic) = instance.log.topics.get_mut(name) else { return Ok(Vec::new()) };
+        let new = topic.order[topic.taken..]
+            .iter()
+            .map(|&(partition, offset)| &topic.partitions[partition][offset]);
+        let records = new.map(decode).collect::<Result<_, _>>().map_err(|fault| of_data(name, fault))?;
+        topic.taken = topic.order.len();
+        Ok(records)
+    }
+
+    /// The names of the topics to which the application has written, with the internal ones.
+    pub fn written_topics(&self) -> Vec<String> {
+        let topics = self.instance.iter().flat_map(|instance| instance.log.topics.iter());
+        topics.filter(|(_, topic)| topic.is_written).map(|(name, _)| name.to_string()).collect()
+    }
+
+    /// Queries the committed state of a store. The reader follows later commits, also after a crash.
+    pub fn read<K: Data, V: Data>(&mut self, store: &Store<K, V>) -> Result<Reader<K, V>> {
+        let formats = self.topology.formats.clone();
+        let instance = self.instance()?;
+        Reader::new(instance.application.clone(), formats, Arc::new(instance.storages.clone()), store)
+    }
+
+    /// The numbers of processed, dropped and skipped records. One that is processed again after a crash counts again.
+    pub fn counts(&self) -> Counts {
+        self.instance.as_ref().map(Instance::counts).unwrap_or_default()
+    }
+}

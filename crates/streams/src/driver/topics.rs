@@ -1,0 +1,68 @@
+//! Which topics an application uses, and their numbers of partitions.
+
+use klamm_streams_task::Application;
+use klamm_streams_task::plan::{NodeKind, Subtopology, TopicKind};
+
+use super::log::Log;
+use crate::cluster::derive_partitions;
+use crate::error::{Error, ErrorKind, Result};
+
+/// Creates the topics of the plan. Others are created with their first record.
+pub fn create(application: &Application, partitions: u16, exceptions: &[(String, u16)]) -> Result<Log> {
+    let mut log = Log::new(partitions.into());
+    for (name, count) in exceptions.iter().rev() {
+        check_known(application, name)?;
+        if kind_of(application, name).is_some_and(|kind| kind != TopicKind::External) {
+            let problem = format!("the topic {name} is internal, so its partitions follow from the topology");
+            return Err(Error::new(ErrorKind::Usage, problem));
+        }
+        log.topic(&name.as_str().into(), Some((*count).into()));
+    }
+    let mut counts: Vec<_> =
+        application.topics.iter().map(|name| Some(log.partitions(name) as i32)).collect();
+    let problems = derive_partitions(application, &mut counts);
+    if !problems.is_empty() {
+        let problems = problems.join("; ");
+        return Err(Error::new(ErrorKind::Cluster, format!("{} cannot start: {problems}", application.id)));
+    }
+    for (name, count) in application.topics.iter().zip(counts) {
+        log.topic(name, count.map(|count| count as usize));
+    }
+    Ok(log)
+}
+
+fn kind_of(application: &Application, name: &str) -> Option<TopicKind> {
+    let index = application.topics.iter().position(|known| **known == *name)?;
+    Some(application.plan.topics[index].kind)
+}
+
+fn has_dynamic_sink(application: &Application) -> bool {
+    application.plan.nodes.iter().any(|node| node.kind == NodeKind::Sink(None))
+}
+
+/// A test with a misspelled name would see an empty topic, and might pass.
+pub fn check_known(application: &Application, name: &str) -> Result<()> {
+    let is_for_dead_letters = application.options.dead_letter_topic.as_deref() == Some(name);
+    if kind_of(application, name).is_some() || is_for_dead_letters || has_dynamic_sink(application) {
+        return Ok(());
+    }
+    Err(Error::new(ErrorKind::Usage, format!("the topology does not use the topic {name}")))
+}
+
+pub fn is_read(application: &Application, name: &str) -> bool {
+    let mut sources = application.plan.subtopologies.iter().flat_map(|it| &it.sources);
+    sources.any(|(_, topic)| **application.topic(*topic) == *name)
+}
+
+/// Whether a record can reach the subtopology that has written it.
+pub fn may_have_cycle(application: &Application) -> bool {
+    let reads_dead_letters =
+        application.options.dead_letter_topic.as_ref().is_some_and(|it| is_read(application, it));
+    let feeds =
+        |from: &Subtopology, to: &Subtopology| to.sources.iter().any(|(_, it)| from.sinks.contains(it));
+    let mut left: Vec<&Subtopology> = application.plan.subtopologies.iter().collect();
+    while let Some(first) = left.iter().position(|to| !left.iter().any(|from| feeds(from, to))) {
+        left.remove(first);
+    }
+    !left.is_empty() || reads_dead_letters || has_dynamic_sink(application)
+}
