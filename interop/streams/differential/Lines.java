@@ -2,15 +2,19 @@
 
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
+import java.util.Set;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 
 final class Lines {
+    /** Headers of dead letters whose values describe an exception of Java. */
+    private static final Set<String> JAVA_ONLY = Set.of("__streams.errors.exception", "__streams.errors.message", "__streams.errors.stacktrace");
+
     static String record(String topic, byte[] key, byte[] value, long time, Headers headers) {
         StringBuilder line = new StringBuilder(topic + " " + text(key) + " " + text(value) + " " + time);
         for (Header header : headers) {
             line.append(' ').append(text(header.key().getBytes(StandardCharsets.UTF_8)));
-            line.append('=').append(text(header.value()));
+            line.append('=').append(JAVA_ONLY.contains(header.key()) ? "?" : text(header.value()));
         }
         return line.toString();
     }

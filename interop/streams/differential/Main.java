@@ -1,4 +1,4 @@
-// Writes one file of recordings for each family: Main FOLDER STATE_FOLDER FAMILY|all TOPOLOGY|all SCENARIOS|sample SEED
+// Writes one file of recordings for each family: Main FOLDER STATE_FOLDER FAMILIES|all TOPOLOGY|all SCENARIOS|sample SEED
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,19 +11,22 @@ import java.util.function.Consumer;
 public final class Main {
     private static final Map<String, Consumer<Family>> FAMILIES = new TreeMap<>(Map.of(
         "stateless", Stateless::register,
+        "aggregates", Aggregates::register,
+        "processors", Processors::register,
+        "bad_records", BadRecords::register,
         "tables", Tables::register,
         "windows", Windows::register,
         "joins", Joins::register));
 
     private static final int SAMPLE_BYTES = 60_000;
-    private static final int SAMPLE_SCENARIOS = 6;
+    private static final int SAMPLE_SCENARIOS = 4;
 
     public static void main(String[] arguments) throws Exception {
-        String wanted = arguments[2];
-        if (!wanted.equals("all") && !FAMILIES.containsKey(wanted)) {
-            throw new IllegalArgumentException("no family " + wanted + " among " + FAMILIES.keySet());
+        List<String> wanted = arguments[2].equals("all") ? List.copyOf(FAMILIES.keySet()) : List.of(arguments[2].split(","));
+        if (!FAMILIES.keySet().containsAll(wanted)) {
+            throw new IllegalArgumentException("the families are " + FAMILIES.keySet() + ", not " + wanted);
         }
-        for (String name : wanted.equals("all") ? FAMILIES.keySet() : List.of(wanted)) {
+        for (String name : wanted) {
             Family family = new Family();
             FAMILIES.get(name).accept(family);
             if (!arguments[3].equals("all") && family.cases.removeIf(it -> !it.name.equals(arguments[3])) && family.cases.isEmpty()) {

@@ -3,7 +3,7 @@
 source "$(dirname "$0")/../../lib/env.sh"
 
 usage() {
-  echo "usage: run.sh [--family F [--topology T]] [--scenarios N] [--seed N] [--quick] [--write]" >&2
+  echo "usage: run.sh [--family F[,F...] [--topology T]] [--scenarios N] [--seed N] [--quick] [--write]" >&2
   exit 2
 }
 
@@ -51,7 +51,7 @@ java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx512m -cp "$work/classes:$jars/
   Main "$recordings" "$state" "$family" "$topology" "$scenarios" "$seed"
 
 read -ra packages <<<"${CARGO_PACKAGES:---workspace}"
-filter=differential::
-[[ $family == all ]] || filter+=$family::
+filters=(differential::)
+[[ $family == all ]] || read -ra filters <<<"differential::${family//,/:: differential::}::"
 cd "$repo" || exit
-"${CARGO:-cargo}" test "${packages[@]}" --test it "$filter"
+"${CARGO:-cargo}" test "${packages[@]}" --test it -- "${filters[@]}"

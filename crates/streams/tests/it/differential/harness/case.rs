@@ -10,7 +10,7 @@ pub fn topic(name: &'static str) -> Topic<Option<String>, Option<String>> {
 }
 
 /// Changes the records that one step has written, in the results of both sides.
-type Adjustment = fn(&mut Vec<Line>);
+type Adjustment = Box<dyn Fn(&mut Vec<Line>)>;
 
 pub struct Case {
     pub(super) name: String,
@@ -32,8 +32,8 @@ impl Case {
             name: name.to_owned(),
             build: Box::new(build),
             driver: TestDriver::new,
-            adjust: |_| {},
-            adjust_with_crashes: |_| {},
+            adjust: Box::new(|_| {}),
+            adjust_with_crashes: Box::new(|_| {}),
             adjust_shape: |_| {},
             survives_crashes: true,
             compares_drops: true,
@@ -47,13 +47,13 @@ impl Case {
     }
 
     /// Removes what cannot be equal from the records of each step.
-    pub fn adjust(self, adjust: Adjustment) -> Case {
-        Case { adjust, ..self }
+    pub fn adjust(self, adjust: impl Fn(&mut Vec<Line>) + 'static) -> Case {
+        Case { adjust: Box::new(adjust), ..self }
     }
 
     /// As `adjust` and after it, only in the replay with crashes.
-    pub fn adjust_with_crashes(self, adjust_with_crashes: Adjustment) -> Case {
-        Case { adjust_with_crashes, ..self }
+    pub fn adjust_with_crashes(self, adjust: impl Fn(&mut Vec<Line>) + 'static) -> Case {
+        Case { adjust_with_crashes: Box::new(adjust), ..self }
     }
 
     /// As `adjust`, for the lines that describe subtopologies, topics and stores.

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use klamm_base::rng::{Rng, SeededRng};
-use klamm_streams::{Bytes, Result, TestDriver, Topic, Topology};
+use klamm_streams::{Result, TestDriver, Topology};
 
 use super::case::Case;
 use super::line::Line;
@@ -121,17 +121,16 @@ impl Replay<'_> {
 }
 
 fn perform(driver: &mut TestDriver, action: &Action, crashes: bool) -> Result<Vec<Line>> {
-    let raw = |name: &str| Topic::<Option<Bytes>, Bytes>::named(name);
     if crashes {
         driver.crash_and_restore()?;
     }
     match action {
-        Action::Send(line) => driver.send_record(&raw(&line.topic), line.record())?,
+        Action::Send(line) => driver.send_bytes(&line.topic, line.record())?,
         Action::AdvanceClock(ms) => driver.advance_clock(Duration::from_millis(*ms))?,
     }
     let mut lines = Vec::new();
     for topic in driver.written_topics() {
-        lines.extend(driver.take_records(&raw(&topic))?.iter().map(|record| Line::of(&topic, record)));
+        lines.extend(driver.take_bytes(&topic)?.iter().map(|record| Line::of(&topic, record)));
     }
     Ok(lines)
 }
