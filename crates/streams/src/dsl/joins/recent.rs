@@ -11,6 +11,7 @@ use std::any::Any;
 use std::ops::{Bound, RangeInclusive};
 use std::sync::Arc;
 
+use klamm_streams_task::context::Dropped;
 use klamm_streams_task::plan::{Layout, NodeId, Restored, StoreId, ValueCodec};
 use klamm_streams_task::store::{Found, Scan};
 use klamm_streams_task::{Context, DataFault, Fault, Headers};
@@ -46,6 +47,12 @@ impl Recent {
         context.check_key(self.store, &local_key(key, 0, 0))
     }
 
+    /// The earliest time that has not expired.
+    fn horizon(self, context: &Context) -> i64 {
+        let expiry = context.application().store(self.store).expiry;
+        expiry.map_or(0, |expiry| expiry.horizon(context.mark(expiry.latest)).max(0))
+    }
+
     /// The records of a key in the order of their times, and of their arrival.
     pub fn fetch(
         self,
@@ -53,9 +60,7 @@ impl Recent {
         key: &[u8],
         times: RangeInclusive<i64>,
     ) -> Result<Vec<Found>, Fault> {
-        let expiry = context.application().store(self.store).expiry;
-        let horizon = expiry.map_or(0, |expiry| expiry.horizon(context.mark(expiry.latest)));
-        let first = local_key(key, horizon.max(*times.start()).max(0), 0);
+        let first = local_key(key, self.horizon(context).max(*times.start()), 0);
         let last = local_key(key, *times.end(), i64::MAX);
         context.store(self.store).scan(Scan::of((Bound::Included(&first), Bound::Included(&last))))
     }
@@ -70,6 +75,10 @@ impl Recent {
     ) -> Result<(), Fault> {
         if let (true, Some(expiry)) = (self.in_memory, context.application().store(self.store).expiry) {
             context.raise_mark(expiry.latest, time);
+        }
+        if time < self.horizon(context) {
+            // Later partners cannot find it.
+            context.drop_record(Dropped::Late);
         }
         let number = context.store(self.store).next_sequence();
         context.put(self.store, &local_key(key, time, number), (value, time), headers)

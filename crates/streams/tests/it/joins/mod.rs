@@ -1,0 +1,6 @@
+//! Joins of two streams.
+
+mod failures;
+mod rules;
+pub mod setup;
+mod topics;
