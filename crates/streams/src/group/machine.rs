@@ -169,6 +169,10 @@ impl Machine {
         }
     }
 
+    pub fn is_starting(&self) -> bool {
+        self.statuses.is_starting()
+    }
+
     pub fn endpoints(&self) -> Arc<Endpoints> {
         self.endpoints.1.clone()
     }

@@ -155,6 +155,11 @@ impl Member {
         }
     }
 
+    /// Whether the group has yet to assign its tasks, so that an empty assignment means nothing.
+    pub fn is_starting(&self) -> bool {
+        matches!(&self.0, Kind::Group { shared, .. } if shared.machine().is_starting())
+    }
+
     /// The pointer changes only when the coordinator has sent them again.
     pub fn endpoints(&self) -> Arc<Endpoints> {
         match &self.0 {

@@ -109,3 +109,92 @@ impl Changelog {
 fn extent_of(found: &Found, store: StoreId) -> Extent {
     found.logs.iter().find(|(known, _)| *known == store).map(|(_, extent)| *extent).unwrap_or_default()
 }
+
+#[cfg(test)]
+mod tests {
+    use klamm_streams_task::Options;
+    use klamm_streams_task::storage::{MemoryStorage, View};
+
+    use super::super::extent::Shape;
+    use super::*;
+    use crate::data::{Store, Topic};
+    use crate::dsl::builder::Builder;
+
+    const STORE: StoreId = StoreId(0);
+
+    struct Site {
+        application: Arc<Application>,
+        storage: Arc<MemoryStorage>,
+    }
+
+    impl Site {
+        fn of(store: Store<String, String>) -> Site {
+            let builder = Builder::new();
+            let _table = builder.table(store, &Topic::new("input"));
+            let plan = builder.build().unwrap().plan;
+            Site {
+                application: Arc::new(Application::new("app", plan, Options::default())),
+                storage: Arc::default(),
+            }
+        }
+
+        fn found(&self, start: i64, end: i64, at_ms: i64) -> Found {
+            let topics =
+                [(self.application.store(STORE).log.topic(), Shape { id: None, partitions: 1 })].into();
+            Found { inputs: Vec::new(), logs: vec![(STORE, Extent { start, end })], topics, at_ms, resets: 0 }
+        }
+
+        fn open(&self, start: i64, end: i64, at_ms: i64) -> Changelog {
+            let found = self.found(start, end, at_ms);
+            Changelog::open(&self.application, (STORE, 0), self.storage.clone(), Some(100), &found).unwrap()
+        }
+
+        fn has(&self, offset: i64) -> bool {
+            self.storage.get(offset.to_string().as_bytes()).unwrap().is_some()
+        }
+    }
+
+    /// Each record has its offset as its key.
+    fn read(changelog: &mut Changelog, offsets: &[i64], position: i64) -> u64 {
+        changelog.records.extend(offsets.iter().map(|&offset| InputRecord {
+            offset,
+            key: Some(offset.to_string().into()),
+            value: Some("value".into()),
+            ..InputRecord::default()
+        }));
+        changelog.apply(Some(position)).unwrap()
+    }
+
+    #[test]
+    fn a_restore_ends_by_position_and_the_next_reads_only_the_tail() {
+        let site = Site::of(Store::new("table"));
+        let mut changelog = site.open(3, 9, 0);
+        assert_eq!((changelog.position(), read(&mut changelog, &[3, 5], 6), changelog.lag()), (3, 2, 3));
+        read(&mut changelog, &[], 9);
+        assert!(!changelog.is_read(Role::Active) && changelog.is_read(Role::Standby));
+        assert_eq!((site.open(3, 12, 0).position(), site.has(5)), (9, true));
+        assert_eq!((site.open(10, 12, 0).position(), site.has(5)), (10, false));
+    }
+
+    #[test]
+    fn a_source_is_applied_only_before_its_committed_offset() {
+        let site = Site::of(Store::new("table").restored_from_source());
+        let mut changelog = site.open(0, 2, 0);
+        assert_eq!(read(&mut changelog, &[1, 2, 3], 4), 1);
+        assert_eq!((changelog.position(), site.has(1), site.has(2)), (2, true, false));
+        assert!(!changelog.is_read(Role::Standby) && !changelog.may_continue(&site.found(0, 1, 0)));
+        assert_eq!((site.open(0, 1, 0).position(), site.has(1)), (0, false));
+    }
+
+    #[test]
+    fn state_counts_as_current_only_when_it_has_reached_an_end() {
+        let site = Site::of(Store::new("table"));
+        read(&mut site.open(0, 9, 1000), &[1], 2);
+        let mut changelog = site.open(0, 9, 1090);
+        read(&mut changelog, &[2], 3);
+        assert!(site.has(1) && !changelog.may_continue(&site.found(0, 12, 1101)));
+        read(&mut changelog, &[], 9);
+        assert!(changelog.may_continue(&site.found(0, 12, 1101)));
+        assert_eq!((site.open(0, 12, 1191).position(), site.has(1)), (0, false));
+    }
+}

@@ -12,8 +12,8 @@ use klamm_streams_task::{Application, InputRecord, Task};
 use super::interruption::{Interruption, Outcome};
 use super::statistics::{RecordCounts, TaskPhase, TaskStatistics};
 
-/// Number of records that tasks receive at once. They are processed while they are in the processor's cache.
-const RECORDS: usize = 1024;
+/// Number of records in the buffer of an input at which no more are requested.
+const BUFFER_RECORDS: usize = 10_000;
 /// Number of bytes in the buffer of an input at which no more are requested.
 const BUFFER_BYTES: usize = 4 << 20;
 
@@ -35,8 +35,6 @@ pub struct Input {
 
 pub struct Feed<T> {
     consumer: Consumer,
-    /// Number of records in the buffer of an input at which no more are requested.
-    buffer_records: usize,
     pub tasks: Vec<Fed<T>>,
     /// The index of each partition's task and input.
     routes: SortedMap<TopicPartition, (usize, usize)>,
@@ -44,20 +42,19 @@ pub struct Feed<T> {
     earlier: RecordCounts,
 }
 
-pub fn input_record(record: ConsumedRecord) -> InputRecord {
+fn input_record(record: ConsumedRecord) -> InputRecord {
     let ConsumedRecord { offset, timestamp_ms, key, value, headers, .. } = record;
     InputRecord { offset, timestamp_ms, key, value, headers: headers.into() }
 }
 
-/// Takes up to `max` records, and finds the place for each run of one partition's records once.
+/// Takes up to `max.poll.records` records, and finds the place for each run of one partition's records once.
 pub fn route<P: Copy>(
     consumer: &mut Consumer,
-    max: usize,
     routes: &SortedMap<TopicPartition, P>,
     mut accept: impl FnMut(P, InputRecord),
 ) {
     let mut last: Option<(TopicPartition, P)> = None;
-    consumer.drain(max, &mut |record| {
+    consumer.drain(consumer.options().max_poll_records, &mut |record| {
         let from = &record.partition;
         let place = match &last {
             Some((last, place))
@@ -102,9 +99,9 @@ impl<T> Fed<T> {
 }
 
 impl<T> Feed<T> {
-    pub fn new(consumer: Consumer, buffer_records: usize) -> Feed<T> {
+    pub fn new(consumer: Consumer) -> Feed<T> {
         let (routes, earlier) = (SortedMap::new(), RecordCounts::default());
-        Feed { consumer, buffer_records, tasks: Vec::new(), routes, earlier }
+        Feed { consumer, tasks: Vec::new(), routes, earlier }
     }
 
     pub fn add(&mut self, tasks: Vec<Fed<T>>) {
@@ -140,7 +137,7 @@ impl<T> Feed<T> {
         self.hold_full_inputs();
         let has_records = self.consumer.exchange().map_err(|fault| Interruption::of_read(&fault))?;
         let tasks = &mut self.tasks;
-        route(&mut self.consumer, RECORDS, &self.routes, |(task, input), record| {
+        route(&mut self.consumer, &self.routes, |(task, input), record| {
             tasks[task].task.receive(input, record);
         });
         for fed in tasks {
@@ -161,7 +158,7 @@ impl<T> Feed<T> {
         for fed in &mut self.tasks {
             for (index, input) in fed.inputs.iter_mut().enumerate() {
                 let (records, bytes) = fed.task.buffered(index);
-                let is_full = records > self.buffer_records || bytes > BUFFER_BYTES;
+                let is_full = records > BUFFER_RECORDS || bytes > BUFFER_BYTES;
                 if std::mem::replace(&mut input.is_held, is_full) != is_full {
                     self.consumer.hold(&input.partition, is_full);
                 }

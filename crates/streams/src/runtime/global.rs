@@ -18,7 +18,6 @@ use super::feed::{Fed, Feed};
 use super::interruption::{Interruption, Outcome};
 use super::output::Output;
 use super::process::Process;
-use super::running::BUFFERED_RECORDS;
 use super::statistics::TaskPhase;
 use crate::error::{Error, ErrorKind};
 
@@ -39,7 +38,7 @@ pub async fn run(process: Arc<Process>) {
     let client = &process.settings.clients.global;
     let cluster = client.cluster("global-consumer");
     let consumer = Consumer::new(cluster.with_own_connections(), client.options.clone());
-    let feed = Feed::new(consumer, BUFFERED_RECORDS);
+    let feed = Feed::new(consumer);
     let mut globals = Globals { process: process.clone(), cluster, feed, is_loaded: false };
     let work = async {
         loop {

@@ -232,11 +232,11 @@ fn runs<'a>(application: &Application, outbox: &'a Outbox) -> Vec<Run<'a>> {
             _ => None,
         };
         // A planned and a named destination can be the same topic, whose records must keep their order.
-        let fits = |run: &Run<'_>| {
-            run.changelog == changelog
-                && (run.destination == record.destination
-                    || run.destination.name(application) == record.destination.name(application))
+        let is_same_topic = |one: &Destination| match (one, record.destination) {
+            (Destination::Planned(one), Destination::Planned(other)) => one == other,
+            (one, other) => one.name(application) == other.name(application),
         };
+        let fits = |run: &Run<'_>| run.changelog == changelog && is_same_topic(run.destination);
         if !runs.get(current).is_some_and(fits) {
             current = runs.iter().position(fits).unwrap_or(runs.len());
         }

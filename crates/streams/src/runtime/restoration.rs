@@ -27,8 +27,6 @@ use super::process::{Process, sleep_until};
 use super::statistics::{TaskPhase, TaskStatistics};
 use super::survey::{Found, Role, Surveyor};
 
-/// Maximum number of records that are applied before running tasks have their turn.
-const RECORDS: usize = 8192;
 /// Interval at which standby tasks learn the committed offsets and times.
 const STANDBY_REFRESH: Duration = Duration::from_secs(5);
 const LEASE_PAUSE: Duration = Duration::from_millis(50);
@@ -231,7 +229,7 @@ impl Restoration {
             }
         };
         let tasks = &mut self.tasks;
-        route(&mut self.consumer, RECORDS, &self.routes, |(id, index), record| {
+        route(&mut self.consumer, &self.routes, |(id, index), record| {
             if let Some(pending) = tasks.get_mut(&id) {
                 pending.changelogs[index].records.push(record);
             }

@@ -27,8 +27,6 @@ use crate::settings::Protocol;
 const ROUND: Duration = Duration::from_millis(10);
 /// Size at which the outbox is sent.
 const OUTBOX_BYTES: usize = 1 << 20;
-/// Number of records of one input at which a task that waits for another gets no more.
-pub const BUFFERED_RECORDS: usize = 10_000;
 /// Tasks without work commit at this interval too, so that neither their offsets nor their checkpoints expire.
 const RENEWAL: Duration = Duration::from_secs(600);
 /// Maximum age of the last proof of membership for writes without a transaction. Sessions last longer.
@@ -79,7 +77,7 @@ impl Running {
         let bytes_max = settings.state.uncommitted_bytes.min(process.state.buffer_bytes()) / settings.threads;
         let transaction_timeout = settings.clients.producer.options.transaction_timeout;
         Running {
-            feed: Feed::new(consumer, BUFFERED_RECORDS),
+            feed: Feed::new(consumer),
             output: output(&process, thread),
             outbox: Outbox::default(),
             pace: Pace::new(settings.commit_interval, transaction_timeout, bytes_max),

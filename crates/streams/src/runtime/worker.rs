@@ -144,7 +144,7 @@ impl Worker {
                 Err(Interruption::Stop(error)) => return Err(error),
             }
         }
-        if let Ok(Some(Change::Lost)) | Err(_) = self.member.poll() {
+        if let Some(Change::Lost) = self.member.poll()? {
             return Ok(());
         }
         self.running.commit(&self.member).await.map_err(|interruption| match interruption {
@@ -282,7 +282,9 @@ impl Worker {
         let (restored, commits) = (self.restoration.restored, self.running.commits);
         let (rollbacks, offset_resets) = (self.rollbacks, self.offset_resets);
         let statistics = Statistics { records, restored, commits, rollbacks, offset_resets, tasks };
-        let report = Report { active: self.assigned.as_ref().map(|tasks| tasks.active.clone()), statistics };
+        let assigned =
+            self.assigned.as_ref().filter(|it| !it.active.is_empty() || !self.member.is_starting());
+        let report = Report { active: assigned.map(|tasks| tasks.active.clone()), statistics };
         let endpoints = self.member.endpoints();
         self.process.board.send_modify(|board| {
             board.workers[self.thread] = report;

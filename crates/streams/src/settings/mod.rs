@@ -43,7 +43,7 @@ pub struct Settings {
     pub commit_interval: Duration,
     /// Time between deletions of committed records from repartition topics.
     pub purge_interval: Duration,
-    /// Maximum time for which a transient fault is retried (Kafka: `task.timeout.ms`).
+    /// Maximum time for the broker to create internal topics (Kafka: `task.timeout.ms`).
     pub task_timeout: Duration,
     pub state: StateSettings,
     pub member: MemberSettings,
