@@ -29,6 +29,11 @@ pub trait Layout: Send + Sync {
         false
     }
 
+    /// Whether the store has no cache in Java, and keeps headers: each change is logged at once and with them.
+    fn logs_each_change(&self) -> bool {
+        self.is_appended()
+    }
+
     /// Whether an update deletes entries and puts their contents under another key, as sessions do. Without transactions, a
     /// crash can leave any first part of a commit in the changelog. So a cache logs values before deletions, and since a
     /// restored key may be from the future, the operator raises [`Expiry::latest`](super::Expiry::latest) itself.

@@ -207,7 +207,7 @@ impl Store {
         // The size of a decoded value is not known. It grows by about the records that it is made of.
         self.size += cause.as_ref().map_or(0, |cause| cause.1.size());
         self.changes += 1;
-        let is_cached = self.application.options.is_cached && !self.plan().layout.is_appended();
+        let is_cached = self.application.options.is_cached && !self.plan().layout.logs_each_change();
         let is_forwarded = !is_cached || self.plan().forwarder.is_none();
         let entry = &mut self.entries[place.0];
         (entry.value, entry.timestamp_ms, entry.is_forwarded) = (value, timestamp_ms, is_forwarded);
@@ -255,7 +255,7 @@ impl Store {
     pub(crate) fn log(&mut self, place: Place, outbox: &mut Outbox) -> Result<(), Fault> {
         let (application, entry) = (&*self.application, &mut self.entries[place.0]);
         let plan = application.store(self.id);
-        let pending = entry.pending.take().filter(|_| plan.layout.is_appended());
+        let pending = entry.pending.take().filter(|_| plan.layout.logs_each_change());
         let start = outbox.bytes.len();
         let is_logged = plan.layout.logged_key(&entry.key, &mut outbox.bytes);
         let middle = outbox.bytes.len();

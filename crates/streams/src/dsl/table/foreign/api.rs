@@ -116,6 +116,7 @@ impl<K: Data, V: Data> Table<K, V> {
         let node = input.successor_with::<_, _, (), ()>(&self.flow, "subscriptions").node;
         let topic = add_topic(graph, &format!("{name}-subscription-response-topic"), &[node]);
         let store = NewStore::key_value(&format!("{name}-subscription-store"), false);
+        let store = NewStore { layout: Arc::new(Subscriptions), ..store };
         let mut draft = graph.draft();
         let subscriptions = draft.add_store(node, store, Arc::new(Erased(Arc::new(Subscriptions))));
         draft.use_stores(node, &self.stores);

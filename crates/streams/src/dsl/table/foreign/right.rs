@@ -38,7 +38,7 @@ impl<K: Clone + 'static, L, W: Clone + 'static> Right<K, L, W> {
         let Record { key, value: subscription, timestamp_ms, headers } = record;
         let found = match &key {
             Some(key) => {
-                if !self.keep(context, key, &subscription, timestamp_ms)? {
+                if !self.keep(context, key, &subscription, (timestamp_ms, &headers))? {
                     return Ok(());
                 }
                 self.table.get(context, key, Freshness::Forwarded)?
@@ -76,7 +76,7 @@ impl<K: Clone + 'static, L, W: Clone + 'static> Right<K, L, W> {
         context: &mut Context,
         key: &L,
         subscription: &Subscription,
-        time: i64,
+        (time, headers): (i64, &Headers),
     ) -> Result<bool, Fault> {
         let Some(mut key) = self.prefix(context, key)? else { return Ok(false) };
         key.extend_from_slice(&subscription.primary_key);
@@ -85,7 +85,7 @@ impl<K: Clone + 'static, L, W: Clone + 'static> Right<K, L, W> {
         }
         let stays = matches!(subscription.instruction, Instruction::Respond | Instruction::RespondIfFound);
         let value = stays.then(|| Box::new(subscription.clone()) as Box<dyn Any>);
-        context.put(self.subscriptions, &key, (value, time), Headers::default()).map(|()| true)
+        context.put(self.subscriptions, &key, (value, time), headers.clone()).map(|()| true)
     }
 
     /// How the keys of a row's subscriptions begin. `None`: the record is skipped.
