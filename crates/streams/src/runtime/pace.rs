@@ -8,6 +8,9 @@ const RECORDS_MAX: usize = 32;
 const SLOW: Duration = Duration::from_millis(2);
 /// Number of commits after a rollback until calls grow again, so that the same slow records cannot cause the next one.
 const CAREFUL_COMMITS: u32 = 100;
+/// Number of commits without a wait after a record has outlasted its transaction. A transaction begins when a round's
+/// results are sent, so none is open when that record is processed again.
+const HURRIED_COMMITS: u32 = 1000;
 
 #[derive(Debug)]
 pub struct Pace {
@@ -18,6 +21,7 @@ pub struct Pace {
     /// The longest call since the last commit.
     longest: Duration,
     careful_commits: u32,
+    hurried_commits: u32,
 }
 
 /// What a thread has not committed.
@@ -37,6 +41,7 @@ impl Pace {
             records: 1,
             longest: Duration::ZERO,
             careful_commits: 0,
+            hurried_commits: 0,
         }
     }
 
@@ -53,7 +58,7 @@ impl Pace {
 
     /// The time until the next commit. Half of the transaction's timeout is left for the commit itself.
     pub fn until_commit(&self, uncommitted: Uncommitted) -> Duration {
-        if uncommitted.bytes > 0 && uncommitted.bytes >= self.bytes_max {
+        if self.hurried_commits > 0 || uncommitted.bytes >= self.bytes_max.max(1) {
             return Duration::ZERO;
         }
         let regular = self.interval.saturating_sub(uncommitted.since_commit);
@@ -64,10 +69,14 @@ impl Pace {
     pub fn committed(&mut self) {
         self.longest = Duration::ZERO;
         self.careful_commits = self.careful_commits.saturating_sub(1);
+        self.hurried_commits = self.hurried_commits.saturating_sub(1);
     }
 
     pub fn rolled_back(&mut self) {
         (self.records, self.careful_commits) = (1, CAREFUL_COMMITS);
+        if self.longest >= self.transaction_timeout / 2 {
+            self.hurried_commits = HURRIED_COMMITS;
+        }
     }
 }
 
@@ -94,6 +103,19 @@ mod tests {
         assert_eq!(pace.until_commit(open), Duration::ZERO);
         pace.committed();
         assert_eq!(pace.until_commit(open), 3 * SECOND);
+    }
+
+    #[test]
+    fn each_round_is_committed_after_a_record_has_outlasted_its_transaction() {
+        let mut pace = Pace::new(SECOND, 10 * SECOND, 1000);
+        pace.rolled_back();
+        assert_eq!(pace.until_commit(Uncommitted::default()), SECOND);
+        pace.called(11 * SECOND);
+        pace.rolled_back();
+        pace.committed();
+        assert_eq!(pace.until_commit(Uncommitted::default()), Duration::ZERO);
+        (1..HURRIED_COMMITS).for_each(|_| pace.committed());
+        assert_eq!(pace.until_commit(Uncommitted::default()), SECOND);
     }
 
     #[test]

@@ -146,3 +146,33 @@ impl fmt::Debug for Streams {
         formatter.debug_struct("Streams").field("application_id", id).field("phase", &self.phase()).finish()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::data::Topic;
+    use crate::dsl::builder::Builder;
+
+    /// It compiles only if programs can spawn the future.
+    fn run(config: &Config) -> impl Future<Output = Result<()>> + Send {
+        let app = Builder::new();
+        app.stream(&Topic::<String, String>::new("input")).to(&Topic::new("output"));
+        let starting = Streams::start(app.build().unwrap(), config);
+        async move {
+            let streams = starting.await?;
+            streams.running().await;
+            streams.run_until(std::future::ready(())).await
+        }
+    }
+
+    #[tokio::test]
+    async fn a_state_directory_that_is_in_use_is_refused_before_any_request() {
+        let root = tempfile::tempdir().unwrap();
+        let options = StateOptions { directory: root.path().join("app"), memory_bytes: 1 << 20 };
+        let _other = State::open(&options).unwrap();
+        let config = Config::new("unused.invalid:9092").set("application.id", "app");
+        let error = run(&config.set("state.dir", root.path().to_str().unwrap())).await.unwrap_err();
+        assert_eq!(error.kind(), ErrorKind::State);
+        assert!(error.to_string().contains("state.dir"), "{error}");
+    }
+}

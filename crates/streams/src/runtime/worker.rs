@@ -140,7 +140,13 @@ impl Worker {
                         format!("another process runs this application, and group.protocol is none: {cause}");
                     return Err(Error::new(ErrorKind::Cluster, text));
                 }
-                Err(Interruption::Retry(cause) | Interruption::Fenced(cause)) => self.recover(&cause).await,
+                Err(Interruption::Fenced(cause)) => {
+                    self.recover(&format!(
+                        "{cause}; the transaction may have exceeded transaction.timeout.ms"
+                    ))
+                    .await;
+                }
+                Err(Interruption::Retry(cause)) => self.recover(&cause).await,
                 Err(Interruption::Stop(error)) => return Err(error),
             }
         }
