@@ -1,0 +1,44 @@
+"""Runs the scenarios that are named, or all; see README.md."""
+import argparse
+import pathlib
+from functools import partial
+
+import failures
+import messages
+import state
+import turns
+from nodes import KAFKA
+from parts import Part, run_parts
+from wait import PATIENCE
+
+SCENARIOS: dict[str, Part] = {
+    "java": partial(turns.uninterrupted, is_java=True),
+    "rust": partial(turns.uninterrupted, is_java=False),
+    "handover": turns.handover,
+    "handover-killed": partial(turns.handover, is_killed=True),
+    "handover-classic": partial(turns.handover, is_classic=True),
+    "handover-kafka": partial(turns.handover, broker=KAFKA, is_killed=True),
+    "handover-kafka-classic": partial(turns.handover, broker=KAFKA, is_classic=True, is_killed=True),
+    "kills": failures.kills,
+    "pauses": failures.pauses,
+    "brokers": failures.brokers,
+    "at-least-once": failures.at_least_once,
+    "alone": failures.alone,
+    "standby": state.standby,
+    "tail": state.tail,
+    "queries": state.queries,
+    "idle": state.idle,
+    "start": messages.start,
+    "bad-record": messages.bad_record,
+}
+
+if __name__ == "__main__":
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("parts", nargs="*", metavar="SCENARIO", help=", ".join(SCENARIOS))
+    parser.add_argument("--seed", type=int, default=1, help="selects the input and the failures (default: 1)")
+    parser.add_argument("--keep", type=pathlib.Path, help="a folder for the logs and data of scenarios that fail")
+    parser.add_argument("--patience", type=float, default=PATIENCE, help="maximum number of seconds for one step")
+    options = parser.parse_args()
+    if unknown := [name for name in options.parts if name not in SCENARIOS]:
+        parser.error(f"no scenario is called {', '.join(unknown)}")
+    run_parts("handover", SCENARIOS, list(SCENARIOS), options)
