@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use klamm_base::SortedMap;
 use klamm_base::rng::{Rng, SeededRng};
-use klamm_streams_task::context::Counts;
 use klamm_streams_task::metadata::Metadata;
 use klamm_streams_task::plan::{StoreId, StoreLog, TopicId};
 use klamm_streams_task::storage::MemoryStorage;
@@ -13,6 +12,7 @@ use klamm_streams_task::{Application, Fault, Outbox, Restorer, Storage, Task};
 
 use super::log::{Log, Sent};
 use crate::query::{Partition, Partitions};
+use crate::runtime::RecordCounts;
 
 /// A point in a commit at which [`TestDriver::crash_in_commit`](crate::TestDriver::crash_in_commit) ends the instance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,7 +49,7 @@ pub struct Instance {
     pub storages: Storages,
     tasks: Vec<Running>,
     /// The totals of the tasks that have crashed.
-    earlier: Counts,
+    earlier: RecordCounts,
     outbox: Outbox,
     /// The records of the open transaction, or `None` for at least once.
     transaction: Option<Vec<Sent>>,
@@ -73,7 +73,7 @@ impl Instance {
             log,
             storages: SortedMap::default(),
             tasks: Vec::new(),
-            earlier: Counts::default(),
+            earlier: RecordCounts::default(),
             outbox: Outbox::default(),
             transaction: is_exactly_once.then(Vec::new),
             now_ms,
@@ -93,14 +93,10 @@ impl Instance {
         self.tasks.iter().map(|running| &running.task)
     }
 
-    pub fn counts(&self) -> Counts {
-        self.tasks().map(Task::counts).fold(self.earlier, |sum, task| Counts {
-            processed: sum.processed + task.processed,
-            null: sum.null + task.null,
-            late: sum.late + task.late,
-            skipped: sum.skipped + task.skipped,
-            dead_letters: sum.dead_letters + task.dead_letters,
-        })
+    pub fn counts(&self) -> RecordCounts {
+        let mut sum = self.earlier;
+        self.tasks().for_each(|task| sum.add(RecordCounts::of(task.counts())));
+        sum
     }
 
     /// The storages themselves stay, because readers have them.

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use klamm_streams_task::context::Counts;
 use klamm_streams_task::{DataFault, Headers, InputRecord};
 
 use super::handle::TestDriver;
@@ -14,6 +13,7 @@ use crate::data::codec::Field;
 use crate::data::{Data, Record, Store, Topic};
 use crate::error::Result;
 use crate::query::Reader;
+use crate::runtime::RecordCounts;
 
 /// Results. Topics can also be read after the application has stopped. Internal ones begin with `test-`.
 impl TestDriver {
@@ -86,7 +86,7 @@ impl TestDriver {
     }
 
     /// The numbers of processed, dropped and skipped records. One that is processed again after a crash counts again.
-    pub fn counts(&self) -> Counts {
+    pub fn counts(&self) -> RecordCounts {
         self.instance.as_ref().map(Instance::counts).unwrap_or_default()
     }
 }

@@ -50,11 +50,11 @@ pub struct RecordCounts {
 }
 
 impl RecordCounts {
-    pub(super) fn of(Counts { processed, null, late, skipped, dead_letters }: Counts) -> RecordCounts {
+    pub(crate) fn of(Counts { processed, null, late, skipped, dead_letters }: Counts) -> RecordCounts {
         RecordCounts { processed, null, late, skipped, dead_letters }
     }
 
-    pub(super) fn add(&mut self, other: RecordCounts) {
+    pub(crate) fn add(&mut self, other: RecordCounts) {
         self.processed += other.processed;
         self.null += other.null;
         self.late += other.late;

@@ -51,7 +51,7 @@ impl Case {
         Case { adjust: Box::new(adjust), ..self }
     }
 
-    /// As `adjust` and after it, only in the replay with crashes.
+    /// As `adjust` and after it, only in the replays with crashes.
     pub fn adjust_with_crashes(self, adjust: impl Fn(&mut Vec<Line>) + 'static) -> Case {
         Case { adjust_with_crashes: Box::new(adjust), ..self }
     }

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use klamm_base::rng::{Rng, SeededRng};
-use klamm_streams::{Result, TestDriver, Topology};
+use klamm_streams::{CommitStep, Result, TestDriver, Topology};
 
 use super::case::Case;
 use super::line::Line;
@@ -44,28 +44,40 @@ fn compare(case: &Case, recording: &Recording) -> Option<String> {
         return Some(format!("its shape differs\n{}{topology}", side_by_side(&java, &rust)));
     }
     // A difference without crashes is easier to understand.
-    [false, true].into_iter().filter(|has_crashes| !has_crashes || case.survives_crashes).find_map(
-        |has_crashes| {
-            let mut differences = Vec::new();
-            for scenario in &recording.scenarios {
-                for &is_cached in
-                    scenario.caches.iter().filter(|is_cached| !**is_cached || case.compares_cached)
-                {
-                    differences
-                        .extend(Replay { case, scenario, is_cached, has_crashes }.run(&topology).err());
-                }
+    let all = [Crashes::None, Crashes::BetweenSteps, Crashes::InCommits];
+    all.into_iter().take(if case.survives_crashes { all.len() } else { 1 }).find_map(|crashes| {
+        let mut differences = Vec::new();
+        for scenario in &recording.scenarios {
+            for &is_cached in scenario.caches.iter().filter(|is_cached| !**is_cached || case.compares_cached)
+            {
+                differences.extend(Replay { case, scenario, is_cached, crashes }.run(&topology).err());
             }
-            let (_, shortest) = differences.iter().min_by_key(|(steps, _)| *steps)?;
-            Some(format!("{} replays differ; the shortest is {shortest}", differences.len()))
-        },
-    )
+        }
+        let (_, shortest) = differences.iter().min_by_key(|(steps, _)| *steps)?;
+        Some(format!("{} replays differ; the shortest is {shortest}", differences.len()))
+    })
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Crashes {
+    None,
+    /// Stores are restored from their whole changelogs.
+    BetweenSteps,
+    /// Stores keep their local state, and records are processed again.
+    InCommits,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Crash {
+    Before,
+    InCommit(CommitStep),
 }
 
 struct Replay<'a> {
     case: &'a Case,
     scenario: &'a Scenario,
     is_cached: bool,
-    has_crashes: bool,
+    crashes: Crashes,
 }
 
 impl Replay<'_> {
@@ -77,9 +89,16 @@ impl Replay<'_> {
         let cache = if self.is_cached { "cached" } else { "uncached" };
         let (mut account, mut rng) = (format!("scenario {seed} {stores} {cache}\n"), SeededRng::new(*seed));
         for (index, step) in steps.iter().enumerate() {
-            let crashes = self.has_crashes && index > 0 && rng.below(1 + seed % 4) == 0;
-            account += &format!("{}  {}\n", if crashes { "  crash\n" } else { "" }, step.action);
-            let outcome = perform(&mut driver, &step.action, crashes).map_err(|error| error.to_string());
+            let crashes = self.crashes != Crashes::None && index > 0 && rng.below(1 + seed % 4) == 0;
+            let crash = crashes.then(|| match self.crashes {
+                Crashes::InCommits => {
+                    Crash::InCommit([CommitStep::Sent, CommitStep::Committed][rng.below(2) as usize])
+                }
+                _ => Crash::Before,
+            });
+            account.extend(crash.map(|crash| format!("  crash: {crash:?}\n")));
+            account += &format!("  {}\n", step.action);
+            let outcome = perform(&mut driver, &step.action, crash).map_err(|error| error.to_string());
             if step.outcome.is_err() && outcome.is_err() {
                 return Ok(());
             }
@@ -97,8 +116,8 @@ impl Replay<'_> {
         // Java does not count the null keys that it drops before a repartition topic.
         let uncounted = if topology.to_string().contains("-repartition") { counts.null } else { 0 };
         let rust = counts.null + counts.late + counts.skipped;
-        match *dropped {
-            Some(java) if self.case.compares_drops && !(rust - uncounted..=rust).contains(&java) => {
+        match dropped.filter(|_| self.case.compares_drops && self.crashes != Crashes::InCommits) {
+            Some(java) if !(rust - uncounted..=rust).contains(&java) => {
                 Err((steps.len(), format!("{account}Java has dropped {java} records; Rust has {counts:?}\n")))
             }
             _ => Ok(()),
@@ -112,7 +131,7 @@ impl Replay<'_> {
             Err(error) => return vec![format!("stops: {error}")],
         };
         (self.case.adjust)(&mut lines);
-        if self.has_crashes {
+        if self.crashes != Crashes::None {
             (self.case.adjust_with_crashes)(&mut lines);
         }
         lines.sort_by_key(|line| (line.topic.clone(), line.is_changelog().then(|| line.key.clone())));
@@ -120,9 +139,11 @@ impl Replay<'_> {
     }
 }
 
-fn perform(driver: &mut TestDriver, action: &Action, crashes: bool) -> Result<Vec<Line>> {
-    if crashes {
-        driver.crash_and_restore()?;
+fn perform(driver: &mut TestDriver, action: &Action, crash: Option<Crash>) -> Result<Vec<Line>> {
+    match crash {
+        Some(Crash::InCommit(step)) => driver.crash_in_commit(step)?,
+        Some(Crash::Before) => driver.crash_and_restore()?,
+        None => {}
     }
     match action {
         Action::Send(line) => driver.send_bytes(&line.topic, line.record())?,
