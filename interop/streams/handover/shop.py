@@ -7,7 +7,7 @@ import time
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any, TypeVar
 
-from confluent_kafka import ConsumerGroupTopicPartitions, KafkaException, Producer
+from confluent_kafka import KafkaException, Producer
 from confluent_kafka.admin import AdminClient, NewTopic
 
 import applications
@@ -60,7 +60,9 @@ class Shop:
         """Processes with the same name have the same state directory."""
         common: Settings = {
             "application.id": APPLICATION, "bootstrap.servers": self.cluster.bootstrap, "group.protocol": "streams",
-            "state.dir": self.home / f"state-{name}", "processing.guarantee": "exactly_once_v2", "commit.interval.ms": 100}
+            "state.dir": self.home / f"state-{name}", "processing.guarantee": "exactly_once_v2",
+            # Java processes fewer records in each step after a commit, and so hardly advances on a busy machine.
+            "commit.interval.ms": 500 if program is JAVA else 100}
         settings = common | (settings or {})
         if settings["processing.guarantee"] == "exactly_once_v2" and program is not JAVA:
             settings.setdefault("transaction.timeout.ms", TRANSACTION_MS)
@@ -107,8 +109,13 @@ class Shop:
         time.sleep(self.chance.uniform(0, 0.15))
 
     def committed(self) -> dict[tuple[str, int], int]:
-        answer = self.admin.list_consumer_group_offsets([ConsumerGroupTopicPartitions(APPLICATION)], request_timeout=5)
-        return {(each.topic, each.partition): each.offset for each in answer[APPLICATION].result().topic_partitions}
+        """Asks each broker, and only the coordinator has offsets."""
+        offsets: dict[tuple[str, int], int] = {}
+        for broker in (broker for broker in self.cluster.brokers.values() if broker.is_running()):
+            with Connection(broker.bootstrap) as connection:
+                for topic in connection.ask("OffsetFetch", 7, group_id=APPLICATION, topics=None).topics:
+                    offsets |= {(topic.name, each.partition_index): each.committed_offset for each in topic.partitions}
+        return offsets
 
     def wait_for_commit(self, ends: dict[tuple[str, int], int] | None = None) -> None:
         def is_committed() -> bool:
@@ -146,7 +153,7 @@ class Shop:
         self.wait_for_commit()
         expected = model.expected(self.records)
         logs = {topic for topic in self.admin.list_topics(timeout=PATIENCE).topics if topic.endswith("-changelog")}
-        assert logs == expected.keys() - OUTPUTS, f"other changelogs than expected: {logs ^ (expected.keys() - OUTPUTS)}"
+        assert not (others := logs ^ (expected.keys() - OUTPUTS)), f"other changelogs than expected: {others}"
         with self.reader(expected) as reader:
             try:
                 self.wait_for("the results are complete", lambda: not compare(reader.read(), expected))
@@ -180,7 +187,8 @@ def opened(cluster: Cluster, options: argparse.Namespace, without: str = "") -> 
             yield shop
         except Exception:
             for instance in shop.instances:
-                print(f"--- {instance.log_file.name}\n{instance.log()[-2000:]}")
+                lines = [line for line in instance.log().splitlines() if not line.startswith("answer: ")]
+                print(f"--- {instance.log_file.name}", *lines[-20:], sep="\n")
             raise
         finally:
             for instance in shop.instances:

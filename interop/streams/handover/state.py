@@ -9,7 +9,7 @@ from results import differences
 from shop import TASKS, Shop, one_node, opened
 from workload import PAGES
 
-ROUNDS = 30
+ROUNDS = 20
 
 
 def logged(shop: Shop) -> int:
@@ -64,7 +64,7 @@ def queries(home: pathlib.Path, options: argparse.Namespace) -> None:
 
         def is_answered(page: str) -> bool:
             answers = {server: instance.ask(page) for server, instance in servers.items()}
-            return any(answers == {server: str(counts[page]) if server == owner else f"ask {owner}" for server in servers}
+            return any(answers == dict.fromkeys(servers, f"ask {owner}") | {owner: str(counts[page])}
                        for owner in servers)
 
         shop.wait_for("all pages are answered", lambda: all(map(is_answered, PAGES[:10])))

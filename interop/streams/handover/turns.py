@@ -21,8 +21,9 @@ def handover(home: pathlib.Path, options: argparse.Namespace, broker: Program = 
              is_killed: bool = False) -> None:
     """Each process has a new state directory, and inherits open windows of every kind."""
     java = CLASSIC if is_classic else {}
+    threads: Settings = {"num.stream.threads": 2}
     with opened(one_node(home, program=broker), options) as shop:
-        for name, program, settings in (("java", JAVA, java), ("rust", rust(), {"num.stream.threads": 2})):
+        for name, program, settings in (("java", JAVA, java), ("rust", rust(), threads)):
             instance = shop.start(program, name, settings)
             shop.feed(6)
             kind = "classic" if settings is CLASSIC else "streams"
