@@ -10,7 +10,7 @@ use klamm_base::lock::Mutex;
 use klamm_streams_task::storage::{Batch, Checkpoint, KEY_BYTES_MAX};
 
 use super::compactor::Compactor;
-use super::engine::{DAMAGE_MARKER, Engine, Trouble};
+use super::engine::{Engine, Trouble, known_damage};
 use super::filter::Rules;
 use super::format::{self, HEADER_KEY, Header, Record};
 use crate::directory::Directory;
@@ -161,7 +161,7 @@ fn last_changes(batch: &Batch) -> Vec<Change<'_>> {
 }
 
 fn load(directory: &Arc<Directory>, cache_bytes: usize) -> Result<(Engine, Catalog), Trouble> {
-    if let Ok(damage) = std::fs::read_to_string(directory.stores().join(DAMAGE_MARKER)) {
+    if let Some(damage) = known_damage(&directory.stores()) {
         return Err(Trouble::Damage(damage));
     }
     let load = || {

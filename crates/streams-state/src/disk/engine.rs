@@ -1,6 +1,7 @@
 //! fjall with its options, and what its errors mean.
 
 use std::io::{self, ErrorKind};
+use std::path::Path;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use std::{fs, thread};
@@ -14,7 +15,7 @@ use super::filter::Filters;
 use crate::directory::Directory;
 
 /// A file in the database's folder. fjall checks a block only when it reads it, so a start would not find the damage.
-pub const DAMAGE_MARKER: &str = "damaged";
+const DAMAGE_MARKER: &str = "damaged";
 
 const OPEN_FILES_MAX: usize = 256;
 
@@ -73,6 +74,20 @@ impl Engine {
         };
         self.directory.error(&cause)
     }
+}
+
+/// Damage that must be found before fjall opens the folder.
+pub fn known_damage(stores: &Path) -> Option<String> {
+    if let Ok(damage) = fs::read_to_string(stores.join(DAMAGE_MARKER)) {
+        return Some(damage);
+    }
+    // fjall would abort the process.
+    let is_stray = |entry: &fs::DirEntry| {
+        entry.file_type().is_ok_and(|it| !it.is_file())
+            && entry.file_name().to_string_lossy().parse::<u64>().is_err()
+    };
+    let stray = fs::read_dir(stores.join("keyspaces")).ok()?.flatten().find(is_stray)?;
+    Some(format!("{} does not belong to it", stray.path().display()))
 }
 
 /// fjall stores these with the keyspace, so none of them may depend on a setting.

@@ -1,0 +1,130 @@
+//! What only storages on disk have: long keys, moves to memory, disk space, and snapshots during writes.
+
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+use std::{fs, thread};
+
+use klamm_base::rng::{Rng, SeededRng};
+use klamm_streams_task::storage::{Batch, Checkpoint, KEY_BYTES_MAX, Storage};
+
+use crate::common::{all, assert_empty, at, batch, open, put};
+
+/// Writes 10 KB that do not compress, with increasing keys. Each value begins with `number` as its time.
+pub fn append(storage: &dyn Storage, number: i64, expired_before: Option<i64>) {
+    let (mut batch, mut rng) = (Batch::default(), SeededRng::new(number as u64));
+    for index in 0..10 {
+        let noise: Vec<u8> = (0..125).flat_map(|_| rng.next_u64().to_be_bytes()).collect();
+        batch.put(&(number * 10 + index).to_be_bytes(), &[&number.to_be_bytes(), &noise]);
+    }
+    storage.write(&batch, &Checkpoint { expired_before, ..at(number) }).unwrap();
+}
+
+pub fn tables(directory: &Path) -> Vec<PathBuf> {
+    let keyspaces = fs::read_dir(directory.join("klamm/stores/keyspaces")).unwrap();
+    // Keyspace 0 is fjall's own.
+    let ours = keyspaces.map(|entry| entry.unwrap().path()).find(|path| !path.ends_with("0")).unwrap();
+    fs::read_dir(ours.join("tables")).unwrap().map(|entry| entry.unwrap().path()).collect()
+}
+
+/// Compactions run in the background, and fjall deletes a table only after later writes.
+fn write_until_tables_are_below(bytes: u64, directory: &Path, other: &dyn Storage) {
+    let start = Instant::now();
+    let size = || tables(directory).iter().filter_map(|it| Some(it.metadata().ok()?.len())).sum::<u64>();
+    while size() >= bytes {
+        assert!(start.elapsed() < Duration::from_secs(120), "the tables have {} bytes", size());
+        put(other, b"k", &[0; 30_000], 0);
+    }
+}
+
+#[test]
+fn a_long_key_fails_the_whole_write() {
+    let folder = tempfile::tempdir().unwrap();
+    let state = open(folder.path());
+    let (storage, longest) = (state.storage("a", 0, false).unwrap(), vec![7; KEY_BYTES_MAX]);
+    let mut refused = batch(b"k", b"v");
+    refused.delete(&[7; KEY_BYTES_MAX + 1]);
+    assert!(storage.write(&refused, &at(1)).is_err());
+    assert_empty(&*storage);
+
+    // Enough of them to reach tables, whose indexes and descriptions contain keys too.
+    let keys: Vec<Vec<u8>> = (0..20).map(|last| [&longest[1..], &[last]].concat()).collect();
+    keys.iter().for_each(|key| put(&*storage, key, b"", 1));
+    drop(state);
+    let state = open(folder.path());
+    let storage = state.storage("a", 0, false).unwrap();
+    assert!(all(&*storage).iter().map(|entry| &entry.0).eq(&keys));
+    assert!(storage.get(&longest).unwrap().is_some());
+    assert!(storage.get(&[7; KEY_BYTES_MAX + 1]).unwrap().is_none());
+}
+
+#[test]
+fn a_store_that_was_in_memory_meanwhile_is_empty() {
+    let folder = tempfile::tempdir().unwrap();
+    put(&*open(folder.path()).storage("a", 0, false).unwrap(), b"k", b"disk", 1);
+    assert_empty(&*open(folder.path()).storage("a", 0, true).unwrap());
+
+    let state = open(folder.path());
+    for in_memory in [false, true, false, true] {
+        let storage = state.storage("a", 0, in_memory).unwrap();
+        assert_empty(&*storage);
+        put(&*storage, b"k", b"v", 2);
+        assert_eq!(state.local().unwrap().len(), 1);
+    }
+}
+
+#[test]
+fn a_removed_store_frees_its_space_and_no_other() {
+    let folder = tempfile::tempdir().unwrap();
+    let state = open(folder.path());
+    let [before, removed, after, other] = [0, 1, 2, 3].map(|it| state.storage("a", it, false).unwrap());
+    for storage in [&before, &removed, &after] {
+        append(&**storage, 0, None);
+    }
+    (1..300).for_each(|number| append(&*removed, number, None));
+    state.remove("a", 1).unwrap();
+    write_until_tables_are_below(1_000_000, folder.path(), &*other);
+    assert_eq!((all(&*before).len(), all(&*after).len()), (10, 10));
+}
+
+#[test]
+fn expired_entries_free_their_space_although_keys_increase() {
+    let folder = tempfile::tempdir().unwrap();
+    for run in 0..4 {
+        let state = open(folder.path());
+        let storage = state.storage("windows", 0, false).unwrap();
+        (run * 200..run * 200 + 200).for_each(|number| append(&*storage, number, Some(number - 49)));
+    }
+    let state = open(folder.path());
+    write_until_tables_are_below(3_000_000, folder.path(), &*state.storage("other", 0, false).unwrap());
+    let entries = all(&*state.storage("windows", 0, false).unwrap());
+    let live = entries.iter().map(|entry| i64::from_be_bytes(entry.0[..].try_into().unwrap()));
+    assert!(live.filter(|&key| key >= 7500).eq(7500..8000));
+}
+
+#[test]
+fn a_snapshot_has_whole_writes_with_their_checkpoint() {
+    let folder = tempfile::tempdir().unwrap();
+    let (state, is_done) = (open(folder.path()), AtomicBool::new(false));
+    let storage = state.storage("a", 0, false).unwrap();
+    let write = |position: i64| {
+        let mut batch = Batch::default();
+        (0..50).for_each(|key| batch.put(&[key], &[&position.to_be_bytes()]));
+        storage.write(&batch, &at(position))
+    };
+    write(0).unwrap();
+    thread::scope(|scope| {
+        let writer = scope.spawn(|| {
+            let written = (1..300).try_for_each(write);
+            is_done.store(true, Ordering::Relaxed);
+            written
+        });
+        while !is_done.load(Ordering::Relaxed) {
+            storage.snapshot(&mut |view| {
+                let position = view.checkpoint().unwrap().unwrap().position.to_be_bytes();
+                assert_eq!(all(view).iter().filter(|entry| entry.1 == position).count(), 50);
+            });
+        }
+        writer.join().unwrap().unwrap();
+    });
+}
