@@ -68,7 +68,15 @@ impl Context {
         Fault::Record(Box::new(self.describe(Stage::Processing, cause)))
     }
 
-    pub(crate) fn describe(&self, stage: Stage, cause: BoxError) -> BadRecord {
+    /// Names the input record whose change of a store cannot be logged. Later work has seen the change, so it is not skipped.
+    pub(crate) fn unlogged(&self, fault: Fault) -> Fault {
+        match fault {
+            Fault::Store { .. } => Fault::Record(Box::new(self.describe(Stage::Production, fault.into()))),
+            other => other,
+        }
+    }
+
+    fn describe(&self, stage: Stage, cause: BoxError) -> BadRecord {
         let place = self.input().map(|(topic, partition, _)| (topic.clone(), partition));
         let record = self.input().map(|(_, _, record)| record.clone()).unwrap_or_default();
         BadRecord { stage, place, record, cause }

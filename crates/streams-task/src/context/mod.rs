@@ -163,7 +163,8 @@ impl Context {
             }
             store.horizon = expiry.horizon(*latest);
         }
-        store.set(place, value, (self.cause.clone(), headers), &mut self.outbox)
+        let logged = store.set(place, value, (self.cause.clone(), headers), &mut self.outbox);
+        logged.map_err(|fault| self.unlogged(fault))
     }
 
     /// Reads a global table.

@@ -1,7 +1,7 @@
 //! The two steps of a task's commit: before the offsets are committed, and after.
 
 use super::Task;
-use crate::fault::{Fault, Stage};
+use crate::fault::Fault;
 use crate::metadata::{Metadata, NO_TIME};
 use crate::outbox::Outbox;
 use crate::plan::{StoreId, StoreLog, TopicId};
@@ -68,12 +68,7 @@ impl Task {
         }
         for place in places {
             context.cause = opened.cause(place);
-            opened.log(place, &mut context.outbox).map_err(|fault| match fault {
-                Fault::Store { .. } => {
-                    Fault::Record(Box::new(context.describe(Stage::Production, fault.into())))
-                }
-                other => other,
-            })?;
+            opened.log(place, &mut context.outbox).map_err(|fault| context.unlogged(fault))?;
         }
         context.stores[store.0] = Some(opened);
         Ok(())

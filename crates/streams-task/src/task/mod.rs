@@ -124,8 +124,10 @@ impl Task {
     /// The time of the clock at which a timer is due, or a wait for an input ends.
     pub fn next_due_ms(&self) -> Option<i64> {
         let has_records = self.inputs.iter().any(|input| !input.records.is_empty());
-        let waits_until =
-            self.inputs.iter().filter_map(|input| input.waits_until).max().filter(|_| has_records);
+        // An input with a lag is awaited until its records arrive, so the deadlines of the others do not count.
+        let mut empty = self.inputs.iter().filter(|input| input.records.is_empty());
+        let waits_until = empty.try_fold(None, |latest, input| Some(latest.max(Some(input.waits_until?))));
+        let waits_until = waits_until.flatten().filter(|_| has_records);
         waits_until.into_iter().chain(self.context.timers.next_due(Clock::Wall)).min()
     }
 
@@ -250,7 +252,10 @@ impl Task {
             let prepared = catch_unwind(AssertUnwindSafe(prepare)).unwrap_or(None);
             (prepared.as_ref().map_or(record.timestamp_ms, |(_, time)| *time), prepared)
         });
-        Some((*time, input.head_since))
+        // A bad record must not hold back the ones behind it, while the other inputs move the stream time.
+        let ahead_ms = time.saturating_sub(self.context.now_ms);
+        let is_ahead = self.context.application.options.ahead_ms_max.is_some_and(|max| ahead_ms > max);
+        Some((if is_ahead { i64::MIN } else { *time }, input.head_since))
     }
 
     fn process_first(&mut self, index: usize) -> Result<(), Fault> {

@@ -19,7 +19,8 @@ pub trait Operator: Send + Sync {
         Ok(())
     }
 
-    /// A source decodes a record here if its time is not its timestamp. Errors are left to [`Operator::read`].
+    /// A source decodes a record here if its time is not its timestamp. Errors are left to [`Operator::read`], and have
+    /// the time `i64::MIN`: as in Java, a bad record is handled as soon as it is the first of its partition.
     fn prepare(&self, _topic: &str, _: &InputRecord) -> Option<Prepared> {
         None
     }

@@ -58,8 +58,8 @@ struct Source<K, V> {
 impl<K: Clone + 'static, V: Clone + 'static> Operator for Source<K, V> {
     fn prepare(&self, topic: &str, record: &InputRecord) -> Option<Prepared> {
         self.reading.time.as_ref()?;
-        let record = self.reading.decode(topic, record).ok()?;
-        let time = record.timestamp_ms;
+        let record = self.reading.decode(topic, record);
+        let time = record.as_ref().map_or(i64::MIN, |record| record.timestamp_ms);
         Some((Box::new(record), time))
     }
 
@@ -79,7 +79,7 @@ impl<K: Clone + 'static, V: Clone + 'static> Operator for Source<K, V> {
             return Ok(());
         }
         let record = match prepared {
-            Some((record, _)) => Ok(*typed_box(record)),
+            Some((record, _)) => *typed_box(record),
             None => self.reading.decode(context.input().map_or("", |(topic, _, _)| topic), input),
         };
         match record {

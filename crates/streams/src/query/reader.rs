@@ -119,8 +119,9 @@ impl<K: Data, V: Data> Reader<K, V> {
     pub fn get(&self, key: &K) -> Result<Answer<Option<V>>, QueryError> {
         let (placed, local) = (self.encode(&self.placed, key)?, self.encode(&self.store.keys, key)?);
         self.in_partition_of(&placed[..placed.len() - self.placed.suffix()], |snapshot| {
-            let mut found = self.scan(snapshot, (Bound::Included(&local), Bound::Included(&local)), 1)?;
-            Ok(found.pop().map(|(_, value)| value))
+            let name = &self.application.store(self.store.id).name;
+            let stored = snapshot.view.get(&local).map_err(|cause| Fault::of_store(name, cause))?;
+            stored.filter(|stored| snapshot.is_live(stored)).map(|it| self.decode(&local, &it)).transpose()
         })
     }
 
@@ -164,12 +165,11 @@ impl<K: Data, V: Data> Reader<K, V> {
             found.len() < limit
         });
         scanned.map_err(|cause| Fault::of_store(&plan.name, cause))?;
-        let decoded = found.into_iter().map(|(key, value)| {
-            let (value, _) =
-                Keyed::<K, V>::unboxed(stored::decode(&self.application, self.store.id, &key, &value)?);
-            Ok((key, value))
-        });
-        decoded.collect()
+        found.into_iter().map(|(key, value)| self.decode(&key, &value).map(|value| (key, value))).collect()
+    }
+
+    fn decode(&self, key: &[u8], value: &Bytes) -> Result<V, Fault> {
+        Ok(Keyed::<K, V>::unboxed(stored::decode(&self.application, self.store.id, key, value)?).0)
     }
 
     /// Reads the partition in which a key with these bytes is.

@@ -9,7 +9,7 @@ use klamm_streams_task::context::{Clock, Timer};
 use klamm_streams_task::metadata::NO_TIME;
 use klamm_streams_task::plan::{NodeId, StoreLog};
 use klamm_streams_task::store::Scan;
-use klamm_streams_task::{self as task, Application, DataFault, Fault, Headers};
+use klamm_streams_task::{self as task, Application, DataFault, Fault, Headers, Stage};
 
 use crate::data::codec::{Field, typed_box};
 use crate::data::{Record, Store, millis};
@@ -46,10 +46,17 @@ pub struct Context<'a, K, V> {
 }
 
 impl<'a, K: Clone, V: Clone> Context<'a, K, V> {
-    /// Passes a record to the next operators, which process it before this call returns.
+    /// Passes a record to the next operators, which process it before this call returns. With a negative time it is not passed
+    /// on, and the current input record is a bad record.
     pub fn forward(&mut self, record: Record<K, V>) {
         // A fault stays in the call, and ends the task when the processor returns.
-        drop(self.call.attempt(|task| self.output.forward(task, record)));
+        drop(self.call.attempt(|task| match record.timestamp_ms {
+            0.. => self.output.forward(task, record),
+            time => {
+                let cause = format!("a processor has forwarded the time {time}, which is negative");
+                task.bad_record(Stage::Processing, DataFault::bad(cause))
+            }
+        }));
     }
 
     /// One of the stores that [`Stream::process`](crate::Stream::process) has named.

@@ -88,6 +88,10 @@ impl<K: Data, V: Data> AnyStore for Store<K, V> {
         }
         let mut draft = graph.draft();
         match Keyed::<K, V>::find(&draft.plan, self.name()).map(|store| store.id) {
+            Ok(store) if self.in_memory && !draft.plan.stores[store.0].in_memory => {
+                let name = self.name();
+                draft.problems.push(format!("store {name} is in memory for a processor, but on disk before"));
+            }
             Ok(store) => draft.use_stores(node, &[store]),
             Err(problem) => draft.problems.push(problem),
         }

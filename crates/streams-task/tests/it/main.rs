@@ -1,0 +1,7 @@
+//! Tasks with operators that the tests write themselves.
+
+mod common;
+mod inputs;
+mod metadata;
+mod restore;
+mod stores;
