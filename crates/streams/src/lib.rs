@@ -12,6 +12,8 @@ mod query;
 mod runtime;
 mod settings;
 
+#[cfg(any(feature = "avro", feature = "json-schema", feature = "protobuf"))]
+pub use klamm_client::registry;
 pub use klamm_client::{BoxError, Bytes, Config, Json, Standard};
 pub use klamm_streams_task::context::{Clock, Timer};
 pub use klamm_streams_task::{BadRecord, Headers, Reaction, Stage};

@@ -1,6 +1,6 @@
 //! Transactions, alone and with the positions of a consumer.
 
-use klamm_client::{ErrorKind, KafkaProducer, ProducerRecord};
+use klamm_client::{CommittedOffset, ErrorKind, KafkaProducer, ProducerRecord, TopicPartition};
 
 use super::{Broker, Numbers, PROTOCOLS, take};
 
@@ -33,6 +33,22 @@ async fn an_aborted_copy_is_read_again() {
     }
     producer.close().await.expect("records of aborted transactions are no errors");
     super::patiently(async || broker.numbers("out").await.into_iter().eq(0..9).then_some(())).await;
+}
+
+#[tokio::test]
+async fn chosen_offsets_are_committed_in_place_of_the_positions() {
+    let broker = Broker::start();
+    broker.fill("in", 1, 9).await;
+    let (mut producer, mut consumer) =
+        (writer(&broker, "copy").await, Numbers::new(&broker.member("g", PROTOCOLS[2])).unwrap());
+    consumer.subscribe(["in"]).unwrap();
+    take(&mut consumer, 5).await;
+    let (partition, chosen) = (TopicPartition::new("in", 0), CommittedOffset::new(2, "three wait"));
+    producer.begin_transaction().unwrap();
+    let offsets = [(partition.clone(), chosen.clone())];
+    producer.send_chosen_offsets_to_transaction(&consumer, offsets).await.unwrap();
+    producer.commit_transaction().await.unwrap();
+    assert_eq!(consumer.committed().await.unwrap()[&partition], chosen);
 }
 
 #[tokio::test]

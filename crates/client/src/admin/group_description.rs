@@ -138,7 +138,7 @@ pub struct MemberDescription {
 }
 
 impl GroupState {
-    fn of(state: State) -> GroupState {
+    pub(super) fn of(state: State) -> GroupState {
         match state {
             State::Empty => GroupState::Empty,
             State::Stable => GroupState::Stable,

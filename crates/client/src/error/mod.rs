@@ -69,6 +69,8 @@ struct OfRegistry {
     code: Option<i32>,
     /// A lookup in the Schema Registry after which the call can be repeated.
     lookup: Option<Lookup>,
+    /// The key or value itself is unusable, so that an application may skip it.
+    is_of_record: bool,
     /// The key or value that has failed.
     doing: String,
 }

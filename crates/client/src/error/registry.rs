@@ -8,6 +8,7 @@ use std::time::Duration;
 
 #[cfg(feature = "registry")]
 use klamm_client_core::registry::{Cause, Miss, RegistryFault};
+use klamm_client_core::runtime::BoxFuture;
 
 use super::{BoxError, Error, ErrorKind, OfRegistry, Result};
 
@@ -25,16 +26,32 @@ impl Error {
 
     /// A serializer or deserializer has failed. An error of the registry keeps its kind, also inside a wrapper's error.
     pub(crate) fn of_serializer(kind: ErrorKind, doing: impl fmt::Display, cause: BoxError) -> Error {
-        let first: &(dyn std::error::Error + 'static) = &*cause;
-        let mut causes = std::iter::successors(Some(first), |cause| cause.source());
-        let inner =
-            causes.find_map(|cause| cause.downcast_ref::<Error>().filter(|it| it.0.registry.is_some()));
-        let (inner, mut error) = (inner.cloned(), Error::caused(kind, &doing, cause));
+        let (inner, mut error) = (Error::of_registry_in(&cause).cloned(), Error::caused(kind, &doing, cause));
         if let Some(Error(inner)) = inner {
             (error.0.kind, error.0.remedy) = (inner.kind, inner.remedy);
             error.0.registry = inner.registry.map(|it| OfRegistry { doing: doing.to_string(), ..it });
         }
         error
+    }
+
+    fn of_registry_in(cause: &BoxError) -> Option<&Error> {
+        let first: &(dyn std::error::Error + 'static) = &**cause;
+        let mut causes = std::iter::successors(Some(first), |cause| cause.source());
+        causes.find_map(|cause| cause.downcast_ref::<Error>().filter(|it| it.0.registry.is_some()))
+    }
+
+    /// For `klamm-streams`: the lookup after which a serializer that has returned this error can be called again.
+    #[doc(hidden)]
+    pub fn lookup_in(cause: &BoxError) -> Option<BoxFuture<'static, Result<()>>> {
+        Error::of_registry_in(cause)?.0.registry.as_ref()?.lookup.as_ref().map(|lookup| lookup())
+    }
+
+    /// For `klamm-streams`: whether the registry, a schema or a setting has caused a serializer's error, and not the data.
+    #[doc(hidden)]
+    pub fn is_of_registry(cause: &BoxError) -> bool {
+        Error::of_registry_in(cause)
+            .and_then(|error| error.0.registry.as_ref())
+            .is_some_and(|it| !it.is_of_record)
     }
 
     pub(crate) fn has_lookup(&self) -> bool {
@@ -92,7 +109,10 @@ impl Error {
         };
         let mut error = Error::new(kind, &fault);
         error.0.remedy = if fault.is_retriable() { super::Remedy::Retry } else { super::Remedy::None };
-        error.0.registry = Some(OfRegistry { code: fault.code, ..OfRegistry::default() });
+        // A serializer's own schema is missing for all records.
+        let is_of_record =
+            fault.cause == Cause::Data || (role == ErrorKind::Deserialization && fault.is_of_record());
+        error.0.registry = Some(OfRegistry { code: fault.code, is_of_record, ..OfRegistry::default() });
         error
     }
 

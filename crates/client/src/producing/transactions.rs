@@ -1,7 +1,9 @@
 //! The transactions of a producer.
 
+use klamm_client_core::TopicPartition;
+
 use super::producer::KafkaProducer;
-use crate::consuming::KafkaConsumer;
+use crate::consuming::{CommittedOffset, KafkaConsumer};
 use crate::error::{Error, Result};
 
 /// Transactions need the setting `transactional.id`, which must be the same after a restart and differ between instances.
@@ -62,6 +64,38 @@ impl<K: ?Sized, V: ?Sized> KafkaProducer<K, V> {
     /// ```
     pub async fn send_offsets_to_transaction<A, B>(&mut self, consumer: &KafkaConsumer<A, B>) -> Result<()> {
         let (offsets, group) = consumer.reader.transaction_offsets()?;
+        self.engine
+            .producer_mut()
+            .send_offsets_to_transaction(offsets, group)
+            .await
+            .map_err(Error::of_transaction)
+    }
+
+    /// As [`send_offsets_to_transaction`](KafkaProducer::send_offsets_to_transaction), with these offsets in place of the
+    /// consumer's positions. It is for programs that have not processed all records which the consumer has returned.
+    ///
+    /// # Errors
+    /// The consumer has lost its partitions, or a record has failed: see [`Error::requires_abort`].
+    ///
+    /// # Cancel safety
+    /// If the future is dropped, the offsets may belong to the transaction or not. The function can be called again.
+    ///
+    /// ```
+    /// # async fn example(producer: &mut klamm_client::KafkaProducer<str, str>,
+    /// #     consumer: &mut klamm_client::KafkaConsumer<String, String>) -> klamm_client::Result<()> {
+    /// let record = consumer.recv().await?;
+    /// let next = klamm_client::CommittedOffset::new(record.offset + 1, "batch 17");
+    /// producer.send_chosen_offsets_to_transaction(consumer, [(record.partition, next)]).await?;
+    /// # Ok(()) }
+    /// ```
+    pub async fn send_chosen_offsets_to_transaction<A, B>(
+        &mut self,
+        consumer: &KafkaConsumer<A, B>,
+        offsets: impl IntoIterator<Item = (TopicPartition, impl Into<CommittedOffset>)>,
+    ) -> Result<()> {
+        let (_, group) = consumer.reader.transaction_offsets()?;
+        let offsets =
+            offsets.into_iter().map(|(partition, offset)| (partition, offset.into().into_engine())).collect();
         self.engine
             .producer_mut()
             .send_offsets_to_transaction(offsets, group)

@@ -7,6 +7,7 @@ use klamm_streams_task::{Context, DataFault, Fault, InputRecord, Stage};
 
 use crate::data::Record;
 use crate::data::codec::{Codec, Field, typed_box};
+use crate::data::probe;
 use crate::graph::{Flow, Graph, Output};
 
 /// Returns the time of a record, or `None` for its timestamp.
@@ -32,6 +33,8 @@ impl<K: Clone + 'static, V: Clone + 'static> Reading<K, V> {
             let problem = format!("topic {name} is read twice; read it once, and clone the stream or table");
             draft.problems.push(problem);
         }
+        draft.probes.push((topic, probe::keys(self.keys.clone(), self.drops_null_keys)));
+        draft.probes.push((topic, probe::values(self.values.clone())));
         let flow = Flow::new(graph, draft.add_node("source", NodeKind::Source(topic), &[]));
         draft.set_operator(flow.node, Box::new(Source { reading: self, output: flow.output.clone() }));
         flow

@@ -13,6 +13,7 @@ use klamm_streams_task::plan::{
 use klamm_streams_task::task::Operator;
 
 use crate::data::codec::{Codec, Missing};
+use crate::data::probe::Probe;
 use crate::data::{Data, Formats, Store, Topic};
 
 /// Shared by a builder and its streams and tables.
@@ -24,6 +25,8 @@ pub struct Draft {
     pub plan: Plan,
     pub operators: Vec<Option<Box<dyn Operator>>>,
     pub formats: Formats,
+    /// What `Streams::check` does with samples of these topics.
+    pub probes: Vec<(TopicId, Probe)>,
     pub problems: Vec<String>,
     /// Pairs of nodes whose inputs must have the same number of partitions.
     pub copartitioned: Vec<(NodeId, NodeId)>,

@@ -5,12 +5,13 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use klamm_streams_task::context::Dropped;
-use klamm_streams_task::plan::{NodeId, StoreId};
+use klamm_streams_task::plan::{KeyValueLayout, Layout, NodeId, StoreId, StoreLog};
 use klamm_streams_task::store::Stamped;
 use klamm_streams_task::{Application, Context, Fault, Headers, Stage};
 
 use super::draft::{Graph, NewStore};
 use crate::data::codec::{Codec, Erased, Field, typed, typed_box};
+use crate::data::probe;
 
 /// `keys` encodes the local keys of the store's layout.
 pub struct Keyed<K, V> {
@@ -56,6 +57,12 @@ impl<K: 'static, V: Clone + 'static> Keyed<K, V> {
         let mut draft = graph.draft();
         let keyed =
             Keyed { id: draft.add_store(node, store, Arc::new(Erased(values.clone()))), keys, values };
+        let store = &draft.plan.stores[keyed.id.0];
+        if let StoreLog::Changelog(topic) = store.log
+            && store.layout.name() == KeyValueLayout.name()
+        {
+            draft.probes.push((topic, probe::keys(keyed.keys.clone(), true)));
+        }
         draft.plan.stores[keyed.id.0].typed = Some(Box::new(keyed.clone()));
         keyed
     }

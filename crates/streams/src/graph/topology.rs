@@ -12,6 +12,7 @@ use klamm_streams_task::{BadRecord, Plan, Reaction};
 use super::assemble;
 use super::draft::Draft;
 use crate::data::Formats;
+use crate::data::probe::Probe;
 use crate::error::{Error, ErrorKind, Result};
 
 /// The result of [`Builder::build`](crate::Builder::build). `Display` lists its subtopologies with their nodes.
@@ -20,6 +21,7 @@ pub struct Topology {
     pub(crate) plan: Arc<Plan>,
     pub(crate) operators: Operators,
     pub(crate) formats: Arc<Formats>,
+    pub(crate) probes: Arc<[(TopicId, Probe)]>,
     pub(crate) handler: Option<Handler>,
     pub(crate) idle_after: Option<Duration>,
 }
@@ -39,7 +41,14 @@ impl Topology {
         draft.plan.subtopologies = assemble::subtopologies(&draft);
         let (plan, formats) = (Arc::new(draft.plan), Arc::new(draft.formats));
         let operators = Operators(draft.operators.into());
-        Ok(Topology { plan, operators, formats, handler: None, idle_after: None })
+        Ok(Topology {
+            plan,
+            operators,
+            formats,
+            probes: draft.probes.into(),
+            handler: None,
+            idle_after: None,
+        })
     }
 
     /// Decides about each bad record. Without a handler, a bad record goes to the topic in

@@ -3,8 +3,11 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use klamm_base::ErrorCode;
+use klamm_client_core::admin::streams_groups::{self, describe_streams_group};
 use klamm_client_core::runtime::{BoxFuture, RepeatedFaultLog};
 use klamm_client_core::{ClientFault, Cluster, CoordinatorType};
+use klamm_wire::streams_group_heartbeat::response::TaskIds;
 use klamm_wire::{
     StreamsGroupHeartbeatRequest as Request, StreamsGroupHeartbeatResponse as Response,
     StreamsGroupTopologyDescriptionUpdateRequest as Description,
@@ -53,7 +56,17 @@ pub fn run(
         loop {
             let request = next_request(&shared).await;
             shared.changed.notify_waiters();
-            let result = send(&cluster, &request).await;
+            let mut result = send(&cluster, &request).await;
+            let is_in_doubt = shared.machine().is_in_doubt();
+            if let Ok(response @ Response { error_code: 0, member_epoch: 1.., active_tasks: None, .. }) =
+                &mut result
+                && is_in_doubt
+                && let Err(fault) = add_assignment(&cluster, &request, response).await
+            {
+                tracing::warn!(
+                    "The assignment is unknown after a lost heartbeat, and is requested again later: {fault}"
+                );
+            }
             match &result {
                 Err(fault) if fault.is_retriable() => {
                     log.report(format!("A heartbeat has failed: {fault}"), false)
@@ -93,6 +106,24 @@ pub fn send<'a>(cluster: &'a Cluster, request: &'a Request) -> BoxFuture<'a, Res
     Box::pin(
         cluster.send_to_coordinator(CoordinatorType::Group, &request.group_id, request, |it| it.error_code),
     )
+}
+
+/// Only the member's own heartbeats change its assignment, so the description of the group has that of this response.
+async fn add_assignment(
+    cluster: &Cluster,
+    request: &Request,
+    response: &mut Response,
+) -> Result<(), ClientFault> {
+    let group = describe_streams_group(cluster, &request.group_id, false).await?;
+    let member = group.members.into_iter().find(|member| member.member_id == request.member_id);
+    let assignment = member.ok_or(ClientFault::refused(ErrorCode::UnknownMemberId))?.assignment;
+    let ids = |it: streams_groups::TaskIds| TaskIds {
+        subtopology_id: it.subtopology_id,
+        partitions: it.partitions,
+    };
+    response.active_tasks = Some(assignment.active_tasks.into_iter().map(ids).collect());
+    response.standby_tasks = Some(assignment.standby_tasks.into_iter().map(ids).collect());
+    Ok(())
 }
 
 async fn describe(cluster: &Cluster, request: &Description) -> Result<(), ClientFault> {

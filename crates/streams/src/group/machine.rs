@@ -4,7 +4,7 @@
 //! |---|---|---|---|
 //! | Joining, Member | heartbeat is due | same | a request; Joining sends epoch 0 and the topology |
 //! | Joining, Member | response | Member | new epoch, target, endpoints and statuses |
-//! | Joining, Member | no response, or a retriable error | same | another heartbeat after a pause |
+//! | Joining, Member | no response, or a retriable error | same | another heartbeat after a pause; the target is in doubt |
 //! | Member | FENCED_MEMBER_EPOCH, UNKNOWN_MEMBER_ID | Lost | the thread drops its tasks without a commit |
 //! | Joining | the same errors | Joining | another heartbeat after a pause |
 //! | Joining, Member | no poll for `max.poll.interval.ms` | Lost | a request that leaves |
@@ -66,6 +66,8 @@ struct Assignment {
     /// The target that a poll has returned last.
     polled: Option<Tasks>,
     owned: Tasks,
+    /// A response may have been lost, and with it a target.
+    is_in_doubt: bool,
     /// The tasks of the last heartbeat.
     reported: Tasks,
 }
@@ -140,6 +142,11 @@ impl Machine {
             Stage::Member => self.assignment.target != self.assignment.polled,
             Stage::Joining | Stage::Left => false,
         }
+    }
+
+    /// Whether the target may be outdated. Kafka sends each assignment only once, even if that response is lost.
+    pub fn is_in_doubt(&self) -> bool {
+        self.assignment.is_in_doubt
     }
 
     pub fn own(&mut self, tasks: Tasks) {
@@ -263,6 +270,7 @@ impl Machine {
         if let (Some(active), Some(standby)) = (&response.active_tasks, &response.standby_tasks) {
             let read = |ids| tasks::ids_from_wire(ids, &self.options.task_counts);
             self.assignment.target = Some(Tasks { active: read(active)?, standby: read(standby)? });
+            self.assignment.is_in_doubt = false;
         }
         if response.warmup_tasks.is_some_and(|tasks| !tasks.is_empty()) {
             tracing::warn!("The group has assigned warm-up tasks, which this library does not run");
@@ -286,6 +294,7 @@ impl Machine {
             tracing::warn!("The group has removed a thread, which joins again: {fault}");
             self.stage = Stage::Lost;
         } else if is_fenced || fault.is_retriable() {
+            self.assignment.is_in_doubt |= !fault.is_unsent();
             let (first, longest) = self.options.backoff;
             self.pace.next = now + first.saturating_mul(1 << self.pace.failures.min(16)).min(longest);
             (self.pace.failures, self.pace.sent_offsets) = (self.pace.failures.saturating_add(1), None);

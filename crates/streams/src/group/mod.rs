@@ -10,6 +10,8 @@ mod machine;
 mod member;
 mod statuses;
 mod tasks;
+#[cfg(test)]
+mod tests;
 mod topology;
 
 pub use machine::Change;

@@ -22,6 +22,7 @@ mod global;
 mod idle;
 mod interruption;
 mod leases;
+mod maintenance;
 mod offsets;
 mod output;
 mod pace;

@@ -7,6 +7,8 @@ mod clients;
 mod given;
 mod other;
 mod processing;
+#[cfg(test)]
+mod tests;
 mod topics;
 
 use std::path::PathBuf;
@@ -17,7 +19,7 @@ use klamm_client_core::Address;
 use klamm_streams_task::Options;
 use klamm_streams_task::plan::is_topic_name;
 
-pub use clients::{Client, Clients};
+pub use clients::Clients;
 use given::Given;
 pub use topics::InternalTopics;
 
