@@ -62,7 +62,11 @@ impl Recent {
     ) -> Result<Vec<Found>, Fault> {
         let first = local_key(key, self.horizon(context).max(*times.start()), 0);
         let last = local_key(key, *times.end(), i64::MAX);
-        context.store(self.store).scan(Scan::of((Bound::Included(&first), Bound::Included(&last))))
+        let mut found =
+            context.store(self.store).scan(Scan::of((Bound::Included(&first), Bound::Included(&last))))?;
+        // A changelog with LogAppendTime has other timestamps.
+        found.iter_mut().for_each(|found| found.timestamp_ms = RecentLayout.time(&found.key));
+        Ok(found)
     }
 
     /// As in Java, a null value is logged but not stored, and lets records expire only in memory.
@@ -122,5 +126,23 @@ impl Layout for RecentLayout {
 
     fn is_appended(&self) -> bool {
         true
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn restored(logged: &[u8], offset: i64) -> Option<Vec<u8>> {
+        let mut out = Restored::default();
+        RecentLayout.restore(logged, offset, &mut out).ok().map(|()| out.key)
+    }
+
+    #[test]
+    fn equal_keys_from_two_runs_of_java_are_both_kept() {
+        let logged = b"k\0\0\0\0\0\0\0\x07\0\0\0\x01";
+        assert_eq!(restored(logged, 0), Some(local_key(b"k", 7, 0)));
+        assert_eq!(restored(logged, 9), Some(local_key(b"k", 7, 9)));
+        assert_eq!(restored(&logged[2..], 0), None);
     }
 }
