@@ -1,4 +1,6 @@
 //! Kafka Streams for Rust.
+//!
+#![doc = include_str!("../README.md")]
 #![warn(missing_docs)]
 
 mod cluster;
@@ -8,6 +10,8 @@ mod dsl;
 mod error;
 mod graph;
 mod group;
+#[doc = include_str!("../GUIDE.md")]
+pub mod guide {}
 mod query;
 mod runtime;
 mod settings;
@@ -18,16 +22,16 @@ pub use klamm_client::{BoxError, Bytes, Config, Json, Standard};
 pub use klamm_streams_task::context::{Clock, Timer};
 pub use klamm_streams_task::{BadRecord, Headers, Reaction, Stage};
 
-pub use cluster::*;
+pub use cluster::Report;
 pub use data::{Data, Format, Provided, Record, Session, Store, Topic, Windowed};
 pub use driver::{CommitStep, TestDriver};
 pub use dsl::builder::Builder;
-pub use dsl::joins::*;
+pub use dsl::joins::JoinWindow;
 pub use dsl::processor::{AnyStore, Context, Processor, StoreAccess};
 pub use dsl::stream::Stream;
-pub use dsl::table::*;
-pub use dsl::windows::*;
+pub use dsl::table::{ForeignJoin, GlobalTable, GroupedTable, Table};
+pub use dsl::windows::{SessionStream, Sessions, WindowStream, Windows};
 pub use error::{Error, ErrorKind, Result};
 pub use graph::Topology;
-pub use query::*;
-pub use runtime::*;
+pub use query::{Answer, QueryError, Reader};
+pub use runtime::{Phase, RecordCounts, Statistics, Streams, TaskPhase, TaskStatistics};

@@ -17,6 +17,7 @@ pub const TURNS: [&[&str]; 8] = [
         "flights",
         "librdkafka-tls",
         "shares",
+        "streams-results",
     ],
     &[
         "fuzz",
@@ -53,6 +54,7 @@ pub const TURNS: [&[&str]; 8] = [
         "power",
         "tiered-switch",
         "connect-mirror",
+        "streams-handover",
     ],
     &[
         "client",

@@ -9,12 +9,13 @@ mod protocol;
 mod schemas;
 mod security;
 mod storage;
+mod streams;
 mod variables;
 
 use super::steps::Step;
 
 /// The steps of each folder of `interop/`.
-pub const GROUPS: [&[Step]; 9] = [
+pub const GROUPS: [&[Step]; 10] = [
     protocol::STEPS,
     storage::STEPS,
     cluster::STEPS,
@@ -23,5 +24,6 @@ pub const GROUPS: [&[Step]; 9] = [
     schemas::STEPS,
     applications::STEPS,
     connect::STEPS,
+    streams::STEPS,
     operations::STEPS,
 ];

@@ -1,0 +1,28 @@
+//! The steps for the suites in `interop/streams`.
+
+use super::variables::UNOPTIMISED;
+use crate::ci::needs::Need;
+use crate::ci::steps::{Run, Step};
+
+pub const STEPS: &[Step] = &[
+    Step {
+        name: "streams-results",
+        meaning: "klamm-streams has the results of Kafka Streams in generated scenarios",
+        needs: &[Need::Java, Need::Maven],
+        seconds: 60,
+        covers: &["crates/streams", "crates/streams-task"],
+        run: Run::Suite { folder: "streams/differential", arguments: &["--quick"], variables: &[] },
+    },
+    Step {
+        name: "streams-handover",
+        meaning: "an application passes between Java and Rust, and its instances are killed",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        seconds: 120,
+        covers: &["crates/streams", "crates/streams-state"],
+        run: Run::Suite {
+            folder: "streams/handover",
+            arguments: &["handover", "kills", "start", "bad-record"],
+            variables: UNOPTIMISED,
+        },
+    },
+];
