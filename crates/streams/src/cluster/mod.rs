@@ -9,6 +9,8 @@ mod partitions;
 mod prepare;
 mod samples;
 mod survey;
+#[cfg(test)]
+mod tests;
 mod topics;
 mod unclaimed;
 mod upgrade;

@@ -106,3 +106,16 @@ fn indexes(names: &[&str], subtopology: &Subtopology) -> Option<CopartitionGroup
     }
     Some(group)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_have_the_order_of_a_java_hash_set() {
+        let mut names = ["orders", "payments", "users", "clicks"];
+        sort_by_key(&mut names, |name| bucket(hash_code(name), 4));
+        // Printed by Java 17.
+        assert_eq!(format!("[{}]", names.join(", ")), "[payments, clicks, orders, users]");
+    }
+}
