@@ -7,6 +7,8 @@ mod session_index;
 mod session_operator;
 mod session_stream;
 mod shapes;
+#[cfg(test)]
+mod tests;
 mod window_operator;
 mod window_stream;
 

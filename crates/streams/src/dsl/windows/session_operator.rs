@@ -44,9 +44,9 @@ impl<K: Clone + 'static, V: Clone + 'static, A: Clone + 'static> SessionOperator
         let Record { key, value, timestamp_ms: time, headers } = record;
         let mut session = Session { key, start_ms: time, end_ms: time };
         let Some(local) = self.parts.key_to_write(context, &session, time)? else { return Ok(()) };
-        let (owner, observed) = (session_owner(&local), context.raise_mark(self.parts.latest, time));
-        let (old, closing_time) =
-            (self.neighbours(context, owner, time, observed)?, self.closing_time(observed));
+        let owner = session_owner(&local);
+        let old = self.neighbours(context, owner, time)?;
+        let closing_time = self.closing_time(context.raise_mark(self.parts.latest, time));
         for span in &old {
             (session.start_ms, session.end_ms) =
                 (session.start_ms.min(span.start), session.end_ms.max(span.end));
@@ -62,21 +62,18 @@ impl<K: Clone + 'static, V: Clone + 'static, A: Clone + 'static> SessionOperator
         self.close(context, closing_time, &headers)
     }
 
-    /// The sessions that a record joins, in the order of their ends.
-    fn neighbours(
-        &self,
-        context: &mut Context,
-        owner: &[u8],
-        time: i64,
-        observed: i64,
-    ) -> Result<Vec<Span>, Fault> {
+    /// The sessions that a record joins, in the order of their ends. Its own time lets none expire yet.
+    fn neighbours(&self, context: &mut Context, owner: &[u8], time: i64) -> Result<Vec<Span>, Fault> {
+        let observed = context.mark(self.parts.latest);
         let (gap_ms, expired) = (self.sessions.gap_ms(), observed.saturating_sub(self.parts.retention_ms));
         let mut spans =
             self.index().find(context, owner, expired.max(time - gap_ms), time.saturating_add(gap_ms))?;
-        // With the least retention, a session expires in Java 1 ms before it closes, and is not extended any more. A record with
-        // the same times then replaces it there, which loses its records. Here it is added.
-        let is_alone = spans.iter().all(|span| span.end == expired);
-        spans.retain(|span| span.end > expired || (is_alone && *span == Span { end: time, start: time }));
+        // With the least retention, a session expires in Java's store 1 ms before it closes. Java's cache, which final results
+        // do not use, still finds it. Otherwise a record with its times replaces it, and its records are lost; here they stay.
+        if !context.application().options.is_cached || self.parts.closed.is_some() {
+            let is_alone = spans.iter().all(|span| span.end == expired);
+            spans.retain(|span| span.end > expired || (is_alone && *span == Span { end: time, start: time }));
+        }
         Ok(spans)
     }
 

@@ -105,6 +105,9 @@ impl Windows {
 /// It closes when its aggregation receives a record, of any key in the same partition, whose time is after the end plus the gap
 /// and the grace. Durations count in whole milliseconds.
 ///
+/// With final results or without a cache, a session is not extended once an earlier record has had exactly the time of its
+/// end plus gap and grace, as in Java. A [retention](crate::Store::retention) of 1 ms more than gap plus grace avoids that.
+///
 /// ```
 /// use std::time::Duration;
 /// use klamm_streams::Sessions;

@@ -1,12 +1,194 @@
 //! The topologies of `Windows.java`.
 
-use super::harness::{Case, check};
+use std::time::Duration;
 
-fn cases() -> Vec<Case> {
-    Vec::new()
+use klamm_streams::{
+    BoxError, Builder, Context, Data, Processor, Record, Session, SessionStream, Sessions, Store, Stream,
+    Table, Topic, WindowStream, Windowed, Windows,
+};
+
+use super::harness::{Case, Line, check, topic};
+
+type Text = Option<String>;
+
+const LONG: u64 = 100_000;
+const SEEN: Store<String, String> = Store::new("seen");
+
+fn ms(millis: u64) -> Duration {
+    Duration::from_millis(millis)
+}
+
+fn case<K: Data, V: Data>(name: &str, table: impl Fn(Stream<Text, Text>) -> Table<K, V> + 'static) -> Case {
+    Case::new(name, move |app: &Builder| table(app.stream(&topic("in"))).to(&Topic::new("out")))
+}
+
+/// Java needs a long retention to lose no final result. The same results must appear with the default.
+fn with_default_retention(case: Case) -> Case {
+    case.adjust_shape(|lines| lines.retain(|line| !line.contains(" changelog ")))
+}
+
+fn store<K, V>(retention_ms: u64) -> Store<K, V> {
+    Store::new("s").retention(ms(retention_ms))
+}
+
+fn rekeyed(input: Stream<Text, Text>) -> Stream<Text, Text> {
+    input.map_entry(|key, value| (key.map(|key| key + "!"), value))
+}
+
+struct Distinct;
+
+impl Processor<Text, Text> for Distinct {
+    type Key = Text;
+    type Value = Text;
+
+    fn process(
+        &mut self,
+        context: &mut Context<Text, Text>,
+        record: Record<Text, Text>,
+    ) -> Result<(), BoxError> {
+        let seen = format!("{}@{}", record.key.as_deref().unwrap_or("null"), record.timestamp_ms);
+        if context.store(&SEEN).get(&seen)?.is_none() {
+            context.store(&SEEN).put(&seen, String::new())?;
+            context.forward(record);
+        }
+        Ok(())
+    }
+}
+
+struct InOrder;
+
+impl Processor<Text, Text> for InOrder {
+    type Key = Text;
+    type Value = Text;
+
+    fn process(
+        &mut self,
+        context: &mut Context<Text, Text>,
+        record: Record<Text, Text>,
+    ) -> Result<(), BoxError> {
+        if context.stream_time_ms() == Some(record.timestamp_ms) {
+            context.forward(record);
+        }
+        Ok(())
+    }
+}
+
+fn distinct(input: Stream<Text, Text>) -> Stream<Text, Text> {
+    input.process(&[&SEEN], || Distinct).assume_partitioned()
+}
+
+fn windowed(input: Stream<Text, Text>, size: u64, advance: u64, grace: u64) -> WindowStream<Text, Text> {
+    input.window(Windows::hopping(ms(size), ms(advance)).grace(ms(grace)))
+}
+
+fn gaps(input: Stream<Text, Text>, gap: u64, grace: u64) -> SessionStream<Text, Text> {
+    input.sessions(Sessions::gap(ms(gap)).grace(ms(grace)))
+}
+
+fn append(list: &mut String, value: Text) {
+    *list = format!("{list}+{}", value.as_deref().unwrap_or("null"));
+}
+
+fn combine(total: &mut Text, value: Text) {
+    *total = total.take().zip(value).map(|(total, value)| format!("{total}+{value}"));
+}
+
+fn listed(input: WindowStream<Text, Text>, retention_ms: u64) -> Table<Windowed<Text>, String> {
+    input.aggregate(store(retention_ms), || "i".to_owned(), append)
+}
+
+fn listed_sessions(input: SessionStream<Text, Text>, retention_ms: u64) -> Table<Session<Text>, String> {
+    input.aggregate(store(retention_ms), || "i".to_owned(), append, |one, other| one.push_str(&other))
+}
+
+/// Java counts a late record once for each of its closed windows.
+fn hopping(case: Case) -> Case {
+    case.without_drop_counts()
+}
+
+fn windows() -> Vec<Case> {
+    vec![
+        case("tumbling-count", |input| windowed(input, 10, 10, 0).count("s")),
+        case("tumbling-reduce", |input| windowed(input, 10, 10, 4).reduce("s", combine)),
+        hopping(case("hopping-aggregate", |input| listed(windowed(input, 10, 4, 3), 25))),
+        hopping(case("rekeyed-windows", |input| listed(windowed(rekeyed(input), 10, 5, 0), 10))),
+        with_default_retention(case("final-tumbling", |input| {
+            listed(windowed(input, 10, 10, 0).final_results(), 10)
+        })),
+        hopping(case("final-hopping", |input| listed(windowed(input, 10, 4, 3).final_results(), LONG))),
+        with_default_retention(hopping(case("final-reduce", |input| {
+            windowed(input, 6, 3, 7).final_results().reduce("s", combine)
+        })))
+        // With final results, Java's cache also logs the deletion of a window that never had a value.
+        .adjust(|lines| lines.retain(|line| !is_deletion(line))),
+        case("regrouped-windows", |input| {
+            // After `aggregate` and without a cache, Java forwards the initial value as the old one of a new window.
+            let lists = windowed(input, 10, 10, 4).reduce("s", combine);
+            let counts =
+                lists.group_by(|window, list| (window.key.clone(), list.map_or(0, |it| it.len() as i64)));
+            counts.reduce("t", |total, count| *total += count, |total, count| *total -= count)
+        }),
+        case("joined-windows", |input| {
+            let lists = listed(windowed(input.clone(), 10, 10, 4), 14);
+            lists.join(windowed(input, 10, 10, 0).count("t")).map(|(list, count)| format!("{list}/{count}"))
+        })
+        .without_cache(),
+        with_default_retention(case("chained-windows", |input| {
+            let lists = listed(windowed(input, 5, 5, 2).final_results(), 7).updates();
+            let lists = lists.map_entry(|window, list| (window.key, Some(list)));
+            windowed(lists, 10, 10, 0).final_results().reduce("t", combine)
+        })),
+    ]
+}
+
+/// Java's cache also finds sessions that have expired, until it evicts them. Its store in memory counts such a write as dropped.
+fn expiring(case: Case) -> Case {
+    case.without_cache().without_drop_counts()
+}
+
+/// Java has no cache for final sessions, so it logs a deletion before each update that keeps the times.
+fn final_sessions(case: Case) -> Case {
+    case.adjust(|lines| {
+        let puts: Vec<String> = lines
+            .iter()
+            .filter(|it| it.is_changelog() && !is_deletion(it))
+            .map(|it| it.key.clone())
+            .collect();
+        lines.retain(|line| !(is_deletion(line) && puts.contains(&line.key)));
+    })
+}
+
+fn is_deletion(line: &Line) -> bool {
+    line.is_changelog() && line.value == "~"
+}
+
+fn sessions() -> Vec<Case> {
+    vec![
+        case("session-count", |input| gaps(input, 5, 0).count(store(LONG))),
+        case("session-reduce", |input| gaps(input, 5, 8).reduce(store(LONG), combine)),
+        expiring(case("session-aggregate", |input| listed_sessions(gaps(input, 4, 3), 9))),
+        case("session-without-gap", |input| listed_sessions(gaps(rekeyed(input), 0, 2), 3)),
+        expiring(case("session-least-retention", |input| listed_sessions(gaps(distinct(input), 5, 3), 8))),
+        case("sessions-in-order", |input| {
+            gaps(input.process(&[], || InOrder).assume_partitioned(), 5, 0).count("s")
+        }),
+        final_sessions(case("final-sessions", |input| {
+            listed_sessions(gaps(input, 4, 3).final_results(), LONG)
+        })),
+        final_sessions(case("final-sessions-least-retention", |input| {
+            listed_sessions(gaps(distinct(input), 5, 3).final_results(), 8)
+        })),
+        case("joined-sessions", |input| {
+            let lists = listed_sessions(gaps(input.clone(), 4, 3), LONG);
+            lists
+                .join(gaps(input, 4, 3).count(Store::new("t").retention(ms(LONG))))
+                .map(|(list, count)| format!("{list}/{count}"))
+        })
+        .without_cache(),
+    ]
 }
 
 #[test]
 fn results_equal_those_of_java() {
-    check("windows", &cases());
+    check("windows", &windows().into_iter().chain(sessions()).collect::<Vec<_>>());
 }
