@@ -70,7 +70,8 @@ impl<K: Clone + 'static, V: Clone + 'static, A: Clone + 'static> SessionOperator
             self.index().find(context, owner, expired.max(time - gap_ms), time.saturating_add(gap_ms))?;
         // With the least retention, a session expires in Java's store 1 ms before it closes. Java's cache, which final results
         // do not use, still finds it. Otherwise a record with its times replaces it, and its records are lost; here they stay.
-        if !context.application().options.is_cached || self.parts.closed.is_some() {
+        let has_cache = context.application().options.is_cached && self.parts.closed.is_none();
+        if !has_cache || self.parts.retention_ms > self.sessions.open_ms() {
             let is_alone = spans.iter().all(|span| span.end == expired);
             spans.retain(|span| span.end > expired || (is_alone && *span == Span { end: time, start: time }));
         }

@@ -171,7 +171,9 @@ fn sessions() -> Vec<Case> {
         expiring(case("session-least-retention", |input| listed_sessions(gaps(distinct(input), 5, 3), 8))),
         case("sessions-in-order", |input| {
             gaps(input.process(&[], || InOrder).assume_partitioned(), 5, 0).count("s")
-        }),
+        })
+        // When Java's cache extends a session that has expired in its store, it omits the deletion.
+        .adjust(|lines| lines.retain(|line| line.value != "~")),
         final_sessions(case("final-sessions", |input| {
             listed_sessions(gaps(input, 4, 3).final_results(), LONG)
         })),
