@@ -61,6 +61,20 @@ pub(crate) struct Entry {
 }
 
 impl Entry {
+    pub fn check_size(&self, application: &Application) -> Result<(), String> {
+        let (size, of_producer) = (self.size(), application.options.record_bytes_max);
+        let max = match self.destination {
+            Destination::Planned(topic) => application.record_bytes_max[topic.0],
+            Destination::Named(_) => of_producer,
+        };
+        if size <= max {
+            return Ok(());
+        }
+        let setting = if max < of_producer { "its max.message.bytes" } else { "max.request.size" };
+        let topic = self.destination.name(application);
+        Err(format!("a record for topic {topic} has {size} bytes, and {setting} is {max}"))
+    }
+
     /// Maximum size of a batch with this record alone (Kafka: `AbstractRecords.estimateSizeInBytesUpperBound`).
     pub fn size(&self) -> usize {
         const BATCH_AND_RECORD: usize = 61 + 21 + 15;

@@ -96,7 +96,7 @@ impl Context {
             value: bad.value().map(|value| self.outbox.append(value)),
             headers: bad.dead_letter_headers(),
         };
-        super::check_size(&self.application, &record)?;
+        record.check_size(&self.application)?;
         self.outbox.records.push(record);
         Ok(())
     }

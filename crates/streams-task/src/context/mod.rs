@@ -18,7 +18,6 @@ use crate::storage::{KEY_BYTES_MAX, Storage};
 use crate::store::{Cause, Place, Stamped, Store, stored};
 
 pub use errors::{Counts, Dropped};
-pub(crate) use sending::check_size;
 pub use sending::{Encode, Sending};
 pub(crate) use timers::Timers;
 pub use timers::{Clock, Timer};

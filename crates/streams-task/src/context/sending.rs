@@ -59,20 +59,6 @@ fn encode(application: &Application, sending: Sending<'_>, bytes: &mut Vec<u8>) 
         (None, None) => Placement::Any,
     };
     let record = Entry { destination, placement, timestamp_ms, key, value, headers };
-    check_size(application, &record).map_err(DataFault::bad)?;
+    record.check_size(application).map_err(DataFault::bad)?;
     Ok(record)
-}
-
-pub(crate) fn check_size(application: &Application, record: &Entry) -> Result<(), String> {
-    let (size, of_producer) = (record.size(), application.options.record_bytes_max);
-    let max = match record.destination {
-        Destination::Planned(topic) => application.record_bytes_max[topic.0],
-        Destination::Named(_) => of_producer,
-    };
-    if size <= max {
-        return Ok(());
-    }
-    let setting = if max < of_producer { "its max.message.bytes" } else { "max.request.size" };
-    let topic = record.destination.name(application);
-    Err(format!("a record for topic {topic} has {size} bytes, and {setting} is {max}"))
 }

@@ -279,8 +279,7 @@ impl Store {
             value,
             headers: pending.map(|pending| pending.headers).unwrap_or_default(),
         };
-        crate::context::check_size(application, &record)
-            .map_err(|cause| Fault::of_store(&plan.name, cause))?;
+        record.check_size(application).map_err(|cause| Fault::of_store(&plan.name, cause))?;
         outbox.records.push(record);
         Ok(())
     }
