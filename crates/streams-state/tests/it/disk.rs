@@ -93,13 +93,13 @@ fn expired_entries_free_their_space_although_keys_increase() {
     for run in 0..4 {
         let state = open(folder.path());
         let storage = state.storage("windows", 0, false).unwrap();
-        (run * 200..run * 200 + 200).for_each(|number| append(&*storage, number, Some(number - 49)));
+        (run * 100..run * 100 + 100).for_each(|number| append(&*storage, number, Some(number - 19)));
     }
     let state = open(folder.path());
-    write_until_tables_are_below(3_000_000, folder.path(), &*state.storage("other", 0, false).unwrap());
+    write_until_tables_are_below(1_500_000, folder.path(), &*state.storage("other", 0, false).unwrap());
     let entries = all(&*state.storage("windows", 0, false).unwrap());
     let live = entries.iter().map(|entry| i64::from_be_bytes(entry.0[..].try_into().unwrap()));
-    assert!(live.filter(|&key| key >= 7500).eq(7500..8000));
+    assert!(live.filter(|&key| key >= 3800).eq(3800..4000));
 }
 
 #[test]

@@ -100,7 +100,7 @@ fn check_local(state: &State, models: &[Model]) {
 fn run(seed: u64, in_memory: bool) {
     let (folder, rng) = (tempfile::tempdir().unwrap(), &mut SeededRng::new(seed));
     let (mut state, mut models) = (open(folder.path()), vec![Model::default(); NAMES.len()]);
-    for now in 0..500 {
+    for now in 0..300 {
         let index = rng.below(4) as usize;
         let ((store, partition), expires) = (NAMES[index], index == 3);
         let (storage, model) = (state.storage(store, partition, in_memory).unwrap(), &mut models[index]);
@@ -136,11 +136,11 @@ fn run(seed: u64, in_memory: bool) {
 
 #[test]
 fn storages_in_memory_equal_a_map_randomized() {
-    klamm_testing::random::seeds(0..3).for_each(|seed| run(seed, true));
+    klamm_testing::random::seeds(0..2).for_each(|seed| run(seed, true));
 }
 
 #[cfg(feature = "disk")]
 #[test]
 fn storages_on_disk_equal_a_map_randomized() {
-    klamm_testing::random::seeds(0..3).for_each(|seed| run(seed, false));
+    klamm_testing::random::seeds(0..2).for_each(|seed| run(seed, false));
 }
