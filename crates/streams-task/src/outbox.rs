@@ -108,6 +108,19 @@ impl Outbox {
         })
     }
 
+    /// Copies a record of another outbox.
+    pub fn push(&mut self, record: Outgoing<'_>) {
+        let entry = Entry {
+            destination: record.destination.clone(),
+            placement: record.placement,
+            timestamp_ms: record.timestamp_ms,
+            key: record.key.map(|key| self.append(key)),
+            value: record.value.map(|value| self.append(value)),
+            headers: record.headers.clone(),
+        };
+        self.records.push(entry);
+    }
+
     pub fn is_empty(&self) -> bool {
         self.records.is_empty()
     }

@@ -25,11 +25,21 @@ const FAILURE_PAUSE: Duration = Duration::from_secs(1);
 
 type Extents = SortedMap<TopicPartition, Extent>;
 
+/// What a task had when it began.
+struct Beginning {
+    extents: Extents,
+    /// Its checkpoints keep this time until it is at the ends: the rest of the log can still lose deletions.
+    current_at_ms: i64,
+}
+
+fn is_at_ends(fed: &Fed<Beginning>) -> bool {
+    fed.inputs.iter().all(|it| it.position >= fed.owner.extents[&it.partition].end)
+}
+
 struct Globals {
     process: Arc<Process>,
     cluster: Cluster,
-    /// Each task with the ends that its inputs had when it began.
-    feed: Feed<Extents>,
+    feed: Feed<Beginning>,
     /// Tasks may read the tables.
     is_loaded: bool,
 }
@@ -78,13 +88,15 @@ impl Globals {
         }
         loop {
             let has_received = self.feed.receive()?;
-            for Fed { task, .. } in &mut self.feed.tasks {
+            for fed in &mut self.feed.tasks {
+                let current_at_ms = if is_at_ends(fed) { now_ms() } else { fed.owner.current_at_ms };
+                let task = &mut fed.task;
                 while task.process(usize::MAX, now_ms(), &mut outbox)? > 0 {}
                 if task.needs_commit() {
                     task.prepare_commit(now_ms(), &mut outbox)?;
                     output.send(&mut outbox).await?;
                     output.flush().await?;
-                    task.committed(&|_| None, now_ms())?;
+                    task.committed(&|_| None, current_at_ms)?;
                 }
             }
             self.report();
@@ -96,8 +108,6 @@ impl Globals {
     }
 
     fn report(&mut self) {
-        let is_at_ends =
-            |fed: &Fed<Extents>| fed.inputs.iter().all(|it| it.position >= fed.owner[&it.partition].end);
         self.is_loaded |= self.feed.tasks.iter().all(is_at_ends);
         let (records, tasks) = self.feed.statistics(TaskPhase::Global);
         self.process.board.send_modify(|board| {
@@ -106,7 +116,7 @@ impl Globals {
         });
     }
 
-    async fn open(&self, subtopology: usize) -> Outcome<Fed<Extents>> {
+    async fn open(&self, subtopology: usize) -> Outcome<Fed<Beginning>> {
         let (process, application) = (&self.process, &self.process.application);
         let plan = &application.plan.subtopologies[subtopology];
         let topics: Vec<TopicId> = plan.sources.iter().map(|(_, topic)| *topic).collect();
@@ -137,7 +147,8 @@ impl Globals {
         let (assigned, id) = (assigned.collect::<Vec<_>>(), TaskId { subtopology, partition: 0 });
         let task =
             Task::new(application.clone(), process.operators.clone(), id, &assigned, &process.globals)?;
-        Ok(Fed::new(application, task, assigned, extents))
+        let current_at_ms = checkpoints.iter().map(|it| it.current_at_ms).min().unwrap_or(0);
+        Ok(Fed::new(application, task, assigned, Beginning { extents, current_at_ms }))
     }
 
     /// Discards a table that its topic cannot complete, unless tasks read it already.

@@ -9,10 +9,11 @@
 //! There is one way to recover: a thread drops all its tasks, and they begin again as after a crash.
 //!
 //! - [`streams`], [`statistics`]: the public handle; [`process`]: what threads share; [`board`]: what they report
+//! - [`last_copy`], [`solitary`]: steps before the threads start
 //! - [`supervisor`]: starts and joins the threads; [`upkeep`]: local state and topics; [`idle`]: closes idle windows
-//! - [`worker`]: follows the group; [`interruption`]: faults; [`leases`]: one writer for each storage
+//! - [`worker`]: follows the group; [`interruption`], [`stall`]: faults; [`leases`]: one writer for each storage
 //! - [`restoration`], [`survey`], [`extent`], [`changelog`]: tasks before they run, and standby tasks
-//! - [`running`], [`feed`], [`output`], [`offsets`], [`pace`]: tasks that run; [`global`]: global tables
+//! - [`running`], [`feed`], [`output`], [`runs`], [`proof`], [`offsets`], [`pace`]: tasks that run; [`global`]: global tables
 
 mod board;
 mod changelog;
@@ -21,14 +22,19 @@ mod feed;
 mod global;
 mod idle;
 mod interruption;
+mod last_copy;
 mod leases;
 mod maintenance;
 mod offsets;
 mod output;
 mod pace;
 mod process;
+mod proof;
 mod restoration;
 mod running;
+mod runs;
+mod solitary;
+mod stall;
 mod statistics;
 mod streams;
 mod supervisor;

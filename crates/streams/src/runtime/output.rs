@@ -9,16 +9,15 @@ use klamm_base::{ErrorCode, SortedMap, TopicPartition};
 use klamm_client_core::group::{Committed, GroupMetadata};
 use klamm_client_core::producer::{Delivery, RecordRef};
 use klamm_client_core::{Cluster, HeaderRef, Producer, ProducerOptions};
-use klamm_streams_task::outbox::{Destination, Outgoing, Placement};
+use klamm_streams_task::outbox::Destination;
 use klamm_streams_task::plan::{TopicId, TopicKind};
 use klamm_streams_task::{Application, Outbox};
 
 use super::interruption::{Interruption, Outcome};
+use super::runs::{Run, runs, wave};
 
 /// Maximum time for which brokers may deny that a topic exists. They learn of a new one a little after its creation.
 const MISSING_TOPIC_WAIT: Duration = Duration::from_secs(3);
-/// Maximum time for an abort. After it, the next producer or the timeout ends the transaction.
-const ABORT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The offset after the last acknowledged record in partitions of changelogs.
 pub type ChangelogEnds = SortedMap<(TopicId, i32), i64>;
@@ -32,13 +31,9 @@ pub struct Output {
     /// When the open transaction has begun.
     began: Option<Instant>,
     last_changes: SortedMap<(TopicId, i32), Delivery>,
-}
-
-/// The records for one topic, or for one partition of a changelog.
-struct Run<'a> {
-    destination: &'a Destination,
-    changelog: Option<(TopicId, i32)>,
-    records: Vec<Outgoing<'a>>,
+    /// Without transactions: the changes of stores since the last flush.
+    held: Outbox,
+    transaction_timeout: Duration,
 }
 
 impl Output {
@@ -47,6 +42,8 @@ impl Output {
             application,
             is_transactional: options.transactional_id.is_some(),
             creates_topics: options.create_topics,
+            transaction_timeout: options.transaction_timeout,
+            held: Outbox::default(),
             producer: Producer::start(cluster.clone(), options),
             cluster,
             began: None,
@@ -80,26 +77,50 @@ impl Output {
         Ok(())
     }
 
-    /// Empties the outbox. Without transactions, changes of stores are sent only after the results are acknowledged:
-    /// otherwise a crash could lose a result whose store says that it was emitted.
+    /// Maximum time for `send` and `flush` in a transaction, which has timed out by then. Its records have no limit.
+    pub fn patience(&self) -> Option<Duration> {
+        self.is_transactional.then(|| self.transaction_timeout.max(2 * MISSING_TOPIC_WAIT))
+    }
+
+    /// Size of the changes that wait for the next flush.
+    pub fn held_bytes(&self) -> usize {
+        self.held.size()
+    }
+
+    /// Empties the outbox. Without transactions, changes of stores wait for the flush: otherwise a crash could lose a
+    /// result that is unacknowledged or in a cache, while a store says that it was emitted.
     pub async fn send(&mut self, outbox: &mut Outbox) -> Outcome {
         if outbox.is_empty() {
             return Ok(());
         }
         self.begin()?;
-        let runs = runs(&self.application, outbox);
-        for run in runs.iter().filter(|run| run.changelog.is_none()) {
-            self.send_run(run).await?;
-        }
-        if !self.is_transactional && runs.iter().any(|run| run.changelog.is_some()) {
-            self.producer.flush().await;
-            self.check()?;
-        }
-        for run in runs.iter().filter(|run| run.changelog.is_some()) {
-            self.send_run(run).await?;
+        for run in runs(&self.application, outbox) {
+            if run.changelog.is_some() && !self.is_transactional {
+                run.records.into_iter().for_each(|record| self.held.push(record));
+            } else {
+                self.send_run(&run).await?;
+            }
         }
         outbox.clear();
         self.check()
+    }
+
+    /// The results must be acknowledged before.
+    async fn send_held(&mut self) -> Outcome {
+        let held = std::mem::take(&mut self.held);
+        let mut waves: SortedMap<usize, Vec<Run<'_>>> = SortedMap::new();
+        for run in runs(&self.application, &held) {
+            let number = run.changelog.map_or(0, |(topic, _)| wave(&self.application, topic));
+            waves.entry(number).or_default().push(run);
+        }
+        for runs in waves.into_values() {
+            for run in runs {
+                self.send_run(&run).await?;
+            }
+            self.producer.flush().await;
+            self.check()?;
+        }
+        Ok(())
     }
 
     async fn send_run(&mut self, run: &Run<'_>) -> Outcome {
@@ -189,6 +210,7 @@ impl Output {
     pub async fn flush(&mut self) -> Outcome<ChangelogEnds> {
         self.producer.flush().await;
         self.check()?;
+        self.send_held().await?;
         let mut ends = ChangelogEnds::new();
         for (changelog, delivery) in std::mem::take(&mut self.last_changes) {
             let delivered =
@@ -214,36 +236,10 @@ impl Output {
     }
 
     /// Aborts the open transaction, or lets the records that are on their way arrive before the changelogs are read.
-    pub async fn abandon(self) {
-        self.producer.close(ABORT_TIMEOUT).await;
-    }
-}
-
-fn runs<'a>(application: &Application, outbox: &'a Outbox) -> Vec<Run<'a>> {
-    let mut runs: Vec<Run<'a>> = Vec::new();
-    let mut current = 0;
-    for record in outbox.iter() {
-        let changelog = match (record.destination, record.placement) {
-            (Destination::Planned(topic), Placement::Partition(partition))
-                if matches!(application.plan.topics[topic.0].kind, TopicKind::Changelog { .. }) =>
-            {
-                Some((*topic, partition))
-            }
-            _ => None,
-        };
-        // A planned and a named destination can be the same topic, whose records must keep their order.
-        let is_same_topic = |one: &Destination| match (one, record.destination) {
-            (Destination::Planned(one), Destination::Planned(other)) => one == other,
-            (one, other) => one.name(application) == other.name(application),
-        };
-        let fits = |run: &Run<'_>| run.changelog == changelog && is_same_topic(run.destination);
-        if !runs.get(current).is_some_and(fits) {
-            current = runs.iter().position(fits).unwrap_or(runs.len());
+    /// Without `time`, nothing more is sent.
+    pub async fn abandon(self, time: Duration) {
+        if !time.is_zero() {
+            self.producer.close(time).await;
         }
-        if current == runs.len() {
-            runs.push(Run { destination: record.destination, changelog, records: Vec::new() });
-        }
-        runs[current].records.push(record);
     }
-    runs
 }

@@ -14,6 +14,7 @@ use super::board::{Board, Report};
 use super::extent::Shape;
 use super::idle::Advance;
 use super::leases::{Leases, Storages};
+use super::survey::FirstOffsets;
 use crate::cluster::Prepared;
 use crate::error::{Error, ErrorKind, Result};
 use crate::group::TaskOffsets;
@@ -38,6 +39,7 @@ pub struct Process {
     pub advance: watch::Sender<Arc<Advance>>,
     /// The positions of the local state, for the group.
     pub offsets: watch::Sender<TaskOffsets>,
+    pub first_offsets: FirstOffsets,
     /// The first id that each topic was seen with.
     topic_ids: Vec<OnceLock<Uuid>>,
     failure: Mutex<Option<Error>>,
@@ -72,6 +74,7 @@ impl Process {
             closing: watch::Sender::new(false),
             advance: watch::Sender::default(),
             offsets: watch::Sender::default(),
+            first_offsets: FirstOffsets::default(),
             failure: Mutex::default(),
         };
         for store in (0..process.application.plan.stores.len()).map(StoreId) {

@@ -26,6 +26,7 @@ use super::leases::{Lease, Storages};
 use super::process::{Process, sleep_until};
 use super::statistics::{TaskPhase, TaskStatistics};
 use super::survey::{Found, Role, Surveyor};
+use super::upkeep;
 
 /// Interval at which standby tasks learn the committed offsets and times.
 const STANDBY_REFRESH: Duration = Duration::from_secs(5);
@@ -186,6 +187,7 @@ impl Restoration {
         }
         pending.changelogs.iter_mut().for_each(|changelog| changelog.aim(&found));
         if pending.found.is_none() {
+            upkeep::make_room(process, id).map_err(|cause| upkeep::state_failure(&cause))?;
             for &(store, _) in &found.logs {
                 let (storage, retention_ms) =
                     (process.storage(store, id.partition)?, process.delete_retention_ms(topic_of(store)));

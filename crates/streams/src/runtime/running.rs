@@ -16,10 +16,12 @@ use super::idle::Advance;
 use super::interruption::Outcome;
 use super::leases::Lease;
 use super::offsets::{self, Offsets};
-use super::output::Output;
+use super::output::{ChangelogEnds, Output};
 use super::pace::{Pace, Uncommitted};
 use super::process::Process;
+use super::proof::{Proof, within};
 use super::restoration::Restored;
+use super::solitary;
 use crate::group::Member;
 use crate::settings::Protocol;
 
@@ -29,8 +31,8 @@ const ROUND: Duration = Duration::from_millis(10);
 const OUTBOX_BYTES: usize = 1 << 20;
 /// Tasks without work commit at this interval too, so that neither their offsets nor their checkpoints expire.
 const RENEWAL: Duration = Duration::from_secs(600);
-/// Maximum age of the last proof of membership for writes without a transaction. Sessions last longer.
-const PROOF_AGE: Duration = Duration::from_secs(2);
+/// Maximum time for an abort. After it, the next producer or the timeout ends the transaction.
+const ABORT_TIMEOUT: Duration = Duration::from_secs(5);
 
 pub struct Running {
     process: Arc<Process>,
@@ -47,9 +49,10 @@ pub struct Running {
     has_backlog: bool,
     committed_at: Instant,
     renewed_at: Instant,
-    /// When the last commit that the group has accepted was sent.
-    proved_at: Instant,
+    proof: Proof,
     pub commits: u64,
+    /// Number of commits that have moved an offset or its times, or had records in their transaction.
+    pub progress: u64,
 }
 
 fn output(process: &Process, thread: usize) -> Output {
@@ -58,13 +61,24 @@ fn output(process: &Process, thread: usize) -> Output {
     let mut options = client.options.clone();
     options.transactional_id = settings.is_exactly_once.then(|| match settings.protocol {
         Protocol::Streams => format!("{id}-{}-{number}", process.state.process_id()),
-        Protocol::None => format!("{id}-{number}"),
+        Protocol::None => solitary::transactional_id(id, number),
     });
     Output::new(
         process.application.clone(),
         client.cluster(&format!("StreamThread-{number}-producer")),
         options,
     )
+}
+
+/// A committed offset, which can be committed again as a proof of membership.
+fn one_offset(feed: &Feed<Lease>) -> Offsets {
+    let again = feed.tasks.iter().flat_map(|fed| &fed.inputs).filter_map(|input| {
+        Some((
+            input.partition.clone(),
+            offsets::committed(input.assigned.committed?, &input.assigned.metadata),
+        ))
+    });
+    again.take(1).collect_by_inserting()
 }
 
 impl Running {
@@ -85,7 +99,8 @@ impl Running {
             has_backlog: false,
             committed_at: now,
             renewed_at: now,
-            proved_at: now,
+            proof: Proof { sent_at: now },
+            progress: 0,
             commits: 0,
             process,
             thread,
@@ -125,14 +140,17 @@ impl Running {
         self.feed.retain(&|_| false);
         self.outbox.clear();
         self.pace.rolled_back();
-        std::mem::replace(&mut self.output, output(&self.process, self.thread)).abandon().await;
+        let time = if self.output.is_transactional() { ABORT_TIMEOUT } else { self.proof.rest() };
+        std::mem::replace(&mut self.output, output(&self.process, self.thread)).abandon(time).await;
     }
 
     /// Processes records for one round, and commits if that is due. Returns whether more may be waiting.
     pub async fn step(&mut self, member: &Member) -> Outcome<bool> {
         let has_received = !std::mem::take(&mut self.has_backlog) && self.feed.receive()?;
         let has_processed = self.process()?;
-        self.send(member).await?;
+        if !self.outbox.is_empty() {
+            self.write(member, false).await?;
+        }
         if self.until_commit().is_some_and(|wait| wait.is_zero()) {
             self.commit(member).await?;
         }
@@ -169,27 +187,20 @@ impl Running {
         Ok(has_processed)
     }
 
-    async fn send(&mut self, member: &Member) -> Outcome {
-        if !self.outbox.is_empty() && !self.output.is_transactional() && self.proved_at.elapsed() > PROOF_AGE
-        {
-            self.prove_membership(member).await?;
+    /// Sends the outbox. The ends are known only if it `flushes`.
+    async fn write(&mut self, member: &Member, flushes: bool) -> Outcome<ChangelogEnds> {
+        let Running { output, outbox, proof, feed, cluster, .. } = self;
+        let patience = output.patience();
+        let write = async {
+            output.send(outbox).await?;
+            if flushes { output.flush().await } else { Ok(ChangelogEnds::new()) }
+        };
+        match patience {
+            Some(time) => within(time, "the records of the transaction were not acknowledged", write).await,
+            None => {
+                proof.guard(async || offsets::commit(cluster, member, &one_offset(feed)).await, write).await
+            }
         }
-        self.output.send(&mut self.outbox).await
-    }
-
-    /// Commits an offset again. A thread that was paused would otherwise overwrite the changelog of its successor.
-    async fn prove_membership(&mut self, member: &Member) -> Outcome {
-        let inputs = self.feed.tasks.iter().flat_map(|fed| &fed.inputs);
-        let again = inputs.filter_map(|input| {
-            Some((
-                input.partition.clone(),
-                offsets::committed(input.assigned.committed?, &input.assigned.metadata),
-            ))
-        });
-        let (again, sent_at): (Offsets, _) = (again.take(1).collect_by_inserting(), Instant::now());
-        offsets::commit(&self.cluster, member, &again).await?;
-        self.proved_at = sent_at;
-        Ok(())
     }
 
     /// `None` if there is nothing to commit.
@@ -200,7 +211,7 @@ impl Running {
             self.pace.until_commit(Uncommitted {
                 since_commit: self.committed_at.elapsed(),
                 transaction_age: self.output.transaction_age(),
-                bytes: self.feed.uncommitted_bytes(),
+                bytes: self.feed.uncommitted_bytes() + self.output.held_bytes(),
             })
         })
     }
@@ -225,8 +236,8 @@ impl Running {
         if prepared.is_empty() {
             return Ok(());
         }
-        self.send(member).await?;
-        let ends = self.output.flush().await?;
+        let ends = self.write(member, true).await?;
+        let mut has_progress = self.output.transaction_age().is_some();
         let (offsets, sent_at) = (self.named(&prepared), Instant::now());
         match self.output.is_transactional() {
             true => self.output.commit(offsets, member.metadata()).await?,
@@ -237,10 +248,13 @@ impl Running {
             let partition = task.id().partition;
             task.committed(&|topic| ends.get(&(topic, partition)).copied(), now_ms())?;
             for (input, offset) in inputs.iter_mut().zip(offsets) {
+                has_progress |= input.assigned.committed != Some(offset.offset)
+                    || input.assigned.metadata != offset.metadata;
                 (input.assigned.committed, input.assigned.metadata) = (Some(offset.offset), offset.metadata);
             }
         }
-        (self.committed_at, self.proved_at, self.commits) = (Instant::now(), sent_at, self.commits + 1);
+        (self.committed_at, self.proof.sent_at, self.commits) = (Instant::now(), sent_at, self.commits + 1);
+        self.progress += u64::from(has_progress);
         self.renewed_at = if renews { sent_at } else { self.renewed_at };
         self.pace.committed();
         Ok(())

@@ -9,7 +9,7 @@ use klamm_streams_state::{State, StateOptions};
 
 use super::process::Process;
 use super::statistics::{Phase, Statistics};
-use super::supervisor;
+use super::{last_copy, solitary, supervisor};
 use crate::cluster;
 use crate::data::{Data, Formats, Store};
 use crate::error::{Error, ErrorKind, Result};
@@ -59,9 +59,11 @@ impl Streams {
             let directory = settings.state.directory.display();
             Error::new(ErrorKind::State, format!("cannot open {directory} in state.dir: {cause}"))
         })?;
-        let prepared =
-            cluster::prepare(&settings.clients.admin.cluster("admin"), &settings, &topology).await?;
+        let admin = settings.clients.admin.cluster("admin");
+        let prepared = cluster::prepare(&admin, &settings, &topology).await?;
         let process = Arc::new(Process::new(settings, prepared, topology.operators, state)?);
+        last_copy::check(&admin, &process).await?;
+        solitary::fence(&admin, &process.settings).await;
         supervisor::start(&process, topology.idle_after)?;
         Ok(Streams { process, formats: topology.formats })
     }

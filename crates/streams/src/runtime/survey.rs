@@ -1,7 +1,7 @@
 //! Asks the cluster where tasks continue, and how far their stores must be restored.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use klamm_base::{CollectByInserting, SortedMap, TopicPartition};
 use klamm_client_core::Cluster;
@@ -36,12 +36,25 @@ pub struct Found {
     pub resets: u64,
 }
 
+/// What `auto.offset.reset` has chosen. A rollback before the first commit must not skip to a later end.
+#[derive(Clone, Default)]
+pub struct FirstOffsets(Arc<Mutex<SortedMap<(TopicPartition, Option<i64>), i64>>>);
+
+impl FirstOffsets {
+    /// The first choice for this committed offset, as far as the log still has it.
+    fn keep(&self, partition: &TopicPartition, committed: Option<i64>, chosen: i64, start: i64) -> i64 {
+        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        (*all.entry((partition.clone(), committed)).or_insert(chosen)).max(start).min(chosen)
+    }
+}
+
 #[derive(Clone)]
 pub struct Surveyor {
     pub application: Arc<Application>,
     pub cluster: Cluster,
     pub reset: OffsetReset,
     pub isolation: IsolationLevel,
+    pub first_offsets: FirstOffsets,
 }
 
 /// The answers for all tasks.
@@ -151,7 +164,7 @@ impl Surveyor {
                 let only = [partition.clone()].into_iter().collect_by_inserting();
                 let found = extent::offsets(&self.cluster, &only, spec, self.isolation).await?[partition];
                 // No record is as late as the time.
-                if found < 0 { end } else { found }
+                self.first_offsets.keep(partition, committed, if found < 0 { end } else { found }, start)
             }
         };
         if committed.is_some() {
@@ -170,4 +183,17 @@ fn metadata(partition: &TopicPartition, committed: &Committed, role: Role) -> Me
         }
         Metadata::default()
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_first_end_counts_until_it_leaves_the_log() {
+        let (first, partition) = (FirstOffsets::default(), TopicPartition::new(Arc::<str>::from("in"), 0));
+        let kept =
+            [(0, 5), (0, 9), (7, 9), (0, 3)].map(|(start, end)| first.keep(&partition, None, end, start));
+        assert_eq!((kept, first.keep(&partition, Some(6), 20, 10)), ([5, 5, 7, 3], 20));
+    }
 }

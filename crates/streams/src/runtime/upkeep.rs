@@ -85,6 +85,31 @@ fn clean(process: &Process, delay: Duration) -> std::io::Result<()> {
     Ok(())
 }
 
+/// Before a task loads stores into memory, removes those of tasks that no thread holds. Together they could exceed
+/// `state.memory.bytes`.
+pub fn make_room(process: &Process, task: TaskId) -> std::io::Result<()> {
+    let application = &process.application;
+    if !application.plan.subtopologies[task.subtopology].stores.iter().any(|it| application.is_in_memory(*it))
+    {
+        return Ok(());
+    }
+    let in_memory = process.state.local()?.into_iter().filter_map(|(name, partition, _)| {
+        application.plan.store_named(&name).filter(|store| application.is_in_memory(*store))?;
+        Some((task_of(process, &name, partition)?, name))
+    });
+    let in_memory: Vec<(TaskId, String)> = in_memory.collect();
+    // After a rollback the task has its stores, and other tasks may be about to take theirs again.
+    if in_memory.iter().any(|(other, _)| *other == task) {
+        return Ok(());
+    }
+    for (other, name) in in_memory {
+        if let Some(_lease) = process.leases.take(other, Duration::ZERO) {
+            process.state.remove(&name, other.partition)?;
+        }
+    }
+    Ok(())
+}
+
 /// Returns when an input or a changelog was deleted or has changed.
 pub async fn watch_topics(process: &Process, cluster: &Cluster) -> Result<()> {
     let (application, plan) = (&process.application, &process.application.plan);

@@ -23,6 +23,7 @@ use super::interruption::{Interruption, Outcome};
 use super::process::Process;
 use super::restoration::Restoration;
 use super::running::Running;
+use super::stall::Stall;
 use super::statistics::{Statistics, TaskPhase};
 use super::survey::{Role, Surveyor};
 use super::{offsets, pace};
@@ -58,6 +59,7 @@ struct Worker {
     reported_at: Instant,
     /// Number of recent faults, and the time of the last one.
     failures: (u32, Instant),
+    stall: Stall,
     rollbacks: u64,
     offset_resets: u64,
 }
@@ -103,6 +105,7 @@ impl Worker {
             cluster: cluster.clone(),
             reset: main.options.offset_reset,
             isolation: main.options.isolation_level,
+            first_offsets: process.first_offsets.clone(),
         };
         let consumer =
             Consumer::new(restore.cluster(&format!("{name}-restore-consumer")), restore.options.clone());
@@ -123,6 +126,7 @@ impl Worker {
             purged_at: now,
             reported_at: now,
             failures: (0, now),
+            stall: Stall::default(),
             rollbacks: 0,
             offset_resets: 0,
             process,
@@ -141,6 +145,7 @@ impl Worker {
                     return Err(Error::new(ErrorKind::Cluster, text));
                 }
                 Err(Interruption::Fenced(cause)) => {
+                    self.check_progress(&cause)?;
                     self.recover(&format!(
                         "{cause}; the transaction may have exceeded transaction.timeout.ms"
                     ))
@@ -159,6 +164,19 @@ impl Worker {
         })
     }
 
+    fn check_progress(&mut self, cause: &str) -> Result<()> {
+        let limit = self.process.settings.task_timeout;
+        if !self.stall.is_endless(self.running.progress, Instant::now(), limit) {
+            return Ok(());
+        }
+        let text = format!(
+            "no transaction has succeeded within task.timeout.ms={}; raise transaction.timeout.ms if the work needs more \
+             time: {cause}",
+            limit.as_millis()
+        );
+        Err(Error::new(ErrorKind::Cluster, text))
+    }
+
     /// Without a group, a producer that is fenced before its timeout has lost its id to another process.
     fn has_rival(&self) -> bool {
         let settings = &self.process.settings;
@@ -168,6 +186,10 @@ impl Worker {
     }
 
     async fn step(&mut self) -> Outcome {
+        // This comes first, so that a thread without a transaction coordinator still releases tasks and reports refusals.
+        if let Some(change) = self.member.poll()? {
+            return self.follow(change).await;
+        }
         if !self.is_initialized {
             tokio::select! {
                 initialized = self.running.output.initialize() => initialized?,
@@ -175,9 +197,7 @@ impl Worker {
             }
             self.is_initialized = true;
             self.restore_assigned();
-        }
-        if let Some(change) = self.member.poll()? {
-            return self.follow(change).await;
+            return Ok(());
         }
         let now = Instant::now();
         let is_restoring = self.restoration.step(now)?;

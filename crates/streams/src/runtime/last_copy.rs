@@ -1,0 +1,64 @@
+//! Refuses a start that would discard local state whose changelog was deleted.
+
+use klamm_base::{SortedSet, Uuid};
+use klamm_client_core::Cluster;
+use klamm_client_core::admin::groups;
+use klamm_streams_task::plan::StoreLog;
+use klamm_streams_task::storage::Checkpoint;
+
+use super::process::Process;
+use super::upkeep::state_failure;
+use crate::error::{Error, ErrorKind, Result};
+
+/// `current` is the id of the changelog, if that exists.
+fn has_lost_its_log(checkpoint: &Checkpoint, current: Option<Uuid>) -> bool {
+    let is_another = |id| id != Uuid::ZERO && checkpoint.topic_id.is_some_and(|known| known != id);
+    checkpoint.position > 0 && current.is_none_or(is_another)
+}
+
+/// The group creates a deleted changelog again, so only local state shows that its records are gone.
+pub async fn check(cluster: &Cluster, process: &Process) -> Result<()> {
+    let (application, settings) = (&process.application, &process.settings);
+    let mut deleted = SortedSet::new();
+    for (name, _, checkpoint) in process.state.local().map_err(|cause| state_failure(&cause))? {
+        let log = application.plan.store_named(&name).map(|store| application.store(store).log);
+        if let Some(StoreLog::Changelog(topic)) = log
+            && has_lost_its_log(&checkpoint, process.prepared.topics[topic.0].map(|facts| facts.id))
+        {
+            deleted.insert(application.topic(topic).to_string());
+        }
+    }
+    if deleted.iter().all(|name| settings.internal_topics.abandoned.contains(name)) {
+        return Ok(());
+    }
+    let offsets = groups::committed_offsets(cluster, &application.id).await.map_err(|fault| {
+        Error::new(ErrorKind::Cluster, format!("cannot read the offsets of the group: {fault}"))
+    })?;
+    if offsets.values().all(|committed| committed.offset <= 0) {
+        return Ok(());
+    }
+    let names = deleted.into_iter().collect::<Vec<_>>().join(",");
+    let text = format!(
+        "{} cannot start: {names} was deleted after the state in {} was written, and the application would continue at \
+         its offsets without that state. To compute it again, run kafka-streams-application-reset and delete the \
+         directory. If the state is not needed, set abandoned.changelog.topics={names}",
+        application.id,
+        settings.state.directory.display()
+    );
+    Err(Error::new(ErrorKind::State, text))
+}
+
+#[cfg(test)]
+mod tests {
+    use klamm_base::rng::{SeededRng, random_uuid};
+
+    use super::*;
+
+    #[test]
+    fn state_has_lost_a_log_that_is_missing_or_has_another_id() {
+        let [old, new] = [1, 2].map(|seed| Some(random_uuid(&mut SeededRng::new(seed))));
+        let at = |position| Checkpoint { position, topic_id: old, ..Checkpoint::default() };
+        let lost = [old, Some(Uuid::ZERO), new, None].map(|id| has_lost_its_log(&at(1), id));
+        assert_eq!((lost, has_lost_its_log(&at(0), new)), ([false, false, true, true], false));
+    }
+}
