@@ -107,7 +107,7 @@ fn print_speed(window: &Windowed<String>, speed: &Speed) {
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), BoxError> {
     let mut arguments = std::env::args().skip(1);
-    let cluster = Config::new(&arguments.next().unwrap_or_else(|| "localhost:9092".to_owned()));
+    let cluster = Config::new(arguments.next().unwrap_or_else(|| "localhost:9092".to_owned()));
     let mut config = cluster.clone().set("application.id", "trucks");
     for setting in arguments {
         let (name, value) = setting.split_once('=').ok_or(format!("{setting} is not SETTING=VALUE"))?;

@@ -28,7 +28,7 @@ impl Field<'_> {
     }
 
     /// The bytes, for a type that cannot be null.
-    pub fn required<'a, T>(self, bytes: Option<&'a Bytes>) -> Result<&'a Bytes, DataFault> {
+    pub fn required<T>(self, bytes: Option<&Bytes>) -> Result<&Bytes, DataFault> {
         bytes.ok_or_else(|| self.unexpected_null(type_name::<T>()))
     }
 

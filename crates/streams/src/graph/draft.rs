@@ -203,7 +203,10 @@ impl Draft {
         for store in stores {
             let is_global = matches!(self.plan.stores[store.0].log, StoreLog::Global(_));
             let is_used = self.plan.nodes.iter().any(|node| node.stores.contains(store));
-            if !(is_global && is_used) && !self.plan.nodes[node.0].stores.contains(store) {
+            if is_global && is_used {
+                continue;
+            }
+            if !self.plan.nodes[node.0].stores.contains(store) {
                 self.plan.nodes[node.0].stores.push(*store);
             }
         }

@@ -13,6 +13,9 @@ use super::given::{Entry, Given, refusal};
 use super::other::{self, Treatment};
 use crate::error::{Error, ErrorKind, Result};
 
+/// `group.instance.id` and `max.poll.interval.ms`.
+type Membership = (Option<String>, Duration);
+
 const PREFIXES: [&str; 6] =
     ["consumer.", "main.consumer.", "restore.consumer.", "global.consumer.", "producer.", "admin."];
 
@@ -147,11 +150,7 @@ impl<'a> Layers<'a> {
     }
 
     /// Also returns `group.instance.id` and `max.poll.interval.ms`.
-    fn consumer(
-        &self,
-        prefix: &str,
-        is_exactly_once: bool,
-    ) -> Result<(Client<ConsumerOptions>, (Option<String>, Duration))> {
+    fn consumer(&self, prefix: &str, is_exactly_once: bool) -> Result<(Client<ConsumerOptions>, Membership)> {
         let defaults = [
             ("group.id", self.application_id),
             ("auto.offset.reset", "earliest"),

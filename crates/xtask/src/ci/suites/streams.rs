@@ -17,11 +17,11 @@ pub const STEPS: &[Step] = &[
         name: "streams-handover",
         meaning: "an application passes between Java and Rust, and its instances are killed",
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
-        seconds: 120,
+        seconds: 130,
         covers: &["crates/streams", "crates/streams-state"],
         run: Run::Suite {
             folder: "streams/handover",
-            arguments: &["handover", "kills", "start", "bad-record"],
+            arguments: &["handover", "kills", "start", "bad-record", "queries"],
             variables: UNOPTIMISED,
         },
     },
