@@ -5,8 +5,8 @@
 //! | Joining, Member | heartbeat is due | same | a request; Joining sends epoch 0 and the topology |
 //! | Joining, Member | response | Member | new epoch, target, endpoints and statuses |
 //! | Joining, Member | no response, or a retriable error | same | another heartbeat after a pause; the target is in doubt |
-//! | Member | FENCED_MEMBER_EPOCH, UNKNOWN_MEMBER_ID | Lost | the thread drops its tasks without a commit |
-//! | Joining | the same errors | Joining | another heartbeat after a pause |
+//! | Member | FENCED_MEMBER_EPOCH, UNKNOWN_MEMBER_ID, GROUP_ID_NOT_FOUND | Lost | the thread drops its tasks without a commit |
+//! | Joining | the first two of these | Joining | another heartbeat after a pause |
 //! | Joining, Member | no poll for `max.poll.interval.ms` | Lost | a request that leaves |
 //! | Joining, Member | another error, or a fatal status | Failed | each poll returns the reason |
 //! | Joining, Member, Lost | the thread has dropped its tasks | Joining | a response on its way is ignored |
@@ -290,7 +290,9 @@ impl Machine {
     fn refused(&mut self, now: Duration, fault: &ClientFault) -> Result<(), String> {
         let is_fenced =
             matches!(fault.error_code(), Some(ErrorCode::FencedMemberEpoch | ErrorCode::UnknownMemberId));
-        if is_fenced && self.stage == Stage::Member {
+        // The group can be deleted once the session of its last member has expired.
+        let is_deleted = fault.error_code() == Some(ErrorCode::GroupIdNotFound);
+        if (is_fenced || is_deleted) && self.stage == Stage::Member {
             tracing::warn!("The group has removed a thread, which joins again: {fault}");
             self.stage = Stage::Lost;
         } else if is_fenced || fault.is_retriable() {

@@ -133,3 +133,13 @@ fn fatal_responses_name_the_remedy() {
         assert_eq!(machine.leave().unwrap().member_epoch, -1);
     }
 }
+
+#[test]
+fn a_deleted_group_is_joined_again_and_only_a_refused_join_is_fatal() {
+    let (mut machine, not_found) = (member(), || Err(ClientFault::refused(ErrorCode::GroupIdNotFound)));
+    beat(&mut machine, 5, not_found());
+    assert_eq!(machine.poll(at(5)), Ok(Some(Change::Lost)));
+    machine.rejoin(at(5));
+    beat(&mut machine, 5, not_found());
+    assert!(machine.poll(at(5)).unwrap_err().contains("another kind of group"));
+}
