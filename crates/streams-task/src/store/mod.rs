@@ -13,7 +13,7 @@ use std::sync::Arc;
 use crate::application::Application;
 use crate::fault::Fault;
 use crate::outbox::{self, Destination, Outbox, Placement};
-use crate::plan::{StoreId, StoreLog, StorePlan};
+use crate::plan::{NodeId, StoreId, StoreLog, StorePlan};
 use crate::record::{Headers, InputRecord};
 use crate::storage::{Batch, Checkpoint, KEY_BYTES_MAX, Storage};
 
@@ -231,6 +231,12 @@ impl Store {
         }
         changes.sort_unstable();
         Ok(changes.into_iter().map(|(_, index)| Place(index)).collect())
+    }
+
+    /// Whether the commit will forward changes from a node before this one.
+    pub(crate) fn holds_changes_before(&self, node: NodeId) -> bool {
+        self.plan().forwarder.is_some_and(|forwarder| forwarder < node)
+            && self.entries.iter().any(|entry| !entry.is_forwarded)
     }
 
     /// Returns a pending change, which from now on counts as forwarded.

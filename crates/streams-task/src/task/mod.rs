@@ -150,7 +150,11 @@ impl Task {
     }
 
     pub fn start(&mut self, now_ms: i64, outbox: &mut Outbox) -> Result<(), Fault> {
-        self.run(now_ms, outbox, &mut |task| task.call_all(&|operator, context| operator.start(context)))
+        self.run(now_ms, outbox, &mut |task| {
+            task.has_worked = true;
+            let nodes = task.subtopology().nodes.clone().into_iter();
+            nodes.filter_map(|node| task.operators.of(node)).try_for_each(|it| it.start(&mut task.context))
+        })
     }
 
     /// Processes at most `limit` records in the order of their times, and returns their number.
@@ -180,15 +184,26 @@ impl Task {
     }
 
     /// Closes windows and runs timers as if a record with this time had passed through the whole topology. The host must
-    /// know that no earlier records are on their way, also not through repartition topics or in caches.
+    /// know that no earlier records are on their way, also not through repartition topics.
+    ///
+    /// It stops at a node for which results still wait in a cache, and then leaves the times of the inputs unchanged. The host
+    /// commits, and calls it again.
     pub fn advance(&mut self, time: i64, now_ms: i64, outbox: &mut Outbox) -> Result<(), Fault> {
         self.run(now_ms, outbox, &mut |task| {
+            task.has_worked = true;
             task.context.stream_time = task.context.stream_time.max(time);
+            task.run_timers(Clock::Stream, task.context.stream_time)?;
+            for node in task.subtopology().nodes.clone() {
+                let Some(operator) = task.operators.of(node) else { continue };
+                if task.context.stores.iter().flatten().any(|store| store.holds_changes_before(node)) {
+                    return Ok(());
+                }
+                operator.advance(&mut task.context, time)?;
+            }
             for input in &mut task.inputs {
                 input.partition_time = input.partition_time.max(time);
             }
-            task.run_timers(Clock::Stream, task.context.stream_time)?;
-            task.call_all(&|operator, context| operator.advance(context, time))
+            Ok(())
         })
     }
 
@@ -209,18 +224,6 @@ impl Task {
         std::mem::swap(outbox, &mut self.context.outbox);
         self.context.cause = None;
         result
-    }
-
-    fn call_all(
-        &mut self,
-        call: &dyn Fn(&dyn Operator, &mut Context) -> Result<(), Fault>,
-    ) -> Result<(), Fault> {
-        self.has_worked = true;
-        let nodes = self.subtopology().nodes.clone();
-        nodes
-            .into_iter()
-            .filter_map(|node| self.operators.of(node))
-            .try_for_each(|it| call(it, &mut self.context))
     }
 
     fn next_input(&mut self) -> Option<usize> {

@@ -78,7 +78,9 @@ impl TestDriver {
         let latest = tasks.map(Task::stream_time).max().unwrap_or(0);
         let time = latest.max(0).saturating_add(millis(by));
         // A later subtopology receives all results of the earlier ones before its time moves.
-        for subtopology in plan.upstream_first() {
+        // Within one, each store can hold results back until a commit.
+        let rounds = |number: usize| std::iter::repeat_n(number, plan.subtopologies[number].stores.len() + 1);
+        for subtopology in plan.upstream_first().into_iter().flat_map(rounds) {
             self.attempt(|instance| {
                 instance.each_task(&|task, now_ms, outbox| match task.id().subtopology == subtopology {
                     true => task.advance(time, now_ms, outbox),

@@ -1,6 +1,7 @@
 //! Time windows and sessions. The recordings in `differential` cover the bytes and the order of Java.
 
 mod failures;
+mod idle;
 mod queries;
 mod sessions;
 mod time;
