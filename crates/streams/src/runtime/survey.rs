@@ -38,7 +38,10 @@ pub struct Found {
 
 /// What `auto.offset.reset` has chosen. A rollback before the first commit must not skip to a later end.
 #[derive(Clone, Default)]
-pub struct FirstOffsets(Arc<Mutex<SortedMap<(TopicPartition, Option<i64>), i64>>>);
+pub struct FirstOffsets(Arc<Mutex<SortedMap<Unusable, i64>>>);
+
+/// A partition, and its committed offset if it has one that is out of range.
+type Unusable = (TopicPartition, Option<i64>);
 
 impl FirstOffsets {
     /// The first choice for this committed offset, as far as the log still has it.
@@ -178,7 +181,7 @@ fn metadata(partition: &TopicPartition, committed: &Committed, role: Role) -> Me
     Metadata::decode(&committed.metadata).unwrap_or_else(|| {
         if role == Role::Active {
             tracing::warn!(
-                "The offset of {partition} has metadata of another program; its stream time begins anew"
+                "The offset of {partition} has metadata of another program; its stream time begins again"
             );
         }
         Metadata::default()

@@ -17,15 +17,12 @@ pub struct Case {
     build: Box<dyn Fn(&Builder)>,
     pub(super) driver: fn(Topology) -> TestDriver,
     pub(super) adjust: Adjustment,
-    pub(super) adjust_with_crashes: Adjustment,
     pub(super) adjust_shape: fn(&mut Vec<String>),
     pub(super) survives_crashes: bool,
     pub(super) compares_drops: bool,
     pub(super) compares_cached: bool,
 }
 
-// Which options are in use changes with the families.
-#[allow(dead_code)]
 impl Case {
     pub fn new(name: &str, build: impl Fn(&Builder) + 'static) -> Case {
         Case {
@@ -33,7 +30,6 @@ impl Case {
             build: Box::new(build),
             driver: TestDriver::new,
             adjust: Box::new(|_| {}),
-            adjust_with_crashes: Box::new(|_| {}),
             adjust_shape: |_| {},
             survives_crashes: true,
             compares_drops: true,
@@ -49,11 +45,6 @@ impl Case {
     /// Removes what cannot be equal from the records of each step.
     pub fn adjust(self, adjust: impl Fn(&mut Vec<Line>) + 'static) -> Case {
         Case { adjust: Box::new(adjust), ..self }
-    }
-
-    /// As `adjust` and after it, only in the replays with crashes.
-    pub fn adjust_with_crashes(self, adjust: impl Fn(&mut Vec<Line>) + 'static) -> Case {
-        Case { adjust_with_crashes: Box::new(adjust), ..self }
     }
 
     /// As `adjust`, for the lines that describe subtopologies, topics and stores.

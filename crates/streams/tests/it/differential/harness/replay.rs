@@ -131,9 +131,6 @@ impl Replay<'_> {
             Err(error) => return vec![format!("stops: {error}")],
         };
         (self.case.adjust)(&mut lines);
-        if self.crashes != Crashes::None {
-            (self.case.adjust_with_crashes)(&mut lines);
-        }
         lines.sort_by_key(|line| (line.topic.clone(), line.is_changelog().then(|| line.key.clone())));
         lines.iter().map(|line| format!("< {line}")).collect()
     }
