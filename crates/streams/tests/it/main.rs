@@ -1,4 +1,4 @@
-//! Topologies in the test driver, through the public API.
+//! Topologies in the test driver and with a broker, through the public API.
 
 mod basics;
 mod builder;
@@ -6,6 +6,7 @@ mod differential;
 mod driver;
 mod errors;
 mod joins;
+mod live;
 mod processors;
 mod queries;
 mod tables;

@@ -1,0 +1,15 @@
+//! The application that most tests run.
+
+use klamm_streams::{Builder, Store, Topic, Topology};
+
+pub const INPUT: Topic<String, String> = Topic::new("input");
+pub const OUTPUT: Topic<String, i64> = Topic::new("output");
+/// Its changelog is `app-counts-changelog`.
+pub const COUNTS: Store<String, i64> = Store::new("counts");
+
+/// Counts the records of each key of `input`, and writes the counts to `output`.
+pub fn counting() -> Topology {
+    let app = Builder::new();
+    app.stream(&INPUT).count(&COUNTS).to(&OUTPUT);
+    app.build().unwrap()
+}
