@@ -1,6 +1,7 @@
 //! Rules about imports, features of dependencies, files and words that every checkout must satisfy.
 
 mod doctests;
+mod examples;
 mod features;
 mod files;
 mod imports;
@@ -21,6 +22,7 @@ pub fn run(repo: &Repo) -> Findings {
     findings.extend(profiles::check(repo));
     findings.extend(docs::check(repo));
     findings.extend(features::check(repo));
+    findings.extend(examples::check(repo));
     for package in repo.crates() {
         let modules = modules::of_crate(repo, &package);
         findings.extend(words::check(&package, &modules));
