@@ -49,14 +49,8 @@ pub type Outcome<T> = Result<T, Box<dyn std::error::Error + Send + Sync>>;
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> ExitCode {
-    let arguments: Vec<String> = std::env::args().skip(1).collect();
-    let broker = match arguments.iter().map(String::as_str).collect::<Vec<_>>()[..] {
-        [] => Broker::start(),
-        ["--bootstrap-server", server] => Ok(Broker::elsewhere(server.to_owned())),
-        _ => Err("usage: job_queue [--bootstrap-server HOST:PORT]".into()),
-    };
     let ran = async {
-        let broker = broker?;
+        let broker = Broker::of_arguments("job_queue")?;
         tokio::time::timeout(PATIENCE, run(Config::new(broker.address()))).await?
     };
     match ran.await {

@@ -18,6 +18,15 @@ impl Broker {
         Broker { address, registry: None, process: None }
     }
 
+    /// The broker of `--bootstrap-server`, or without arguments a new one.
+    pub fn of_arguments(example: &str) -> Outcome<Broker> {
+        match &std::env::args().skip(1).collect::<Vec<_>>()[..] {
+            [] => Broker::start(),
+            [flag, server] if flag == "--bootstrap-server" => Ok(Broker::elsewhere(server.clone())),
+            _ => Err(format!("usage: {example} [--bootstrap-server HOST:PORT]").into()),
+        }
+    }
+
     /// Starts `klamm dev --ephemeral` on a free port, and reads the addresses from its output.
     pub fn start() -> Outcome<Broker> {
         let mut command = Command::new(build_klamm()?);

@@ -11,6 +11,7 @@
 //! positions are Avro records with the schema `position.avsc`, and that broker refuses others. With a broker that is given
 //! without `--schema-registry`, they are JSON.
 
+#[expect(dead_code, reason = "this example has more options than the others")]
 mod broker;
 mod fleet;
 mod position;

@@ -4,7 +4,7 @@ use klamm_client::registry::{AvroDeserializer, AvroSerializer, Schema};
 use klamm_client::{Config, Json, KafkaConsumer, KafkaProducer, Result, Standard};
 use serde::{Deserialize, Serialize};
 
-const SCHEMA: &str = include_str!("position.avsc");
+pub const SCHEMA: &str = include_str!("position.avsc");
 
 /// A truck's position, with its sequence number.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -314,10 +314,10 @@ fn check_imports(entry: &Entry, dependencies: &[Dependency<'_>]) -> Findings {
         match imported {
             // A crate's own tests may enable a feature of it.
             Some(imported) if imported.name == entry.name && dependency.table == Table::Dev => {}
-            // Tests and examples of the binary use the client, requests, the format of batches, the HTTP server and schemas.
+            // Tests and examples of the binary use the libraries, requests, the format of batches, the HTTP server and schemas.
             Some(imported)
                 if entry.name == "klamm"
-                    && ["base", "wire", "client", "client-core", "records", "http", "schema"]
+                    && ["base", "wire", "client", "client-core", "records", "http", "schema", "streams"]
                         .contains(&imported.name)
                     && dependency.table == Table::Dev => {}
             // Tests may use the simulator and the helpers for tests, which are not shipped.
