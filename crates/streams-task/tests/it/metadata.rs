@@ -33,3 +33,14 @@ fn the_text_of_other_programs_is_refused() {
         assert_eq!(Metadata::decode(&base64::encode(&WITH_MARK[..length])), None, "{length}");
     }
 }
+
+#[test]
+fn many_marks_fit_into_the_limit_of_brokers_and_those_of_java_keep_their_names() {
+    let own = (0..150).map(|number| (format!("klamm.KSTREAM-AGGREGATE-STATE-STORE-{number:010}"), number));
+    let metadata = Metadata { partition_time: 1, marks: own.chain([("final".to_owned(), 7)]).collect() };
+    let text = metadata.encode();
+    let decoded = Metadata::decode(&text).unwrap();
+    assert!(text.len() <= 4096 && metadata.marks.iter().all(|(name, time)| decoded.mark(name) == *time));
+    assert_eq!((&*decoded.marks[0].0, &*decoded.marks[150].0), ("vmgUTItW", "final"));
+    assert_eq!(decoded.encode(), text);
+}
