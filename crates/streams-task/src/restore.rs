@@ -17,6 +17,7 @@ pub struct Restorer {
     store: StoreId,
     storage: Arc<dyn Storage>,
     checkpoint: Checkpoint,
+    now_ms: i64,
 }
 
 impl Restorer {
@@ -31,7 +32,7 @@ impl Restorer {
         let found = storage.checkpoint().map_err(|cause| Fault::of_store(&plan.name, cause))?;
         let checkpoint =
             Checkpoint { layout: plan.layout.name().to_owned(), topic_id, ..Checkpoint::default() };
-        let mut restorer = Restorer { application, store, storage, checkpoint };
+        let mut restorer = Restorer { application, store, storage, checkpoint, now_ms: i64::MAX };
         match found {
             Some(found) if found.topic_id != topic_id => restorer.clear("its topic was created again")?,
             Some(found) if found.layout != restorer.checkpoint.layout => {
@@ -65,6 +66,11 @@ impl Restorer {
         }
     }
 
+    /// Lets a store that is restored from its input skip the records that are still too far ahead of the clock.
+    pub fn learn_time(&mut self, now_ms: i64) {
+        self.now_ms = now_ms;
+    }
+
     /// Applies committed records, which are all those between the last position and `position`. `current_at_ms` is the time,
     /// if the changelog is known to have no tombstone that is older and not applied.
     pub fn apply(
@@ -76,7 +82,11 @@ impl Restorer {
         let name = &self.application.store(self.store).name;
         let (mut batch, mut keys) = (Batch::default(), Restored::default());
         for record in records {
-            self.add(record, &mut keys, &mut batch).map_err(|fault| match fault {
+            let added = match self.application.store(self.store).log {
+                StoreLog::Source(_) => self.add_input(record, &mut keys, &mut batch),
+                _ => self.add(record, &mut keys, &mut batch),
+            };
+            added.map_err(|fault| match fault {
                 DataFault::Bad(cause) => {
                     let (offset, topic) = (record.offset, self.application.topic_of_store(self.store));
                     Fault::of_store(name, format!("cannot restore offset {offset} of topic {topic}: {cause}"))
@@ -92,6 +102,31 @@ impl Restorer {
         Ok(())
     }
 
+    /// The task has committed an offset after the record, so it has skipped it if it is bad.
+    fn add_input(
+        &self,
+        input: &InputRecord,
+        keys: &mut Restored,
+        batch: &mut Batch,
+    ) -> Result<(), DataFault> {
+        if input.key.is_none() {
+            return Ok(());
+        }
+        let application = &*self.application;
+        let ahead_ms_max = application.options.ahead_ms_max.unwrap_or(i64::MAX);
+        let times = 0..=self.now_ms.saturating_add(ahead_ms_max);
+        let change =
+            application.store(self.store).layout.change_of(application.topic_of_store(self.store), input);
+        let added = change.and_then(|change| match times.contains(&change.timestamp_ms) {
+            true => self.add(&change, keys, batch),
+            false => Ok(()),
+        });
+        match added {
+            Err(DataFault::Bad(_)) => Ok(()),
+            other => other,
+        }
+    }
+
     fn add(&self, record: &InputRecord, keys: &mut Restored, batch: &mut Batch) -> Result<(), DataFault> {
         let plan = self.application.store(self.store);
         let Some(key) = &record.key else { return Ok(()) };
@@ -100,16 +135,7 @@ impl Restorer {
         plan.layout.restore(key, record.offset, keys)?;
         let is_too_long = keys.key.len().max(keys.index_key.len()) > KEY_BYTES_MAX
             && !self.application.is_in_memory(self.store);
-        if let StoreLog::Source(topic) = plan.log {
-            // The task has committed an offset after such a record, so it has skipped it.
-            let decode = |value| plan.values.decode(self.application.topic(topic), value, &record.headers);
-            match record.value.as_ref().map(decode) {
-                Some(Err(DataFault::Transient(cause))) => return Err(DataFault::Transient(cause)),
-                Some(Err(DataFault::Bad(_))) => return Ok(()),
-                _ if is_too_long => return Ok(()),
-                _ => {}
-            }
-        } else if is_too_long {
+        if is_too_long {
             return Err(DataFault::bad(crate::context::long_key(keys.key.len())));
         }
         let is_expired =

@@ -3,6 +3,7 @@
 use super::Context;
 use crate::fault::{BadRecord, BoxError, DataFault, Fault, Reaction, Stage};
 use crate::outbox::{self, Destination, Placement};
+use crate::plan::StoreLog;
 
 /// Why an operator ignores a record that is not bad.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,6 +51,10 @@ impl Context {
         match self.application.options.reaction(&record) {
             Reaction::Stop => return Err(Fault::Record(Box::new(record))),
             Reaction::Skip => tracing::warn!("Skipping a record: {record}"),
+            // Each instance would write one, and again with each load of the table. Java writes none either.
+            Reaction::DeadLetter if self.fills_global_table() => {
+                tracing::warn!("Skipping a record of a global table, which has no dead letters: {record}");
+            }
             Reaction::DeadLetter => {
                 if let Err(reason) = self.send_dead_letter(&record) {
                     record.cause = format!("{}; no dead letter was written: {reason}", record.cause).into();
@@ -61,6 +66,10 @@ impl Context {
         }
         self.counts.skipped += 1;
         Ok(())
+    }
+
+    fn fills_global_table(&self) -> bool {
+        self.stores.iter().flatten().any(|store| matches!(store.plan().log, StoreLog::Global(_)))
     }
 
     /// A fault that no handler can skip.

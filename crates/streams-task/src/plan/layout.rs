@@ -5,7 +5,7 @@ use std::any::Any;
 use bytes::Bytes;
 
 use crate::fault::DataFault;
-use crate::record::Headers;
+use crate::record::{Headers, InputRecord};
 
 /// Translates between the keys of a changelog, which are Java's, and local keys, whose order suits the operator.
 pub trait Layout: Send + Sync {
@@ -17,6 +17,11 @@ pub trait Layout: Send + Sync {
 
     /// Appends the local keys for the changelog's record at this offset.
     fn restore(&self, logged: &[u8], offset: i64, out: &mut Restored) -> Result<(), DataFault>;
+
+    /// For a store that is restored from its input: what a changelog would have for this record, which has a key.
+    fn change_of(&self, _topic: &str, input: &InputRecord) -> Result<InputRecord, DataFault> {
+        Ok(input.clone())
+    }
 
     /// The time by which the entry expires. Only stores with an expiry call it.
     fn time(&self, _local: &[u8]) -> i64 {

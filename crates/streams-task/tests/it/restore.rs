@@ -46,7 +46,8 @@ fn a_table_without_changelog_skips_the_records_that_its_task_has_skipped() {
     let (storage, mut plan) = (Arc::new(MemoryStorage::default()), plan(1));
     plan.stores[0].log = StoreLog::Source(TopicId(0));
     let long = [0; KEY_BYTES_MAX + 1];
-    let records = [change(0, b"k", b"v"), change(1, b"k", b"bad"), change(2, &long, b"v"), record(3, 0)];
+    let negative = InputRecord { timestamp_ms: -1, ..change(1, b"k", b"bad") };
+    let records = [change(0, b"k", b"v"), negative, change(2, &long, b"v"), record(3, 0)];
     restorer(plan, &storage, Uuid::ONE).apply(&records, 4, None).unwrap();
     assert!(storage.get(b"k").unwrap().unwrap().ends_with(b"\0v"));
     assert_eq!(storage.get(&long).unwrap(), None);

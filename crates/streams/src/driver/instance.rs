@@ -160,6 +160,7 @@ impl Instance {
             self.storages.entry((store, partition)).or_insert_with(|| Arc::new(MemoryStorage::default()));
         let mut restorer = Restorer::open(self.application.clone(), store, storage.clone(), None)?;
         assigned.iter().for_each(|input| restorer.learn_committed(&input.metadata));
+        restorer.learn_time(self.now_ms);
         let records = self.log.records(self.application.topic_of_store(store), partition);
         let end = match self.application.store(store).log {
             StoreLog::Changelog(_) => records.len() as i64,

@@ -8,7 +8,7 @@ use klamm_streams_task::plan::{StoreLog, TopicId, TopicKind};
 
 use super::source::{Reading, Time};
 use super::stream::Stream;
-use super::table::{GlobalTable, StoredTable, Table};
+use super::table::{GlobalTable, Reread, StoredTable, Table};
 use crate::data::codec::Optional;
 use crate::data::{Data, Store, Topic};
 use crate::error::Result;
@@ -81,12 +81,11 @@ impl Builder {
         let log = std::mem::take(&mut store.without_changelog)
             .then(|| StoreLog::Source(self.external(topic.name())));
         let (keys, values) = self.graph.codecs_of(topic);
-        StoredTable::of_records(
-            &self.updates(topic),
-            NewStore { log, ..self.graph.plain_store(&store) },
-            keys,
-            values,
-        )
+        let (input, mut store) = (self.updates(topic), NewStore { log, ..self.graph.plain_store(&store) });
+        if log.is_some() {
+            store.layout = Arc::new(Reread { keys: keys.clone(), values: values.clone(), time: topic.time });
+        }
+        StoredTable::of_records(&input, store, keys, values)
     }
 
     /// As [`Builder::table`], but each instance reads all partitions, and has read them to their end before its tasks start. The

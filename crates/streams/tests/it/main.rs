@@ -9,5 +9,6 @@ mod joins;
 mod live;
 mod processors;
 mod queries;
+mod rereads;
 mod tables;
 mod windows;

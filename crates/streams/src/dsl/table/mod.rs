@@ -8,6 +8,7 @@ mod grouped;
 mod handle;
 mod internal;
 mod join;
+mod reread;
 mod stored;
 mod stream_join;
 
@@ -16,4 +17,5 @@ pub use global::GlobalTable;
 pub use grouped::GroupedTable;
 pub use handle::Table;
 pub(crate) use handle::{Change, Freshness, Lookup};
+pub(crate) use reread::Reread;
 pub(crate) use stored::StoredTable;
