@@ -52,7 +52,10 @@ pub async fn dial(
 }
 
 /// Connects to the first IP address of the host that accepts a connection.
-async fn connect(address: &Address, options: &ConnectionOptions) -> Result<TcpStream, ClientFault> {
+///
+/// # Errors
+/// [`ClientFault::Unresolvable`], [`ClientFault::Unreachable`]
+pub async fn connect(address: &Address, options: &ConnectionOptions) -> Result<TcpStream, ClientFault> {
     let resolved = tokio::net::lookup_host((address.host.as_str(), address.port)).await;
     let resolved = resolved
         .map_err(|source| ClientFault::Unresolvable { address: address.clone(), source: Arc::new(source) })?;

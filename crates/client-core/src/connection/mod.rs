@@ -33,6 +33,8 @@ use tokio::task::AbortHandle;
 use tokio::time::Instant;
 
 pub(crate) use calls::{Reply, Replying};
+#[doc(hidden)]
+pub use dial::connect as connect_tcp;
 pub use dial::{Connecting, Connector, Transport};
 pub use options::ConnectionOptions;
 

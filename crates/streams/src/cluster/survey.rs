@@ -52,6 +52,7 @@ impl Survey {
                     survey.check_state(application, &settings.internal_topics.abandoned);
                 }
             }
+            survey.check_retention(application);
             survey.check_keys(cluster, application).await;
             Ok(survey)
         })
@@ -126,6 +127,27 @@ impl Survey {
                     "{topic} does not exist, so store {store} begins empty at the committed offsets"
                 ));
             }
+        }
+    }
+
+    /// Existing topics keep their settings when a window grows, and a tool may have created them.
+    pub fn check_retention(&mut self, application: &Application) {
+        for store in &application.plan.stores {
+            let (StoreLog::Changelog(topic) | StoreLog::Source(topic)) = store.log else { continue };
+            let Some(kept_ms) = self.facts[topic.0].and_then(|facts| facts.retention_ms) else { continue };
+            let remedy = match application.plan.topics[topic.0].kind {
+                TopicKind::Changelog { retention_ms: Some(needed_ms), .. } if needed_ms <= kept_ms => {
+                    continue;
+                }
+                TopicKind::Changelog { retention_ms: Some(needed_ms), .. } => {
+                    format!("raise its retention.ms above {needed_ms}")
+                }
+                _ => "set its cleanup.policy to compact".to_owned(),
+            };
+            let (store, topic) = (&store.name, application.topic(topic));
+            self.warnings.push(format!(
+                "{topic} deletes records after {kept_ms} ms, so a restore can lose entries of store {store}; {remedy}"
+            ));
         }
     }
 

@@ -14,7 +14,13 @@ fn survey(existing: &[(&str, i32)]) -> (Application, Survey) {
     let application = Application::new("app", app.build().unwrap().plan, Options::default());
     let facts = application.topics.iter().map(|name| {
         let &(_, partitions) = existing.iter().find(|it| *it.0 == **name)?;
-        Some(TopicFacts { partitions, id: Uuid::ZERO, delete_retention_ms: None, batch_bytes_max: None })
+        Some(TopicFacts {
+            partitions,
+            id: Uuid::ZERO,
+            delete_retention_ms: None,
+            retention_ms: None,
+            batch_bytes_max: None,
+        })
     });
     let survey = Survey::of_topics(&application, facts.collect());
     (application, survey)
@@ -49,4 +55,14 @@ fn each_unclaimed_changelog_must_be_confirmed() {
         survey.check_state(&application, &unclaimed[..confirmed]);
         assert_eq!(survey.problems.is_empty(), confirmed == 2);
     }
+}
+
+#[test]
+fn a_changelog_that_deletes_state_is_named() {
+    let (application, mut survey) = survey(&[("in", 1), ("out", 1), ("app-counts-changelog", 1)]);
+    survey.check_retention(&application);
+    assert_eq!(survey.warnings, [""; 0]);
+    survey.facts.iter_mut().flatten().for_each(|facts| facts.retention_ms = Some(1000));
+    survey.check_retention(&application);
+    assert!(matches!(&survey.warnings[..], [only] if only.starts_with("app-counts-changelog deletes")));
 }

@@ -18,6 +18,8 @@ pub struct TopicFacts {
     pub id: Uuid,
     /// `None` if the application may not read the topic's settings. Kafka's default is one day.
     pub delete_retention_ms: Option<i64>,
+    /// Set if the topic is known to delete all records after this time.
+    pub retention_ms: Option<i64>,
     /// Kafka: `max.message.bytes`
     pub batch_bytes_max: Option<usize>,
 }
@@ -58,10 +60,13 @@ pub fn describe<'a>(
             };
             let all = settings.get(&resource(name)).and_then(|all| all.as_deref().ok()).unwrap_or_default();
             let setting = |name: &str| all.iter().find(|it| it.name == name)?.value.as_deref();
+            let deletes = setting("cleanup.policy").is_some_and(|policy| policy.contains("delete"));
+            let retention_ms = setting("retention.ms").and_then(|text| text.parse().ok());
             Ok(Some(TopicFacts {
                 partitions: i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX),
                 id: topic.id,
                 delete_retention_ms: setting("delete.retention.ms").and_then(|text| text.parse().ok()),
+                retention_ms: retention_ms.filter(|ms: &i64| deletes && *ms >= 0),
                 batch_bytes_max: setting("max.message.bytes").and_then(|text| text.parse().ok()),
             }))
         };

@@ -13,10 +13,11 @@ use std::io::{self, Write};
 use std::path::Path;
 
 use klamm_base::{ErrorCode, TopicPartition};
+use klamm_client_core::admin::group_state::GroupState;
 use klamm_client_core::admin::groups;
 use klamm_client_core::group::{Committed, commits};
 use klamm_client_core::runtime::BoxFuture;
-use klamm_client_core::{ClientFault, Cluster};
+use klamm_client_core::{ClientFault, Cluster, CoordinatorType};
 use serde_json::{Value, json};
 
 use super::topics::failure;
@@ -28,6 +29,7 @@ pub fn upgrade<'a>(cluster: &'a Cluster, group: &'a str, file: &'a Path) -> BoxF
     Box::pin(async move {
         let unusable =
             |error: io::Error| Error::new(ErrorKind::State, format!("{}: {error}", file.display()));
+        check_empty(cluster, group).await?;
         let current = fetch(cluster, group).await?;
         let saved = match load(file, group).map_err(unusable)? {
             Some(saved) => saved,
@@ -48,10 +50,7 @@ pub fn upgrade<'a>(cluster: &'a Cluster, group: &'a str, file: &'a Path) -> BoxF
             if fault.error_code() == Some(ErrorCode::NonEmptyGroup) && current.len() == saved.len() {
                 fs::remove_file(file).map_err(unusable)?;
             }
-            return Err(failure(
-                &format!("delete group {group}, all of whose instances must have stopped"),
-                &fault,
-            ));
+            return Err(not_deleted(group, &fault));
         }
         restore(cluster, group, saved).await.map_err(|error| {
             let advice =
@@ -60,6 +59,26 @@ pub fn upgrade<'a>(cluster: &'a Cluster, group: &'a str, file: &'a Path) -> BoxF
         })?;
         fs::remove_file(file).map_err(unusable)
     })
+}
+
+/// An instance that is closing could commit after the offsets were saved, and leave before the group is deleted.
+async fn check_empty(cluster: &Cluster, group: &str) -> Result<()> {
+    let unlisted = |fault| failure("list the groups", &fault);
+    let coordinator = cluster.retry(|| cluster.coordinator_node(CoordinatorType::Group, group)).await;
+    let coordinator = coordinator.map_err(unlisted)?;
+    let listed = groups::list_groups(cluster, &groups::GroupFilter::default()).await.map_err(unlisted)?;
+    for (_, groups) in listed.into_iter().filter(|(node, _)| node.id == coordinator.id) {
+        let state =
+            groups.map_err(unlisted)?.into_iter().find(|it| it.group_id == group).and_then(|it| it.state);
+        if state.is_some_and(|state| !matches!(state, GroupState::Empty | GroupState::Dead)) {
+            return Err(not_deleted(group, &ClientFault::refused(ErrorCode::NonEmptyGroup)));
+        }
+    }
+    Ok(())
+}
+
+fn not_deleted(group: &str, fault: &ClientFault) -> Error {
+    failure(&format!("delete group {group}, all of whose instances must have stopped"), fault)
 }
 
 /// Waits for open transactions, which could still change the offsets.

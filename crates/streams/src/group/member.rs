@@ -5,30 +5,28 @@
 //!          └──► Lost ─► abort, drop all tasks ─► rejoin
 //! ```
 
+use std::cell::{Cell, RefCell};
 use std::hash::{BuildHasher, RandomState};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
 
 use klamm_base::rng::{SeededRng, random_uuid};
 use klamm_base::{CollectByInserting, ErrorCode};
 use klamm_client_core::group::GroupMetadata;
-use klamm_client_core::runtime::{BoxFuture, background};
+use klamm_client_core::runtime::background;
 use klamm_client_core::{ClientFault, Cluster};
 use klamm_wire::streams_group_heartbeat::request::{Endpoint, KeyValue};
 use klamm_wire::{StreamsGroupHeartbeatRequest, StreamsGroupTopologyDescriptionUpdateRequest};
+use tokio::sync::watch;
 use tokio::task::AbortHandle;
 
 use super::heartbeats::{self, Shared};
 use super::machine::{self, Change, Machine};
+use super::seat::{LEAVE_TIMEOUT, Seat, Status};
 use super::tasks::{Endpoints, TaskOffsets, Tasks};
 use super::{description, topology};
 use crate::cluster::Prepared;
 use crate::error::{Error, ErrorKind, Result};
-use crate::settings::{Protocol, Settings};
-
-/// Maximum time for leaving. After that, the session expires instead.
-const LEAVE_TIMEOUT: Duration = Duration::from_secs(5);
+use crate::settings::Settings;
 
 /// A member of the application's group. Heartbeats are sent in the background until it leaves or is dropped.
 pub struct Member(Kind);
@@ -41,13 +39,23 @@ enum Kind {
     },
     /// With `group.protocol=none`.
     Alone {
-        group_id: String,
+        seat: watch::Receiver<Status>,
+        /// The membership in which the thread has got its tasks. Another process may have run since it ended.
+        joined: RefCell<GroupMetadata>,
         tasks: Tasks,
-        has_change: AtomicBool,
+        has_change: Cell<bool>,
     },
 }
 
 impl Member {
+    /// One of the threads of a process that runs all tasks. `thread` counts from 0.
+    pub fn alone(seat: &Seat, prepared: &Prepared, thread: usize, threads: usize) -> Member {
+        let active = prepared.tasks().skip(thread).step_by(threads).collect_by_inserting();
+        let (seat, tasks) = (seat.status.subscribe(), Tasks { active, ..Tasks::default() });
+        let joined = RefCell::new(seat.borrow().member.clone());
+        Member(Kind::Alone { seat, joined, tasks, has_change: Cell::new(true) })
+    }
+
     /// Begins to join. `thread` counts from 0; `offsets` describe the local state of the process.
     pub fn start(
         settings: &Settings,
@@ -56,11 +64,6 @@ impl Member {
         thread: usize,
         offsets: TaskOffsets,
     ) -> Member {
-        if settings.protocol == Protocol::None {
-            let active = prepared.tasks().skip(thread).step_by(settings.threads).collect_by_inserting();
-            let (group_id, tasks) = (settings.application_id.clone(), Tasks { active, ..Tasks::default() });
-            return Member(Kind::Alone { group_id, tasks, has_change: AtomicBool::new(true) });
-        }
         let join = join_request(settings, prepared, process_id, thread);
         let description =
             settings.member.sends_description.then(|| StreamsGroupTopologyDescriptionUpdateRequest {
@@ -94,9 +97,11 @@ impl Member {
     pub fn poll(&self) -> Result<Option<Change>> {
         match &self.0 {
             Kind::Group { shared, .. } => shared.machine().poll(shared.now()).map_err(failure),
-            Kind::Alone { tasks, has_change, .. } => {
-                Ok(has_change.swap(false, Ordering::Relaxed).then(|| Change::Assigned(tasks.clone())))
-            }
+            Kind::Alone { seat, joined, tasks, has_change } => match &*seat.borrow() {
+                Status { failure: Some(reason), .. } => Err(failure(reason.clone())),
+                Status { member, .. } if *member != *joined.borrow() => Ok(Some(Change::Lost)),
+                _ => Ok(has_change.take().then(|| Change::Assigned(tasks.clone()))),
+            },
         }
     }
 
@@ -114,8 +119,13 @@ impl Member {
                     notified.await;
                 }
             }
-            Kind::Alone { has_change, .. } if has_change.load(Ordering::Relaxed) => {}
-            Kind::Alone { .. } => std::future::pending().await,
+            Kind::Alone { has_change, .. } if has_change.get() => {}
+            Kind::Alone { seat, joined, .. } => {
+                let has_ended =
+                    |status: &Status| status.failure.is_some() || status.member != *joined.borrow();
+                // The process keeps the seat and its sender, so the wait cannot fail.
+                let _ = seat.clone().wait_for(has_ended).await;
+            }
         }
     }
 
@@ -135,7 +145,10 @@ impl Member {
                 shared.machine().rejoin(shared.now());
                 shared.due.notify_one();
             }
-            Kind::Alone { has_change, .. } => has_change.store(true, Ordering::Relaxed),
+            Kind::Alone { seat, joined, has_change, .. } => {
+                joined.replace(seat.borrow().member.clone());
+                has_change.set(true);
+            }
         }
     }
 
@@ -151,7 +164,7 @@ impl Member {
     pub fn metadata(&self) -> GroupMetadata {
         match &self.0 {
             Kind::Group { shared, .. } => shared.machine().metadata(),
-            Kind::Alone { group_id, .. } => GroupMetadata::outside(group_id),
+            Kind::Alone { joined, .. } => joined.borrow().clone(),
         }
     }
 
@@ -169,24 +182,17 @@ impl Member {
     }
 
     /// Leaves the group, after the last commit. A failure is logged: the session then expires.
-    pub fn leave(&self) -> BoxFuture<'_, ()> {
-        Box::pin(async move {
-            let Kind::Group { shared, cluster, heartbeats } = &self.0 else { return };
-            let Some(request) = shared.machine().leave() else { return };
-            heartbeats.abort();
-            let sent = tokio::time::timeout(LEAVE_TIMEOUT, heartbeats::send(cluster, &request)).await;
-            let result = sent.unwrap_or(Err(ClientFault::TimedOut { api: None }));
-            if let Err(fault) = result.and_then(|it| ClientFault::check(it.error_code, it.error_message))
-                && !matches!(
-                    fault.error_code(),
-                    Some(ErrorCode::UnknownMemberId | ErrorCode::GroupIdNotFound)
-                )
-            {
-                tracing::warn!(
-                    "A thread has not left the group, which waits until its session expires: {fault}"
-                );
-            }
-        })
+    pub async fn leave(&self) {
+        let Kind::Group { shared, cluster, heartbeats } = &self.0 else { return };
+        let Some(request) = shared.machine().leave() else { return };
+        heartbeats.abort();
+        let sent = tokio::time::timeout(LEAVE_TIMEOUT, heartbeats::send(cluster, &request)).await;
+        let result = sent.unwrap_or(Err(ClientFault::TimedOut { api: None }));
+        if let Err(fault) = result.and_then(|it| ClientFault::check(it.error_code, it.error_message))
+            && !matches!(fault.error_code(), Some(ErrorCode::UnknownMemberId | ErrorCode::GroupIdNotFound))
+        {
+            tracing::warn!("A thread has not left the group, which waits until its session expires: {fault}");
+        }
     }
 }
 

@@ -18,7 +18,7 @@ pub struct Changelog {
     restorer: Restorer,
     delete_retention_ms: Option<i64>,
     /// The log is an input, whose records from the committed offset on must not be applied.
-    is_source: bool,
+    pub is_source: bool,
     /// The offset of the next record that is needed.
     position: i64,
     end: i64,
@@ -66,6 +66,7 @@ impl Changelog {
     /// Takes the end and the committed times of a survey.
     pub fn aim(&mut self, found: &Found) {
         found.inputs.iter().for_each(|input| self.restorer.learn_committed(&input.metadata));
+        self.restorer.learn_time(found.at_ms);
         (self.end, self.end_at_ms) = (extent_of(found, self.store).end, Some(found.at_ms));
     }
 

@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use klamm_base::{CollectByInserting, SortedMap, TopicPartition, Uuid};
 use klamm_client_core::consumer::{IsolationLevel, OffsetSpec, list_offsets};
 use klamm_client_core::{Cluster, Topic};
-use klamm_streams_task::Application;
 use klamm_streams_task::plan::TopicId;
 
 use super::interruption::{Interruption, Outcome};
+use crate::cluster::Prepared;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Extent {
@@ -56,25 +56,27 @@ impl Extent {
     }
 }
 
-/// Asks for the current metadata of topics.
+/// Asks for the current metadata of topics. A broker that lags must not hide a partition, which no task would then read.
 pub async fn shapes(
     cluster: &Cluster,
-    application: &Application,
+    prepared: &Prepared,
     topics: &[TopicId],
 ) -> Outcome<SortedMap<TopicId, Shape>> {
+    let application = &prepared.application;
     let names: BTreeSet<String> =
         topics.iter().map(|topic| application.topic(*topic).to_string()).collect_by_inserting();
     names.iter().for_each(|name| cluster.forget_topic(name));
     let found = cluster.topics(&names, false).await;
     let found = found.map_err(|fault| Interruption::of_request("cannot describe topics", &fault))?;
     let shape = |&topic: &TopicId| {
-        let name = application.topic(topic);
+        let (name, known) =
+            (application.topic(topic), prepared.topics[topic.0].map_or(1, |it| it.partitions));
         match found.get(&**name) {
-            Some(Ok(found)) if !found.partitions.is_empty() => Ok((topic, Shape::of(found))),
+            Some(Ok(found)) if Shape::of(found).partitions >= known => Ok((topic, Shape::of(found))),
             Some(Err(fault)) => {
                 Err(Interruption::of_request(format_args!("cannot describe topic {name}"), fault))
             }
-            _ => Err(Interruption::Retry(format!("topic {name} has no partitions"))),
+            _ => Err(Interruption::Retry(format!("a broker does not know all partitions of topic {name}"))),
         }
     };
     topics.iter().map(shape).collect()

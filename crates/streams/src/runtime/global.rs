@@ -1,8 +1,9 @@
 //! The thread that fills global tables (Kafka: `GlobalStreamThread`). Its offsets are in their checkpoints.
 
 use std::collections::BTreeSet;
+use std::convert::Infallible;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use klamm_base::{CollectByInserting, SortedMap, TopicPartition};
 use klamm_client_core::runtime::now_ms;
@@ -16,12 +17,14 @@ use klamm_streams_task::{Outbox, Restorer, Storage, Task};
 use super::extent::{self, Extent, Shape};
 use super::feed::{Fed, Feed};
 use super::interruption::{Interruption, Outcome};
-use super::output::Output;
 use super::process::Process;
+use super::stall::{self, Series};
 use super::statistics::TaskPhase;
-use crate::error::{Error, ErrorKind};
+use crate::error::{Error, ErrorKind, Result};
 
 const FAILURE_PAUSE: Duration = Duration::from_secs(1);
+/// Time without a fault that counts as progress.
+const CALM: Duration = Duration::from_secs(30);
 
 type Extents = SortedMap<TopicPartition, Extent>;
 
@@ -42,6 +45,7 @@ struct Globals {
     feed: Feed<Beginning>,
     /// Tasks may read the tables.
     is_loaded: bool,
+    refusals: Series,
 }
 
 pub async fn run(process: Arc<Process>) {
@@ -49,15 +53,15 @@ pub async fn run(process: Arc<Process>) {
     let cluster = client.cluster("global-consumer");
     let consumer = Consumer::new(cluster.with_own_connections(), client.options.clone());
     let feed = Feed::new(consumer);
-    let mut globals = Globals { process: process.clone(), cluster, feed, is_loaded: false };
+    let mut globals =
+        Globals { process: process.clone(), cluster, feed, is_loaded: false, refusals: Series::default() };
     let work = async {
         loop {
-            match globals.follow().await {
-                Err(Interruption::Stop(error)) => return process.fail(error),
-                Err(Interruption::Retry(cause) | Interruption::Fenced(cause)) => {
-                    tracing::warn!("The global tables return to their checkpoints: {cause}");
-                }
-                Ok(()) => {}
+            let began = Instant::now();
+            let Err(fault) = globals.follow().await;
+            match globals.count(fault, began) {
+                Ok(cause) => tracing::warn!("The global tables return to their checkpoints: {cause}"),
+                Err(error) => return process.fail(error),
             }
             globals.feed.retain(&|_| false);
             tokio::time::sleep(FAILURE_PAUSE).await;
@@ -70,16 +74,22 @@ pub async fn run(process: Arc<Process>) {
 }
 
 impl Globals {
-    /// Returns only with a fault.
-    async fn follow(&mut self) -> Outcome {
-        let process = self.process.clone();
-        let (client, mut outbox) = (&process.settings.clients.producer, Outbox::default());
-        // For dead letters. It connects with the first one.
-        let mut output = Output::new(
-            process.application.clone(),
-            client.cluster("global-producer"),
-            client.options.clone(),
-        );
+    /// Returns the cause of a fault after which the thread continues.
+    fn count(&mut self, fault: Interruption, began: Instant) -> Result<String> {
+        let limit = self.process.settings.task_timeout;
+        match &fault {
+            _ if began.elapsed() >= CALM => self.refusals.end(),
+            Interruption::Refused(cause) if self.refusals.is_endless(Instant::now(), limit) => {
+                return Err(stall::endless("the thread of the global tables", limit, cause));
+            }
+            _ => {}
+        }
+        fault.cause()
+    }
+
+    async fn follow(&mut self) -> Outcome<Infallible> {
+        // The outbox stays empty: global tables have no results and no dead letters.
+        let (process, mut outbox) = (self.process.clone(), Outbox::default());
         let subtopologies = process.application.plan.subtopologies.iter().enumerate();
         for (subtopology, _) in subtopologies.filter(|(_, it)| it.is_global) {
             let mut fed = self.open(subtopology).await?;
@@ -94,14 +104,15 @@ impl Globals {
                 while task.process(usize::MAX, now_ms(), &mut outbox)? > 0 {}
                 if task.needs_commit() {
                     task.prepare_commit(now_ms(), &mut outbox)?;
-                    output.send(&mut outbox).await?;
-                    output.flush().await?;
                     task.committed(&|_| None, current_at_ms)?;
                 }
             }
             self.report();
             match has_received {
-                true => tokio::task::yield_now().await,
+                true => {
+                    self.refusals.end();
+                    tokio::task::yield_now().await;
+                }
                 false => self.feed.responded().await,
             }
         }
@@ -120,7 +131,7 @@ impl Globals {
         let (process, application) = (&self.process, &self.process.application);
         let plan = &application.plan.subtopologies[subtopology];
         let topics: Vec<TopicId> = plan.sources.iter().map(|(_, topic)| *topic).collect();
-        let shapes = extent::shapes(&self.cluster, application, &topics).await?;
+        let shapes = extent::shapes(&self.cluster, &process.prepared, &topics).await?;
         shapes.iter().try_for_each(|(topic, shape)| process.check_topic(*topic, *shape))?;
         let inputs =
             shapes.iter().flat_map(|(topic, shape)| (0..shape.partitions).map(|index| (*topic, index)));

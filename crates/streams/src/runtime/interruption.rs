@@ -14,10 +14,12 @@ pub type Outcome<T = ()> = Result<T, Interruption>;
 
 #[derive(Debug)]
 pub enum Interruption {
-    /// The tasks start again at the committed offsets.
+    /// The tasks start again at the committed offsets. It can be an outage, so only the rollbacks of tasks are limited.
     Retry(String),
-    /// As `Retry`: the transaction has timed out, or another producer has taken its id.
-    Fenced(String),
+    /// As `Retry`, but a broker has answered. `task.timeout.ms` limits all repetitions.
+    Refused(String),
+    /// As `Retry`, without a limit: a serializer waits for its registry.
+    Wait(String),
     /// The application stops.
     Stop(Error),
 }
@@ -27,14 +29,33 @@ impl Interruption {
         Interruption::Stop(Error::new(ErrorKind::Cluster, cause))
     }
 
+    /// Why the work is repeated, or why the application stops.
+    pub fn cause(self) -> Result<String, Error> {
+        match self {
+            Interruption::Retry(cause) | Interruption::Refused(cause) | Interruption::Wait(cause) => {
+                Ok(cause)
+            }
+            Interruption::Stop(error) => Err(error),
+        }
+    }
+
     /// `failed` says what was not done, as in "cannot commit".
     pub fn of_request(failed: impl Display, fault: &ClientFault) -> Interruption {
         let cause = format!("{failed}: {fault}");
         match fault.error_code() {
-            Some(ErrorCode::ProducerFenced | ErrorCode::InvalidProducerEpoch) => Interruption::Fenced(cause),
+            Some(ErrorCode::ProducerFenced | ErrorCode::InvalidProducerEpoch) => Interruption::Refused(
+                format!("{cause}; the transaction may have exceeded transaction.timeout.ms"),
+            ),
+            Some(ErrorCode::FencedInstanceId) => {
+                Interruption::stop(format!("another process has taken over the tasks of this one: {cause}"))
+            }
+            Some(ErrorCode::OffsetMetadataTooLarge) => Interruption::stop(format!(
+                "{cause}; each window and join commits its times with the offsets, so raise offset.metadata.max.bytes \
+                 of the brokers"
+            )),
             // A broker refuses a record without a key in a compacted topic with this code, which counts as retriable.
             Some(ErrorCode::CorruptMessage) => Interruption::stop(cause),
-            Some(code) if passes_with_new_tasks(code) => Interruption::Retry(cause),
+            Some(code) if passes_with_new_tasks(code) => Interruption::Refused(cause),
             _ if fault.is_retriable() => Interruption::Retry(cause),
             _ => Interruption::stop(cause),
         }
@@ -91,7 +112,7 @@ fn passes_with_new_tasks(code: ErrorCode) -> bool {
 impl From<Fault> for Interruption {
     fn from(fault: Fault) -> Interruption {
         match fault {
-            Fault::Transient(cause) => Interruption::Retry(cause.to_string()),
+            Fault::Transient(cause) => Interruption::Wait(cause.to_string()),
             other => Interruption::Stop(Error::of_task(other)),
         }
     }
@@ -120,10 +141,10 @@ mod tests {
     fn outages_and_rebalances_are_retried_and_refusals_stop() {
         let timed_out = TransactionFault::TimedOut { operation: Operation::Commit };
         assert!(matches!(Interruption::of_transaction("", &timed_out), Interruption::Retry(_)));
-        for code in [ErrorCode::NotEnoughReplicas, ErrorCode::IllegalGeneration, ErrorCode::InvalidTxnState] {
-            assert!(matches!(of_code(code), Interruption::Retry(_)), "{code:?}");
+        assert!(matches!(of_code(ErrorCode::NotEnoughReplicas), Interruption::Retry(_)));
+        for code in [ErrorCode::IllegalGeneration, ErrorCode::UnknownServerError, ErrorCode::ProducerFenced] {
+            assert!(matches!(of_code(code), Interruption::Refused(_)), "{code:?}");
         }
-        assert!(matches!(of_code(ErrorCode::ProducerFenced), Interruption::Fenced(_)));
         for code in
             [ErrorCode::TopicAuthorizationFailed, ErrorCode::CorruptMessage, ErrorCode::MessageTooLarge]
         {

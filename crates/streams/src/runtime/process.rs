@@ -17,7 +17,7 @@ use super::leases::{Leases, Storages};
 use super::survey::FirstOffsets;
 use crate::cluster::Prepared;
 use crate::error::{Error, ErrorKind, Result};
-use crate::group::TaskOffsets;
+use crate::group::{Seat, TaskOffsets};
 use crate::query::{Partition, Partitions};
 use crate::settings::Settings;
 
@@ -26,7 +26,9 @@ const DELETE_RETENTION_MS: i64 = 86_400_000;
 
 pub struct Process {
     pub settings: Settings,
-    pub prepared: Prepared,
+    pub prepared: Arc<Prepared>,
+    /// With `group.protocol=none`.
+    pub seat: Option<Seat>,
     pub application: Arc<Application>,
     pub operators: Operators,
     pub state: State,
@@ -61,10 +63,12 @@ impl Process {
     ) -> Result<Process> {
         let application = prepared.application.clone();
         let board = Board { workers: vec![Report::default(); settings.threads], ..Board::default() };
+        let ids = prepared.topics.iter().map(|facts| facts.map(|it| it.id).filter(|id| *id != Uuid::ZERO));
         let mut process = Process {
-            topic_ids: application.topics.iter().map(|_| OnceLock::new()).collect(),
+            topic_ids: ids.map(|id| id.map_or_else(OnceLock::new, OnceLock::from)).collect(),
             settings,
-            prepared,
+            prepared: Arc::new(prepared),
+            seat: None,
             application,
             operators,
             state,

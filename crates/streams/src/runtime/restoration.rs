@@ -4,28 +4,28 @@
 //! | Step | Event | Next |
 //! |---|---|---|
 //! | unleased | no other thread holds the task | due |
-//! | due | no survey of its role runs | asked |
+//! | due | its time has come | asked |
 //! | asked | the survey ends | reading; due after a pause if it has failed |
 //! | reading, active | all positions are at the ends | it leaves to run |
 //! | reading, standby | after [`STANDBY_REFRESH`] | due, while it continues to read |
-//! | reading | its offset is out of range | due, without its changelogs |
+//! | reading | a broker refuses a fetch | due after a pause, without its changelogs |
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use klamm_base::{ErrorCode, SortedMap, TopicPartition};
-use klamm_client_core::Consumer;
-use klamm_client_core::consumer::StartAt;
+use klamm_base::{SortedMap, TopicPartition};
+use klamm_client_core::consumer::{ReadFault, StartAt};
+use klamm_client_core::{Consumer, ConsumerOptions};
 use klamm_streams_task::task::TaskId;
-use tokio::task::JoinSet;
 
 use super::changelog::Changelog;
 use super::feed::route;
 use super::interruption::{Interruption, Outcome};
 use super::leases::{Lease, Storages};
 use super::process::{Process, sleep_until};
+use super::stall::{self, Series};
 use super::statistics::{TaskPhase, TaskStatistics};
-use super::survey::{Found, Role, Surveyor};
+use super::survey::{Found, Role, Surveyor, Surveys};
 use super::upkeep;
 
 /// Interval at which standby tasks learn the committed offsets and times.
@@ -33,15 +33,14 @@ const STANDBY_REFRESH: Duration = Duration::from_secs(5);
 const LEASE_PAUSE: Duration = Duration::from_millis(50);
 const FAILURE_PAUSE: Duration = Duration::from_millis(500);
 
-type Answer = (Role, Outcome<Vec<(TaskId, Found)>>);
-
 struct Pending {
     role: Role,
     lease: Option<Lease>,
     /// When it needs its lease or a survey.
     due: Option<Instant>,
-    /// The running survey began after the task was added. An earlier one can have offsets that another owner has passed.
-    is_asked: bool,
+    /// The number of its survey. An earlier one can have offsets that another owner has passed.
+    asked: Option<u64>,
+    refusals: Series,
     found: Option<Found>,
     changelogs: Vec<Changelog>,
     restored: u64,
@@ -55,44 +54,55 @@ pub struct Restored {
     pub storages: Storages,
 }
 
-pub struct Restoration {
-    process: Arc<Process>,
-    surveyor: Surveyor,
+struct Lane {
     consumer: Consumer,
-    tasks: SortedMap<TaskId, Pending>,
     /// The task and the index of each changelog that is read.
     routes: SortedMap<TopicPartition, (TaskId, usize)>,
-    surveys: JoinSet<Answer>,
-    surveying: Vec<Role>,
-    answers: Vec<Answer>,
+}
+
+pub struct Restoration {
+    process: Arc<Process>,
+    surveys: Surveys,
+    /// For changelogs, and for inputs: those are read with the isolation level of the tasks.
+    lanes: [Lane; 2],
+    tasks: SortedMap<TaskId, Pending>,
     /// Number of records that were applied for all tasks so far.
     pub restored: u64,
 }
 
-impl Restoration {
-    pub fn new(process: Arc<Process>, surveyor: Surveyor, consumer: Consumer) -> Restoration {
-        Restoration {
-            process,
-            surveyor,
-            consumer,
-            tasks: SortedMap::new(),
-            routes: SortedMap::new(),
-            surveys: JoinSet::new(),
-            surveying: Vec::new(),
-            answers: Vec::new(),
-            restored: 0,
+impl Lane {
+    async fn responded(&mut self) {
+        match self.routes.is_empty() {
+            true => std::future::pending().await,
+            false => self.consumer.responded().await,
         }
+    }
+}
+
+impl Restoration {
+    pub fn new(process: Arc<Process>, surveyor: Surveyor, thread: usize) -> Restoration {
+        let client = &process.settings.clients.restore;
+        let lanes = [client.options.isolation_level, surveyor.isolation].map(|isolation_level| {
+            let cluster = client.cluster(&format!("StreamThread-{}-restore-consumer", thread + 1));
+            let options = ConsumerOptions { isolation_level, ..client.options.clone() };
+            Lane { consumer: Consumer::new(cluster, options), routes: SortedMap::new() }
+        });
+        Restoration { process, surveys: Surveys::new(surveyor), lanes, tasks: SortedMap::new(), restored: 0 }
     }
 
     /// Sets the tasks. One with another role begins again, at the checkpoints of its storages.
     pub fn assign(&mut self, wanted: &SortedMap<TaskId, Role>) {
         self.tasks.retain(|id, pending| wanted.get(id) == Some(&pending.role));
+        if self.tasks.is_empty() {
+            self.surveys.cancel();
+        }
         for (&id, &role) in wanted {
             self.tasks.entry(id).or_insert_with(|| Pending {
                 role,
                 lease: None,
                 due: Some(Instant::now()),
-                is_asked: false,
+                asked: None,
+                refusals: Series::default(),
                 found: None,
                 changelogs: Vec::new(),
                 restored: 0,
@@ -103,31 +113,41 @@ impl Restoration {
 
     /// Must follow each removal of a changelog, or its successor would inherit the consumer's position.
     fn assign_consumer(&mut self) {
-        let (mut routes, mut starts) = (SortedMap::new(), Vec::new());
-        for (id, pending) in &self.tasks {
-            for (index, log) in
-                pending.changelogs.iter().enumerate().filter(|(_, it)| it.is_read(pending.role))
-            {
-                routes.insert(log.partition.clone(), (*id, index));
-                starts.push((log.partition.clone(), StartAt::Offset(log.position())));
+        for (lane, is_source) in self.lanes.iter_mut().zip([false, true]) {
+            let (mut routes, mut starts) = (SortedMap::new(), Vec::new());
+            for (id, pending) in &self.tasks {
+                let logs = pending.changelogs.iter().enumerate();
+                for (index, log) in
+                    logs.filter(|(_, it)| it.is_source == is_source && it.is_read(pending.role))
+                {
+                    routes.insert(log.partition.clone(), (*id, index));
+                    starts.push((log.partition.clone(), StartAt::Offset(log.position())));
+                }
             }
-        }
-        if routes != self.routes {
-            self.routes = routes;
-            self.consumer.assign(starts);
+            if routes != lane.routes {
+                lane.routes = routes;
+                lane.consumer.assign(starts);
+            }
         }
     }
 
     /// Does the work that is due. Returns whether more is waiting.
     pub fn step(&mut self, now: Instant) -> Outcome<bool> {
-        while let Some(ended) = self.surveys.try_join_next() {
-            self.answers.push(ended.unwrap_or_else(|error| std::panic::resume_unwind(error.into_panic())));
-        }
-        while let Some((role, answer)) = self.answers.pop() {
-            self.answered(role, answer, now)?;
+        let answers = self.surveys.take_answers();
+        let has_answers = !answers.is_empty();
+        for (number, id, answer) in answers {
+            if self.tasks.get(&id).is_some_and(|pending| pending.asked == Some(number)) {
+                match answer {
+                    Ok(found) => self.open(id, found, now)?,
+                    Err(fault) => self.failed(id, fault, now)?,
+                }
+            }
         }
         if self.tasks.is_empty() {
             return Ok(false);
+        }
+        if has_answers {
+            self.assign_consumer();
         }
         self.ask(Role::Active, now);
         self.ask(Role::Standby, now);
@@ -135,45 +155,40 @@ impl Restoration {
     }
 
     fn ask(&mut self, role: Role, now: Instant) {
-        if self.surveying.contains(&role) {
+        let is_due = |pending: &Pending| pending.role == role && pending.due.is_some_and(|due| due <= now);
+        let Some(is_refresh) = self.tasks.values().filter(|it| is_due(it)).map(|it| it.found.is_some()).max()
+        else {
             return;
-        }
+        };
         let mut asked = Vec::new();
         for (id, pending) in &mut self.tasks {
-            if pending.role == role && pending.due.is_some_and(|due| due <= now) {
+            // Standby tasks that were answered at different times share their next survey again.
+            let joins =
+                is_refresh && pending.role == role && pending.found.is_some() && pending.due.is_some();
+            if is_due(pending) || joins {
                 pending.lease =
                     pending.lease.take().or_else(|| self.process.leases.take(*id, Duration::ZERO));
-                pending.is_asked = pending.lease.is_some();
-                pending.due = (!pending.is_asked).then(|| now + LEASE_PAUSE);
-                asked.extend(pending.is_asked.then_some(*id));
+                pending.due = pending.lease.is_none().then(|| now + LEASE_PAUSE);
+                asked.extend(pending.lease.is_some().then_some((*id, pending)));
             }
         }
         if !asked.is_empty() {
-            let survey = self.surveyor.clone().survey(asked, role);
-            self.surveying.push(role);
-            self.surveys.spawn(async move { (role, survey.await) });
+            let number = self.surveys.ask(asked.iter().map(|(id, _)| *id).collect(), role);
+            asked.into_iter().for_each(|(_, pending)| pending.asked = Some(number));
         }
     }
 
-    fn answered(&mut self, role: Role, answer: Outcome<Vec<(TaskId, Found)>>, now: Instant) -> Outcome {
-        self.surveying.retain(|other| *other != role);
-        let found = match answer {
-            Ok(found) => found,
-            Err(Interruption::Retry(cause) | Interruption::Fenced(cause)) => {
-                tracing::warn!("Tasks wait for their offsets: {cause}");
-                Vec::new()
-            }
-            Err(stop) => return Err(stop),
-        };
-        for (id, found) in found {
-            if self.tasks.get(&id).is_some_and(|pending| pending.role == role && pending.is_asked) {
-                self.open(id, found, now)?;
-            }
+    /// The task begins again after a pause, while the other tasks of the thread continue.
+    fn failed(&mut self, id: TaskId, fault: Interruption, now: Instant) -> Outcome {
+        let limit = self.process.settings.task_timeout;
+        if let Interruption::Refused(cause) = &fault
+            && self.tasks.get_mut(&id).is_some_and(|pending| pending.refusals.is_endless(now, limit))
+        {
+            return Err(stall::endless(&format!("the restore of task {id}"), limit, cause).into());
         }
-        for pending in self.tasks.values_mut().filter(|pending| pending.role == role && pending.is_asked) {
-            (pending.is_asked, pending.due) = (false, Some(now + FAILURE_PAUSE));
-        }
-        self.assign_consumer();
+        let cause = fault.cause()?;
+        tracing::warn!("Task {id} begins to restore again: {cause}");
+        self.begin_again(id, now + FAILURE_PAUSE);
         Ok(())
     }
 
@@ -204,51 +219,65 @@ impl Restoration {
         if pending.role == Role::Standby {
             pending.due = Some(now + STANDBY_REFRESH);
         }
-        (pending.is_asked, pending.found) = (false, Some(found));
+        if pending.changelogs.iter().all(|it| it.lag() == 0) {
+            pending.refusals.end();
+        }
+        (pending.asked, pending.found) = (None, Some(found));
         Ok(())
     }
 
     fn begin_again(&mut self, id: TaskId, at: Instant) {
         if let Some(pending) = self.tasks.get_mut(&id) {
-            (pending.due, pending.is_asked, pending.found) = (Some(at), false, None);
+            (pending.due, pending.asked, pending.found) = (Some(at), None, None);
             pending.changelogs.clear();
         }
         self.assign_consumer();
     }
 
     fn read(&mut self, now: Instant) -> Outcome<bool> {
-        let has_records = match if self.routes.is_empty() { Ok(false) } else { self.consumer.exchange() } {
-            Ok(has_records) => has_records,
-            Err(read) => {
-                let route = read.partition.as_ref().and_then(|partition| self.routes.get(partition));
-                let (Some(ErrorCode::OffsetOutOfRange), Some(&(id, _))) = (read.fault.error_code(), route)
-                else {
-                    return Err(Interruption::of_read(&read));
-                };
-                tracing::warn!("Task {id} begins to restore again: {}", read.fault);
-                self.begin_again(id, now + FAILURE_PAUSE);
-                return Ok(true);
-            }
-        };
-        let tasks = &mut self.tasks;
-        route(&mut self.consumer, &self.routes, |(id, index), record| {
-            if let Some(pending) = tasks.get_mut(&id) {
-                pending.changelogs[index].records.push(record);
-            }
-        });
+        let mut has_records = false;
+        for lane in 0..self.lanes.len() {
+            has_records |= match self.receive(lane) {
+                Ok(has_records) => has_records,
+                Err(read) => {
+                    let route = read.partition.as_ref().and_then(|it| self.lanes[lane].routes.get(it));
+                    let &(id, _) = route.ok_or_else(|| Interruption::of_read(&read))?;
+                    self.failed(id, Interruption::of_read(&read), now)?;
+                    true
+                }
+            };
+        }
         let mut has_ended = false;
-        for pending in tasks.values_mut() {
+        for pending in self.tasks.values_mut() {
             for changelog in &mut pending.changelogs {
-                let position =
-                    self.consumer.progress(&changelog.partition).and_then(|(position, _)| position);
+                let progress =
+                    self.lanes[usize::from(changelog.is_source)].consumer.progress(&changelog.partition);
+                let position = progress.and_then(|(position, _)| position);
                 let count = changelog.apply(position)?;
                 (pending.restored, self.restored) = (pending.restored + count, self.restored + count);
                 has_ended |= position.is_some() && !changelog.is_read(pending.role);
+                if count > 0 {
+                    pending.refusals.end();
+                }
             }
         }
         if has_ended {
             self.assign_consumer();
         }
+        Ok(has_records)
+    }
+
+    fn receive(&mut self, lane: usize) -> Result<bool, ReadFault> {
+        let (Lane { consumer, routes }, tasks) = (&mut self.lanes[lane], &mut self.tasks);
+        if routes.is_empty() {
+            return Ok(false);
+        }
+        let has_records = consumer.exchange()?;
+        route(consumer, routes, |(id, index), record| {
+            if let Some(pending) = tasks.get_mut(&id) {
+                pending.changelogs[index].records.push(record);
+            }
+        });
         Ok(has_records)
     }
 
@@ -270,13 +299,12 @@ impl Restoration {
 
     /// Waits until [`Restoration::step`] has work.
     pub async fn changed(&mut self) {
-        let waiting = self.tasks.values().filter(|pending| !self.surveying.contains(&pending.role));
-        let due = waiting.filter_map(|pending| pending.due).min();
+        let due = self.tasks.values().filter_map(|pending| pending.due).min();
+        let [changelogs, inputs] = &mut self.lanes;
         tokio::select! {
-            Some(ended) = self.surveys.join_next() => {
-                self.answers.push(ended.unwrap_or_else(|error| std::panic::resume_unwind(error.into_panic())));
-            }
-            () = self.consumer.responded(), if !self.routes.is_empty() => {}
+            () = self.surveys.changed() => {}
+            () = changelogs.responded() => {}
+            () = inputs.responded() => {}
             () = sleep_until(due) => {}
         }
     }

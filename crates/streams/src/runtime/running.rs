@@ -12,6 +12,7 @@ use klamm_streams_task::task::{Offset, TaskId};
 use klamm_streams_task::{Outbox, Task};
 
 use super::feed::{Fed, Feed};
+use super::gate::Gate;
 use super::idle::Advance;
 use super::interruption::Outcome;
 use super::leases::Lease;
@@ -21,9 +22,10 @@ use super::pace::{Pace, Uncommitted};
 use super::process::Process;
 use super::proof::{Proof, within};
 use super::restoration::Restored;
-use super::solitary;
+use super::stall::{self, Stalls};
+use super::statistics::TaskPhase;
+use crate::error::Result;
 use crate::group::Member;
-use crate::settings::Protocol;
 
 /// Maximum time for which tasks keep the thread's connections waiting, unless one record takes longer.
 const ROUND: Duration = Duration::from_millis(10);
@@ -51,23 +53,20 @@ pub struct Running {
     renewed_at: Instant,
     proof: Proof,
     pub commits: u64,
-    /// Number of commits that have moved an offset or its times, or had records in their transaction.
-    pub progress: u64,
+    stalls: Stalls,
 }
 
-fn output(process: &Process, thread: usize) -> Output {
+fn output(process: &Process, thread: usize, gate: &Gate) -> Output {
     let (settings, number) = (&process.settings, thread + 1);
-    let (client, id) = (&settings.clients.producer, &settings.application_id);
-    let mut options = client.options.clone();
-    options.transactional_id = settings.is_exactly_once.then(|| match settings.protocol {
-        Protocol::Streams => format!("{id}-{}-{number}", process.state.process_id()),
-        Protocol::None => solitary::transactional_id(id, number),
-    });
-    Output::new(
-        process.application.clone(),
-        client.cluster(&format!("StreamThread-{number}-producer")),
-        options,
-    )
+    let (mut client, id) = (settings.clients.producer.clone(), &settings.application_id);
+    if settings.is_exactly_once {
+        client.options.transactional_id = Some(format!("{id}-{}-{number}", process.state.process_id()));
+    } else {
+        client.connector =
+            Some(gate.connector(client.connector.take(), client.cluster_options.connection.clone()));
+    }
+    let cluster = client.cluster(&format!("StreamThread-{number}-producer"));
+    Output::new(process.application.clone(), cluster, client.options)
 }
 
 /// A committed offset, which can be committed again as a proof of membership.
@@ -90,17 +89,18 @@ impl Running {
         let consumer = Consumer::new(main.cluster(&format!("StreamThread-{}-consumer", thread + 1)), options);
         let bytes_max = settings.state.uncommitted_bytes.min(process.state.buffer_bytes()) / settings.threads;
         let transaction_timeout = settings.clients.producer.options.transaction_timeout;
+        let proof = Proof::new(now);
         Running {
             feed: Feed::new(consumer),
-            output: output(&process, thread),
+            output: output(&process, thread, &proof.gate),
             outbox: Outbox::default(),
             pace: Pace::new(settings.commit_interval, transaction_timeout, bytes_max),
             next_task: 0,
             has_backlog: false,
             committed_at: now,
             renewed_at: now,
-            proof: Proof { sent_at: now },
-            progress: 0,
+            proof,
+            stalls: Stalls::default(),
             commits: 0,
             process,
             thread,
@@ -135,13 +135,27 @@ impl Running {
         Ok(())
     }
 
+    /// Call it before a rollback. Fails if a task has lost its work too often.
+    pub fn check_progress(&mut self, cause: &str) -> Result<()> {
+        let (now, limit) = (Instant::now(), self.process.settings.task_timeout);
+        for (fed, statistics) in self.feed.tasks.iter().zip(self.feed.statistics(TaskPhase::Running).1) {
+            let (id, has_work) = (fed.task.id(), fed.task.needs_commit() || statistics.lag != Some(0));
+            if self.stalls.is_stuck(id, has_work, now, limit) {
+                return Err(stall::endless(&format!("task {id}"), limit, cause));
+            }
+        }
+        Ok(())
+    }
+
     /// Drops all tasks with their uncommitted work. The new output must be initialized.
     pub async fn roll_back(&mut self) {
         self.feed.retain(&|_| false);
         self.outbox.clear();
         self.pace.rolled_back();
         let time = if self.output.is_transactional() { ABORT_TIMEOUT } else { self.proof.rest() };
-        std::mem::replace(&mut self.output, output(&self.process, self.thread)).abandon(time).await;
+        self.proof.gate = Gate::default();
+        let next = output(&self.process, self.thread, &self.proof.gate);
+        std::mem::replace(&mut self.output, next).abandon(time).await;
     }
 
     /// Processes records for one round, and commits if that is due. Returns whether more may be waiting.
@@ -237,7 +251,6 @@ impl Running {
             return Ok(());
         }
         let ends = self.write(member, true).await?;
-        let mut has_progress = self.output.transaction_age().is_some();
         let (offsets, sent_at) = (self.named(&prepared), Instant::now());
         match self.output.is_transactional() {
             true => self.output.commit(offsets, member.metadata()).await?,
@@ -247,14 +260,15 @@ impl Running {
             let Fed { task, inputs, .. } = &mut self.feed.tasks[index];
             let partition = task.id().partition;
             task.committed(&|topic| ends.get(&(topic, partition)).copied(), now_ms())?;
+            let mut has_moved = false;
             for (input, offset) in inputs.iter_mut().zip(offsets) {
-                has_progress |= input.assigned.committed != Some(offset.offset)
-                    || input.assigned.metadata != offset.metadata;
+                has_moved |= input.assigned.committed != Some(offset.offset)
+                    || input.assigned.metadata.partition_time != offset.metadata.partition_time;
                 (input.assigned.committed, input.assigned.metadata) = (Some(offset.offset), offset.metadata);
             }
+            self.stalls.committed(task.id(), has_moved);
         }
         (self.committed_at, self.proof.sent_at, self.commits) = (Instant::now(), sent_at, self.commits + 1);
-        self.progress += u64::from(has_progress);
         self.renewed_at = if renews { sent_at } else { self.renewed_at };
         self.pace.committed();
         Ok(())

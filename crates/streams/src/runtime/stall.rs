@@ -1,29 +1,73 @@
-//! Notices work that outlasts each of its transactions.
+//! Notices faults that repeat without progress for `task.timeout.ms`.
 
 use std::time::{Duration, Instant};
 
-/// Number of transactions in a row that must time out. An outage of the cluster ends only one.
-const TIMEOUTS_MIN: u32 = 5;
-/// Timeouts that are further apart have different causes.
+use klamm_base::SortedMap;
+use klamm_streams_task::task::TaskId;
+
+use crate::error::{Error, ErrorKind};
+
+/// Minimum number of faults in a row.
+const FAULTS_MIN: u32 = 5;
+/// Faults that are further apart have different causes.
 const GAP_MAX: Duration = Duration::from_secs(600);
 
+/// The times of the first and the last fault since there was progress, and their number.
 #[derive(Default)]
-pub struct Stall(Option<Series>);
+pub struct Series(Option<(Instant, Instant, u32)>);
 
-struct Series {
-    progress: u64,
-    first: Instant,
-    last: Instant,
-    count: u32,
+impl Series {
+    /// Notes a fault. Returns whether faults have repeated for `limit`.
+    pub fn is_endless(&mut self, now: Instant, limit: Duration) -> bool {
+        self.0.take_if(|(_, last, _)| now - *last > GAP_MAX);
+        let (first, last, count) = self.0.get_or_insert((now, now, 0));
+        (*last, *count) = (now, *count + 1);
+        *count >= FAULTS_MIN && now - *first >= limit
+    }
+
+    pub fn end(&mut self) {
+        self.0 = None;
+    }
 }
 
-impl Stall {
-    /// Notes a transaction that has timed out. Returns whether that has repeated for `limit` with the same `progress`.
-    pub fn is_endless(&mut self, progress: u64, now: Instant, limit: Duration) -> bool {
-        self.0.take_if(|series| series.progress != progress || now - series.last > GAP_MAX);
-        let series = self.0.get_or_insert(Series { progress, first: now, last: now, count: 0 });
-        (series.last, series.count) = (now, series.count + 1);
-        series.count >= TIMEOUTS_MIN && now - series.first >= limit
+/// `subject` is what has failed, as in "task 0_1".
+pub fn endless(subject: &str, limit: Duration, cause: &str) -> Error {
+    let limit = limit.as_millis();
+    let text =
+        format!("{subject} has failed repeatedly, without progress within task.timeout.ms={limit}: {cause}");
+    Error::new(ErrorKind::Cluster, text)
+}
+
+/// The rollbacks of each running task, so that the progress of other tasks hides none that is stuck. While the cluster cannot
+/// be reached no task starts, so an outage counts once.
+#[derive(Default)]
+pub struct Stalls(SortedMap<TaskId, Stall>);
+
+#[derive(Default)]
+struct Stall {
+    rollbacks: Series,
+    has_committed: bool,
+}
+
+impl Stalls {
+    /// Each start is followed by a commit, which shows progress only if it has moved an offset or its time.
+    pub fn committed(&mut self, task: TaskId, has_moved: bool) {
+        if let Some(stall) = self.0.get_mut(&task)
+            && (std::mem::replace(&mut stall.has_committed, true) || has_moved)
+        {
+            self.0.remove(&task);
+        }
+    }
+
+    /// Returns whether the task has lost its work in each rollback for `limit`.
+    pub fn is_stuck(&mut self, task: TaskId, has_work: bool, now: Instant, limit: Duration) -> bool {
+        if !has_work {
+            self.0.remove(&task);
+            return false;
+        }
+        let stall = self.0.entry(task).or_default();
+        stall.has_committed = false;
+        stall.rollbacks.is_endless(now, limit)
     }
 }
 
@@ -31,18 +75,34 @@ impl Stall {
 mod tests {
     use super::*;
 
-    /// The index of the first timeout that stops the thread.
-    fn end(seconds_apart: u64, progress: fn(u64) -> u64) -> Option<u64> {
-        let (mut stall, start) = (Stall::default(), Instant::now());
+    const TASK: TaskId = TaskId { subtopology: 0, partition: 0 };
+
+    /// The index of the first rollback that stops the thread. `before` runs before each, and returns whether the task has work.
+    fn end(seconds_apart: u64, before: fn(&mut Stalls, u64) -> bool) -> Option<u64> {
+        let (mut stalls, start) = (Stalls::default(), Instant::now());
         (0..99).find(|&index| {
-            let now = start + Duration::from_secs(index * seconds_apart);
-            stall.is_endless(progress(index), now, Duration::from_secs(300))
+            let (now, has_work) =
+                (start + Duration::from_secs(index * seconds_apart), before(&mut stalls, index));
+            stalls.is_stuck(TASK, has_work, now, Duration::from_secs(300))
         })
     }
 
     #[test]
-    fn only_a_long_series_without_progress_is_endless() {
-        assert_eq!([10, 300, 601].map(|seconds| end(seconds, |_| 7)), [Some(30), Some(4), None]);
-        assert_eq!(end(10, |index| index / 30), None);
+    fn only_a_long_series_is_endless() {
+        assert_eq!([10, 300, 601].map(|seconds| end(seconds, |_, _| true)), [Some(30), Some(4), None]);
+        assert_eq!(end(10, |_, index| index % 30 > 0), None);
+    }
+
+    #[test]
+    fn only_the_progress_of_the_task_itself_ends_its_series() {
+        fn after(stalls: &mut Stalls, commits: &[(i32, bool)]) -> bool {
+            for &(partition, has_moved) in commits {
+                stalls.committed(TaskId { partition, ..TASK }, has_moved);
+            }
+            true
+        }
+        assert_eq!(end(10, |stalls, _| after(stalls, &[(0, false), (1, true)])), Some(30));
+        assert_eq!(end(10, |stalls, _| after(stalls, &[(0, true)])), None);
+        assert_eq!(end(10, |stalls, _| after(stalls, &[(0, false), (0, false)])), None);
     }
 }

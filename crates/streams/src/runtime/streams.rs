@@ -9,17 +9,19 @@ use klamm_streams_state::{State, StateOptions};
 
 use super::process::Process;
 use super::statistics::{Phase, Statistics};
-use super::{last_copy, solitary, supervisor};
+use super::{last_copy, proof, supervisor};
 use crate::cluster;
 use crate::data::{Data, Formats, Store};
 use crate::error::{Error, ErrorKind, Result};
 use crate::graph::Topology;
+use crate::group::Seat;
 use crate::query::Reader;
-use crate::settings::Settings;
+use crate::settings::{Protocol, Settings};
 
 /// One instance of an application (Kafka: `KafkaStreams`). It runs on threads of its own.
 ///
-/// While the cluster cannot be reached, it waits. After any other fault it stops, and [`Streams::close`] returns the error.
+/// While the cluster cannot be reached, it waits. After a fault that cannot pass, or that repeats for `task.timeout.ms`, it
+/// stops, and [`Streams::close`] returns the error.
 /// Dropping it begins to close it, but does not wait: the program may then end before the last commit.
 ///
 /// ```no_run
@@ -61,9 +63,17 @@ impl Streams {
         })?;
         let admin = settings.clients.admin.cluster("admin");
         let prepared = cluster::prepare(&admin, &settings, &topology).await?;
-        let process = Arc::new(Process::new(settings, prepared, topology.operators, state)?);
+        let mut process = Process::new(settings, prepared, topology.operators, state)?;
         last_copy::check(&admin, &process).await?;
-        solitary::fence(&admin, &process.settings).await;
+        if process.settings.protocol == Protocol::None {
+            let seat = Seat::take(&process.settings, &process.prepared).await?;
+            if seat.has_replaced() && !process.settings.is_exactly_once {
+                // The earlier process may write changelogs until its proof is old.
+                tokio::time::sleep(proof::AGE_MAX).await;
+            }
+            process.seat = Some(seat);
+        }
+        let process = Arc::new(process);
         supervisor::start(&process, topology.idle_after)?;
         Ok(Streams { process, formats: topology.formats })
     }

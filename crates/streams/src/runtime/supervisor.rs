@@ -44,6 +44,7 @@ fn supervise(process: &Arc<Process>, idle_after: Option<Duration>) {
         // `run` has caught and reported a panic.
         let _ = thread.join();
     }
+    run(process, Box::new(|process| Box::pin(leave(process))));
     if let Err(cause) = process.state.close() {
         process.fail(upkeep::state_failure(&cause));
     }
@@ -71,6 +72,12 @@ fn run(process: &Arc<Process>, job: Job) {
     }
     // A lookup of a host name may still block.
     runtime.shutdown_background();
+}
+
+async fn leave(process: Arc<Process>) {
+    if let Some(seat) = &process.seat {
+        seat.leave().await;
+    }
 }
 
 async fn keep_up(process: Arc<Process>, idle_after: Option<Duration>) {

@@ -159,10 +159,7 @@ pub async fn watch_inputs(process: &Process, cluster: &Cluster, after: Duration)
                     process.advance.send_replace(Arc::new(advance));
                 }
             }
-            Err(Interruption::Retry(cause) | Interruption::Fenced(cause)) => {
-                log.report(format!("Idle windows stay open: {cause}"), false);
-            }
-            Err(Interruption::Stop(error)) => return Err(error),
+            Err(fault) => log.report(format!("Idle windows stay open: {}", fault.cause()?), false),
         }
     }
 }

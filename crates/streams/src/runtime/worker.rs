@@ -5,14 +5,14 @@
 //! | new assignment | commit, drop the other tasks, report the owned ones, restore the new ones |
 //! | the group has removed the member | abort, drop all tasks, join again |
 //! | a fault that can pass | abort, drop all tasks, pause, restore them |
-//! | another fault | abort, stop all threads, leave |
+//! | another fault, or one that repeats for `task.timeout.ms` | abort, stop all threads, leave |
 //! | the instance closes | commit, leave |
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use klamm_base::{SortedMap, SortedSet};
-use klamm_client_core::{Cluster, Consumer};
+use klamm_client_core::Cluster;
 use klamm_streams_task::task::TaskId;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -23,13 +23,12 @@ use super::interruption::{Interruption, Outcome};
 use super::process::Process;
 use super::restoration::Restoration;
 use super::running::Running;
-use super::stall::Stall;
+use super::stall::{self, Series};
 use super::statistics::{Statistics, TaskPhase};
 use super::survey::{Role, Surveyor};
 use super::{offsets, pace};
 use crate::error::{Error, ErrorKind, Result};
 use crate::group::{Change, Endpoints, Member, TaskOffsets, Tasks};
-use crate::settings::Protocol;
 
 /// Maximum time for the last commit.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(30);
@@ -59,7 +58,8 @@ struct Worker {
     reported_at: Instant,
     /// Number of recent faults, and the time of the last one.
     failures: (u32, Instant),
-    stall: Stall,
+    /// The refusals since a task last began to run.
+    refusals: Series,
     rollbacks: u64,
     offset_resets: u64,
 }
@@ -97,28 +97,28 @@ fn unfinished(cause: String) -> Error {
 impl Worker {
     fn new(process: Arc<Process>, thread: usize) -> Worker {
         let (settings, now) = (&process.settings, Instant::now());
-        let (main, restore, name) =
-            (&settings.clients.main, &settings.clients.restore, format!("StreamThread-{}", thread + 1));
-        let cluster = main.cluster(&format!("{name}-consumer"));
+        let main = &settings.clients.main;
+        let cluster = main.cluster(&format!("StreamThread-{}-consumer", thread + 1));
         let surveyor = Surveyor {
-            application: process.application.clone(),
+            prepared: process.prepared.clone(),
             cluster: cluster.clone(),
             reset: main.options.offset_reset,
             isolation: main.options.isolation_level,
             first_offsets: process.first_offsets.clone(),
         };
-        let consumer =
-            Consumer::new(restore.cluster(&format!("{name}-restore-consumer")), restore.options.clone());
         let (process_id, task_offsets) =
             (process.state.process_id().to_string(), process.offsets.subscribe());
         let local = task_offsets.borrow().clone();
-        let member = Member::start(settings, &process.prepared, &process_id, thread, local);
+        let member = match &process.seat {
+            Some(seat) => Member::alone(seat, &process.prepared, thread, settings.threads),
+            None => Member::start(settings, &process.prepared, &process_id, thread, local),
+        };
         Worker {
             endpoints: member.endpoints(),
             member,
             assigned: None,
             running: Running::new(process.clone(), thread, cluster.clone()),
-            restoration: Restoration::new(process.clone(), surveyor, consumer),
+            restoration: Restoration::new(process.clone(), surveyor, thread),
             is_initialized: false,
             advance: process.advance.subscribe(),
             task_offsets,
@@ -126,7 +126,7 @@ impl Worker {
             purged_at: now,
             reported_at: now,
             failures: (0, now),
-            stall: Stall::default(),
+            refusals: Series::default(),
             rollbacks: 0,
             offset_resets: 0,
             process,
@@ -137,52 +137,35 @@ impl Worker {
 
     async fn work(&mut self) -> Result<()> {
         while !self.process.is_closing() {
-            match self.step().await {
-                Ok(()) => {}
-                Err(Interruption::Fenced(cause)) if self.has_rival() => {
-                    let text =
-                        format!("another process runs this application, and group.protocol is none: {cause}");
-                    return Err(Error::new(ErrorKind::Cluster, text));
-                }
-                Err(Interruption::Fenced(cause)) => {
-                    self.check_progress(&cause)?;
-                    self.recover(&format!(
-                        "{cause}; the transaction may have exceeded transaction.timeout.ms"
-                    ))
-                    .await;
-                }
-                Err(Interruption::Retry(cause)) => self.recover(&cause).await,
-                Err(Interruption::Stop(error)) => return Err(error),
+            if let Err(fault) = self.step().await {
+                let cause = self.count(fault)?;
+                self.recover(&cause).await;
             }
         }
         if let Some(Change::Lost) = self.member.poll()? {
             return Ok(());
         }
-        self.running.commit(&self.member).await.map_err(|interruption| match interruption {
-            Interruption::Retry(cause) | Interruption::Fenced(cause) => unfinished(cause),
-            Interruption::Stop(error) => error,
-        })
-    }
-
-    fn check_progress(&mut self, cause: &str) -> Result<()> {
-        let limit = self.process.settings.task_timeout;
-        if !self.stall.is_endless(self.running.progress, Instant::now(), limit) {
-            return Ok(());
+        match self.running.commit(&self.member).await {
+            Ok(()) => Ok(()),
+            Err(fault) => Err(unfinished(fault.cause()?)),
         }
-        let text = format!(
-            "no transaction has succeeded within task.timeout.ms={}; raise transaction.timeout.ms if the work needs more \
-             time: {cause}",
-            limit.as_millis()
-        );
-        Err(Error::new(ErrorKind::Cluster, text))
     }
 
-    /// Without a group, a producer that is fenced before its timeout has lost its id to another process.
-    fn has_rival(&self) -> bool {
-        let settings = &self.process.settings;
-        let timeout = settings.clients.producer.options.transaction_timeout;
-        settings.protocol == Protocol::None
-            && self.running.output.transaction_age().is_some_and(|age| age < timeout)
+    /// Returns the cause of a fault after which the thread continues.
+    fn count(&mut self, fault: Interruption) -> Result<String> {
+        let limit = self.process.settings.task_timeout;
+        match &fault {
+            Interruption::Refused(cause) if self.running.feed.tasks.is_empty() => {
+                if self.refusals.is_endless(Instant::now(), limit) {
+                    return Err(stall::endless(&format!("thread {}", self.thread + 1), limit, cause));
+                }
+            }
+            Interruption::Retry(cause) | Interruption::Refused(cause) => {
+                self.running.check_progress(cause)?
+            }
+            Interruption::Wait(_) | Interruption::Stop(_) => {}
+        }
+        fault.cause()
     }
 
     async fn step(&mut self) -> Outcome {
@@ -203,6 +186,9 @@ impl Worker {
         let is_restoring = self.restoration.step(now)?;
         let restored = self.restoration.take_restored();
         self.offset_resets += restored.iter().map(|task| task.found.resets).sum::<u64>();
+        if !restored.is_empty() {
+            self.refusals.end();
+        }
         self.running.start(restored)?;
         let is_processing = self.running.step(&self.member).await?;
         if self.advance.has_changed().unwrap_or(false) {
@@ -250,6 +236,8 @@ impl Worker {
                 self.restore_assigned();
             }
             Change::Lost => {
+                self.running
+                    .check_progress("the group has removed its thread; check max.poll.interval.ms")?;
                 self.assigned = None;
                 self.rollbacks += 1;
                 self.drop_tasks().await;

@@ -25,7 +25,7 @@ pub struct Client<T> {
     pub options: T,
     pub cluster_options: ClusterOptions,
     security: Security,
-    connector: Option<Arc<dyn Connector>>,
+    pub connector: Option<Arc<dyn Connector>>,
 }
 
 impl<T> Client<T> {
@@ -106,7 +106,10 @@ impl<'a> Layers<'a> {
     fn add(&mut self, Entry { name: full, value, is_from_file }: Entry<'a>) -> Result<()> {
         let prefix = PREFIXES.into_iter().find(|prefix| full.starts_with(prefix)).unwrap_or_default();
         let name = &full[prefix.len()..];
-        match other::of_streams(full, value).or_else(|| other::of_client(name, value)) {
+        match other::of_streams(full, value)
+            .or_else(|| other::of_client(name, value))
+            .or_else(|| other::of_one_consumer(prefix, name, value))
+        {
             Some(Treatment::Logged(reason)) => tracing::warn!("{full} has no effect: {reason}"),
             Some(Treatment::Refused(way)) => {
                 return Err(refusal(format!("{full}={value} is not supported: {way}")));
@@ -189,6 +192,13 @@ impl<'a> Layers<'a> {
                 interval.as_millis(),
                 producer.options.transaction_timeout.as_millis()
             ))),
+            None if !producer.options.idempotent && producer.options.in_flight_max > 1 => {
+                tracing::warn!(
+                    "Without acks=all and enable.idempotence=true, a retry can put an older value of a key after a newer \
+                     one, also in changelogs"
+                );
+                Ok(producer)
+            }
             _ => Ok(producer),
         }
     }

@@ -65,6 +65,17 @@ impl<'a> Given<'a> {
         found.map(|entry| (entry.name[prefix.len()..].to_owned(), entry.value.to_owned())).collect()
     }
 
+    /// Refuses variables of `config.providers` in the settings that were taken. Only clients replace them.
+    pub fn refuse_variables(&self, config: &Config) -> Result<()> {
+        let is_left = |name: &str| self.0.iter().any(|entry| entry.name == name);
+        match config.entries().find(|(name, value, _)| value.contains("${") && !is_left(name)) {
+            Some((name, ..)) if is_left("config.providers") => Err(refusal(format!(
+                "{name} has a variable, and config.providers applies only to the settings of clients"
+            ))),
+            _ => Ok(()),
+        }
+    }
+
     pub fn rest(&mut self) -> Vec<Entry<'a>> {
         std::mem::take(&mut self.0)
     }

@@ -45,7 +45,7 @@ pub struct Settings {
     pub commit_interval: Duration,
     /// Time between deletions of committed records from repartition topics.
     pub purge_interval: Duration,
-    /// Maximum time for the broker to create internal topics (Kafka: `task.timeout.ms`).
+    /// Maximum time for the broker to create internal topics, and for faults that repeat (Kafka: `task.timeout.ms`).
     pub task_timeout: Duration,
     pub state: StateSettings,
     pub member: MemberSettings,
@@ -103,11 +103,19 @@ impl Settings {
             options: processing::options(given, topology, state.cache_bytes > 0)?,
             internal_topics: InternalTopics::of(given)?,
             // This comes last, because it takes or refuses all other names.
-            clients: Clients::of(given, config, &application_id, is_exactly_once.then_some(commit_interval))?,
+            clients: {
+                given.refuse_variables(config)?;
+                Clients::of(given, config, &application_id, is_exactly_once.then_some(commit_interval))?
+            },
             state,
             application_id,
         };
         settings.options.record_bytes_max = settings.clients.record_bytes_max();
+        for (name, ..) in
+            config.entries().filter(|it| protocol == Protocol::None && other::needs_streams_group(it.0))
+        {
+            tracing::warn!("{name} has no effect: group.protocol is none");
+        }
         Ok(settings)
     }
 }

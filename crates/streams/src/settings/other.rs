@@ -86,3 +86,27 @@ pub fn of_client(name: &str, value: &str) -> Option<Treatment> {
         _ => return None,
     })
 }
+
+/// For names that only the main consumer applies.
+pub fn of_one_consumer(prefix: &str, name: &str, value: &str) -> Option<Treatment> {
+    let is_restore = prefix == "restore.consumer.";
+    Some(match name {
+        _ if !is_restore && prefix != "global.consumer." => return None,
+        "auto.offset.reset" => Logged("stores are always read from the start of their topics"),
+        "group.instance.id" | "max.poll.interval.ms" => {
+            Logged("only the main consumer is a member of the group")
+        }
+        "isolation.level" if is_restore && value.trim() != "read_committed" => {
+            Logged("changelogs are always read committed")
+        }
+        _ => return None,
+    })
+}
+
+/// For names that only members of a streams group apply, with or without a prefix.
+pub fn needs_streams_group(name: &str) -> bool {
+    let endings = ["group.instance.id", "max.poll.interval.ms", "topology.description.push.enabled"];
+    name == "application.server"
+        || name.starts_with("client.tag.")
+        || endings.iter().any(|it| name.ends_with(it))
+}

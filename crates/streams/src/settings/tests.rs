@@ -52,6 +52,14 @@ fn refusals_name_the_setting() {
 }
 
 #[test]
+fn a_variable_is_not_taken_as_a_directory() {
+    let providers = [("config.providers", "env"), ("state.dir", "${env:HOME}")];
+    let error = read(Config::default(), &providers).err().unwrap().to_string();
+    assert!(error.contains("state.dir has a variable"), "{error}");
+    assert!(read(Config::default(), &providers[1..]).is_ok());
+}
+
+#[test]
 fn the_file_of_a_jvm_application_is_accepted() {
     let folder = tempfile::tempdir().unwrap();
     let text = "shop.currency=EUR\ndefault.key.serde=a.B\nnum.standby.replicas=1\ncache.max.bytes.buffering=0\n\

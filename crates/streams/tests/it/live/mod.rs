@@ -2,4 +2,5 @@
 
 #[allow(dead_code, unused_imports, reason = "the first test needs only a part")]
 mod harness;
+mod recovery;
 mod restores;
