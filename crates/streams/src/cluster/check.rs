@@ -9,7 +9,7 @@ use klamm_streams_task::plan::{NodeKind, Restored, StoreLog, TopicId, TopicKind}
 use klamm_streams_task::{Application, DataFault, InputRecord};
 
 use super::samples;
-use super::survey::Survey;
+use super::survey::{Survey, has_offsets};
 use super::topics::failure;
 use crate::error::Result;
 use crate::graph::Topology;
@@ -18,6 +18,15 @@ use crate::settings::Settings;
 const SAMPLE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The result of [`Streams::check`](crate::Streams::check). `Display` prints one finding per line.
+///
+/// ```
+/// # async fn example(topology: klamm_streams::Topology, config: klamm_streams::Config) -> klamm_streams::Result<()> {
+/// let report = klamm_streams::Streams::check(&topology, &config).await?;
+/// for topic in &report.unclaimed_topics {
+///     println!("no store or operator uses {topic}");
+/// }
+/// # Ok(()) }
+/// ```
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Report {
@@ -36,6 +45,14 @@ pub struct Report {
 impl Report {
     /// Whether the application can continue with all state: no problem was found, and no internal topic is missing or
     /// unclaimed. Before the first start, all internal topics are missing.
+    ///
+    /// ```
+    /// # fn example(report: klamm_streams::Report) {
+    /// if !report.is_compatible() {
+    ///     eprint!("{report}");
+    /// }
+    /// # }
+    /// ```
     pub fn is_compatible(&self) -> bool {
         self.problems.is_empty() && self.missing_topics.is_empty() && self.unclaimed_topics.is_empty()
     }
@@ -79,11 +96,24 @@ pub fn check<'a>(settings: &'a Settings, topology: &'a Topology) -> BoxFuture<'a
             survey.missing_internal(&application).map(|it| application.topic(it).to_string()).collect();
         let Survey { facts, unclaimed: unclaimed_topics, problems, warnings, .. } = survey;
         let mut report = Report { missing_topics, unclaimed_topics, problems, warnings, samples: Vec::new() };
+        let mut with_state = None;
         for topic in read.into_iter().filter(|topic| facts[topic.0].is_some()) {
             let name = application.topic(topic);
             let of_topic = || records.iter().filter(|record| record.partition.topic == *name);
             report.samples.push((name.to_string(), of_topic().count()));
             report.problems.extend(of_topic().find_map(|record| problem(topology, topic, record)));
+            if matches!(topology.plan.topics[topic.0].kind, TopicKind::Changelog { .. })
+                && of_topic().next().is_some()
+            {
+                with_state = Some(name);
+            }
+        }
+        if let Some(changelog) = with_state
+            && !has_offsets(&cluster, &application).await?
+        {
+            report.warnings.push(format!(
+                "the group has no committed offsets, but {changelog} has records, so input would be lost or counted twice"
+            ));
         }
         Ok(report)
     })

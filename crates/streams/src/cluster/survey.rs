@@ -29,6 +29,12 @@ pub struct Survey {
     pub warnings: Vec<String>,
 }
 
+pub async fn has_offsets(cluster: &Cluster, application: &Application) -> Result<bool> {
+    let offsets = groups::committed_offsets(cluster, &application.id).await;
+    let offsets = offsets.map_err(|fault| failure("read the offsets of the group", &fault))?;
+    Ok(offsets.values().any(|committed| committed.offset >= 0))
+}
+
 impl Survey {
     pub fn of<'a>(
         cluster: &'a Cluster,
@@ -45,14 +51,14 @@ impl Survey {
                 survey.problems.push(format!("the dead letter topic {name} does not exist"));
             }
             survey.unclaimed = unclaimed::find(cluster, application).await?;
-            if !survey.unclaimed.is_empty() || survey.missing_internal(application).next().is_some() {
-                let offsets = groups::committed_offsets(cluster, &application.id).await;
-                let offsets = offsets.map_err(|fault| failure("read the offsets of the group", &fault))?;
-                if offsets.values().any(|committed| committed.offset >= 0) {
-                    survey.check_state(application, &settings.internal_topics.abandoned);
-                }
+            if (!survey.unclaimed.is_empty() || survey.missing_internal(application).next().is_some())
+                && has_offsets(cluster, application).await?
+            {
+                survey.check_state(application, &settings.internal_topics.abandoned);
             }
             survey.check_retention(application);
+            let existing = survey.existing_internal(application);
+            survey.warnings.extend(topics::unapplied(cluster, &existing, &settings.internal_topics).await?);
             survey.check_keys(cluster, application).await;
             Ok(survey)
         })
@@ -100,6 +106,12 @@ impl Survey {
             self.facts[*index].is_none() && application.plan.topics[*index].kind != TopicKind::External
         };
         (0..self.facts.len()).filter(is_missing).map(TopicId)
+    }
+
+    fn existing_internal<'a>(&self, application: &'a Application) -> Vec<(&'a str, TopicKind)> {
+        let all = application.topics.iter().zip(&application.plan.topics).zip(&self.facts);
+        let existing = all.filter(|((_, topic), facts)| facts.is_some() && topic.kind != TopicKind::External);
+        existing.map(|((name, topic), _)| (&**name, topic.kind)).collect()
     }
 
     /// For an application with committed offsets, which does not read its input again.

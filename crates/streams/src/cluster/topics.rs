@@ -74,6 +74,35 @@ pub fn describe<'a>(
     })
 }
 
+/// A warning for each setting with the prefix `topic.` that one of these existing topics has with another value.
+pub async fn unapplied(
+    cluster: &Cluster,
+    existing: &[(&str, TopicKind)],
+    internal: &InternalTopics,
+) -> Result<Vec<String>> {
+    let wanted = existing.iter().map(|&(name, kind)| {
+        (Resource { kind: ResourceType::Topic, name: name.to_owned() }, internal.given_settings(kind))
+    });
+    let (resources, wanted): (Vec<_>, Vec<_>) = wanted.filter(|(_, settings)| !settings.is_empty()).unzip();
+    let mut warnings = Vec::new();
+    if resources.is_empty() {
+        return Ok(warnings);
+    }
+    let found = configs::describe_configs(cluster, &resources).await;
+    let found = found.map_err(|fault| failure("describe the topics", &fault))?;
+    for (resource, settings) in resources.iter().zip(wanted) {
+        let all = found.get(resource).and_then(|all| all.as_deref().ok()).unwrap_or_default();
+        for (name, value) in settings {
+            let actual = all.iter().find(|it| it.name == name).and_then(|it| it.value.as_deref());
+            warnings.extend(actual.filter(|actual| *actual != value.trim()).map(|actual| {
+                let topic = &resource.name;
+                format!("topic.{name} applies only to new topics, and {topic} has {actual}; change it with kafka-configs")
+            }));
+        }
+    }
+    Ok(warnings)
+}
+
 pub fn creatable(name: &str, kind: TopicKind, partitions: i32, internal: &InternalTopics) -> CreatableTopic {
     let settings = internal.settings(kind).into_iter();
     CreatableTopic {
@@ -100,6 +129,9 @@ pub async fn create(
                 limits.extend(limit.and_then(|it| it.value?.parse().ok()).map(|limit| (name, limit)));
             }
             Err(fault) if fault.error_code() == Some(ErrorCode::TopicAlreadyExists) => {}
+            Err(fault) if fault.error_code() == Some(ErrorCode::TopicAuthorizationFailed) => {
+                return Err(failure(&format!("create {name} without the right Create for it"), &fault));
+            }
             Err(fault) => problems.push(format!("{name}: {fault}")),
         }
     }

@@ -78,7 +78,11 @@ async fn check_empty(cluster: &Cluster, group: &str) -> Result<()> {
 }
 
 fn not_deleted(group: &str, fault: &ClientFault) -> Error {
-    failure(&format!("delete group {group}, all of whose instances must have stopped"), fault)
+    let text = format!(
+        "cannot delete group {group}, all of whose instances must have stopped; those that have crashed or have a \
+         group.instance.id stay until their sessions expire: {fault}"
+    );
+    Error::new(ErrorKind::Cluster, text)
 }
 
 /// Waits for open transactions, which could still change the offsets.

@@ -6,7 +6,7 @@
 //! | Joining, Member | response | Member | new epoch, target, endpoints and statuses |
 //! | Joining, Member | no response, or a retriable error | same | another heartbeat after a pause; the target is in doubt |
 //! | Member | FENCED_MEMBER_EPOCH, UNKNOWN_MEMBER_ID, GROUP_ID_NOT_FOUND | Lost | the thread drops its tasks without a commit |
-//! | Joining | the first two of these | Joining | another heartbeat after a pause |
+//! | Joining | the first two of these; for a while UNRELEASED_INSTANCE_ID | Joining | another heartbeat after a pause |
 //! | Joining, Member | no poll for `max.poll.interval.ms` | Lost | a request that leaves |
 //! | Joining, Member | another error, or a fatal status | Failed | each poll returns the reason |
 //! | Joining, Member, Lost | the thread has dropped its tasks | Joining | a response on its way is ignored |
@@ -53,8 +53,8 @@ pub struct Options {
     /// Number of tasks of each subtopology.
     pub task_counts: Vec<i32>,
     pub poll_interval_max: Duration,
-    /// Maximum time for the broker to create internal topics.
-    pub creation_timeout: Duration,
+    /// Maximum time for the broker to create internal topics, or to release the instance id.
+    pub start_timeout: Duration,
     /// First and longest pause after a failure.
     pub backoff: (Duration, Duration),
 }
@@ -78,6 +78,8 @@ struct Pace {
     sent: Duration,
     next: Duration,
     failures: u32,
+    /// Since when another member has the instance id.
+    unreleased: Option<Duration>,
     /// The response to the last request still counts.
     is_awaited: bool,
     has_sent: bool,
@@ -142,6 +144,10 @@ impl Machine {
             Stage::Member => self.assignment.target != self.assignment.polled,
             Stage::Joining | Stage::Left => false,
         }
+    }
+
+    pub fn is_lost(&self) -> bool {
+        self.stage == Stage::Lost
     }
 
     /// Whether the target may be outdated. Kafka sends each assignment only once, even if that response is lost.
@@ -264,7 +270,7 @@ impl Machine {
         if let Some(statuses) = response.status {
             self.statuses.update(statuses, now);
         }
-        if let Some(reason) = self.statuses.fatal(now, interval, self.options.creation_timeout) {
+        if let Some(reason) = self.statuses.fatal(now, interval, self.options.start_timeout) {
             return Err(reason);
         }
         if let (Some(active), Some(standby)) = (&response.active_tasks, &response.standby_tasks) {
@@ -295,7 +301,7 @@ impl Machine {
         if (is_fenced || is_deleted) && self.stage == Stage::Member {
             tracing::warn!("The group has removed a thread, which joins again: {fault}");
             self.stage = Stage::Lost;
-        } else if is_fenced || fault.is_retriable() {
+        } else if is_fenced || fault.is_retriable() || self.awaits_release(now, fault) {
             self.assignment.is_in_doubt |= !fault.is_unsent();
             let (first, longest) = self.options.backoff;
             self.pace.next = now + first.saturating_mul(1 << self.pace.failures.min(16)).min(longest);
@@ -304,6 +310,20 @@ impl Machine {
             return Err(explain(&self.options.join.group_id, fault));
         }
         Ok(())
+    }
+
+    /// A static member that has crashed keeps its instance id until its session expires.
+    fn awaits_release(&mut self, now: Duration, fault: &ClientFault) -> bool {
+        if fault.error_code() != Some(ErrorCode::UnreleasedInstanceId) || self.stage != Stage::Joining {
+            return false;
+        }
+        let since = *self.pace.unreleased.get_or_insert_with(|| {
+            tracing::warn!(
+                "A thread waits until the session of another with its group.instance.id expires: {fault}"
+            );
+            now
+        });
+        now - since < self.options.start_timeout
     }
 }
 
@@ -316,11 +336,14 @@ fn explain(group_id: &str, fault: &ClientFault) -> String {
         Some(ErrorCode::InvalidRequest) if fault.to_string().contains("Topology updates") => {
             "the group has another topology; stop all instances and call Streams::upgrade"
         }
+        Some(ErrorCode::InvalidRequest) if fault.to_string().contains("another topology") => {
+            "members that have crashed or have a group.instance.id stay until their sessions expire"
+        }
         Some(ErrorCode::GroupIdNotFound) => {
             "stop the members of another kind of group that has this application.id"
         }
         Some(ErrorCode::FencedInstanceId | ErrorCode::UnreleasedInstanceId) => {
-            "another process has the same group.instance.id, or its session has not expired yet"
+            "another process has the same group.instance.id, or its session has not expired within task.timeout.ms"
         }
         _ => return format!("group {group_id} has refused a heartbeat: {fault}"),
     };

@@ -78,7 +78,7 @@ impl Member {
             join,
             task_counts: prepared.task_counts.clone(),
             poll_interval_max: settings.clients.poll_interval_max,
-            creation_timeout: settings.task_timeout,
+            start_timeout: settings.task_timeout,
             backoff: (client.cluster_options.retry_backoff, client.cluster_options.retry_backoff_max),
         });
         machine.set_offsets(offsets);
@@ -168,6 +168,14 @@ impl Member {
         }
     }
 
+    /// Whether the next poll returns [`Change::Lost`].
+    pub fn is_lost(&self) -> bool {
+        match &self.0 {
+            Kind::Group { shared, .. } => shared.machine().is_lost(),
+            Kind::Alone { seat, joined, .. } => seat.borrow().member != *joined.borrow(),
+        }
+    }
+
     /// Whether the group has yet to assign its tasks, so that an empty assignment means nothing.
     pub fn is_starting(&self) -> bool {
         matches!(&self.0, Kind::Group { shared, .. } if shared.machine().is_starting())
@@ -189,7 +197,10 @@ impl Member {
         let sent = tokio::time::timeout(LEAVE_TIMEOUT, heartbeats::send(cluster, &request)).await;
         let result = sent.unwrap_or(Err(ClientFault::TimedOut { api: None }));
         if let Err(fault) = result.and_then(|it| ClientFault::check(it.error_code, it.error_message))
-            && !matches!(fault.error_code(), Some(ErrorCode::UnknownMemberId | ErrorCode::GroupIdNotFound))
+            && !matches!(
+                fault.error_code(),
+                Some(ErrorCode::UnknownMemberId | ErrorCode::GroupIdNotFound | ErrorCode::FencedInstanceId)
+            )
         {
             tracing::warn!("A thread has not left the group, which waits until its session expires: {fault}");
         }

@@ -15,6 +15,9 @@ const NAMES: [&str; 7] = [
     "MISSING_CLIENT_TAGS",
 ];
 
+const ADDED_PARTITIONS: &str = " (partitions that are added to an input move keys away from their state: use another \
+                                application.id, or reset this one with kafka-streams-application-reset)";
+
 /// The current statuses, each with the time at which its code has appeared.
 #[derive(Default)]
 pub struct Statuses(Vec<(Status, Duration)>);
@@ -62,8 +65,9 @@ impl Statuses {
                 "MISSING_INTERNAL_TOPICS" => creation_timeout.max(interval * 2),
                 _ => return None,
             };
+            let advice = if name(status) == "INCORRECTLY_PARTITIONED_TOPICS" { ADDED_PARTITIONS } else { "" };
             (now - *since >= limit)
-                .then(|| format!("the group reports {}: {}", name(status), status.status_detail))
+                .then(|| format!("the group reports {}: {}{advice}", name(status), status.status_detail))
         })
     }
 }

@@ -42,7 +42,7 @@ fn member() -> Machine {
         join: Request::default(),
         task_counts: vec![3],
         poll_interval_max: at(300),
-        creation_timeout: at(60),
+        start_timeout: at(60),
         backoff: (at(1), at(2)),
     });
     assert_eq!(beat(&mut machine, 0, Ok(assigning(1, &[0, 1]))), (0, vec![]));
@@ -142,4 +142,15 @@ fn a_deleted_group_is_joined_again_and_only_a_refused_join_is_fatal() {
     machine.rejoin(at(5));
     beat(&mut machine, 5, not_found());
     assert!(machine.poll(at(5)).unwrap_err().contains("another kind of group"));
+}
+
+#[test]
+fn a_static_member_waits_for_the_session_of_its_predecessor() {
+    let (mut machine, unreleased) = (member(), || Err(ClientFault::refused(ErrorCode::UnreleasedInstanceId)));
+    machine.rejoin(at(100));
+    beat(&mut machine, 100, unreleased());
+    beat(&mut machine, 159, unreleased());
+    assert_eq!(machine.poll(at(159)), Ok(None));
+    beat(&mut machine, 161, unreleased());
+    assert!(machine.poll(at(161)).unwrap_err().contains("group.instance.id"));
 }

@@ -10,7 +10,7 @@ use super::statistics::{Phase, Statistics, TaskPhase};
 use crate::group::Endpoints;
 
 #[derive(Clone, Default, PartialEq)]
-pub struct Report {
+pub struct ThreadReport {
     /// The active tasks that the group has assigned; `None` while the thread joins.
     pub active: Option<SortedSet<TaskId>>,
     pub statistics: Statistics,
@@ -18,7 +18,7 @@ pub struct Report {
 
 #[derive(Default)]
 pub struct Board {
-    pub workers: Vec<Report>,
+    pub workers: Vec<ThreadReport>,
     pub global: Statistics,
     pub are_globals_loaded: bool,
     pub endpoints: Arc<Endpoints>,
@@ -28,7 +28,7 @@ pub struct Board {
 
 impl Board {
     pub fn phase(&self) -> Phase {
-        let runs_all = |report: &Report| {
+        let runs_all = |report: &ThreadReport| {
             let running = report.statistics.tasks.iter().filter(|task| task.phase == TaskPhase::Running);
             report.active.as_ref().is_some_and(|active| active.len() == running.count())
         };

@@ -53,6 +53,13 @@ impl Interruption {
                 "{cause}; each window and join commits its times with the offsets, so raise offset.metadata.max.bytes \
                  of the brokers"
             )),
+            Some(ErrorCode::TopicAuthorizationFailed) => Interruption::stop(format!(
+                "{cause}; the application needs Read for its inputs, Write for its outputs, and Read, Write and Delete \
+                 for the topics that begin with its application.id"
+            )),
+            Some(ErrorCode::TransactionalIdAuthorizationFailed) => Interruption::stop(format!(
+                "{cause}; the application needs Write for the transactional ids that begin with its application.id"
+            )),
             // A broker refuses a record without a key in a compacted topic with this code, which counts as retriable.
             Some(ErrorCode::CorruptMessage) => Interruption::stop(cause),
             Some(code) if passes_with_new_tasks(code) => Interruption::Refused(cause),

@@ -27,7 +27,6 @@ pub struct Output {
     cluster: Cluster,
     producer: Producer,
     is_transactional: bool,
-    creates_topics: bool,
     /// When the open transaction has begun.
     began: Option<Instant>,
     last_changes: SortedMap<(TopicId, i32), Delivery>,
@@ -41,7 +40,6 @@ impl Output {
         Output {
             application,
             is_transactional: options.transactional_id.is_some(),
-            creates_topics: options.create_topics,
             transaction_timeout: options.transaction_timeout,
             held: Outbox::default(),
             producer: Producer::start(cluster.clone(), options),
@@ -153,10 +151,9 @@ impl Output {
             if let Some(topic) = found.take().filter(|topic| !topic.partitions.is_empty()) {
                 return Ok(topic.partitions.len() as i32);
             }
-            let (is_late, may_create) = (
-                started.elapsed() >= MISSING_TOPIC_WAIT,
-                self.creates_topics && self.is_external(destination),
-            );
+            let is_late = started.elapsed() >= MISSING_TOPIC_WAIT;
+            let may_create = matches!(destination, Destination::Named(_))
+                && self.application.options.dead_letter_topic.as_ref() != Some(name);
             match self.cluster.topic(name, may_create).await {
                 Ok(topic) if !topic.partitions.is_empty() => found = Some(topic),
                 Ok(_) if is_late => {

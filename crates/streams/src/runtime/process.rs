@@ -10,7 +10,7 @@ use klamm_streams_task::task::{Operators, TaskId};
 use klamm_streams_task::{Application, Fault, Storage};
 use tokio::sync::watch;
 
-use super::board::{Board, Report};
+use super::board::{Board, ThreadReport};
 use super::extent::Shape;
 use super::idle::Advance;
 use super::leases::{Leases, Storages};
@@ -62,7 +62,7 @@ impl Process {
         state: State,
     ) -> Result<Process> {
         let application = prepared.application.clone();
-        let board = Board { workers: vec![Report::default(); settings.threads], ..Board::default() };
+        let board = Board { workers: vec![ThreadReport::default(); settings.threads], ..Board::default() };
         let ids = prepared.topics.iter().map(|facts| facts.map(|it| it.id).filter(|id| *id != Uuid::ZERO));
         let mut process = Process {
             topic_ids: ids.map(|id| id.map_or_else(OnceLock::new, OnceLock::from)).collect(),
@@ -154,6 +154,10 @@ impl Process {
         tracing::error!("Application {} stops: {error}", self.application.id);
         self.failure.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert(error);
         self.close();
+    }
+
+    pub fn has_failed(&self) -> bool {
+        self.failure.lock().unwrap_or_else(PoisonError::into_inner).is_some()
     }
 
     pub fn take_failure(&self) -> Option<Error> {

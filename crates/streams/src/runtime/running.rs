@@ -14,7 +14,7 @@ use klamm_streams_task::{Outbox, Task};
 use super::feed::{Fed, Feed};
 use super::gate::Gate;
 use super::idle::Advance;
-use super::interruption::Outcome;
+use super::interruption::{Interruption, Outcome};
 use super::leases::Lease;
 use super::offsets::{self, Offsets};
 use super::output::{ChangelogEnds, Output};
@@ -35,6 +35,9 @@ const OUTBOX_BYTES: usize = 1 << 20;
 const RENEWAL: Duration = Duration::from_secs(600);
 /// Maximum time for an abort. After it, the next producer or the timeout ends the transaction.
 const ABORT_TIMEOUT: Duration = Duration::from_secs(5);
+
+pub const REMOVED: &str =
+    "the thread has left the group after max.poll.interval.ms, or its session has expired";
 
 pub struct Running {
     process: Arc<Process>,
@@ -203,6 +206,10 @@ impl Running {
 
     /// Sends the outbox. The ends are known only if it `flushes`.
     async fn write(&mut self, member: &Member, flushes: bool) -> Outcome<ChangelogEnds> {
+        // A thread leaves while its proof can still be young.
+        if member.is_lost() {
+            return Err(Interruption::Refused(REMOVED.to_owned()));
+        }
         let Running { output, outbox, proof, feed, cluster, .. } = self;
         let patience = output.patience();
         let write = async {

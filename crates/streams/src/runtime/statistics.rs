@@ -4,6 +4,14 @@ use klamm_streams_task::context::Counts;
 use klamm_streams_task::task::TaskId;
 
 /// What an instance is doing.
+///
+/// ```
+/// # fn example(streams: &klamm_streams::Streams) {
+/// use klamm_streams::Phase;
+///
+/// let is_alive = !matches!(streams.phase(), Phase::Closing | Phase::Stopped);
+/// # }
+/// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Phase {
@@ -20,6 +28,15 @@ pub enum Phase {
 }
 
 /// What a task is doing.
+///
+/// ```
+/// # fn example(streams: &klamm_streams::Streams) {
+/// use klamm_streams::TaskPhase;
+///
+/// let tasks = streams.statistics().tasks;
+/// let restoring = tasks.iter().filter(|task| task.phase == TaskPhase::Restoring).count();
+/// # }
+/// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum TaskPhase {
@@ -34,6 +51,13 @@ pub enum TaskPhase {
 }
 
 /// Numbers of records. One that is processed again after a rollback counts again.
+///
+/// ```
+/// # fn example(streams: &klamm_streams::Streams) {
+/// let records = streams.statistics().records;
+/// println!("{} of {} records were late", records.late, records.processed);
+/// # }
+/// ```
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RecordCounts {
@@ -64,6 +88,12 @@ impl RecordCounts {
 }
 
 /// One task of an instance.
+///
+/// ```
+/// # fn example(streams: &klamm_streams::Streams) {
+/// let largest_lag = streams.statistics().tasks.iter().filter_map(|task| task.lag).max();
+/// # }
+/// ```
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct TaskStatistics {
@@ -91,6 +121,13 @@ impl TaskStatistics {
 }
 
 /// The totals of an instance since its start, and its current tasks. Threads update them ten times a second.
+///
+/// ```
+/// # fn example(streams: &klamm_streams::Streams) {
+/// let statistics = streams.statistics();
+/// println!("{} commits and {} rollbacks", statistics.commits, statistics.rollbacks);
+/// # }
+/// ```
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Statistics {

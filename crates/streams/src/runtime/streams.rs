@@ -45,6 +45,15 @@ impl Streams {
     ///
     /// # Errors
     /// A setting is invalid, the cluster cannot be reached or does not fit the topology, or another instance has `state.dir`.
+    ///
+    /// ```
+    /// # async fn example(topology: klamm_streams::Topology) -> klamm_streams::Result<()> {
+    /// use klamm_streams::{Config, Streams};
+    ///
+    /// let config = Config::new("localhost:9092").set("application.id", "shop").set("num.stream.threads", 4);
+    /// let streams = Streams::start(topology, &config).await?;
+    /// # Ok(()) }
+    /// ```
     pub fn start(
         topology: Topology,
         config: &Config,
@@ -82,6 +91,12 @@ impl Streams {
     ///
     /// # Errors
     /// As [`Streams::close`].
+    ///
+    /// ```
+    /// # async fn example(streams: klamm_streams::Streams) -> klamm_streams::Result<()> {
+    /// streams.run_until(tokio::signal::ctrl_c()).await?;
+    /// # Ok(()) }
+    /// ```
     pub async fn run_until(self, stop: impl Future) -> Result<()> {
         tokio::select! {
             _ = stop => {}
@@ -94,6 +109,14 @@ impl Streams {
     ///
     /// # Errors
     /// The fault that has stopped the instance, or that of the last commit.
+    ///
+    /// ```
+    /// # async fn example(streams: klamm_streams::Streams) {
+    /// if let Err(error) = streams.close().await {
+    ///     eprintln!("the application has failed: {error}");
+    /// }
+    /// # }
+    /// ```
     pub async fn close(self) -> Result<()> {
         self.process.close();
         self.stopped().await;
@@ -101,17 +124,39 @@ impl Streams {
     }
 
     /// Waits until a fault has stopped the instance. [`Streams::close`] then returns it.
+    ///
+    /// ```
+    /// # async fn example(streams: klamm_streams::Streams) -> klamm_streams::Result<()> {
+    /// streams.stopped().await;
+    /// streams.close().await?;
+    /// # Ok(()) }
+    /// ```
     pub async fn stopped(&self) {
         self.process.wait_for(|board| board.is_stopped).await;
     }
 
     /// Waits until all active tasks of this instance run. Returns false if a fault stops it first.
+    ///
+    /// ```
+    /// # async fn example(streams: klamm_streams::Streams) -> klamm_streams::Result<()> {
+    /// if !streams.running().await {
+    ///     return streams.close().await;
+    /// }
+    /// println!("ready for queries");
+    /// # Ok(()) }
+    /// ```
     pub async fn running(&self) -> bool {
         self.process.wait_for(|board| board.is_closing || board.phase() == Phase::Running).await;
         !self.process.is_closing()
     }
 
     /// What the instance is doing.
+    ///
+    /// ```
+    /// # fn example(streams: &klamm_streams::Streams) {
+    /// let is_ready = streams.phase() == klamm_streams::Phase::Running;
+    /// # }
+    /// ```
     pub fn phase(&self) -> Phase {
         self.process.board.borrow().phase()
     }

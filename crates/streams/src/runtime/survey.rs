@@ -71,7 +71,7 @@ pub struct Surveyor {
 pub struct Surveys {
     surveyor: Surveyor,
     running: JoinSet<Ended>,
-    answers: Vec<Answer>,
+    answers: Vec<Reply>,
     count: u64,
 }
 
@@ -84,7 +84,7 @@ struct Question {
 type Ended = (Question, Outcome<Vec<(TaskId, Found)>>);
 
 /// The number of the question, and the result for one of its tasks.
-pub type Answer = (u64, TaskId, Outcome<Found>);
+pub type Reply = (u64, TaskId, Outcome<Found>);
 
 impl Surveys {
     pub fn new(surveyor: Surveyor) -> Surveys {
@@ -129,7 +129,7 @@ impl Surveys {
         }
     }
 
-    pub fn take_answers(&mut self) -> Vec<Answer> {
+    pub fn take_answers(&mut self) -> Vec<Reply> {
         while let Some(ended) = self.running.try_join_next() {
             self.accept(ended);
         }

@@ -110,12 +110,12 @@ pub fn make_room(process: &Process, task: TaskId) -> std::io::Result<()> {
     Ok(())
 }
 
-/// Returns when an input or a changelog was deleted or has changed.
+/// Returns when a topic was deleted, or an input or a changelog has changed.
 pub async fn watch_topics(process: &Process, cluster: &Cluster) -> Result<()> {
     let (application, plan) = (&process.application, &process.application.plan);
     let sources = plan.subtopologies.iter().flat_map(|it| &it.sources).map(|(_, topic)| *topic);
-    let topics = sources.chain(plan.stores.iter().map(|store| store.log.topic()));
-    let mut absences: SortedMap<TopicId, u32> = topics.map(|topic| (topic, 0)).collect();
+    let read: Vec<TopicId> = sources.chain(plan.stores.iter().map(|store| store.log.topic())).collect();
+    let mut absences: SortedMap<TopicId, u32> = (0..plan.topics.len()).map(|it| (TopicId(it), 0)).collect();
     let names: BTreeSet<String> =
         absences.keys().map(|it| application.topic(*it).to_string()).collect_by_inserting();
     loop {
@@ -128,7 +128,9 @@ pub async fn watch_topics(process: &Process, cluster: &Cluster) -> Result<()> {
             match found.get(&**name) {
                 Some(Ok(found)) => {
                     *absences = 0;
-                    process.check_topic(topic, Shape::of(found))?;
+                    if read.contains(&topic) {
+                        process.check_topic(topic, Shape::of(found))?;
+                    }
                 }
                 Some(Err(fault)) if fault.error_code() == Some(ErrorCode::UnknownTopicOrPartition) => {
                     *absences += u32::from(process.has_seen(topic));

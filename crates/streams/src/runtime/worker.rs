@@ -17,12 +17,12 @@ use klamm_streams_task::task::TaskId;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
-use super::board::Report;
+use super::board::ThreadReport;
 use super::idle::Advance;
 use super::interruption::{Interruption, Outcome};
 use super::process::Process;
 use super::restoration::Restoration;
-use super::running::Running;
+use super::running::{REMOVED, Running};
 use super::stall::{self, Series};
 use super::statistics::{Statistics, TaskPhase};
 use super::survey::{Role, Surveyor};
@@ -30,8 +30,9 @@ use super::{offsets, pace};
 use crate::error::{Error, ErrorKind, Result};
 use crate::group::{Change, Endpoints, Member, TaskOffsets, Tasks};
 
-/// Maximum time for the last commit.
+/// Maximum time for the last commit, and that after a fault, which may keep it from ever ending.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(30);
+const FAILED_CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
 const REPORT_INTERVAL: Duration = Duration::from_millis(100);
 /// Maximum time between two polls of the member.
 const SLEEP_MAX: Duration = Duration::from_secs(1);
@@ -72,8 +73,9 @@ pub async fn run(process: Arc<Process>, thread: usize) {
     let mut worker = Worker::new(process.clone(), thread);
     let too_late = async {
         process.closing().await;
-        tokio::time::sleep(CLOSE_TIMEOUT).await;
-        Err(unfinished(format!("no response within {} s", CLOSE_TIMEOUT.as_secs())))
+        let timeout = if process.has_failed() { FAILED_CLOSE_TIMEOUT } else { CLOSE_TIMEOUT };
+        tokio::time::sleep(timeout).await;
+        Err(unfinished(format!("no response within {} s", timeout.as_secs())))
     };
     let ended = tokio::select! {
         biased;
@@ -236,8 +238,7 @@ impl Worker {
                 self.restore_assigned();
             }
             Change::Lost => {
-                self.running
-                    .check_progress("the group has removed its thread; check max.poll.interval.ms")?;
+                self.running.check_progress(REMOVED)?;
                 self.assigned = None;
                 self.rollbacks += 1;
                 self.drop_tasks().await;
@@ -298,7 +299,7 @@ impl Worker {
         let statistics = Statistics { records, restored, commits, rollbacks, offset_resets, tasks };
         let assigned =
             self.assigned.as_ref().filter(|it| !it.active.is_empty() || !self.member.is_starting());
-        let report = Report { active: assigned.map(|tasks| tasks.active.clone()), statistics };
+        let report = ThreadReport { active: assigned.map(|tasks| tasks.active.clone()), statistics };
         let endpoints = self.member.endpoints();
         self.process.board.send_modify(|board| {
             board.workers[self.thread] = report;

@@ -182,7 +182,9 @@ impl<'a> Layers<'a> {
         let defaults = if transaction.is_some() { &DEFAULTS } else { &DEFAULTS[..1] };
         let read =
             |given: &Properties| properties::producer(given).map(|it| (it.producer, it.cluster, it.notes));
-        let producer = self.client(&["producer."], defaults, &read)?;
+        let mut producer = self.client(&["producer."], defaults, &read)?;
+        // A deleted topic would return with the brokers' number of partitions and retention.
+        producer.options.create_topics = false;
         match transaction {
             Some(_) if !producer.options.idempotent => {
                 Err(refusal("processing.guarantee=exactly_once_v2 needs enable.idempotence=true"))

@@ -39,6 +39,11 @@ impl InternalTopics {
         })
     }
 
+    /// Those of [`InternalTopics::settings`] that come from `topic.*`.
+    pub fn given_settings(&self, kind: TopicKind) -> Vec<(String, String)> {
+        self.settings(kind).into_iter().filter(|setting| self.given.contains(setting)).collect()
+    }
+
     /// Sorted by name. `topic.*` replaces the defaults, but not what a window or a join needs.
     pub fn settings(&self, kind: TopicKind) -> Vec<(String, String)> {
         let defaults: &[(&str, &str)] = match kind {
