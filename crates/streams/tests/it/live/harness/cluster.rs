@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use klamm_client::admin::{NewTopic, OffsetSpec};
+use klamm_client::admin::{NewTopic, OffsetSpec, StreamsMember};
 use klamm_client::{
-    Admin, Config, Deserializer, KafkaConsumer, KafkaProducer, ProducerRecord, Standard, TopicPartition,
+    Admin, Config, Deserializer, KafkaConsumer, KafkaProducer, Offset, ProducerRecord, Standard,
+    TopicPartition,
 };
 use klamm_streams::{Result, Streams, Topology};
 use tempfile::TempDir;
@@ -14,7 +15,7 @@ use tokio::runtime::Runtime;
 
 use super::broker::{Broker, klamm};
 use super::instance::Instance;
-use super::{PATIENCE, log};
+use super::{PATIENCE, log, wait_for};
 
 pub struct Cluster {
     pub admin: Admin,
@@ -44,7 +45,7 @@ impl Cluster {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         let admin = runtime.block_on(async { Admin::new(&client) }).unwrap();
         let cluster = Cluster { admin, client, runtime, broker, folder };
-        topics.iter().for_each(|&(name, count)| cluster.create(NewTopic::new(name).partitions(count)));
+        topics.iter().for_each(|&(name, count)| cluster.create(name, count, &[]));
         cluster
     }
 
@@ -66,6 +67,13 @@ impl Cluster {
         config.set("state.dir", self.path(instance).display())
     }
 
+    /// As [`Cluster::config`], with transactions: counts are then exact even if a busy machine causes a rollback.
+    pub fn exactly_once(&self, instance: &str) -> Config {
+        self.config(instance)
+            .set("processing.guarantee", "exactly_once_v2")
+            .set("transaction.timeout.ms", 60_000)
+    }
+
     #[track_caller]
     pub fn try_start(&self, topology: Topology, config: &Config) -> Result<Instance<'_>> {
         Ok(Instance::new(self, self.run(Streams::start(topology, config))?))
@@ -76,8 +84,39 @@ impl Cluster {
         self.try_start(topology, config).unwrap()
     }
 
-    pub fn create(&self, topic: NewTopic) {
+    /// Runs an instance until it has committed all of `input`.
+    #[track_caller]
+    pub fn catch_up(&self, topology: Topology, config: &Config) {
+        let instance = self.start(topology, config);
+        wait_for(0, || self.lag("input"));
+        instance.close();
+    }
+
+    /// Why a start is refused.
+    #[track_caller]
+    pub fn refusal(&self, topology: Topology, config: &Config) -> String {
+        self.run(Streams::start(topology, config)).unwrap_err().to_string()
+    }
+
+    pub fn create(&self, name: &str, partitions: i32, settings: &[(&str, &str)]) {
+        let topic = NewTopic::new(name).partitions(partitions);
+        let topic = settings.iter().fold(topic, |topic, (name, value)| topic.config(*name, value));
         self.run(self.admin.create_topic(topic)).unwrap();
+        wait_for(true, || self.has_topic(name));
+    }
+
+    pub fn delete(&self, topic: &str) {
+        self.run(self.admin.delete_topic(topic)).unwrap();
+        wait_for(false, || self.has_topic(topic));
+    }
+
+    pub fn has_topic(&self, name: &str) -> bool {
+        self.run(self.admin.list_topics()).unwrap().iter().any(|topic| topic.name == name)
+    }
+
+    /// The members of the group `app`.
+    pub fn members(&self) -> Vec<StreamsMember> {
+        self.run(self.admin.describe_streams_group("app")).unwrap().members
     }
 
     /// Writes keys and values, and waits until the broker has them.
@@ -97,6 +136,26 @@ impl Cluster {
                 delivery.await.unwrap();
             }
         });
+    }
+
+    /// Writes keys and values in a transaction, which stays open.
+    pub fn begin(&self, topic: &str, records: &[(&str, &str)]) -> KafkaProducer<str, str> {
+        let config =
+            self.client.clone().set("transactional.id", topic).set("transaction.timeout.ms", 600_000);
+        self.run(async {
+            let mut producer = KafkaProducer::new(&config).unwrap();
+            producer.init_transactions().await.unwrap();
+            producer.begin_transaction().unwrap();
+            for (key, value) in records {
+                producer.send(ProducerRecord::new(topic).key(*key).value(*value)).await.unwrap();
+            }
+            producer
+        })
+    }
+
+    /// Deletes the records of partition 0 before an offset, as retention does.
+    pub fn expire(&self, topic: &str, before: Offset) {
+        self.run(self.admin.delete_records(&TopicPartition::new(topic, 0), before)).unwrap();
     }
 
     /// The offsets of all partitions of a topic.

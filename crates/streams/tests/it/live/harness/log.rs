@@ -8,8 +8,6 @@ use tracing::field::Field;
 use tracing::span::{Attributes, Id, Record};
 use tracing::{Event, Level, Metadata, Subscriber};
 
-use super::wait_for;
-
 static LINES: Mutex<Vec<String>> = Mutex::new(Vec::new());
 
 pub fn install() {
@@ -17,13 +15,9 @@ pub fn install() {
     ONCE.call_once(|| tracing::subscriber::set_global_default(Log).unwrap());
 }
 
-/// Waits for a message that contains `text`, and returns it. All tests share the log, so `text` must contain a name that
-/// only the calling test uses.
-#[track_caller]
-pub fn wait_for_log(text: &str) -> String {
-    let find = || LINES.lock().unwrap().iter().find(|line| line.contains(text)).cloned();
-    wait_for(true, || find().is_some());
-    find().unwrap()
+/// Whether a message has contained all these parts. All tests share the log, so one must be unique to the calling test.
+pub fn is_logged(parts: &[&str]) -> bool {
+    LINES.lock().unwrap().iter().any(|line| parts.iter().all(|part| line.contains(part)))
 }
 
 struct Log;

@@ -9,13 +9,13 @@ mod link;
 mod log;
 mod topologies;
 
-use std::fmt::Debug;
+use std::fmt::{Debug, Display};
 use std::time::{Duration, Instant};
 
 pub use cluster::Cluster;
 pub use link::Link;
-pub use log::wait_for_log;
-pub use topologies::{COUNTS, INPUT, OUTPUT, counting};
+pub use log::is_logged;
+pub use topologies::{COUNTS, INPUT, OUTPUT, counting, counting_values};
 
 /// Maximum time for one step of a test.
 pub const PATIENCE: Duration = Duration::from_secs(120);
@@ -31,5 +31,13 @@ pub fn wait_for<T: PartialEq<E> + Debug, E: Debug>(expected: E, mut observe: imp
         }
         assert!(Instant::now() < end, "still {observed:?}, and not {expected:?}");
         std::thread::sleep(Duration::from_millis(20));
+    }
+}
+
+#[track_caller]
+pub fn assert_contains(text: impl Display, parts: &[&str]) {
+    let text = text.to_string();
+    for part in parts {
+        assert!(text.contains(part), "no {part:?} in: {text}");
     }
 }

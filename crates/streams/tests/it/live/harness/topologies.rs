@@ -1,4 +1,4 @@
-//! The application that most tests run.
+//! The applications that most tests run.
 
 use klamm_streams::{Builder, Store, Topic, Topology};
 
@@ -11,5 +11,12 @@ pub const COUNTS: Store<String, i64> = Store::new("counts");
 pub fn counting() -> Topology {
     let app = Builder::new();
     app.stream(&INPUT).count(&COUNTS).to(&OUTPUT);
+    app.build().unwrap()
+}
+
+/// As [`counting`], for each value. The records pass through `app-counts-repartition`.
+pub fn counting_values() -> Topology {
+    let app = Builder::new();
+    app.stream(&INPUT).key_by(String::clone).count(&COUNTS).to(&OUTPUT);
     app.build().unwrap()
 }

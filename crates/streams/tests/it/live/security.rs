@@ -1,0 +1,53 @@
+//! TLS, SCRAM and ACLs.
+
+use klamm_client::admin::{Acl, AclFilter, AclOperation, AclResource, AclResourceType, OffsetSpec};
+use klamm_streams::Config;
+
+use super::harness::{Cluster, assert_contains, counting_values, wait_for};
+
+pub fn secured() -> Cluster {
+    Cluster::with_options(&["--secure"], &[("input", 1), ("output", 1)])
+}
+
+/// The settings of the user `app`, which has no rights at first.
+pub fn as_user(cluster: &Cluster) -> Config {
+    let mut config = cluster.exactly_once("only").set("repartition.purge.interval.ms", 100);
+    for (name, value, _) in Config::from_file(cluster.path("broker/app.properties")).unwrap().entries() {
+        config = config.set(name, value);
+    }
+    config
+}
+
+pub fn rights() -> Vec<Acl> {
+    let internal = AclResource::topic("app-").prefixed();
+    let rights = [
+        (AclOperation::Read, AclResource::topic("input")),
+        (AclOperation::Write, AclResource::topic("output")),
+        (AclOperation::Read, AclResource::group("app")),
+        (AclOperation::Write, AclResource::new(AclResourceType::TransactionalId, "app-").prefixed()),
+        (AclOperation::Create, internal.clone()),
+        (AclOperation::Read, internal.clone()),
+        (AclOperation::Write, internal.clone()),
+        (AclOperation::Delete, internal),
+    ];
+    rights.map(|(operation, resource)| Acl::allow("User:app", operation, resource)).into()
+}
+
+pub fn allow(cluster: &Cluster, rights: &[Acl]) {
+    rights.iter().for_each(|right| cluster.run(cluster.admin.create_acl(right)).unwrap());
+    wait_for(rights.len(), || cluster.run(cluster.admin.list_acls(&AclFilter::all())).unwrap().len());
+}
+
+#[test]
+fn an_application_needs_rights_only_on_its_own_names() {
+    let cluster = secured();
+    assert_contains(cluster.refusal(counting_values(), &as_user(&cluster)), &["input", "AUTHORIZATION"]);
+    allow(&cluster, &rights());
+    let instance = cluster.start(counting_values(), &as_user(&cluster));
+    cluster.send("input", &[("a", "x")]);
+    wait_for("x=1", || cluster.counts("output"));
+    wait_for(true, || {
+        cluster.offsets("app-counts-repartition", OffsetSpec::Earliest).values().all(|it| *it > 0)
+    });
+    instance.close();
+}

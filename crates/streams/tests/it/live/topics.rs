@@ -1,0 +1,115 @@
+//! Topics that do not fit the application, or that change under it.
+
+use klamm_client::admin::NewPartitions;
+use klamm_client::{Offset, ProducerRecord};
+use klamm_streams::{Builder, ErrorKind, Streams, TaskPhase, Topic, Topology};
+
+use super::harness::{Cluster, INPUT, assert_contains, counting, is_logged, wait_for};
+
+/// Its result has as many bytes as the value says.
+fn inflating() -> Topology {
+    let app = Builder::new();
+    app.stream(&INPUT).map(|size| "x".repeat(size.parse().unwrap())).to(&Topic::new("output"));
+    app.build().unwrap()
+}
+
+#[test]
+fn added_partitions_stop_an_application_with_state_and_its_next_start() {
+    let cluster = Cluster::with_topics(&[("input", 1), ("output", 1)]);
+    let instance = cluster.start(counting(), &cluster.config("only"));
+    instance.wait_for_tasks(TaskPhase::Running, 1);
+    cluster.run(cluster.admin.add_partitions("input", NewPartitions::total(2))).unwrap();
+    assert_contains(instance.failure(), &["partitions"]);
+    let refusal = cluster.refusal(counting(), &cluster.config("only"));
+    assert_contains(refusal, &["app-counts-changelog has 1 partitions", "kafka-streams-application-reset"]);
+}
+
+#[test]
+fn a_deleted_changelog_does_not_erase_the_last_copy_of_the_state() {
+    let cluster = Cluster::with_topics(&[("input", 1), ("output", 1)]);
+    cluster.send("input", &[("a", "")]);
+    cluster.catch_up(counting(), &cluster.config("only"));
+    cluster.delete("app-counts-changelog");
+    let refusal = cluster.refusal(counting(), &cluster.config("only"));
+    assert_contains(refusal, &["abandoned.changelog.topics=app-counts-changelog"]);
+}
+
+#[test]
+fn input_that_has_expired_unread_is_reported() {
+    let cluster = Cluster::with_topics(&[("input", 1), ("output", 1)]);
+    let config = cluster.exactly_once("only");
+    cluster.send("input", &[("a", "")]);
+    cluster.catch_up(counting(), &config);
+    cluster.send("input", &[("expired", ""), ("a", "")]);
+    cluster.expire("input", Offset::At(2));
+
+    let strict = cluster.start(counting(), &config.clone().set("auto.offset.reset", "none"));
+    assert_contains(strict.failure(), &["offset 1 of input-0", "auto.offset.reset"]);
+    let instance = cluster.start(counting(), &config);
+    wait_for("a=2", || cluster.counts("output"));
+    wait_for(true, || instance.statistics().offset_resets > 0);
+    instance.close();
+}
+
+#[test]
+fn transaction_markers_in_the_input_leave_no_lag() {
+    let cluster = Cluster::with_topics(&[("input", 1), ("output", 1)]);
+    let instance = cluster.start(counting(), &cluster.exactly_once("only"));
+    cluster.run(cluster.begin("input", &[("a", "")]).commit_transaction()).unwrap();
+    wait_for("a=1", || cluster.counts("output"));
+    cluster.run(cluster.begin("input", &[("a", "")]).abort_transaction()).unwrap();
+    wait_for((0, Some(0)), || {
+        (cluster.lag("input"), instance.statistics().tasks.first().and_then(|it| it.lag))
+    });
+    wait_for(Some(1), || instance.count("a"));
+    instance.close();
+}
+
+#[test]
+fn a_result_that_is_too_large_for_its_topic_names_its_input_or_becomes_a_dead_letter() {
+    let cluster = Cluster::with_topics(&[("input", 1), ("dead", 1)]);
+    cluster.create("output", 1, &[("max.message.bytes", "2000")]);
+    let config = cluster.exactly_once("only");
+    // The small results fit only if they are not in one batch.
+    cluster.send("input", &[("a", "900"), ("b", "900"), ("c", "900"), ("large", "3000"), ("d", "900")]);
+    let failure = cluster.start(inflating(), &config).failure();
+    assert_eq!(failure.kind(), ErrorKind::Record);
+    assert_contains(failure, &["input", "offset 3", "output"]);
+
+    cluster.catch_up(inflating(), &config.set("errors.dead.letter.queue.topic.name", "dead"));
+    let keys = |topic| cluster.read::<String>(topic).into_iter().map(|(key, _)| key).collect::<Vec<_>>();
+    wait_for(["a", "b", "c", "d"], || keys("output"));
+    wait_for(["large"], || keys("dead"));
+}
+
+#[test]
+fn joined_keys_that_librdkafka_has_placed_cause_a_warning() {
+    let cluster = Cluster::with_topics(&[("by-crc", 3), ("by-murmur", 3)]);
+    let keys: Vec<String> = (0..20).map(|number| format!("key-{number}")).collect();
+    for (topic, partitioner) in [("by-crc", "consistent_random"), ("by-murmur", "murmur2_random")] {
+        let records = keys.iter().map(|key| ProducerRecord::new(topic).key(key.as_str()).value(""));
+        cluster.send_records(&cluster.client.clone().set("partitioner", partitioner), records.collect());
+    }
+    let joining = || {
+        let app = Builder::new();
+        let table = app.table("table", &Topic::<String, String>::new("by-murmur"));
+        app.stream(&Topic::<String, String>::new("by-crc")).join_table(&table).for_each(|_, _| {});
+        app.build().unwrap()
+    };
+    let config = cluster.config("only");
+    let warned = |warning: &String| warning.contains("of 20 sampled keys of topic by-crc");
+    // Samples have a time limit.
+    wait_for([true], || {
+        cluster
+            .run(Streams::check(&joining(), &config))
+            .unwrap()
+            .warnings
+            .iter()
+            .map(warned)
+            .collect::<Vec<_>>()
+    });
+    wait_for(true, || {
+        cluster.start(joining(), &config).close();
+        is_logged(&["WARN", "keys of topic by-crc", "partitioner=murmur2_random"])
+    });
+}
