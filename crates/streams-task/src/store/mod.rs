@@ -2,11 +2,12 @@
 //!
 //! Values stay decoded until the commit, so a key that changes often is decoded and encoded once in each commit.
 
+mod gaps;
 mod scan;
 pub mod stored;
 
 use std::any::Any;
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -18,6 +19,7 @@ use crate::record::{Headers, InputRecord};
 use crate::storage::{Batch, Checkpoint, KEY_BYTES_MAX, Storage};
 
 pub use scan::{Found, Scan};
+use scan::{Listing, Order};
 
 /// Estimated bytes of memory for an entry, without its key and value.
 const ENTRY_BYTES: usize = 256;
@@ -41,6 +43,7 @@ struct Entry {
     /// The change that has not been logged yet.
     pending: Option<Pending>,
     is_forwarded: bool,
+    listing: Listing,
 }
 
 struct Pending {
@@ -64,8 +67,11 @@ pub struct Store {
     partition: i32,
     storage: Arc<dyn Storage>,
     checkpoint: Checkpoint,
-    places: BTreeMap<Rc<[u8]>, usize>,
+    places: HashMap<Rc<[u8]>, usize>,
     entries: Vec<Entry>,
+    /// Entries that were forgotten, which new keys use again.
+    vacant: Vec<usize>,
+    order: Order,
     /// The logged changes, which the storage receives after the commit.
     batch: Batch,
     size: usize,
@@ -93,8 +99,10 @@ impl Store {
             storage,
             sequence: checkpoint.position,
             checkpoint,
-            places: BTreeMap::new(),
+            places: HashMap::new(),
             entries: Vec::new(),
+            vacant: Vec::new(),
+            order: Order::default(),
             batch: Batch::default(),
             size: 0,
             changes: 0,
@@ -147,21 +155,58 @@ impl Store {
         if let Some(((value, timestamp_ms), size)) = stored {
             (entry.value, entry.timestamp_ms) = (Some(value), timestamp_ms);
             self.size += 2 * size;
+            self.order.update(place.0, entry);
         }
         Ok(place)
     }
 
     /// The place for a value that replaces the old one unread.
-    pub(crate) fn place_for_writing(&mut self, key: &[u8]) -> Place {
+    pub fn place_for_writing(&mut self, key: &[u8]) -> Place {
         self.places.get(key).copied().map_or_else(|| self.insert(key), Place)
     }
 
+    /// As [`Store::place_for_writing`], if the caller knows that the key has no value.
+    pub fn place_for_new(&mut self, key: &[u8]) -> Place {
+        if let Some(&index) = self.places.get(key) {
+            return Place(index);
+        }
+        let place = self.insert(key);
+        self.entries[place.0].is_stored = Some(false);
+        place
+    }
+
+    /// Deletes a key without a trace if it is known to exist only in the cache, and returns whether it has. Its place is then
+    /// invalid.
+    pub fn forget(&mut self, key: &[u8]) -> bool {
+        let is_new = |index: &usize| self.entries[*index].is_stored == Some(false);
+        let Some(index) = self.places.get(key).copied().filter(|index| self.is_cached() && is_new(index))
+        else {
+            return false;
+        };
+        self.places.remove(key);
+        let entry = &mut self.entries[index];
+        (entry.value, entry.pending, entry.is_forwarded) = (None, None, true);
+        self.order.update(index, entry);
+        self.vacant.push(index);
+        true
+    }
+
+    fn is_cached(&self) -> bool {
+        self.application.options.is_cached && !self.plan().layout.logs_each_change()
+    }
+
     fn insert(&mut self, key: &[u8]) -> Place {
-        let (key, index): (Rc<[u8]>, _) = (key.into(), self.entries.len());
-        self.size += ENTRY_BYTES + key.len();
+        let (key, index): (Rc<[u8]>, _) = (key.into(), self.vacant.pop().unwrap_or(self.entries.len()));
         self.places.insert(key.clone(), index);
-        let (value, is_stored, pending) = (None, None, None);
-        self.entries.push(Entry { key, value, timestamp_ms: 0, is_stored, pending, is_forwarded: true });
+        let (value, is_stored, pending, listing) = (None, None, None, Listing::Absent);
+        let entry = Entry { key, value, timestamp_ms: 0, is_stored, pending, is_forwarded: true, listing };
+        if let Some(old) = self.entries.get_mut(index) {
+            self.size = self.size + entry.key.len() - old.key.len();
+            *old = Entry { listing: old.listing, ..entry };
+        } else {
+            self.size += ENTRY_BYTES + entry.key.len();
+            self.entries.push(entry);
+        }
         Place(index)
     }
 
@@ -207,11 +252,12 @@ impl Store {
         // The size of a decoded value is not known. It grows by about the records that it is made of.
         self.size += cause.as_ref().map_or(0, |cause| cause.1.size());
         self.changes += 1;
-        let is_cached = self.application.options.is_cached && !self.plan().layout.logs_each_change();
+        let is_cached = self.is_cached();
         let is_forwarded = !is_cached || self.plan().forwarder.is_none();
         let entry = &mut self.entries[place.0];
         (entry.value, entry.timestamp_ms, entry.is_forwarded) = (value, timestamp_ms, is_forwarded);
         entry.pending = Some(Pending { number: self.changes, cause, headers });
+        self.order.update(place.0, entry);
         if is_cached { Ok(()) } else { self.log(place, outbox) }
     }
 
@@ -303,7 +349,8 @@ impl Store {
         checkpoint.inputs = inputs.to_vec();
         checkpoint.current_at_ms = now_ms;
         let written = self.storage.write(&std::mem::take(&mut self.batch), &self.checkpoint);
-        (self.places, self.entries, self.size) = (BTreeMap::new(), Vec::new(), 0);
+        (self.places, self.entries, self.size) = (HashMap::new(), Vec::new(), 0);
+        (self.vacant, self.order) = (Vec::new(), Order::default());
         written.map_err(|cause| Fault::of_store(&self.plan().name, cause))
     }
 }

@@ -1,13 +1,18 @@
 //! Reads a range of a store: the buffer merged with the storage.
 
 use std::any::Any;
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use bytes::Bytes;
 
+use super::gaps::{Edge, Gaps};
 use super::{Entry, Store, stored};
 use crate::fault::Fault;
 use crate::storage::{Direction, KeyRange, is_empty};
+
+/// Minimum number of replaced keys in a row for which a scan notes a gap.
+const GAP_KEYS_MIN: usize = 8;
 
 #[derive(Clone, Copy, Debug)]
 pub struct Scan<'a> {
@@ -17,12 +22,15 @@ pub struct Scan<'a> {
     pub limit: usize,
     /// Also returns expired entries. Those that have expired since the last commit are certain to be there.
     pub with_expired: bool,
+    /// If false, only the keys of the results are meaningful: no value is decoded or copied.
+    pub with_values: bool,
 }
 
 impl Scan<'_> {
     /// All entries of the range that have not expired, in ascending order.
     pub fn of(range: KeyRange<'_>) -> Scan<'_> {
-        Scan { range, direction: Direction::Ascending, limit: usize::MAX, with_expired: false }
+        let direction = Direction::Ascending;
+        Scan { range, direction, limit: usize::MAX, with_expired: false, with_values: true }
     }
 }
 
@@ -33,35 +41,75 @@ pub struct Found {
     pub timestamp_ms: i64,
 }
 
+/// The entries of the buffer that have a value, in the order of their keys. A store that is never scanned sorts none.
+#[derive(Default)]
+pub(super) struct Order {
+    sorted: BTreeMap<Rc<[u8]>, usize>,
+    /// Entries that have got a value since the last scan.
+    queued: Vec<usize>,
+    gaps: Gaps,
+}
+
+/// Where an entry is in the [`Order`].
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Listing {
+    Absent,
+    Queued,
+    Sorted,
+}
+
+impl Order {
+    /// Called after the value of an entry has changed.
+    pub fn update(&mut self, index: usize, entry: &mut Entry) {
+        match (entry.listing, entry.value.is_some()) {
+            (Listing::Absent, true) => {
+                self.queued.push(index);
+                entry.listing = Listing::Queued;
+            }
+            (Listing::Sorted, false) => {
+                self.sorted.remove(&entry.key);
+                entry.listing = Listing::Absent;
+            }
+            _ => {}
+        }
+    }
+
+    fn sort(&mut self, entries: &mut [Entry]) {
+        for index in self.queued.drain(..) {
+            let entry = &mut entries[index];
+            entry.listing = if entry.value.is_some() { Listing::Sorted } else { Listing::Absent };
+            if entry.listing == Listing::Sorted {
+                self.sorted.insert(entry.key.clone(), index);
+            }
+        }
+    }
+}
+
 impl Store {
-    pub fn scan(&self, scan: Scan<'_>) -> Result<Vec<Found>, Fault> {
+    pub fn scan(&mut self, scan: Scan<'_>) -> Result<Vec<Found>, Fault> {
         if is_empty(scan.range) || scan.limit == 0 {
             return Ok(Vec::new());
         }
-        let is_wanted = |key: &[u8]| scan.with_expired || !self.is_expired(key);
-        let mut committed: Vec<(Rc<[u8]>, Bytes)> = Vec::new();
-        let scanned = self.storage.scan(scan.range, scan.direction, &mut |key, value| {
-            if is_wanted(key) && !self.places.contains_key(key) {
-                committed.push((key.into(), Bytes::copy_from_slice(value)));
-            }
-            committed.len() < scan.limit
-        });
-        scanned.map_err(|cause| Fault::of_store(&self.plan().name, cause))?;
-
-        let mut places = self.places.range::<[u8], _>(scan.range);
+        self.order.sort(&mut self.entries);
+        let (mut committed, mut found) = (self.scan_storage(scan)?.into_iter().peekable(), Vec::new());
+        let mut sorted = self.order.sorted.range::<[u8], _>(scan.range);
         let is_ascending = scan.direction == Direction::Ascending;
-        let places = std::iter::from_fn(|| if is_ascending { places.next() } else { places.next_back() });
-        let entries = places.map(|(_, &index)| &self.entries[index]).filter(|entry| is_wanted(&entry.key));
+        let sorted = std::iter::from_fn(|| if is_ascending { sorted.next() } else { sorted.next_back() });
+        let entries = sorted.map(|(_, &index)| &self.entries[index]);
+        let entries = entries.filter(|entry| scan.with_expired || !self.is_expired(&entry.key));
         let mut buffered = entries.filter_map(|entry| Some((entry, entry.value.as_deref()?))).peekable();
-        let (mut committed, mut found) = (committed.into_iter().peekable(), Vec::new());
         while found.len() < scan.limit {
             let mut comes_first =
                 |entry: &Entry| committed.peek().is_none_or(|(key, _)| (entry.key < *key) == is_ascending);
             if let Some((entry, value)) = buffered.next_if(|(entry, _)| comes_first(entry)) {
-                let value = if value.is::<()>() { Box::new(()) } else { self.plan().values.duplicate(value) };
+                let is_copied = scan.with_values && !value.is::<()>();
+                let value = if is_copied { self.plan().values.duplicate(value) } else { Box::new(()) };
                 found.push(Found { key: entry.key.clone(), value, timestamp_ms: entry.timestamp_ms });
             } else if let Some((key, bytes)) = committed.next() {
-                let (value, timestamp_ms) = stored::decode(&self.application, self.id, &key, &bytes)?;
+                let (value, timestamp_ms) = match scan.with_values {
+                    true => stored::decode(&self.application, self.id, &key, &bytes)?,
+                    false => (Box::new(()) as _, 0),
+                };
                 found.push(Found { key, value, timestamp_ms });
             } else {
                 break;
@@ -69,4 +117,47 @@ impl Store {
         }
         Ok(found)
     }
+
+    /// The first entries of the storage that the buffer has not replaced.
+    fn scan_storage(&mut self, scan: Scan<'_>) -> Result<Vec<Undecoded>, Fault> {
+        let (mut found, mut gaps, mut scanned) = (Vec::new(), Vec::new(), Ok(()));
+        // The last key that is not in the buffer, and the number of keys since then.
+        let (mut last, mut replaced): (Option<Rc<[u8]>>, usize) = (None, 0);
+        self.order.gaps.each_part(scan.range, scan.direction, &mut |part| {
+            scanned = self.storage.scan(part, scan.direction, &mut |key, value| {
+                if self.places.contains_key(key) {
+                    replaced += 1;
+                    return true;
+                }
+                if std::mem::take(&mut replaced) >= GAP_KEYS_MIN {
+                    gaps.push(gap(scan, last.as_deref(), Some(key)));
+                }
+                let key = last.insert(key.into());
+                if scan.with_expired || !self.is_expired(key) {
+                    let value = if scan.with_values { Bytes::copy_from_slice(value) } else { Bytes::new() };
+                    found.push((key.clone(), value));
+                }
+                found.len() < scan.limit
+            });
+            scanned.is_ok() && found.len() < scan.limit
+        });
+        scanned.map_err(|cause| Fault::of_store(&self.plan().name, cause))?;
+        if replaced >= GAP_KEYS_MIN {
+            gaps.push(gap(scan, last.as_deref(), None));
+        }
+        for gap in gaps {
+            self.order.gaps.add(gap);
+        }
+        Ok(found)
+    }
+}
+
+type Undecoded = (Rc<[u8]>, Bytes);
+
+/// The range between two keys that a scan has met in this order. `None` is where it has begun or ended.
+fn gap(scan: Scan<'_>, earlier: Option<&[u8]>, later: Option<&[u8]>) -> [Edge; 2] {
+    let (low, high) =
+        if scan.direction == Direction::Ascending { (earlier, later) } else { (later, earlier) };
+    let [start, end] = Edge::of(scan.range);
+    [low.map_or(start, Edge::after), high.map_or(end, Edge::before)]
 }

@@ -4,4 +4,5 @@ mod common;
 mod inputs;
 mod metadata;
 mod restore;
+mod scans;
 mod stores;
