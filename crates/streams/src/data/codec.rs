@@ -58,6 +58,9 @@ pub trait Coding<T>: Send + Sync {
     fn suffix(&self) -> usize {
         0
     }
+
+    /// Appends the key that a window or session contains, and those in that key.
+    fn inner_keys<'a>(&self, _: &'a T, _: &mut Vec<&'a dyn Any>) {}
 }
 
 pub type Codec<T> = Arc<dyn Coding<T>>;

@@ -1,5 +1,6 @@
 //! Keys of windows and sessions, in the formats of Java's `TimeWindowedSerializer` and `SessionWindowedSerializer`.
 
+use std::any::Any;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -8,7 +9,20 @@ use klamm_streams_task::{DataFault, Headers};
 use super::codec::{Codec, Coding, Field};
 use super::format::{BuiltIn, Data, Format, Formats};
 
-/// A key in a time window. In a topic, it is followed by the start as 8 bytes, and the key alone chooses the partition.
+/// A key in a time window. In a topic, it is followed by the start as 8 bytes.
+///
+/// As in Java, the key alone chooses the partition in an output, and all bytes do in a repartition topic. So the result of
+/// [`Stream::window`](crate::Stream::window) cannot be joined with records that were repartitioned by such keys, unless it is
+/// repartitioned too; [`Builder::build`](crate::Builder::build) reports that.
+///
+/// ```
+/// use klamm_streams::{Builder, Topic, Windowed};
+///
+/// const PER_MINUTE: Topic<Windowed<String>, i64> = Topic::new("clicks-per-minute");
+///
+/// let app = Builder::new();
+/// app.stream(&PER_MINUTE).for_each(|window, count| println!("{} at {}: {count}", window.key, window.start_ms));
+/// ```
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Windowed<K> {
     /// The key of the window's records.
@@ -17,7 +31,12 @@ pub struct Windowed<K> {
     pub start_ms: i64,
 }
 
-/// A key in a session. In a topic, it is followed by the end and the start, and the key alone chooses the partition.
+/// A key in a session. In a topic, it is followed by the end and the start. Its partition is chosen as for [`Windowed`].
+///
+/// ```
+/// let visit = klamm_streams::Session { key: "ada", start_ms: 1_000, end_ms: 9_000 };
+/// assert_eq!(visit.end_ms - visit.start_ms, 8_000);
+/// ```
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Session<K> {
     /// The key of the session's records.
@@ -74,7 +93,7 @@ impl<K> WithTimes<K> {
     }
 }
 
-impl<K> Coding<Windowed<K>> for WithTimes<K> {
+impl<K: 'static> Coding<Windowed<K>> for WithTimes<K> {
     fn encode(&self, field: Field<'_>, data: &Windowed<K>, out: &mut Vec<u8>) -> Result<bool, DataFault> {
         self.write(field, &data.key, &[data.start_ms], out)
     }
@@ -92,9 +111,14 @@ impl<K> Coding<Windowed<K>> for WithTimes<K> {
     fn suffix(&self) -> usize {
         8
     }
+
+    fn inner_keys<'a>(&self, data: &'a Windowed<K>, out: &mut Vec<&'a dyn Any>) {
+        out.push(&data.key);
+        self.0.inner_keys(&data.key, out);
+    }
 }
 
-impl<K> Coding<Session<K>> for WithTimes<K> {
+impl<K: 'static> Coding<Session<K>> for WithTimes<K> {
     fn encode(&self, field: Field<'_>, data: &Session<K>, out: &mut Vec<u8>) -> Result<bool, DataFault> {
         self.write(field, &data.key, &[data.end_ms, data.start_ms], out)
     }
@@ -111,5 +135,10 @@ impl<K> Coding<Session<K>> for WithTimes<K> {
 
     fn suffix(&self) -> usize {
         16
+    }
+
+    fn inner_keys<'a>(&self, data: &'a Session<K>, out: &mut Vec<&'a dyn Any>) {
+        out.push(&data.key);
+        self.0.inner_keys(&data.key, out);
     }
 }

@@ -44,12 +44,13 @@ impl<K: Clone + 'static, V: Clone + 'static> Writing<K, V> {
 
     /// Sends the records through the internal topic `<name>-repartition`. Those with a null key are dropped, unless an outer
     /// join needs them.
-    pub fn repartition(self, flow: &Flow<K, V>, name: &str, partitions: Option<i32>) -> Flow<K, V> {
+    pub fn repartition(mut self, flow: &Flow<K, V>, name: &str, partitions: Option<i32>) -> Flow<K, V> {
         let name = format!("{}-repartition", name.strip_suffix("-repartition").unwrap_or(name));
-        let (reading, keeps_null_keys) =
-            (Reading::new(self.keys.clone(), self.values.clone()), Arc::new(AtomicBool::new(false)));
         let mut draft = flow.graph.draft();
         let topic = draft.add_topic(&name, TopicKind::Repartition { partitions });
+        self.keys = draft.placements.whole_keys(topic, self.keys);
+        let (reading, keeps_null_keys) =
+            (Reading::new(self.keys.clone(), self.values.clone()), Arc::new(AtomicBool::new(false)));
         draft.add_node("sink", NodeKind::Sink(Some(topic)), &[flow.node]);
         draft.keeps_null_keys.push((topic, keeps_null_keys.clone()));
         drop(draft);

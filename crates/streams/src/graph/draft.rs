@@ -12,6 +12,7 @@ use klamm_streams_task::plan::{
 };
 use klamm_streams_task::task::Operator;
 
+use super::placement::Placements;
 use crate::data::codec::{Codec, Missing};
 use crate::data::probe::Probe;
 use crate::data::{Data, Formats, Store, Topic};
@@ -30,6 +31,7 @@ pub struct Draft {
     pub problems: Vec<String>,
     /// Pairs of nodes whose inputs must have the same number of partitions.
     pub copartitioned: Vec<(NodeId, NodeId)>,
+    pub placements: Placements,
     /// For each repartition topic, whether records with a null key are written to it.
     pub keeps_null_keys: Vec<(TopicId, Arc<AtomicBool>)>,
 }

@@ -10,6 +10,7 @@ use klamm_streams_task::store::Stamped;
 use klamm_streams_task::{Application, Context, Fault, Headers, Stage};
 
 use super::draft::{Graph, NewStore};
+use super::placement::Placing;
 use crate::data::codec::{Codec, Erased, Field, typed, typed_box};
 use crate::data::probe;
 
@@ -18,6 +19,8 @@ pub struct Keyed<K, V> {
     pub id: StoreId,
     pub keys: Codec<K>,
     pub values: Codec<V>,
+    /// Queries find the partition of a key by it.
+    pub placing: Option<Placing>,
 }
 
 pub enum Key {
@@ -41,7 +44,12 @@ impl Key {
 
 impl<K, V> Clone for Keyed<K, V> {
     fn clone(&self) -> Keyed<K, V> {
-        Keyed { id: self.id, keys: self.keys.clone(), values: self.values.clone() }
+        Keyed {
+            id: self.id,
+            keys: self.keys.clone(),
+            values: self.values.clone(),
+            placing: self.placing.clone(),
+        }
     }
 }
 
@@ -55,8 +63,8 @@ impl<K: 'static, V: Clone + 'static> Keyed<K, V> {
         values: Codec<V>,
     ) -> Keyed<K, V> {
         let mut draft = graph.draft();
-        let keyed =
-            Keyed { id: draft.add_store(node, store, Arc::new(Erased(values.clone()))), keys, values };
+        let id = draft.add_store(node, store, Arc::new(Erased(values.clone())));
+        let keyed = Keyed { id, keys, values, placing: draft.placements.placing(&draft.sources_of(node)) };
         let store = &draft.plan.stores[keyed.id.0];
         if let StoreLog::Changelog(topic) = store.log
             && store.layout.name() == KeyValueLayout.name()

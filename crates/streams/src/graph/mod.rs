@@ -4,6 +4,7 @@ mod assemble;
 mod draft;
 mod flow;
 mod keyed;
+mod placement;
 mod topology;
 
 pub(crate) use draft::{Graph, NewStore};

@@ -31,6 +31,10 @@ impl Topology {
         if draft.plan.nodes.is_empty() {
             draft.problems.push("it reads no topic".to_owned());
         }
+        for &(one, other) in &draft.copartitioned {
+            let sources = [draft.sources_of(one), draft.sources_of(other)].concat();
+            draft.problems.extend(draft.placements.problem_of_join(&draft.plan, &sources));
+        }
         if !draft.problems.is_empty() {
             draft.problems.dedup();
             return Err(Error::new(

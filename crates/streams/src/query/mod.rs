@@ -1,6 +1,10 @@
 //! Reads committed state.
 
+mod answer;
 mod reader;
+mod snapshot;
 
-pub use reader::{Answer, QueryError, Reader};
+pub use answer::{Answer, QueryError};
+pub use reader::Reader;
 pub(crate) use reader::{Partition, Partitions};
+pub(crate) use snapshot::Snapshot;

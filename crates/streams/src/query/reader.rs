@@ -1,17 +1,19 @@
 //! Queries of one store, in the partitions that this instance has.
 
-use std::fmt;
+use std::any::Any;
 use std::ops::{Bound, RangeBounds};
 use std::sync::Arc;
+use std::{fmt, io};
 
-use bytes::Bytes;
 use klamm_client::TopicPartition;
 use klamm_streams_task::outbox::Placement;
 use klamm_streams_task::plan::StoreId;
-use klamm_streams_task::storage::{Direction, KeyRange, View, time_of};
+use klamm_streams_task::storage::{Checkpoint, KeyRange, View};
 use klamm_streams_task::store::stored;
 use klamm_streams_task::{Application, DataFault, Fault, Storage};
 
+use super::answer::{Answer, QueryError};
+use super::snapshot::{Snapshot, Stored};
 use crate::data::codec::{Codec, Field};
 use crate::data::{Data, Formats, Store};
 use crate::error::{Error, ErrorKind, Result};
@@ -33,72 +35,37 @@ pub enum Partition {
     Elsewhere(Option<String>),
 }
 
-/// Why a query has no answer.
-#[derive(Debug)]
-#[non_exhaustive]
-pub enum QueryError {
-    /// The partition is being restored or assigned. A later query can succeed.
-    Restoring,
-    /// Another instance has the partition. This is its `application.server` as `host:port`, if it has set one.
-    Elsewhere(Option<String>),
-    /// The key cannot be encoded, or the state cannot be read.
-    Failed(Error),
-}
-
-impl fmt::Display for QueryError {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            QueryError::Restoring => {
-                formatter.write_str("the partition of the store is being restored or assigned")
-            }
-            QueryError::Elsewhere(Some(server)) => write!(formatter, "the instance {server} has the key"),
-            QueryError::Elsewhere(None) => {
-                formatter.write_str("another instance, without application.server, has the key")
-            }
-            QueryError::Failed(error) => error.fmt(formatter),
-        }
-    }
-}
-
-impl std::error::Error for QueryError {}
+/// Copies the entries that a query needs from a partition.
+type Select<'a> = &'a dyn Fn(&Snapshot<'_>) -> io::Result<Vec<Stored>>;
 
 fn failed(fault: Fault) -> QueryError {
     QueryError::Failed(Error::of_task(fault))
 }
 
-/// The result of a query, and the input that it contains.
-#[derive(Clone, Debug, PartialEq)]
-#[non_exhaustive]
-pub struct Answer<T> {
-    /// What was found.
-    pub value: T,
-    /// The offset of the next record in each input of the tasks that were read. All earlier records are in the result. Behind a
-    /// repartition topic, these are offsets of that topic.
-    pub offsets: Vec<(TopicPartition, i64)>,
-    /// For a range: the `application.server` of each other instance with partitions of the store, which the result lacks.
-    pub elsewhere: Vec<Option<String>>,
-}
-
-/// Reads the committed state of a store. It can be kept, and used from any thread; a query may read the disk.
+/// Reads the committed state of a store. It can be kept, and used from any thread.
+///
+/// A query may read the disk, or wait for a Schema Registry. If that cannot be reached, the error is [`QueryError::Failed`] with
+/// [`ErrorKind::Cluster`], and a later query can succeed.
+///
+/// ```
+/// # use klamm_streams::{Builder, Store, TestDriver, Topic};
+/// const COUNTS: Store<String, i64> = Store::new("counts");
+/// # const CLICKS: Topic<String, ()> = Topic::new("clicks");
+/// # let app = Builder::new();
+/// # app.stream(&CLICKS).count(&COUNTS);
+/// # let mut driver = TestDriver::new(app.build()?);
+/// # for page in ["home", "shop", "home"] { driver.send(&CLICKS, page, ())?; }
+/// let reader = driver.read(&COUNTS)?;
+/// let query = std::thread::spawn(move || reader.get(&"shop".to_owned()).map(|answer| answer.value));
+/// assert_eq!(query.join().unwrap()?, Some(1));
+/// # Ok::<(), klamm_streams::BoxError>(())
+/// ```
 pub struct Reader<K, V> {
     pub(crate) application: Arc<Application>,
     pub(crate) store: Keyed<K, V>,
-    pub(crate) formats: Arc<Formats>,
-    /// The format of keys in topics, which chooses their partition.
+    /// The format of the keys in topics. That of a store of windows is another.
     placed: Codec<K>,
     partitions: Arc<dyn Partitions>,
-}
-
-/// One partition of a store, which does not change during a query.
-pub(crate) struct Snapshot<'a> {
-    pub view: &'a dyn View,
-    expired_before: Option<i64>,
-}
-
-impl Snapshot<'_> {
-    fn is_live(&self, stored: &[u8]) -> bool {
-        self.expired_before.is_none_or(|before| time_of(stored).is_some_and(|time| time >= before))
-    }
 }
 
 impl<K: Data, V: Data> Reader<K, V> {
@@ -112,21 +79,47 @@ impl<K: Data, V: Data> Reader<K, V> {
         let store = Keyed::<K, V>::find(&application.plan, store.name()).map_err(usage)?.clone();
         let has_windows = application.store(store.id).expiry.is_some();
         let placed = if has_windows { formats.codec().map_err(usage)? } else { store.keys.clone() };
-        Ok(Reader { application, store, formats, placed, partitions })
+        Ok(Reader { application, store, placed, partitions })
     }
 
     /// The value of a key. The key must be in the partition that Kafka's default partitioner chooses.
+    ///
+    /// ```
+    /// # use klamm_streams::{Builder, Store, TestDriver, Topic};
+    /// const COUNTS: Store<String, i64> = Store::new("counts");
+    /// # const CLICKS: Topic<String, ()> = Topic::new("clicks");
+    /// # let app = Builder::new();
+    /// # app.stream(&CLICKS).count(&COUNTS);
+    /// # let mut driver = TestDriver::new(app.build()?);
+    /// # for page in ["home", "shop", "home"] { driver.send(&CLICKS, page, ())?; }
+    /// let reader = driver.read(&COUNTS)?;
+    /// assert_eq!(reader.get(&"home".to_owned())?.value, Some(2));
+    /// assert_eq!(reader.get(&"help".to_owned())?.value, None);
+    /// # Ok::<(), klamm_streams::BoxError>(())
+    /// ```
     pub fn get(&self, key: &K) -> Result<Answer<Option<V>>, QueryError> {
-        let (placed, local) = (self.encode(&self.placed, key)?, self.encode(&self.store.keys, key)?);
-        self.in_partition_of(&placed[..placed.len() - self.placed.suffix()], |snapshot| {
-            let name = &self.application.store(self.store.id).name;
-            let stored = snapshot.view.get(&local).map_err(|cause| Fault::of_store(name, cause))?;
-            stored.filter(|stored| snapshot.is_live(stored)).map(|it| self.decode(&local, &it)).transpose()
-        })
+        let local = self.encode(&self.store.keys, key)?;
+        let answer =
+            self.in_partition_of(key, &|snapshot| Ok(snapshot.get(&local)?.into_iter().collect()))?;
+        Ok(answer.map(|mut found| found.pop().map(|(_, value)| value)))
     }
 
     /// The first `limit` entries of this instance with keys in a range; `..` is all of them. Keys are ordered by their bytes,
-    /// so negative numbers come last. Time windows are ordered by their start first.
+    /// so negative numbers come last. Time windows are ordered by their start first, and sessions by the length of their
+    /// key, the key, and their end.
+    ///
+    /// ```
+    /// # use klamm_streams::{Builder, Store, TestDriver, Topic};
+    /// const COUNTS: Store<String, i64> = Store::new("counts");
+    /// # const CLICKS: Topic<String, ()> = Topic::new("clicks");
+    /// # let app = Builder::new();
+    /// # app.stream(&CLICKS).count(&COUNTS);
+    /// # let mut driver = TestDriver::new(app.build()?);
+    /// # for page in ["home", "shop", "home"] { driver.send(&CLICKS, page, ())?; }
+    /// let pages = driver.read(&COUNTS)?.range("i".to_owned().., 10)?.value;
+    /// assert_eq!(pages, [("shop".to_owned(), 1)]);
+    /// # Ok::<(), klamm_streams::BoxError>(())
+    /// ```
     pub fn range(&self, keys: impl RangeBounds<K>, limit: usize) -> Result<Answer<Vec<(K, V)>>, QueryError> {
         let bound = |bound: Bound<&K>| match bound {
             Bound::Included(key) => self.encode(&self.store.keys, key).map(Bound::Included),
@@ -137,51 +130,52 @@ impl<K: Data, V: Data> Reader<K, V> {
         self.in_all_partitions((start.as_ref().map(Vec::as_slice), end.as_ref().map(Vec::as_slice)), limit)
     }
 
-    pub(crate) fn encode<T>(&self, codec: &Codec<T>, key: &T) -> Result<Vec<u8>, QueryError> {
-        let mut bytes = Vec::new();
-        let (kind, cause) =
-            match codec.encode(Field::key(self.application.topic_of_store(self.store.id)), key, &mut bytes) {
-                Ok(true) => return Ok(bytes),
-                Ok(false) => (ErrorKind::Usage, "the key of a query is null".into()),
-                Err(DataFault::Bad(cause)) => (ErrorKind::Usage, cause),
-                Err(DataFault::Transient(cause)) => (ErrorKind::Cluster, cause),
-            };
-        Err(QueryError::Failed(Error::new(kind, cause)))
+    pub(crate) fn encode(&self, codec: &Codec<K>, key: &K) -> Result<Vec<u8>, QueryError> {
+        let (field, mut bytes) = (Field::key(self.application.topic_of_store(self.store.id)), Vec::new());
+        match codec.encode(field, key, &mut bytes) {
+            Ok(true) => Ok(bytes),
+            Ok(false) => Err(self.unencoded(DataFault::bad("the key of a query is null"))),
+            Err(fault) => Err(self.unencoded(fault)),
+        }
     }
 
-    /// The local keys and the values of the first entries in a range, without expired ones and those of an index.
-    pub(crate) fn scan(
-        &self,
-        snapshot: &Snapshot<'_>,
-        range: KeyRange<'_>,
-        limit: usize,
-    ) -> Result<Vec<(Vec<u8>, V)>, Fault> {
-        let (plan, mut found, mut logged) = (self.application.store(self.store.id), Vec::new(), Vec::new());
-        let scanned = snapshot.view.scan(range, Direction::Ascending, &mut |key, value| {
-            logged.clear();
-            if found.len() < limit && snapshot.is_live(value) && plan.layout.logged_key(key, &mut logged) {
-                found.push((key.to_vec(), Bytes::copy_from_slice(value)));
+    fn unencoded(&self, fault: DataFault) -> QueryError {
+        if let DataFault::Bad(cause) = fault {
+            return QueryError::Failed(Error::new(ErrorKind::Usage, cause));
+        }
+        failed(fault.in_store(&self.application.store(self.store.id).name))
+    }
+
+    /// The bytes that have chosen the partition of a key: its own or those of an inner key, in the format of the task's input.
+    fn hashed(&self, key: &K) -> Result<Vec<u8>, QueryError> {
+        if let Some((topic, placer)) = &self.store.placing {
+            let mut keys: Vec<&dyn Any> = vec![key];
+            self.placed.inner_keys(key, &mut keys);
+            for key in keys {
+                let hashed = placer.hashed(self.application.topic(*topic), key);
+                if let Some(bytes) = hashed.map_err(|fault| self.unencoded(fault))? {
+                    return Ok(bytes);
+                }
             }
-            found.len() < limit
-        });
-        scanned.map_err(|cause| Fault::of_store(&plan.name, cause))?;
-        found.into_iter().map(|(key, value)| self.decode(&key, &value).map(|value| (key, value))).collect()
+        }
+        // A processor or `assume_partitioned` has changed the type of the keys.
+        let mut bytes = self.encode(&self.placed, key)?;
+        bytes.truncate(bytes.len() - self.placed.suffix());
+        Ok(bytes)
     }
 
-    fn decode(&self, key: &[u8], value: &Bytes) -> Result<V, Fault> {
-        Ok(Keyed::<K, V>::unboxed(stored::decode(&self.application, self.store.id, key, value)?).0)
-    }
-
-    /// Reads the partition in which a key with these bytes is.
-    pub(crate) fn in_partition_of<T>(
+    /// Reads the partition of a key, and returns local keys with their values.
+    pub(crate) fn in_partition_of(
         &self,
-        key: &[u8],
-        read: impl FnOnce(&Snapshot<'_>) -> Result<T, Fault>,
-    ) -> Result<Answer<T>, QueryError> {
-        let partitions = self.partitions.of(self.store.id);
-        let index = Placement::Hash(klamm_base::murmur2(key)).among(partitions.len().max(1) as i32);
+        key: &K,
+        select: Select<'_>,
+    ) -> Result<Answer<Local<V>>, QueryError> {
+        let (hash, partitions) = (klamm_base::murmur2(&self.hashed(key)?), self.partitions.of(self.store.id));
+        let index = Placement::Hash(hash).among(partitions.len().max(1) as i32);
         match partitions.get(index.unwrap_or(0) as usize) {
-            Some(Partition::Local(storage)) => self.read(&**storage, read),
+            Some(Partition::Local(storage)) => {
+                self.decode(read(&self.application, self.store.id, &**storage, select)?, &Ok)
+            }
             Some(Partition::Elsewhere(server)) => Err(QueryError::Elsewhere(server.clone())),
             Some(Partition::Restoring) | None => Err(QueryError::Restoring),
         }
@@ -193,60 +187,80 @@ impl<K: Data, V: Data> Reader<K, V> {
         limit: usize,
     ) -> Result<Answer<Vec<(K, V)>>, QueryError> {
         let partitions = self.partitions.of(self.store.id);
-        if partitions.is_empty() {
-            return Err(QueryError::Restoring);
-        }
-        let (mut entries, mut offsets, mut elsewhere) = (Vec::new(), Vec::new(), Vec::new());
-        for partition in partitions {
-            match partition {
-                Partition::Local(storage) => {
-                    let answer = self.read(&*storage, |snapshot| self.scan(snapshot, range, limit))?;
-                    entries.extend(answer.value);
-                    offsets.extend(answer.offsets);
-                }
-                Partition::Elsewhere(server) if elsewhere.contains(&server) => {}
-                Partition::Elsewhere(server) => elsewhere.push(server),
-                Partition::Restoring => return Err(QueryError::Restoring),
-            }
-        }
-        klamm_base::sorting::sort_by(&mut entries, &|one, other| one.0.cmp(&other.0));
-        let entries = entries.into_iter().take(limit);
-        let value = entries.map(|(key, value)| Ok((self.store.decode_key(&self.application, &key)?, value)));
-        Ok(Answer { value: value.collect::<Result<_, Fault>>().map_err(failed)?, offsets, elsewhere })
+        let all = read_all(&self.application, self.store.id, partitions, range, limit)?;
+        self.decode(all, &|key| self.store.decode_key(&self.application, &key))
     }
 
-    fn read<T>(
+    fn decode<L>(
         &self,
-        storage: &dyn Storage,
-        read: impl FnOnce(&Snapshot<'_>) -> Result<T, Fault>,
-    ) -> Result<Answer<T>, QueryError> {
-        let (mut read, mut result) = (Some(read), Err(QueryError::Restoring));
-        storage.snapshot(&mut |view| {
-            result = match (view.checkpoint(), read.take()) {
-                (Ok(Some(checkpoint)), Some(read)) => {
-                    let inputs = checkpoint.inputs.into_iter();
-                    let offsets = inputs
-                        .map(|(topic, index, offset)| (TopicPartition::new(topic, index), offset))
-                        .collect();
-                    let value = read(&Snapshot { view, expired_before: checkpoint.expired_before });
-                    value.map(|value| Answer { value, offsets, elsewhere: Vec::new() }).map_err(failed)
-                }
-                // The task has left, and its state was removed.
-                (Ok(_), _) => Err(QueryError::Restoring),
-                (Err(cause), _) => {
-                    Err(failed(Fault::of_store(&self.application.store(self.store.id).name, cause)))
-                }
-            };
-        });
-        result
+        mut answer: Answer<Vec<Stored>>,
+        decode_key: &dyn Fn(Vec<u8>) -> Result<L, Fault>,
+    ) -> Result<Answer<Vec<(L, V)>>, QueryError> {
+        let mut entries = Vec::new();
+        for (key, value) in answer.value.drain(..) {
+            let value = stored::decode(&self.application, self.store.id, &key, &value).map_err(failed)?;
+            entries.push((decode_key(key).map_err(failed)?, Keyed::<K, V>::unboxed(value).0));
+        }
+        Ok(answer.map(|_| entries))
     }
+}
+
+/// Values with their local keys.
+type Local<V> = Vec<(Vec<u8>, V)>;
+
+/// The first entries of a range in the local partitions.
+fn read_all(
+    application: &Application,
+    store: StoreId,
+    partitions: Vec<Partition>,
+    range: KeyRange<'_>,
+    limit: usize,
+) -> Result<Answer<Vec<Stored>>, QueryError> {
+    if partitions.is_empty() {
+        return Err(QueryError::Restoring);
+    }
+    let (mut value, mut offsets, mut elsewhere) = (Vec::new(), Vec::new(), Vec::new());
+    for partition in partitions {
+        match partition {
+            Partition::Local(storage) => {
+                let answer = read(application, store, &*storage, &|snapshot| snapshot.scan(range, limit))?;
+                value.extend(answer.value);
+                offsets.extend(answer.offsets);
+            }
+            Partition::Elsewhere(server) if elsewhere.contains(&server) => {}
+            Partition::Elsewhere(server) => elsewhere.push(server),
+            Partition::Restoring => return Err(QueryError::Restoring),
+        }
+    }
+    klamm_base::sorting::sort_by(&mut value, &|one, other| one.0.cmp(&other.0));
+    value.truncate(limit);
+    Ok(Answer { value, offsets, elsewhere })
+}
+
+fn read(
+    application: &Application,
+    store: StoreId,
+    storage: &dyn Storage,
+    select: Select<'_>,
+) -> Result<Answer<Vec<Stored>>, QueryError> {
+    let (plan, mut result) = (application.store(store), Ok(None));
+    let answer = |view: &dyn View| -> io::Result<_> {
+        let Some(Checkpoint { inputs, expired_before, .. }) = view.checkpoint()? else { return Ok(None) };
+        let value = select(&Snapshot { view, layout: &*plan.layout, expired_before })?;
+        let offsets =
+            inputs.into_iter().map(|(topic, index, offset)| (TopicPartition::new(topic, index), offset));
+        Ok(Some(Answer { value, offsets: offsets.collect(), elsewhere: Vec::new() }))
+    };
+    storage.snapshot(&mut |view| result = answer(view));
+    // Without a checkpoint, the task has left, and its state was removed.
+    result.map_err(|cause| failed(Fault::of_store(&plan.name, cause)))?.ok_or(QueryError::Restoring)
 }
 
 impl<K, V> Clone for Reader<K, V> {
     fn clone(&self) -> Reader<K, V> {
-        let Reader { application, store, formats, placed, partitions } = self;
-        let (application, formats, partitions) = (application.clone(), formats.clone(), partitions.clone());
-        Reader { application, store: store.clone(), formats, placed: placed.clone(), partitions }
+        let Reader { application, store, placed, partitions } = self;
+        let (application, partitions) = (application.clone(), partitions.clone());
+        Reader { application, store: store.clone(), placed: placed.clone(), partitions }
     }
 }
 

@@ -147,7 +147,9 @@ impl<K: Data, V: Data> GroupedTable<K, V> {
         };
         let (graph, values) = (&flow.graph, flow.graph.codec::<V>());
         let topic = add_topic(graph, &format!("{name}-repartition"), &[flow.node]);
-        let writing = Writing { keys: graph.codec::<K>(), values: Arc::new(Changes(values.clone())) };
+        let keys = graph.codec::<K>();
+        let keys = graph.draft().placements.whole_keys(topic, keys);
+        let writing = Writing { keys, values: Arc::new(Changes(values.clone())) };
         let reading = Reading::new(writing.keys.clone(), writing.values.clone());
         let sink = Sink { topic, writing, values };
         flow.feed(move |context, record| sink.send(context, record));

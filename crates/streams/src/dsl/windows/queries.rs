@@ -3,14 +3,13 @@
 use std::io;
 use std::ops::{Bound, RangeBounds};
 
-use klamm_streams_task::Fault;
 use klamm_streams_task::plan::Layout;
-use klamm_streams_task::storage::{Direction, View};
+use klamm_streams_task::storage::Direction;
 
 use super::keys::{SessionLayout, Span, WindowLayout, session_owner, sessions_since, time_at};
 use crate::data::{Data, Session, Windowed};
 use crate::error::{Error, ErrorKind};
-use crate::query::{Answer, QueryError, Reader};
+use crate::query::{Answer, QueryError, Reader, Snapshot};
 
 /// Values with their keys.
 type Entries<K, V> = Result<Answer<Vec<(K, V)>>, QueryError>;
@@ -33,8 +32,8 @@ fn limits(times: &impl RangeBounds<i64>) -> (u64, u64) {
 }
 
 /// The starts of the windows in which any key has a value. It seeks once for each of them.
-fn starts(view: &dyn View, (first, end): (u64, u64)) -> io::Result<Vec<i64>> {
-    let expired_before = view.checkpoint()?.and_then(|checkpoint| checkpoint.expired_before);
+fn starts(snapshot: &Snapshot<'_>, (first, end): (u64, u64)) -> io::Result<Vec<i64>> {
+    let Snapshot { view, expired_before, .. } = *snapshot;
     let (mut next, mut starts) = (first.max(expired_before.unwrap_or(0).max(0).unsigned_abs()), Vec::new());
     while next < end {
         let (from, until, mut found) = (next.to_be_bytes(), end.to_be_bytes(), None);
@@ -86,22 +85,32 @@ impl<K: Data, V: Data> Reader<Windowed<K>, V> {
         self.require_layout(&[&WindowLayout], "window")?;
         let window = |start_ms| Windowed { key: key.clone(), start_ms };
         let owner = self.encode(&self.store.keys, &window(0))?.split_off(8);
-        self.in_partition_of(&owner, |snapshot| {
-            let name = &self.application.store(self.store.id).name;
-            let starts =
-                starts(snapshot.view, limits(&starts_ms)).map_err(|cause| Fault::of_store(name, cause))?;
-            let mut windows = Vec::new();
-            for start in starts {
-                let local = [&start.to_be_bytes()[..], &owner[..]].concat();
-                let found = self.scan(snapshot, (Bound::Included(&local), Bound::Included(&local)), 1)?;
-                windows.extend(found.into_iter().map(|(_, value)| (window(start), value)));
-            }
-            Ok(windows)
-        })
+        let answer = self.in_partition_of(&window(0), &|snapshot| {
+            let starts = starts(snapshot, limits(&starts_ms))?.into_iter();
+            starts
+                .filter_map(|start| snapshot.get(&[&start.to_be_bytes()[..], &owner].concat()).transpose())
+                .collect()
+        })?;
+        Ok(answer
+            .map(|found| found.into_iter().map(|(local, value)| (window(time_at(&local)), value)).collect()))
     }
 
     /// The first `limit` windows of this instance, of all keys, that start in a range of times in ms. They are ordered by their
     /// start, and then by the bytes of their key.
+    ///
+    /// ```
+    /// # use std::time::Duration;
+    /// # use klamm_streams::{Builder, Store, TestDriver, Topic, Windowed, Windows};
+    /// const PER_MINUTE: Store<Windowed<String>, i64> = Store::new("per-minute");
+    /// # const CLICKS: Topic<String, ()> = Topic::new("clicks");
+    /// # let app = Builder::new();
+    /// # app.stream(&CLICKS).window(Windows::tumbling(Duration::from_mins(1))).count(&PER_MINUTE);
+    /// # let mut driver = TestDriver::new(app.build()?);
+    /// driver.send_at(&CLICKS, "home", (), 61_000)?;
+    /// driver.send_at(&CLICKS, "shop", (), 62_000)?;
+    /// assert_eq!(driver.read(&PER_MINUTE)?.windows(60_000..120_000, 100)?.value.len(), 2);
+    /// # Ok::<(), klamm_streams::BoxError>(())
+    /// ```
     pub fn windows(&self, starts_ms: impl RangeBounds<i64>, limit: usize) -> Entries<Windowed<K>, V> {
         self.require_layout(&[&WindowLayout], "window")?;
         let (first, end) = limits(&starts_ms);
@@ -115,16 +124,31 @@ impl<K: Data, V: Data> Reader<Windowed<K>, V> {
 impl<K: Data, V: Data> Reader<Session<K>, V> {
     /// The sessions of a key, the earliest first. Open sessions are included, and closed ones within the
     /// [retention](crate::Store::retention).
+    ///
+    /// ```
+    /// # use std::time::Duration;
+    /// # use klamm_streams::{Builder, Session, Sessions, Store, TestDriver, Topic};
+    /// const VISITS: Store<Session<String>, i64> = Store::new("visits");
+    /// # const CLICKS: Topic<String, ()> = Topic::new("clicks");
+    /// # let app = Builder::new();
+    /// # app.stream(&CLICKS).sessions(Sessions::gap(Duration::from_mins(30))).count(&VISITS);
+    /// # let mut driver = TestDriver::new(app.build()?);
+    /// driver.send_at(&CLICKS, "ada", (), 1_000)?;
+    /// driver.send_at(&CLICKS, "ada", (), 9_000)?;
+    /// let visits = driver.read(&VISITS)?.sessions_of(&"ada".to_owned())?.value;
+    /// assert_eq!(visits, [(Session { key: "ada".to_owned(), start_ms: 1_000, end_ms: 9_000 }, 2)]);
+    /// # Ok::<(), klamm_streams::BoxError>(())
+    /// ```
     pub fn sessions_of(&self, key: &K) -> Entries<Session<K>, V> {
         let layouts = [false, true].map(|has_index| SessionLayout { has_index });
         self.require_layout(&[&layouts[0], &layouts[1]], "sessions")?;
         let session = |span: Span| Session { key: key.clone(), start_ms: span.start, end_ms: span.end };
-        let local = self.encode(&self.store.keys, &session(Span { end: 0, start: 0 }))?;
-        let owner = session_owner(&local);
-        let [first, last] = sessions_since(owner, 0);
-        self.in_partition_of(owner, |snapshot| {
-            let found = self.scan(snapshot, (Bound::Included(&first), Bound::Included(&last)), usize::MAX)?;
-            Ok(found.into_iter().map(|(local, value)| (session(Span::of(&local)), value)).collect())
-        })
+        let any = session(Span { end: 0, start: 0 });
+        let [first, last] = sessions_since(session_owner(&self.encode(&self.store.keys, &any)?), 0);
+        let range = (Bound::Included(&first[..]), Bound::Included(&last[..]));
+        let answer = self.in_partition_of(&any, &|snapshot| snapshot.scan(range, usize::MAX))?;
+        Ok(answer.map(|found| {
+            found.into_iter().map(|(local, value)| (session(Span::of(&local)), value)).collect()
+        }))
     }
 }

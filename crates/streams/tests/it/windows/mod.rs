@@ -2,6 +2,7 @@
 
 mod failures;
 mod idle;
+mod placement;
 mod queries;
 mod sessions;
 mod time;

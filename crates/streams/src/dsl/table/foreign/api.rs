@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use klamm_streams_task::plan::TopicKind;
+use klamm_streams_task::plan::{TopicId, TopicKind};
 
 use super::formats::{PseudoTopics, Responses, Subscription, Subscriptions};
 use super::left::{Left, Select};
@@ -86,9 +86,12 @@ impl<K: Data, V: Data> Table<K, V> {
         );
         (self.require_old)();
         let topic = add_topic(graph, &format!("{name}-subscription-registration-topic"), &[self.flow.node]);
-        let writing = Writing { keys: Arc::new(Optional(other.codecs().0)), values: Arc::new(Subscriptions) };
+        let writing =
+            Writing { keys: Arc::new(Optional(other.placed_keys(topic))), values: Arc::new(Subscriptions) };
         let subscriptions = Reading::new(writing.keys.clone(), writing.values.clone()).add(graph, topic);
         let right = other.responding(name, &subscriptions, PseudoTopics(topic), keys.clone());
+        let sources = graph.draft().sources_of(self.flow.node);
+        graph.draft().placements.add_reply(right.topic, &sources);
         let responses = Reading::new(keys.clone(), right.writing.values.clone()).add(graph, right.topic);
 
         let table = self.lookup;
@@ -102,6 +105,13 @@ impl<K: Data, V: Data> Table<K, V> {
         graph.draft().copartitioned.push((self.flow.node, responses.node));
         let flow = Flow { delay_ms: self.flow.delay_ms.max(other.flow.delay_ms), ..flow };
         ForeignJoin { changes: Stream { flow }, keys }
+    }
+
+    /// The format of keys in a topic whose records must reach the tasks that have these rows.
+    fn placed_keys(&self, topic: TopicId) -> Codec<K> {
+        let (keys, mut draft) = (self.codecs().0, self.flow.graph.draft());
+        let is_whole = draft.placements.has_whole_keys(&draft.sources_of(self.flow.node));
+        if is_whole { draft.placements.whole_keys(topic, keys) } else { keys }
     }
 
     /// Adds the nodes in the tasks of the right table, which is this one.
