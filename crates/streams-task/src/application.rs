@@ -20,6 +20,8 @@ pub struct Options {
     pub ahead_ms_max: Option<i64>,
     /// Maximum size of a record that is written, unless [`Application::record_bytes_max`] has a lower one.
     pub record_bytes_max: usize,
+    /// Maximum number of bytes that the operators of all tasks together keep across commits, see [`Application::memo`].
+    pub memo_bytes_max: usize,
     pub dead_letter_topic: Option<Arc<str>>,
     /// Without a handler, the stages whose bad records are skipped if there is no dead letter topic.
     pub skipped: Vec<Stage>,
@@ -34,6 +36,7 @@ impl Default for Options {
             idle_ms: 0,
             ahead_ms_max: None,
             record_bytes_max: 1 << 20,
+            memo_bytes_max: 512 << 10,
             dead_letter_topic: None,
             skipped: Vec::new(),
             handler: None,
@@ -61,6 +64,17 @@ pub struct Application {
     pub topics: Vec<Arc<str>>,
     /// Maximum size of a record for each topic of the plan.
     pub record_bytes_max: Vec<usize>,
+    memos: Memo,
+}
+
+/// An equal share of [`Options::memo_bytes_max`], for what an operator remembers of its store in one task.
+pub struct Memo(Arc<usize>);
+
+impl Memo {
+    /// It changes as other shares are taken and dropped.
+    pub fn bytes_max(&self) -> usize {
+        *self.0 / (Arc::strong_count(&self.0) - 1).max(1)
+    }
 }
 
 impl Application {
@@ -70,7 +84,13 @@ impl Application {
             _ => format!("{id}-{}", topic.name).into(),
         });
         let (topics, record_bytes_max) = (names.collect(), vec![options.record_bytes_max; plan.topics.len()]);
-        Application { id: id.to_owned(), plan, options, topics, record_bytes_max }
+        let memos = Memo(Arc::new(options.memo_bytes_max));
+        Application { id: id.to_owned(), plan, options, topics, record_bytes_max, memos }
+    }
+
+    /// Takes a share of the memory that operators may keep across commits.
+    pub fn memo(&self) -> Memo {
+        Memo(self.memos.0.clone())
     }
 
     pub fn topic(&self, topic: TopicId) -> &Arc<str> {

@@ -40,8 +40,9 @@ pub trait Layout: Send + Sync {
     }
 
     /// Whether an update deletes entries and puts their contents under another key, as sessions do. Without transactions, a
-    /// crash can leave any first part of a commit in the changelog. So a cache logs values before deletions, and since a
-    /// restored key may be from the future, the operator raises [`Expiry::latest`](super::Expiry::latest) itself.
+    /// crash can leave any first part of a commit in the changelog. So values are logged before deletions: by the cache, or
+    /// else by the order of the operator's changes. Since a restored key may be from the future, the operator raises
+    /// [`Expiry::latest`](super::Expiry::latest) itself.
     fn moves_entries(&self) -> bool {
         false
     }

@@ -90,7 +90,8 @@ impl Running {
         // A survey resets offsets, and reports it.
         let options = ConsumerOptions { offset_reset: OffsetReset::Fail, ..main.options.clone() };
         let consumer = Consumer::new(main.cluster(&format!("StreamThread-{}-consumer", thread + 1)), options);
-        let bytes_max = settings.state.uncommitted_bytes.min(process.state.buffer_bytes()) / settings.threads;
+        let buffer_bytes = process.state.buffer_bytes() - settings.options.memo_bytes_max;
+        let bytes_max = settings.state.uncommitted_bytes.min(buffer_bytes) / settings.threads;
         let transaction_timeout = settings.clients.producer.options.transaction_timeout;
         let proof = Proof::new(now);
         Running {

@@ -116,6 +116,9 @@ impl Settings {
         {
             tracing::warn!("{name} has no effect: group.protocol is none");
         }
+        // An eighth of the share of uncommitted changes.
+        let has_sessions = topology.plan.stores.iter().any(|store| store.layout.moves_entries());
+        settings.options.memo_bytes_max = if has_sessions { settings.state.memory_bytes / 32 } else { 0 };
         Ok(settings)
     }
 }

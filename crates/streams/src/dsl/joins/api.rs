@@ -101,6 +101,17 @@ impl<K: Data, V: Data> Stream<K, V> {
     /// As [`Stream::left_join`], for both sides. At least one value of a pair is `Some`.
     ///
     /// The stores are `<name>-outer-this-join-store`, `<name>-outer-other-join-store` and `<name>-outer-shared-join-store`.
+    ///
+    /// ```
+    /// # use std::time::Duration;
+    /// # use klamm_streams::{Builder, JoinWindow, Topic};
+    /// # let app = Builder::new();
+    /// let sent = app.stream(&Topic::<String, i64>::new("sent"));
+    /// let received = app.stream(&Topic::<String, i64>::new("received"));
+    /// sent.outer_join("transfers", received, JoinWindow::within(Duration::from_mins(5)))
+    ///     .filter_map(|(sent, received)| (sent != received).then(|| format!("{sent:?} != {received:?}")))
+    ///     .to(&Topic::new("differences"));
+    /// ```
     pub fn outer_join<W: Data>(
         self,
         name: &str,

@@ -13,6 +13,7 @@ use std::sync::Arc;
 
 use klamm_streams_task::context::Dropped;
 use klamm_streams_task::plan::{Layout, NodeId, Restored, StoreId, ValueCodec};
+use klamm_streams_task::storage::KEY_BYTES_MAX;
 use klamm_streams_task::store::{Found, Scan};
 use klamm_streams_task::{Context, DataFault, Fault, Headers};
 
@@ -44,7 +45,8 @@ impl Recent {
 
     /// Returns false if the key is too long, and the record is skipped.
     pub fn check_key(self, context: &mut Context, key: &[u8]) -> Result<bool, Fault> {
-        context.check_key(self.store, &local_key(key, 0, 0))
+        // The local key is built only if it can be too long.
+        Ok(key.len() < KEY_BYTES_MAX / 2 || context.check_key(self.store, &local_key(key, 0, 0))?)
     }
 
     /// The earliest time that has not expired.

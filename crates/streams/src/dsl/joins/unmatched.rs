@@ -8,7 +8,7 @@
 //! The windows of the sides close at different times. With the side first, a scan passes no records of open windows.
 
 use std::any::Any;
-use std::ops::{Bound, Range};
+use std::ops::Bound;
 use std::sync::Arc;
 
 use klamm_streams_task::plan::{Layout, MarkId, NodeId, Restored, StoreId};
@@ -115,21 +115,13 @@ impl Unmatched {
             return Ok(Vec::new());
         }
         let ahead = open.saturating_add(LOOKAHEAD_MS);
-        let next = self.scan(context, side, open..ahead, 1)?;
+        let [first, middle, end] = [earliest, open, ahead].map(|time| local_key(side, time, &[]));
+        let (store, open) =
+            (context.store(self.store), Scan::of((Bound::Included(&middle), Bound::Excluded(&end))));
+        let next = store.scan(Scan { limit: 1, with_values: false, ..open })?;
+        let closed = store.scan(Scan::of((Bound::Included(&first), Bound::Excluded(&middle))))?;
         *self.earliest(context, side) = next.first().map_or(ahead, time_of);
-        self.scan(context, side, earliest..open, usize::MAX)
-    }
-
-    fn scan(
-        &self,
-        context: &mut Context,
-        side: Side,
-        times: Range<i64>,
-        limit: usize,
-    ) -> Result<Vec<Found>, Fault> {
-        let (start, end) = (local_key(side, times.start, &[]), local_key(side, times.end, &[]));
-        let scan = Scan::of((Bound::Included(&start), Bound::Excluded(&end)));
-        context.store(self.store).scan(Scan { limit, ..scan })
+        Ok(closed)
     }
 }
 

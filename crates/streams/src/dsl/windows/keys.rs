@@ -92,6 +92,12 @@ impl Span {
         local
     }
 
+    /// Changes the times in the local key of a session.
+    pub fn set_in(self, local: &mut Vec<u8>) {
+        local.truncate(local.len() - 16);
+        self.append(local);
+    }
+
     pub fn index_key(self, key: &[u8]) -> Vec<u8> {
         let mut local = Vec::with_capacity(key.len() + 17);
         local.push(INDEX);

@@ -2,6 +2,7 @@
 
 mod aggregation;
 mod keys;
+mod known_sessions;
 mod queries;
 mod session_index;
 mod session_operator;

@@ -1,35 +1,23 @@
 //! Finds sessions by their key or their end, mostly without reading the store.
 //!
-//! Each record of a session leaves a deleted key behind, and a scan must pass all of these. So a task remembers the times of the
-//! sessions of recent keys, and a time before which no open session ends.
+//! Each commit of a growing session leaves a deleted key in the storage, and a scan must pass all of these. So a task remembers
+//! the times of the sessions of recent keys, and a time before which no open session ends.
 
-use std::collections::HashMap;
 use std::ops::Bound;
 
+use klamm_streams_task::application::Memo;
 use klamm_streams_task::plan::{NodeId, StoreId};
-use klamm_streams_task::store::Scan;
+use klamm_streams_task::store::{Place, Scan, Store};
 use klamm_streams_task::{Context, Fault, Headers};
 
 use super::keys::{Span, sessions_since};
+use super::known_sessions::{Known, KnownSessions};
 
-/// Estimated maximum number of bytes of remembered keys in a task. Then all are forgotten.
-const REMEMBERED_BYTES_MAX: usize = 512 << 10;
-
-/// Estimated number of bytes for a remembered key, besides the key itself.
-const KEY_BYTES: usize = 128;
-
-#[derive(Default)]
 struct Remembered {
-    keys: HashMap<Box<[u8]>, Known>,
-    size: usize,
+    sessions: KnownSessions,
+    memo: Memo,
     /// No session whose final result is still to be emitted ends earlier.
     earliest_end: i64,
-}
-
-/// All sessions of a key that end at `from` or later, in their order.
-struct Known {
-    from: i64,
-    spans: Vec<Span>,
 }
 
 #[derive(Clone, Copy)]
@@ -41,62 +29,66 @@ pub struct SessionIndex {
 }
 
 impl SessionIndex {
+    /// Called when the task starts.
+    pub fn open(self, context: &mut Context) {
+        let (sessions, memo) = (KnownSessions::default(), context.application().memo());
+        *context.state(self.node) = Some(Box::new(Remembered { sessions, memo, earliest_end: 0 }));
+    }
+
     fn remembered(self, context: &mut Context) -> &mut Remembered {
-        let state = context.state(self.node).get_or_insert_with(|| Box::new(Remembered::default()));
-        state.downcast_mut().expect("a node's state keeps its type")
+        let state = context.state(self.node).as_mut().and_then(|state| state.downcast_mut());
+        state.expect("the operator sets its state before any record")
     }
 
     /// The sessions of a key that end at `from` or later, and start at `until` or earlier.
     pub fn find(self, context: &mut Context, key: &[u8], from: i64, until: i64) -> Result<Vec<Span>, Fault> {
-        let select = |spans: &[Span]| -> Vec<Span> {
-            let later = &spans[spans.partition_point(|span| span.end < from)..];
-            later.iter().copied().filter(|span| span.start <= until).collect()
+        let sessions = &self.remembered(context).sessions;
+        let earliest = match sessions.get(key) {
+            Some(known) if known.from <= from => return Ok(known.select(from, until)),
+            // Records of this key arrive out of order, so even earlier ones may follow.
+            Some(_) => from.min(sessions.keep_from),
+            None => from,
         };
-        if let Some(known) = self.remembered(context).keys.get(key).filter(|known| known.from <= from) {
-            return Ok(select(&known.spans));
-        }
-        let [first, last] = sessions_since(key, from);
-        let scan = Scan { with_expired: true, ..Scan::of((Bound::Included(&first), Bound::Included(&last))) };
-        let spans: Vec<Span> =
-            context.store(self.store).scan(scan)?.iter().map(|it| Span::of(&it.key)).collect();
-        let (found, remembered) = (select(&spans), self.remembered(context));
-        if remembered.size > REMEMBERED_BYTES_MAX {
-            remembered.keys.clear();
-            remembered.size = 0;
-        }
-        remembered.size += KEY_BYTES + key.len() + size_of_val(&spans[..]);
-        remembered.keys.insert(key.into(), Known { from, spans });
+        let [first, last] = sessions_since(key, earliest);
+        let spans = self.scan(context, Scan::of((Bound::Included(&first), Bound::Included(&last))))?;
+        let known = Known { from: earliest, spans };
+        let (found, Remembered { sessions, memo, .. }) =
+            (known.select(from, until), self.remembered(context));
+        sessions.insert(key, known, memo.bytes_max());
         Ok(found)
     }
 
-    /// Notes that the sessions `old` of a key are gone, and that `new` exists. Those that end before `keep_from` are forgotten.
+    fn scan(self, context: &mut Context, scan: Scan<'_>) -> Result<Vec<Span>, Fault> {
+        let found =
+            context.store(self.store).scan(Scan { with_expired: true, with_values: false, ..scan })?;
+        Ok(found.iter().map(|found| Span::of(&found.key)).collect())
+    }
+
+    /// Notes that the sessions `old` of a key are gone, and that `new` exists. Those that end before `keep_from` may be forgotten.
     pub fn replace(
         self,
         context: &mut Context,
         key: &[u8],
-        (old, new): (&[Span], Option<Span>),
+        (old, new): (&[Span], Option<Written>),
         keep_from: i64,
     ) -> Result<(), Fault> {
-        let remembered = self.remembered(context);
-        remembered.earliest_end = remembered.earliest_end.min(new.map_or(i64::MAX, |span| span.end));
-        if let Some(Known { from, spans }) = remembered.keys.get_mut(key) {
-            let capacity = spans.capacity();
-            *from = keep_from.max(*from);
-            spans.retain(|span| span.end >= *from && !old.contains(span));
-            if let Some(new) = new {
-                spans.insert(spans.partition_point(|span| *span < new), new);
-            }
-            remembered.size += (spans.capacity() - capacity) * size_of::<Span>();
+        let (Remembered { sessions, memo, earliest_end }, span) =
+            (self.remembered(context), new.map(|it| it.span));
+        *earliest_end = span.map_or(i64::MAX, |span| span.end).min(*earliest_end);
+        sessions.keep_from = keep_from;
+        sessions.replace(key, (old, span), memo.bytes_max());
+        if !self.is_by_end {
+            return Ok(());
         }
-        if self.is_by_end {
-            for span in old {
-                context.put(self.store, &span.index_key(key), (None, 0), Headers::default())?;
-            }
-            if let Some(span) = new {
-                context.put(self.store, &span.index_key(key), (Some(Box::new(())), 0), Headers::default())?;
+        for gone in old.iter().filter(|old| Some(**old) != span) {
+            let entry = gone.index_key(key);
+            if !context.store(self.store).forget(&entry) {
+                context.put(self.store, &entry, (None, 0), Headers::default())?;
             }
         }
-        Ok(())
+        let Some(new) = new.filter(|new| !old.contains(&new.span)) else { return Ok(()) };
+        let place = new.place(context.store(self.store), &new.span.index_key(key));
+        context.set(self.store, place, (Some(Box::new(())), 0), Headers::default())
     }
 
     /// No session whose final result is still to be emitted ends before this time.
@@ -107,10 +99,24 @@ impl SessionIndex {
     /// Notes that the results of all sessions that end before `closing_time` were emitted.
     pub fn emitted_before(self, context: &mut Context, closing_time: i64) -> Result<(), Fault> {
         let first = Span { end: closing_time, start: 0 }.index_key(&[]);
-        let scan =
-            Scan { limit: 1, with_expired: true, ..Scan::of((Bound::Included(&first), Bound::Unbounded)) };
-        let next = context.store(self.store).scan(scan)?.pop();
-        self.remembered(context).earliest_end = next.map_or(i64::MAX, |found| Span::of(&found.key).end);
+        let next =
+            self.scan(context, Scan { limit: 1, ..Scan::of((Bound::Included(&first), Bound::Unbounded)) })?;
+        self.remembered(context).earliest_end = next.first().map_or(i64::MAX, |span| span.end);
         Ok(())
+    }
+}
+
+/// The session that a record writes.
+#[derive(Clone, Copy)]
+pub struct Written {
+    pub span: Span,
+    /// The storage is known to lack it. If the next record extends it, the commit then need not look for it there.
+    pub is_new: bool,
+}
+
+impl Written {
+    /// The place of the session, or of its entry in the index.
+    pub fn place(self, store: &mut Store, key: &[u8]) -> Place {
+        if self.is_new { store.place_for_new(key) } else { store.place_for_writing(key) }
     }
 }

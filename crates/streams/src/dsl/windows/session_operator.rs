@@ -12,7 +12,7 @@ use klamm_streams_task::{Context, Fault, Headers};
 
 use super::aggregation::Aggregation;
 use super::keys::{Span, session_owner};
-use super::session_index::SessionIndex;
+use super::session_index::{SessionIndex, Written};
 use super::shapes::Sessions;
 use crate::data::codec::{typed, typed_box};
 use crate::data::{Record, Session};
@@ -43,9 +43,8 @@ impl<K: Clone + 'static, V: Clone + 'static, A: Clone + 'static> SessionOperator
     pub fn process(&self, context: &mut Context, record: Record<K, V>) -> Result<(), Fault> {
         let Record { key, value, timestamp_ms: time, headers } = record;
         let mut session = Session { key, start_ms: time, end_ms: time };
-        let Some(local) = self.parts.key_to_write(context, &session, time)? else { return Ok(()) };
-        let owner = session_owner(&local);
-        let old = self.neighbours(context, owner, time)?;
+        let Some(mut local) = self.parts.key_to_write(context, &session, time)? else { return Ok(()) };
+        let old = self.neighbours(context, session_owner(&local), time)?;
         let closing_time = self.closing_time(context.raise_mark(self.parts.latest, time));
         for span in &old {
             (session.start_ms, session.end_ms) =
@@ -55,9 +54,9 @@ impl<K: Clone + 'static, V: Clone + 'static, A: Clone + 'static> SessionOperator
         if session.end_ms < closing_time {
             self.parts.reject(context, || record.with_key(session.key))?;
         } else {
-            let new = self.write(context, owner, &old, record.with_key(session))?;
+            let new = self.write(context, &mut local, &old, record.with_key(session))?;
             let keep_from = closing_time.saturating_sub(self.sessions.gap_ms());
-            self.index().replace(context, owner, (&old, new), keep_from)?;
+            self.index().replace(context, session_owner(&local), (&old, new), keep_from)?;
         }
         self.close(context, closing_time, &headers)
     }
@@ -79,39 +78,59 @@ impl<K: Clone + 'static, V: Clone + 'static, A: Clone + 'static> SessionOperator
     }
 
     /// Replaces the sessions `old` by that of the record. Returns it, unless its aggregate is null.
+    ///
+    /// Later nodes receive the deletions first, as in Java. The changelog receives them last, and none for a session that keeps
+    /// its times: without transactions, a crash after a deletion would lose the records of its session.
     fn write(
         &self,
         context: &mut Context,
-        owner: &[u8],
+        local: &mut Vec<u8>,
         old: &[Span],
         record: Record<Session<K>, V>,
-    ) -> Result<Option<Span>, Fault> {
+    ) -> Result<Option<Written>, Fault> {
         let (stored, (record, value)) = (&self.parts.stored, record.split());
-        let (id, new) = (stored.store.id, Span { end: record.key.end_ms, start: record.key.start_ms });
-        let forwards_now = !context.application().options.is_cached && stored.output.is_used();
-        let (mut total, mut replaced) = (None, None);
-        for &span in old {
-            let place = context.store(id).load(&span.local_key(owner))?;
+        let (id, span) = (stored.store.id, Span { end: record.key.end_ms, start: record.key.start_ms });
+        let is_cached = context.application().options.is_cached;
+        let forwards_now = !is_cached && stored.output.is_used();
+        let (mut total, mut replaced, mut emptied) = (None, None, Vec::new());
+        let delete = |context: &mut Context, place| {
+            context.set(id, place, (None, record.timestamp_ms), record.headers.clone())
+        };
+        for &gone in old {
+            gone.set_in(local);
+            let place = context.store(id).load(local)?;
             let Some((part, _)) = context.store(id).take(place) else { continue };
             let part = typed_box::<A>(part);
             let copy = (forwards_now && stored.sends_old()).then(|| (*part).clone());
             total = Some((self.merge)(total, part));
-            // Java deletes a session even if it keeps its times, unless it is a single point.
-            if new.start == new.end {
+            // Java forwards a deletion even if the session keeps its times, unless it is a single point.
+            if span.start == span.end {
                 replaced = copy;
-                continue;
+            } else if forwards_now {
+                self.forward(context, record.key.key.clone(), gone, Change { new: None, old: copy })?;
             }
-            context.set(id, place, (None, record.timestamp_ms), record.headers.clone())?;
-            if forwards_now {
-                self.forward(context, record.key.key.clone(), span, Change { new: None, old: copy })?;
+            if gone != span && !is_cached {
+                emptied.push(place);
+            } else if gone != span && !context.store(id).forget(local) {
+                delete(context, place)?;
             }
         }
         let total = Some((self.add)(total, value)).filter(|total| !stored.store.values.is_null(total));
         let (exists, change) = (total.is_some(), forwards_now.then(|| total.as_deref().cloned()));
-        let value = (total.map(|total| total as _), record.timestamp_ms);
-        context.put(id, &new.local_key(owner), value, record.headers)?;
+        // A session that has not expired would be in `old`.
+        let expired = context.mark(self.parts.latest).saturating_sub(self.parts.retention_ms);
+        let new = Written { span, is_new: span.end > expired && !old.contains(&span) };
+        span.set_in(local);
+        let place = new.place(context.store(id), local);
+        context.set(
+            id,
+            place,
+            (total.map(|total| total as _), record.timestamp_ms),
+            record.headers.clone(),
+        )?;
+        emptied.into_iter().try_for_each(|place| delete(context, place))?;
         if let Some(total) = change {
-            self.forward(context, record.key.key, new, Change { new: total, old: replaced })?;
+            self.forward(context, record.key.key, span, Change { new: total, old: replaced })?;
         }
         Ok(exists.then_some(new))
     }
@@ -151,6 +170,7 @@ impl<K: Clone + 'static, V: Clone + 'static, A: Clone + 'static> SessionOperator
 impl<K: Clone + 'static, V: Clone + 'static, A: Clone + 'static> Operator for SessionOperator<K, V, A> {
     /// After Java, the observed time is missing or old. A session whose result was emitted must stay closed.
     fn start(&self, context: &mut Context) -> Result<(), Fault> {
+        self.index().open(context);
         if let Some(closing_time) = self.parts.last_closing_time(context) {
             context.raise_mark(self.parts.latest, closing_time.saturating_add(self.sessions.open_ms()));
         }

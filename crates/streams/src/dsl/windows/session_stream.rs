@@ -17,6 +17,16 @@ use crate::dsl::table::Table;
 /// The times of a session are part of its key. So a record that extends or connects sessions deletes them from the table, and
 /// adds one. A result has the time of its session's end. Records with a null key are dropped and counted; null values are
 /// aggregated, as in Java.
+///
+/// ```
+/// # use std::time::Duration;
+/// # use klamm_streams::{Builder, Sessions, Topic};
+/// # let app = Builder::new();
+/// # let gap = Sessions::gap(Duration::from_mins(30));
+/// let purchases = app.stream(&Topic::<String, i64>::new("purchases"));
+/// let visits: klamm_streams::SessionStream<String, i64> = purchases.sessions(gap);
+/// visits.count("visits").to(&Topic::new("purchases-per-visit"));
+/// ```
 #[must_use = "sessions have no effect until they are aggregated"]
 pub struct SessionStream<K, V> {
     grouped: Grouped<K, V>,
@@ -56,6 +66,15 @@ impl<K: Data, V: Data> SessionStream<K, V> {
     ///
     /// As in Java, a longer [`Store::retention`] lets a record that arrives out of order extend a closed session, whose records
     /// are then in a second result.
+    ///
+    /// ```
+    /// # use std::time::Duration;
+    /// # use klamm_streams::{Builder, Sessions, Topic};
+    /// # let app = Builder::new();
+    /// # let gap = Sessions::gap(Duration::from_mins(30));
+    /// let purchases = app.stream(&Topic::<String, i64>::new("purchases"));
+    /// purchases.sessions(gap).final_results().count("visits").to(&Topic::new("purchases-per-visit"));
+    /// ```
     pub fn final_results(mut self) -> SessionStream<K, V> {
         self.grouped.is_final = true;
         self
@@ -63,12 +82,30 @@ impl<K: Data, V: Data> SessionStream<K, V> {
 
     /// Gives a function the stream of the records whose session has closed, see
     /// [`WindowStream::late_records`](crate::WindowStream::late_records).
+    ///
+    /// ```
+    /// # use std::time::Duration;
+    /// # use klamm_streams::{Builder, Sessions, Topic};
+    /// # let app = Builder::new();
+    /// # let gap = Sessions::gap(Duration::from_mins(30));
+    /// let purchases = app.stream(&Topic::<String, i64>::new("purchases"));
+    /// purchases.sessions(gap).late_records(|late| late.to(&Topic::new("late-purchases"))).count("visits");
+    /// ```
     pub fn late_records(mut self, take: impl FnOnce(Stream<K, V>) + 'static) -> SessionStream<K, V> {
         self.grouped.late.push(Box::new(take));
         self
     }
 
     /// The number of records in each session.
+    ///
+    /// ```
+    /// # use std::time::Duration;
+    /// # use klamm_streams::{Builder, Sessions, Topic};
+    /// # let app = Builder::new();
+    /// # let gap = Sessions::gap(Duration::from_mins(30));
+    /// let purchases = app.stream(&Topic::<String, i64>::new("purchases"));
+    /// let per_visit = purchases.sessions(gap).count("visits");
+    /// ```
     pub fn count(self, store: impl Into<Store<Session<K>, i64>>) -> Table<Session<K>, i64> {
         self.fold(
             "session-count",
@@ -80,6 +117,15 @@ impl<K: Data, V: Data> SessionStream<K, V> {
 
     /// Combines the values of each session. `combine` also merges sessions, the earlier one first, and then adds the record that
     /// connects them.
+    ///
+    /// ```
+    /// # use std::time::Duration;
+    /// # use klamm_streams::{Builder, Sessions, Topic};
+    /// # let app = Builder::new();
+    /// # let gap = Sessions::gap(Duration::from_mins(30));
+    /// let purchases = app.stream(&Topic::<String, i64>::new("purchases"));
+    /// let spent = purchases.sessions(gap).reduce("spent", |total, cents| *total += cents);
+    /// ```
     pub fn reduce(
         self,
         store: impl Into<Store<Session<K>, V>>,
@@ -97,6 +143,20 @@ impl<K: Data, V: Data> SessionStream<K, V> {
 
     /// Aggregates each session. For each record, `initial` returns an empty aggregate, `merge` adds the sessions that the record
     /// joins in their order, and `add` adds its value.
+    ///
+    /// ```
+    /// # use std::time::Duration;
+    /// # use klamm_streams::{Builder, Sessions, Topic};
+    /// # let app = Builder::new();
+    /// # let gap = Sessions::gap(Duration::from_mins(30));
+    /// let purchases = app.stream(&Topic::<String, i64>::new("purchases"));
+    /// let spent = purchases.sessions(gap).aggregate(
+    ///     "spent",
+    ///     || 0.0_f64,
+    ///     |euros, cents| *euros += cents as f64 / 100.0,
+    ///     |euros, other| *euros += other,
+    /// );
+    /// ```
     pub fn aggregate<A: Data>(
         self,
         store: impl Into<Store<Session<K>, A>>,

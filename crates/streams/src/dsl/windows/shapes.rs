@@ -31,16 +31,35 @@ pub struct Windows {
 
 impl Windows {
     /// Each window starts where the one before it ends.
+    ///
+    /// ```
+    /// # use std::time::Duration;
+    /// # use klamm_streams::Windows;
+    /// let minutes = Windows::tumbling(Duration::from_mins(1));
+    /// ```
     pub const fn tumbling(size: Duration) -> Windows {
         Windows::hopping(size, size)
     }
 
     /// A window starts at each multiple of `advance`, which is at most `size`. A record may be in at most 10,000 windows.
+    ///
+    /// ```
+    /// # use std::time::Duration;
+    /// # use klamm_streams::Windows;
+    /// // Each record is in 12 windows.
+    /// let last_hour = Windows::hopping(Duration::from_hours(1), Duration::from_mins(5));
+    /// ```
     pub const fn hopping(size: Duration, advance: Duration) -> Windows {
         Windows { size_ms: millis(size), advance_ms: millis(advance), grace_ms: 0 }
     }
 
     /// Keeps a window open for this time after its end, for records that arrive out of order. The default is 0.
+    ///
+    /// ```
+    /// # use std::time::Duration;
+    /// # use klamm_streams::Windows;
+    /// let minutes = Windows::tumbling(Duration::from_mins(1)).grace(Duration::from_secs(5));
+    /// ```
     #[must_use]
     pub const fn grace(self, grace: Duration) -> Windows {
         Windows { grace_ms: millis(grace), ..self }
@@ -122,11 +141,23 @@ pub struct Sessions {
 
 impl Sessions {
     /// Sessions that end after this time without a record.
+    ///
+    /// ```
+    /// # use std::time::Duration;
+    /// # use klamm_streams::Sessions;
+    /// let visits = Sessions::gap(Duration::from_mins(30));
+    /// ```
     pub const fn gap(gap: Duration) -> Sessions {
         Sessions { gap_ms: millis(gap), grace_ms: 0 }
     }
 
     /// Keeps a session open for this time after its gap, for records that arrive out of order. The default is 0.
+    ///
+    /// ```
+    /// # use std::time::Duration;
+    /// # use klamm_streams::Sessions;
+    /// let visits = Sessions::gap(Duration::from_mins(30)).grace(Duration::from_mins(1));
+    /// ```
     #[must_use]
     pub const fn grace(self, grace: Duration) -> Sessions {
         Sessions { grace_ms: millis(grace), ..self }

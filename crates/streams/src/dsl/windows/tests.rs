@@ -38,12 +38,14 @@ fn sessions() -> Topology {
 struct Saved {
     changelog: Vec<InputRecord>,
     metadata: Metadata,
+    is_uncached: bool,
 }
 
 impl Saved {
     /// Restores a task, processes records of a one-letter key, a value and a time, commits, and returns the results' values.
     fn run(&mut self, topology: &Topology, records: &[(&'static str, i64)]) -> Vec<String> {
-        let application = Arc::new(Application::new("test", topology.plan.clone(), Options::default()));
+        let options = Options { is_cached: !self.is_uncached, ..Options::default() };
+        let application = Arc::new(Application::new("test", topology.plan.clone(), options));
         let storage: Arc<dyn Storage> = Arc::new(MemoryStorage::default());
         let mut restorer = Restorer::open(application.clone(), StoreId(0), storage.clone(), None).unwrap();
         restorer.learn_committed(&self.metadata);
@@ -79,7 +81,7 @@ impl Saved {
 
     fn with_marks(&self, marks: &[(&str, i64)]) -> Saved {
         let marks = marks.iter().map(|(name, time)| ((*name).to_owned(), *time)).collect();
-        Saved { changelog: self.changelog.clone(), metadata: Metadata { marks, ..self.metadata } }
+        Saved { metadata: Metadata { marks, ..self.metadata }, ..self.clone() }
     }
 }
 
@@ -114,19 +116,49 @@ fn results_that_java_has_not_emitted_follow_and_no_others() {
 
 #[test]
 fn any_first_part_of_a_commit_in_the_changelog_loses_no_record() {
-    let repeated =
-        [("aq", 3), ("br", 4), ("as", 7), ("bt", 8), ("au", 11), ("av", 15), ("bw", 15), ("cx", 99)];
-    for topology in [windows(10, 10), sessions()] {
-        let mut committed = Saved::default();
+    // `n` is inside its session, which keeps its times.
+    let repeated = [
+        ("aq", 3),
+        ("an", 2),
+        ("br", 4),
+        ("as", 7),
+        ("bt", 8),
+        ("au", 11),
+        ("av", 15),
+        ("bw", 15),
+        ("cx", 99),
+    ];
+    for (topology, is_uncached) in [(windows(10, 10), false), (sessions(), false), (sessions(), true)] {
+        let mut committed = Saved { is_uncached, ..Saved::default() };
         committed.run(&topology, &[("ao", 1), ("bp", 1)]);
         let mut ahead = committed.clone();
         ahead.run(&topology, &repeated);
         for length in committed.changelog.len()..=ahead.changelog.len() {
             let mut saved = Saved { changelog: ahead.changelog[..length].to_vec(), ..committed.clone() };
             let results = saved.run(&topology, &repeated).concat();
-            assert!(('o'..='w').all(|value| results.contains(value)), "{length} records: {results}");
+            assert!(('n'..='w').all(|value| results.contains(value)), "{length} records: {results}");
         }
     }
+}
+
+#[test]
+fn a_growing_session_leaves_no_entries_in_the_cache() {
+    const RECORDS: i64 = 1000;
+    let topology = sessions();
+    let application = Arc::new(Application::new("test", topology.plan.clone(), Options::default()));
+    let (topic, id) = (topology.plan.subtopologies[0].sources[0].1, TaskId { subtopology: 0, partition: 0 });
+    let input = Assigned { topic, partition: 0, committed: Some(0), metadata: Metadata::default() };
+    let storage: Arc<dyn Storage> = Arc::new(MemoryStorage::default());
+    let mut task =
+        Task::new(application, topology.operators, id, &[input], &[(StoreId(0), storage)]).unwrap();
+    let outbox = &mut Outbox::default();
+    task.start(0, outbox).unwrap();
+    for timestamp_ms in 0..RECORDS {
+        let (key, value) = (Some(Bytes::from("a")), Some(Bytes::new()));
+        task.receive(0, InputRecord { timestamp_ms, key, value, ..InputRecord::default() });
+    }
+    assert_eq!(task.process(usize::MAX, 0, outbox).unwrap(), RECORDS as usize);
+    assert!(task.uncommitted_bytes() < 10 * RECORDS as usize, "{}", task.uncommitted_bytes());
 }
 
 #[test]

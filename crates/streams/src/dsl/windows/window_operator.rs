@@ -19,14 +19,16 @@ pub struct WindowOperator<K, V, A> {
 }
 
 impl<K: Clone + 'static, V: Clone + 'static, A: Clone + 'static> WindowOperator<K, V, A> {
-    pub fn process(
+    /// `part` returns what `add` needs of a value, which is copied for each hopping window.
+    pub fn process<U: Clone>(
         &self,
         context: &mut Context,
         record: Record<K, V>,
-        add: &impl Fn(Option<Box<A>>, V) -> Box<A>,
+        part: fn(V) -> U,
+        add: &impl Fn(Option<Box<A>>, U) -> Box<A>,
     ) -> Result<(), Fault> {
         let Record { key, value, timestamp_ms, headers } = record;
-        let mut record = Record { key: Windowed { key, start_ms: 0 }, value, timestamp_ms, headers };
+        let record = Record { key: Windowed { key, start_ms: 0 }, value, timestamp_ms, headers };
         let Some(mut local) = self.parts.key_to_write(context, &record.key, timestamp_ms)? else {
             return Ok(());
         };
@@ -36,7 +38,8 @@ impl<K: Clone + 'static, V: Clone + 'static, A: Clone + 'static> WindowOperator<
         if start <= closed_until {
             self.parts.reject(context, || record.clone().with_key(record.key.key.clone()))?;
         }
-        let headers = record.headers.clone();
+        let (record, value) = record.split();
+        let (headers, mut record) = (record.headers.clone(), record.join(part(value)));
         while start < last {
             if start > closed_until {
                 record.key.start_ms = start;
@@ -51,12 +54,12 @@ impl<K: Clone + 'static, V: Clone + 'static, A: Clone + 'static> WindowOperator<
         self.close(context, closing_time, &headers)
     }
 
-    fn update(
+    fn update<U>(
         &self,
         context: &mut Context,
         local: &mut [u8],
-        record: Record<Windowed<K>, V>,
-        add: &impl Fn(Option<Box<A>>, V) -> Box<A>,
+        record: Record<Windowed<K>, U>,
+        add: &impl Fn(Option<Box<A>>, U) -> Box<A>,
     ) -> Result<(), Fault> {
         local[..8].copy_from_slice(&record.key.start_ms.to_be_bytes());
         let (stored, (record, value)) = (&self.parts.stored, record.split());

@@ -1,5 +1,6 @@
 //! A stream that is divided into time windows (Kafka: `TimeWindowedKStream`).
 
+use std::convert::identity;
 use std::fmt;
 use std::sync::Arc;
 
@@ -16,6 +17,16 @@ use crate::dsl::table::Table;
 ///
 /// A result has the largest time of its records. Records with a null key are dropped and counted; unlike aggregations without
 /// windows, these receive null values, as in Java.
+///
+/// ```
+/// # use std::time::Duration;
+/// # use klamm_streams::{Builder, Windows, Topic};
+/// # let app = Builder::new();
+/// # let minutes = Windows::tumbling(Duration::from_mins(1));
+/// let prices = app.stream(&Topic::<String, i64>::new("prices"));
+/// let windows: klamm_streams::WindowStream<String, i64> = prices.window(minutes);
+/// windows.count("per-minute").to(&Topic::new("trades-per-minute"));
+/// ```
 #[must_use = "windows have no effect until they are aggregated"]
 pub struct WindowStream<K, V> {
     grouped: Grouped<K, V>,
@@ -51,6 +62,15 @@ impl<K: Data, V: Data> Stream<K, V> {
 impl<K: Data, V: Data> WindowStream<K, V> {
     /// Forwards one result for each key and window when the window closes, and no updates before (Java:
     /// `EmitStrategy.onWindowClose`). It has the headers of the record that closed it. Queries and joins still see open windows.
+    ///
+    /// ```
+    /// # use std::time::Duration;
+    /// # use klamm_streams::{Builder, Windows, Topic};
+    /// # let app = Builder::new();
+    /// # let minutes = Windows::tumbling(Duration::from_mins(1));
+    /// let prices = app.stream(&Topic::<String, i64>::new("prices"));
+    /// prices.window(minutes).final_results().count("per-minute").to(&Topic::new("trades-per-minute"));
+    /// ```
     pub fn final_results(mut self) -> WindowStream<K, V> {
         self.grouped.is_final = true;
         self
@@ -77,36 +97,66 @@ impl<K: Data, V: Data> WindowStream<K, V> {
     }
 
     /// The number of records of each key and window.
+    ///
+    /// ```
+    /// # use std::time::Duration;
+    /// # use klamm_streams::{Builder, Windows, Topic};
+    /// # let app = Builder::new();
+    /// # let minutes = Windows::tumbling(Duration::from_mins(1));
+    /// let prices = app.stream(&Topic::<String, i64>::new("prices"));
+    /// let trades = prices.window(minutes).count("trades");
+    /// ```
     pub fn count(self, store: impl Into<Store<Windowed<K>, i64>>) -> Table<Windowed<K>, i64> {
-        self.fold("window-count", &store.into(), |count, _| adding(count, || 0, |count| *count += 1))
+        self.fold("window-count", &store.into(), drop, |count, ()| adding(count, || 0, |count| *count += 1))
     }
 
     /// Combines the values of each key and window. The first value is taken as it is.
+    ///
+    /// ```
+    /// # use std::time::Duration;
+    /// # use klamm_streams::{Builder, Windows, Topic};
+    /// # let app = Builder::new();
+    /// # let minutes = Windows::tumbling(Duration::from_mins(1));
+    /// let prices = app.stream(&Topic::<String, i64>::new("prices"));
+    /// let highest = prices.window(minutes).reduce("highest", |highest, price| *highest = price.max(*highest));
+    /// ```
     pub fn reduce(
         self,
         store: impl Into<Store<Windowed<K>, V>>,
         combine: impl Fn(&mut V, V) + Send + Sync + 'static,
     ) -> Table<Windowed<K>, V> {
-        self.fold("window-reduce", &store.into(), move |total, value| reducing(total, value, &combine))
+        self.fold("window-reduce", &store.into(), identity, move |total, value| {
+            reducing(total, value, &combine)
+        })
     }
 
     /// Adds the values of each key and window to an aggregate, which begins as `initial` returns it.
+    ///
+    /// ```
+    /// # use std::time::Duration;
+    /// # use klamm_streams::{Builder, Windows, Topic};
+    /// # let app = Builder::new();
+    /// # let minutes = Windows::tumbling(Duration::from_mins(1));
+    /// let prices = app.stream(&Topic::<String, i64>::new("prices"));
+    /// let volume = prices.window(minutes).aggregate("volume", || 0.0_f64, |euros, cents| *euros += cents as f64 / 100.0);
+    /// ```
     pub fn aggregate<A: Data>(
         self,
         store: impl Into<Store<Windowed<K>, A>>,
         initial: impl Fn() -> A + Send + Sync + 'static,
         add: impl Fn(&mut A, V) + Send + Sync + 'static,
     ) -> Table<Windowed<K>, A> {
-        self.fold("window-aggregate", &store.into(), move |total, value| {
+        self.fold("window-aggregate", &store.into(), identity, move |total, value| {
             adding(total, &initial, |total| add(total, value))
         })
     }
 
-    fn fold<A: Data>(
+    fn fold<A: Data, U: Clone + 'static>(
         self,
         label: &str,
         store: &Store<Windowed<K>, A>,
-        add: impl Fn(Option<Box<A>>, V) -> Box<A> + Send + Sync + 'static,
+        part: fn(V) -> U,
+        add: impl Fn(Option<Box<A>>, U) -> Box<A> + Send + Sync + 'static,
     ) -> Table<Windowed<K>, A> {
         let WindowStream { grouped, windows } = self;
         let graph = grouped.stream.flow.graph.clone();
@@ -126,7 +176,7 @@ impl<K: Data, V: Data> WindowStream<K, V> {
         let observed = graph.draft().add_mark(node, format!("klamm.{}:t", store.name()));
         let operator = WindowOperator { parts, windows, observed };
         graph.draft().set_operator(node, Box::new(operator.clone()));
-        input.feed(move |context, record| operator.process(context, record, &add));
+        input.feed(move |context, record| operator.process(context, record, part, &add));
         table
     }
 }

@@ -146,16 +146,22 @@ fn expiring(case: Case) -> Case {
     case.without_cache().without_drop_counts()
 }
 
-/// Java has no cache for final sessions, so it logs a deletion before each update that keeps the times.
-fn final_sessions(case: Case) -> Case {
-    case.adjust(|lines| {
-        let puts: Vec<String> = lines
-            .iter()
-            .filter(|it| it.is_changelog() && !is_deletion(it))
-            .map(|it| it.key.clone())
-            .collect();
-        lines.retain(|line| !(is_deletion(line) && puts.contains(&line.key)));
-    })
+/// Without a cache, which final sessions never have, Java logs a deletion before each update that keeps the times. A crash
+/// between the two would lose the session.
+fn without_undone_deletions(lines: &mut Vec<Line>) {
+    for index in (0..lines.len()).rev() {
+        let (line, later) = (&lines[index], &lines[index + 1..]);
+        if is_deletion(line) && later.iter().any(|it| (&it.topic, &it.key) == (&line.topic, &line.key)) {
+            lines.remove(index);
+        }
+    }
+}
+
+fn session_case<V: Data>(
+    name: &str,
+    table: impl Fn(Stream<Text, Text>) -> Table<Session<Text>, V> + 'static,
+) -> Case {
+    case(name, table).adjust(without_undone_deletions)
 }
 
 fn is_deletion(line: &Line) -> bool {
@@ -164,23 +170,23 @@ fn is_deletion(line: &Line) -> bool {
 
 fn sessions() -> Vec<Case> {
     vec![
-        case("session-count", |input| gaps(input, 5, 0).count(store(LONG))),
-        case("session-reduce", |input| gaps(input, 5, 8).reduce(store(LONG), combine)),
-        expiring(case("session-aggregate", |input| listed_sessions(gaps(input, 4, 3), 9))),
-        case("session-without-gap", |input| listed_sessions(gaps(rekeyed(input), 0, 2), 3)),
-        expiring(case("session-least-retention", |input| listed_sessions(gaps(distinct(input), 5, 3), 8))),
-        case("sessions-in-order", |input| {
+        session_case("session-count", |input| gaps(input, 5, 0).count(store(LONG))),
+        session_case("session-reduce", |input| gaps(input, 5, 8).reduce(store(LONG), combine)),
+        expiring(session_case("session-aggregate", |input| listed_sessions(gaps(input, 4, 3), 9))),
+        session_case("session-without-gap", |input| listed_sessions(gaps(rekeyed(input), 0, 2), 3)),
+        expiring(session_case("session-least-retention", |input| {
+            listed_sessions(gaps(distinct(input), 5, 3), 8)
+        })),
+        session_case("sessions-in-order", |input| {
             gaps(input.process(&[], || InOrder).assume_partitioned(), 5, 0).count("s")
         })
         // When Java's cache extends a session that has expired in its store, it omits the deletion.
         .adjust(|lines| lines.retain(|line| line.value != "~")),
-        final_sessions(case("final-sessions", |input| {
-            listed_sessions(gaps(input, 4, 3).final_results(), LONG)
-        })),
-        final_sessions(case("final-sessions-least-retention", |input| {
+        session_case("final-sessions", |input| listed_sessions(gaps(input, 4, 3).final_results(), LONG)),
+        session_case("final-sessions-least-retention", |input| {
             listed_sessions(gaps(distinct(input), 5, 3).final_results(), 8)
-        })),
-        case("joined-sessions", |input| {
+        }),
+        session_case("joined-sessions", |input| {
             let lists = listed_sessions(gaps(input.clone(), 4, 3), LONG);
             lists
                 .join(gaps(input, 4, 3).count(Store::new("t").retention(ms(LONG))))
