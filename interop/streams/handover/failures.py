@@ -3,6 +3,7 @@ import argparse
 import pathlib
 
 from instance import Instance, rust
+from nodes import KAFKA
 from results import losses
 from shop import ALONE, AT_LEAST_ONCE, Settings, Shop, one_node, opened, three_nodes
 
@@ -98,3 +99,16 @@ def alone(home: pathlib.Path, options: argparse.Namespace) -> None:
         shop.start(rust(), "first", ALONE)
         shop.feed(5)
         shop.finish()
+
+
+def alone_and_paused(home: pathlib.Path, options: argparse.Namespace) -> None:
+    """The first process continues after the second has committed newer records."""
+    with opened(one_node(home, program=KAFKA), options) as shop:
+        first = shop.start(rust(), "first", ALONE | AT_LEAST_ONCE)
+        shop.feed(5)
+        first.pause()
+        shop.wait_for_tasks(shop.start(rust(), "second", ALONE | AT_LEAST_ONCE))
+        shop.feed(5)
+        first.resume()
+        first.fails_with("another")
+        shop.finish(losses)

@@ -24,6 +24,7 @@ SCENARIOS: dict[str, Part] = {
     "brokers": failures.brokers,
     "at-least-once": failures.at_least_once,
     "alone": failures.alone,
+    "alone-kafka": failures.alone_and_paused,
     "standby": state.standby,
     "tail": state.tail,
     "queries": state.queries,

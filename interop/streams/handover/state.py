@@ -2,6 +2,7 @@
 import argparse
 import collections
 import pathlib
+import shutil
 
 import model
 from instance import Instance, rust
@@ -44,11 +45,30 @@ def standby(home: pathlib.Path, options: argparse.Namespace) -> None:
 
 
 def tail(home: pathlib.Path, options: argparse.Namespace) -> None:
+    """A kill rarely leaves a tail, so an older copy of the state stands for a disk that has lost its last writes."""
     with opened(one_node(home), options) as shop:
+        state, copy = shop.home / "state-only", shop.home / "copy"
         first = shop.start(rust(), "only")
         shop.feed(ROUNDS)
         first.kill()
-        check_tail(shop, shop.start(rust(), "only"))
+        second = shop.start(rust(), "only")
+        check_tail(shop, second)
+        second.stop()
+        shutil.copytree(state, copy)
+        before = logged(shop)
+
+        third = shop.start(rust(), "only")
+        shop.feed(3)
+        shop.wait_for_commit()
+        third.kill()
+        missing = logged(shop) - before
+        shutil.rmtree(state)
+        copy.rename(state)
+        last = shop.start(rust(), "only")
+        shop.wait_for_tasks(last)
+        restored = last.number("restored")
+        print(f"  restored {restored} records; the copy had {before}, and lacked {missing}", flush=True)
+        assert 0 < missing == restored, "that is not exactly the tail"
         shop.feed(5)
         shop.finish()
 
