@@ -18,6 +18,7 @@ pub const TURNS: [&[&str]; 8] = [
         "librdkafka-tls",
         "shares",
         "streams-results",
+        "streams-bench",
     ],
     &[
         "fuzz",

@@ -25,4 +25,12 @@ pub const STEPS: &[Step] = &[
             variables: UNOPTIMISED,
         },
     },
+    Step {
+        name: "streams-bench",
+        meaning: "the benchmark of klamm-streams runs, and its results equal Java's",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        seconds: 150,
+        covers: &[],
+        run: Run::Suite { folder: "streams/bench", arguments: &["--quick"], variables: UNOPTIMISED },
+    },
 ];
