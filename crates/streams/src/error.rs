@@ -82,4 +82,12 @@ impl fmt::Debug for Error {
     }
 }
 
-impl std::error::Error for Error {}
+/// The message contains that of the cause, so the chain continues behind it.
+impl std::error::Error for Error {
+    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
+        match &self.0.cause {
+            Cause::Record(record) => record.cause().source(),
+            Cause::Other(cause) => cause.source(),
+        }
+    }
+}

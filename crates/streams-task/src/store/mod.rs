@@ -79,6 +79,8 @@ pub struct Store {
     sequence: i64,
     /// Entries with an earlier time have expired.
     pub(crate) horizon: i64,
+    /// The task has begun to forward the changes in its caches.
+    pub(crate) is_committing: bool,
 }
 
 impl Store {
@@ -107,6 +109,7 @@ impl Store {
             size: 0,
             changes: 0,
             horizon: i64::MIN,
+            is_committing: false,
         })
     }
 
@@ -219,6 +222,16 @@ impl Store {
         let entry = &self.entries[place.0];
         let value = entry.value.as_deref().filter(|_| !self.is_expired(&entry.key))?;
         Some((value, entry.timestamp_ms))
+    }
+
+    /// As [`Store::value`], for a join. A change from a cache also finds the entries that have expired while it waited.
+    pub fn joined(&self, place: Place) -> Option<(&dyn Any, i64)> {
+        if !self.is_committing {
+            return self.value(place);
+        }
+        let (entry, before) = (&self.entries[place.0], self.checkpoint.expired_before);
+        let was_live = before.is_none_or(|before| self.plan().layout.time(&entry.key) >= before);
+        Some((entry.value.as_deref().filter(|_| was_live)?, entry.timestamp_ms))
     }
 
     /// As [`Store::value`], but moves the value out. The caller must then set the entry.
@@ -348,6 +361,7 @@ impl Store {
         checkpoint.expired_before = self.application.store(self.id).expiry.map(|_| self.horizon);
         checkpoint.inputs = inputs.to_vec();
         checkpoint.current_at_ms = now_ms;
+        self.is_committing = false;
         let written = self.storage.write(&std::mem::take(&mut self.batch), &self.checkpoint);
         (self.places, self.entries, self.size) = (HashMap::new(), Vec::new(), 0);
         (self.vacant, self.order) = (Vec::new(), Order::default());

@@ -31,6 +31,7 @@ impl Task {
     pub fn prepare_commit(&mut self, now_ms: i64, outbox: &mut Outbox) -> Result<Vec<Offset>, Fault> {
         self.run(now_ms, outbox, &mut |task| {
             let stores = task.subtopology().stores.clone();
+            task.context.stores.iter_mut().flatten().for_each(|store| store.is_committing = true);
             // A forwarded change can reach a processor that writes to any store, so nothing is logged before.
             stores.iter().try_for_each(|&store| task.forward_changes(store))?;
             stores.iter().try_for_each(|&store| task.log_changes(store))

@@ -81,6 +81,12 @@ impl<K, V> From<&str> for Store<K, V> {
     }
 }
 
+impl<K, V> From<String> for Store<K, V> {
+    fn from(name: String) -> Store<K, V> {
+        Store::named(name)
+    }
+}
+
 impl<K, V> Clone for Store<K, V> {
     fn clone(&self) -> Store<K, V> {
         self.into()

@@ -53,7 +53,9 @@ impl<K: Data, V: Data> Topic<K, V> {
         self
     }
 
-    /// Uses these serializers for the keys of this topic and of a table that reads it.
+    /// Uses these serializers for the keys of this topic and of a table that reads it. Aggregations and repartition topics keep the
+    /// format of the type. Other bytes have other partitions, so for keys that are joined, use
+    /// [`Builder::format`](crate::Builder::format).
     pub fn keys(self, serializer: impl Serializer<K>, deserializer: impl Deserializer<K>) -> Topic<K, V> {
         Topic { keys: Some(Arc::new(Serializers(serializer, deserializer))), ..self }
     }

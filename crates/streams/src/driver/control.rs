@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use klamm_streams_task::Task;
 
-use super::handle::TestDriver;
+use super::handle::{Quiet, TestDriver};
 use super::instance::{CommitStep, Instance};
 use super::topics;
 use crate::data::millis;
@@ -60,23 +60,48 @@ impl TestDriver {
         self.attempt(Instance::commit)
     }
 
-    /// Moves the clock forward, and runs the timers that are due by it.
+    /// Moves the clock forward in one step, and runs each timer that is due by it once. With
+    /// [`close_when_idle`](crate::Topology::close_when_idle), stream time follows.
     pub fn advance_clock(&mut self, by: Duration) -> Result<()> {
+        let since_ms = self.instance()?.now_ms;
+        let now_ms = since_ms.saturating_add(millis(by));
         self.attempt(|instance| {
-            instance.now_ms = instance.now_ms.saturating_add(millis(by));
+            instance.now_ms = now_ms;
             instance.each_task(&|task, now_ms, outbox| task.punctuate(now_ms, outbox))
         })?;
-        self.run_unless_held()
+        if self.is_held {
+            return Ok(());
+        }
+        self.run()?;
+        let quiet = *self.quiet.get_or_insert(Quiet { since_ms, latest: None });
+        let quiet_ms = now_ms.saturating_sub(quiet.since_ms);
+        if self.topology.idle_after.is_none_or(|after| quiet_ms < millis(after)) {
+            return Ok(());
+        }
+        let latest = quiet.latest.or(self.commit_for_latest_time()?);
+        self.quiet = Some(Quiet { latest, ..quiet });
+        latest.map_or(Ok(()), |latest| self.advance_to(latest.saturating_add(quiet_ms).min(now_ms)))
     }
 
     /// Lets this much time pass after the latest record, in all tasks, and commits: windows close, and timers of stream time run.
+    ///
+    /// In a cluster, that takes a later record **in each partition**, or [`close_when_idle`](crate::Topology::close_when_idle).
     pub fn advance_stream_time(&mut self, by: Duration) -> Result<()> {
+        let latest = self.commit_for_latest_time()?;
+        self.advance_to(latest.unwrap_or(0).saturating_add(millis(by)))
+    }
+
+    /// The latest stream time of all tasks, once no work is left.
+    fn commit_for_latest_time(&mut self) -> Result<Option<i64>> {
         self.commit()?;
         let plan = self.topology.plan.clone();
         let tasks =
             self.instance()?.tasks().filter(|task| !plan.subtopologies[task.id().subtopology].is_global);
-        let latest = tasks.map(Task::stream_time).max().unwrap_or(0);
-        let time = latest.max(0).saturating_add(millis(by));
+        Ok(tasks.map(Task::stream_time).max().filter(|time| *time >= 0))
+    }
+
+    fn advance_to(&mut self, time: i64) -> Result<()> {
+        let plan = self.topology.plan.clone();
         // A later subtopology receives all results of the earlier ones before its time moves.
         // Within one, each store can hold results back until a commit.
         let rounds = |number: usize| std::iter::repeat_n(number, plan.subtopologies[number].stores.len() + 1);
@@ -95,7 +120,7 @@ impl TestDriver {
     /// Ends the instance without a commit, and deletes its local state. Another instance restores the stores from their
     /// changelogs, and continues at the committed offsets. This also restarts an application that has stopped with an error.
     pub fn crash_and_restore(&mut self) -> Result<()> {
-        (self.failure, self.uncommitted) = (None, 0);
+        (self.failure, self.uncommitted, self.quiet) = (None, 0, None);
         self.attempt(Instance::lose_local_state)?;
         self.attempt(Instance::restart)?;
         self.run_unless_held()

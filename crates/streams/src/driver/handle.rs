@@ -13,7 +13,18 @@ use crate::graph::Topology;
 
 /// Runs the tasks of a topology on topics in memory, with a manual clock. It needs no broker and no runtime.
 ///
-/// By default there is one partition, and each record is processed and committed in a transaction before `send` returns.
+/// By default there is one partition, and each record is processed and committed in a transaction before `send` returns. A
+/// running application differs from that, so test with these options too:
+///
+/// | In a cluster | In a test |
+/// |---|---|
+/// | each partition has its own state and time | [`partitions`](TestDriver::partitions) |
+/// | a table forwards only the last update of a key in each commit | [`commit_every`](TestDriver::commit_every) |
+/// | tasks run in any order, so repartitioned records overtake each other | [`hold`](TestDriver::hold), [`seed`](TestDriver::seed) |
+/// | by default, a crash repeats records | [`at_least_once`](TestDriver::at_least_once), [`crash_in_commit`](TestDriver::crash_in_commit) |
+///
+/// It cannot show that a global table lags behind its topic, that a topic is missing, that a broker refuses a timestamp, or that
+/// the state exceeds `state.memory.bytes`.
 ///
 /// ```
 /// use klamm_streams::{Builder, TestDriver, Topic};
@@ -42,6 +53,15 @@ pub struct TestDriver {
     pub(super) uncommitted: usize,
     /// The fault at which the instance has stopped.
     pub(super) failure: Option<String>,
+    /// For [`Topology::close_when_idle`]: the inputs have had no new records.
+    pub(super) quiet: Option<Quiet>,
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct Quiet {
+    pub since_ms: i64,
+    /// The latest time of the records, once it has begun to follow the clock.
+    pub latest: Option<i64>,
 }
 
 pub(super) struct Setup {
@@ -69,7 +89,16 @@ impl TestDriver {
             cycle_limit: 10_000,
             now_ms: 0,
         };
-        TestDriver { topology, setup, instance: None, is_held: false, sent: 0, uncommitted: 0, failure: None }
+        TestDriver {
+            topology,
+            setup,
+            instance: None,
+            is_held: false,
+            sent: 0,
+            uncommitted: 0,
+            failure: None,
+            quiet: None,
+        }
     }
 
     #[doc(hidden)]

@@ -87,16 +87,15 @@ impl TestDriver {
         record: Record<Option<Bytes>, Option<Bytes>>,
     ) -> Result<()> {
         let instance = self.instance()?;
-        if !topics::is_read(&instance.application, topic) {
-            return Err(Error::new(
-                ErrorKind::Usage,
-                format!("the topology does not read the topic {topic}"),
-            ));
-        }
+        let Some(is_global) = topics::reader(&instance.application, topic).map(|it| it.is_global) else {
+            let problem = format!("the topology does not read the topic {topic}");
+            return Err(Error::new(ErrorKind::Usage, problem));
+        };
         let Record { key, value, timestamp_ms, headers } = record;
         let record = InputRecord { offset: 0, timestamp_ms, key, value, headers };
         instance.log.append(Sent { topic: topic.into(), placement, record });
         self.sent += 1;
+        self.quiet.take_if(|_| !is_global);
         self.run_unless_held()
     }
 

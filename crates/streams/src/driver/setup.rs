@@ -1,6 +1,11 @@
 //! The options of a test driver.
 
+use std::time::Duration;
+
+use klamm_streams_task::plan::is_topic_name;
+
 use super::handle::{Setup, TestDriver};
+use crate::data::millis;
 
 /// Options. They panic once the application has started.
 impl TestDriver {
@@ -64,7 +69,14 @@ impl TestDriver {
     /// record, or that of the clock if this is earlier.
     #[must_use]
     pub fn dead_letters(self, topic: &str) -> TestDriver {
+        assert!(is_topic_name(topic), "{topic:?} cannot be the name of a topic");
         self.configure(|setup| setup.options.dead_letter_topic = Some(topic.into()))
+    }
+
+    /// A record whose time is further ahead of the clock is a bad record, as with `record.time.ahead.max.ms`.
+    #[must_use]
+    pub fn time_ahead_max(self, ahead: Duration) -> TestDriver {
+        self.configure(|setup| setup.options.ahead_ms_max = Some(millis(ahead)))
     }
 
     /// The time at which the clock begins, in ms since 1970.

@@ -49,15 +49,15 @@ pub fn check_known(application: &Application, name: &str) -> Result<()> {
     Err(Error::new(ErrorKind::Usage, format!("the topology does not use the topic {name}")))
 }
 
-pub fn is_read(application: &Application, name: &str) -> bool {
-    let mut sources = application.plan.subtopologies.iter().flat_map(|it| &it.sources);
-    sources.any(|(_, topic)| **application.topic(*topic) == *name)
+pub fn reader<'a>(application: &'a Application, name: &str) -> Option<&'a Subtopology> {
+    let reads = |it: &&Subtopology| it.sources.iter().any(|(_, topic)| **application.topic(*topic) == *name);
+    application.plan.subtopologies.iter().find(reads)
 }
 
 /// Whether a record can reach the subtopology that has written it.
 pub fn may_have_cycle(application: &Application) -> bool {
     let reads_dead_letters =
-        application.options.dead_letter_topic.as_ref().is_some_and(|it| is_read(application, it));
+        application.options.dead_letter_topic.as_ref().is_some_and(|it| reader(application, it).is_some());
     let feeds =
         |from: &Subtopology, to: &Subtopology| to.sources.iter().any(|(_, it)| from.sinks.contains(it));
     let mut left: Vec<&Subtopology> = application.plan.subtopologies.iter().collect();

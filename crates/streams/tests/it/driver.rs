@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_streams::{Builder, CommitStep, ErrorKind, Record, Result, Store, TestDriver, Topic};
+use klamm_streams::{Builder, CommitStep, ErrorKind, Record, Result, Store, TestDriver, Topic, Windows};
 
 const IN: Topic<String, i64> = Topic::new("in");
 const OTHER: Topic<String, i64> = Topic::new("other");
@@ -178,4 +178,40 @@ fn a_seed_decides_the_order_of_tasks_randomized() {
     };
     assert_eq!(order(1), order(1));
     assert_ne!(order(1), order(2));
+}
+
+#[test]
+fn stream_time_follows_the_clock_only_if_the_topology_says_so() {
+    let seconds = Duration::from_secs;
+    for closes in [false, true] {
+        let app = Builder::new();
+        let windows = app.stream(&IN).repartition("moved").window(Windows::tumbling(seconds(10)));
+        windows
+            .final_results()
+            .count("counts")
+            .updates()
+            .map_entry(|window, count| (window.key, count))
+            .to(&OUT);
+        let topology = app.build().unwrap();
+        let topology = if closes { topology.close_when_idle(seconds(5)) } else { topology };
+        let mut driver = TestDriver::new(topology).partitions(3).clock_at(60_000);
+        for _ in 0..2 {
+            driver.send_at(&IN, "a", 0, 1000).unwrap();
+            driver.advance_clock(seconds(4)).unwrap();
+        }
+        for by in [1, 3] {
+            driver.advance_clock(seconds(by)).unwrap();
+        }
+        assert!(values(&mut driver).is_empty());
+        driver.advance_clock(seconds(1)).unwrap();
+        assert_eq!(values(&mut driver), if closes { vec![2] } else { vec![] });
+    }
+}
+
+#[test]
+fn an_error_continues_the_chain_of_its_cause() {
+    let error =
+        counting().send_bytes("in", Record::new(Some("a".into()), Some("odd".into()), 0)).unwrap_err();
+    let source = std::error::Error::source(&error).unwrap().to_string();
+    assert!(error.to_string().ends_with(&source), "{error}");
 }

@@ -84,6 +84,9 @@ impl<'a, K: Clone, V: Clone> Context<'a, K, V> {
     /// Starts a timer, for which [`Processor::punctuate`](crate::Processor::punctuate) is called. It ends with the task, so
     /// [`Processor::start`](crate::Processor::start) is the usual place.
     ///
+    /// After a restart, a timer of stream time is due with the first record. Java calls it at once with the restored time if no
+    /// record waits.
+    ///
     /// # Panics
     /// The interval is less than 1 ms.
     pub fn schedule(&mut self, clock: Clock, interval: Duration) -> Timer {
@@ -135,17 +138,23 @@ impl<K: 'static, V: Clone + 'static> StoreAccess<'_, '_, K, V> {
     }
 
     /// Sets the value of a key. The change is committed together with the current record.
+    ///
+    /// # Panics
+    /// The store is that of a table.
     pub fn put(&mut self, key: &K, value: V) -> Result<()> {
         self.change(key, Some(value))
     }
 
-    /// Removes a key.
+    /// Removes a key. It panics as [`StoreAccess::put`] does.
     pub fn delete(&mut self, key: &K) -> Result<()> {
         self.change(key, None)
     }
 
     /// The first `limit` entries with keys in a range; `..` is the whole store. Keys are ordered by their bytes, so negative
     /// numbers come last.
+    ///
+    /// # Panics
+    /// The store is that of a global table.
     pub fn range(&mut self, keys: impl RangeBounds<K>, limit: usize) -> Result<Vec<(K, V)>> {
         assert!(!self.is_global(), "a processor can read a global table only by key");
         let (start, end) = (self.bound(keys.start_bound())?, self.bound(keys.end_bound())?);

@@ -100,7 +100,8 @@ impl<K: Data, V: Data> AnyStore for Store<K, V> {
 
 impl<K: Clone + 'static, V: Clone + 'static> Stream<K, V> {
     /// Passes each record to a processor that `create` returns for its task. It can use the named stores: new ones, those of
-    /// other processors, and those of earlier tables.
+    /// other processors, and those of earlier tables. A task has only its own partition of a store, so inputs that share one need
+    /// the same number of partitions. As in Java, that is not checked.
     ///
     /// The processor may change keys, so operators with state repartition its output, unless
     /// [`assume_partitioned`](Stream::assume_partitioned) is called.

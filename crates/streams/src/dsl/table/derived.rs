@@ -47,7 +47,7 @@ impl<K: Clone + 'static, V: Clone + 'static> Table<K, V> {
         Derived { values, is_filter: true, sends_old: true.into(), ..derived }.add(self)
     }
 
-    /// Replaces each value.
+    /// Replaces each value. For later operators `None` is a value until it is stored or written; [`Table::filter_map`] deletes.
     pub fn map<W: Clone + 'static>(self, map: impl Fn(V) -> W + Send + Sync + 'static) -> Table<K, W> {
         self.map_with_key(move |_, value| map(value))
     }

@@ -69,7 +69,11 @@ impl<K: Data, V: Data> GroupedTable<K, V> {
         if let Rows::Partitioned(flow) = &self.0 {
             flow.graph.problem(format!("groups cannot be repartitioned a second time, as {name}"));
         }
-        GroupedTable(Rows::Partitioned(self.partitioned(name)))
+        let flow = self.partitioned(name);
+        if name.is_empty() {
+            flow.graph.problem("a repartition topic has an empty name".to_owned());
+        }
+        GroupedTable(Rows::Partitioned(flow))
     }
 
     /// The number of rows in each group.

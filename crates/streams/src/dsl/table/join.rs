@@ -13,7 +13,7 @@ use crate::graph::Output;
 
 /// Each change of either table forwards the row of its key, with the later time of both sides. The inputs of both tables must
 /// have the same number of partitions. The result is not stored: [`map`](Table::map) it to a type with a format, and
-/// [`store`](Table::store) that.
+/// [`store`](Table::store) that. A window that has expired from its store counts as missing.
 ///
 /// If both sides change in one step, because one is computed from the other or both from the same store, the old rows of the
 /// result are not known. It must then be stored before a filter, a regrouping, a foreign-key join, or the outer side of a join.

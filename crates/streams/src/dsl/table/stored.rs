@@ -1,5 +1,6 @@
 //! A table with a store. With a cache, the commit forwards its changes; without, each is forwarded at once.
 
+use std::any::Any;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -32,6 +33,12 @@ impl<K: Clone + 'static, V: Clone + 'static> StoredTable<K, V> {
         keys: Codec<K>,
         values: Codec<V>,
     ) -> (StoredTable<K, V>, Table<K, V>) {
+        if (&() as &dyn Any).downcast_ref().is_some_and(|key| keys.is_null_key(key)) {
+            let advice = "choose a key, which is a constant for a total";
+            let name = &store.name;
+            flow.graph
+                .problem(format!("store {name} would stay empty, because the key () is null; {advice}"));
+        }
         let has_windows = store.retention_ms.is_some();
         let store = Keyed::add(&flow.graph, flow.node, store, keys, values);
         let stored =
@@ -139,7 +146,7 @@ impl<K: Clone + 'static, V: Clone + 'static> Lookup<K, V> for StoredTable<K, V> 
         if freshness == Freshness::Forwarded && !store.is_forwarded(place) {
             return Ok(store.committed(place)?.map(Keyed::<K, V>::unboxed));
         }
-        Ok(store.value(place).map(|(value, timestamp_ms)| (typed::<V>(value).clone(), timestamp_ms)))
+        Ok(store.joined(place).map(|(value, timestamp_ms)| (typed::<V>(value).clone(), timestamp_ms)))
     }
 
     fn key_format(&self) -> Option<Codec<K>> {
@@ -154,6 +161,9 @@ impl<K: Clone + 'static, V: Clone + 'static> Lookup<K, V> for StoredTable<K, V> 
 impl<K: Data, V: Data> Table<K, V> {
     /// Keeps the values in a store, for queries, or so that later joins do not compute them again (Kafka: `Materialized`).
     /// Tables of topics and of aggregations have a store already.
+    ///
+    /// Updates reach the store when this table forwards them, which with a cache is at the commit. Until then a stream that
+    /// joins the stored table finds the earlier value; one that joins this table finds the latest.
     pub fn store(self, store: impl Into<Store<K, V>>) -> Table<K, V> {
         let (store, (keys, values)) = (self.flow.graph.plain_store(&store.into()), self.codecs());
         StoredTable::of_records(&self.changes().flow, store, keys, values)

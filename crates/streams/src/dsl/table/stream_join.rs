@@ -11,6 +11,9 @@ use crate::graph::Flow;
 /// forwards nothing. The inputs of both must have the same number of partitions, so a stream whose keys have changed needs a
 /// [`repartition`](Stream::repartition) first.
 ///
+/// Only the records of one task are ordered by their times. If either input passes through a repartition topic, a record can
+/// arrive before an earlier change of the table; [`TestDriver::seed`](crate::TestDriver::seed) shows the effect.
+///
 /// Values need no format, so `None` is a value like any other. Java drops null values, as `filter_map(|value| value)` does.
 impl<K: Data, V: Clone + 'static> Stream<K, V> {
     /// The records whose key is in the table, with its value. Those with a null key are dropped and counted.

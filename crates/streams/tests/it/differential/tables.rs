@@ -124,11 +124,12 @@ fn foreign_joins() -> Vec<Case> {
                 .store("ab");
             count(first.left_join_foreign("g", table(app, "c"), key).map(pair).store("abc"));
         }),
-        // Java counts outdated responses as dropped.
+        // Java counts outdated responses as dropped. After a crash, Klamm answers one with another subscription.
         Case::new("foreign-self-join", move |app| {
             let table = table(app, "a");
             table.clone().left_join_foreign("f", table, key).map(pair).store("joined").to(&OUT);
         })
+        .without_crashes()
         .without_drop_counts(),
     ]
 }

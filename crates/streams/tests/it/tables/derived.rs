@@ -1,8 +1,8 @@
 //! Filters, maps, stores and groups of one table.
 
-use klamm_streams::{Bytes, Store, Topic};
+use klamm_streams::{Builder, Bytes, Store, Topic};
 
-use super::{OUT, count_by_value, driver, results, send};
+use super::{A, B, OUT, count_by_value, driver, results, send};
 
 #[test]
 fn a_filter_deletes_only_keys_that_it_had() {
@@ -58,4 +58,20 @@ fn a_null_aggregate_deletes_its_group() {
         counts.map(|count| count.unwrap().to_string()).to(&OUT);
     });
     assert_eq!(results(&mut driver, "a:k=x a:k=x a:k=y"), "x=1 x=1 x y=1");
+}
+
+#[test]
+fn null_keys_and_empty_names_are_refused() {
+    let app = Builder::new();
+    let (a, b) = (app.table("a", &A), app.table("b", &B));
+    a.clone().group_by(|_, _| ((), ())).count("total");
+    app.stream(&Topic::<(), String>::new("lines")).count("lines");
+    a.clone().group_by(|_, value| (value, ())).repartition("").count("count");
+    drop(a.join_foreign("", b, |_, value| value.clone()));
+    let error = app.build().unwrap_err().to_string();
+    for mistake in
+        ["total would stay empty", "lines would stay empty", "topic has an empty", "join has an empty"]
+    {
+        assert!(error.contains(mistake), "{error}");
+    }
 }

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use klamm_client::Serializer;
 use klamm_streams::{BoxError, Builder, Json, Standard, TestDriver, Topic};
 
-use super::{A, B, OUT, driver, pair, reference, results, send};
+use super::{A, B, OUT, driver, pair, reference, results, send, unstable_builder};
 
 const CHANGES: &str = "a:k=x a:l=x b:x=1@4 a:k=y b:y=2 a:l=- b:y a:k";
 
@@ -74,4 +74,29 @@ fn serializers_are_told_the_pseudo_topics_of_java() {
     let expected =
         "registration-topic registration-topic-fk registration-topic-pk registration-topic-vh response-topic";
     assert_eq!(topics.join(" "), expected);
+}
+
+/// After the crash, the subscriptions are like those of Java or an earlier version, which has written the values differently.
+#[test]
+fn a_row_whose_bytes_change_still_follows_the_other_table() {
+    for (is_left, expected) in
+        [(false, ["k=x1", "k=x2 k=x3", "k"]), (true, ["k=x_ k=x1", "k=x2 k=x3", "k=x_"])]
+    {
+        let app = unstable_builder();
+        let (a, b) = (app.table("a", &A), app.table("b", &B));
+        match is_left {
+            true => a.left_join_foreign("f", b, |_, value| reference(value)).map(pair).to(&OUT),
+            false => a.join_foreign("f", b, |_, value| reference(value)).map(pair).to(&OUT),
+        }
+        let mut driver = TestDriver::new(app.build().unwrap()).partitions(2);
+        for (changes, expected) in ["a:k=x b:x=1", "b:x=2 b:x=3", "b:x"].into_iter().zip(expected) {
+            assert_eq!(results(&mut driver, changes), expected);
+            driver.crash_and_restore().unwrap();
+        }
+    }
+}
+
+#[test]
+fn an_empty_value_counts_as_missing() {
+    assert_eq!(results(&mut inner(), "a:k=x b:x=1 b:x="), "k=x1 k");
 }

@@ -1,6 +1,8 @@
 //! Joins of tables with tables and streams.
 
-use klamm_streams::{BoxError, Builder, Context, Processor, Record, Store, TestDriver, Topic};
+use std::time::Duration;
+
+use klamm_streams::{BoxError, Builder, Context, Processor, Record, Store, TestDriver, Topic, Windows};
 
 use super::{A, B, OUT, count_by_value, driver, pair, reference, results, send};
 
@@ -116,5 +118,21 @@ fn a_processor_reads_a_global_table() {
         app.stream(&A).process(stores, || Naming).to(&OUT);
         let mut driver = TestDriver::new(app.build().unwrap()).partitions(3);
         assert_eq!(results(&mut driver, "b:x=1 a:k=x a:l=x a:l=y"), "k=1 l=1 l=");
+    }
+}
+
+#[test]
+fn a_window_that_closes_in_the_cache_is_joined() {
+    for is_stream in [false, true] {
+        let app = Builder::new();
+        let windows = app.stream(&A).window(Windows::tumbling(Duration::from_millis(10)));
+        let other = app.stream(&B).window(Windows::tumbling(Duration::from_millis(10)));
+        let (a, b) = (windows.reduce("a", |all, value| *all += &value), other.reduce("b", |_, _| {}));
+        let joined = if is_stream { b.updates().join_table(&a) } else { b.join(a).updates() };
+        joined.map_entry(|window, values| (window.key, pair(values))).to(&OUT);
+        let mut driver = TestDriver::new(app.build().unwrap()).commit_every(100);
+        assert_eq!(results(&mut driver, "a:k=1 a:k=2 b:k=x b:l=y a:l=3@20"), "k=x12");
+        // This window has expired from `a` before the last commit.
+        assert_eq!(results(&mut driver, "b:k=z"), "");
     }
 }

@@ -5,7 +5,11 @@ mod foreign;
 mod joins;
 mod model;
 
-use klamm_streams::{Builder, Record, Table, TestDriver, Topic};
+use std::borrow::Cow;
+use std::sync::atomic::{AtomicU32, Ordering};
+
+use klamm_client::Serializer;
+use klamm_streams::{BoxError, Builder, Record, Standard, Table, TestDriver, Topic};
 
 const A: Topic<String, String> = Topic::new("a");
 const B: Topic<String, String> = Topic::new("b");
@@ -55,4 +59,18 @@ fn count_by_value(table: Texts) {
 /// The first letter of a value, unless it is `-`.
 fn reference(value: &str) -> Option<String> {
     (!value.starts_with('-')).then(|| value[..1].to_owned())
+}
+
+/// A builder whose foreign-key joins get other bytes each time that they hash a value, as they do for a `HashMap`.
+fn unstable_builder() -> Builder {
+    struct Unstable(AtomicU32);
+    impl Serializer<String> for Unstable {
+        fn serialize<'a>(&self, topic: &str, text: &'a String) -> Result<Cow<'a, [u8]>, BoxError> {
+            Ok(match topic.ends_with("-vh") {
+                true => format!("{text}/{}", self.0.fetch_add(1, Ordering::Relaxed)).into_bytes().into(),
+                false => text.as_bytes().into(),
+            })
+        }
+    }
+    Builder::new().format::<String>(Unstable(0.into()), Standard)
 }

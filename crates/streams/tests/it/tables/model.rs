@@ -1,4 +1,5 @@
-//! The final rows of tables equal those of a plain model, whatever the partitions, commits, crashes and order of tasks are.
+//! The final rows of random topologies of tables equal those of a plain model, whatever the partitions, commits, crashes and
+//! order of tasks are.
 
 use std::collections::BTreeMap;
 
@@ -6,92 +7,127 @@ use klamm_base::rng::{Rng, SeededRng};
 use klamm_streams::{Builder, CommitStep, TestDriver, Topic, Topology};
 use klamm_testing::random::seeds;
 
-use super::{A, B, Texts, pair, reference, send};
+use super::{A, B, Texts, pair, reference, send, unstable_builder};
 
 type Rows = BTreeMap<String, String>;
 
-/// The name of a result, its operators, and its rows for those of `a` and `b`.
-type Case = (&'static str, fn(Texts, Texts) -> Texts, fn(&Rows, &Rows) -> Rows);
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Kind {
+    Filter,
+    FilterMap,
+    Store,
+    Regroup,
+    Inner,
+    Left,
+    Outer,
+    Foreign,
+    ForeignLeft,
+}
 
-const CASES: [Case; 9] = [
-    (
-        "filter",
-        |a, _| a.filter(|value| is_kept(value)).store("filtered"),
-        |a, _| rows(a, |_, value| is_kept(value).then(|| value.clone())),
-    ),
-    ("inner", |a, b| a.join(b).map(pair), |a, b| rows(a, |key, value| Some(value.clone() + b.get(key)?))),
-    (
-        "left",
-        |a, b| a.left_join(b.filter(|value| is_kept(value))).map(pair),
-        |a, b| {
-            rows(a, |key, value| Some(pair((value.clone(), b.get(key).filter(|it| is_kept(it)).cloned()))))
-        },
-    ),
-    (
-        "outer",
-        |a, b| a.outer_join(b).map(pair),
-        |a, b| {
-            a.keys()
-                .chain(b.keys())
-                .map(|key| (key.clone(), pair((a.get(key).cloned(), b.get(key).cloned()))))
-                .collect()
-        },
-    ),
-    (
-        "diamond",
-        |a, b| a.clone().join(b).map(pair).join(a.filter(|value| is_kept(value))).map(pair).store("diamond"),
-        |a, b| rows(a, |key, value| Some(value.clone() + b.get(key).filter(|_| is_kept(value))? + value)),
-    ),
-    (
-        "foreign",
-        |a, b| a.join_foreign("f", b, |_, value| reference(value)).map(pair).store("foreign"),
-        |a, b| rows(a, |_, value| Some(value.clone() + b.get(&reference(value)?)?)),
-    ),
-    (
-        "foreign-left",
-        |a, b| a.left_join_foreign("l", b, |_, value| reference(value)).map(pair).store("foreign-left"),
-        |a, b| {
-            rows(a, |_, value| {
-                Some(pair((value.clone(), reference(value).and_then(|key| b.get(&key).cloned()))))
-            })
-        },
-    ),
-    (
-        "foreign-self",
-        |a, _| a.clone().join_foreign("s", a, |_, value| reference(value)).map(pair).store("foreign-self"),
-        |a, _| rows(a, |_, value| Some(value.clone() + a.get(&reference(value)?)?)),
-    ),
-    (
-        "foreign-derived",
-        |a, b| {
-            let (left, right) = (a.clone().join(b.clone()).map(pair), b.filter(|value| is_kept(value)));
-            let joined = left.join_foreign("d", right, |_, value| reference(value)).map(pair);
-            joined.store("foreign-derived").join(a).map(|(joined, _)| joined)
-        },
-        |a, b| {
-            rows(a, |key, value| {
-                Some(value.clone() + b.get(key)? + b.get(&reference(value)?).filter(|it| is_kept(it))?)
-            })
-        },
-    ),
-];
+/// An operator with its two inputs. The tables 0 and 1 are `a` and `b`, and each operator adds one.
+type Operator = (Kind, usize, usize);
+
+fn operators(rng: &mut SeededRng) -> Vec<Operator> {
+    use Kind::{Filter, FilterMap, Foreign, ForeignLeft, Inner, Left, Outer, Regroup, Store};
+    let kinds = [Filter, FilterMap, Store, Regroup, Inner, Left, Outer, Foreign, ForeignLeft];
+    let operator = |tables| {
+        let (kind, other) = (kinds[rng.below(kinds.len() as u64) as usize], rng.below(tables) as usize);
+        let last = tables as usize - 1;
+        if is_binary(kind) && rng.below(2) == 0 { (kind, other, last) } else { (kind, last, other) }
+    };
+    let mut all: Vec<Operator> = (2..7).map(operator).collect();
+    all.truncate(1 + rng.below(5) as usize);
+    all
+}
+
+fn is_binary(kind: Kind) -> bool {
+    !matches!(kind, Kind::Filter | Kind::FilterMap | Kind::Store | Kind::Regroup)
+}
 
 fn is_kept(value: &str) -> bool {
     !value.ends_with('0')
 }
 
-fn rows(of: &Rows, row: impl Fn(&String, &String) -> Option<String>) -> Rows {
-    of.iter().filter_map(|(key, value)| Some((key.clone(), row(key, value)?))).collect()
+/// A count as a value that is also a foreign key.
+fn counted(count: i64) -> String {
+    format!("{}{count}", ["x", "y", "z"][count.rem_euclid(3) as usize])
 }
 
-/// Each result is also counted by its values, which shows wrong old values.
-fn topology(operators: fn(Texts, Texts) -> Texts) -> Topology {
-    let app = Builder::new();
-    let result = operators(app.table("a", &A), app.table("b", &B));
-    result.clone().to(&Topic::new("rows"));
-    let counts = result.group_by(|_, value| (value, ())).count("count");
-    counts.filter(|count| *count != 0).map(|count| count.to_string()).to(&Topic::new("counts"));
-    app.build().unwrap()
+fn table(kind: Kind, name: &str, one: Texts, other: Texts) -> Texts {
+    match kind {
+        Kind::Filter => one.filter(|value| is_kept(value)),
+        Kind::FilterMap => one.filter_map(|value| is_kept(&value).then_some(value)),
+        Kind::Store => one.store(name),
+        Kind::Regroup => {
+            let counts = one.group_by(|_, value| (value[..1].to_owned(), ())).count(name);
+            counts.filter(|count| *count != 0).map(counted)
+        }
+        Kind::Inner => one.join(other).map(pair),
+        Kind::Left => one.left_join(other).map(pair),
+        Kind::Outer => one.outer_join(other).map(pair),
+        Kind::Foreign => one.join_foreign(name, other, |_, value| reference(value)).map(pair).store(name),
+        Kind::ForeignLeft => {
+            one.left_join_foreign(name, other, |_, value| reference(value)).map(pair).store(name)
+        }
+    }
+}
+
+fn rows(kind: Kind, one: &Rows, other: &Rows) -> Rows {
+    let row = |key: &String| {
+        let (left, right) = (one.get(key).cloned(), other.get(key).cloned());
+        let foreign = left.as_deref().and_then(reference).and_then(|key| other.get(&key).cloned());
+        match kind {
+            Kind::Filter | Kind::FilterMap => left.filter(|value| is_kept(value)),
+            Kind::Store => left,
+            Kind::Regroup => {
+                let count = one.values().filter(|value| value.starts_with(key)).count();
+                (count > 0).then(|| counted(count as i64))
+            }
+            Kind::Inner => left.zip(right).map(pair),
+            Kind::Left => Some(pair((left?, right))),
+            Kind::Outer => (left.is_some() || right.is_some()).then(|| pair((left, right))),
+            Kind::Foreign => left.zip(foreign).map(pair),
+            Kind::ForeignLeft => Some(pair((left?, foreign))),
+        }
+    };
+    let keys = ["x", "y", "z", "w", "-", "_"].map(str::to_owned).into_iter();
+    keys.filter_map(|key| Some((key.clone(), row(&key)?))).collect()
+}
+
+fn model(operators: &[Operator], inputs: &[Rows; 2]) -> Rows {
+    let mut tables = inputs.to_vec();
+    for &(kind, one, other) in operators {
+        tables.push(rows(kind, &tables[one], &tables[other]));
+    }
+    tables.pop().unwrap()
+}
+
+/// The result is also counted by its values, which shows wrong old values. Joins are stored only if the builder demands it.
+fn topology(operators: &[Operator], builder: fn() -> Builder) -> Topology {
+    let build = |stores_joins: bool| {
+        let app = builder();
+        let mut tables = vec![app.table("a", &A), app.table("b", &B)];
+        for (index, &(kind, one, other)) in operators.iter().enumerate() {
+            let next = table(kind, &format!("t{index}"), tables[one].clone(), tables[other].clone());
+            let is_stored = stores_joins && matches!(kind, Kind::Inner | Kind::Left | Kind::Outer);
+            tables.push(if is_stored { next.store(format!("t{index}")) } else { next });
+        }
+        let result = tables.pop().unwrap();
+        result.clone().to(&Topic::new("rows"));
+        let counts = result.group_by(|_, value| (value, ())).count("count");
+        counts.filter(|count| *count != 0).map(|count| count.to_string()).to(&Topic::new("counts"));
+        app.build()
+    };
+    build(false).or_else(|_| build(true)).unwrap()
+}
+
+/// The inputs have different numbers of partitions if the topology allows that.
+fn driver(topology: &Topology, rng: &mut SeededRng) -> TestDriver {
+    let [a, b] = [(); 2].map(|()| 1 + rng.below(4) as u16);
+    let with = |b| TestDriver::new(topology.clone()).partitions(a).partitions_of("b", b);
+    let driver = with(if with(b).run().is_ok() { b } else { a }).seed(rng.below(1 << 32));
+    let driver = driver.commit_every([1, 2, 3, 7, 100][rng.below(5) as usize]);
+    if rng.below(3) == 0 { driver.without_cache() } else { driver }
 }
 
 fn step(driver: &mut TestDriver, rng: &mut SeededRng, tables: &mut [Rows; 2]) {
@@ -127,23 +163,24 @@ fn apply(driver: &mut TestDriver, topic: &'static str, rows: &mut Rows) {
 
 #[test]
 fn final_rows_equal_the_model_randomized() {
-    let topologies = CASES.map(|(_, operators, _)| topology(operators));
-    for seed in seeds(0..450) {
-        let (index, mut rng) = ((seed % CASES.len() as u64) as usize, SeededRng::new(seed));
-        let (name, _, model) = CASES[index];
-        let driver =
-            TestDriver::new(topologies[index].clone()).seed(seed).partitions(1 + rng.below(4) as u16);
-        let driver = driver.commit_every([1, 2, 3, 7, 100][rng.below(5) as usize]);
-        let mut driver = if rng.below(3) == 0 { driver.without_cache() } else { driver };
+    for seed in seeds(0..400) {
+        let mut rng = SeededRng::new(seed);
+        let operators = operators(&mut rng);
+        let builder: fn() -> Builder = if rng.below(3) == 0 { unstable_builder } else { Builder::new };
+        let driver = driver(&topology(&operators, builder), &mut rng);
+        // Without transactions, a crash lets an aggregation count a change twice.
+        let is_exact = rng.below(3) > 0 || operators.iter().any(|(kind, ..)| *kind == Kind::Regroup);
+        let mut driver = if is_exact { driver } else { driver.at_least_once() };
         let (mut tables, mut found, mut counts) = ([Rows::new(), Rows::new()], Rows::new(), Rows::new());
         for _ in 0..4 {
             (0..8).for_each(|_| step(&mut driver, &mut rng, &mut tables));
             driver.commit().unwrap();
             apply(&mut driver, "rows", &mut found);
             apply(&mut driver, "counts", &mut counts);
-            assert_eq!(found, model(&tables[0], &tables[1]), "{name} of {tables:?}");
+            assert_eq!(found, model(&operators, &tables), "{operators:?} of {tables:?}; exact: {is_exact}");
             let count = |value| found.values().filter(|other| *other == value).count().to_string();
-            assert_eq!(counts, found.values().map(|value| (value.clone(), count(value))).collect(), "{name}");
+            let expected: Rows = found.values().map(|value| (value.clone(), count(value))).collect();
+            assert!(!is_exact || counts == expected, "{operators:?}: {counts:?} of {found:?}");
         }
     }
 }

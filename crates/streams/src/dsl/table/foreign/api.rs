@@ -27,14 +27,17 @@ pub struct ForeignJoin<K, V> {
     keys: Codec<K>,
 }
 
-/// `key` returns the key of a row in the other table, or an `Option` of it. It must always return the same for the same row. The
-/// result has the keys of this table, and follows the changes of both. They may have different numbers of partitions.
-///
-/// The join has the store `<name>-subscription-store`, and the topics `<application.id>-<name>-subscription-registration-topic`
-/// and `-subscription-response-topic`. In Java's format of the latter, a value of the other table without bytes, such as an empty
-/// string, counts as missing.
 impl<K: Data, V: Data> Table<K, V> {
-    /// The rows whose foreign key is in the other table, with its value.
+    /// The rows whose foreign key is in the other table, with its value. The result has the keys of this table, and follows the
+    /// changes of both. They may have different numbers of partitions.
+    ///
+    /// `key` returns the key of a row in the other table, or an `Option` of it, and must always return the same for the same
+    /// row. The join has the store `<name>-subscription-store`, and the topics
+    /// `<application.id>-<name>-subscription-registration-topic` and `-subscription-response-topic`.
+    ///
+    /// As in Java, **a value of the other table that has no bytes counts as missing**: an empty string, empty bytes or `()`.
+    /// [`map`](Table::map) such values first. A window that expires while its row passes through the topics is not joined, so
+    /// give its store a [`retention`](Store::retention), or [`store`](Table::store) the table.
     ///
     /// ```
     /// use klamm_streams::{Builder, Topic};
@@ -62,7 +65,8 @@ impl<K: Data, V: Data> Table<K, V> {
         ForeignJoin { changes: changes.map(|row| row.and_then(|(left, right)| Some((left, right?)))), keys }
     }
 
-    /// All rows, with the value of their foreign key if the other table has one.
+    /// As [`Table::join_foreign`], but keeps the rows without a match. A value of the other table that has no bytes, such as an
+    /// empty string, is `None` too.
     pub fn left_join_foreign<L: Data, W: Data, S: Into<Option<L>>>(
         self,
         name: &str,
@@ -84,6 +88,9 @@ impl<K: Data, V: Data> Table<K, V> {
             graph.is_same(&other.flow.graph),
             "the inputs of the join {name} are from different builders"
         );
+        if name.is_empty() {
+            graph.problem("a foreign-key join has an empty name".to_owned());
+        }
         (self.require_old)();
         let topic = add_topic(graph, &format!("{name}-subscription-registration-topic"), &[self.flow.node]);
         let writing =
@@ -94,13 +101,13 @@ impl<K: Data, V: Data> Table<K, V> {
         graph.draft().placements.add_reply(right.topic, &sources);
         let responses = Reading::new(keys.clone(), right.writing.values.clone()).add(graph, right.topic);
 
-        let table = self.lookup;
-        let left = Arc::new(Left { is_left_join, select, table, keys: keys.clone(), values, topic, writing });
+        let flow: Flow<K, Option<(V, Option<W>)>> = responses.successor("join-foreign");
+        let (node, table, output) = (flow.node, self.lookup, flow.output.clone());
+        let left =
+            Arc::new(Left { node, is_left_join, select, table, keys: keys.clone(), values, topic, writing });
         let resolving = left.clone();
         self.flow.feed(move |context, record| left.changed(context, record));
-        let flow = responses.then("join-foreign", move |context, record, output| {
-            resolving.responded(context, record, output)
-        });
+        responses.feed(move |context, record| resolving.responded(context, record, &output));
         graph.draft().use_stores(flow.node, &self.stores);
         graph.draft().copartitioned.push((self.flow.node, responses.node));
         let flow = Flow { delay_ms: self.flow.delay_ms.max(other.flow.delay_ms), ..flow };

@@ -9,14 +9,16 @@
 
 use std::sync::Arc;
 
+use bytes::Bytes;
 use klamm_streams_task::context::Dropped;
 use klamm_streams_task::outbox::Destination;
-use klamm_streams_task::plan::TopicId;
+use klamm_streams_task::plan::{NodeId, TopicId};
 use klamm_streams_task::{Context, DataFault, Fault, Stage};
 
 use super::formats::Instruction::{Delete, DeleteAndRespond, Respond, RespondIfFound};
 use super::formats::{Instruction, PseudoTopics, Response, Subscription};
 use super::hash::{Hash, hash};
+use super::sent::{Sent, Standing};
 use crate::data::Record;
 use crate::data::codec::{Codec, Field};
 use crate::dsl::sink::Writing;
@@ -30,6 +32,8 @@ pub type Select<K, V, L> = Box<dyn Fn(&K, &V) -> Option<L> + Send + Sync>;
 type Instructions<L> = Vec<(Option<L>, Instruction)>;
 
 pub struct Left<K, V, L> {
+    /// The node that receives the responses.
+    pub node: NodeId,
     pub is_left_join: bool,
     pub select: Select<K, V, L>,
     pub table: Arc<dyn Lookup<K, V>>,
@@ -49,9 +53,12 @@ impl<K: Clone, V: Clone, L: Clone + 'static> Left<K, V, L> {
         if !self.is_left_join && new.is_some() && new_key.is_none() {
             context.drop_record(Dropped::Null);
         }
+        let Some(primary_key) = self.primary_key(context, &record.key)? else { return Ok(()) };
         let planned = self.instructions(context, new_key, old_key);
-        match planned.and_then(|instructions| Ok((instructions, self.hash(context, new.as_ref())?))) {
-            Ok((instructions, hash)) => self.send(context, &record, hash, instructions),
+        let planned = planned.and_then(|instructions| Ok((instructions, self.hash(context, new.as_ref())?)));
+        self.sent(context).note_change(&primary_key, planned.as_ref().ok().and_then(|(_, hash)| *hash));
+        match planned {
+            Ok((instructions, hash)) => self.send(context, &record.with_key(primary_key), hash, instructions),
             Err(fault) => context.bad_record(Stage::Production, fault),
         }
     }
@@ -69,17 +76,35 @@ impl<K: Clone, V: Clone, L: Clone + 'static> Left<K, V, L> {
             Ok(hash) => hash,
             Err(fault) => return context.bad_record(Stage::Processing, fault),
         };
-        if hash == response.hash {
-            return output.forward(context, record.join(current.map(|value| (value, response.value))));
+        let Some(primary_key) = self.primary_key(context, &record.key)? else { return Ok(()) };
+        match self.sent(context).judge(&primary_key, response.hash, hash) {
+            Standing::Current => {
+                return output.forward(context, record.join(current.map(|value| (value, response.value))));
+            }
+            // This response was to delete a result. Java drops it, and keeps the result if the newer subscription is
+            // `RespondIfFound` and finds nothing. The newer response may have overtaken this one, so only a third can decide.
+            Standing::Outdated if !self.is_left_join && response.value.is_none() => {}
+            Standing::Outdated | Standing::Superseded => return Ok(()),
+            Standing::Unknown => {}
         }
-        if self.is_left_join || response.value.is_some() {
-            return Ok(());
-        }
-        // This response was to delete a result. Java drops it, and keeps the result if the newer subscription is
-        // `RespondIfFound` and finds nothing. The newer response may have overtaken this one, so only a third can decide.
-        match self.foreign_key(&record.key, current.as_ref()) {
-            Some(key) => self.send(context, &record, hash, vec![(Some(key), Respond)]),
-            None => output.forward(context, record.join(None)),
+        let Some(key) = self.foreign_key(&record.key, current.as_ref()) else {
+            let unmatched = current.filter(|_| self.is_left_join).map(|value| (value, None));
+            return output.forward(context, record.join(unmatched));
+        };
+        self.sent(context).note_repetition(&primary_key, hash);
+        self.send(context, &record.with_key(primary_key), hash, vec![(Some(key), Respond)])
+    }
+
+    fn sent<'a>(&self, context: &'a mut Context) -> &'a mut Sent {
+        let state = context.state(self.node).get_or_insert_with(|| Box::new(Sent::default()));
+        state.downcast_mut().expect("a node's state keeps its type")
+    }
+
+    /// `None`: the record is skipped.
+    fn primary_key(&self, context: &mut Context, key: &K) -> Result<Option<Bytes>, Fault> {
+        match encoded(&self.keys, Field::key(&PseudoTopics(self.topic).primary_key(context)), key) {
+            Ok(bytes) => Ok(Some(bytes.into())),
+            Err(fault) => context.bad_record(Stage::Production, fault).map(|()| None),
         }
     }
 
@@ -114,18 +139,13 @@ impl<K: Clone, V: Clone, L: Clone + 'static> Left<K, V, L> {
     fn send(
         &self,
         context: &mut Context,
-        row: &Record<K, ()>,
+        row: &Record<Bytes, ()>,
         hash: Option<Hash>,
         instructions: Instructions<L>,
     ) -> Result<(), Fault> {
-        let topic = PseudoTopics(self.topic).primary_key(context);
-        let primary_key = match encoded(&self.keys, Field::key(&topic), &row.key) {
-            Ok(bytes) => bytes::Bytes::from(bytes),
-            Err(fault) => return context.bad_record(Stage::Production, fault),
-        };
         let partition = Some(context.partition());
         instructions.into_iter().try_for_each(|(key, instruction)| {
-            let value = Subscription { hash, instruction, primary_key: primary_key.clone(), partition };
+            let value = Subscription { hash, instruction, primary_key: row.key.clone(), partition };
             let record = Record { key, value, timestamp_ms: row.timestamp_ms, headers: row.headers.clone() };
             self.writing.send(context, (Destination::Planned(self.topic), None), record)
         })

@@ -9,5 +9,6 @@ mod formats;
 mod hash;
 mod left;
 mod right;
+mod sent;
 
 pub use api::ForeignJoin;
