@@ -5,9 +5,28 @@ use std::fmt;
 use klamm_streams_task::{BadRecord, BoxError, Fault};
 
 /// The result of the calls of this crate.
+///
+/// ```
+/// # use klamm_streams::*;
+/// fn topology() -> Result<Topology> {
+///     let app = Builder::new();
+///     app.stream(&Topic::<String, ()>::new("clicks")).count("counts");
+///     app.build()
+/// }
+/// ```
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
 /// The cause of an [`Error`], as far as a program can react to it.
+///
+/// ```
+/// # use klamm_streams::*;
+/// fn exit_code(error: &Error) -> u8 {
+///     match error.kind() {
+///         ErrorKind::Topology | ErrorKind::Config => 2,
+///         _ => 1,
+///     }
+/// }
+/// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum ErrorKind {
@@ -26,6 +45,12 @@ pub enum ErrorKind {
 }
 
 /// Why a topology was not built, or an application has stopped. `Debug` prints the message too, for `main`.
+///
+/// ```
+/// # use klamm_streams::*;
+/// let error: Error = Builder::new().build().unwrap_err();
+/// assert_eq!(error.to_string(), "invalid topology: it reads no topic");
+/// ```
 pub struct Error(Box<Details>);
 
 struct Details {
@@ -54,11 +79,28 @@ impl Error {
     }
 
     /// What has failed.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// assert_eq!(Builder::new().build().unwrap_err().kind(), ErrorKind::Topology);
+    /// ```
     pub fn kind(&self) -> ErrorKind {
         self.0.kind
     }
 
     /// The input record at which the application has stopped, for [`ErrorKind::Record`].
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const CLICKS: Topic<String, ()> = Topic::new("clicks");
+    /// # const COUNTS: Topic<String, i64> = Topic::new("counts");
+    /// # let app = Builder::new();
+    /// # app.stream(&CLICKS).count("counts").to(&COUNTS);
+    /// # let mut driver = TestDriver::new(app.build()?);
+    /// let error = driver.send_bytes("clicks", Record::new(None, None, 0)).unwrap_err();
+    /// assert_eq!(error.bad_record().and_then(BadRecord::position), Some(("clicks", 0, 0)));
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn bad_record(&self) -> Option<&BadRecord> {
         match &self.0.cause {
             Cause::Record(record) => Some(record),

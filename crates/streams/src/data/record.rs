@@ -24,16 +24,32 @@ pub struct Record<K, V> {
 
 impl<K, V> Record<K, V> {
     /// A record without headers.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// let record = Record::new("truck-7", 83, 1000);
+    /// assert_eq!((record.key, record.value, record.timestamp_ms), ("truck-7", 83, 1000));
+    /// ```
     pub fn new(key: K, value: V, timestamp_ms: i64) -> Record<K, V> {
         Record { key, value, timestamp_ms, headers: Headers::default() }
     }
 
     /// The same record with another key.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// assert_eq!(Record::new("truck-7", 83, 1000).with_key(7), Record::new(7, 83, 1000));
+    /// ```
     pub fn with_key<L>(self, key: L) -> Record<L, V> {
         Record { key, value: self.value, timestamp_ms: self.timestamp_ms, headers: self.headers }
     }
 
     /// The same record with another value.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// assert_eq!(Record::new(7, 83, 1000).with_value("fast"), Record::new(7, "fast", 1000));
+    /// ```
     pub fn with_value<W>(self, value: W) -> Record<K, W> {
         self.split().0.join(value)
     }

@@ -30,11 +30,21 @@ pub struct Store<K, V> {
 
 impl<K, V> Store<K, V> {
     /// A store on disk, with a changelog.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// const COUNTS: Store<String, i64> = Store::new("counts");
+    /// ```
     pub const fn new(name: &'static str) -> Store<K, V> {
         Store::with_name(Cow::Borrowed(name))
     }
 
     /// As [`Store::new`], for a name that is known only at run time.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// let stores: [Store<String, i64>; 2] = ["eu", "us"].map(|region| Store::named(format!("counts-{region}")));
+    /// ```
     pub fn named(name: impl Into<String>) -> Store<K, V> {
         Store::with_name(Cow::Owned(name.into()))
     }
@@ -44,11 +54,21 @@ impl<K, V> Store<K, V> {
     }
 
     /// The name.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// assert_eq!(Store::<String, i64>::new("counts").name(), "counts");
+    /// ```
     pub fn name(&self) -> &str {
         &self.name
     }
 
     /// Keeps the state in memory. It is restored from the whole changelog at each start.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// const RATES: Store<String, f64> = Store::new("rates").in_memory();
+    /// ```
     pub const fn in_memory(mut self) -> Store<K, V> {
         self.in_memory = true;
         self
@@ -56,6 +76,12 @@ impl<K, V> Store<K, V> {
 
     /// Keeps windows or sessions for queries after they have closed. The time counts from the start of a window, or the end of
     /// a session, and must be at least its size or gap plus its grace.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # use std::time::Duration;
+    /// const PER_MINUTE: Store<Windowed<String>, i64> = Store::new("per-minute").retention(Duration::from_hours(1));
+    /// ```
     pub const fn retention(mut self, retention: Duration) -> Store<K, V> {
         self.retention = Some(retention);
         self
@@ -63,6 +89,15 @@ impl<K, V> Store<K, V> {
 
     /// For [`Builder::table`](crate::Builder::table): writes no changelog, and restores the table from its input topic, which
     /// should be compacted. Java does this with `topology.optimization=all`.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const PRICES: Topic<String, i64> = Topic::new("prices");
+    /// # let app = Builder::new();
+    /// app.table(Store::new("prices").restored_from_source(), &PRICES);
+    /// # app.build()?;
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub const fn restored_from_source(mut self) -> Store<K, V> {
         self.without_changelog = true;
         self

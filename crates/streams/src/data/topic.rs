@@ -28,16 +28,31 @@ pub struct Topic<K, V> {
 
 impl<K: Data, V: Data> Topic<K, V> {
     /// A topic with the formats of its types.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// const PRICES: Topic<String, i64> = Topic::new("prices");
+    /// ```
     pub const fn new(name: &'static str) -> Topic<K, V> {
         Topic { name: Cow::Borrowed(name), keys: None, values: None, time: None }
     }
 
     /// As [`Topic::new`], for a name that is known only at run time.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// let topics: [Topic<String, i64>; 2] = ["eu", "us"].map(|region| Topic::named(format!("prices-{region}")));
+    /// ```
     pub fn named(name: impl Into<String>) -> Topic<K, V> {
         Topic { name: Cow::Owned(name.into()), keys: None, values: None, time: None }
     }
 
     /// The name in the cluster.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// assert_eq!(Topic::<String, i64>::new("prices").name(), "prices");
+    /// ```
     pub fn name(&self) -> &str {
         &self.name
     }
@@ -56,6 +71,11 @@ impl<K: Data, V: Data> Topic<K, V> {
     /// Uses these serializers for the keys of this topic and of a table that reads it. Aggregations and repartition topics keep the
     /// format of the type. Other bytes have other partitions, so for keys that are joined, use
     /// [`Builder::format`](crate::Builder::format).
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// let ids_as_text: Topic<i64, String> = Topic::new("names").keys(Json, Json);
+    /// ```
     pub fn keys(self, serializer: impl Serializer<K>, deserializer: impl Deserializer<K>) -> Topic<K, V> {
         Topic { keys: Some(Arc::new(Serializers(serializer, deserializer))), ..self }
     }

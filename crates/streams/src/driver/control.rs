@@ -13,17 +13,58 @@ use crate::error::{Error, ErrorKind, Result};
 /// Processing, time and crashes.
 impl TestDriver {
     /// Lets sent records wait in their topics until [`TestDriver::run`], as if the application had a lag.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const CLICKS: Topic<String, ()> = Topic::new("clicks");
+    /// # const COUNTS: Topic<String, i64> = Topic::new("counts");
+    /// # let app = Builder::new();
+    /// # app.stream(&CLICKS).count("counts").to(&COUNTS);
+    /// # let mut driver = TestDriver::new(app.build()?);
+    /// driver.hold();
+    /// driver.send(&CLICKS, "home", ())?;
+    /// assert!(driver.take(&COUNTS)?.is_empty());
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn hold(&mut self) {
         self.is_held = true;
     }
 
     /// Processes all records that wait, and ends a [`hold`](TestDriver::hold).
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const CLICKS: Topic<String, ()> = Topic::new("clicks");
+    /// # const COUNTS: Topic<String, i64> = Topic::new("counts");
+    /// # let app = Builder::new();
+    /// # app.stream(&CLICKS).count("counts").to(&COUNTS);
+    /// # let mut driver = TestDriver::new(app.build()?);
+    /// driver.hold();
+    /// driver.send(&CLICKS, "home", ())?;
+    /// driver.run()?;
+    /// assert_eq!(driver.take(&COUNTS)?, [("home".to_owned(), 1)]);
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn run(&mut self) -> Result<()> {
         // With the default, the results of timers are committed too.
         self.work(self.setup.commit_every == 1)
     }
 
     /// As [`TestDriver::run`], and commits until no work is left, also behind repartition topics.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const CLICKS: Topic<String, ()> = Topic::new("clicks");
+    /// # const COUNTS: Topic<String, i64> = Topic::new("counts");
+    /// # let app = Builder::new();
+    /// # app.stream(&CLICKS).count("counts").to(&COUNTS);
+    /// let mut driver = TestDriver::new(app.build()?).commit_every(100);
+    /// driver.send(&CLICKS, "home", ())?;
+    /// assert!(driver.take(&COUNTS)?.is_empty());
+    /// driver.commit()?;
+    /// assert_eq!(driver.take(&COUNTS)?, [("home".to_owned(), 1)]);
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn commit(&mut self) -> Result<()> {
         self.work(true)
     }
@@ -62,6 +103,20 @@ impl TestDriver {
 
     /// Moves the clock forward in one step, and runs each timer that is due by it once. With
     /// [`close_when_idle`](crate::Topology::close_when_idle), stream time follows.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const CLICKS: Topic<String, ()> = Topic::new("clicks");
+    /// # const COUNTS: Topic<String, i64> = Topic::new("counts");
+    /// # let app = Builder::new();
+    /// # use std::time::Duration;
+    /// # app.stream(&CLICKS).count("counts").to(&COUNTS);
+    /// # let mut driver = TestDriver::new(app.build()?);
+    /// driver.advance_clock(Duration::from_secs(5))?;
+    /// driver.send(&CLICKS, "home", ())?;
+    /// assert_eq!(driver.take_records(&COUNTS)?[0].timestamp_ms, 5000);
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn advance_clock(&mut self, by: Duration) -> Result<()> {
         let since_ms = self.instance()?.now_ms;
         let now_ms = since_ms.saturating_add(millis(by));
@@ -86,6 +141,20 @@ impl TestDriver {
     /// Lets this much time pass after the latest record, in all tasks, and commits: windows close, and timers of stream time run.
     ///
     /// In a cluster, that takes a later record **in each partition**, or [`close_when_idle`](crate::Topology::close_when_idle).
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const CLICKS: Topic<String, ()> = Topic::new("clicks");
+    /// # const COUNTS: Topic<Windowed<String>, i64> = Topic::new("counts");
+    /// # let app = Builder::new();
+    /// # use std::time::Duration;
+    /// app.stream(&CLICKS).window(Windows::tumbling(Duration::from_mins(1))).final_results().count("counts").to(&COUNTS);
+    /// # let mut driver = TestDriver::new(app.build()?);
+    /// driver.send(&CLICKS, "home", ())?;
+    /// driver.advance_stream_time(Duration::from_mins(2))?;
+    /// assert_eq!(driver.take(&COUNTS)?.len(), 1);
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn advance_stream_time(&mut self, by: Duration) -> Result<()> {
         let latest = self.commit_for_latest_time()?;
         self.advance_to(latest.unwrap_or(0).saturating_add(millis(by)))
@@ -119,6 +188,20 @@ impl TestDriver {
 
     /// Ends the instance without a commit, and deletes its local state. Another instance restores the stores from their
     /// changelogs, and continues at the committed offsets. This also restarts an application that has stopped with an error.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const CLICKS: Topic<String, ()> = Topic::new("clicks");
+    /// # const COUNTS: Topic<String, i64> = Topic::new("counts");
+    /// # let app = Builder::new();
+    /// # app.stream(&CLICKS).count("counts").to(&COUNTS);
+    /// # let mut driver = TestDriver::new(app.build()?);
+    /// driver.send(&CLICKS, "home", ())?;
+    /// driver.crash_and_restore()?;
+    /// driver.send(&CLICKS, "home", ())?;
+    /// assert_eq!(driver.take(&COUNTS)?.pop(), Some(("home".to_owned(), 2)));
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn crash_and_restore(&mut self) -> Result<()> {
         (self.failure, self.uncommitted, self.quiet) = (None, 0, None);
         self.attempt(Instance::lose_local_state)?;
@@ -127,6 +210,19 @@ impl TestDriver {
     }
 
     /// Ends the instance in its next commit, and starts it again with its local state.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const CLICKS: Topic<String, ()> = Topic::new("clicks");
+    /// # const COUNTS: Topic<String, i64> = Topic::new("counts");
+    /// # let app = Builder::new();
+    /// # app.stream(&CLICKS).count("counts").to(&COUNTS);
+    /// # let mut driver = TestDriver::new(app.build()?);
+    /// driver.crash_in_commit(CommitStep::Sent)?;
+    /// driver.send(&CLICKS, "home", ())?;
+    /// assert_eq!(driver.take(&COUNTS)?, [("home".to_owned(), 1)]);
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn crash_in_commit(&mut self, step: CommitStep) -> Result<()> {
         self.instance()?.crash_in_commit = Some(step);
         Ok(())

@@ -78,6 +78,15 @@ pub(super) struct Setup {
 
 impl TestDriver {
     /// The application starts with the first record or other action. Its id is `test`, and the clock is at 0.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const CLICKS: Topic<String, ()> = Topic::new("clicks");
+    /// # let app = Builder::new();
+    /// app.stream(&CLICKS).count("counts");
+    /// let driver = TestDriver::new(app.build()?);
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn new(topology: Topology) -> TestDriver {
         let setup = Setup {
             options: Options { handler: topology.handler.clone(), ..Options::default() },

@@ -14,6 +14,18 @@ use crate::error::{Error, ErrorKind, Result};
 /// Input. A record goes to the partition of its key, and those without a key to all partitions in turn.
 impl TestDriver {
     /// Sends a record with the time of the driver's clock.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const CLICKS: Topic<String, ()> = Topic::new("clicks");
+    /// # const COUNTS: Topic<String, i64> = Topic::new("counts");
+    /// # let app = Builder::new();
+    /// # app.stream(&CLICKS).count("counts").to(&COUNTS);
+    /// # let mut driver = TestDriver::new(app.build()?);
+    /// driver.send(&CLICKS, "home", ())?;
+    /// assert_eq!(driver.take(&COUNTS)?, [("home".to_owned(), 1)]);
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn send<K: Data, V: Data>(
         &mut self,
         topic: &Topic<K, V>,
@@ -25,6 +37,18 @@ impl TestDriver {
     }
 
     /// Sends a record with a timestamp in ms.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const CLICKS: Topic<String, ()> = Topic::new("clicks");
+    /// # const COUNTS: Topic<String, i64> = Topic::new("counts");
+    /// # let app = Builder::new();
+    /// # app.stream(&CLICKS).count("counts").to(&COUNTS);
+    /// # let mut driver = TestDriver::new(app.build()?);
+    /// driver.send_at(&CLICKS, "home", (), 60_000)?;
+    /// assert_eq!(driver.take_records(&COUNTS)?[0].timestamp_ms, 60_000);
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn send_at<K: Data, V: Data>(
         &mut self,
         topic: &Topic<K, V>,
@@ -36,6 +60,19 @@ impl TestDriver {
     }
 
     /// Sends a record with headers. The value `None` is null, which deletes the key in a table.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const PRICES: Topic<String, i64> = Topic::new("prices");
+    /// # const COPY: Topic<String, i64> = Topic::new("copy");
+    /// # let app = Builder::new();
+    /// app.table("prices", &PRICES).to(&COPY);
+    /// # let mut driver = TestDriver::new(app.build()?);
+    /// driver.send(&PRICES, "tea", 300)?;
+    /// driver.send_record(&PRICES, Record::new("tea".to_owned(), None, 0))?;
+    /// assert_eq!(driver.take_records(&COPY)?[1].value, None);
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn send_record<K: Data, V: Data>(
         &mut self,
         topic: &Topic<K, V>,
@@ -65,6 +102,21 @@ impl TestDriver {
     }
 
     /// As [`TestDriver::send_bytes`], like a producer that places keys by another rule.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const CLICKS: Topic<String, ()> = Topic::new("clicks");
+    /// # const COUNTS: Topic<String, i64> = Topic::new("counts");
+    /// # let app = Builder::new();
+    /// # app.stream(&CLICKS).count("counts").to(&COUNTS);
+    /// let mut driver = TestDriver::new(app.build()?).partitions(2);
+    /// for partition in [0, 1] {
+    ///     driver.send_bytes_to("clicks", partition, Record::new(Some("home".into()), None, 0))?;
+    /// }
+    /// // Each task counts the key on its own.
+    /// assert_eq!(driver.take(&COUNTS)?, [("home".to_owned(), 1), ("home".to_owned(), 1)]);
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn send_bytes_to(
         &mut self,
         topic: &str,

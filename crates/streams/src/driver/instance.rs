@@ -15,6 +15,21 @@ use crate::query::{Partition, Partitions};
 use crate::runtime::RecordCounts;
 
 /// A point in a commit at which [`TestDriver::crash_in_commit`](crate::TestDriver::crash_in_commit) ends the instance.
+///
+/// ```
+/// # use klamm_streams::*;
+/// # const CLICKS: Topic<String, ()> = Topic::new("clicks");
+/// # const COUNTS: Topic<String, i64> = Topic::new("counts");
+/// # let app = Builder::new();
+/// # app.stream(&CLICKS).count("counts").to(&COUNTS);
+/// # let mut driver = TestDriver::new(app.build()?);
+/// for step in [CommitStep::Sent, CommitStep::Committed] {
+///     driver.crash_in_commit(step)?;
+///     driver.send(&CLICKS, "home", ())?;
+/// }
+/// assert_eq!(driver.take(&COUNTS)?, [("home".to_owned(), 1), ("home".to_owned(), 2)]);
+/// # Ok::<(), BoxError>(())
+/// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum CommitStep {

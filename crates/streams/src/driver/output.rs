@@ -19,6 +19,19 @@ use crate::runtime::RecordCounts;
 impl TestDriver {
     /// Keys and values that were committed to a topic since the last call, in their order. Null values are left out, unless
     /// their type is an `Option` or `()`.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const CLICKS: Topic<String, ()> = Topic::new("clicks");
+    /// # const COUNTS: Topic<String, i64> = Topic::new("counts");
+    /// # let app = Builder::new();
+    /// # app.stream(&CLICKS).count("counts").to(&COUNTS);
+    /// # let mut driver = TestDriver::new(app.build()?);
+    /// driver.send(&CLICKS, "home", ())?;
+    /// assert_eq!(driver.take(&COUNTS)?, [("home".to_owned(), 1)]);
+    /// assert!(driver.take(&COUNTS)?.is_empty());
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn take<K: Data, V: Data>(&mut self, topic: &Topic<K, V>) -> Result<Vec<(K, V)>> {
         let (_, values) = self.codecs(topic)?;
         let null = values.decode(Field::value(topic.name()), None, &Headers::default()).ok();
@@ -27,6 +40,18 @@ impl TestDriver {
     }
 
     /// As [`TestDriver::take`], with timestamps, headers and null values. If a record cannot be decoded, none is taken.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const CLICKS: Topic<String, ()> = Topic::new("clicks");
+    /// # const COUNTS: Topic<String, i64> = Topic::new("counts");
+    /// # let app = Builder::new();
+    /// # app.stream(&CLICKS).count("counts").to(&COUNTS);
+    /// # let mut driver = TestDriver::new(app.build()?);
+    /// driver.send_at(&CLICKS, "home", (), 500)?;
+    /// assert_eq!(driver.take_records(&COUNTS)?, [Record::new("home".to_owned(), Some(1), 500)]);
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn take_records<K: Data, V: Data>(
         &mut self,
         topic: &Topic<K, V>,
@@ -46,6 +71,19 @@ impl TestDriver {
     }
 
     /// As [`TestDriver::take_records`], without decoding.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const CLICKS: Topic<String, ()> = Topic::new("clicks");
+    /// # const COUNTS: Topic<String, i64> = Topic::new("counts");
+    /// # let app = Builder::new();
+    /// # app.stream(&CLICKS).count("counts").to(&COUNTS);
+    /// # let mut driver = TestDriver::new(app.build()?);
+    /// driver.send(&CLICKS, "home", ())?;
+    /// let logged = driver.take_bytes("test-counts-changelog")?;
+    /// assert_eq!(logged[0].value.as_deref(), Some(&1_i64.to_be_bytes()[..]));
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn take_bytes(&mut self, topic: &str) -> Result<Vec<Record<Option<Bytes>, Option<Bytes>>>> {
         self.take_with(topic, &|record| {
             let InputRecord { key, value, timestamp_ms, headers, .. } = record.clone();
@@ -73,12 +111,36 @@ impl TestDriver {
     }
 
     /// The names of the topics to which the application has written, with the internal ones.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const CLICKS: Topic<String, ()> = Topic::new("clicks");
+    /// # const COUNTS: Topic<String, i64> = Topic::new("counts");
+    /// # let app = Builder::new();
+    /// # app.stream(&CLICKS).count("counts").to(&COUNTS);
+    /// # let mut driver = TestDriver::new(app.build()?);
+    /// driver.send(&CLICKS, "home", ())?;
+    /// assert_eq!(driver.written_topics(), ["counts", "test-counts-changelog"]);
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn written_topics(&self) -> Vec<String> {
         let topics = self.instance.iter().flat_map(|instance| instance.log.topics.iter());
         topics.filter(|(_, topic)| topic.is_written).map(|(name, _)| name.to_string()).collect()
     }
 
     /// Queries the committed state of a store. The reader follows later commits, also after a crash.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const CLICKS: Topic<String, ()> = Topic::new("clicks");
+    /// # let app = Builder::new();
+    /// const COUNTS: Store<String, i64> = Store::new("counts");
+    /// app.stream(&CLICKS).count(&COUNTS);
+    /// # let mut driver = TestDriver::new(app.build()?);
+    /// driver.send(&CLICKS, "home", ())?;
+    /// assert_eq!(driver.read(&COUNTS)?.get(&"home".to_owned())?.value, Some(1));
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn read<K: Data, V: Data>(&mut self, store: &Store<K, V>) -> Result<Reader<K, V>> {
         let formats = self.topology.formats.clone();
         let instance = self.instance()?;
@@ -86,6 +148,18 @@ impl TestDriver {
     }
 
     /// The numbers of processed, dropped and skipped records. One that is processed again after a crash counts again.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const CLICKS: Topic<String, ()> = Topic::new("clicks");
+    /// # const COUNTS: Topic<String, i64> = Topic::new("counts");
+    /// # let app = Builder::new();
+    /// # app.stream(&CLICKS).count("counts").to(&COUNTS);
+    /// # let mut driver = TestDriver::new(app.build()?);
+    /// driver.send(&CLICKS, "home", ())?;
+    /// assert_eq!((driver.counts().processed, driver.counts().skipped), (1, 0));
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn counts(&self) -> RecordCounts {
         self.instance.as_ref().map(Instance::counts).unwrap_or_default()
     }

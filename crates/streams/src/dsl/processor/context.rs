@@ -40,6 +40,22 @@ impl Call<'_> {
 }
 
 /// Forwards records with the keys `K` and the values `V`, and gives access to stores and timers.
+///
+/// ```
+/// # use klamm_streams::*;
+/// struct Doubling;
+///
+/// impl Processor<String, i64> for Doubling {
+///     type Key = String;
+///     type Value = i64;
+///
+///     fn process(&mut self, context: &mut Context<String, i64>, record: Record<String, i64>) -> Result<(), BoxError> {
+///         let doubled = 2 * record.value;
+///         context.forward(record.with_value(doubled));
+///         Ok(())
+///     }
+/// }
+/// ```
 pub struct Context<'a, K, V> {
     pub(super) call: Call<'a>,
     pub(super) output: &'a Output<K, V>,
@@ -48,6 +64,14 @@ pub struct Context<'a, K, V> {
 impl<'a, K: Clone, V: Clone> Context<'a, K, V> {
     /// Passes a record to the next operators, which process it before this call returns. With a negative time it is not passed
     /// on, and the current input record is a bad record.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// fn process(context: &mut Context<String, i64>, mut record: Record<String, i64>) {
+    ///     record.headers.push("checked", b"yes");
+    ///     context.forward(record);
+    /// }
+    /// ```
     pub fn forward(&mut self, record: Record<K, V>) {
         // A fault stays in the call, and ends the task when the processor returns.
         drop(self.call.attempt(|task| match record.timestamp_ms {
@@ -63,6 +87,16 @@ impl<'a, K: Clone, V: Clone> Context<'a, K, V> {
     ///
     /// # Panics
     /// The store was not named there, or with other types.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// const SUMS: Store<String, i64> = Store::new("sums");
+    ///
+    /// fn process(context: &mut Context<String, i64>, record: Record<String, i64>) -> Result<()> {
+    ///     context.store(&SUMS).put(&record.key, record.value)?;
+    ///     Ok(())
+    /// }
+    /// ```
     pub fn store<L: 'static, W: Clone + 'static>(
         &mut self,
         store: &Store<L, W>,
@@ -89,37 +123,117 @@ impl<'a, K: Clone, V: Clone> Context<'a, K, V> {
     ///
     /// # Panics
     /// The interval is less than 1 ms.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # use std::time::Duration;
+    /// struct Heartbeat;
+    ///
+    /// impl Processor<String, i64> for Heartbeat {
+    ///     type Key = ();
+    ///     type Value = i64;
+    ///
+    ///     fn start(&mut self, context: &mut Context<(), i64>) -> Result<(), BoxError> {
+    ///         context.schedule(Clock::Wall, Duration::from_secs(10));
+    ///         Ok(())
+    ///     }
+    ///
+    ///     fn punctuate(&mut self, context: &mut Context<(), i64>, _: Timer, time_ms: i64) -> Result<(), BoxError> {
+    ///         context.forward(Record::new((), time_ms, time_ms));
+    ///         Ok(())
+    ///     }
+    ///
+    ///     fn process(&mut self, _: &mut Context<(), i64>, _: Record<String, i64>) -> Result<(), BoxError> {
+    ///         Ok(())
+    ///     }
+    /// }
+    /// ```
     pub fn schedule(&mut self, clock: Clock, interval: Duration) -> Timer {
         self.call.task.schedule(self.call.node, clock, millis(interval))
     }
 
     /// Ends a timer.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # use std::time::Duration;
+    /// fn postpone(context: &mut Context<String, i64>, timeout: &mut Timer) {
+    ///     context.cancel(*timeout);
+    ///     *timeout = context.schedule(Clock::Wall, Duration::from_secs(30));
+    /// }
+    /// ```
     pub fn cancel(&mut self, timer: Timer) {
         self.call.task.cancel(timer);
     }
 
     /// The largest time of the task's records, once it has had one.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// fn drop_disordered(context: &mut Context<String, i64>, record: Record<String, i64>) {
+    ///     if context.stream_time_ms().is_none_or(|latest| record.timestamp_ms >= latest) {
+    ///         context.forward(record);
+    ///     }
+    /// }
+    /// ```
     pub fn stream_time_ms(&self) -> Option<i64> {
         Some(self.call.task.stream_time()).filter(|time| *time != NO_TIME)
     }
 
     /// The system's clock in ms since 1970, or that of the test driver.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// fn forward_delay(context: &mut Context<String, i64>, record: Record<String, i64>) {
+    ///     let delay_ms = context.now_ms() - record.timestamp_ms;
+    ///     context.forward(record.with_value(delay_ms));
+    /// }
+    /// ```
     pub fn now_ms(&self) -> i64 {
         self.call.task.now_ms()
     }
 
     /// The number of the partitions that the task reads.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// fn key_by_task(context: &mut Context<String, i64>, record: Record<String, i64>) {
+    ///     let task = format!("task-{}", context.partition());
+    ///     context.forward(record.with_key(task));
+    /// }
+    /// ```
     pub fn partition(&self) -> i32 {
         self.call.task.partition()
     }
 
     /// Topic, partition and offset of the input record that has caused this call, if there is one.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// fn log(context: &mut Context<String, i64>) {
+    ///     if let Some((topic, partition, offset)) = context.position() {
+    ///         println!("at offset {offset} of {topic}-{partition}");
+    ///     }
+    /// }
+    /// ```
     pub fn position(&self) -> Option<(&str, i32, i64)> {
         self.call.task.input().map(|(topic, partition, record)| (&**topic, partition, record.offset))
     }
 }
 
 /// A store in the task of a processor, with the changes that are not committed yet. Stores of tables can only be read.
+///
+/// ```
+/// # use klamm_streams::*;
+/// const SUMS: Store<String, i64> = Store::new("sums");
+///
+/// fn add(context: &mut Context<String, i64>, record: Record<String, i64>) -> Result<()> {
+///     let mut sums = context.store(&SUMS);
+///     let sum = sums.get(&record.key)?.unwrap_or(0) + record.value;
+///     sums.put(&record.key, sum)?;
+///     Ok(())
+/// }
+/// ```
 pub struct StoreAccess<'a, 'b, K, V> {
     call: &'a mut Call<'b>,
     application: Arc<Application>,
@@ -128,6 +242,16 @@ pub struct StoreAccess<'a, 'b, K, V> {
 
 impl<K: 'static, V: Clone + 'static> StoreAccess<'_, '_, K, V> {
     /// The value of a key.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const SUMS: Store<String, i64> = Store::new("sums");
+    /// fn look_up(context: &mut Context<String, i64>, record: Record<String, i64>) -> Result<()> {
+    ///     let sum = context.store(&SUMS).get(&record.key)?;
+    ///     context.forward(record.with_value(sum.unwrap_or(0)));
+    ///     Ok(())
+    /// }
+    /// ```
     pub fn get(&mut self, key: &K) -> Result<Option<V>> {
         let (key, is_global, store) = (self.encode(key)?, self.is_global(), &self.store);
         let found = self.call.attempt(|task| match is_global {
@@ -141,11 +265,29 @@ impl<K: 'static, V: Clone + 'static> StoreAccess<'_, '_, K, V> {
     ///
     /// # Panics
     /// The store is that of a table.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const SUMS: Store<String, i64> = Store::new("sums");
+    /// fn reset(context: &mut Context<String, i64>, record: Record<String, i64>) -> Result<()> {
+    ///     context.store(&SUMS).put(&record.key, 0)?;
+    ///     Ok(())
+    /// }
+    /// ```
     pub fn put(&mut self, key: &K, value: V) -> Result<()> {
         self.change(key, Some(value))
     }
 
     /// Removes a key. It panics as [`StoreAccess::put`] does.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const SUMS: Store<String, i64> = Store::new("sums");
+    /// fn forget(context: &mut Context<String, i64>, record: Record<String, i64>) -> Result<()> {
+    ///     context.store(&SUMS).delete(&record.key)?;
+    ///     Ok(())
+    /// }
+    /// ```
     pub fn delete(&mut self, key: &K) -> Result<()> {
         self.change(key, None)
     }
@@ -155,6 +297,18 @@ impl<K: 'static, V: Clone + 'static> StoreAccess<'_, '_, K, V> {
     ///
     /// # Panics
     /// The store is that of a global table.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const SUMS: Store<String, i64> = Store::new("sums");
+    /// fn drain(context: &mut Context<String, i64>) -> Result<()> {
+    ///     for (key, sum) in context.store(&SUMS).range(.., 1000)? {
+    ///         context.store(&SUMS).delete(&key)?;
+    ///         context.forward(Record::new(key, sum, context.now_ms()));
+    ///     }
+    ///     Ok(())
+    /// }
+    /// ```
     pub fn range(&mut self, keys: impl RangeBounds<K>, limit: usize) -> Result<Vec<(K, V)>> {
         assert!(!self.is_global(), "a processor can read a global table only by key");
         let (start, end) = (self.bound(keys.start_bound())?, self.bound(keys.end_bound())?);

@@ -75,6 +75,14 @@ pub trait Processor<K, V>: 'static {
 }
 
 /// A [`Store`] with any types, for the list of [`Stream::process`].
+///
+/// ```
+/// # use klamm_streams::*;
+/// const SUMS: Store<String, i64> = Store::new("sums");
+/// const NAMES: Store<i32, String> = Store::new("names");
+///
+/// let stores: &[&dyn AnyStore] = &[&SUMS, &NAMES];
+/// ```
 pub trait AnyStore {
     #[doc(hidden)]
     fn connect(&self, graph: &Graph, node: NodeId);
@@ -105,6 +113,24 @@ impl<K: Clone + 'static, V: Clone + 'static> Stream<K, V> {
     ///
     /// The processor may change keys, so operators with state repartition its output, unless
     /// [`assume_partitioned`](Stream::assume_partitioned) is called.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const PAYMENTS: Topic<(), String> = Topic::new("payments");
+    /// # const FIRST: Topic<String, String> = Topic::new("first");
+    /// # let app = Builder::new();
+    /// # struct Distinct;
+    /// # impl Processor<String, String> for Distinct {
+    /// #     type Key = String;
+    /// #     type Value = String;
+    /// #     fn process(&mut self, _: &mut Context<String, String>, _: Record<String, String>) -> Result<(), BoxError> { Ok(()) }
+    /// # }
+    /// const SEEN: Store<String, bool> = Store::new("seen");
+    ///
+    /// app.stream(&PAYMENTS).key_by(|id| id.clone()).repartition("by-id").process(&[&SEEN], || Distinct).to(&FIRST);
+    /// # app.build()?;
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn process<P: Processor<K, V>>(
         self,
         stores: &[&dyn AnyStore],

@@ -40,6 +40,16 @@ impl<K: Clone + 'static, V: Clone + 'static> Table<K, V> {
     }
 
     /// As [`Table::filter`], with the key.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const STOCK: Topic<String, i64> = Topic::new("stock");
+    /// # const TEAS: Topic<String, i64> = Topic::new("teas");
+    /// # let app = Builder::new();
+    /// app.table("stock", &STOCK).filter_with_key(|article, _| article.starts_with("tea-")).to(&TEAS);
+    /// # app.build()?;
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn filter_with_key(self, keep: impl Fn(&K, &V) -> bool + Send + Sync + 'static) -> Table<K, V> {
         (self.require_old)();
         let derived = Derived::of(&self, Box::new(move |key, value| keep(key, &value).then_some(value)));
@@ -48,11 +58,31 @@ impl<K: Clone + 'static, V: Clone + 'static> Table<K, V> {
     }
 
     /// Replaces each value. For later operators `None` is a value until it is stored or written; [`Table::filter_map`] deletes.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const CENTS: Topic<String, i64> = Topic::new("cents");
+    /// # const EUROS: Topic<String, f64> = Topic::new("euros");
+    /// # let app = Builder::new();
+    /// app.table("cents", &CENTS).map(|cents| cents as f64 / 100.0).to(&EUROS);
+    /// # app.build()?;
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn map<W: Clone + 'static>(self, map: impl Fn(V) -> W + Send + Sync + 'static) -> Table<K, W> {
         self.map_with_key(move |_, value| map(value))
     }
 
     /// As [`Table::map`], with the key.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const STOCK: Topic<String, i64> = Topic::new("stock");
+    /// # const LABELS: Topic<String, String> = Topic::new("labels");
+    /// # let app = Builder::new();
+    /// app.table("stock", &STOCK).map_with_key(|article, pieces| format!("{pieces} of {article}")).to(&LABELS);
+    /// # app.build()?;
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn map_with_key<W: Clone + 'static>(
         self,
         map: impl Fn(&K, V) -> W + Send + Sync + 'static,
@@ -62,6 +92,16 @@ impl<K: Clone + 'static, V: Clone + 'static> Table<K, V> {
 
     /// Replaces each value, and deletes the key for `None`, like a `mapValues` of Java that returns null. Unlike
     /// [`Table::filter`], it also forwards the deletion of a key that was not in the result.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const SETTINGS: Topic<String, String> = Topic::new("settings");
+    /// # const LIMITS: Topic<String, i64> = Topic::new("limits");
+    /// # let app = Builder::new();
+    /// app.table("settings", &SETTINGS).filter_map(|text| text.parse::<i64>().ok()).to(&LIMITS);
+    /// # app.build()?;
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn filter_map<W: Clone + 'static>(
         self,
         map: impl Fn(V) -> Option<W> + Send + Sync + 'static,

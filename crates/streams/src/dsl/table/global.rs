@@ -13,6 +13,21 @@ use crate::graph::{Flow, Graph, Key, Keyed, NewStore};
 /// stream can join it by any key, without a repartition topic.
 ///
 /// It is updated independently of the tasks, so a join finds its latest known value whatever the times of the records are.
+///
+/// ```
+/// # use klamm_streams::*;
+/// # const COUNTRIES: Topic<String, String> = Topic::new("countries");
+/// # const VISITS: Topic<(), String> = Topic::new("visits");
+/// # const NAMED: Topic<(), String> = Topic::new("named");
+/// # let app = Builder::new();
+/// let countries = app.global_table("countries", &COUNTRIES);
+/// app.stream(&VISITS).join_global(&countries, |_, code| code.clone()).map(|(_, name)| name).to(&NAMED);
+/// # let mut driver = TestDriver::new(app.build()?);
+/// driver.send(&COUNTRIES, "AT", "Austria")?;
+/// driver.send(&VISITS, (), "AT")?;
+/// assert_eq!(driver.take(&NAMED)?, [((), "Austria".to_owned())]);
+/// # Ok::<(), BoxError>(())
+/// ```
 #[derive(Clone)]
 pub struct GlobalTable<K, V> {
     graph: Graph,
@@ -54,6 +69,19 @@ impl<K: Clone + 'static, V: Clone + 'static> Stream<K, V> {
     }
 
     /// All records, with the table's value if it has one.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const COUNTRIES: Topic<String, String> = Topic::new("countries");
+    /// # const VISITS: Topic<(), String> = Topic::new("visits");
+    /// # const NAMED: Topic<(), String> = Topic::new("named");
+    /// # let app = Builder::new();
+    /// let countries = app.global_table("countries", &COUNTRIES);
+    /// let visits = app.stream(&VISITS).left_join_global(&countries, |_, code| code.clone());
+    /// visits.map(|(code, name)| name.unwrap_or(code)).to(&NAMED);
+    /// # app.build()?;
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn left_join_global<L: 'static, W: Clone + 'static, S: Into<Option<L>>>(
         self,
         table: &GlobalTable<L, W>,

@@ -22,6 +22,19 @@ use crate::graph::Flow;
 /// and then its new value is added to its new one. A group whose rows are all gone keeps its aggregate, such as the count 0.
 ///
 /// The changes pass through the topic `<application.id>-<store>-repartition`. A result has the largest time of its changes.
+///
+/// ```
+/// # use klamm_streams::*;
+/// # const CITY_OF_USER: Topic<String, String> = Topic::new("city-of-user");
+/// # const RESIDENTS: Topic<String, i64> = Topic::new("residents");
+/// # let app = Builder::new();
+/// app.table("cities", &CITY_OF_USER).group_by(|_, city| (city, ())).count("residents").to(&RESIDENTS);
+/// # let mut driver = TestDriver::new(app.build()?);
+/// driver.send(&CITY_OF_USER, "ada", "Graz")?;
+/// driver.send(&CITY_OF_USER, "ada", "Linz")?;
+/// assert_eq!(driver.take(&RESIDENTS)?[1..], [("Graz".to_owned(), 0), ("Linz".to_owned(), 1)]);
+/// # Ok::<(), BoxError>(())
+/// ```
 #[derive(Clone)]
 #[must_use = "groups have no effect until they are aggregated"]
 pub struct GroupedTable<K, V>(Rows<K, V>);
@@ -65,6 +78,21 @@ impl<K: Clone + 'static, V: Clone + 'static> Table<K, V> {
 impl<K: Data, V: Data> GroupedTable<K, V> {
     /// Sends the changes through the topic `<application.id>-<name>-repartition`, which the aggregations of all clones then
     /// share (Kafka: `Grouped.as`).
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const BALANCES: Topic<String, i64> = Topic::new("balances");
+    /// # const ACCOUNTS: Topic<String, i64> = Topic::new("accounts");
+    /// # const TOTALS: Topic<String, i64> = Topic::new("totals");
+    /// # let app = Builder::new();
+    /// let balances = app.table("balances", &BALANCES);
+    /// let countries = balances.group_by(|iban, cents| (iban.chars().take(2).collect::<String>(), cents));
+    /// let countries = countries.repartition("by-country");
+    /// countries.clone().count("accounts").to(&ACCOUNTS);
+    /// countries.reduce("totals", |total, cents| *total += cents, |total, cents| *total -= cents).to(&TOTALS);
+    /// # app.build()?;
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn repartition(self, name: &str) -> GroupedTable<K, V> {
         if let Rows::Partitioned(flow) = &self.0 {
             flow.graph.problem(format!("groups cannot be repartitioned a second time, as {name}"));
@@ -77,12 +105,34 @@ impl<K: Data, V: Data> GroupedTable<K, V> {
     }
 
     /// The number of rows in each group.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const CITY_OF_USER: Topic<String, String> = Topic::new("city-of-user");
+    /// # const RESIDENTS: Topic<String, i64> = Topic::new("residents");
+    /// # let app = Builder::new();
+    /// app.table("cities", &CITY_OF_USER).group_by(|_, city| (city, ())).count("residents").to(&RESIDENTS);
+    /// # app.build()?;
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn count(self, store: impl Into<Store<K, i64>>) -> Table<K, i64> {
         let add = |count: Option<Box<i64>>, _| Box::new(count.map_or(1, |count| *count + 1));
         self.fold("count", store.into(), add, |count, _| *count -= 1)
     }
 
     /// Combines the values of each group. The first value is taken as it is.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const BALANCES: Topic<String, i64> = Topic::new("balances");
+    /// # const TOTALS: Topic<String, i64> = Topic::new("totals");
+    /// # let app = Builder::new();
+    /// let balances = app.table("balances", &BALANCES);
+    /// let countries = balances.group_by(|iban, cents| (iban.chars().take(2).collect::<String>(), cents));
+    /// countries.reduce("totals", |total, cents| *total += cents, |total, cents| *total -= cents).to(&TOTALS);
+    /// # app.build()?;
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn reduce(
         self,
         store: impl Into<Store<K, V>>,
@@ -99,6 +149,20 @@ impl<K: Data, V: Data> GroupedTable<K, V> {
 
     /// Adds the values of each group to an aggregate, which begins as `initial` returns it. If the aggregate is an `Option`,
     /// `None` deletes the group.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const BALANCES: Topic<String, i64> = Topic::new("balances");
+    /// # const DEBTS: Topic<String, i64> = Topic::new("debts");
+    /// # let app = Builder::new();
+    /// let balances = app.table("balances", &BALANCES);
+    /// let countries = balances.group_by(|iban, cents| (iban.chars().take(2).collect::<String>(), cents));
+    /// let add = |debt: &mut i64, cents: i64| *debt -= cents.min(0);
+    /// let subtract = |debt: &mut i64, cents: i64| *debt += cents.min(0);
+    /// countries.aggregate("debts", || 0, add, subtract).to(&DEBTS);
+    /// # app.build()?;
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn aggregate<A: Data>(
         self,
         store: impl Into<Store<K, A>>,

@@ -46,6 +46,20 @@ pub trait Lookup<K, V>: Send + Sync {
 
 /// The latest value of each key. Its updates are forwarded once for each key and commit, or all of them with
 /// `statestore.cache.max.bytes=0`. `clone` forks it.
+///
+/// ```
+/// # use klamm_streams::*;
+/// # const STOCK: Topic<String, i64> = Topic::new("stock");
+/// # const LOW: Topic<String, i64> = Topic::new("low");
+/// # let app = Builder::new();
+/// app.table("stock", &STOCK).filter(|pieces| *pieces < 10).to(&LOW);
+/// # let mut driver = TestDriver::new(app.build()?);
+/// driver.send(&STOCK, "tea", 3)?;
+/// driver.send(&STOCK, "tea", 50)?;
+/// let values: Vec<_> = driver.take_records(&LOW)?.into_iter().map(|record| record.value).collect();
+/// assert_eq!(values, [Some(3), None]);
+/// # Ok::<(), BoxError>(())
+/// ```
 #[derive(Clone)]
 pub struct Table<K, V> {
     pub(crate) flow: Flow<K, Change<V>>,
@@ -58,6 +72,16 @@ pub struct Table<K, V> {
 
 impl<K: Clone + 'static, V: Clone + 'static> Table<K, V> {
     /// The updates as a stream; `None` is a deletion.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const STOCK: Topic<String, i64> = Topic::new("stock");
+    /// # const REMOVED: Topic<String, bool> = Topic::new("removed");
+    /// # let app = Builder::new();
+    /// app.table("stock", &STOCK).changes().filter(Option::is_none).map(|_| true).to(&REMOVED);
+    /// # app.build()?;
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn changes(self) -> Stream<K, Option<V>> {
         let flow = self.flow.then("changes", |context, record, output| {
             let (record, change) = record.split();
@@ -67,6 +91,15 @@ impl<K: Clone + 'static, V: Clone + 'static> Table<K, V> {
     }
 
     /// The new values as a stream, without deletions.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const CLICKS: Topic<String, ()> = Topic::new("clicks");
+    /// # let app = Builder::new();
+    /// app.stream(&CLICKS).count("counts").updates().for_each(|page, count| println!("{page}: {count}"));
+    /// # app.build()?;
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn updates(self) -> Stream<K, V> {
         let flow = self.flow.then("updates", |context, record, output| {
             let (record, change) = record.split();
@@ -78,6 +111,16 @@ impl<K: Clone + 'static, V: Clone + 'static> Table<K, V> {
 
 impl<K: Data, V: Data> Table<K, V> {
     /// Writes the updates to a topic. A deletion has a null value.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const CLICKS: Topic<String, ()> = Topic::new("clicks");
+    /// # const COUNTS: Topic<String, i64> = Topic::new("counts");
+    /// # let app = Builder::new();
+    /// app.stream(&CLICKS).count("counts").to(&COUNTS);
+    /// # app.build()?;
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn to(self, topic: &Topic<K, V>) {
         let (keys, values) = self.flow.graph.codecs_of(topic);
         let topic = self.flow.graph.draft().add_topic(topic.name(), TopicKind::External);

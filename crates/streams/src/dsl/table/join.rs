@@ -37,11 +37,35 @@ impl<K: Clone + 'static, V: Clone + 'static> Table<K, V> {
     }
 
     /// The keys of this table, with the value of the other if it has one.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const PRICES: Topic<String, i64> = Topic::new("prices");
+    /// # const DISCOUNTS: Topic<String, i64> = Topic::new("discounts");
+    /// # const OFFERS: Topic<String, i64> = Topic::new("offers");
+    /// # let app = Builder::new();
+    /// let (prices, discounts) = (app.table("prices", &PRICES), app.table("discounts", &DISCOUNTS));
+    /// prices.left_join(discounts).map(|(cents, off)| cents - off.unwrap_or(0)).to(&OFFERS);
+    /// # app.build()?;
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn left_join<W: Clone + 'static>(self, other: Table<K, W>) -> Table<K, (V, Option<W>)> {
         self.joined(other, "left-join", [true, false], |left, right| Some((left?, right)))
     }
 
     /// The keys that are in either table. At least one of the values is present.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const SHOP: Topic<String, i64> = Topic::new("shop");
+    /// # const DEPOT: Topic<String, i64> = Topic::new("depot");
+    /// # const STOCK: Topic<String, i64> = Topic::new("stock");
+    /// # let app = Builder::new();
+    /// let (shop, depot) = (app.table("shop", &SHOP), app.table("depot", &DEPOT));
+    /// shop.outer_join(depot).map(|(shop, depot)| shop.unwrap_or(0) + depot.unwrap_or(0)).to(&STOCK);
+    /// # app.build()?;
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn outer_join<W: Clone + 'static>(self, other: Table<K, W>) -> Table<K, (Option<V>, Option<W>)> {
         self.joined(other, "outer-join", [true, true], |left, right| {
             (left.is_some() || right.is_some()).then_some((left, right))

@@ -164,6 +164,18 @@ impl<K: Data, V: Data> Table<K, V> {
     ///
     /// Updates reach the store when this table forwards them, which with a cache is at the commit. Until then a stream that
     /// joins the stored table finds the earlier value; one that joins this table finds the latest.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const STOCK: Topic<String, i64> = Topic::new("stock");
+    /// # let app = Builder::new();
+    /// const LOW: Store<String, i64> = Store::new("low");
+    /// app.table("stock", &STOCK).filter(|pieces| *pieces < 10).store(&LOW);
+    /// # let mut driver = TestDriver::new(app.build()?);
+    /// driver.send(&STOCK, "tea", 3)?;
+    /// assert_eq!(driver.read(&LOW)?.get(&"tea".to_owned())?.value, Some(3));
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn store(self, store: impl Into<Store<K, V>>) -> Table<K, V> {
         let (store, (keys, values)) = (self.flow.graph.plain_store(&store.into()), self.codecs());
         StoredTable::of_records(&self.changes().flow, store, keys, values)
@@ -172,6 +184,16 @@ impl<K: Data, V: Data> Table<K, V> {
 
 impl<K: Data, V: Data> Stream<K, V> {
     /// A table with the latest value of each key.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const SPEEDS: Topic<String, i32> = Topic::new("speeds");
+    /// # const LAST_MOVING: Topic<String, i32> = Topic::new("last-moving");
+    /// # let app = Builder::new();
+    /// app.stream(&SPEEDS).filter(|speed| *speed > 0).to_table("last-moving").to(&LAST_MOVING);
+    /// # app.build()?;
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn to_table(self, store: impl Into<Store<K, V>>) -> Table<K, V> {
         let store = store.into();
         Stream { flow: self.partitioned(store.name()) }.map(Some).to_table_with_deletions(store)
@@ -180,6 +202,16 @@ impl<K: Data, V: Data> Stream<K, V> {
 
 impl<K: Data, V: Data> Stream<K, Option<V>> {
     /// As [`Stream::to_table`]; `None` deletes the key.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const SPEEDS: Topic<String, i32> = Topic::new("speeds");
+    /// # const MOVING: Topic<String, i32> = Topic::new("moving");
+    /// # let app = Builder::new();
+    /// app.stream(&SPEEDS).map(|speed| (speed > 0).then_some(speed)).to_table_with_deletions("moving").to(&MOVING);
+    /// # app.build()?;
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn to_table_with_deletions(self, store: impl Into<Store<K, V>>) -> Table<K, V> {
         let store = store.into();
         let input = self.partitioned(store.name());

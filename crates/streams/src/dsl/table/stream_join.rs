@@ -35,6 +35,18 @@ impl<K: Data, V: Clone + 'static> Stream<K, V> {
     }
 
     /// All records, with the value of their key if the table has one.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const SOLD: Topic<String, i64> = Topic::new("sold");
+    /// # const DISCOUNTS: Topic<String, i64> = Topic::new("discounts");
+    /// # const PAID: Topic<String, i64> = Topic::new("paid");
+    /// # let app = Builder::new();
+    /// let discounts = app.table("discounts", &DISCOUNTS);
+    /// app.stream(&SOLD).left_join_table(&discounts).map(|(cents, off)| cents - off.unwrap_or(0)).to(&PAID);
+    /// # app.build()?;
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn left_join_table<W: Clone + 'static>(self, table: &Table<K, W>) -> Stream<K, (V, Option<W>)> {
         self.looked_up(table, true, |value, found| Some((value, found)))
     }

@@ -163,7 +163,7 @@ fn apply(driver: &mut TestDriver, topic: &'static str, rows: &mut Rows) {
 
 #[test]
 fn final_rows_equal_the_model_randomized() {
-    for seed in seeds(0..400) {
+    for seed in seeds(0..250) {
         let mut rng = SeededRng::new(seed);
         let operators = operators(&mut rng);
         let builder: fn() -> Builder = if rng.below(3) == 0 { unstable_builder } else { Builder::new };

@@ -20,6 +20,22 @@ use crate::graph::{Flow, NewStore};
 
 /// The result of [`Table::join_foreign`]. Its rows are in no store yet, so it becomes a [`Table`] only with
 /// [`store`](ForeignJoin::store).
+///
+/// ```
+/// # use klamm_streams::*;
+/// # const CITY_OF_USER: Topic<String, String> = Topic::new("city-of-user");
+/// # const COUNTRY_OF_CITY: Topic<String, String> = Topic::new("country-of-city");
+/// # const COUNTRY_OF_USER: Topic<String, String> = Topic::new("country-of-user");
+/// # let app = Builder::new();
+/// let (users, cities) = (app.table("users", &CITY_OF_USER), app.table("cities", &COUNTRY_OF_CITY));
+/// let joined = users.join_foreign("user-city", cities, |_, city| city.clone());
+/// joined.map(|(_, country)| country).to(&COUNTRY_OF_USER);
+/// # let mut driver = TestDriver::new(app.build()?);
+/// driver.send(&CITY_OF_USER, "ada", "Graz")?;
+/// driver.send(&COUNTRY_OF_CITY, "Graz", "Austria")?;
+/// assert_eq!(driver.take(&COUNTRY_OF_USER)?, [("ada".to_owned(), "Austria".to_owned())]);
+/// # Ok::<(), BoxError>(())
+/// ```
 #[derive(Clone)]
 #[must_use = "a join has no effect until it is written or stored"]
 pub struct ForeignJoin<K, V> {
@@ -67,6 +83,21 @@ impl<K: Data, V: Data> Table<K, V> {
 
     /// As [`Table::join_foreign`], but keeps the rows without a match. A value of the other table that has no bytes, such as an
     /// empty string, is `None` too.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const CITY_OF_USER: Topic<String, String> = Topic::new("city-of-user");
+    /// # const COUNTRY_OF_CITY: Topic<String, String> = Topic::new("country-of-city");
+    /// # const COUNTRY_OF_USER: Topic<String, String> = Topic::new("country-of-user");
+    /// # let app = Builder::new();
+    /// let (users, cities) = (app.table("users", &CITY_OF_USER), app.table("cities", &COUNTRY_OF_CITY));
+    /// users
+    ///     .left_join_foreign("user-city", cities, |_, city| city.clone())
+    ///     .map(|(_, country)| country.unwrap_or("unknown".to_owned()))
+    ///     .to(&COUNTRY_OF_USER);
+    /// # app.build()?;
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn left_join_foreign<L: Data, W: Data, S: Into<Option<L>>>(
         self,
         name: &str,
@@ -156,11 +187,36 @@ impl<K: Data, V: Data> Table<K, V> {
 
 impl<K: Clone + 'static, V: Clone + 'static> ForeignJoin<K, V> {
     /// Replaces each value, usually by one that has a format.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const CITY_OF_USER: Topic<String, String> = Topic::new("city-of-user");
+    /// # const COUNTRY_OF_CITY: Topic<String, String> = Topic::new("country-of-city");
+    /// # const ADDRESSES: Topic<String, String> = Topic::new("addresses");
+    /// # let app = Builder::new();
+    /// # let (users, cities) = (app.table("users", &CITY_OF_USER), app.table("cities", &COUNTRY_OF_CITY));
+    /// let joined = users.join_foreign("user-city", cities, |_, city| city.clone());
+    /// joined.map(|(city, country)| format!("{city}, {country}")).to(&ADDRESSES);
+    /// # app.build()?;
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn map<W: Clone + 'static>(self, map: impl Fn(V) -> W + Send + Sync + 'static) -> ForeignJoin<K, W> {
         ForeignJoin { changes: self.changes.map(move |value| value.map(&map)), keys: self.keys }
     }
 
     /// The updates as a stream; `None` is a deletion, possibly of a key that was not in the result.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const CITY_OF_USER: Topic<String, String> = Topic::new("city-of-user");
+    /// # const COUNTRY_OF_CITY: Topic<String, String> = Topic::new("country-of-city");
+    /// # let app = Builder::new();
+    /// # let (users, cities) = (app.table("users", &CITY_OF_USER), app.table("cities", &COUNTRY_OF_CITY));
+    /// let joined = users.join_foreign("user-city", cities, |_, city| city.clone());
+    /// joined.changes().for_each(|user, row| println!("{user}: {row:?}"));
+    /// # app.build()?;
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn changes(self) -> Stream<K, Option<V>> {
         self.changes
     }
@@ -168,12 +224,39 @@ impl<K: Clone + 'static, V: Clone + 'static> ForeignJoin<K, V> {
 
 impl<K: Data, V: Data> ForeignJoin<K, V> {
     /// Keeps the rows in a store.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const CITY_OF_USER: Topic<String, String> = Topic::new("city-of-user");
+    /// # const COUNTRY_OF_CITY: Topic<String, String> = Topic::new("country-of-city");
+    /// # const RESIDENTS: Topic<String, i64> = Topic::new("residents");
+    /// # let app = Builder::new();
+    /// # let (users, cities) = (app.table("users", &CITY_OF_USER), app.table("cities", &COUNTRY_OF_CITY));
+    /// let joined = users.join_foreign("user-city", cities, |_, city| city.clone());
+    /// let countries = joined.map(|(_, country)| country).store("countries");
+    /// countries.group_by(|_, country| (country, ())).count("residents").to(&RESIDENTS);
+    /// # app.build()?;
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn store(self, store: impl Into<Store<K, V>>) -> Table<K, V> {
         let flow = self.changes.flow;
         StoredTable::of_records(&flow, flow.graph.plain_store(&store.into()), self.keys, flow.graph.codec())
     }
 
     /// Writes the updates to a topic. A deletion has a null value.
+    ///
+    /// ```
+    /// # use klamm_streams::*;
+    /// # const CITY_OF_USER: Topic<String, String> = Topic::new("city-of-user");
+    /// # const COUNTRY_OF_CITY: Topic<String, String> = Topic::new("country-of-city");
+    /// # const COUNTRY_OF_USER: Topic<String, String> = Topic::new("country-of-user");
+    /// # let app = Builder::new();
+    /// # let (users, cities) = (app.table("users", &CITY_OF_USER), app.table("cities", &COUNTRY_OF_CITY));
+    /// let joined = users.join_foreign("user-city", cities, |_, city| city.clone());
+    /// joined.map(|(_, country)| country).to(&COUNTRY_OF_USER);
+    /// # app.build()?;
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn to(self, topic: &Topic<K, V>) {
         let flow = self.changes.flow;
         let (keys, values) = flow.graph.codecs_of(topic);
