@@ -50,8 +50,8 @@ impl Unmatched {
             NewStore { layout: Arc::new(UnmatchedLayout), ..NewStore::key_value(store, window.in_memory) };
         let mut draft = graph.draft();
         let store = draft.add_store(node, store, Arc::new(lists));
-        // No store has a colon in its name, so none has this mark.
-        Unmatched { store, time: draft.add_mark(node, format!("klamm.{join}:t")), node, window }
+        // No store has a colon in its name. Windows have `:t`, and their store may have the name of the join.
+        Unmatched { store, time: draft.add_mark(node, format!("klamm.{join}:j")), node, window }
     }
 
     /// No record of the side has an earlier time. A new task begins at 0, so it finds all that Java or a crash has left.
