@@ -21,7 +21,7 @@ use super::serializers::Serializers;
 #[derive(Clone)]
 pub struct Topic<K, V> {
     name: Cow<'static, str>,
-    keys: Option<Codec<K>>,
+    pub(crate) keys: Option<Codec<K>>,
     values: Option<Codec<V>>,
     pub(crate) time: Option<fn(&K, &V) -> i64>,
 }

@@ -1,7 +1,5 @@
 //! Nodes that read a topic.
 
-use std::sync::Arc;
-
 use klamm_streams_task::context::Dropped;
 use klamm_streams_task::plan::{NodeKind, TopicId};
 use klamm_streams_task::task::{Operator, Prepared};
@@ -37,7 +35,7 @@ impl<K: Clone + 'static, V: Clone + 'static> Reading<K, V> {
         }
         draft.probes.push((topic, probe::keys(self.keys.clone(), self.drops_null_keys)));
         draft.probes.push((topic, probe::values(self.values.clone())));
-        draft.placements.add_input(topic, Arc::new(self.keys.clone()));
+        draft.placements.add_input(topic, &self.keys);
         let flow = Flow::new(graph, draft.add_node("source", NodeKind::Source(topic), &[]));
         draft.set_operator(flow.node, Box::new(Source { reading: self, output: flow.output.clone() }));
         flow

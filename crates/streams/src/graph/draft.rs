@@ -1,5 +1,6 @@
 //! The nodes, topics and stores that operators add. Mistakes are collected, and reported when the topology is built.
 
+use std::any::Any;
 use std::cell::{RefCell, RefMut};
 use std::rc::Rc;
 use std::sync::Arc;
@@ -92,6 +93,9 @@ impl Graph {
     }
 
     pub fn codecs_of<K: Data, V: Data>(&self, topic: &Topic<K, V>) -> (Codec<K>, Codec<V>) {
+        if let Some(keys) = &topic.keys {
+            self.draft().placements.add_own_format(keys);
+        }
         let keys = topic.key_codec(&self.draft().formats);
         let values = topic.value_codec(&self.draft().formats);
         (self.checked(keys), self.checked(values))
@@ -102,6 +106,16 @@ impl Graph {
             self.problem(problem);
             Arc::new(Missing)
         })
+    }
+
+    /// An operator drops all records with the key `()`. `what` names it.
+    pub fn require_keys<K: Data>(&self, what: &str) {
+        let keys = self.codec::<K>();
+        if (&() as &dyn Any).downcast_ref().is_some_and(|key| keys.is_null_key(key)) {
+            self.problem(format!(
+                "{what} would stay empty, because the key () is null; choose a key, which may be a constant"
+            ));
+        }
     }
 
     /// The options of a store without windows that does not read a topic directly. Others are refused.

@@ -38,11 +38,23 @@ pub struct Placements {
     inputs: Vec<(TopicId, Placing)>,
     /// The topics in which keys with windows are placed by all their bytes.
     whole: Vec<TopicId>,
+    /// The addresses of the formats that were given to `Topic::keys`.
+    own_formats: Vec<usize>,
+    /// The topics whose keys are placed by the bytes of such a format.
+    with_own_format: Vec<TopicId>,
 }
 
 impl Placements {
-    pub fn add_input(&mut self, topic: TopicId, keys: Arc<dyn Placer>) {
-        self.inputs.push((topic, (topic, keys)));
+    /// Notes a format that one topic has instead of that of its type.
+    pub fn add_own_format<K>(&mut self, keys: &Codec<K>) {
+        self.own_formats.push(Arc::as_ptr(keys).addr());
+    }
+
+    pub fn add_input<K: 'static>(&mut self, topic: TopicId, keys: &Codec<K>) {
+        self.inputs.push((topic, (topic, Arc::new(keys.clone()))));
+        if self.own_formats.contains(&Arc::as_ptr(keys).addr()) {
+            self.with_own_format.push(topic);
+        }
     }
 
     /// The format of the keys of a repartition topic.
@@ -60,9 +72,17 @@ impl Placements {
         self.inputs.iter().find(|(input, _)| input == topic).map(|(_, placing)| placing.clone())
     }
 
-    /// Whether the records of a node with these sources were placed by keys with their windows.
-    pub fn has_whole_keys(&self, sources: &[TopicId]) -> bool {
-        sources.iter().any(|topic| self.whole.contains(topic))
+    /// The format of the keys of a topic whose records must reach the rows of a table with this format and these sources.
+    pub fn keys_of_rows<K: 'static>(
+        &mut self,
+        topic: TopicId,
+        keys: Codec<K>,
+        sources: &[TopicId],
+    ) -> Codec<K> {
+        let is_whole = sources.iter().any(|source| self.whole.contains(source));
+        let keys = if is_whole { self.whole_keys(topic, keys) } else { keys };
+        self.add_input(topic, &keys);
+        keys
     }
 
     /// The records of `topic` return to the partitions in which their keys have reached a node with these sources.
@@ -70,23 +90,33 @@ impl Placements {
         if let Some(placing) = self.placing(sources) {
             self.inputs.insert(0, (topic, placing));
         }
-        if self.has_whole_keys(sources) {
-            self.whole.push(topic);
+        for topics in [&mut self.whole, &mut self.with_own_format] {
+            if sources.iter().any(|source| topics.contains(source)) {
+                topics.push(topic);
+            }
         }
     }
 
     /// Java runs a join whose sources are placed by different rules, and misses records.
     pub fn problem_of_join(&self, plan: &Plan, sources: &[TopicId]) -> Option<String> {
-        let find = |is_whole: bool| {
-            let topic = sources.iter().find(|topic| self.whole.contains(topic) == is_whole)?;
-            Some(&plan.topics[topic.0].name)
+        // A source that is among the topics, and one that is not.
+        let pair = |topics: &[TopicId]| {
+            let find = |is_among: bool| sources.iter().find(|source| topics.contains(source) == is_among);
+            Some([find(true)?, find(false)?].map(|topic| &plan.topics[topic.0].name))
         };
-        let (whole, inner) = (find(true)?, find(false)?);
-        Some(format!(
-            "a join would miss records, because topic {whole} places a key together with its window, and topic {inner} \
-             without it; repartition both inputs, or repartition by the inner key, add the window afterwards, and call \
-             assume_partitioned"
-        ))
+        let cause = if let Some([own, other]) = pair(&self.with_own_format) {
+            format!(
+                "the keys of topic {own} have the format of Topic::keys, and those of topic {other} that of their type; \
+                 use Builder::format instead, or repartition the first"
+            )
+        } else {
+            let [whole, inner] = pair(&self.whole)?;
+            format!(
+                "topic {whole} places a key together with its window, and topic {inner} without it; repartition both \
+                 inputs, or repartition by the inner key, add the window afterwards, and call assume_partitioned"
+            )
+        };
+        Some(format!("a join would miss records, because {cause}"))
     }
 }
 

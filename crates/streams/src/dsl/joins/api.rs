@@ -134,6 +134,7 @@ impl<K: Data, V: Data> Stream<K, V> {
         let right = other.partitioned(&format!("{name}-right"));
         let flow: Flow<K, T> = left.successor_with(&right, kind.label());
         let graph = &flow.graph;
+        graph.require_keys::<K>(&format!("the stores of the join {name}"));
         let values: [Arc<dyn ValueCodec>; 2] =
             [Arc::new(Erased(graph.codec::<W>())), Arc::new(Erased(graph.codec::<V>()))];
         let matcher = Matcher::add(graph, flow.node, (kind, name), window, values);

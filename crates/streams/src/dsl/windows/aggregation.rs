@@ -74,6 +74,7 @@ impl<K: Data, V: Data> Grouped<K, V> {
     ) -> Added<K, V, W, A> {
         let input = self.stream.partitioned(store.name());
         let (graph, mut flow) = (&input.graph, input.successor(label));
+        graph.require_keys::<K>(&format!("store {}", store.name()));
         if self.is_final {
             flow.delay_ms = flow.delay_ms.saturating_add(shape.open_ms);
         }

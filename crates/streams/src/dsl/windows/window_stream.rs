@@ -61,7 +61,11 @@ impl<K: Data, V: Data> Stream<K, V> {
 
 impl<K: Data, V: Data> WindowStream<K, V> {
     /// Forwards one result for each key and window when the window closes, and no updates before (Java:
-    /// `EmitStrategy.onWindowClose`). It has the headers of the record that closed it. Queries and joins still see open windows.
+    /// `EmitStrategy.onWindowClose`). It has the headers of the record that closed it.
+    ///
+    /// Queries, and joins that look into the table, still see open windows and none that have expired, as in Java.
+    /// [`Table::store`] gives a table of only the final results. The results of all windows that one record closes are in
+    /// memory at the same time.
     ///
     /// ```
     /// # use std::time::Duration;

@@ -97,6 +97,34 @@ fn a_key_is_found_if_its_topic_has_another_format_than_its_store() {
 }
 
 #[test]
+fn a_join_of_inputs_with_different_formats_of_keys_is_refused() {
+    let error = |join: fn(Stream<String, String>, Table<String, String>)| {
+        let app = Builder::new();
+        join(app.stream(&IN), app.table("t", &Topic::new("quoted").keys(Json, Json)));
+        app.build().err().map(|error| error.to_string())
+    };
+    let text = error(|input, table| drop(input.repartition("r").join_table(&table))).unwrap();
+    assert!(
+        text.contains("topic quoted have the format of Topic::keys, and those of topic r-repartition"),
+        "{text}"
+    );
+
+    // The topics of a foreign-key join follow its tables.
+    assert_eq!(
+        error(|input, table| drop(
+            input.to_table("u").join_foreign::<String, _, _>("f", table, |_, it| it.clone())
+        )),
+        None
+    );
+    assert_eq!(
+        error(|input, table| drop(
+            table.join_foreign::<String, _, _>("f", input.to_table("u"), |_, it| it.clone())
+        )),
+        None
+    );
+}
+
+#[test]
 fn a_foreign_key_join_finds_rows_behind_a_repartition_topic() {
     let mut driver = run(|input| {
         let updates = windows(input, "s").updates();

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_streams::{Builder, Record, Store, TestDriver, Topic, Windowed, Windows};
+use klamm_streams::{Builder, JoinWindow, Record, Sessions, Store, TestDriver, Topic, Windowed, Windows};
 
 use super::{IN, LATE, WINDOWS, concat, late, ms, send, topology, windows};
 
@@ -121,6 +121,31 @@ fn invalid_windows_and_stores_are_named() {
         let error = app.build().unwrap_err().to_string();
         assert!(error.contains(expected), "{error}");
     }
+}
+
+#[test]
+fn windows_and_joins_without_keys_are_refused() {
+    let app = Builder::new();
+    let input = app.stream(&Topic::<(), String>::new("in"));
+    input.clone().window(TENS).count("w");
+    input.clone().sessions(Sessions::gap(ms(5))).count("s");
+    drop(input.clone().left_join("j", input, JoinWindow::within(ms(5))));
+    let error = app.build().unwrap_err().to_string();
+    for name in ["store w", "store s", "the join j"] {
+        assert!(error.contains(&format!("{name} would stay empty, because the key () is null")), "{error}");
+    }
+}
+
+#[test]
+fn windows_with_the_name_of_an_earlier_join_keep_their_own_time_in_a_crash() {
+    let mut driver = TestDriver::new(topology(|input| {
+        let pairs = input.clone().left_join("s", input.filter(|_| false), JoinWindow::after(ms(100)));
+        pairs.map(|(left, _)| left).window(TENS).reduce("s", concat).to(&WINDOWS);
+    }));
+    send(&mut driver, "a=p@0 a=q@50");
+    driver.crash_and_restore().unwrap();
+    send(&mut driver, "a=r@200");
+    assert_eq!(windows(&mut driver), "a0=p@0 a50=q@50");
 }
 
 #[test]

@@ -148,8 +148,8 @@ impl<K: Data, V: Data> Table<K, V> {
     /// The format of keys in a topic whose records must reach the tasks that have these rows.
     fn placed_keys(&self, topic: TopicId) -> Codec<K> {
         let (keys, mut draft) = (self.codecs().0, self.flow.graph.draft());
-        let is_whole = draft.placements.has_whole_keys(&draft.sources_of(self.flow.node));
-        if is_whole { draft.placements.whole_keys(topic, keys) } else { keys }
+        let sources = draft.sources_of(self.flow.node);
+        draft.placements.keys_of_rows(topic, keys, &sources)
     }
 
     /// Adds the nodes in the tasks of the right table, which is this one.
