@@ -66,7 +66,12 @@ impl Connector for GatedConnector {
         Box::pin(async move {
             let stream: Box<dyn Transport> = match &self.inner {
                 Some(inner) => inner.connect(address).await?,
-                None => Box::new(connect_tcp(address, &self.options).await.map_err(cause_of)?),
+                None => {
+                    let socket = connect_tcp(address, &self.options).await.map_err(cause_of)?;
+                    // Otherwise the system sends the rest of a closed socket when the network returns, minutes later.
+                    socket.set_zero_linger()?;
+                    Box::new(socket)
+                }
             };
             Ok(Box::new(Gated { gate: self.gate.clone(), stream }) as Box<dyn Transport>)
         })

@@ -60,6 +60,10 @@ impl Interruption {
             Some(ErrorCode::TransactionalIdAuthorizationFailed) => Interruption::stop(format!(
                 "{cause}; the application needs Write for the transactional ids that begin with its application.id"
             )),
+            Some(ErrorCode::InvalidTimestamp) => Interruption::stop(format!(
+                "{cause}; with record.time.ahead.max.ms below the topic's message.timestamp.after.max.ms, input from the \
+                 future is a bad record"
+            )),
             // A broker refuses a record without a key in a compacted topic with this code, which counts as retriable.
             Some(ErrorCode::CorruptMessage) => Interruption::stop(cause),
             Some(code) if passes_with_new_tasks(code) => Interruption::Refused(cause),

@@ -271,6 +271,8 @@ impl Worker {
         let count = if last.elapsed() < CALM { count } else { 0 };
         (self.failures, self.rollbacks) = ((count + 1, Instant::now()), self.rollbacks + 1);
         self.drop_tasks().await;
+        // Revoked tasks must not wait for the next producer.
+        self.assigned.iter().for_each(|tasks| self.member.own(tasks.clone()));
         self.report();
         // The time is over, or the caller sees that the instance closes.
         let _ = tokio::time::timeout(pace::backoff(count), self.process.closing()).await;

@@ -71,7 +71,7 @@ fn a_static_member_keeps_its_task_across_a_restart_and_has_no_twin() {
     let [one, two] = ["one", "two"].map(|name| cluster.start(counting(), &config(name, name)));
     one.wait_for_tasks(TaskPhase::Running, 1);
     two.wait_for_tasks(TaskPhase::Running, 1);
-    let twin = cluster.start(counting(), &config("twin", "two"));
+    let twin = cluster.start(counting(), &config("twin", "two").set("task.timeout.ms", 0));
     assert_contains(twin.failure(), &["group.instance.id"]);
 
     let partition = two.statistics().tasks[0].partition;
