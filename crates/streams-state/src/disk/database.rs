@@ -1,44 +1,50 @@
-//! The open database: which storages it has, and writes within the memory limit.
+//! The open database: writes within the memory limit.
 
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
+use std::time::Duration;
 
-use fjall::{AbstractTree, OwnedWriteBatch, PersistMode};
-use klamm_base::SortedMap;
+use fjall::AbstractTree;
 use klamm_base::lock::Mutex;
 use klamm_streams_task::storage::{Batch, Checkpoint, KEY_BYTES_MAX};
 
+use super::catalog::Catalog;
 use super::compactor::Compactor;
-use super::engine::{Engine, Trouble, known_damage};
-use super::filter::Rules;
+use super::damage::{self, Trouble};
+use super::engine::{Engine, Sealed};
+use super::flusher;
 use super::format::{self, HEADER_KEY, Header, Record};
+use super::journal::{Change, Changes, Journal};
+use super::worker::Worker;
 use crate::directory::Directory;
 use crate::name::Name;
 
-/// The active memtable, the one that is being flushed, and the one before, which fjall frees late.
+/// The active memtable, the one that is being flushed, and one that a compaction keeps.
 const MEMTABLES: usize = 3;
 
-/// Bounds a restart, which reads a journal of 64 MB and one memtable, and rebuilds that memtable.
+/// Bounds a restart, which rebuilds two memtables from the journal.
 const MEMTABLE_BYTES_MAX: usize = 32 << 20;
 
 /// Bytes of the skip list and the allocator for each entry, which fjall does not count.
 const ENTRY_BYTES: usize = 64;
 
-/// Maximum number of flushed memtables that wait for a compaction. At 20, fjall's writers begin to spin.
-const RUNS_MAX: usize = 18;
+/// How long a full memtable waits for each flushed one that compactions are behind. Writers become slower step by step,
+/// because a stop until the end of a large compaction would let their transactions time out.
+const DELAY_PER_RUN: Duration = Duration::from_millis(20);
+
+/// Maximum number of flushed memtables that wait for a compaction. fjall stores it in one byte.
+const RUNS_MAX: usize = 200;
 
 pub struct Database {
-    compactor: Compactor,
+    _workers: [Worker; 2],
     pub engine: Arc<Engine>,
     memtable_bytes: usize,
-    /// Locked during each write, as is fjall's journal.
+    /// Locked during each write, also while it waits.
+    journal: Mutex<Journal>,
+    /// Changed only with the journal locked.
     catalog: Mutex<Catalog>,
-}
-
-struct Catalog {
-    header: Header,
-    records: SortedMap<Name, Arc<Record>>,
 }
 
 impl Database {
@@ -48,15 +54,20 @@ impl Database {
             directory.discard_stores(&format!("it cannot be read: {damage}"))?;
             loaded = load(directory, cache);
         }
-        let (engine, catalog) = loaded.map_err(|trouble| match trouble {
+        let (engine, journal, catalog) = loaded.map_err(|trouble| match trouble {
             Trouble::Damage(damage) => directory.error(&io::Error::other(damage)),
             Trouble::System(cause) => directory.error(&cause),
         })?;
-        // fjall has synced the journal that it recovered.
         engine.filters.publish(catalog.rules());
+        engine.compacted_bytes.store(catalog.header.compacted_bytes, Relaxed);
         let (engine, memtable_bytes) = (Arc::new(engine), (memtables / MEMTABLES).min(MEMTABLE_BYTES_MAX));
-        let compactor = Compactor::start(engine.clone(), memtable_bytes, catalog.header.compacted_bytes)?;
-        Ok(Database { compactor, engine, memtable_bytes, catalog: Mutex::new(catalog) })
+        let compactor = Compactor::new(memtable_bytes);
+        let _workers = [
+            Worker::start("klamm-flusher", &engine, Box::new(flusher::step))?,
+            Worker::start("klamm-compactor", &engine, Box::new(move |engine| compactor.step(engine)))?,
+        ];
+        let (journal, catalog) = (Mutex::new(journal), Mutex::new(catalog));
+        Ok(Database { _workers, engine, memtable_bytes, journal, catalog })
     }
 
     pub fn record(&self, name: &Name) -> Option<Arc<Record>> {
@@ -69,90 +80,110 @@ impl Database {
     }
 
     pub fn write(&self, name: &Name, batch: &Batch, checkpoint: &Checkpoint) -> io::Result<Arc<Record>> {
-        let (changes, record_key) = (last_changes(batch), format::record_key(name));
-        let longest = changes.iter().map(|(key, _)| key.len()).fold(record_key.len(), usize::max);
+        let (entries, record_key) = (last_changes(batch), format::record_key(name));
+        let longest = entries.iter().map(|(key, _)| key.len()).fold(record_key.len(), usize::max);
         if longest > KEY_BYTES_MAX {
             let message = format!("a key has {longest} bytes, but on disk the maximum is {KEY_BYTES_MAX}");
             return Err(io::Error::new(io::ErrorKind::InvalidInput, message));
         }
-        let mut catalog = self.catalog.lock();
-        self.make_room(&catalog)?;
-        let id = catalog.records.get(name).map_or(catalog.header.next_id, |record| record.id);
-        let after_id = id.checked_add(1).ok_or_else(|| self.engine.error(fjall::Error::Unrecoverable))?;
-        let next_id = catalog.header.next_id.max(after_id);
-        let header = Header { next_id, compacted_bytes: self.compactor.compacted_bytes() };
+        let mut journal = self.journal.lock();
+        self.make_room(&mut journal, batch.size() + entries.len() * ENTRY_BYTES)?;
+        let (known, mut header) = (self.record(name), self.catalog.lock().header);
+        let id = known.as_ref().map_or(header.next_id, |record| record.id);
         let record = Arc::new(Record { id, checkpoint: checkpoint.clone() });
 
-        let (mut items, keyspace) = (self.entries(id, &changes), &self.engine.keyspace);
-        items.insert(keyspace, record_key, record.encode());
-        if header != catalog.header {
-            items.insert(keyspace, HEADER_KEY, header.encode());
+        let encoded = record.encode();
+        let mut changes = Changes::with_capacity(batch.size() + record_key.len() + encoded.len() + 64);
+        if known.is_none() {
+            let exhausted = || self.engine.fail(Trouble::damage("all ids of storages are used"));
+            header.next_id = id.checked_add(1).ok_or_else(exhausted)?;
+            changes.add(&HEADER_KEY, (&[], Some(&header.encode())));
         }
-        items.commit().map_err(|error| self.engine.error(error))?;
+        changes.add(&record_key, (&[], Some(&encoded)));
+        entries.into_iter().for_each(|entry| changes.add(&id.to_be_bytes(), entry));
+        self.commit(&mut journal, changes)?;
+        let mut catalog = self.catalog.lock();
         catalog.header = header;
         catalog.records.insert(name.clone(), record.clone());
         Ok(record)
     }
 
-    fn entries(&self, id: u32, changes: &[Change<'_>]) -> OwnedWriteBatch {
-        let (mut items, keyspace) = (self.engine.fjall.batch(), &self.engine.keyspace);
-        let mut key = format::entry_key(id, &[]);
-        for &(suffix, value) in changes {
-            key.truncate(format::ID_BYTES);
-            key.extend_from_slice(suffix);
-            match value {
-                Some(value) => items.insert(keyspace, &key[..], value),
-                None => items.remove(keyspace, &key[..]),
-            }
-        }
-        items
-    }
-
     /// Removes a storage durably.
     pub fn remove(&self, name: &Name) -> io::Result<()> {
-        let mut catalog = self.catalog.lock();
-        if !catalog.records.contains_key(name) {
+        if self.record(name).is_none() {
             return Ok(());
         }
-        self.make_room(&catalog)?;
-        self.engine.keyspace.remove(format::record_key(name)).map_err(|error| self.engine.error(error))?;
-        catalog.records.remove(name);
-        self.publish(&catalog)?;
-        self.compactor.wake();
+        let (mut journal, mut changes) = (self.journal.lock(), Changes::with_capacity(0));
+        changes.add(&format::record_key(name), (&[], None));
+        self.commit(&mut journal, changes)?;
+        self.catalog.lock().records.remove(name);
+        // What a compaction removes is gone after a crash, so the removal must be durable first.
+        self.sync_with(&journal)?;
+        self.engine.filters.publish(self.catalog.lock().rules());
+        // Its entries in flushed memtables should not wait for many more.
+        self.engine.note_read();
+        self.engine.signal();
         Ok(())
     }
 
     pub fn sync(&self) -> io::Result<()> {
-        self.engine.fjall.persist(PersistMode::SyncData).map_err(|error| self.engine.error(error))
+        self.sync_with(&self.journal.lock())
     }
 
-    /// Seals a full memtable, once the one before is on disk.
-    fn make_room(&self, catalog: &Catalog) -> io::Result<()> {
-        let (keyspace, tree) = (&self.engine.keyspace, &self.engine.keyspace.tree);
-        self.engine.wait_until(&|| tree.l0_run_count() <= RUNS_MAX)?;
-        let memtable = tree.active_memtable();
-        if memtable.size() as usize + memtable.len() * ENTRY_BYTES < self.memtable_bytes {
-            return Ok(());
-        }
-        self.engine.wait_until(&|| keyspace.sealed_memtable_count() == 0)?;
-        self.publish(catalog)?;
-        keyspace.rotate_memtable().map_err(|error| self.engine.error(error))?;
-        self.compactor.wake();
+    fn sync_with(&self, journal: &Journal) -> io::Result<()> {
+        self.wait_for_flush()?;
+        journal.sync().map_err(|cause| self.engine.fail(cause))
+    }
+
+    fn wait_for_flush(&self) -> io::Result<()> {
+        self.engine.wait_until(Duration::MAX, &|| !self.engine.is_flushing())
+    }
+
+    fn commit(&self, journal: &mut Journal, mut changes: Changes) -> io::Result<()> {
+        self.engine.check()?;
+        journal.append(&mut changes).map_err(|cause| self.engine.fail(cause))?;
+        self.engine.tree.apply(changes.iter());
         Ok(())
     }
 
-    /// What a compaction removes is gone after a crash, so the checkpoints that allow it must be durable first. And since
-    /// this precedes each flush, no table is newer than the rules.
-    fn publish(&self, catalog: &Catalog) -> io::Result<()> {
-        self.sync()?;
-        self.engine.filters.publish(catalog.rules());
+    /// Seals the memtable if a write of this size does not fit. Two that are much too large are never in memory together.
+    fn make_room(&self, journal: &mut Journal, bytes: usize) -> io::Result<()> {
+        self.engine.check()?;
+        let memtable = self.engine.tree.lsm().active_memtable();
+        let used = memtable.size() as usize + memtable.len() * ENTRY_BYTES;
+        drop(memtable);
+        if used > 0 && used + bytes > self.memtable_bytes {
+            self.wait_for_flush()?;
+            self.wait_for_compactions()?;
+            self.seal(journal)?;
+        }
+        if used.max(bytes) > 2 * self.memtable_bytes { self.wait_for_flush() } else { Ok(()) }
+    }
+
+    fn wait_for_compactions(&self) -> io::Result<()> {
+        let (engine, lsm) = (&self.engine, self.engine.tree.lsm());
+        let surplus = || lsm.l0_run_count().saturating_sub(2 * usize::from(engine.runs_wanted()));
+        engine.wait_until(DELAY_PER_RUN * surplus() as u32, &|| surplus() == 0)?;
+        engine.wait_until(Duration::MAX, &|| lsm.l0_run_count() < RUNS_MAX)
+    }
+
+    fn seal(&self, journal: &mut Journal) -> io::Result<()> {
+        let engine = &self.engine;
+        let next_journal = journal.begin_next().map_err(|cause| engine.fail(cause))?;
+        let mut catalog = self.catalog.lock();
+        let compacted_bytes = engine.compacted_bytes.load(Relaxed);
+        catalog.header = Header { journal: next_journal, compacted_bytes, ..catalog.header };
+        let (header, rules) = (catalog.header.encode(), catalog.rules());
+        drop(catalog);
+        engine.tree.apply([(&HEADER_KEY[..], Some(&header[..]))].into_iter());
+        engine.filters.restrict(&rules);
+        engine.tree.lsm().rotate_memtable();
+        engine.start_flush(Sealed { rules, next_journal });
         Ok(())
     }
 }
 
-type Change<'a> = (&'a [u8], Option<&'a [u8]>);
-
-/// One change for each key, because all of a batch have one sequence number in fjall.
+/// One change for each key, in their order.
 fn last_changes(batch: &Batch) -> Vec<Change<'_>> {
     let mut changes: Vec<Change<'_>> = batch.iter().rev().collect();
     changes.sort_by_key(|&(key, _)| key);
@@ -160,41 +191,17 @@ fn last_changes(batch: &Batch) -> Vec<Change<'_>> {
     changes
 }
 
-fn load(directory: &Arc<Directory>, cache_bytes: usize) -> Result<(Engine, Catalog), Trouble> {
-    if let Some(damage) = known_damage(&directory.stores()) {
+fn load(directory: &Arc<Directory>, cache_bytes: usize) -> Result<(Engine, Journal, Catalog), Trouble> {
+    if let Some(damage) = damage::known(&directory.stores()) {
         return Err(Trouble::Damage(damage));
     }
     let load = || {
-        let engine = Engine::open(directory, cache_bytes).map_err(Trouble::of)?;
-        Catalog::read(&engine).map(|catalog| (engine, catalog))
+        let engine = Engine::open(directory, cache_bytes)?;
+        let (tree, flushed) = (&engine.tree, Catalog::read(&engine.tree)?);
+        let journal =
+            Journal::open(tree.stores(), flushed.header.journal, &mut |changes| tree.apply(changes))?;
+        Catalog::read(tree).map(|catalog| (engine, journal, catalog))
     };
     // fjall panics at some kinds of damage.
-    catch_unwind(AssertUnwindSafe(load)).unwrap_or_else(|_| Err(Trouble::Damage("fjall panicked".to_owned())))
-}
-
-impl Catalog {
-    fn read(engine: &Engine) -> Result<Catalog, Trouble> {
-        // Without a journal, fjall numbers new writes from 0, and the tables would hide them.
-        if engine.keyspace.tree.get_highest_persisted_seqno() >= Some(engine.fjall.seqno()) {
-            return Err(Trouble::Damage("its journal is missing".to_owned()));
-        }
-        let unknown = || Trouble::Damage("it has the format of another version".to_owned());
-        let mut catalog = Catalog { header: Header::NEW, records: SortedMap::default() };
-        for entry in engine.keyspace.prefix(HEADER_KEY) {
-            let (key, value) = entry.into_inner().map_err(Trouble::of)?;
-            if *key == HEADER_KEY {
-                catalog.header = Header::decode(&value).ok_or_else(unknown)?;
-                continue;
-            }
-            let record = Record::decode(&value).filter(|record| record.id < catalog.header.next_id);
-            let (name, record) = format::name_of(&key).zip(record).ok_or_else(unknown)?;
-            catalog.records.insert(name, Arc::new(record));
-        }
-        Ok(catalog)
-    }
-
-    fn rules(&self) -> Rules {
-        let live = self.records.values().map(|record| (record.id, record.checkpoint.expired_before));
-        Rules { next_id: self.header.next_id, live: live.collect() }
-    }
+    catch_unwind(AssertUnwindSafe(load)).unwrap_or_else(|_| Err(Trouble::damage("fjall panicked")))
 }

@@ -1,135 +1,135 @@
-//! fjall with its options, and what its errors mean.
+//! What writers, readers and the two background threads share, and how they wait for each other.
 
-use std::io::{self, ErrorKind};
-use std::path::Path;
-use std::sync::{Arc, OnceLock};
-use std::time::Duration;
-use std::{fs, thread};
+use std::io;
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, Condvar, OnceLock};
+use std::time::{Duration, Instant};
 
-use fjall::compaction::Leveled;
-use fjall::compaction::filter::Factory;
-use fjall::config::{CompressionPolicy, PartitioningPolicy, PinningPolicy};
-use fjall::{CompressionType, Error, Keyspace, KeyspaceCreateOptions, LsmError, PersistMode};
+use klamm_base::lock::Mutex;
 
-use super::filter::Filters;
+use super::damage::Trouble;
+use super::filter::{Filters, Rules};
+use super::tree::Tree;
 use crate::directory::Directory;
 
-/// A file in the database's folder. fjall checks a block only when it reads it, so a start would not find the damage.
-const DAMAGE_MARKER: &str = "damaged";
+/// Number of flushed memtables that a compaction merges. Each makes reads slower, and each merge rewrites the first level.
+const RUNS: u8 = 6;
 
-const OPEN_FILES_MAX: usize = 256;
+/// The same while the database is only written, as in a restore.
+const UNREAD_RUNS: u8 = 32;
+
+/// Number of memtables that must be filled without a read for [`UNREAD_RUNS`].
+const UNREAD_MEMTABLES: u64 = 3;
 
 pub struct Engine {
-    pub keyspace: Keyspace,
-    pub fjall: fjall::Database,
+    pub tree: Tree,
     pub filters: Arc<Filters>,
-    /// Why compactions have ended.
-    pub failure: OnceLock<io::Error>,
+    /// The memtable that is being flushed.
+    pub sealed: Mutex<Option<Sealed>>,
+    /// The size of the tables after the last full compaction.
+    pub compacted_bytes: AtomicU64,
+    /// Number of memtables that were sealed since the last read.
+    unread: AtomicU64,
+    /// Why no more writes are accepted.
+    failure: OnceLock<io::Error>,
+    signals: Mutex<u64>,
+    signalled: Condvar,
     /// Last, so that it stays locked until fjall has stopped.
     directory: Arc<Directory>,
 }
 
+#[derive(Clone)]
+pub struct Sealed {
+    /// What its checkpoints allow to remove, once they are durable.
+    pub rules: Arc<Rules>,
+    /// The file of the journal that follows it.
+    pub next_journal: u64,
+}
+
 impl Engine {
-    pub fn open(directory: &Arc<Directory>, cache_bytes: usize) -> fjall::Result<Engine> {
+    pub fn open(directory: &Arc<Directory>, cache_bytes: usize) -> Result<Engine, Trouble> {
         let filters = Arc::new(Filters::new());
-        let factory: Arc<dyn Factory> = filters.clone();
-        let fjall = fjall::Database::builder(directory.stores())
-            .cache_size(cache_bytes as u64)
-            .max_cached_files(Some(OPEN_FILES_MAX))
-            // With one, flushes would wait for a full compaction.
-            .worker_threads(2)
-            // Only we seal memtables. Each flush then frees all older journals.
-            .max_journaling_size(u64::MAX)
-            .with_compaction_filter_factories(Arc::new(move |_| Some(factory.clone())))
-            .open()?;
-        let keyspace = fjall.keyspace("stores", keyspace_options)?;
-        Ok(Engine { keyspace, fjall, filters, failure: OnceLock::new(), directory: directory.clone() })
+        Ok(Engine {
+            tree: Tree::open(directory.stores(), cache_bytes, filters.clone())?,
+            filters,
+            sealed: Mutex::default(),
+            compacted_bytes: AtomicU64::new(0),
+            unread: AtomicU64::new(0),
+            failure: OnceLock::new(),
+            signals: Mutex::new(0),
+            signalled: Condvar::new(),
+            directory: directory.clone(),
+        })
     }
 
-    /// Waits for the background threads. fjall's own waiting would not end if they have failed.
-    pub fn wait_until(&self, is_done: &dyn Fn() -> bool) -> io::Result<()> {
+    pub fn start_flush(&self, sealed: Sealed) {
+        self.unread.fetch_add(1, Relaxed);
+        *self.sealed.lock() = Some(sealed);
+        self.signal();
+    }
+
+    pub fn is_flushing(&self) -> bool {
+        self.sealed.lock().is_some()
+    }
+
+    pub fn note_read(&self) {
+        if self.unread.load(Relaxed) > 0 && self.unread.swap(0, Relaxed) >= UNREAD_MEMTABLES {
+            self.signal();
+        }
+    }
+
+    /// Number of flushed memtables at which a compaction is due.
+    pub fn runs_wanted(&self) -> u8 {
+        if self.unread.load(Relaxed) >= UNREAD_MEMTABLES { UNREAD_RUNS } else { RUNS }
+    }
+
+    /// Wakes all threads that wait.
+    pub fn signal(&self) {
+        *self.signals.lock() += 1;
+        self.signalled.notify_all();
+    }
+
+    /// Number of signals so far.
+    pub fn signals(&self) -> u64 {
+        *self.signals.lock()
+    }
+
+    /// Returns at once if there are more signals than `seen`.
+    pub fn sleep(&self, seen: u64, limit: Duration) {
+        drop(self.signalled.wait_timeout_while(self.signals.lock(), limit, |signals| *signals == seen));
+    }
+
+    /// Waits for the background threads, at most for `limit`.
+    pub fn wait_until(&self, limit: Duration, is_done: &dyn Fn() -> bool) -> io::Result<()> {
+        let start = Instant::now();
         loop {
-            if let Some(failure) = self.failure.get() {
-                return Err(io::Error::new(failure.kind(), failure.to_string()));
-            }
-            if is_done() {
+            let seen = self.signals();
+            self.check()?;
+            if is_done() || start.elapsed() >= limit {
                 return Ok(());
             }
-            self.fjall.persist(PersistMode::Buffer).map_err(|error| self.error(error))?;
-            thread::sleep(Duration::from_millis(2));
+            self.sleep(seen, limit.saturating_sub(start.elapsed()));
         }
     }
 
-    /// Converts an error of the open database. If the database is damaged, the next start discards it.
-    pub fn error(&self, error: impl Into<Error>) -> io::Error {
-        let cause = match Trouble::of(error.into()) {
-            Trouble::System(cause) => cause,
-            Trouble::Damage(damage) => {
-                let advice = match fs::write(self.directory.stores().join(DAMAGE_MARKER), &damage) {
-                    Ok(()) => "a restart restores it from the changelogs",
-                    Err(_) => "delete it, and a restart restores it from the changelogs",
-                };
-                io::Error::new(ErrorKind::InvalidData, format!("the state is damaged ({damage}); {advice}"))
-            }
-        };
-        self.directory.error(&cause)
+    pub fn check(&self) -> io::Result<()> {
+        self.failure.get().map_or(Ok(()), |failure| Err(copy(failure)))
+    }
+
+    /// Converts an error after which no write is accepted.
+    pub fn fail(&self, trouble: impl Into<Trouble>) -> io::Error {
+        let error = self.error(trouble.into());
+        self.failure.get_or_init(|| copy(&error));
+        self.signal();
+        error
+    }
+
+    pub fn error(&self, trouble: Trouble) -> io::Error {
+        self.directory.error(&trouble.report(self.tree.stores()))
     }
 }
 
-/// Damage that must be found before fjall opens the folder.
-pub fn known_damage(stores: &Path) -> Option<String> {
-    if let Ok(damage) = fs::read_to_string(stores.join(DAMAGE_MARKER)) {
-        return Some(damage);
-    }
-    // fjall would abort the process.
-    let is_stray = |entry: &fs::DirEntry| {
-        entry.file_type().is_ok_and(|it| !it.is_file())
-            && entry.file_name().to_string_lossy().parse::<u64>().is_err()
-    };
-    let stray = fs::read_dir(stores.join("keyspaces")).ok()?.flatten().find(is_stray)?;
-    Some(format!("{} does not belong to it", stray.path().display()))
-}
-
-/// fjall stores these with the keyspace, so none of them may depend on a setting.
-fn keyspace_options() -> KeyspaceCreateOptions {
-    // Never due: the compactor does this work.
-    let idle = Leveled::default().with_l0_threshold(u8::MAX).with_table_target_size(1 << 48);
-    KeyspaceCreateOptions::default()
-        .max_memtable_size(u64::MAX)
-        .compaction_strategy(Arc::new(idle))
-        .data_block_compression_policy(CompressionPolicy::new([CompressionType::None, CompressionType::Lz4]))
-        // Filters and indexes are in the cache, in small blocks. Pinned ones would grow with the state.
-        .filter_block_pinning_policy(PinningPolicy::all(false))
-        .index_block_pinning_policy(PinningPolicy::all(false))
-        .filter_block_partitioning_policy(PartitioningPolicy::all(true))
-        .index_block_partitioning_policy(PartitioningPolicy::all(true))
-}
-
-pub enum Trouble {
-    /// The files are not as they were written. Discarding them helps.
-    Damage(String),
-    /// A full disk, a missing right or the like.
-    System(io::Error),
-}
-
-impl Trouble {
-    pub fn of(error: Error) -> Trouble {
-        match error {
-            Error::Io(cause) | Error::Storage(LsmError::Io(cause)) => match cause.kind() {
-                // `AlreadyExists` follows a crash while the database was created.
-                ErrorKind::NotFound | ErrorKind::AlreadyExists | ErrorKind::InvalidInput => {
-                    Trouble::Damage(cause.to_string())
-                }
-                ErrorKind::UnexpectedEof | ErrorKind::InvalidData => Trouble::Damage(cause.to_string()),
-                _ => Trouble::System(cause),
-            },
-            Error::Locked => {
-                Trouble::System(io::Error::new(ErrorKind::ResourceBusy, "the database is in use"))
-            }
-            Error::Poisoned => {
-                Trouble::System(io::Error::other("an earlier write failed; is the disk full?"))
-            }
-            other => Trouble::Damage(format!("{other:?}")),
-        }
-    }
+fn copy(error: &io::Error) -> io::Error {
+    io::Error::new(error.kind(), error.to_string())
 }

@@ -16,7 +16,7 @@ use klamm_streams_task::storage::time_of;
 
 use super::format;
 
-/// What may be removed. The default allows nothing, which matters because fjall compacts as soon as it is open.
+/// What may be removed. The default allows nothing.
 #[derive(Default)]
 pub struct Rules {
     /// This id and later ones are newer than the rules.
@@ -62,11 +62,20 @@ impl Filters {
         self.rules.lock().clone()
     }
 
-    pub fn publish(&self, rules: Rules) {
-        *self.rules.lock() = Arc::new(rules);
+    /// What a compaction removes is gone after a crash, so the checkpoints of the rules must be durable.
+    pub fn publish(&self, rules: Arc<Rules>) {
+        *self.rules.lock() = rules;
     }
 
-    /// Lets compactions fail, which is the only way to interrupt one. fjall deletes their files at the next start.
+    /// Keeps all that `next` keeps. This precedes a flush, because a time of expiry decreases after offsets were reset.
+    pub fn restrict(&self, next: &Rules) {
+        let mut rules = self.rules.lock();
+        let live =
+            rules.live.iter().map(|(id, &before)| (*id, before.min(next.live.get(id).copied().flatten())));
+        *rules = Arc::new(Rules { next_id: rules.next_id, live: live.collect() });
+    }
+
+    /// Ends the background threads. Compactions fail, which is the only way to interrupt one. fjall deletes their files at the next start.
     pub fn stop(&self) {
         self.is_stopped.store(true, Relaxed);
     }

@@ -2,7 +2,7 @@
 //!
 //! | Key | Value |
 //! |---|---|
-//! | u32 0 | u32 version, u32 next id, u64 size after the last full compaction |
+//! | u32 0 | u32 version, u32 next id, u64 size after the last full compaction, u64 first file of the journal |
 //! | u32 0, partition i32, store | u32 id, checkpoint |
 //! | u32 id, key | value |
 //!
@@ -15,7 +15,7 @@ use klamm_streams_task::storage::Checkpoint;
 use crate::name::Name;
 
 /// A database of another version is discarded. Raise it also if the values of stores change.
-const VERSION: u32 = 1;
+const VERSION: u32 = 2;
 
 /// The key of the header, and the prefix of the keys of records.
 pub const HEADER_KEY: [u8; 4] = [0; 4];
@@ -26,6 +26,8 @@ pub const ID_BYTES: usize = 4;
 pub struct Header {
     pub next_id: u32,
     pub compacted_bytes: u64,
+    /// In a table: the first file of the journal whose writes are not in tables.
+    pub journal: u64,
 }
 
 /// Describes a storage that has been written.
@@ -54,17 +56,25 @@ pub fn name_of(record_key: &[u8]) -> Option<Name> {
 }
 
 impl Header {
-    pub const NEW: Header = Header { next_id: 1, compacted_bytes: 0 };
+    pub const NEW: Header = Header { next_id: 1, compacted_bytes: 0, journal: 0 };
 
     pub fn encode(self) -> Vec<u8> {
-        [&VERSION.to_be_bytes()[..], &self.next_id.to_be_bytes(), &self.compacted_bytes.to_be_bytes()]
-            .concat()
+        let mut bytes = Vec::with_capacity(24);
+        bytes.put_u32(VERSION);
+        bytes.put_u32(self.next_id);
+        bytes.put_u64(self.compacted_bytes);
+        bytes.put_u64(self.journal);
+        bytes
     }
 
     /// `None` if it has another version.
     pub fn decode(mut bytes: &[u8]) -> Option<Header> {
         bytes.try_get_u32().ok().filter(|&version| version == VERSION)?;
-        Some(Header { next_id: bytes.try_get_u32().ok()?, compacted_bytes: bytes.try_get_u64().ok()? })
+        Some(Header {
+            next_id: bytes.try_get_u32().ok()?,
+            compacted_bytes: bytes.try_get_u64().ok()?,
+            journal: bytes.try_get_u64().ok()?,
+        })
     }
 }
 

@@ -1,15 +1,24 @@
 //! Storages on disk, in one keyspace of one fjall database.
 //!
-//! fjall limits the memtable of each keyspace, but not their sum, and keeps a journal until every keyspace in it has been
-//! flushed. With one keyspace, memory and recovery time do not depend on the number of tasks, and a new storage costs no
-//! files. In return, removing a storage does not delete a folder: [`compactor`] frees its space.
+//! fjall limits the memtable of each keyspace, but not their sum. With one keyspace, memory and recovery time do not depend
+//! on the number of tasks, and a new storage costs no files. In return, removing a storage does not delete a folder:
+//! [`compactor`] frees its space.
+//!
+//! A write goes to the [`journal`] and to the memtable. After any crash the database has all writes up to some point, and none
+//! after it.
 
+mod catalog;
 mod compactor;
+mod damage;
 mod database;
 mod engine;
 mod filter;
+mod flusher;
 mod format;
+mod journal;
 mod storage;
+mod tree;
+mod worker;
 
 use std::io;
 use std::sync::Arc;

@@ -5,7 +5,7 @@ use std::ops::Bound;
 use std::sync::{Arc, Weak};
 
 use bytes::Bytes;
-use fjall::{Readable, Snapshot};
+use fjall::SeqNo;
 use klamm_base::lock::RwLock;
 use klamm_streams_task::storage::{
     Batch, Checkpoint, Direction, KEY_BYTES_MAX, KeyRange, Storage, View, Visitor, is_empty,
@@ -17,7 +17,7 @@ use crate::name::Name;
 
 pub struct DiskStorage {
     name: Name,
-    /// Locked during a write. A flush that ends meanwhile would let a new snapshot of fjall see a part of the batch.
+    /// Locked during a write, so that no read or snapshot has a part of the batch.
     current: RwLock<Current>,
 }
 
@@ -29,7 +29,7 @@ struct Current {
 }
 
 /// `None` is an empty storage.
-struct Frozen(Option<(Snapshot, Arc<Record>, Arc<Database>)>);
+struct Frozen(Option<(SeqNo, Arc<Record>, Arc<Database>)>);
 
 impl DiskStorage {
     pub fn new(database: &Arc<Database>, name: Name) -> DiskStorage {
@@ -45,7 +45,7 @@ impl DiskStorage {
     fn freeze(&self) -> Frozen {
         let current = self.current.read();
         let parts = current.record.clone().zip(current.database.upgrade());
-        Frozen(parts.map(|(record, database)| (database.engine.fjall.snapshot(), record, database)))
+        Frozen(parts.map(|(record, database)| (database.engine.tree.open_snapshot(), record, database)))
     }
 }
 
@@ -55,8 +55,7 @@ impl View for DiskStorage {
         let (Some(record), Some(database)) = (&current.record, current.database.upgrade()) else {
             return Ok(None);
         };
-        let found = database.engine.keyspace.get(shortened(record.id, key));
-        Ok(found.map_err(|error| database.engine.error(error))?.map(|value| Bytes::copy_from_slice(&value)))
+        get(&database, record.id, key, SeqNo::MAX)
     }
 
     fn scan(&self, range: KeyRange<'_>, direction: Direction, visit: &mut Visitor<'_>) -> io::Result<()> {
@@ -92,8 +91,7 @@ impl Storage for DiskStorage {
 impl View for Frozen {
     fn get(&self, key: &[u8]) -> io::Result<Option<Bytes>> {
         let Some((snapshot, record, database)) = &self.0 else { return Ok(None) };
-        let found = snapshot.get(&database.engine.keyspace, shortened(record.id, key));
-        Ok(found.map_err(|error| database.engine.error(error))?.map(|value| Bytes::copy_from_slice(&value)))
+        get(database, record.id, key, *snapshot)
     }
 
     fn scan(&self, range: KeyRange<'_>, direction: Direction, visit: &mut Visitor<'_>) -> io::Result<()> {
@@ -107,20 +105,32 @@ impl View for Frozen {
         if is_empty((start.as_ref().map(Vec::as_slice), end.as_ref().map(Vec::as_slice))) {
             return Ok(());
         }
-        let mut entries = snapshot.range::<Vec<u8>, _>(&database.engine.keyspace, (start, end));
-        let is_ascending = direction == Direction::Ascending;
-        while let Some(entry) = if is_ascending { entries.next() } else { entries.next_back() } {
-            let (key, value) = entry.into_inner().map_err(|error| database.engine.error(error))?;
-            if !visit(&key[ID_BYTES..], &value) {
-                break;
-            }
-        }
-        Ok(())
+        let engine = &database.engine;
+        engine.note_read();
+        let mut visit = |key: &[u8], value: &[u8]| visit(&key[ID_BYTES..], value);
+        engine
+            .tree
+            .scan((start, end), (*snapshot, direction), &mut visit)
+            .map_err(|trouble| engine.error(trouble))
     }
 
     fn checkpoint(&self) -> io::Result<Option<Checkpoint>> {
         Ok(self.0.as_ref().map(|(_, record, _)| record.checkpoint.clone()))
     }
+}
+
+impl Drop for Frozen {
+    fn drop(&mut self) {
+        if let Some((snapshot, _, database)) = &self.0 {
+            database.engine.tree.close_snapshot(*snapshot);
+        }
+    }
+}
+
+fn get(database: &Database, id: u32, key: &[u8], snapshot: SeqNo) -> io::Result<Option<Bytes>> {
+    let engine = &database.engine;
+    engine.note_read();
+    engine.tree.get(&shortened(id, key), snapshot).map_err(|trouble| engine.error(trouble))
 }
 
 /// A key to search for. fjall panics at long ones, and no comparison with a stored key depends on the bytes that are cut off.

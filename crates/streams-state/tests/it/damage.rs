@@ -8,10 +8,11 @@ use std::path::Path;
 use klamm_base::rng::{Rng, SeededRng};
 use klamm_streams_task::storage::Direction;
 
-use crate::common::{all, assert_empty, open, put};
+use crate::common::{all, assert_empty, at, batch, open, put};
 use crate::disk::{append, tables};
 
-const JOURNAL: &str = "klamm/stores/0.jnl";
+/// A memtable holds seven writes of [`append`].
+const JOURNAL: &str = "klamm/stores/journal";
 
 fn fill(directory: &Path, writes: i64) {
     let state = open(directory);
@@ -39,26 +40,111 @@ fn assert_starts_empty_and_works(directory: &Path) {
 fn a_torn_journal_gives_an_earlier_state_randomized() {
     for seed in klamm_testing::random::seeds(0..8) {
         let (folder, mut rng) = (tempfile::tempdir().unwrap(), SeededRng::new(seed));
-        fill(folder.path(), 20);
-        // Each write has between 10,000 and 11,000 bytes. The journal is allocated in advance, so zeros may follow.
-        let length = rng.below(200_000);
-        let journal = fs::File::options().write(true).open(folder.path().join(JOURNAL)).unwrap();
+        fill(folder.path(), 6);
+        // Each write has between 10,000 and 11,000 bytes. After a power loss, zeros may follow.
+        let length = rng.below(60_000);
+        let journal = fs::File::options().write(true).open(folder.path().join(JOURNAL).join("0")).unwrap();
         journal.set_len(length).unwrap();
         journal.set_len(length + seed % 2 * 100_000).unwrap();
 
         let writes = writes_in(folder.path());
-        assert!((length as i64 / 11_000..20).contains(&writes), "{writes} writes in {length} bytes");
+        assert!((length as i64 / 11_000..6).contains(&writes), "{writes} writes in {length} bytes");
         append(&*open(folder.path()).storage("a", 0, false).unwrap(), writes, None);
         assert_eq!(writes_in(folder.path()), writes + 1);
     }
 }
 
+/// Leaves the files as a crash does before the first flush: two of the journal, and no tables.
+fn fill_two_journals(directory: &Path) {
+    let (first, saved) = (directory.join(JOURNAL).join("0"), directory.join("saved"));
+    let state = open(directory);
+    let storage = state.storage("a", 0, false).unwrap();
+    fs::hard_link(&first, &saved).unwrap();
+    (0..10).for_each(|number| append(&*storage, number, None));
+    drop(state);
+    fs::remove_dir_all(directory.join("klamm/stores/keyspaces")).unwrap();
+    fs::create_dir(directory.join("klamm/stores/keyspaces")).unwrap();
+    fs::rename(saved, first).unwrap();
+}
+
+#[test]
+fn a_journal_is_not_continued_after_a_gap() {
+    type Damage = fn(&mut Vec<u8>);
+    // The last 12 bytes are the end of the file.
+    let damages: [(Damage, i64); 5] = [
+        (|_| {}, 10),
+        (|bytes| bytes.truncate(bytes.len() - 12), 7),
+        (|bytes| bytes.truncate(25_000), 2),
+        (|bytes| bytes[35_000] ^= 1, 3),
+        (|bytes| bytes.fill(0), 0),
+    ];
+    for (damage, writes) in damages {
+        let folder = tempfile::tempdir().unwrap();
+        fill_two_journals(folder.path());
+        let first = folder.path().join(JOURNAL).join("0");
+        let mut bytes = fs::read(&first).unwrap();
+        damage(&mut bytes);
+        fs::write(first, bytes).unwrap();
+        assert_eq!(writes_in(folder.path()), writes);
+
+        let state = open(folder.path());
+        let storage = state.storage("a", 0, false).unwrap();
+        (writes..writes + 9).for_each(|number| append(&*storage, number, None));
+        drop(state);
+        assert_eq!(writes_in(folder.path()), writes + 9);
+    }
+}
+
+#[test]
+fn without_its_journal_the_state_is_that_of_the_tables() {
+    let folder = tempfile::tempdir().unwrap();
+    fill(folder.path(), 20);
+    fs::remove_dir_all(folder.path().join(JOURNAL)).unwrap();
+    fs::remove_file(folder.path().join("klamm/stores/0.jnl")).unwrap();
+    assert_eq!(writes_in(folder.path()), 14);
+    append(&*open(folder.path()).storage("a", 0, false).unwrap(), 14, None);
+    assert_eq!(writes_in(folder.path()), 15);
+}
+
+#[test]
+fn a_changed_list_of_tables_is_discarded_randomized() {
+    for seed in klamm_testing::random::seeds(0..6) {
+        let (folder, mut rng) = (tempfile::tempdir().unwrap(), SeededRng::new(seed));
+        fill(folder.path(), 20);
+        // A start deletes the earlier lists.
+        assert_eq!(writes_in(folder.path()), 20);
+        let files = fs::read_dir(tables(folder.path())[0].ancestors().nth(2).unwrap()).unwrap();
+        let list =
+            files.flatten().find(|it| it.file_name().to_string_lossy().starts_with('v')).unwrap().path();
+        let mut bytes = fs::read(&list).unwrap();
+        bytes[rng.below(90) as usize] ^= 1;
+        fs::write(list, bytes).unwrap();
+        assert_eq!(writes_in(folder.path()), 0);
+    }
+}
+
+#[test]
+fn a_failed_write_ends_all_writes_and_loses_no_earlier_one() {
+    let folder = tempfile::tempdir().unwrap();
+    let state = open(folder.path());
+    let (storage, next) = (state.storage("a", 0, false).unwrap(), folder.path().join(JOURNAL).join("1"));
+    (0..7).for_each(|number| append(&*storage, number, None));
+    fs::create_dir(&next).unwrap();
+    let error = storage.write(&batch(b"k", &[0; 20_000]), &at(7)).unwrap_err();
+    assert!(error.to_string().contains("state.dir"), "{error}");
+
+    fs::remove_dir(next).unwrap();
+    assert_eq!(storage.write(&batch(b"k", b"v"), &at(8)).unwrap_err().to_string(), error.to_string());
+    assert_eq!(all(&*storage).len(), 70);
+    assert!(state.close().is_err());
+    assert_eq!(writes_in(folder.path()), 7);
+}
+
 #[test]
 fn a_database_that_cannot_be_opened_is_discarded() {
-    let damages: [fn(&Path); 6] = [
+    let damages: [fn(&Path); 5] = [
         |folder| fs::write(folder.join("klamm/stores/version"), "nonsense").unwrap(),
         |folder| fs::remove_file(folder.join("klamm/stores/version")).unwrap(),
-        |folder| fs::remove_file(folder.join(JOURNAL)).unwrap(),
         |folder| tables(folder).iter().for_each(|table| fs::remove_file(table).unwrap()),
         |folder| tables(folder).iter().for_each(|table| fs::write(table, "short").unwrap()),
         |folder| fs::create_dir(folder.join("klamm/stores/keyspaces/stray")).unwrap(),
@@ -76,7 +162,7 @@ fn a_database_that_cannot_be_opened_is_discarded() {
 #[test]
 fn a_database_of_another_version_is_discarded() {
     let folder = tempfile::tempdir().unwrap();
-    fill(folder.path(), 2);
+    fill(folder.path(), 10);
     let database = fjall::Database::builder(folder.path().join("klamm/stores")).open().unwrap();
     let keyspace = database.keyspace("stores", Default::default).unwrap();
     let mut header = keyspace.get([0; 4]).unwrap().unwrap().to_vec();

@@ -27,13 +27,20 @@ pub fn tables(directory: &Path) -> Vec<PathBuf> {
     fs::read_dir(ours.join("tables")).unwrap().map(|entry| entry.unwrap().path()).collect()
 }
 
-/// Compactions run in the background, and fjall deletes a table only after later writes.
-fn write_until_tables_are_below(bytes: u64, directory: &Path, other: &dyn Storage) {
-    let start = Instant::now();
-    let size = || tables(directory).iter().filter_map(|it| Some(it.metadata().ok()?.len())).sum::<u64>();
+/// Bytes of all files in a folder. Files may disappear meanwhile.
+fn size_of(path: &Path) -> u64 {
+    match fs::read_dir(path) {
+        Ok(entries) => entries.flatten().map(|entry| size_of(&entry.path())).sum(),
+        Err(_) => path.metadata().map_or(0, |file| file.len()),
+    }
+}
+
+/// Compactions run in the background, and need no further writes.
+fn wait_until_tables_are_below(bytes: u64, directory: &Path) {
+    let (start, size) = (Instant::now(), || size_of(&directory.join("klamm/stores/keyspaces")));
     while size() >= bytes {
         assert!(start.elapsed() < Duration::from_secs(120), "the tables have {} bytes", size());
-        put(other, b"k", &[0; 30_000], 0);
+        thread::sleep(Duration::from_millis(10));
     }
 }
 
@@ -77,13 +84,13 @@ fn a_store_that_was_in_memory_meanwhile_is_empty() {
 fn a_removed_store_frees_its_space_and_no_other() {
     let folder = tempfile::tempdir().unwrap();
     let state = open(folder.path());
-    let [before, removed, after, other] = [0, 1, 2, 3].map(|it| state.storage("a", it, false).unwrap());
+    let [before, removed, after] = [0, 1, 2].map(|it| state.storage("a", it, false).unwrap());
     for storage in [&before, &removed, &after] {
         append(&**storage, 0, None);
     }
     (1..300).for_each(|number| append(&*removed, number, None));
     state.remove("a", 1).unwrap();
-    write_until_tables_are_below(1_000_000, folder.path(), &*other);
+    wait_until_tables_are_below(1_500_000, folder.path());
     assert_eq!((all(&*before).len(), all(&*after).len()), (10, 10));
 }
 
@@ -96,10 +103,49 @@ fn expired_entries_free_their_space_although_keys_increase() {
         (run * 100..run * 100 + 100).for_each(|number| append(&*storage, number, Some(number - 19)));
     }
     let state = open(folder.path());
-    write_until_tables_are_below(1_500_000, folder.path(), &*state.storage("other", 0, false).unwrap());
-    let entries = all(&*state.storage("windows", 0, false).unwrap());
+    let storage = state.storage("windows", 0, false).unwrap();
+    wait_until_tables_are_below(1_500_000, folder.path());
+    let entries = all(&*storage);
     let live = entries.iter().map(|entry| i64::from_be_bytes(entry.0[..].try_into().unwrap()));
     assert!(live.filter(|&key| key >= 3800).eq(3800..4000));
+}
+
+#[test]
+fn entries_stay_after_the_time_of_expiry_has_decreased() {
+    let folder = tempfile::tempdir().unwrap();
+    let state = open(folder.path());
+    let storage = state.storage("windows", 0, false).unwrap();
+    (1000..1020).for_each(|number| append(&*storage, number, Some(1000)));
+    (0..100).for_each(|number| append(&*storage, number, Some(0)));
+    assert_eq!(all(&*storage).len(), 1200);
+}
+
+#[test]
+fn a_restart_reads_at_most_one_memtable_after_a_close() {
+    let folder = tempfile::tempdir().unwrap();
+    let state = open(folder.path());
+    let storage = state.storage("a", 0, false).unwrap();
+    (0..50).for_each(|number| append(&*storage, number, None));
+    state.close().unwrap();
+    assert!((1..100_000).contains(&size_of(&folder.path().join("klamm/stores/journal"))));
+}
+
+#[test]
+fn a_snapshot_outlives_compactions_and_the_removal_of_its_store() {
+    let folder = tempfile::tempdir().unwrap();
+    let state = open(folder.path());
+    let storage = state.storage("a", 0, false).unwrap();
+    (0..30).for_each(|number| append(&*storage, number, None));
+    let before = all(&*storage);
+    storage.snapshot(&mut |view| {
+        for (key, _) in before.iter().step_by(5) {
+            put(&*storage, key, &[0; 30_000], 0);
+            storage.get(key).unwrap();
+        }
+        storage.clear().unwrap();
+        assert!(all(view) == before);
+    });
+    wait_until_tables_are_below(1_500_000, folder.path());
 }
 
 #[test]

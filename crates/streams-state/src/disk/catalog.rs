@@ -1,0 +1,45 @@
+//! Which storages the database has, with their checkpoints.
+
+use std::ops::Bound::Excluded;
+use std::sync::Arc;
+
+use fjall::{AbstractTree, SeqNo};
+use klamm_base::SortedMap;
+use klamm_streams_task::storage::Direction;
+
+use super::damage::Trouble;
+use super::filter::Rules;
+use super::format::{self, HEADER_KEY, Header, Record};
+use super::tree::Tree;
+use crate::name::Name;
+
+pub struct Catalog {
+    pub header: Header,
+    pub records: SortedMap<Name, Arc<Record>>,
+}
+
+impl Catalog {
+    pub fn read(tree: &Tree) -> Result<Catalog, Trouble> {
+        let unknown = || Trouble::damage("it has the format of another version");
+        let header = match tree.get(&HEADER_KEY, SeqNo::MAX)? {
+            Some(bytes) => Header::decode(&bytes).ok_or_else(unknown)?,
+            None if tree.lsm().approximate_len() == 0 => Header::NEW,
+            None => return Err(unknown()),
+        };
+        let (mut records, mut is_valid) = (SortedMap::default(), true);
+        let range = (Excluded(HEADER_KEY.to_vec()), Excluded(format::entry_key(1, &[])));
+        tree.scan(range, (SeqNo::MAX, Direction::Ascending), &mut |key, value| {
+            let record = Record::decode(value).filter(|record| record.id < header.next_id);
+            let entry = format::name_of(key).zip(record.map(Arc::new));
+            is_valid = entry.is_some();
+            records.extend(entry);
+            is_valid
+        })?;
+        if is_valid { Ok(Catalog { header, records }) } else { Err(unknown()) }
+    }
+
+    pub fn rules(&self) -> Arc<Rules> {
+        let live = self.records.values().map(|record| (record.id, record.checkpoint.expired_before));
+        Arc::new(Rules { next_id: self.header.next_id, live: live.collect() })
+    }
+}

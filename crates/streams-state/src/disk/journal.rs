@@ -1,0 +1,158 @@
+//! The writes that are not in tables yet: one numbered file for each memtable.
+//!
+//! fjall's journal does not suit. It grows to 64 MB whatever the size of a memtable, a start reads all of it with a system
+//! call for each key, and a start continues in the next file after a damaged one, which gives a checkpoint without its data.
+//!
+//! A write is u64 length, i32 checksum and its changes. A change is u32 length, key, u64 length and value. A write without
+//! changes ends the file, so a start knows that it has all of it. Files are not synced when they end: most are deleted before
+//! they reach the disk.
+
+use std::fs::{self, File};
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+
+use bytes::{Buf, BufMut};
+use klamm_base::murmur2;
+
+const FOLDER: &str = "journal";
+
+const HEAD_BYTES: usize = 12;
+
+/// In place of the length of a value.
+const DELETED: u64 = u64::MAX;
+
+/// A key and its value; `None` deletes it.
+pub type Change<'a> = (&'a [u8], Option<&'a [u8]>);
+
+/// The changes of one write, encoded.
+pub struct Changes(Vec<u8>);
+
+pub struct Journal {
+    folder: PathBuf,
+    number: u64,
+    file: File,
+}
+
+impl Changes {
+    pub fn with_capacity(bytes: usize) -> Changes {
+        let mut encoded = Vec::with_capacity(HEAD_BYTES + bytes);
+        encoded.resize(HEAD_BYTES, 0);
+        Changes(encoded)
+    }
+
+    /// The key is `prefix` and `rest`.
+    pub fn add(&mut self, prefix: &[u8], (rest, value): Change<'_>) {
+        self.0.put_u32((prefix.len() + rest.len()) as u32);
+        self.0.extend_from_slice(prefix);
+        self.0.extend_from_slice(rest);
+        self.0.put_u64(value.map_or(DELETED, |value| value.len() as u64));
+        self.0.extend_from_slice(value.unwrap_or_default());
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = Change<'_>> {
+        decode(&self.0[HEAD_BYTES..])
+    }
+}
+
+fn decode(mut bytes: &[u8]) -> impl Iterator<Item = Change<'_>> {
+    std::iter::from_fn(move || {
+        let length = bytes.try_get_u32().ok()?;
+        let key = bytes.split_off(..length as usize)?;
+        match bytes.try_get_u64().ok()? {
+            DELETED => Some((key, None)),
+            length => Some((key, Some(bytes.split_off(..length as usize)?))),
+        }
+    })
+}
+
+/// The changes of the first write, if it is intact.
+fn first_write(mut bytes: &[u8]) -> Option<&[u8]> {
+    let (length, checksum) = (bytes.try_get_u64().ok()?, bytes.try_get_i32().ok()?);
+    bytes.get(..usize::try_from(length).ok()?).filter(|changes| murmur2(changes) == checksum)
+}
+
+/// Receives each change of a write.
+type Replay<'a> = dyn FnMut(&mut dyn Iterator<Item = Change<'_>>) + 'a;
+
+impl Journal {
+    /// Replays the writes from file `number` on, up to the first that is missing or damaged, and removes the rest. The result
+    /// is durable, so that later writes cannot be followed by removed ones.
+    pub fn open(stores: &Path, mut number: u64, replay: &mut Replay<'_>) -> io::Result<Journal> {
+        let (folder, first) = (stores.join(FOLDER), number);
+        fs::create_dir_all(&folder)?;
+        let file = loop {
+            let path = folder.join(number.to_string());
+            let file = File::options().create(true).append(true).open(&path)?;
+            let has_ended = recover(&file, &path, replay)?;
+            file.sync_all()?;
+            if !has_ended {
+                break file;
+            }
+            number += 1;
+        };
+        for other in numbers(&folder)?.into_iter().filter(|other| !(first..=number).contains(other)) {
+            let path = folder.join(other.to_string());
+            if other > number {
+                tracing::warn!("Removing {}, because earlier writes are missing", path.display());
+            }
+            fs::remove_file(path)?;
+        }
+        File::open(&folder)?.sync_all()?;
+        File::open(stores)?.sync_all()?;
+        Ok(Journal { folder, number, file })
+    }
+
+    /// Nothing may be appended after an error.
+    pub fn append(&mut self, changes: &mut Changes) -> io::Result<()> {
+        let (mut head, body) = changes.0.split_at_mut(HEAD_BYTES);
+        head.put_u64(body.len() as u64);
+        head.put_i32(murmur2(body));
+        self.file.write_all(&changes.0)
+    }
+
+    /// Ends the file, and returns the number of the next.
+    pub fn begin_next(&mut self) -> io::Result<u64> {
+        self.append(&mut Changes::with_capacity(0))?;
+        self.number += 1;
+        self.file = File::create(self.folder.join(self.number.to_string()))?;
+        Ok(self.number)
+    }
+
+    /// Syncs the current file.
+    pub fn sync(&self) -> io::Result<()> {
+        self.file.sync_data()?;
+        File::open(&self.folder)?.sync_all()
+    }
+}
+
+/// Returns whether the file has its end.
+fn recover(file: &File, path: &Path, replay: &mut Replay<'_>) -> io::Result<bool> {
+    let (bytes, mut position) = (fs::read(path)?, 0);
+    while let Some(changes) = first_write(&bytes[position..]) {
+        if changes.is_empty() {
+            return Ok(true);
+        }
+        replay(&mut decode(changes));
+        position += HEAD_BYTES + changes.len();
+    }
+    if position < bytes.len() {
+        tracing::warn!("Truncating {} at an incomplete or damaged write, at byte {position}", path.display());
+        file.set_len(position as u64)?;
+    }
+    Ok(false)
+}
+
+/// Removes the files whose writes are in tables.
+pub fn remove_before(stores: &Path, number: u64) -> io::Result<()> {
+    let folder = stores.join(FOLDER);
+    let mut earlier = numbers(&folder)?.into_iter().filter(|other| *other < number);
+    earlier.try_for_each(|other| fs::remove_file(folder.join(other.to_string())))
+}
+
+fn numbers(folder: &Path) -> io::Result<Vec<u64>> {
+    let mut numbers = Vec::new();
+    for entry in fs::read_dir(folder)? {
+        numbers.extend(entry?.file_name().to_string_lossy().parse::<u64>().ok());
+    }
+    Ok(numbers)
+}
