@@ -60,6 +60,13 @@ impl DataFault {
 }
 
 /// What was being done with a record when it failed.
+///
+/// ```
+/// # use klamm_streams_task::{BadRecord, Stage};
+/// fn is_fault_of_producer(record: &BadRecord) -> bool {
+///     record.stage() == Stage::Deserialization
+/// }
+/// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Stage {
@@ -72,6 +79,14 @@ pub enum Stage {
 }
 
 /// What happens to a bad record.
+///
+/// ```
+/// # use klamm_streams_task::{BadRecord, Reaction};
+/// // For `Topology::on_bad_record`.
+/// fn skip_null(record: &BadRecord) -> Reaction {
+///     if record.value().is_none() { Reaction::Skip } else { Reaction::DeadLetter }
+/// }
+/// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Reaction {
@@ -84,6 +99,15 @@ pub enum Reaction {
 }
 
 /// An input record that cannot be decoded or processed, or whose result cannot be written.
+///
+/// ```
+/// # use klamm_streams_task::{BadRecord, Reaction};
+/// // For `Topology::on_bad_record`.
+/// fn log_and_skip(record: &BadRecord) -> Reaction {
+///     eprintln!("{record}");
+///     Reaction::Skip
+/// }
+/// ```
 #[derive(Debug)]
 pub struct BadRecord {
     pub(crate) stage: Stage,
@@ -95,31 +119,75 @@ pub struct BadRecord {
 
 impl BadRecord {
     /// What has failed.
+    ///
+    /// ```
+    /// # use klamm_streams_task::{BadRecord, Stage};
+    /// # fn example(record: &BadRecord) {
+    /// let is_unreadable = record.stage() == Stage::Deserialization;
+    /// # }
+    /// ```
     pub fn stage(&self) -> Stage {
         self.stage
     }
 
     /// Topic, partition and offset of the input record. `None` if a timer, an idle input or the start has caused the work.
+    ///
+    /// ```
+    /// # use klamm_streams_task::BadRecord;
+    /// # fn example(record: &BadRecord) {
+    /// if let Some((topic, partition, offset)) = record.position() {
+    ///     eprintln!("bad record at {topic}-{partition}@{offset}");
+    /// }
+    /// # }
+    /// ```
     pub fn position(&self) -> Option<(&str, i32, i64)> {
         self.place.as_ref().map(|(topic, partition)| (&**topic, *partition, self.record.offset))
     }
 
     /// The key of the input record, unless it is null.
+    ///
+    /// ```
+    /// # use klamm_streams_task::BadRecord;
+    /// # fn example(record: &BadRecord) {
+    /// let key = record.key().map(String::from_utf8_lossy);
+    /// # }
+    /// ```
     pub fn key(&self) -> Option<&[u8]> {
         self.record.key.as_deref()
     }
 
     /// The value of the input record, unless it is null.
+    ///
+    /// ```
+    /// # use klamm_streams_task::BadRecord;
+    /// # fn example(record: &BadRecord) {
+    /// let is_empty = record.value().is_none_or(<[u8]>::is_empty);
+    /// # }
+    /// ```
     pub fn value(&self) -> Option<&[u8]> {
         self.record.value.as_deref()
     }
 
     /// The headers of the input record.
+    ///
+    /// ```
+    /// # use klamm_streams_task::BadRecord;
+    /// # fn example(record: &BadRecord) {
+    /// let is_test = record.headers().get("test").is_some();
+    /// # }
+    /// ```
     pub fn headers(&self) -> &Headers {
         &self.record.headers
     }
 
     /// The error of the serializer, the operator or the processor.
+    ///
+    /// ```
+    /// # use klamm_streams_task::BadRecord;
+    /// # fn example(record: &BadRecord) {
+    /// let is_no_number = record.cause().is::<std::num::ParseIntError>();
+    /// # }
+    /// ```
     pub fn cause(&self) -> &(dyn std::error::Error + Send + Sync + 'static) {
         &*self.cause
     }

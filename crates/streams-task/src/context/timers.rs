@@ -4,6 +4,13 @@ use super::Context;
 use crate::plan::NodeId;
 
 /// The time that a timer follows.
+///
+/// ```
+/// # use klamm_streams_task::context::Clock;
+/// // For `Context::schedule`: a replay of old records gives the same results only by stream time.
+/// let is_reproducible = true;
+/// let clock = if is_reproducible { Clock::Stream } else { Clock::Wall };
+/// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Clock {
     /// The largest time of the task's records. The timer is due with the first record, and then at multiples of its interval.
@@ -13,6 +20,20 @@ pub enum Clock {
 }
 
 /// Identifies a timer of a task.
+///
+/// ```
+/// # use klamm_streams_task::context::Timer;
+/// // A processor keeps what `Context::schedule` has returned, to tell its timers apart.
+/// struct Reports {
+///     hourly: Option<Timer>,
+/// }
+///
+/// impl Reports {
+///     fn period(&self, due: Timer) -> &str {
+///         if self.hourly == Some(due) { "hour" } else { "day" }
+///     }
+/// }
+/// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Timer(u64);
 

@@ -36,6 +36,36 @@ pub trait Data: Clone + 'static {
 }
 
 /// What [`Data::Format`] can be.
+///
+/// ```
+/// use std::borrow::Cow;
+///
+/// use klamm_client::{Deserializer, Serializer};
+/// use klamm_streams::{BoxError, Bytes, Data};
+///
+/// #[derive(Clone)]
+/// struct Percent(u8);
+///
+/// #[derive(Default)]
+/// struct OneByte;
+///
+/// impl Serializer<Percent> for OneByte {
+///     fn serialize<'a>(&self, _: &str, percent: &'a Percent) -> Result<Cow<'a, [u8]>, BoxError> {
+///         Ok(std::slice::from_ref(&percent.0).into())
+///     }
+/// }
+///
+/// impl Deserializer<Percent> for OneByte {
+///     fn deserialize(&self, _: &str, bytes: &Bytes) -> Result<Percent, BoxError> {
+///         let [byte] = bytes[..] else { return Err("a percentage has one byte".into()) };
+///         Ok(Percent(byte))
+///     }
+/// }
+///
+/// impl Data for Percent {
+///     type Format = OneByte;
+/// }
+/// ```
 pub trait Format<T> {
     #[doc(hidden)]
     fn codec(formats: &Formats) -> Result<Codec<T>, String>;
@@ -49,6 +79,21 @@ impl<T, F: Serializer<T> + Deserializer<T> + Default> Format<T> for F {
 
 /// The format of a type whose serializers need settings, such as those of a Schema Registry. They are given to
 /// [`Builder::format`](crate::Builder::format).
+///
+/// ```
+/// use klamm_streams::{Builder, Data, Json, Provided};
+///
+/// #[derive(Clone, serde::Serialize, serde::Deserialize)]
+/// struct Order {
+///     cents: i64,
+/// }
+///
+/// impl Data for Order {
+///     type Format = Provided;
+/// }
+///
+/// let app = Builder::new().format::<Order>(Json, Json);
+/// ```
 #[derive(Debug)]
 pub enum Provided {}
 

@@ -9,11 +9,31 @@ use crate::data::{Data, Store};
 /// Records with a null key or value are dropped and counted. A result has the largest time of its records.
 impl<K: Data, V: Data> Stream<K, V> {
     /// The number of records of each key.
+    ///
+    /// ```
+    /// # use klamm_streams::{Builder, TestDriver, Topic};
+    /// const CLICKS: Topic<String, ()> = Topic::new("clicks");
+    /// const COUNTS: Topic<String, i64> = Topic::new("counts");
+    /// # let app = Builder::new();
+    /// app.stream(&CLICKS).count("counts").to(&COUNTS);
+    /// # let mut driver = TestDriver::new(app.build()?);
+    /// driver.send(&CLICKS, "home", ())?;
+    /// driver.send(&CLICKS, "home", ())?;
+    /// assert_eq!(driver.take(&COUNTS)?, [("home".to_owned(), 1), ("home".to_owned(), 2)]);
+    /// # Ok::<(), klamm_streams::Error>(())
+    /// ```
     pub fn count(self, store: impl Into<Store<K, i64>>) -> Table<K, i64> {
         self.fold("count", store.into(), |count, _| adding(count, || 0, |count| *count += 1))
     }
 
     /// Combines the values of each key. The first value is taken as it is.
+    ///
+    /// ```
+    /// # use klamm_streams::Stream;
+    /// # fn example(sales: Stream<String, i64>) {
+    /// let revenue = sales.reduce("revenue", |total, cents| *total += cents);
+    /// # }
+    /// ```
     pub fn reduce(
         self,
         store: impl Into<Store<K, V>>,
@@ -23,6 +43,19 @@ impl<K: Data, V: Data> Stream<K, V> {
     }
 
     /// Adds the values of each key to an aggregate, which begins as `initial` returns it.
+    ///
+    /// ```
+    /// # use klamm_streams::{Builder, TestDriver, Topic};
+    /// const PAGES: Topic<String, String> = Topic::new("pages");
+    /// const PATHS: Topic<String, String> = Topic::new("paths");
+    /// # let app = Builder::new();
+    /// app.stream(&PAGES).aggregate("paths", String::new, |path, page| path.push_str(&page)).to(&PATHS);
+    /// # let mut driver = TestDriver::new(app.build()?);
+    /// driver.send(&PAGES, "ada", "/home")?;
+    /// driver.send(&PAGES, "ada", "/cart")?;
+    /// assert_eq!(driver.take(&PATHS)?[1].1, "/home/cart");
+    /// # Ok::<(), klamm_streams::Error>(())
+    /// ```
     pub fn aggregate<A: Data>(
         self,
         store: impl Into<Store<K, A>>,

@@ -37,6 +37,11 @@ pub struct Builder {
 
 impl Builder {
     /// A builder without inputs.
+    ///
+    /// ```
+    /// let app = klamm_streams::Builder::new();
+    /// assert!(app.build().is_err(), "a topology needs an input");
+    /// ```
     pub fn new() -> Builder {
         Builder { graph: Graph::new() }
     }
@@ -64,6 +69,14 @@ impl Builder {
     }
 
     /// Reads a topic as a stream of events.
+    ///
+    /// ```
+    /// # use klamm_streams::{Builder, Topic};
+    /// const CLICKS: Topic<String, ()> = Topic::new("clicks");
+    ///
+    /// let app = Builder::new();
+    /// app.stream(&CLICKS).count("clicks-per-page");
+    /// ```
     pub fn stream<K: Data, V: Data>(&self, topic: &Topic<K, V>) -> Stream<K, V> {
         let (keys, values) = self.graph.codecs_of(topic);
         let time =
@@ -76,6 +89,19 @@ impl Builder {
 
     /// Reads a topic as a table. A later record replaces the value of its key, even if its time is earlier, and a null value
     /// deletes the key. Records with a null key are dropped and counted.
+    ///
+    /// ```
+    /// # use klamm_streams::{Builder, Store, TestDriver, Topic};
+    /// const PRICES: Topic<String, i64> = Topic::new("prices");
+    /// # let app = Builder::new();
+    /// const LATEST: Store<String, i64> = Store::new("latest");
+    /// app.table(&LATEST, &PRICES);
+    /// # let mut driver = TestDriver::new(app.build()?);
+    /// driver.send(&PRICES, "tea", 300)?;
+    /// driver.send(&PRICES, "tea", 320)?;
+    /// assert_eq!(driver.read(&LATEST)?.get(&"tea".to_owned())?.value, Some(320));
+    /// # Ok::<(), klamm_streams::BoxError>(())
+    /// ```
     pub fn table<K: Data, V: Data>(&self, store: impl Into<Store<K, V>>, topic: &Topic<K, V>) -> Table<K, V> {
         let mut store = store.into();
         let log = std::mem::take(&mut store.without_changelog)
@@ -90,6 +116,16 @@ impl Builder {
 
     /// As [`Builder::table`], but each instance reads all partitions, and has read them to their end before its tasks start. The
     /// topic should be compacted: there is no changelog. Processors can read the store by key without naming it.
+    ///
+    /// ```
+    /// # use klamm_streams::{Builder, Topic};
+    /// const PRICES: Topic<String, i64> = Topic::new("prices");
+    /// const ORDERS: Topic<i64, String> = Topic::new("orders");
+    ///
+    /// let app = Builder::new();
+    /// let prices = app.global_table("prices", &PRICES);
+    /// let priced = app.stream(&ORDERS).join_global(&prices, |_, product| product.clone());
+    /// ```
     pub fn global_table<K: Data, V: Data>(
         &self,
         store: impl Into<Store<K, V>>,
@@ -108,6 +144,16 @@ impl Builder {
     }
 
     /// Returns the topology, or all mistakes in it. Its streams and tables cannot be used afterwards.
+    ///
+    /// ```
+    /// # use klamm_streams::{Builder, Topic};
+    /// const CLICKS: Topic<String, ()> = Topic::new("clicks");
+    ///
+    /// let app = Builder::new();
+    /// app.stream(&CLICKS).count("first");
+    /// app.stream(&CLICKS).count("second");
+    /// assert!(app.build().unwrap_err().to_string().contains("topic clicks is read twice"));
+    /// ```
     pub fn build(self) -> Result<Topology> {
         Topology::of(self.graph.finish())
     }

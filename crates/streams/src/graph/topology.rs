@@ -16,6 +16,17 @@ use crate::data::probe::Probe;
 use crate::error::{Error, ErrorKind, Result};
 
 /// The result of [`Builder::build`](crate::Builder::build). `Display` lists its subtopologies with their nodes.
+///
+/// ```
+/// # use klamm_streams::{Builder, Topic};
+/// const CLICKS: Topic<String, ()> = Topic::new("clicks");
+///
+/// let app = Builder::new();
+/// app.stream(&CLICKS).count("counts");
+/// let topology = app.build()?;
+/// assert!(topology.to_string().contains("reads clicks"));
+/// # Ok::<(), klamm_streams::Error>(())
+/// ```
 #[derive(Clone)]
 pub struct Topology {
     pub(crate) plan: Arc<Plan>,
