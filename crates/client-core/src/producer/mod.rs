@@ -14,9 +14,11 @@
 //! - [`queue`]: the batches of one partition; [`sequences`]: their sequence numbers
 //! - [`accumulator`]: the batches of all partitions, and their memory; [`sender`]: the task that sends them
 //! - [`transactions`]: the state of a transactional producer; [`transactional`]: its functions
+//! - [`bulk`]: many records without a result for each
 
 mod accumulator;
 mod batch;
+mod bulk;
 mod options;
 pub mod partitioner;
 mod placement;
@@ -96,18 +98,6 @@ impl Deliveries {
             all.extend(refused.map(|(_, fault)| Err(fault)));
             all
         })
-    }
-
-    /// The last record alone. [`Producer::take_failure`] reports the faults of the others.
-    ///
-    /// # Errors
-    /// The fault of a record that was not appended to a batch.
-    #[doc(hidden)]
-    pub fn into_last(mut self) -> Result<Option<Delivery>, ProduceFault> {
-        match self.refused.into_iter().next() {
-            Some((_, fault)) => Err(fault),
-            None => Ok(self.placed.pop().map(|(_, delivery)| delivery)),
-        }
     }
 
     /// Waits for all results; returns the faults, by the index of the record in the call.

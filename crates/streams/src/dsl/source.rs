@@ -59,6 +59,24 @@ struct Source<K, V> {
     output: Output<K, V>,
 }
 
+impl<K: Clone + 'static, V: Clone + 'static> Source<K, V> {
+    /// The record's time still counts, if it has one.
+    fn drop_null_key(&self, context: &mut Context, input: &InputRecord) -> Result<(), Fault> {
+        let topic = context.input().map_or("", |(topic, _, _)| topic);
+        let time = match self.reading.time.as_ref().map(|_| self.reading.decode(topic, input)) {
+            None => Some(input.timestamp_ms),
+            Some(Ok(record)) => Some(record.timestamp_ms),
+            // The function of `Topic::time` has no result if the type of the keys cannot be null.
+            Some(Err(DataFault::Bad(_))) => None,
+            Some(Err(fault)) => return context.bad_record(Stage::Deserialization, fault),
+        };
+        if time.map_or(Ok(true), |time| context.observe(time))? {
+            context.drop_record(Dropped::Null);
+        }
+        Ok(())
+    }
+}
+
 impl<K: Clone + 'static, V: Clone + 'static> Operator for Source<K, V> {
     fn prepare(&self, topic: &str, record: &InputRecord) -> Option<Prepared> {
         self.reading.time.as_ref()?;
@@ -74,13 +92,7 @@ impl<K: Clone + 'static, V: Clone + 'static> Operator for Source<K, V> {
         prepared: Option<Prepared>,
     ) -> Result<(), Fault> {
         if self.reading.drops_null_keys && input.key.is_none() {
-            // The function of `Topic::time` has no result if the type of the keys cannot be null.
-            let decoded = || self.prepare(context.input()?.0, input).map(|(_, time)| time);
-            let time = if self.reading.time.is_some() { decoded() } else { Some(input.timestamp_ms) };
-            if time.map_or(Ok(true), |time| context.observe(time))? {
-                context.drop_record(Dropped::Null);
-            }
-            return Ok(());
+            return self.drop_null_key(context, input);
         }
         let record = match prepared {
             Some((record, _)) => *typed_box(record),

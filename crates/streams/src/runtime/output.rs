@@ -137,7 +137,7 @@ impl Output {
             timestamp_ms: Some(record.timestamp_ms),
         });
         let records: Vec<RecordRef<'_>> = records.collect();
-        let last = self.producer.send_all(name, &records).await.and_then(|sent| sent.into_last());
+        let last = self.producer.send_bulk(name, &records).await;
         let last =
             last.map_err(|fault| Interruption::of_record(format_args!("cannot write to {name}"), &fault))?;
         self.last_changes.extend(run.changelog.zip(last));

@@ -1,6 +1,6 @@
 //! The word count, with caches and crashes.
 
-use klamm_streams::{Builder, CommitStep, TestDriver, Topic, Topology};
+use klamm_streams::{Builder, CommitStep, Record, TestDriver, Topic, Topology};
 
 const LINES: Topic<(), String> = Topic::new("lines");
 const COUNTS: Topic<String, i64> = Topic::new("word-counts");
@@ -65,4 +65,14 @@ Subtopology 1
   sink-7 writes word-counts
 ";
     assert_eq!(word_count().to_string(), expected);
+}
+
+#[test]
+fn a_table_with_times_in_its_values_drops_null_keys() {
+    const PRICES: Topic<String, i64> = Topic::new("prices").time(|_, time| *time);
+    let app = Builder::new();
+    app.table("prices", &PRICES).to(&COUNTS);
+    let mut driver = TestDriver::new(app.build().unwrap());
+    driver.send_bytes("prices", Record::new(None, Some(vec![0; 8].into()), 0)).unwrap();
+    assert_eq!((counts(&mut driver), driver.counts().null), (String::new(), 1));
 }
