@@ -7,7 +7,8 @@ use super::table::{StoredTable, Table};
 use crate::data::{Data, Store};
 
 /// Records with a null key or value are dropped and counted. A result has the largest time of its records.
-impl<K: Data, V: Data> Stream<K, V> {
+// The bounds are on the functions, because the compiler then explains a missing format.
+impl<K, V> Stream<K, V> {
     /// The number of records of each key.
     ///
     /// ```
@@ -22,7 +23,11 @@ impl<K: Data, V: Data> Stream<K, V> {
     /// assert_eq!(driver.take(&COUNTS)?, [("home".to_owned(), 1), ("home".to_owned(), 2)]);
     /// # Ok::<(), klamm_streams::Error>(())
     /// ```
-    pub fn count(self, store: impl Into<Store<K, i64>>) -> Table<K, i64> {
+    pub fn count(self, store: impl Into<Store<K, i64>>) -> Table<K, i64>
+    where
+        K: Data,
+        V: Data,
+    {
         self.fold("count", store.into(), |count, _| adding(count, || 0, |count| *count += 1))
     }
 
@@ -38,7 +43,11 @@ impl<K: Data, V: Data> Stream<K, V> {
         self,
         store: impl Into<Store<K, V>>,
         combine: impl Fn(&mut V, V) + Send + Sync + 'static,
-    ) -> Table<K, V> {
+    ) -> Table<K, V>
+    where
+        K: Data,
+        V: Data,
+    {
         self.fold("reduce", store.into(), move |total, value| reducing(total, value, &combine))
     }
 
@@ -61,12 +70,18 @@ impl<K: Data, V: Data> Stream<K, V> {
         store: impl Into<Store<K, A>>,
         initial: impl Fn() -> A + Send + Sync + 'static,
         add: impl Fn(&mut A, V) + Send + Sync + 'static,
-    ) -> Table<K, A> {
+    ) -> Table<K, A>
+    where
+        K: Data,
+        V: Data,
+    {
         self.fold("aggregate", store.into(), move |total, value| {
             adding(total, &initial, |total| add(total, value))
         })
     }
+}
 
+impl<K: Data, V: Data> Stream<K, V> {
     fn fold<A: Data>(
         self,
         label: &str,

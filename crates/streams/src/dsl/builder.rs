@@ -14,7 +14,8 @@ use crate::data::{Data, Store, Topic};
 use crate::error::Result;
 use crate::graph::{Flow, Graph, NewStore, Topology};
 
-/// Builds a topology from streams and tables.
+/// Builds a topology from streams and tables. An operator panics if its inputs are from different builders, or if it is added
+/// after [`Builder::build`].
 ///
 /// ```
 /// use klamm_streams::{Builder, Topic};

@@ -261,6 +261,9 @@ impl<K: Clone + 'static, V: Clone + 'static> Stream<K, V> {
 
     /// The records of both streams. Inputs of one task are processed in the order of their times.
     ///
+    /// Call [`Stream::repartition`] before an operator with state, unless the inputs have the same number of partitions and the
+    /// same format of keys.
+    ///
     /// ```
     /// # use klamm_streams::Stream;
     /// # fn example(web: Stream<String, i64>, phone: Stream<String, i64>) {

@@ -4,6 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use klamm_base::SortedSet;
 use klamm_streams_task::application::Handler;
 use klamm_streams_task::plan::{NodeKind, TopicId, TopicKind};
 use klamm_streams_task::task::Operators;
@@ -47,7 +48,8 @@ impl Topology {
             draft.problems.extend(draft.placements.problem_of_join(&draft.plan, &sources));
         }
         if !draft.problems.is_empty() {
-            draft.problems.dedup();
+            let mut seen = SortedSet::new();
+            draft.problems.retain(|problem| seen.insert(problem.clone()));
             return Err(Error::new(
                 ErrorKind::Topology,
                 format!("invalid topology: {}", draft.problems.join("; ")),
