@@ -21,7 +21,7 @@ pub const STEPS: &[Step] = &[
         covers: &["crates/streams", "crates/streams-state"],
         run: Run::Suite {
             folder: "streams/handover",
-            arguments: &["handover", "kills", "start", "bad-record", "queries"],
+            arguments: &["handover", "kills", "tail", "start", "bad-record", "queries"],
             variables: UNOPTIMISED,
         },
     },
