@@ -14,4 +14,5 @@ mod records;
 mod schemas;
 mod session;
 mod topics;
+mod topology;
 mod users;

@@ -11,6 +11,7 @@ use klamm_operations::groups::list::{GroupList, GroupQuery, Summaries};
 use klamm_operations::groups::read;
 use klamm_operations::groups::remove_member::RemoveMember;
 use klamm_operations::groups::reset::ResetOffsets;
+use klamm_operations::groups::topology::Topology;
 use klamm_operations::{Changed, Mode, Result, now_ms};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -20,6 +21,7 @@ use crate::routing::{Call, Method, Routes};
 pub fn routes(api: &mut Routes) {
     api.get("/groups", "List groups", list);
     api.get("/groups/{group}", "Describe a group", one);
+    api.get("/groups/{group}/topology", "Describe the topology of a streams group", topology);
     api.action(Method::Delete, "/groups/{group}", "Delete a group", delete);
     api.change::<ResetOffsets>(Method::Post, "/groups/{group}/reset", "Reset the offsets of a group");
     api.change::<DeleteOffsets>(
@@ -74,6 +76,10 @@ async fn one(call: Call, id: GroupId) -> Result<GroupWithHistory> {
     let mut history = history.borrow_mut();
     history.record_viewed(&group, now_ms());
     Ok(GroupWithHistory { history: history.of_group(&group.id, now_ms()), group })
+}
+
+async fn topology(call: Call, id: GroupId) -> Result<Topology> {
+    read::topology(call.cluster(), &id.group).await
 }
 
 /// A new group with the same id does not continue the chart.

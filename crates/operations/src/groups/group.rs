@@ -83,6 +83,16 @@ pub struct Tasks {
     pub active: Vec<String>,
     pub standby: Vec<String>,
     pub warmup: Vec<String>,
+    /// Those of these tasks for which the member has last reported a position and an end.
+    pub restores: Vec<RestoreLag>,
+}
+
+/// How far a member's stores of a task are behind their changelog topics.
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct RestoreLag {
+    pub task: String,
+    /// Number of offsets, summed over the stores.
+    pub lag: i64,
 }
 
 /// Some partitions of a topic.

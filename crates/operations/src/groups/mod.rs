@@ -2,6 +2,7 @@
 //!
 //! - [`group`]: one group; [`read`]: asks the cluster for one or for all; [`list`]: search and order
 //! - [`history`]: lag over time; [`trend`]: its rates; [`queue`]: the records of a share group
+//! - [`topology`]: what the application of a streams group reads, keeps and writes
 //! - [`reset`]: new offsets; [`delete`]: the end of a group or of its offsets; [`remove_member`]
 
 pub mod delete;
@@ -12,4 +13,5 @@ pub mod queue;
 pub mod read;
 pub mod remove_member;
 pub mod reset;
+pub mod topology;
 pub mod trend;

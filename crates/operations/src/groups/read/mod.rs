@@ -3,13 +3,14 @@
 //! The number of requests grows with the brokers, and by three for every [`BATCH`] groups. A broker lists the groups
 //! that it coordinates, so their coordinators are not looked up.
 //!
-//! - [`members`], [`offsets`], [`share`], [`streams`]: requests to a coordinator; [`lag`]: the calculation
+//! - [`members`], [`offsets`], [`share`], [`streams`], [`topology()`]: requests to a coordinator; [`lag`]: the calculation
 
 mod lag;
 mod members;
 mod offsets;
 mod share;
 mod streams;
+mod topology;
 
 use klamm_base::sorting::sort_by;
 use klamm_client_core::runtime::concurrent::join_all;
@@ -22,6 +23,7 @@ use crate::brokers::layout::Layout;
 use crate::brokers::offsets::{ByPartition, OffsetRange, missing, ranges};
 use crate::{Fault, FaultKind, Result, page};
 use offsets::{ByGroup, Offsets};
+pub use topology::topology;
 
 /// Maximum number of groups in a request.
 const BATCH: usize = 500;

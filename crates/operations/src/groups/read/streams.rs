@@ -5,11 +5,12 @@ use klamm_client_core::admin::streams_groups::{
     StreamsGroup, Subtopology, TaskIds, partitions_read, subtopologies, topics_read,
 };
 use klamm_client_core::{ClientFault, Cluster};
-use klamm_wire::{StreamsGroupDescribeRequest, streams_group_describe};
+use klamm_wire::StreamsGroupDescribeRequest;
+use klamm_wire::streams_group_describe::{self, TaskOffset};
 
 use super::offsets::ByGroup;
 use crate::Result;
-use crate::groups::group::{Group, GroupKind, Member, Tasks, TopicPartitions};
+use crate::groups::group::{Group, GroupKind, Member, RestoreLag, Tasks, TopicPartitions};
 
 pub async fn describe(
     cluster: &Cluster,
@@ -48,7 +49,7 @@ fn group_of(coordinator: i32, mut group: StreamsGroup) -> Result<Group> {
 fn member_of(member: streams_group_describe::Member, subtopologies: &[Subtopology]) -> Member {
     let partitions = |tasks: &[TaskIds]| TopicPartitions::of(&partitions_read(subtopologies, tasks));
     let topics = SortedSet::from_iter(subtopologies.iter().flat_map(topics_read).cloned());
-    let own = &member.assignment;
+    let (own, restores) = (&member.assignment, restores(&member));
     Member {
         instance_id: member.instance_id,
         assignment: partitions(&own.active_tasks),
@@ -58,9 +59,37 @@ fn member_of(member: streams_group_describe::Member, subtopologies: &[Subtopolog
             active: names(&own.active_tasks),
             standby: names(&own.standby_tasks),
             warmup: names(&own.warmup_tasks),
+            restores,
         }),
         ..Member::new(member.member_id, member.client_id, &member.client_host, Vec::from_iter(topics))
     }
+}
+
+/// Members also report state that other members of their process use, or that no task uses. Kafka Streams reports an
+/// unknown sum as `i64::MAX`.
+fn restores(member: &streams_group_describe::Member) -> Vec<RestoreLag> {
+    let mut restores = Vec::new();
+    let own = &member.assignment;
+    for end in &member.task_end_offsets {
+        let has = |tasks: &[TaskIds]| {
+            tasks
+                .iter()
+                .any(|it| it.subtopology_id == end.subtopology_id && it.partitions.contains(&end.partition))
+        };
+        if !(has(&own.active_tasks) || has(&own.standby_tasks) || has(&own.warmup_tasks)) {
+            continue;
+        }
+        let is_same =
+            |it: &&TaskOffset| it.partition == end.partition && it.subtopology_id == end.subtopology_id;
+        if let Some(position) = member.task_offsets.iter().find(is_same)
+            && position.offset.min(end.offset) >= 0
+            && position.offset.max(end.offset) < i64::MAX
+        {
+            let task = format!("{}_{}", end.subtopology_id, end.partition);
+            restores.push(RestoreLag { task, lag: (end.offset - position.offset).max(0) });
+        }
+    }
+    restores
 }
 
 /// As Kafka Streams names tasks: `0_3`.
