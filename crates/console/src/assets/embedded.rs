@@ -24,6 +24,8 @@ const FILES: &[(&str, &[u8])] = files! {
     "pages/schemas/" ["dialogs.js" "list.js" "register.js" "schemas.css" "subject.js" "terms.js"]
     "pages/topics/" ["diagram.js" "dialogs.js" "list.js" "marks.js" "partitions.js" "parts.js" "topic.js"
         "topics.css"]
+    "pages/topology/" ["boxes.js" "graph.js" "lanes.js" "layers.js" "layout.js" "model.js" "tasks.js"
+        "topology.css" "view.js"]
     "pages/transactions/" ["cells.js" "list.js" "producers.js" "transaction.js"]
     "shell/" ["frame.js" "goto.js" "login.js" "main.js" "router.js" "routes.js" "theme.js"]
     "style/" ["base.css" "data.css" "forms.css" "parts.css" "shell.css"]

@@ -6,7 +6,7 @@ import { count, name, plural } from '../../kit/format.js';
 import { live } from '../../kit/live.js';
 import { badge, changeButton, pageHeader, tabs } from '../../kit/parts.js';
 import { missingNotice, notice } from '../../kit/states.js';
-import { path } from '../../kit/url.js';
+import { param, path } from '../../kit/url.js';
 import { inWords, kind, shortened, stateTone } from './cells.js';
 import { deleteDialog } from './dialogs.js';
 import { lagChart, lagStats } from './lag.js';
@@ -52,14 +52,26 @@ function settings(id) {
   return live({ every: 0, load: () => import('../config/view.js'), render: ({ configView }) => configView({ kind: 'group', name: id }) });
 }
 
-/** @param {any} group @param {string | undefined} chosen @param {() => void} redraw */
-function content(group, chosen, redraw) {
+/** The group's lag is loaded more often than its topology. @param {any} group @param {string} subtopology */
+function topology(group, subtopology) {
+  return live({
+    key: 'topology',
+    every: 5000,
+    load: (signal) => Promise.all([import('../topology/view.js'), api.get(path`/groups/${group.id}/topology`, {}, signal)]),
+    render: ([{ topologyView }, found]) => topologyView(group, found, subtopology),
+  });
+}
+
+/** @param {any} group @param {string | undefined} chosen @param {string} subtopology @param {() => void} redraw */
+function content(group, chosen, subtopology, redraw) {
   const base = path`/groups/${group.id}`;
+  /** @type {{ tab: string, label: string, count?: number, draw: () => import('../../kit/dom.js').Content }[]} */
   const views = [
     { tab: 'offsets', label: 'Offsets', draw: () => [group.topics.length > 0 && lagStats(group), recordStats(group), lagChart(group.history, redraw), offsets(group)] },
     { tab: 'members', label: 'Members', count: group.members?.length, draw: () => memberTable(group) },
     { tab: 'config', label: 'Settings', draw: () => settings(group.id) },
   ].slice(hasOffsets(group) ? 0 : 1);
+  if (group.kind === 'streams' && group.members) views.unshift({ tab: 'topology', label: 'Topology', draw: () => topology(group, subtopology) });
   const shown = views.find(({ tab }) => tab === chosen) ?? views[0];
   const links = views.map((view) => ({ ...view, href: `${base}/${view.tab}`, current: view === shown }));
   return [missingNotice(group.missing), outsideNotice(group), uncommittedNotice(group), queueNotices(group), tabs('Views of the group', links), shown.draw()];
@@ -69,11 +81,11 @@ function content(group, chosen, redraw) {
 export default function groupPage({ params: { id, tab } }) {
   /** @type {[string, string][]} */
   const parents = [['Groups', '/groups']];
-  const title = shortened(id);
+  const [title, subtopology] = [shortened(id), param('subtopology')];
   return live({
     every: 2000,
     load: (signal) => api.get(path`/groups/${id}`, {}, signal),
     pending: () => pageHeader({ title, parents }),
-    render: (group, view) => [pageHeader({ title, parents, ...header(group) }), content(group, tab, view.redraw)],
+    render: (group, view) => [pageHeader({ title, parents, ...header(group) }), content(group, tab, subtopology, view.redraw)],
   });
 }
