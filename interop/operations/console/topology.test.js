@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { setLook } from './lib/browser.js';
+import { WITH_ACLS } from './lib/cluster.js';
 import { joinStreams, stable } from './lib/streams.js';
 import { assertAccessible, settled, suite, until } from './lib/suite.js';
 
@@ -10,6 +11,7 @@ const test = suite({
     'group.streams.initial.rebalance.delay.ms': 0, 'group.streams.assignment.interval.ms': 0, 'group.streams.num.standby.replicas': 1,
     // The members send heartbeats only when a test says so.
     'group.streams.session.timeout.ms': 600_000, 'group.streams.max.session.timeout.ms': 600_000,
+    'authorizer.class.name': WITH_ACLS['authorizer.class.name'], 'allow.everyone.if.no.acl.found': true,
   },
 });
 
@@ -112,13 +114,36 @@ test('a cycle through 50 subtopologies with 1,000 tasks fits every screen', asyn
   await row(page, '49_19').getByText('only').waitFor();
 });
 
-test('a source with a pattern has the topics that match it', async ({ page, cluster }) => {
-  for (const name of ['eu-sales', 'us-sales', 'stock']) await cluster.api('POST', '/topics', { name });
-  const nodes = [{ name: 'pattern', kind: 'source' }, { name: 'plain', kind: 'source', topics: ['stock'] }];
-  await (await joinStreams(cluster, 'sales', 'only', [{ id: '0', sources: ['eu-sales', 'stock', 'us-sales'], nodes }])).describe();
-  await page.goto('/groups/sales/topology?subtopology=0');
-  await box(page, 'pattern').waitFor();
-  assert.deepEqual(await box(page, 'pattern').getByRole('link').allTextContents(), ['eu-sales', 'us-sales']);
+test('a group whose topology may not be described opens with its offsets', async ({ page, cluster }) => {
+  const deny = (topic) => cluster.tool(['kafka-acls', '--add', '--deny-principal', 'User:ANONYMOUS', '--operation', 'Describe', '--topic', topic]);
+  for (const name of ['sales', 'salaries', 'bonuses']) await cluster.api('POST', '/topics', { name });
+  const nodes = [{ name: 'write', kind: 'sink', topics: ['bonuses'] }];
+  const member = await joinStreams(cluster, 'pay', 'only', [{ id: '0', sources: ['salaries', 'sales'], nodes }]);
+  await member.describe();
+  await member.leave();
+  await cluster.api('POST', '/groups/pay/reset', { to: 'earliest', topics: [{ topic: 'sales' }, { topic: 'salaries' }] });
+  await deny('bonuses');
+  await page.goto('/groups/pay');
+  await until('the sink has only its name', async () => (await box(page, 'topic bonuses').textContent()).startsWith('Sink topicbonusesFrom'));
+  assert.equal(await box(page, 'topic bonuses').getByRole('link').count(), 0);
+
+  await deny('salaries');
+  await page.getByText('Some data is missing').waitFor();
+  assert.deepEqual(await page.getByLabel('Views of the group').getByRole('link').allTextContents(), ['Offsets', 'Members0', 'Settings']);
+  await page.getByRole('table', { name: 'Topics' }).getByRole('link', { name: 'sales' }).waitFor();
+  assert.doesNotMatch(await page.locator('main').textContent(), /salaries/);
+});
+
+test('links work with any id of a group or subtopology', async ({ page, cluster }) => {
+  const [group, id] = ['../a?b#c%2F <i>', '&x=1#<b>'];
+  await cluster.api('POST', '/topics', { name: 'odd' });
+  await stable(cluster, await joinStreams(cluster, group, 'only', [{ id, sources: ['odd'] }]));
+  await page.goto(`/groups/${encodeURIComponent(group)}`);
+  await page.getByRole('link', { name: `Subtopology ${id}` }).click();
+  await page.getByRole('heading', { name: `Subtopology ${id}` }).waitFor();
+  await row(page, `${id}_0`).getByText('only').waitFor();
+  await page.getByRole('link', { name: 'All subtopologies' }).click();
+  await page.getByRole('heading', { name: '1 subtopology' }).waitFor();
 });
 
 test('long client ids are shortened, and stay distinct', async ({ page, cluster }) => {

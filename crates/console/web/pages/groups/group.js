@@ -17,6 +17,9 @@ import { memberTable, offsets } from './tables.js';
 /** Groups of Kafka Connect and the like have only members. @param {any} group */
 const hasOffsets = (group) => group.topics.length > 0 || group.kind !== 'classic' || group.protocol_type === 'consumer';
 
+/** It comes with the members. Those of an empty group are known even if the user may not describe its topics. @param {any} group */
+const hasTopology = (group) => group.kind === 'streams' && !group.missing.some((/** @type {any} */ { what }) => what === 'members');
+
 /** @param {any} group */
 function header(group) {
   return {
@@ -71,7 +74,7 @@ function content(group, chosen, subtopology, redraw) {
     { tab: 'members', label: 'Members', count: group.members?.length, draw: () => memberTable(group) },
     { tab: 'config', label: 'Settings', draw: () => settings(group.id) },
   ].slice(hasOffsets(group) ? 0 : 1);
-  if (group.kind === 'streams' && group.members) views.unshift({ tab: 'topology', label: 'Topology', draw: () => topology(group, subtopology) });
+  if (hasTopology(group)) views.unshift({ tab: 'topology', label: 'Topology', draw: () => topology(group, subtopology) });
   const shown = views.find(({ tab }) => tab === chosen) ?? views[0];
   const links = views.map((view) => ({ ...view, href: `${base}/${view.tab}`, current: view === shown }));
   return [missingNotice(group.missing), outsideNotice(group), uncommittedNotice(group), queueNotices(group), tabs('Views of the group', links), shown.draw()];

@@ -112,13 +112,6 @@ function storesOf(group, nodes, changelogs) {
   return [...stores.values()].toSorted((a, b) => compare(a.name, b.name));
 }
 
-/** A source with a pattern names no topics. It reads those that no other source names. @param {TopologyNode[]} nodes @param {string[]} sources */
-function withMatches(nodes, sources) {
-  const patterns = nodes.filter((node) => node.kind === 'source' && !node.topics.length);
-  const named = new Set(topicsOf(nodes, 'source'));
-  return nodes.map((node) => (patterns.length === 1 && node === patterns[0] ? { ...node, topics: sources.filter((name) => !named.has(name)) } : node));
-}
-
 /** @param {any} group @param {any} topology @returns {Model} */
 export function modelOf(group, topology) {
   const index = indexOf(group);
@@ -130,7 +123,7 @@ export function modelOf(group, topology) {
     const writes = find([...it.repartition_sink_topics, ...topicsOf(it.nodes, 'sink')]);
     const stores = storesOf(group.id, it.nodes, find(it.changelog_topics));
     const tasks = tasksOf(it.id, reads, index);
-    return { id: it.id, nodes: withMatches(it.nodes, it.source_topics), reads, writes, stores, tasks, ...sum(tasks) };
+    return { id: it.id, nodes: it.nodes, reads, writes, stores, tasks, ...sum(tasks) };
   });
   /** @type {TopologyNode[]} */
   const nodes = topology.global_nodes;
