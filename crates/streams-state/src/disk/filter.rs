@@ -75,7 +75,8 @@ impl Filters {
         *rules = Arc::new(Rules { next_id: rules.next_id, live: live.collect() });
     }
 
-    /// Ends the background threads. Compactions fail, which is the only way to interrupt one. fjall deletes their files at the next start.
+    /// Ends the background threads. Compactions fail, which is the only way to interrupt one. fjall deletes their files at
+    /// the next start.
     pub fn stop(&self) {
         self.is_stopped.store(true, Relaxed);
     }
