@@ -15,20 +15,17 @@ const TURN_MIN: Duration = Duration::from_millis(100);
 
 /// A commit that the group has accepted. A thread that was paused or cut off would otherwise overwrite the changelogs of
 /// its successor.
+#[derive(Default)]
 pub struct Proof {
-    pub sent_at: Instant,
+    pub sent_at: Option<Instant>,
     /// That of the current producer.
     pub gate: Gate,
 }
 
 impl Proof {
-    pub fn new(sent_at: Instant) -> Proof {
-        Proof { sent_at, gate: Gate::default() }
-    }
-
     /// The time for which records may still be sent.
     pub fn rest(&self) -> Duration {
-        AGE_MAX.saturating_sub(self.sent_at.elapsed())
+        self.sent_at.map_or(Duration::ZERO, |sent_at| AGE_MAX.saturating_sub(sent_at.elapsed()))
     }
 
     /// Lets `write` continue only while `prove` succeeds. Both never run together, so a later commit is the last one.
@@ -54,14 +51,14 @@ impl Proof {
     async fn renew(&mut self, prove: &impl AsyncFn() -> Outcome) -> Outcome<Instant> {
         // The process may have been paused before it read the first response.
         for _ in 0..2 {
-            if !self.rest().is_zero() {
-                return Ok(self.sent_at + AGE_MAX);
+            if let Some(sent_at) = self.sent_at.filter(|sent_at| sent_at.elapsed() < AGE_MAX) {
+                return Ok(sent_at + AGE_MAX);
             }
             let sent_at = Instant::now();
             within(PROOF_TIMEOUT, "the group has not confirmed the membership", prove()).await?;
-            self.sent_at = sent_at;
+            self.sent_at = Some(sent_at);
         }
-        Ok((self.sent_at + AGE_MAX).max(Instant::now() + TURN_MIN))
+        Ok(Instant::now() + self.rest().max(TURN_MIN))
     }
 }
 
@@ -81,20 +78,28 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn nothing_is_written_with_an_old_proof() {
-        let (mut proof, has_written) = (Proof::new(Instant::now() - AGE_MAX), Cell::new(false));
+    async fn nothing_is_written_without_a_young_proof() {
+        let (mut proof, has_written) = (Proof::default(), Cell::new(false));
         let write = || async {
             has_written.set(true);
             Ok(())
         };
+        assert!(proof.guard(refuse, write()).await.is_err() && !has_written.get());
+        proof.sent_at = Some(Instant::now() - AGE_MAX);
         assert!(proof.guard(refuse, write()).await.is_err() && !has_written.get());
         assert!(proof.guard(async || Ok(()), write()).await.is_ok() && has_written.get());
     }
 
     #[tokio::test]
     async fn a_write_that_waits_ends_with_the_membership() {
-        let mut proof = Proof::new(Instant::now() - (AGE_MAX - TURN_MIN));
-        assert!(proof.guard::<()>(refuse, std::future::pending()).await.is_err());
+        let mut proof = Proof { sent_at: Some(Instant::now() - (AGE_MAX - TURN_MIN)), ..Proof::default() };
+        let has_written = Cell::new(false);
+        let prove = async || if has_written.get() { refuse().await } else { Ok(()) };
+        let write = async {
+            has_written.set(true);
+            std::future::pending().await
+        };
+        assert!(proof.guard::<()>(prove, write).await.is_err());
         let context = std::task::Context::from_waker(std::task::Waker::noop());
         assert!(proof.gate.poll_open(&context).is_pending());
     }

@@ -93,7 +93,7 @@ impl Running {
         let buffer_bytes = process.state.buffer_bytes() - settings.options.memo_bytes_max;
         let bytes_max = settings.state.uncommitted_bytes.min(buffer_bytes) / settings.threads;
         let transaction_timeout = settings.clients.producer.options.transaction_timeout;
-        let proof = Proof::new(now);
+        let proof = Proof::default();
         Running {
             feed: Feed::new(consumer),
             output: output(&process, thread, &proof.gate),
@@ -157,7 +157,8 @@ impl Running {
         self.outbox.clear();
         self.pace.rolled_back();
         let time = if self.output.is_transactional() { ABORT_TIMEOUT } else { self.proof.rest() };
-        self.proof.gate = Gate::default();
+        // The group may have refused a commit since the last proof.
+        self.proof = Proof::default();
         let next = output(&self.process, self.thread, &self.proof.gate);
         std::mem::replace(&mut self.output, next).abandon(time).await;
     }
@@ -276,7 +277,8 @@ impl Running {
             }
             self.stalls.committed(task.id(), has_moved);
         }
-        (self.committed_at, self.proof.sent_at, self.commits) = (Instant::now(), sent_at, self.commits + 1);
+        (self.committed_at, self.commits) = (Instant::now(), self.commits + 1);
+        self.proof.sent_at = Some(sent_at);
         self.renewed_at = if renews { sent_at } else { self.renewed_at };
         self.pace.committed();
         Ok(())
