@@ -18,6 +18,8 @@ pub struct Restorer {
     storage: Arc<dyn Storage>,
     checkpoint: Checkpoint,
     now_ms: i64,
+    /// Number of bad records in an input.
+    skipped: u64,
 }
 
 impl Restorer {
@@ -32,7 +34,7 @@ impl Restorer {
         let found = storage.checkpoint().map_err(|cause| Fault::of_store(&plan.name, cause))?;
         let checkpoint =
             Checkpoint { layout: plan.layout.name().to_owned(), topic_id, ..Checkpoint::default() };
-        let mut restorer = Restorer { application, store, storage, checkpoint, now_ms: i64::MAX };
+        let mut restorer = Restorer { application, store, storage, checkpoint, now_ms: i64::MAX, skipped: 0 };
         match found {
             Some(found) if found.topic_id != topic_id => restorer.clear("its topic was created again")?,
             Some(found) if found.layout != restorer.checkpoint.layout => {
@@ -79,7 +81,7 @@ impl Restorer {
         position: i64,
         current_at_ms: Option<i64>,
     ) -> Result<(), Fault> {
-        let name = &self.application.store(self.store).name;
+        let name = &self.application.store(self.store).name.clone();
         let (mut batch, mut keys) = (Batch::default(), Restored::default());
         for record in records {
             let added = match self.application.store(self.store).log {
@@ -102,9 +104,10 @@ impl Restorer {
         Ok(())
     }
 
-    /// The task has committed an offset after the record, so it has skipped it if it is bad.
+    /// The task has committed an offset after the record, so it has skipped it if it is bad. Or the formats have
+    /// changed since.
     fn add_input(
-        &self,
+        &mut self,
         input: &InputRecord,
         keys: &mut Restored,
         batch: &mut Batch,
@@ -119,12 +122,18 @@ impl Restorer {
             application.store(self.store).layout.change_of(application.topic_of_store(self.store), input);
         let added = change.and_then(|change| match times.contains(&change.timestamp_ms) {
             true => self.add(&change, keys, batch),
-            false => Ok(()),
+            false => Err(DataFault::bad(format!("its time is {}", change.timestamp_ms))),
         });
-        match added {
-            Err(DataFault::Bad(_)) => Ok(()),
-            other => other,
+        let Err(DataFault::Bad(cause)) = added else { return added };
+        self.skipped += 1;
+        let (count, name) = (self.skipped, &application.store(self.store).name);
+        if count == 10_u64.pow(count.ilog10()) {
+            let (offset, topic) = (input.offset, application.topic_of_store(self.store));
+            tracing::warn!(
+                "Store {name} is restored without offset {offset} of topic {topic}, {count} so far: {cause}"
+            );
         }
+        Ok(())
     }
 
     fn add(&self, record: &InputRecord, keys: &mut Restored, batch: &mut Batch) -> Result<(), DataFault> {

@@ -166,6 +166,11 @@ impl Claim {
         let (cluster, kind) = (&self.cluster, CoordinatorType::Group);
         let joined = cluster.send_to_coordinator(kind, &group_id, &join, |it| it.error_code).await?;
         ClientFault::check(joined.error_code, None)?;
+        // A group of KIP-848 accepts classic members beside its own, and has no leader.
+        if joined.leader.is_empty() {
+            groups::remove_member(cluster, &group_id, &joined.member_id, Some(NAME)).await?;
+            return Err(ClientFault::refused(ErrorCode::InconsistentGroupProtocol));
+        }
         let has_replaced = joined.skip_assignment || joined.leader != joined.member_id;
         let (generation_id, member_id) = (joined.generation_id, joined.member_id);
         (self.member.generation_id, self.member.member_id) = (generation_id, member_id.clone());

@@ -1,14 +1,15 @@
 //! Second processes, transactions of other programs, and work that fails again and again.
 
+use std::sync::mpsc;
 use std::time::Duration;
 
-use klamm_client::TopicPartition;
+use klamm_client::{KafkaConsumer, TopicPartition};
 use klamm_client_core::group::{Committed, GroupMetadata};
 use klamm_client_core::producer::NewRecord;
 use klamm_client_core::{ClusterOptions, Producer, ProducerOptions};
-use klamm_streams::{Builder, Store, TaskPhase};
+use klamm_streams::{Builder, Phase, Store, TaskPhase, Topic};
 
-use super::harness::{Cluster, INPUT, OUTPUT, PATIENCE, counting, wait_for};
+use super::harness::{Cluster, INPUT, OUTPUT, PATIENCE, assert_contains, counting, is_logged, wait_for};
 
 fn open_transaction(cluster: &Cluster) -> Producer {
     let address = cluster.client.get("bootstrap.servers").unwrap().parse().unwrap();
@@ -38,12 +39,30 @@ fn without_a_streams_group_a_second_process_ends_the_first() {
     cluster.send("input", &[("a", "")]);
     wait_for("a=2 d=1", || cluster.counts("output"));
     second.close();
+    cluster.wait_for_empty_group();
 
     let member = cluster.start(counting(), &cluster.config("first"));
     member.wait_for_tasks(TaskPhase::Running, 2);
     let error = cluster.try_start(counting(), &alone("second")).err().unwrap().to_string();
     assert!(error.contains("members of another kind"), "{error}");
     member.close();
+}
+
+#[test]
+fn without_a_streams_group_a_start_beside_consumers_is_refused() {
+    let cluster = Cluster::with_topics(&[(INPUT.name(), 1), (OUTPUT.name(), 1)]);
+    cluster.send("input", &[("a", "")]);
+    let config = cluster.client.clone().set("group.id", "app").set("group.protocol", "consumer");
+    let _consumer = cluster.run(async {
+        let mut consumer =
+            KafkaConsumer::<String, String>::new(&config.set("auto.offset.reset", "earliest")).unwrap();
+        consumer.subscribe(["input"]).unwrap();
+        while consumer.poll(Duration::from_millis(100)).await.unwrap().into_iter().next().is_none() {}
+        consumer
+    });
+    let refusal = cluster.refusal(counting(), &cluster.config("only").set("group.protocol", "none"));
+    assert_contains(refusal, &["members of another kind"]);
+    assert_eq!(cluster.run(cluster.admin.describe_group("app")).unwrap().members.len(), 1);
 }
 
 #[test]
@@ -84,12 +103,35 @@ fn a_table_is_restored_from_its_source_with_the_isolation_level_of_its_task() {
 }
 
 #[test]
+fn a_restore_from_the_source_reports_records_that_a_new_format_cannot_read() {
+    let cluster = Cluster::with_topics(&[(INPUT.name(), 1)]);
+    cluster.send("input", &[("a", "text")]);
+    let (old, new) = (Builder::new(), Builder::new());
+    let _texts = old.table(Store::new("reformatted").restored_from_source(), &INPUT);
+    let _numbers =
+        new.table(Store::new("reformatted").restored_from_source(), &Topic::<String, i64>::new("input"));
+    cluster.catch_up(old.build().unwrap(), &cluster.config("old"));
+    let instance = cluster.start(new.build().unwrap(), &cluster.config("new"));
+    instance.wait_for_tasks(TaskPhase::Running, 1);
+    assert!(is_logged(&["WARN", "reformatted is restored without offset 0 of topic input"]));
+    instance.close();
+}
+
+#[test]
 fn a_record_that_always_outlasts_the_membership_stops_the_application() {
     let cluster = Cluster::with_topics(&[(INPUT.name(), 2)]);
     cluster.send("input", &[("a", "")]);
-    let app = Builder::new();
-    app.stream(&INPUT).for_each(|_, _| std::thread::sleep(Duration::from_millis(400)));
+    let (app, (sender, steps)) = (Builder::new(), mpsc::sync_channel(0));
+    // The first message says that the record has begun, and the second lets it end.
+    app.stream(&INPUT).for_each(move |_, _| (0..2).for_each(|_| sender.send(()).unwrap()));
     let config = cluster.config("only").set("max.poll.interval.ms", 200).set("task.timeout.ms", 0);
-    let error = cluster.start(app.build().unwrap(), &config).failure().to_string();
-    assert!(error.contains("has failed repeatedly") && error.contains("task.timeout.ms=0"), "{error}");
+    let instance = cluster.start(app.build().unwrap(), &config);
+    wait_for(Phase::Stopped, || {
+        if steps.try_recv().is_ok() {
+            cluster.wait_for_empty_group();
+            steps.recv().unwrap();
+        }
+        instance.phase()
+    });
+    assert_contains(instance.failure(), &["has failed repeatedly", "task.timeout.ms=0"]);
 }

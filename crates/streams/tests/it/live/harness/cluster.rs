@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use klamm_client::admin::{NewTopic, OffsetSpec, StreamsMember};
+use klamm_client::admin::{GroupState, NewTopic, OffsetSpec, StreamsMember};
 use klamm_client::{
     Admin, Config, Deserializer, KafkaConsumer, KafkaProducer, Offset, ProducerRecord, Standard,
     TopicPartition,
@@ -117,6 +117,13 @@ impl Cluster {
     /// The members of the group `app`.
     pub fn members(&self) -> Vec<StreamsMember> {
         self.run(self.admin.describe_streams_group("app")).unwrap().members
+    }
+
+    /// An instance that closes waits only a few seconds for its group to remove it.
+    #[track_caller]
+    pub fn wait_for_empty_group(&self) {
+        let groups = || self.run(self.admin.list_groups()).unwrap();
+        wait_for(true, || groups().iter().all(|group| group.state == GroupState::Empty));
     }
 
     /// Writes keys and values, and waits until the broker has them.
