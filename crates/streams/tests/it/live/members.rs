@@ -53,7 +53,7 @@ fn no_record_is_lost_or_repeated_while_instances_come_and_go() {
 fn a_thread_that_hangs_loses_its_task_and_joins_again() {
     let (cluster, gate) = (Cluster::with_topics(&[("input", 1), ("output", 1)]), Arc::new(Gate::default()));
     cluster.send("input", &[("a", "")]);
-    let slow = cluster.start(gated(&gate), &cluster.exactly_once("slow").set("max.poll.interval.ms", 1000));
+    let slow = cluster.start(gated(&gate), &cluster.exactly_once("slow").set("max.poll.interval.ms", 3000));
     wait_for(true, || gate.is_reached.load(Ordering::Relaxed));
     wait_for(0, || cluster.members().len());
     cluster.catch_up(counting(), &cluster.exactly_once("other"));
@@ -108,6 +108,7 @@ fn an_application_changes_between_a_group_and_none() {
     for protocol in ["none", "streams", "none"] {
         cluster.send("input", &[("a", "")]);
         cluster.catch_up(counting(), &cluster.exactly_once("only").set("group.protocol", protocol));
+        cluster.wait_for_empty_group();
     }
     wait_for(vec![1, 2, 3], || cluster.read::<i64>("output").into_iter().map(|it| it.1).collect::<Vec<_>>());
 }

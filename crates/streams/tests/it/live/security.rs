@@ -50,4 +50,8 @@ fn an_application_needs_rights_only_on_its_own_names() {
         cluster.offsets("app-counts-repartition", OffsetSpec::Earliest).values().all(|it| *it > 0)
     });
     instance.close();
+
+    // Without transactions, the producer has a gate below TLS.
+    cluster.send("input", &[("a", "x")]);
+    cluster.catch_up(counting_values(), &as_user(&cluster).set("processing.guarantee", "at_least_once"));
 }

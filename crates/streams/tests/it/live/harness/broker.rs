@@ -7,12 +7,15 @@ use std::process::{Child, Command, Stdio};
 use super::wait_for;
 
 /// Groups react at once. Sessions keep their length, so that no member is removed because the machine is busy.
-const SETTINGS: [&str; 7] = [
+/// Neither retention nor the cleaner runs: records from 1970 would vanish in a test that takes long.
+const SETTINGS: [&str; 9] = [
     "group.streams.initial.rebalance.delay.ms=0",
     "group.streams.assignment.interval.ms=0",
     "group.streams.min.heartbeat.interval.ms=100",
     "group.streams.heartbeat.interval.ms=100",
     "group.streams.min.session.timeout.ms=500",
+    "log.cleaner.backoff.ms=86400000",
+    "log.initial.task.delay.ms=86400000",
     "offsets.topic.num.partitions=1",
     "transaction.state.log.num.partitions=1",
 ];
