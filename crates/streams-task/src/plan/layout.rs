@@ -7,16 +7,23 @@ use bytes::Bytes;
 use crate::fault::DataFault;
 use crate::record::{Headers, InputRecord};
 
-/// Translates between the keys of a changelog, which are Java's, and local keys, whose order suits the operator.
+/// Translates between the keys of a changelog, which are Java's, and local keys, whose order suits the operator. By
+/// default they are the same.
 pub trait Layout: Send + Sync {
     /// Local state that was written with another name is discarded, so it must change with the local keys.
     fn name(&self) -> &'static str;
 
     /// Appends the key in the changelog. Returns false for a key of an index, which is not logged.
-    fn logged_key(&self, local: &[u8], out: &mut Vec<u8>) -> bool;
+    fn logged_key(&self, local: &[u8], out: &mut Vec<u8>) -> bool {
+        out.extend_from_slice(local);
+        true
+    }
 
     /// Appends the local keys for the changelog's record at this offset.
-    fn restore(&self, logged: &[u8], offset: i64, out: &mut Restored) -> Result<(), DataFault>;
+    fn restore(&self, logged: &[u8], _offset: i64, out: &mut Restored) -> Result<(), DataFault> {
+        out.key.extend_from_slice(logged);
+        Ok(())
+    }
 
     /// For a store that is restored from its input: what a changelog would have for this record, which has a key.
     fn change_of(&self, _topic: &str, input: &InputRecord) -> Result<InputRecord, DataFault> {
@@ -62,16 +69,6 @@ pub struct KeyValueLayout;
 impl Layout for KeyValueLayout {
     fn name(&self) -> &'static str {
         "key-value"
-    }
-
-    fn logged_key(&self, local: &[u8], out: &mut Vec<u8>) -> bool {
-        out.extend_from_slice(local);
-        true
-    }
-
-    fn restore(&self, logged: &[u8], _: i64, out: &mut Restored) -> Result<(), DataFault> {
-        out.key.extend_from_slice(logged);
-        Ok(())
     }
 }
 

@@ -1,6 +1,6 @@
 //! The layout of a table that is restored from its input.
 
-use klamm_streams_task::plan::{KeyValueLayout, Layout, Restored};
+use klamm_streams_task::plan::{KeyValueLayout, Layout};
 use klamm_streams_task::{DataFault, InputRecord};
 
 use crate::data::codec::{Codec, Field};
@@ -14,14 +14,6 @@ pub struct Reread<K, V> {
 impl<K, V> Layout for Reread<K, V> {
     fn name(&self) -> &'static str {
         KeyValueLayout.name()
-    }
-
-    fn logged_key(&self, local: &[u8], out: &mut Vec<u8>) -> bool {
-        KeyValueLayout.logged_key(local, out)
-    }
-
-    fn restore(&self, logged: &[u8], offset: i64, out: &mut Restored) -> Result<(), DataFault> {
-        KeyValueLayout.restore(logged, offset, out)
     }
 
     /// The producer may have written other bytes than the formats do, as with spaces in JSON.

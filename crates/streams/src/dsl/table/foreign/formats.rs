@@ -1,7 +1,7 @@
 //! Subscriptions and responses (Kafka: `SubscriptionWrapperSerde`, `SubscriptionResponseWrapperSerde`).
 
 use bytes::{Buf, Bytes};
-use klamm_streams_task::plan::{KeyValueLayout, Layout, Restored, TopicId};
+use klamm_streams_task::plan::{KeyValueLayout, Layout, TopicId};
 use klamm_streams_task::{Context, DataFault, Headers};
 
 use super::hash::Hash;
@@ -64,14 +64,6 @@ pub struct Subscriptions;
 impl Layout for Subscriptions {
     fn name(&self) -> &'static str {
         KeyValueLayout.name()
-    }
-
-    fn logged_key(&self, local: &[u8], out: &mut Vec<u8>) -> bool {
-        KeyValueLayout.logged_key(local, out)
-    }
-
-    fn restore(&self, logged: &[u8], offset: i64, out: &mut Restored) -> Result<(), DataFault> {
-        KeyValueLayout.restore(logged, offset, out)
     }
 
     fn logs_each_change(&self) -> bool {
