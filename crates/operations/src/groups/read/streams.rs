@@ -1,6 +1,6 @@
 //! Members and tasks of the streams groups of one coordinator.
 
-use klamm_base::{CollectByInserting, SortedSet};
+use klamm_base::{CollectByInserting, SortedMap, SortedSet};
 use klamm_client_core::admin::streams_groups::{
     StreamsGroup, Subtopology, TaskIds, partitions_read, subtopologies, topics_read,
 };
@@ -49,47 +49,42 @@ fn group_of(coordinator: i32, mut group: StreamsGroup) -> Result<Group> {
 fn member_of(member: streams_group_describe::Member, subtopologies: &[Subtopology]) -> Member {
     let partitions = |tasks: &[TaskIds]| TopicPartitions::of(&partitions_read(subtopologies, tasks));
     let topics = SortedSet::from_iter(subtopologies.iter().flat_map(topics_read).cloned());
-    let (own, restores) = (&member.assignment, restores(&member));
+    let own = &member.assignment;
+    let (active, standby, warmup) =
+        (names(&own.active_tasks), names(&own.standby_tasks), names(&own.warmup_tasks));
+    let restores = restores(&member, [&active, &standby, &warmup]);
     Member {
         instance_id: member.instance_id,
         assignment: partitions(&own.active_tasks),
         target_assignment: Some(partitions(&member.target_assignment.active_tasks)),
-        tasks: Some(Tasks {
-            process_id: member.process_id,
-            active: names(&own.active_tasks),
-            standby: names(&own.standby_tasks),
-            warmup: names(&own.warmup_tasks),
-            restores,
-        }),
+        tasks: Some(Tasks { process_id: member.process_id, active, standby, warmup, restores }),
         ..Member::new(member.member_id, member.client_id, &member.client_host, Vec::from_iter(topics))
     }
 }
 
-/// Members also report state that other members of their process use, or that no task uses. Kafka Streams reports an
-/// unknown sum as `i64::MAX`.
-fn restores(member: &streams_group_describe::Member) -> Vec<RestoreLag> {
+/// Members also report state that other members of their process use, or that no task uses.
+fn restores(member: &streams_group_describe::Member, roles: [&[String]; 3]) -> Vec<RestoreLag> {
+    let (positions, ends) = (known_offsets(&member.task_offsets), known_offsets(&member.task_end_offsets));
     let mut restores = Vec::new();
-    let own = &member.assignment;
-    for end in &member.task_end_offsets {
-        let has = |tasks: &[TaskIds]| {
-            tasks
-                .iter()
-                .any(|it| it.subtopology_id == end.subtopology_id && it.partitions.contains(&end.partition))
-        };
-        if !(has(&own.active_tasks) || has(&own.standby_tasks) || has(&own.warmup_tasks)) {
-            continue;
-        }
-        let is_same =
-            |it: &&TaskOffset| it.partition == end.partition && it.subtopology_id == end.subtopology_id;
-        if let Some(position) = member.task_offsets.iter().find(is_same)
-            && position.offset.min(end.offset) >= 0
-            && position.offset.max(end.offset) < i64::MAX
-        {
-            let task = format!("{}_{}", end.subtopology_id, end.partition);
-            restores.push(RestoreLag { task, lag: (end.offset - position.offset).max(0) });
+    for tasks in roles {
+        for task in tasks {
+            if let (Some(position), Some(end)) = (positions.get(task), ends.get(task)) {
+                restores.push(RestoreLag { task: task.clone(), lag: (end - position).max(0) });
+            }
         }
     }
     restores
+}
+
+/// By the name of the task. Kafka Streams reports an unknown sum as `i64::MAX`.
+fn known_offsets(offsets: &[TaskOffset]) -> SortedMap<String, i64> {
+    let mut known = SortedMap::new();
+    for it in offsets {
+        if (0..i64::MAX).contains(&it.offset) {
+            known.insert(format!("{}_{}", it.subtopology_id, it.partition), it.offset);
+        }
+    }
+    known
 }
 
 /// As Kafka Streams names tasks: `0_3`.
