@@ -14,6 +14,8 @@ pub enum Fault {
     Record(Box<BadRecord>),
     /// A new task may succeed, for example when the Schema Registry can be reached again.
     Transient(BoxError),
+    /// The Schema Registry has refused a schema or a login, and would do so again.
+    Refused(BoxError),
     /// A store cannot be read or written, or its contents cannot be decoded or encoded.
     Store { name: Arc<str>, cause: BoxError },
 }
@@ -28,7 +30,7 @@ impl fmt::Display for Fault {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Fault::Record(record) => record.fmt(formatter),
-            Fault::Transient(cause) => cause.fmt(formatter),
+            Fault::Transient(cause) | Fault::Refused(cause) => cause.fmt(formatter),
             Fault::Store { name, cause } => write!(formatter, "store {name}: {cause}"),
         }
     }
@@ -43,6 +45,8 @@ pub enum DataFault {
     Bad(BoxError),
     /// The data may be right. It is never skipped.
     Transient(BoxError),
+    /// As `Transient`, but a repetition would fail too.
+    Refused(BoxError),
 }
 
 impl DataFault {
@@ -50,12 +54,18 @@ impl DataFault {
         DataFault::Bad(cause.into())
     }
 
+    /// The cause if the data is wrong, and otherwise the fault of the task.
+    pub fn into_bad(self) -> Result<BoxError, Fault> {
+        match self {
+            DataFault::Bad(cause) => Ok(cause),
+            DataFault::Transient(cause) => Err(Fault::Transient(cause)),
+            DataFault::Refused(cause) => Err(Fault::Refused(cause)),
+        }
+    }
+
     /// The fault for data of a store, which cannot be skipped.
     pub fn in_store(self, name: &Arc<str>) -> Fault {
-        match self {
-            DataFault::Bad(cause) => Fault::of_store(name, cause),
-            DataFault::Transient(cause) => Fault::Transient(cause),
-        }
+        self.into_bad().map_or_else(|fault| fault, |cause| Fault::of_store(name, cause))
     }
 }
 

@@ -88,12 +88,12 @@ impl Restorer {
                 StoreLog::Source(_) => self.add_input(record, &mut keys, &mut batch),
                 _ => self.add(record, &mut keys, &mut batch),
             };
-            added.map_err(|fault| match fault {
-                DataFault::Bad(cause) => {
+            added.map_err(|fault| match fault.into_bad() {
+                Ok(cause) => {
                     let (offset, topic) = (record.offset, self.application.topic_of_store(self.store));
                     Fault::of_store(name, format!("cannot restore offset {offset} of topic {topic}: {cause}"))
                 }
-                DataFault::Transient(cause) => Fault::Transient(cause),
+                Err(fault) => fault,
             })?;
         }
         let current_at_ms = current_at_ms.unwrap_or(self.checkpoint.current_at_ms);

@@ -73,7 +73,7 @@ impl Error {
             Fault::Record(record) => {
                 Error(Box::new(Details { kind: ErrorKind::Record, cause: Cause::Record(*record) }))
             }
-            Fault::Transient(cause) => Error::new(ErrorKind::Cluster, cause),
+            Fault::Transient(cause) | Fault::Refused(cause) => Error::new(ErrorKind::Cluster, cause),
             Fault::Store { .. } => Error::new(ErrorKind::State, fault),
         }
     }

@@ -1,4 +1,4 @@
-//! The clients of the Schema Registry against a running node: serializers of `klamm-client`, and the console tools.
+//! The clients of the Schema Registry against a running node: serializers of `klamm-client`, also in streams, and the console tools.
 
 mod avro;
 mod console;
@@ -6,6 +6,7 @@ mod formats;
 mod gate;
 mod outages;
 mod rest;
+mod streams;
 
 use std::io::Write;
 use std::process::Stdio;

@@ -195,6 +195,12 @@ impl Config {
             ["schema.registry.", "basic.auth.", "bearer.auth."].iter().any(|it| name.starts_with(it))
         };
         self.properties.keys().filter(is_meant).try_for_each(|name| self.check_name(name))?;
+        if self.properties.get("schema.registry.url").is_some_and(|url| url.trim().starts_with("mock://")) {
+            return Err(Error::config(
+                "schema.registry.url: there is no registry in memory for mock://; in a test, use that of `klamm dev`, or \
+                 another serializer such as Json",
+            ));
+        }
         Ok(&self.properties)
     }
 

@@ -46,12 +46,12 @@ impl Error {
         Error::of_registry_in(cause)?.0.registry.as_ref()?.lookup.as_ref().map(|lookup| lookup())
     }
 
-    /// For `klamm-streams`: whether the registry, a schema or a setting has caused a serializer's error, and not the data.
+    /// For `klamm-streams`: the error in that of a serializer, if the registry, a schema or a setting has caused it, and not
+    /// the data.
     #[doc(hidden)]
-    pub fn is_of_registry(cause: &BoxError) -> bool {
+    pub fn apart_from_data(cause: &BoxError) -> Option<&Error> {
         Error::of_registry_in(cause)
-            .and_then(|error| error.0.registry.as_ref())
-            .is_some_and(|it| !it.is_of_record)
+            .filter(|error| error.0.registry.as_ref().is_some_and(|it| !it.is_of_record))
     }
 
     pub(crate) fn has_lookup(&self) -> bool {

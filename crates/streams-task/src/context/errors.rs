@@ -44,10 +44,7 @@ impl Context {
 
     /// Returns `Ok` if the record is skipped: the operator then returns without forwarding it.
     pub fn bad_record(&mut self, stage: Stage, fault: DataFault) -> Result<(), Fault> {
-        let mut record = match fault {
-            DataFault::Bad(cause) => self.describe(stage, cause),
-            DataFault::Transient(cause) => return Err(Fault::Transient(cause)),
-        };
+        let mut record = self.describe(stage, fault.into_bad()?);
         match self.application.options.reaction(&record) {
             Reaction::Stop => return Err(Fault::Record(Box::new(record))),
             Reaction::Skip => tracing::warn!("Skipping a record: {record}"),

@@ -122,7 +122,7 @@ pub fn check<'a>(settings: &'a Settings, topology: &'a Topology) -> BoxFuture<'a
 fn problem(topology: &Topology, topic: TopicId, record: &ConsumedRecord) -> Option<String> {
     let ConsumedRecord { partition, offset, timestamp_ms, key, value, headers, .. } = record.clone();
     let input = InputRecord { offset, timestamp_ms, key, value, headers: headers.into() };
-    let (DataFault::Bad(cause) | DataFault::Transient(cause)) =
+    let (DataFault::Bad(cause) | DataFault::Transient(cause) | DataFault::Refused(cause)) =
         decode(topology, topic, &partition.topic, &input).err()?;
     Some(format!("topic {}, partition {}, offset {offset}: {cause}", partition.topic, partition.partition))
 }

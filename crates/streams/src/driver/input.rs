@@ -168,6 +168,6 @@ fn encode<T>(codec: &Codec<T>, field: Field<'_>, data: Option<&T>) -> Result<Opt
 }
 
 pub(super) fn of_data(topic: &str, fault: DataFault) -> Error {
-    let (DataFault::Bad(cause) | DataFault::Transient(cause)) = fault;
-    Error::new(ErrorKind::Usage, format!("topic {topic}: {cause}"))
+    let usage = |cause| Error::new(ErrorKind::Usage, format!("topic {topic}: {cause}"));
+    fault.into_bad().map_or_else(Error::of_task, usage)
 }

@@ -356,10 +356,7 @@ impl<K: 'static, V: Clone + 'static> StoreAccess<'_, '_, K, V> {
             match self.store.keys.encode(Field::key(self.application.topic_of_store(id)), key, &mut bytes) {
                 Ok(true) => return Ok(bytes),
                 Ok(false) => "a key is null".into(),
-                Err(DataFault::Bad(cause)) => cause,
-                Err(DataFault::Transient(cause)) => {
-                    return self.call.attempt(|_| Err(Fault::Transient(cause)));
-                }
+                Err(fault) => self.call.attempt(|_| fault.into_bad())?,
             };
         Err(Error::new(ErrorKind::Usage, format!("store {}: {cause}", self.application.store(id).name)))
     }
