@@ -250,7 +250,7 @@ impl Consumer {
     ///
     /// # Errors
     /// [`ClientFault`] that is not retriable; CORRUPT_MESSAGE; without an offset reset OFFSET_OUT_OF_RANGE, also for a
-    /// log that was truncated before the position.
+    /// log that was truncated before the position and for a topic that was created again.
     pub fn poll(
         &mut self,
         timeout: Duration,

@@ -8,6 +8,7 @@
 //! | unvalidated | the leader's log contains the position | valid |
 //! | unvalidated | the leader's log diverges before it (KIP-320) | valid at the first diverging offset; without an offset reset unvalidated, and an error |
 //! | any but sought | OFFSET_OUT_OF_RANGE, or the topic has a new id; with an offset reset | sought |
+//! | valid or unvalidated, after offset 0 | the topic has a new id; without an offset reset | the same, and an error until a seek |
 //! | any | seek | sought or unvalidated |
 //!
 //! A position may have a preferred replica (KIP-392), which is forgotten after a time, after a fault and with each new
@@ -193,11 +194,12 @@ impl Position {
         format!("{offset}{partition}{leader}")
     }
 
-    /// Takes the leader of the current metadata. Offsets are not valid in a topic with a new id.
-    pub fn observe(&mut self, leader: Leader, reset: Option<OffsetSpec>) {
+    /// Takes the leader of the current metadata. Offsets are not valid in a topic with a new id: without a reset, it keeps
+    /// the old leader and returns false, because reading on would skip the first records of the new topic.
+    pub fn observe(&mut self, leader: Leader, reset: Option<OffsetSpec>) -> bool {
         let known = self.leader;
         if known == Some(leader) {
-            return;
+            return true;
         }
         let is_new_topic = known.is_some_and(|known| {
             let ids = [known.topic_id, leader.topic_id];
@@ -206,12 +208,14 @@ impl Position {
         self.preferred = None;
         match (reset.filter(|_| is_new_topic), self.at) {
             (Some(reset), _) => self.seek(StartAt::Spec(reset)),
+            (None, At::Valid(1..) | At::Unvalidated(1..)) if is_new_topic => return false,
             (None, At::Valid(offset)) if self.last_epoch.is_some() && leader.epoch >= 0 => {
                 self.at = At::Unvalidated(offset);
             }
             _ => {}
         }
         self.leader = Some(leader);
+        true
     }
 
     /// The next request, and the node that answers it; `None` during the pause after a refusal.
@@ -353,14 +357,22 @@ mod tests {
     fn a_new_topic_of_the_same_name_is_read_from_the_offset_reset_on() {
         let mut position = Position::new(StartAt::Offset(10));
         position.observe(leader(1, 2, 5), Some(EARLIEST));
-        position.observe(leader(9, 2, 0), None);
-        assert_eq!(need(&position), Need::Fetch { offset: 10 }, "the leader decides without a reset");
-        position.observe(leader(1, 2, 0), Some(EARLIEST));
+        position.observe(leader(9, 2, 0), Some(EARLIEST));
         assert_eq!(need(&position), Need::Find(EARLIEST));
         let mut position = Position::new(StartAt::Offset(10));
         position.observe(leader(0, 2, 5), Some(EARLIEST));
         position.observe(leader(1, 2, 5), Some(EARLIEST));
         assert_eq!(need(&position), Need::Fetch { offset: 10 }, "the cluster has learnt topic ids");
+    }
+
+    #[test]
+    fn without_a_reset_a_new_topic_is_read_only_from_its_start_or_after_a_seek() {
+        let (mut position, mut unread) =
+            (Position::new(StartAt::Offset(10)), Position::new(StartAt::Offset(0)));
+        assert_eq!([1, 9, 9].map(|id| position.observe(leader(id, 2, 0), None)), [true, false, false]);
+        assert_eq!([1, 9].map(|id| unread.observe(leader(id, 2, 0), None)), [true, true]);
+        position.seek(StartAt::Offset(10));
+        assert!(position.observe(leader(9, 2, 0), None));
     }
 
     #[test]

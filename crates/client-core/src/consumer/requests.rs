@@ -44,7 +44,7 @@ impl Consumer {
 
     /// The requests that can be sent, by kind and node, and when the next pause after a refusal ends.
     fn needs(&mut self, now: Instant) -> (SortedMap<(Kind, i32), Needs>, Option<Instant>) {
-        let (reset, mut resumes_at) = (self.reset(), None);
+        let (reset, mut resumes_at, mut outdated) = (self.reset(), None, Vec::new());
         let (mut requests, mut topic) = (SortedMap::<_, Needs>::new(), None::<Arc<Topic>>);
         // A node gets the next Fetch request when polls have returned all records of its last response.
         let (buffered, busy_nodes) = (self.buffer.partitions(), self.buffer.nodes());
@@ -60,12 +60,16 @@ impl Consumer {
             if buffered.contains(partition) {
                 continue;
             }
-            position.observe(leader, reset);
+            let is_valid = position.observe(leader, reset);
             let Some((leader, node, need)) = position.need(now) else {
                 resumes_at = resumes_at.into_iter().chain(position.resumes_at(now)).min();
                 continue;
             };
             let kind = match need {
+                _ if !is_valid => {
+                    outdated.push((partition.clone(), leader));
+                    continue;
+                }
                 Need::Find(_) => Kind::Find,
                 Need::Validate { .. } => Kind::Validate,
                 // A fault is returned after the records that have arrived, so no more may follow before it.
@@ -83,6 +87,7 @@ impl Consumer {
                 requests.entry((kind, node)).or_default().push((partition.clone(), asked, need));
             }
         }
+        outdated.into_iter().for_each(|(partition, leader)| self.refuse_new_topic(partition, leader));
         (requests, resumes_at)
     }
 

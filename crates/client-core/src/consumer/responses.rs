@@ -87,13 +87,23 @@ impl Consumer {
             }
             let response = responses.remove(&partition).or_else(|| missing.clone().map(Err));
             let Some(response) = response else { continue };
-            let taken = response.and_then(|response| take(self, &partition, response));
-            if let Err(fault) = taken
-                && let Err(fault) = self.refused(&partition, asked.leader, fault)
-            {
-                let offset = self.positions.get(&partition).and_then(Position::next_offset);
-                self.fault.get_or_insert(ReadFault { fault, partition: Some(partition), offset });
+            if let Err(fault) = response.and_then(|response| take(self, &partition, response)) {
+                self.take_fault(partition, asked.leader, fault);
             }
+        }
+    }
+
+    /// The position belongs to an earlier topic of the same name, and there is no offset reset.
+    pub(super) fn refuse_new_topic(&mut self, partition: TopicPartition, leader: Leader) {
+        let text = |_| format!("the topic of {partition} was created again, and there is no offset reset");
+        let fault = ClientFault::refused(ErrorCode::OffsetOutOfRange).or_message(text);
+        self.take_fault(partition, leader, fault);
+    }
+
+    fn take_fault(&mut self, partition: TopicPartition, leader: Leader, fault: ClientFault) {
+        if let Err(fault) = self.refused(&partition, leader, fault) {
+            let offset = self.positions.get(&partition).and_then(Position::next_offset);
+            self.fault.get_or_insert(ReadFault { fault, partition: Some(partition), offset });
         }
     }
 

@@ -4,7 +4,7 @@ use klamm_client::admin::NewPartitions;
 use klamm_client::{Offset, ProducerRecord};
 use klamm_streams::{Builder, ErrorKind, Streams, TaskPhase, Topic, Topology};
 
-use super::harness::{Cluster, INPUT, assert_contains, counting, is_logged, wait_for};
+use super::harness::{Cluster, INPUT, Link, assert_contains, counting, is_logged, wait_for};
 
 /// Its result has as many bytes as the value says.
 fn inflating() -> Topology {
@@ -32,6 +32,38 @@ fn a_deleted_changelog_does_not_erase_the_last_copy_of_the_state() {
     cluster.delete("app-counts-changelog");
     let refusal = cluster.refusal(counting(), &cluster.config("only"));
     assert_contains(refusal, &["abandoned.changelog.topics=app-counts-changelog"]);
+}
+
+/// The new topic has the old position too. No streams group reports the change first.
+#[test]
+fn the_first_records_of_an_input_that_was_created_again_are_not_skipped() {
+    let (cluster, link) = (Cluster::with_topics(&[("input", 1), ("output", 1)]), Link::default());
+    let config = cluster.exactly_once("only").set("group.protocol", "none");
+    let instance = cluster.start(counting(), &config.clone().connector(link.clone()));
+    cluster.send("input", &[("old", "")]);
+    wait_for(Some(1), || instance.count("old"));
+    link.cut();
+    cluster.delete("input");
+    wait_for(0, || cluster.run(cluster.admin.list_group_offsets("app")).unwrap().len());
+    cluster.create("input", 1, &[]);
+    cluster.send("input", &[("first", ""), ("second", "")]);
+    link.repair();
+    assert_contains(instance.failure(), &["topic input was deleted"]);
+
+    cluster.catch_up(counting(), &config);
+    wait_for("first=1 old=1 second=1", || cluster.counts("output"));
+}
+
+/// It would get the broker's number of partitions and retention.
+#[test]
+fn a_result_does_not_create_its_deleted_topic() {
+    let cluster = Cluster::with_topics(&[("input", 1), ("output", 2)]);
+    let instance = cluster.start(counting(), &cluster.config("only"));
+    instance.wait_for_tasks(TaskPhase::Running, 1);
+    cluster.delete("output");
+    cluster.send("input", &[("a", "")]);
+    assert_contains(instance.failure(), &["topic output"]);
+    assert!(!cluster.has_topic("output"));
 }
 
 #[test]
