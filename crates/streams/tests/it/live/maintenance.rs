@@ -15,7 +15,7 @@ fn counting_in(stores: &[&str]) -> Topology {
 }
 
 /// The final count of each value and second.
-pub fn counting_seconds() -> Topology {
+fn counting_seconds() -> Topology {
     let app = Builder::new();
     let seconds = app.stream(&INPUT).key_by(String::clone).window(Windows::tumbling(Duration::from_secs(1)));
     let counts = seconds.final_results().count(COUNTS.name()).updates();
@@ -51,6 +51,16 @@ fn a_check_finds_renamed_stores_and_other_formats_while_the_application_runs() {
         cluster.refusal(counting_in(&["totals"]), &config),
         &["no store claims app-counts-changelog"],
     );
+}
+
+#[test]
+fn a_check_warns_of_state_without_offsets_and_of_the_settings_of_an_existing_changelog() {
+    let cluster = Cluster::with_topics(&[("input", 1), ("output", 1), ("app-counts-changelog", 1)]);
+    cluster.send("app-counts-changelog", &[("a", "8 bytes.")]);
+    let config = cluster.config("only").set("topic.max.message.bytes", 5_000_000);
+    let report = cluster.run(Streams::check(&counting(), &config)).unwrap();
+    let warnings = ["deletes records after", "topic.max.message.bytes applies only", "no committed offsets"];
+    assert_contains(report.warnings.join("\n"), &warnings);
 }
 
 #[test]

@@ -5,12 +5,12 @@ use klamm_streams::Config;
 
 use super::harness::{Cluster, assert_contains, counting_values, wait_for};
 
-pub fn secured() -> Cluster {
+fn secured() -> Cluster {
     Cluster::with_options(&["--secure"], &[("input", 1), ("output", 1)])
 }
 
 /// The settings of the user `app`, which has no rights at first.
-pub fn as_user(cluster: &Cluster) -> Config {
+fn as_user(cluster: &Cluster) -> Config {
     let mut config = cluster.exactly_once("only").set("repartition.purge.interval.ms", 100);
     for (name, value, _) in Config::from_file(cluster.path("broker/app.properties")).unwrap().entries() {
         config = config.set(name, value);
@@ -18,30 +18,43 @@ pub fn as_user(cluster: &Cluster) -> Config {
     config
 }
 
-pub fn rights() -> Vec<Acl> {
+fn rights() -> Vec<Acl> {
     let internal = AclResource::topic("app-").prefixed();
     let rights = [
         (AclOperation::Read, AclResource::topic("input")),
         (AclOperation::Write, AclResource::topic("output")),
         (AclOperation::Read, AclResource::group("app")),
-        (AclOperation::Write, AclResource::new(AclResourceType::TransactionalId, "app-").prefixed()),
-        (AclOperation::Create, internal.clone()),
         (AclOperation::Read, internal.clone()),
+        (AclOperation::Create, internal.clone()),
+        (AclOperation::Write, AclResource::new(AclResourceType::TransactionalId, "app-").prefixed()),
         (AclOperation::Write, internal.clone()),
         (AclOperation::Delete, internal),
     ];
     rights.map(|(operation, resource)| Acl::allow("User:app", operation, resource)).into()
 }
 
-pub fn allow(cluster: &Cluster, rights: &[Acl]) {
+fn allow(cluster: &Cluster, rights: &[Acl]) {
     rights.iter().for_each(|right| cluster.run(cluster.admin.create_acl(right)).unwrap());
     wait_for(rights.len(), || cluster.run(cluster.admin.list_acls(&AclFilter::all())).unwrap().len());
 }
 
 #[test]
+fn missing_rights_are_named() {
+    let cluster = secured();
+    cluster.send("input", &[("a", "x")]);
+    let failure_with = |count: usize| {
+        allow(&cluster, &rights()[..count]);
+        cluster.try_start(counting_values(), &as_user(&cluster)).map_or_else(|error| error, |it| it.failure())
+    };
+    assert_contains(failure_with(0), &["input", "AUTHORIZATION"]);
+    assert_contains(failure_with(4), &["app-counts-", "the right Create"]);
+    assert_contains(failure_with(5), &["Write for the transactional ids"]);
+    assert_contains(failure_with(6), &["app-counts-repartition", "Read, Write and Delete"]);
+}
+
+#[test]
 fn an_application_needs_rights_only_on_its_own_names() {
     let cluster = secured();
-    assert_contains(cluster.refusal(counting_values(), &as_user(&cluster)), &["input", "AUTHORIZATION"]);
     allow(&cluster, &rights());
     let instance = cluster.start(counting_values(), &as_user(&cluster));
     cluster.send("input", &[("a", "x")]);
