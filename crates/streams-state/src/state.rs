@@ -96,8 +96,8 @@ impl State {
         })
     }
 
-    /// Makes all writes durable, and releases memory and directory, even if handles of storages are left. Dropping the
-    /// state does the same, but can only log an error.
+    /// Makes all writes durable, and releases memory and directory, even if handles of storages are left. A read that is in
+    /// progress delays the release until its end. Dropping the state does the same, but can only log an error.
     pub fn close(&self) -> io::Result<()> {
         let Some(stores) = self.stores.lock().take() else { return Ok(()) };
         stores.memory.values().try_for_each(|storage| storage.remove())?;

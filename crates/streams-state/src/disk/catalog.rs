@@ -3,9 +3,9 @@
 use std::ops::Bound::Excluded;
 use std::sync::Arc;
 
-use fjall::{AbstractTree, SeqNo};
 use klamm_base::SortedMap;
 use klamm_streams_task::storage::Direction;
+use lsm_tree::AbstractTree;
 
 use super::damage::Trouble;
 use super::filter::Rules;
@@ -21,14 +21,14 @@ pub struct Catalog {
 impl Catalog {
     pub fn read(tree: &Tree) -> Result<Catalog, Trouble> {
         let unknown = || Trouble::damage("it has the format of another version");
-        let header = match tree.get(&HEADER_KEY, SeqNo::MAX)? {
+        let header = match tree.get(&HEADER_KEY)? {
             Some(bytes) => Header::decode(&bytes).ok_or_else(unknown)?,
             None if tree.lsm().approximate_len() == 0 => Header::NEW,
             None => return Err(unknown()),
         };
         let (mut records, mut is_valid) = (SortedMap::default(), true);
         let range = (Excluded(HEADER_KEY.to_vec()), Excluded(format::entry_key(1, &[])));
-        tree.scan(range, (SeqNo::MAX, Direction::Ascending), &mut |key, value| {
+        tree.snapshot().scan(&range, Direction::Ascending, &mut |key, value| {
             let record = Record::decode(value).filter(|record| record.id < header.next_id);
             let entry = format::name_of(key).zip(record.map(Arc::new));
             is_valid = entry.is_some();

@@ -1,17 +1,15 @@
 //! Merges tables and frees disk space.
-//!
-//! fjall's workers do not suit: they run a fixed number of compactions for each flush, one of them spins while another
-//! compacts, and they never visit keys that are no longer written.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 
-use fjall::AbstractTree;
-use fjall::compaction::Leveled;
+use lsm_tree::AbstractTree;
+use lsm_tree::compaction::Leveled;
 
 use super::damage::Trouble;
 use super::engine::Engine;
 use super::format;
+use super::tree::WATERMARK;
 
 /// Minimum and maximum size of a table.
 const TABLE_BYTES: (u64, u64) = (64 << 10, 16 << 20);
@@ -44,24 +42,29 @@ impl Compactor {
                 .with_table_target_size(self.table_bytes)
                 .with_l0_threshold(wanted)
                 .with_level_ratio_policy(vec![LEVEL_RATIO]);
-            lsm.compact(Arc::new(strategy), engine.tree.oldest_snapshot())?;
+            lsm.compact(Arc::new(strategy), WATERMARK)?;
             let has_changed = lsm.current_version().id() != version;
-            // fjall does nothing if the fullest level has no table that it can merge, and writers would wait for ever.
+            // `Leveled` does nothing if the fullest level has no table that it can merge, and writers would wait for ever.
             if has_changed || runs < 2 * usize::from(wanted) {
                 return Ok(has_changed);
             }
         }
-        lsm.major_compact(self.table_bytes, engine.tree.oldest_snapshot())?;
-        engine.compacted_bytes.store(lsm.disk_space(), Relaxed);
+        lsm.major_compact(self.table_bytes, WATERMARK)?;
+        // Without the tables that were flushed meanwhile.
+        let compacted = lsm.current_version().iter_levels().last().map_or(0, |level| level.size());
+        engine.compacted_bytes.store(compacted, Relaxed);
         Ok(true)
     }
 
-    /// With keys that increase, no merge reaches the expired ones. So all tables are rewritten when their size has doubled.
+    /// With keys that increase, tables move to the last level unchanged, and no merge reaches their expired entries and
+    /// tombstones. So all tables are rewritten when their size has doubled.
     fn is_full_compaction_due(&self, engine: &Engine) -> bool {
-        let size = engine.tree.lsm().disk_space();
+        let lsm = engine.tree.lsm();
+        let size = lsm.disk_space();
         let smallest = engine.compacted_bytes.fetch_min(size, Relaxed).min(size);
         size > 2 * smallest.max(4 * self.table_bytes)
-            && engine.filters.rules().live.values().any(Option::is_some)
+            && (engine.filters.rules().live.values().any(Option::is_some)
+                || 4 * lsm.tombstone_count() > lsm.approximate_len() as u64)
     }
 }
 
@@ -74,6 +77,6 @@ fn drop_dead_tables(engine: &Engine) -> Result<bool, Trouble> {
         dead.iter().find(|ids| ids.contains(&first) && ids.contains(&last))
     });
     let Some(ids) = found else { return Ok(false) };
-    lsm.drop_range(ids.start.to_be_bytes()..ids.end.to_be_bytes())?;
+    engine.tree.drop_tables(ids.start.to_be_bytes()..ids.end.to_be_bytes())?;
     Ok(true)
 }

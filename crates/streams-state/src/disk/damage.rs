@@ -1,18 +1,18 @@
-//! Tells damaged files from errors of the system, and finds the damage that fjall overlooks.
+//! Tells damaged files from errors of the system, and finds the damage that `lsm-tree` overlooks.
 
 use std::fs;
-use std::io::{self, ErrorKind};
+use std::io::{self, ErrorKind, Write};
 use std::path::Path;
 
-use fjall::{Error, LsmError};
-use klamm_base::murmur2;
+use bytes::Buf;
+use lsm_tree::Error;
+use lsm_tree::checksum::ChecksummedWriter;
 
-/// A file in the database's folder. fjall checks a block only when it reads it, so a start would not find the damage.
+/// A file in the database's folder. A block is checked only when it is read, so a start would not find the damage.
 const MARKER: &str = "damaged";
 
-/// A file with the checksum and the path of the list of tables. fjall does not check that list, and would delete the tables
-/// that a damaged one leaves out.
-const CHECKSUM: &str = "checksum";
+/// The files of `lsm-tree`, in the database's folder.
+pub const TREE_FOLDER: &str = "tree";
 
 pub enum Trouble {
     /// The files are not as they were written. Discarding them helps.
@@ -43,7 +43,6 @@ impl Trouble {
 impl From<io::Error> for Trouble {
     fn from(cause: io::Error) -> Trouble {
         match cause.kind() {
-            // `AlreadyExists` follows a crash while the database was created.
             ErrorKind::NotFound
             | ErrorKind::AlreadyExists
             | ErrorKind::InvalidInput
@@ -54,52 +53,39 @@ impl From<io::Error> for Trouble {
     }
 }
 
-impl From<LsmError> for Trouble {
-    fn from(error: LsmError) -> Trouble {
-        Error::from(error).into()
-    }
-}
-
 impl From<Error> for Trouble {
     fn from(error: Error) -> Trouble {
         match error {
-            Error::Io(cause) | Error::Storage(LsmError::Io(cause)) => cause.into(),
-            Error::Locked => {
-                Trouble::System(io::Error::new(ErrorKind::ResourceBusy, "the database is in use"))
-            }
+            Error::Io(cause) => cause.into(),
             other => Trouble::Damage(format!("{other:?}")),
         }
     }
 }
 
-/// Damage that must be found before fjall opens the folder.
-pub fn known(stores: &Path) -> Option<String> {
-    let marked = fs::read_to_string(stores.join(MARKER)).ok();
-    marked.or_else(|| stray_folder(stores)).or_else(|| changed_list(stores))
+/// Finds the damage that must be known before the tree is opened.
+pub fn check(stores: &Path) -> Result<(), Trouble> {
+    if let Ok(damage) = fs::read_to_string(stores.join(MARKER)) {
+        return Err(Trouble::Damage(damage));
+    }
+    if stores.try_exists()? { check_list(&stores.join(TREE_FOLDER)) } else { Ok(()) }
 }
 
-/// fjall would abort the process.
-fn stray_folder(stores: &Path) -> Option<String> {
-    let is_stray = |entry: &fs::DirEntry| {
-        entry.file_type().is_ok_and(|it| !it.is_file())
-            && entry.file_name().to_string_lossy().parse::<u64>().is_err()
+/// The file `current` has the number and the checksum of the list of tables. `lsm-tree` does not compare that checksum, and
+/// would delete the tables that a damaged list leaves out. Without the file, it would begin a new tree among the old tables.
+fn check_list(tree: &Path) -> Result<(), Trouble> {
+    let read = |name: &str| {
+        fs::read(tree.join(name))
+            .map_err(|cause| io::Error::new(cause.kind(), format!("{TREE_FOLDER}/{name}: {cause}")))
     };
-    let stray = fs::read_dir(stores.join("keyspaces")).ok()?.flatten().find(is_stray)?;
-    Some(format!("{} does not belong to it", stray.path().display()))
-}
-
-/// After a crash the checksum may be missing, or be that of an earlier list.
-fn changed_list(stores: &Path) -> Option<String> {
-    let text = fs::read_to_string(stores.join(CHECKSUM)).ok()?;
-    let (checksum, list) = text.split_once(' ')?;
-    let is_changed = checksum.parse() != Ok(murmur2(&fs::read(stores.join(list)).ok()?));
-    is_changed.then(|| format!("{list} has a wrong checksum"))
-}
-
-/// `list` is relative to `stores`, and fjall has synced it.
-pub fn save_checksum(stores: &Path, list: &str) -> io::Result<()> {
-    let checksum = murmur2(&fs::read(stores.join(list))?);
-    let temporary = stores.join(CHECKSUM).with_extension("new");
-    fs::write(&temporary, format!("{checksum} {list}"))?;
-    fs::rename(temporary, stores.join(CHECKSUM))
+    let current = read("current")?;
+    let mut fields = &current[..];
+    let (Ok(number), Ok(checksum)) = (fields.try_get_u64_le(), fields.try_get_u128_le()) else {
+        return Err(Trouble::damage("the name of its list of tables is incomplete"));
+    };
+    let mut list = ChecksummedWriter::new(io::sink());
+    list.write_all(&read(&format!("v{number}"))?)?;
+    if list.checksum().into_u128() != checksum {
+        return Err(Trouble::damage("its list of tables has a wrong checksum"));
+    }
+    Ok(())
 }

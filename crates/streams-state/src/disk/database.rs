@@ -6,9 +6,9 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
-use fjall::AbstractTree;
 use klamm_base::lock::Mutex;
 use klamm_streams_task::storage::{Batch, Checkpoint, KEY_BYTES_MAX};
+use lsm_tree::AbstractTree;
 
 use super::catalog::Catalog;
 use super::compactor::Compactor;
@@ -27,18 +27,18 @@ const MEMTABLES: usize = 3;
 /// Bounds a restart, which rebuilds two memtables from the journal.
 const MEMTABLE_BYTES_MAX: usize = 32 << 20;
 
-/// Bytes of the skip list and the allocator for each entry, which fjall does not count.
+/// Bytes of the skip list and the allocator for each entry, which `lsm-tree` does not count.
 const ENTRY_BYTES: usize = 64;
 
 /// How long a full memtable waits for each flushed one that compactions are behind. Writers become slower step by step,
 /// because a stop until the end of a large compaction would let their transactions time out.
 const DELAY_PER_RUN: Duration = Duration::from_millis(20);
 
-/// Maximum number of flushed memtables that wait for a compaction. fjall stores it in one byte.
+/// Maximum number of flushed memtables that wait for a compaction. `lsm-tree` stores it in one byte.
 const RUNS_MAX: usize = 200;
 
 pub struct Database {
-    _workers: [Worker; 2],
+    workers: Mutex<Vec<Worker>>,
     pub engine: Arc<Engine>,
     memtable_bytes: usize,
     /// Locked during each write, also while it waits.
@@ -58,16 +58,15 @@ impl Database {
             Trouble::Damage(damage) => directory.error(&io::Error::other(damage)),
             Trouble::System(cause) => directory.error(&cause),
         })?;
-        engine.filters.publish(catalog.rules());
         engine.compacted_bytes.store(catalog.header.compacted_bytes, Relaxed);
         let (engine, memtable_bytes) = (Arc::new(engine), (memtables / MEMTABLES).min(MEMTABLE_BYTES_MAX));
         let compactor = Compactor::new(memtable_bytes);
-        let _workers = [
+        let workers = vec![
             Worker::start("klamm-flusher", &engine, Box::new(flusher::step))?,
             Worker::start("klamm-compactor", &engine, Box::new(move |engine| compactor.step(engine)))?,
         ];
         let (journal, catalog) = (Mutex::new(journal), Mutex::new(catalog));
-        Ok(Database { _workers, engine, memtable_bytes, journal, catalog })
+        Ok(Database { workers: Mutex::new(workers), engine, memtable_bytes, journal, catalog })
     }
 
     pub fn record(&self, name: &Name) -> Option<Arc<Record>> {
@@ -117,22 +116,22 @@ impl Database {
         changes.add(&format::record_key(name), (&[], None));
         self.commit(&mut journal, changes)?;
         self.catalog.lock().records.remove(name);
-        // What a compaction removes is gone after a crash, so the removal must be durable first.
-        self.sync_with(&journal)?;
-        self.engine.filters.publish(self.catalog.lock().rules());
+        // Compactions learn of the removal from the flush.
+        self.seal(&mut journal)?;
+        self.wait_for_flush()?;
         // Its entries in flushed memtables should not wait for many more.
         self.engine.note_read();
         self.engine.signal();
         Ok(())
     }
 
-    pub fn sync(&self) -> io::Result<()> {
-        self.sync_with(&self.journal.lock())
-    }
-
-    fn sync_with(&self, journal: &Journal) -> io::Result<()> {
-        self.wait_for_flush()?;
-        journal.sync().map_err(|cause| self.engine.fail(cause))
+    /// Makes all writes durable, and ends the threads even if a snapshot keeps the database.
+    pub fn close(&self) -> io::Result<()> {
+        let journal = self.journal.lock();
+        let synced =
+            self.wait_for_flush().and_then(|()| journal.sync().map_err(|cause| self.engine.fail(cause)));
+        self.workers.lock().clear();
+        synced
     }
 
     fn wait_for_flush(&self) -> io::Result<()> {
@@ -153,8 +152,6 @@ impl Database {
         let used = memtable.size() as usize + memtable.len() * ENTRY_BYTES;
         drop(memtable);
         if used > 0 && used + bytes > self.memtable_bytes {
-            self.wait_for_flush()?;
-            self.wait_for_compactions()?;
             self.seal(journal)?;
         }
         if used.max(bytes) > 2 * self.memtable_bytes { self.wait_for_flush() } else { Ok(()) }
@@ -168,6 +165,8 @@ impl Database {
     }
 
     fn seal(&self, journal: &mut Journal) -> io::Result<()> {
+        self.wait_for_flush()?;
+        self.wait_for_compactions()?;
         let engine = &self.engine;
         let next_journal = journal.begin_next().map_err(|cause| engine.fail(cause))?;
         let mut catalog = self.catalog.lock();
@@ -192,16 +191,15 @@ fn last_changes(batch: &Batch) -> Vec<Change<'_>> {
 }
 
 fn load(directory: &Arc<Directory>, cache_bytes: usize) -> Result<(Engine, Journal, Catalog), Trouble> {
-    if let Some(damage) = damage::known(&directory.stores()) {
-        return Err(Trouble::Damage(damage));
-    }
+    damage::check(&directory.stores())?;
     let load = || {
         let engine = Engine::open(directory, cache_bytes)?;
         let (tree, flushed) = (&engine.tree, Catalog::read(&engine.tree)?);
+        engine.filters.publish(flushed.rules());
         let journal =
             Journal::open(tree.stores(), flushed.header.journal, &mut |changes| tree.apply(changes))?;
         Catalog::read(tree).map(|catalog| (engine, journal, catalog))
     };
-    // fjall panics at some kinds of damage.
-    catch_unwind(AssertUnwindSafe(load)).unwrap_or_else(|_| Err(Trouble::damage("fjall panicked")))
+    // `lsm-tree` panics at some kinds of damage.
+    catch_unwind(AssertUnwindSafe(load)).unwrap_or_else(|_| Err(Trouble::damage("lsm-tree panicked")))
 }

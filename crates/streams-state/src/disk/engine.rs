@@ -35,13 +35,13 @@ pub struct Engine {
     failure: OnceLock<io::Error>,
     signals: Mutex<u64>,
     signalled: Condvar,
-    /// Last, so that it stays locked until fjall has stopped.
+    /// Last, so that it stays locked until the tree is closed.
     directory: Arc<Directory>,
 }
 
 #[derive(Clone)]
 pub struct Sealed {
-    /// What its checkpoints allow to remove, once they are durable.
+    /// What its checkpoints allow to remove, once they are in a table.
     pub rules: Arc<Rules>,
     /// The file of the journal that follows it.
     pub next_journal: u64,

@@ -7,12 +7,10 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 
-use fjall::compaction::filter::{
-    CompactionFilter, CompactionFilterResult, Context, Factory, ItemAccessor, Verdict,
-};
 use klamm_base::SortedMap;
 use klamm_base::lock::Mutex;
 use klamm_streams_task::storage::time_of;
+use lsm_tree::compaction::filter::{CompactionFilter, Context, Factory, ItemAccessor, Verdict};
 
 use super::format;
 
@@ -62,7 +60,8 @@ impl Filters {
         self.rules.lock().clone()
     }
 
-    /// What a compaction removes is gone after a crash, so the checkpoints of the rules must be durable.
+    /// The checkpoints of the rules must be in tables. If they were only in the journal, damage to it would bring back earlier
+    /// checkpoints, without the entries that a compaction has removed.
     pub fn publish(&self, rules: Arc<Rules>) {
         *self.rules.lock() = rules;
     }
@@ -75,8 +74,8 @@ impl Filters {
         *rules = Arc::new(Rules { next_id: rules.next_id, live: live.collect() });
     }
 
-    /// Ends the background threads. Compactions fail, which is the only way to interrupt one. fjall deletes their files at
-    /// the next start.
+    /// Ends the background threads. Compactions fail, which is the only way to interrupt one. The next start deletes
+    /// their files.
     pub fn stop(&self) {
         self.is_stopped.store(true, Relaxed);
     }
@@ -102,7 +101,7 @@ struct Filter {
 }
 
 impl CompactionFilter for Filter {
-    fn filter_item(&mut self, item: ItemAccessor<'_>, _: &Context) -> CompactionFilterResult {
+    fn filter_item(&mut self, item: ItemAccessor<'_>, _: &Context) -> lsm_tree::Result<Verdict> {
         if self.is_stopped.load(Relaxed) {
             return Err(io::Error::other("the database is closing").into());
         }

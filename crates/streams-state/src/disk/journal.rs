@@ -1,7 +1,8 @@
 //! The writes that are not in tables yet: one numbered file for each memtable.
 //!
-//! fjall's journal does not suit. It grows to 64 MB whatever the size of a memtable, a start reads all of it with a system
-//! call for each key, and a start continues in the next file after a damaged one, which gives a checkpoint without its data.
+//! The journal of fjall, the database around `lsm-tree`, does not suit. It grows to 64 MB whatever the size of a memtable, a
+//! start reads all of it with a system call for each key, and a start continues in the next file after a damaged one, which
+//! gives a checkpoint without its data.
 //!
 //! A write is u64 length, i32 checksum and its changes. A change is u32 length, key, u64 length and value. A write without
 //! changes ends the file, so a start knows that it has all of it. Files are not synced when they end: most are deleted before

@@ -1,6 +1,6 @@
-//! Storages on disk, in one keyspace of one fjall database.
+//! Storages on disk, in one LSM tree.
 //!
-//! fjall limits the memtable of each keyspace, but not their sum. With one keyspace, memory and recovery time do not depend
+//! Each tree has its own memtables, and nothing limits their sum. With one tree, memory and recovery time do not depend
 //! on the number of tasks, and a new storage costs no files. In return, removing a storage does not delete a folder:
 //! [`compactor`] frees its space.
 //!
@@ -64,7 +64,7 @@ impl Disk {
 
     pub fn close(self) -> io::Result<()> {
         self.storages.values().for_each(|storage| storage.detach());
-        self.database.map_or(Ok(()), |database| database.sync())
+        self.database.map_or(Ok(()), |database| database.close())
     }
 
     /// Opens the database if an earlier run has left one.

@@ -5,7 +5,6 @@ use std::ops::Bound;
 use std::sync::{Arc, Weak};
 
 use bytes::Bytes;
-use fjall::SeqNo;
 use klamm_base::lock::RwLock;
 use klamm_streams_task::storage::{
     Batch, Checkpoint, Direction, KEY_BYTES_MAX, KeyRange, Storage, View, Visitor, is_empty,
@@ -13,6 +12,7 @@ use klamm_streams_task::storage::{
 
 use super::database::Database;
 use super::format::{self, ID_BYTES, Record};
+use super::tree::Snapshot;
 use crate::name::Name;
 
 pub struct DiskStorage {
@@ -28,8 +28,8 @@ struct Current {
     record: Option<Arc<Record>>,
 }
 
-/// `None` is an empty storage.
-struct Frozen(Option<(SeqNo, Arc<Record>, Arc<Database>)>);
+/// `None` is an empty storage. The snapshot may delete files when it is dropped, so it precedes the database with its lock.
+struct Frozen(Option<(Snapshot, Arc<Record>, Arc<Database>)>);
 
 impl DiskStorage {
     pub fn new(database: &Arc<Database>, name: Name) -> DiskStorage {
@@ -45,7 +45,7 @@ impl DiskStorage {
     fn freeze(&self) -> Frozen {
         let current = self.current.read();
         let parts = current.record.clone().zip(current.database.upgrade());
-        Frozen(parts.map(|(record, database)| (database.engine.tree.open_snapshot(), record, database)))
+        Frozen(parts.map(|(record, database)| (database.engine.tree.snapshot(), record, database)))
     }
 }
 
@@ -55,7 +55,7 @@ impl View for DiskStorage {
         let (Some(record), Some(database)) = (&current.record, current.database.upgrade()) else {
             return Ok(None);
         };
-        get(&database, record.id, key, SeqNo::MAX)
+        get(&database, record.id, key, None)
     }
 
     fn scan(&self, range: KeyRange<'_>, direction: Direction, visit: &mut Visitor<'_>) -> io::Result<()> {
@@ -91,7 +91,7 @@ impl Storage for DiskStorage {
 impl View for Frozen {
     fn get(&self, key: &[u8]) -> io::Result<Option<Bytes>> {
         let Some((snapshot, record, database)) = &self.0 else { return Ok(None) };
-        get(database, record.id, key, *snapshot)
+        get(database, record.id, key, Some(snapshot))
     }
 
     fn scan(&self, range: KeyRange<'_>, direction: Direction, visit: &mut Visitor<'_>) -> io::Result<()> {
@@ -108,10 +108,7 @@ impl View for Frozen {
         let engine = &database.engine;
         engine.note_read();
         let mut visit = |key: &[u8], value: &[u8]| visit(&key[ID_BYTES..], value);
-        engine
-            .tree
-            .scan((start, end), (*snapshot, direction), &mut visit)
-            .map_err(|trouble| engine.error(trouble))
+        snapshot.scan(&(start, end), direction, &mut visit).map_err(|trouble| engine.error(trouble))
     }
 
     fn checkpoint(&self) -> io::Result<Option<Checkpoint>> {
@@ -119,21 +116,17 @@ impl View for Frozen {
     }
 }
 
-impl Drop for Frozen {
-    fn drop(&mut self) {
-        if let Some((snapshot, _, database)) = &self.0 {
-            database.engine.tree.close_snapshot(*snapshot);
-        }
-    }
-}
-
-fn get(database: &Database, id: u32, key: &[u8], snapshot: SeqNo) -> io::Result<Option<Bytes>> {
-    let engine = &database.engine;
+fn get(database: &Database, id: u32, key: &[u8], snapshot: Option<&Snapshot>) -> io::Result<Option<Bytes>> {
+    let (engine, key) = (&database.engine, shortened(id, key));
     engine.note_read();
-    engine.tree.get(&shortened(id, key), snapshot).map_err(|trouble| engine.error(trouble))
+    let found = match snapshot {
+        Some(snapshot) => engine.tree.get_in(snapshot, &key),
+        None => engine.tree.get(&key),
+    };
+    found.map_err(|trouble| engine.error(trouble))
 }
 
-/// A key to search for. fjall panics at long ones, and no comparison with a stored key depends on the bytes that are cut off.
+/// A key to search for. `lsm-tree` panics at long ones, and no comparison with a stored key depends on the bytes that are cut off.
 fn shortened(id: u32, key: &[u8]) -> Vec<u8> {
     format::entry_key(id, &key[..key.len().min(KEY_BYTES_MAX + 1)])
 }

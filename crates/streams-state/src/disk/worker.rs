@@ -6,13 +6,10 @@ use std::sync::Arc;
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
-use fjall::AbstractTree;
+use lsm_tree::AbstractTree;
 
 use super::damage::Trouble;
 use super::engine::Engine;
-
-/// How often a thread tries to free what a snapshot has kept.
-const RELEASE_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Returns whether it has done something.
 type Step = dyn Fn(&Engine) -> Result<bool, Trouble> + Send;
@@ -27,7 +24,7 @@ impl Worker {
         let shared = engine.clone();
         let thread = thread::Builder::new().name(name.to_owned()).spawn(move || {
             let ended = catch_unwind(AssertUnwindSafe(|| run(&shared, &*step)));
-            if let Err(trouble) = ended.unwrap_or_else(|_| Err(Trouble::damage("fjall panicked"))) {
+            if let Err(trouble) = ended.unwrap_or_else(|_| Err(Trouble::damage("lsm-tree panicked"))) {
                 shared.fail(trouble);
             }
         })?;
@@ -50,15 +47,14 @@ fn run(engine: &Engine, step: &Step) -> Result<(), Trouble> {
         if engine.filters.is_stopped() {
             return Ok(());
         }
-        // Otherwise fjall would free the memtable and delete the tables under a lock that every read needs.
+        // Otherwise the tree would free the memtable and delete the tables under a lock that every read needs.
         let replaced = engine.tree.lsm().get_version_history_lock().latest_version();
         let has_worked = step(engine)?;
-        let is_held = engine.tree.settle()?;
         drop(replaced);
         if has_worked {
             engine.signal();
         } else {
-            engine.sleep(seen, if is_held { RELEASE_INTERVAL } else { Duration::MAX });
+            engine.sleep(seen, Duration::MAX);
         }
     }
 }

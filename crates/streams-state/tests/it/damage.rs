@@ -7,9 +7,10 @@ use std::path::Path;
 
 use klamm_base::rng::{Rng, SeededRng};
 use klamm_streams_task::storage::Direction;
+use lsm_tree::{AbstractTree, Config, SeqNo};
 
 use crate::common::{all, assert_empty, at, batch, open, put};
-use crate::disk::{append, tables};
+use crate::disk::{TREE, append, tables};
 
 /// A memtable holds seven writes of [`append`].
 const JOURNAL: &str = "klamm/stores/journal";
@@ -32,8 +33,9 @@ fn writes_in(directory: &Path) -> i64 {
 
 fn assert_starts_empty_and_works(directory: &Path) {
     assert_empty(&*open(directory).storage("a", 0, false).unwrap());
-    fill(directory, 2);
-    assert_eq!(writes_in(directory), 2);
+    // Enough for a flush.
+    fill(directory, 9);
+    assert_eq!(writes_in(directory), 9);
 }
 
 #[test]
@@ -60,10 +62,14 @@ fn fill_two_journals(directory: &Path) {
     let state = open(directory);
     let storage = state.storage("a", 0, false).unwrap();
     fs::hard_link(&first, &saved).unwrap();
+    let empty = ["current", "v0"]
+        .map(|name| directory.join(TREE).join(name))
+        .map(|path| (fs::read(&path).unwrap(), path));
     (0..10).for_each(|number| append(&*storage, number, None));
     drop(state);
-    fs::remove_dir_all(directory.join("klamm/stores/keyspaces")).unwrap();
-    fs::create_dir(directory.join("klamm/stores/keyspaces")).unwrap();
+    for (bytes, path) in empty {
+        fs::write(path, bytes).unwrap();
+    }
     fs::rename(saved, first).unwrap();
 }
 
@@ -100,10 +106,19 @@ fn without_its_journal_the_state_is_that_of_the_tables() {
     let folder = tempfile::tempdir().unwrap();
     fill(folder.path(), 20);
     fs::remove_dir_all(folder.path().join(JOURNAL)).unwrap();
-    fs::remove_file(folder.path().join("klamm/stores/0.jnl")).unwrap();
     assert_eq!(writes_in(folder.path()), 14);
     append(&*open(folder.path()).storage("a", 0, false).unwrap(), 14, None);
     assert_eq!(writes_in(folder.path()), 15);
+}
+
+/// Compactions remove its entries, so its checkpoint must not return.
+#[test]
+fn a_cleared_store_stays_empty_without_the_journal() {
+    let folder = tempfile::tempdir().unwrap();
+    fill(folder.path(), 20);
+    open(folder.path()).storage("a", 0, false).unwrap().clear().unwrap();
+    fs::remove_dir_all(folder.path().join(JOURNAL)).unwrap();
+    assert_starts_empty_and_works(folder.path());
 }
 
 #[test]
@@ -111,9 +126,7 @@ fn a_changed_list_of_tables_is_discarded_randomized() {
     for seed in klamm_testing::random::seeds(0..6) {
         let (folder, mut rng) = (tempfile::tempdir().unwrap(), SeededRng::new(seed));
         fill(folder.path(), 20);
-        // A start deletes the earlier lists.
-        assert_eq!(writes_in(folder.path()), 20);
-        let files = fs::read_dir(tables(folder.path())[0].ancestors().nth(2).unwrap()).unwrap();
+        let files = fs::read_dir(folder.path().join(TREE)).unwrap();
         let list =
             files.flatten().find(|it| it.file_name().to_string_lossy().starts_with('v')).unwrap().path();
         let mut bytes = fs::read(&list).unwrap();
@@ -143,11 +156,11 @@ fn a_failed_write_ends_all_writes_and_loses_no_earlier_one() {
 #[test]
 fn a_database_that_cannot_be_opened_is_discarded() {
     let damages: [fn(&Path); 5] = [
-        |folder| fs::write(folder.join("klamm/stores/version"), "nonsense").unwrap(),
-        |folder| fs::remove_file(folder.join("klamm/stores/version")).unwrap(),
+        |folder| fs::write(folder.join(TREE).join("current"), "nonsense").unwrap(),
+        |folder| fs::remove_file(folder.join(TREE).join("current")).unwrap(),
         |folder| tables(folder).iter().for_each(|table| fs::remove_file(table).unwrap()),
         |folder| tables(folder).iter().for_each(|table| fs::write(table, "short").unwrap()),
-        |folder| fs::create_dir(folder.join("klamm/stores/keyspaces/stray")).unwrap(),
+        |folder| fs::create_dir(folder.join(TREE).join("tables/stray")).unwrap(),
     ];
     for damage in damages {
         let folder = tempfile::tempdir().unwrap();
@@ -163,12 +176,12 @@ fn a_database_that_cannot_be_opened_is_discarded() {
 fn a_database_of_another_version_is_discarded() {
     let folder = tempfile::tempdir().unwrap();
     fill(folder.path(), 10);
-    let database = fjall::Database::builder(folder.path().join("klamm/stores")).open().unwrap();
-    let keyspace = database.keyspace("stores", Default::default).unwrap();
-    let mut header = keyspace.get([0; 4]).unwrap().unwrap().to_vec();
+    let tree = Config::new(folder.path().join(TREE), Default::default(), Default::default()).open().unwrap();
+    let mut header = tree.get([0; 4], SeqNo::MAX).unwrap().unwrap().to_vec();
     header[3] += 1;
-    keyspace.insert([0; 4], header).unwrap();
-    drop((keyspace, database));
+    tree.insert(&[0_u8; 4][..], header, 1000);
+    tree.flush_active_memtable(0).unwrap();
+    drop(tree);
     assert_starts_empty_and_works(folder.path());
 }
 
@@ -195,7 +208,7 @@ fn an_error_of_the_system_discards_nothing() {
     let folder = tempfile::tempdir().unwrap();
     put(&*open(folder.path()).storage("a", 0, false).unwrap(), b"k", b"v", 1);
     // Rights would not stop a test that runs as root.
-    let (version, saved) = (folder.path().join("klamm/stores/version"), folder.path().join("saved"));
+    let (version, saved) = (folder.path().join(TREE).join("current"), folder.path().join("saved"));
     fs::rename(&version, &saved).unwrap();
     fs::create_dir(&version).unwrap();
     let error = open(folder.path()).storage("a", 0, false).err().unwrap();

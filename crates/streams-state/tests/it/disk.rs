@@ -10,6 +10,8 @@ use klamm_streams_task::storage::{Batch, Checkpoint, KEY_BYTES_MAX, Storage};
 
 use crate::common::{all, assert_empty, at, batch, open, put};
 
+pub const TREE: &str = "klamm/stores/tree";
+
 /// Writes 10 KB that do not compress, with increasing keys. Each value begins with `number` as its time.
 pub fn append(storage: &dyn Storage, number: i64, expired_before: Option<i64>) {
     let (mut batch, mut rng) = (Batch::default(), SeededRng::new(number as u64));
@@ -21,10 +23,8 @@ pub fn append(storage: &dyn Storage, number: i64, expired_before: Option<i64>) {
 }
 
 pub fn tables(directory: &Path) -> Vec<PathBuf> {
-    let keyspaces = fs::read_dir(directory.join("klamm/stores/keyspaces")).unwrap();
-    // Keyspace 0 is fjall's own.
-    let ours = keyspaces.map(|entry| entry.unwrap().path()).find(|path| !path.ends_with("0")).unwrap();
-    fs::read_dir(ours.join("tables")).unwrap().map(|entry| entry.unwrap().path()).collect()
+    let files = fs::read_dir(directory.join(TREE).join("tables")).unwrap();
+    files.map(|entry| entry.unwrap().path()).collect()
 }
 
 /// Bytes of all files in a folder. Files may disappear meanwhile.
@@ -37,7 +37,7 @@ fn size_of(path: &Path) -> u64 {
 
 /// Compactions run in the background, and need no further writes.
 fn wait_until_tables_are_below(bytes: u64, directory: &Path) {
-    let (start, size) = (Instant::now(), || size_of(&directory.join("klamm/stores/keyspaces")));
+    let (start, size) = (Instant::now(), || size_of(&directory.join(TREE)));
     while size() >= bytes {
         assert!(start.elapsed() < Duration::from_secs(120), "the tables have {} bytes", size());
         thread::sleep(Duration::from_millis(10));
@@ -144,8 +144,58 @@ fn a_snapshot_outlives_compactions_and_the_removal_of_its_store() {
         }
         storage.clear().unwrap();
         assert!(all(view) == before);
+        for (key, value) in &before {
+            assert!(view.get(key).unwrap().unwrap() == value);
+        }
     });
     wait_until_tables_are_below(1_500_000, folder.path());
+}
+
+#[test]
+fn a_snapshot_keeps_nothing_that_is_written_after_it() {
+    let folder = tempfile::tempdir().unwrap();
+    let state = open(folder.path());
+    let storage = state.storage("a", 0, false).unwrap();
+    put(&*storage, b"k", b"first", 0);
+    storage.snapshot(&mut |view| {
+        for position in 1..100 {
+            put(&*storage, b"k", &[0; 50_000], position);
+            storage.get(b"k").unwrap();
+        }
+        // Memtables are freed together with the tables of their time.
+        wait_until_tables_are_below(1_000_000, folder.path());
+        assert_eq!(view.get(b"k").unwrap().unwrap(), &b"first"[..]);
+    });
+}
+
+#[test]
+fn deleted_entries_free_their_space_although_keys_increase() {
+    let folder = tempfile::tempdir().unwrap();
+    let state = open(folder.path());
+    let [kept, queue] = [0, 1].map(|it| state.storage("a", it, false).unwrap());
+    // Enough for a second level, from which tables move to the last one.
+    (0..80).for_each(|number| append(&*kept, number, None));
+    for number in 0..100_i64 {
+        let mut batch = Batch::default();
+        (0..50).for_each(|index| batch.delete(&[&number.to_be_bytes()[..], &[index; 1000]].concat()));
+        queue.write(&batch, &at(number)).unwrap();
+        queue.get(b"k").unwrap();
+    }
+    wait_until_tables_are_below(2_000_000, folder.path());
+    assert_eq!(all(&*kept).len(), 800);
+}
+
+#[test]
+fn a_snapshot_can_be_read_after_a_close() {
+    let folder = tempfile::tempdir().unwrap();
+    let state = open(folder.path());
+    let storage = state.storage("a", 0, false).unwrap();
+    (0..30).for_each(|number| append(&*storage, number, None));
+    storage.snapshot(&mut |view| {
+        state.close().unwrap();
+        assert_eq!(all(view).len(), 300);
+    });
+    assert_eq!(all(&*open(folder.path()).storage("a", 0, false).unwrap()).len(), 300);
 }
 
 #[test]
