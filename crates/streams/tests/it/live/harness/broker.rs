@@ -48,6 +48,11 @@ pub struct Broker {
 impl Broker {
     /// Its data is in `folder/broker`.
     pub fn start(folder: &Path, options: &[&str]) -> Broker {
+        (0..5).find_map(|_| Broker::try_start(folder, options)).expect("the ports stay free")
+    }
+
+    /// `None` if another process has taken one of its ports before it has listened.
+    fn try_start(folder: &Path, options: &[&str]) -> Option<Broker> {
         let log = folder.join("broker.log");
         let output = File::create(&log).unwrap();
         let mut command = klamm();
@@ -56,12 +61,17 @@ impl Broker {
         command.args(SETTINGS.iter().flat_map(|setting| ["--override", setting])).args(options);
         let process = command.stderr(output.try_clone().unwrap()).stdout(output).spawn().unwrap();
         let mut broker = Broker { process, log, address: String::new() };
-        wait_for(true, || broker.find_address());
-        broker
+        wait_for(true, || broker.find_address() || broker.process.try_wait().unwrap().is_some());
+        if !broker.address.is_empty() {
+            return Some(broker);
+        }
+        let log = fs::read_to_string(&broker.log).unwrap();
+        assert!(log.contains("by another process"), "the broker has ended");
+        fs::remove_dir_all(folder.join("broker")).unwrap();
+        None
     }
 
     fn find_address(&mut self) -> bool {
-        assert_eq!(self.process.try_wait().unwrap(), None, "the broker has ended");
         let log = fs::read_to_string(&self.log).unwrap_or_default();
         let line = log.split_once("Kafka on ").and_then(|(_, rest)| rest.split_once('\n'));
         line.map(|(address, _)| address.clone_into(&mut self.address)).is_some()
