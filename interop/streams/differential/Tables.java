@@ -95,6 +95,8 @@ final class Tables {
             write(table(app, "a").join(table(app, "b"), Tables::reference, Tables::pair, TableJoined.as("f")))).values(REFERENCES);
         family.add("foreign-left-join", app ->
             write(table(app, "a").leftJoin(table(app, "b"), Tables::reference, Tables::pair, TableJoined.as("f")))).values(REFERENCES);
+        family.add("foreign-join-unnamed", app ->
+            write(table(app, "a").join(table(app, "b"), Tables::reference, Tables::pair))).values(REFERENCES);
         family.add("foreign-joins-regrouped", app -> count(table(app, "a")
             .filter((key, value) -> !value.endsWith("3"))
             .join(table(app, "b").mapValues(value -> value + "!"), Tables::reference, (left, right) -> right + left, TableJoined.as("f"), store("ab"))

@@ -116,6 +116,10 @@ fn foreign_joins() -> Vec<Case> {
         Case::new("foreign-left-join", move |app| {
             table(app, "a").left_join_foreign("f", table(app, "b"), key).map(pair).to(&OUT);
         }),
+        Case::new("foreign-join-unnamed", move |app| {
+            let store = "KTABLE-FK-JOIN-SUBSCRIPTION-STATE-STORE-0000000008";
+            table(app, "a").join_foreign(store, table(app, "b"), key).map(pair).to(&OUT);
+        }),
         Case::new("foreign-joins-regrouped", move |app| {
             let first = table(app, "a")
                 .filter(|value| !value.ends_with('3'))

@@ -7,6 +7,7 @@ use klamm_streams_task::plan::{TopicId, TopicKind};
 
 use super::formats::{PseudoTopics, Responses, Subscription, Subscriptions};
 use super::left::{Left, Select};
+use super::names::Names;
 use super::right::Right;
 use crate::data::codec::{Codec, Erased, Optional};
 use crate::data::{Data, Store, Topic};
@@ -49,7 +50,8 @@ impl<K: Data, V: Data> Table<K, V> {
     ///
     /// `key` returns the key of a row in the other table, or an `Option` of it, and must always return the same for the same
     /// row. The join has the store `<name>-subscription-store`, and the topics
-    /// `<application.id>-<name>-subscription-registration-topic` and `-subscription-response-topic`.
+    /// `<application.id>-<name>-subscription-registration-topic` and `-subscription-response-topic`. To continue a join that
+    /// has no name in Java, pass the name of its store, such as `KTABLE-FK-JOIN-SUBSCRIPTION-STATE-STORE-0000000010`.
     ///
     /// As in Java, **a value of the other table that has no bytes counts as missing**: an empty string, empty bytes or `()`.
     /// [`map`](Table::map) such values first. A window that expires while its row passes through the topics is not joined, so
@@ -119,15 +121,13 @@ impl<K: Data, V: Data> Table<K, V> {
             graph.is_same(&other.flow.graph),
             "the inputs of the join {name} are from different builders"
         );
-        if name.is_empty() {
-            graph.problem("a foreign-key join has an empty name".to_owned());
-        }
+        let names = Names::of(name).map_err(|problem| graph.problem(problem)).unwrap_or_default();
         (self.require_old)();
-        let topic = add_topic(graph, &format!("{name}-subscription-registration-topic"), &[self.flow.node]);
+        let topic = add_topic(graph, &names.subscriptions, &[self.flow.node]);
         let writing =
             Writing { keys: Arc::new(Optional(other.placed_keys(topic))), values: Arc::new(Subscriptions) };
         let subscriptions = Reading::new(writing.keys.clone(), writing.values.clone()).add(graph, topic);
-        let right = other.responding(name, &subscriptions, PseudoTopics(topic), keys.clone());
+        let right = other.responding(&names, &subscriptions, PseudoTopics(topic), keys.clone());
         let sources = graph.draft().sources_of(self.flow.node);
         graph.draft().placements.add_reply(right.topic, &sources);
         let responses = Reading::new(keys.clone(), right.writing.values.clone()).add(graph, right.topic);
@@ -155,15 +155,15 @@ impl<K: Data, V: Data> Table<K, V> {
     /// Adds the nodes in the tasks of the right table, which is this one.
     fn responding<P: Data>(
         &self,
-        name: &str,
+        names: &Names,
         input: &Flow<Option<K>, Subscription>,
         pseudo_topics: PseudoTopics,
         primary_keys: Codec<P>,
     ) -> Arc<Right<P, K, V>> {
         let (graph, (keys, values)) = (&self.flow.graph, self.codecs());
         let node = input.successor_with::<_, _, (), ()>(&self.flow, "subscriptions").node;
-        let topic = add_topic(graph, &format!("{name}-subscription-response-topic"), &[node]);
-        let store = NewStore::key_value(&format!("{name}-subscription-store"), false);
+        let topic = add_topic(graph, &names.responses, &[node]);
+        let store = NewStore::key_value(&names.store, false);
         let store = NewStore { layout: Arc::new(Subscriptions), ..store };
         let mut draft = graph.draft();
         let subscriptions = draft.add_store(node, store, Arc::new(Erased(Arc::new(Subscriptions))));

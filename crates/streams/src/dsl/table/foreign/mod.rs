@@ -8,6 +8,7 @@ mod api;
 mod formats;
 mod hash;
 mod left;
+mod names;
 mod right;
 mod sent;
 
