@@ -51,7 +51,8 @@ fn without_example(source: &str, exported: &[&str]) -> Vec<usize> {
         if !is_excused && item.is_some_and(|name| exported.contains(&name)) {
             lines.push(number);
         }
-        let continues = line.starts_with("///") || line.starts_with("#[");
+        // Documentation and attributes lead to their item, whose line opens or ends it.
+        let continues = line.starts_with("///") || !(line.is_empty() || line.ends_with(['{', '}', ';']));
         is_excused = (is_excused && continues) || line.starts_with("/// ```") || line == "#[doc(hidden)]";
     }
     lines
