@@ -35,9 +35,12 @@ fn rekeyed(input: Stream<Text, Text>) -> Stream<Text, Text> {
     input.map_entry(|key, value| (key.map(|key| key + "!"), value))
 }
 
-struct Distinct;
+/// Forwards the records that a function accepts.
+struct Keep(Accept);
 
-impl Processor<Text, Text> for Distinct {
+type Accept = fn(&mut Context<Text, Text>, &Record<Text, Text>) -> Result<bool, BoxError>;
+
+impl Processor<Text, Text> for Keep {
     type Key = Text;
     type Value = Text;
 
@@ -46,35 +49,29 @@ impl Processor<Text, Text> for Distinct {
         context: &mut Context<Text, Text>,
         record: Record<Text, Text>,
     ) -> Result<(), BoxError> {
-        let seen = format!("{}@{}", record.key.as_deref().unwrap_or("null"), record.timestamp_ms);
-        if context.store(&SEEN).get(&seen)?.is_none() {
-            context.store(&SEEN).put(&seen, String::new())?;
+        if (self.0)(context, &record)? {
             context.forward(record);
         }
         Ok(())
     }
 }
 
-struct InOrder;
-
-impl Processor<Text, Text> for InOrder {
-    type Key = Text;
-    type Value = Text;
-
-    fn process(
-        &mut self,
-        context: &mut Context<Text, Text>,
-        record: Record<Text, Text>,
-    ) -> Result<(), BoxError> {
-        if context.stream_time_ms() == Some(record.timestamp_ms) {
-            context.forward(record);
-        }
-        Ok(())
+fn is_new(context: &mut Context<Text, Text>, record: &Record<Text, Text>) -> Result<bool, BoxError> {
+    let seen = format!("{}@{}", record.key.as_deref().unwrap_or("null"), record.timestamp_ms);
+    let is_new = context.store(&SEEN).get(&seen)?.is_none();
+    if is_new {
+        context.store(&SEEN).put(&seen, String::new())?;
     }
+    Ok(is_new)
 }
 
 fn distinct(input: Stream<Text, Text>) -> Stream<Text, Text> {
-    input.process(&[&SEEN], || Distinct).assume_partitioned()
+    input.process(&[&SEEN], || Keep(is_new)).assume_partitioned()
+}
+
+fn in_order(input: Stream<Text, Text>) -> Stream<Text, Text> {
+    let keep = || Keep(|context, record| Ok(context.stream_time_ms() == Some(record.timestamp_ms)));
+    input.process(&[], keep).assume_partitioned()
 }
 
 fn windowed(input: Stream<Text, Text>, size: u64, advance: u64, grace: u64) -> WindowStream<Text, Text> {
@@ -177,11 +174,9 @@ fn sessions() -> Vec<Case> {
         expiring(session_case("session-least-retention", |input| {
             listed_sessions(gaps(distinct(input), 5, 3), 8)
         })),
-        session_case("sessions-in-order", |input| {
-            gaps(input.process(&[], || InOrder).assume_partitioned(), 5, 0).count("s")
-        })
-        // When Java's cache extends a session that has expired in its store, it omits the deletion.
-        .adjust(|lines| lines.retain(|line| line.value != "~")),
+        session_case("sessions-in-order", |input| gaps(in_order(input), 5, 0).count("s"))
+            // When Java's cache extends a session that has expired in its store, it omits the deletion.
+            .adjust(|lines| lines.retain(|line| line.value != "~")),
         session_case("final-sessions", |input| listed_sessions(gaps(input, 4, 3).final_results(), LONG)),
         session_case("final-sessions-least-retention", |input| {
             listed_sessions(gaps(distinct(input), 5, 3).final_results(), 8)
