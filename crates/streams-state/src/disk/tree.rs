@@ -3,6 +3,7 @@
 use std::ops::Bound;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::{fs, io};
 
 use bytes::Bytes;
 use klamm_streams_task::storage::{Direction, Visitor};
@@ -55,6 +56,7 @@ impl Tree {
             .filter_block_partitioning_policy(PartitioningPolicy::all(true))
             .index_block_partitioning_policy(PartitioningPolicy::all(true))
             .open()?;
+        remove_temporary_files(&stores.join(TREE_FOLDER))?;
         seqno.set(lsm.get_highest_seqno().map_or(0, |last| last + 1));
         Ok(Tree { lsm, seqno, stores })
     }
@@ -128,4 +130,15 @@ impl Snapshot {
     pub fn scan(&self, range: &Range, direction: Direction, visit: &mut Visitor<'_>) -> Result<(), Trouble> {
         (self.scan)(range, direction, visit)
     }
+}
+
+/// A crash while the list of tables is replaced leaves one, which `lsm-tree` never deletes.
+fn remove_temporary_files(folder: &Path) -> io::Result<()> {
+    for entry in fs::read_dir(folder)? {
+        let entry = entry?;
+        if entry.file_name().to_string_lossy().starts_with(".tmp") {
+            fs::remove_file(entry.path())?;
+        }
+    }
+    Ok(())
 }

@@ -111,6 +111,16 @@ fn without_its_journal_the_state_is_that_of_the_tables() {
     assert_eq!(writes_in(folder.path()), 15);
 }
 
+#[test]
+fn a_start_removes_the_temporary_file_of_a_crash() {
+    let folder = tempfile::tempdir().unwrap();
+    fill(folder.path(), 2);
+    let temporary = folder.path().join(TREE).join(".tmp3VqJwV");
+    fs::write(&temporary, "").unwrap();
+    assert_eq!(writes_in(folder.path()), 2);
+    assert!(!temporary.exists());
+}
+
 /// Compactions remove its entries, so its checkpoint must not return.
 #[test]
 fn a_cleared_store_stays_empty_without_the_journal() {
