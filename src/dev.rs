@@ -36,9 +36,6 @@ const PORT_FILE: &str = "klamm-dev.port";
 /// File in the data directory that a running node has locked.
 const LOCK_FILE: &str = ".lock";
 
-/// Attempts to find a port for the controller that stays free until it is bound.
-const CONTROLLER_PORT_TRIES: usize = 5;
-
 /// Serves until it is told to stop.
 pub fn run(arguments: &DevArguments) -> Result<(), CommandFault> {
     // On a terminal, fewer log lines are shown, so that the banner stays visible.
@@ -99,12 +96,13 @@ fn serve(
     secure: Option<&Secure>,
     tiered: Option<&Tiered>,
 ) -> Result<(), CommandFault> {
-    let (mut tries, mut registry_port, mut console_port) =
-        (0, registry::port(arguments, 0), console::port(arguments, 0));
+    // While this socket is open, the system gives its port to no other listener. The controller can still bind it.
+    let controller = bind("localhost", 0).map_err(CommandFault::NoFreePort)?;
+    let (mut registry_port, mut console_port) = (registry::port(arguments, 0), console::port(arguments, 0));
     let may_change = |given: Option<_>, port| given.is_none() && port != Some(0);
     loop {
-        tries += 1;
-        let settings = settings(arguments, dir, secure, tiered, (registry_port, console_port))?;
+        let settings =
+            settings(arguments, dir, secure, tiered, (controller.port, registry_port, console_port))?;
         format(&settings, None, secure)?;
         let faulted = settings.clone();
         let ready = |settings: &Settings| {
@@ -113,9 +111,6 @@ fn serve(
         };
         match klamm_assembly::serve(settings, ready) {
             Ok(_) => return Ok(()),
-            // Another process took the free port that was found for the controller.
-            Err(ServerFault::Listener { name, .. })
-                if name == "CONTROLLER" && tries < CONTROLLER_PORT_TRIES => {}
             Err(ServerFault::Listener { name, .. })
                 if name == RegistrySettings::LISTENERS && may_change(arguments.registry, registry_port) =>
             {
@@ -185,9 +180,8 @@ fn settings(
     dir: &Path,
     secure: Option<&Secure>,
     tiered: Option<&Tiered>,
-    (registry_port, console_port): (Option<u16>, Option<u16>),
+    (controller_port, registry_port, console_port): (u16, Option<u16>, Option<u16>),
 ) -> Result<Settings, CommandFault> {
-    let controller_port = bind("localhost", 0).map_err(CommandFault::NoFreePort)?.port;
     let mut properties = dev_properties(dir, arguments.port, controller_port);
     secure.inspect(|secure| secure.apply(&mut properties));
     tiered.inspect(|tiered| tiered.apply(&mut properties));

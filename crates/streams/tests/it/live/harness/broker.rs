@@ -48,11 +48,6 @@ pub struct Broker {
 impl Broker {
     /// Its data is in `folder/broker`.
     pub fn start(folder: &Path, options: &[&str]) -> Broker {
-        (0..5).find_map(|_| Broker::try_start(folder, options)).expect("the ports stay free")
-    }
-
-    /// `None` if another process has taken one of its ports before it has listened.
-    fn try_start(folder: &Path, options: &[&str]) -> Option<Broker> {
         let log = folder.join("broker.log");
         let output = File::create(&log).unwrap();
         let mut command = klamm();
@@ -62,13 +57,8 @@ impl Broker {
         let process = command.stderr(output.try_clone().unwrap()).stdout(output).spawn().unwrap();
         let mut broker = Broker { process, log, address: String::new() };
         wait_for(true, || broker.find_address() || broker.process.try_wait().unwrap().is_some());
-        if !broker.address.is_empty() {
-            return Some(broker);
-        }
-        let log = fs::read_to_string(&broker.log).unwrap();
-        assert!(log.contains("by another process"), "the broker has ended");
-        fs::remove_dir_all(folder.join("broker")).unwrap();
-        None
+        assert!(!broker.address.is_empty(), "the broker has ended");
+        broker
     }
 
     fn find_address(&mut self) -> bool {
