@@ -175,7 +175,10 @@ impl Context {
     /// Makes a record the cause of the following work, and returns it.
     pub(crate) fn begin(&mut self, input: usize, record: InputRecord) -> Rc<(usize, InputRecord)> {
         self.record_time = NO_TIME;
-        self.cause.insert(Rc::new((input, record))).clone()
+        // The last record's memory is used again, unless a store has kept it.
+        let mut cause = self.cause.take().filter(|last| Rc::strong_count(last) == 1).unwrap_or_default();
+        *Rc::make_mut(&mut cause) = (input, record);
+        self.cause.insert(cause).clone()
     }
 }
 

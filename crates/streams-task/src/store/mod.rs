@@ -24,6 +24,10 @@ use scan::{Listing, Order};
 /// Estimated bytes of memory for an entry, without its key and value.
 const ENTRY_BYTES: usize = 256;
 
+/// Number of copies of a cached change during its commit: its input record, its decoded value, and the encoded one for the
+/// changelog, the producer and the storage.
+const COPIES: usize = 5;
+
 /// A decoded value and its timestamp.
 pub type Stamped = (Box<dyn Any>, i64);
 
@@ -262,10 +266,11 @@ impl Store {
         (cause, headers): (Cause, Headers),
         outbox: &mut Outbox,
     ) -> Result<(), Fault> {
-        // The size of a decoded value is not known. It grows by about the records that it is made of.
-        self.size += cause.as_ref().map_or(0, |cause| cause.1.size());
-        self.changes += 1;
         let is_cached = self.is_cached();
+        let copies = if is_cached && self.entries[place.0].pending.is_none() { COPIES } else { 1 };
+        // The size of a decoded value is not known. It grows by about the records that it is made of.
+        self.size += copies * cause.as_ref().map_or(0, |cause| cause.1.size());
+        self.changes += 1;
         let is_forwarded = !is_cached || self.plan().forwarder.is_none();
         let entry = &mut self.entries[place.0];
         (entry.value, entry.timestamp_ms, entry.is_forwarded) = (value, timestamp_ms, is_forwarded);
