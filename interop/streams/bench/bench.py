@@ -12,6 +12,8 @@ from sides import Broker, Side
 
 # The default of state.memory.bytes, and what a process may need beyond it.
 BUDGET, BEYOND_BUDGET_MB = 256 * MIB, 30
+# The JVM is warm after a round in which its compilers have needed at most this share of the time of its other threads.
+COMPILER_SHARE_MAX = 0.25
 # Members get their tasks at once, and a killed one is removed soon.
 BROKER = ["group.streams.initial.rebalance.delay.ms=0", "group.streams.assignment.interval.ms=0",
           "group.streams.min.heartbeat.interval.ms=500", "group.streams.heartbeat.interval.ms=500",
@@ -27,11 +29,20 @@ def settings(case: Case, options: argparse.Namespace) -> dict[str, object]:
             **bounded, **dict(it.split("=", 1) for it in options.set)}
 
 
+def warm_up(case: Case, java: Side, rounds_max: int) -> None:
+    """Repeats rounds until the compilers of the JVM have little left to do."""
+    for _ in range(rounds_max):
+        compiling, working = java.compiler_seconds(), java.processor_seconds()
+        case.warm_up(java)
+        if java.compiler_seconds() - compiling <= COMPILER_SHARE_MAX * (java.processor_seconds() - working):
+            return
+
+
 def measure(case: Case, broker: Broker, sides: list[Side], options: argparse.Namespace) -> dict[str, list[float]]:
     """The figure of each side in each round. A round counts only if the results are equal."""
     case.prepare(broker, sides, options.scale)
-    for _ in range(0 if options.alone else options.warm_up):
-        case.warm_up(sides[-1])
+    if not options.alone:
+        warm_up(case, sides[1], options.warm_up)
     figures: dict[str, list[float]] = {side.name: [] for side in sides}
     for number in range(options.rounds):
         case.feed(broker)
@@ -60,12 +71,12 @@ def report(name: str, case: Case, figures: dict[str, list[float]], peak_mb: floa
     return missed
 
 
-def run(name: str, options: argparse.Namespace) -> list[str]:
+def run(name: str, sides: list[Side], options: argparse.Namespace) -> list[str]:
     case = CASES[name]()
-    with tempfile.TemporaryDirectory() as home, Dev(BROKER) as node, contextlib.ExitStack() as stack:
+    with Dev(BROKER) as node:
         broker = Broker(node.bootstrap)
-        sides = [stack.enter_context(Side(kind, broker, pathlib.Path(home), settings(case, options)))
-                 for kind in (["klamm"] if options.alone else ["klamm", "java"])]
+        for side in sides:
+            side.begin_case(broker, settings(case, options))
         return report(name, case, measure(case, broker, sides, options), sides[0].memory_mb("VmHWM"))
 
 
@@ -73,7 +84,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--cases", nargs="+", choices=CASES, default=list(CASES))
     parser.add_argument("--rounds", type=int, default=3, help="number of measured rounds")
-    parser.add_argument("--warm-up", type=int, default=3, help="number of rounds of Java before them")
+    parser.add_argument("--warm-up", type=int, default=10, help="maximum number of rounds of Java before them")
     parser.add_argument("--scale", type=float, default=1, help="factor for the numbers of records and keys")
     parser.add_argument("--set", action="append", default=[], metavar="NAME=VALUE", help="a setting of both sides")
     parser.add_argument("--alone", action="store_true", help="measure only the library")
@@ -83,7 +94,10 @@ def main() -> None:
     if options.quick:
         options.rounds, options.warm_up, options.scale = 1, 0, 0.02
     print("| Case | Figure | Klamm | Java | Ratio | Klamm's peak, MB |\n|---|---|--:|--:|--:|--:|")
-    missed = [goal for name in options.cases for goal in run(name, options)]
+    with tempfile.TemporaryDirectory() as home, contextlib.ExitStack() as stack:
+        kinds = ["klamm"] if options.alone else ["klamm", "java"]
+        sides = [stack.enter_context(Side(kind, pathlib.Path(home))) for kind in kinds]
+        missed = [goal for name in options.cases for goal in run(name, sides, options)]
     print(*missed, sep="\n")
     sys.exit(1 if missed and options.check else 0)
 

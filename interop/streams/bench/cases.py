@@ -152,16 +152,16 @@ class Idle(Case):
 
 
 CASES: dict[str, Callable[[], Case]] = {
-    "q1": lambda: Query(0.4, "q1", "bids", 1_000_000, compared="all"),
-    "q2": lambda: Query(0.4, "q2", "bids", 1_500_000, compared="all"),
-    "wordcount": lambda: Query(0.3, "wordcount", "lines", 120_000),
-    "q3": lambda: Query(0.3, "q3", "sales", 300_000),
-    "q5": lambda: Query(0.3, "q5", "bids", 300_000),
-    "q7": lambda: Query(0.3, "q7", "bids", 600_000),
-    "q8": lambda: Query(0.3, "q8", "sales", 120_000, compared="all"),
+    "q1": lambda: Query(0.4, "q1", "bids", 500_000, compared="all"),
+    "q2": lambda: Query(0.4, "q2", "bids", 800_000, compared="all"),
+    "wordcount": lambda: Query(0.3, "wordcount", "lines", 60_000),
+    "q3": lambda: Query(0.3, "q3", "sales", 150_000),
+    "q5": lambda: Query(0.3, "q5", "bids", 200_000),
+    "q7": lambda: Query(0.3, "q7", "bids", 400_000),
+    "q8": lambda: Query(0.3, "q8", "sales", 60_000, compared="all"),
     "q11": lambda: Query(0.3, "q11", "bids", 200_000),
-    "updates": lambda: Updates(0.7, 320 * MIB, 150_000, budget=32 * MIB),
+    "updates": lambda: Updates(0.7, 320 * MIB, 100_000, budget=32 * MIB),
     "restore": lambda: Restore(0.5, 320 * MIB, 1000),
-    "restart": lambda: Restart(2, 1024 * MIB, 100_000),
+    "restart": lambda: Restart(2, 1024 * MIB, 50_000),
     "idle": lambda: Idle(20),
 }

@@ -1,4 +1,5 @@
 """The two programs, and their applications on a broker."""
+import contextlib
 import os
 import pathlib
 import select
@@ -61,10 +62,12 @@ class Broker:
 
 class Side:
     """A process that runs one instance at a time."""
+    # Those of the current case.
+    broker: Broker
+    settings: Mapping[str, object]
 
-    def __init__(self, name: str, broker: Broker, home: pathlib.Path, settings: Mapping[str, object]) -> None:
-        self.name, self.broker, self.settings = name, broker, settings
-        self.state, self.log_file = home / name, home / f"{name}.log"
+    def __init__(self, name: str, home: pathlib.Path) -> None:
+        self.name, self.state, self.log_file = name, home / name, home / f"{name}.log"
         self.applications = 0
         self.launch()
 
@@ -84,6 +87,13 @@ class Side:
     def kill(self) -> None:
         self.process.kill()
         self.process.wait()
+
+    def begin_case(self, broker: Broker, settings: Mapping[str, object]) -> None:
+        """The JVM stays warm. The library gets a new process, whose peak of memory is that of the case."""
+        self.broker, self.settings = broker, settings
+        if self.name == "klamm":
+            self.kill()
+            self.launch()
 
     @property
     def application(self) -> str:
@@ -132,13 +142,14 @@ class Side:
     def processor_seconds(self) -> float:
         """Of all threads, except the compilers of the JVM."""
         # The clock of the whole process, as clock_getcpuclockid returns it on Linux.
-        seconds = time.clock_gettime(~self.process.pid << 3 | 2)
+        return time.clock_gettime(~self.process.pid << 3 | 2) - self.compiler_seconds()
+
+    def compiler_seconds(self) -> float:
+        seconds = 0.0
         for thread in pathlib.Path(f"/proc/{self.process.pid}/task").iterdir():
-            try:
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):
                 if "CompilerThre" in (thread / "comm").read_text():
-                    seconds -= int((thread / "schedstat").read_text().split()[0]) / 1e9
-            except (FileNotFoundError, ProcessLookupError):
-                continue
+                    seconds += int((thread / "schedstat").read_text().split()[0]) / 1e9
         return seconds
 
     def memory_mb(self, name: str) -> float:
