@@ -258,6 +258,8 @@ impl<T: serde_core::Serialize + ?Sized> Serializer<T> for Json {
 impl<T: serde_core::de::DeserializeOwned> Deserializer<T> for Json {
     fn deserialize(&self, _: &str, bytes: &Bytes) -> Result<T, BoxError> {
         // Records are often the contents of files, which some editors begin with a byte-order mark.
-        Ok(serde_json::from_slice(bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes))?)
+        let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
+        // One check of UTF-8 is faster than one for each string. If it fails, the parser finds the line and column.
+        Ok(str::from_utf8(bytes).map_or_else(|_| serde_json::from_slice(bytes), serde_json::from_str)?)
     }
 }
