@@ -83,6 +83,10 @@ impl Restorer {
     ) -> Result<(), Fault> {
         let name = &self.application.store(self.store).name.clone();
         let (mut batch, mut keys) = (Batch::default(), Restored::default());
+        batch.reserve(
+            records.len(),
+            records.iter().map(|record| record.size() + stored::PREFIX_BYTES_MAX).sum(),
+        );
         for record in records {
             let added = match self.application.store(self.store).log {
                 StoreLog::Source(_) => self.add_input(record, &mut keys, &mut batch),

@@ -4,7 +4,7 @@
 //! start reads all of it with a system call for each key, and a start continues in the next file after a damaged one, which
 //! gives a checkpoint without its data.
 //!
-//! A write is u64 length, i32 checksum and its changes. A change is u32 length, key, u64 length and value. A write without
+//! A write is u64 length, u32 checksum and its changes. A change is u32 length, key, u64 length and value. A write without
 //! changes ends the file, so a start knows that it has all of it. Files are not synced when they end: most are deleted before
 //! they reach the disk.
 
@@ -13,7 +13,7 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use bytes::{Buf, BufMut};
-use klamm_base::murmur2;
+use lsm_tree::checksum::ChecksummedWriter;
 
 const FOLDER: &str = "journal";
 
@@ -68,8 +68,15 @@ fn decode(mut bytes: &[u8]) -> impl Iterator<Item = Change<'_>> {
 
 /// The changes of the first write, if it is intact.
 fn first_write(mut bytes: &[u8]) -> Option<&[u8]> {
-    let (length, checksum) = (bytes.try_get_u64().ok()?, bytes.try_get_i32().ok()?);
-    bytes.get(..usize::try_from(length).ok()?).filter(|changes| murmur2(changes) == checksum)
+    let (length, expected) = (bytes.try_get_u64().ok()?, bytes.try_get_u32().ok()?);
+    bytes.get(..usize::try_from(length).ok()?).filter(|changes| checksum(changes) == expected)
+}
+
+/// A part of XXH3. It is not 0 for no bytes, so zeros after a crash are not the end of a file.
+fn checksum(bytes: &[u8]) -> u32 {
+    let mut hasher = ChecksummedWriter::new(io::sink());
+    hasher.write_all(bytes).expect("a sink accepts all bytes");
+    hasher.checksum().into_u128() as u32
 }
 
 /// Receives each change of a write.
@@ -107,7 +114,7 @@ impl Journal {
     pub fn append(&mut self, changes: &mut Changes) -> io::Result<()> {
         let (mut head, body) = changes.0.split_at_mut(HEAD_BYTES);
         head.put_u64(body.len() as u64);
-        head.put_i32(murmur2(body));
+        head.put_u32(checksum(body));
         self.file.write_all(&changes.0)
     }
 

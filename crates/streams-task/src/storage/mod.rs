@@ -87,6 +87,11 @@ pub struct Batch {
 }
 
 impl Batch {
+    pub(crate) fn reserve(&mut self, changes: usize, bytes: usize) {
+        self.changes.reserve(changes);
+        self.bytes.reserve(bytes);
+    }
+
     /// Sets a key to the concatenation of `parts`.
     pub fn put(&mut self, key: &[u8], parts: &[&[u8]]) {
         let key = self.append(key);

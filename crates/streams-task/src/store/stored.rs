@@ -9,6 +9,9 @@ use crate::plan::{StoreId, StorePlan};
 use crate::record::Headers;
 use crate::storage::{Batch, KEY_BYTES_MAX, View};
 
+/// Maximum number of bytes before a value.
+pub(crate) const PREFIX_BYTES_MAX: usize = 16;
+
 pub(crate) fn change(
     batch: &mut Batch,
     plan: &StorePlan,
