@@ -16,6 +16,7 @@ mod filter;
 mod flusher;
 mod format;
 mod journal;
+mod rows;
 mod storage;
 mod tree;
 mod worker;
