@@ -4,7 +4,7 @@
 //! |---|--:|--:|
 //! | uncommitted changes of the tasks | 1/4 | 1/4 |
 //! | memtables | 1/4 | |
-//! | caches of blocks, filters, indexes and small entries | 3/8 | |
+//! | cache of blocks, filters and indexes | 3/8 | |
 //! | stores in memory | 1/8 | 3/4 |
 
 use std::io;

@@ -17,7 +17,6 @@ use super::engine::{Engine, Sealed};
 use super::flusher;
 use super::format::{self, HEADER_KEY, Header, Record};
 use super::journal::{Change, Changes, Journal};
-use super::rows::Rows;
 use super::worker::Worker;
 use crate::directory::Directory;
 use crate::name::Name;
@@ -41,7 +40,6 @@ const RUNS_MAX: usize = 200;
 pub struct Database {
     workers: Mutex<Vec<Worker>>,
     pub engine: Arc<Engine>,
-    pub rows: Rows,
     memtable_bytes: usize,
     /// Locked during each write, also while it waits.
     journal: Mutex<Journal>,
@@ -51,7 +49,6 @@ pub struct Database {
 
 impl Database {
     pub fn open(directory: &Arc<Directory>, memtables: usize, cache: usize) -> io::Result<Database> {
-        let (rows, cache) = (Rows::new(cache / 16), cache - cache / 16);
         let mut loaded = load(directory, cache);
         if let Err(Trouble::Damage(damage)) = &loaded {
             directory.discard_stores(&format!("it cannot be read: {damage}"))?;
@@ -69,7 +66,7 @@ impl Database {
             Worker::start("klamm-compactor", &engine, Box::new(move |engine| compactor.step(engine)))?,
         ];
         let (journal, catalog) = (Mutex::new(journal), Mutex::new(catalog));
-        Ok(Database { workers: Mutex::new(workers), engine, rows, memtable_bytes, journal, catalog })
+        Ok(Database { workers: Mutex::new(workers), engine, memtable_bytes, journal, catalog })
     }
 
     pub fn record(&self, name: &Name) -> Option<Arc<Record>> {

@@ -16,7 +16,6 @@ mod filter;
 mod flusher;
 mod format;
 mod journal;
-mod rows;
 mod storage;
 mod tree;
 mod worker;

@@ -55,11 +55,7 @@ impl View for DiskStorage {
         let (Some(record), Some(database)) = (&current.record, current.database.upgrade()) else {
             return Ok(None);
         };
-        if let Some(known) = database.rows.get(record.id, key) {
-            return Ok(known);
-        }
         get(&database, record.id, key, None)
-            .inspect(|found| database.rows.add(record.id, key, found.as_deref()))
     }
 
     fn scan(&self, range: KeyRange<'_>, direction: Direction, visit: &mut Visitor<'_>) -> io::Result<()> {
@@ -79,8 +75,7 @@ impl Storage for DiskStorage {
     fn write(&self, batch: &Batch, checkpoint: &Checkpoint) -> io::Result<()> {
         let mut current = self.current.write();
         let database = current.database.upgrade().ok_or_else(|| self.name.write_after_removal())?;
-        let record = current.record.insert(database.write(&self.name, batch, checkpoint)?);
-        batch.iter().for_each(|(key, value)| database.rows.update(record.id, key, value));
+        current.record = Some(database.write(&self.name, batch, checkpoint)?);
         Ok(())
     }
 
