@@ -51,7 +51,7 @@ pub const STEPS: &[Step] = &[
         name: "console",
         meaning: "the web console works in Chromium, also while a node fails",
         needs: &[Need::Node, Need::Chromium, Need::Klamm],
-        seconds: 280,
+        seconds: 310,
         covers: &[
             "crates/console",
             "crates/operations",
