@@ -51,6 +51,8 @@ struct Entry {
 }
 
 struct Pending {
+    /// Bytes that are counted for the copies that its commit makes.
+    reserved: usize,
     /// Orders the changes of the store.
     number: u64,
     cause: Cause,
@@ -192,7 +194,8 @@ impl Store {
         };
         self.places.remove(key);
         let entry = &mut self.entries[index];
-        (entry.value, entry.pending, entry.is_forwarded) = (None, None, true);
+        self.size -= entry.pending.take().map_or(0, |pending| pending.reserved);
+        (entry.value, entry.is_forwarded) = (None, true);
         self.order.update(index, entry);
         self.vacant.push(index);
         true
@@ -267,14 +270,16 @@ impl Store {
         outbox: &mut Outbox,
     ) -> Result<(), Fault> {
         let is_cached = self.is_cached();
-        let copies = if is_cached && self.entries[place.0].pending.is_none() { COPIES } else { 1 };
         // The size of a decoded value is not known. It grows by about the records that it is made of.
-        self.size += copies * cause.as_ref().map_or(0, |cause| cause.1.size());
+        let growth = cause.as_ref().map_or(0, |cause| cause.1.size());
+        let earlier = self.entries[place.0].pending.as_ref().map(|pending| pending.reserved);
+        let reserved = earlier.unwrap_or(if is_cached { (COPIES - 1) * growth } else { 0 });
+        self.size += growth + reserved - earlier.unwrap_or(0);
         self.changes += 1;
         let is_forwarded = !is_cached || self.plan().forwarder.is_none();
         let entry = &mut self.entries[place.0];
         (entry.value, entry.timestamp_ms, entry.is_forwarded) = (value, timestamp_ms, is_forwarded);
-        entry.pending = Some(Pending { number: self.changes, cause, headers });
+        entry.pending = Some(Pending { reserved, number: self.changes, cause, headers });
         self.order.update(place.0, entry);
         if is_cached { Ok(()) } else { self.log(place, outbox) }
     }
