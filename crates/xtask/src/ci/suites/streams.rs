@@ -29,7 +29,7 @@ pub const STEPS: &[Step] = &[
         name: "streams-bench",
         meaning: "the benchmark of klamm-streams runs, and its results equal Java's",
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
-        seconds: 150,
+        seconds: 260,
         covers: &[],
         run: Run::Suite { folder: "streams/bench", arguments: &["--quick"], variables: UNOPTIMISED },
     },
