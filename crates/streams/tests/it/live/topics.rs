@@ -6,7 +6,7 @@ use klamm_streams::{Builder, ErrorKind, Streams, TaskPhase, Topic, Topology};
 
 use super::harness::{Cluster, INPUT, Link, assert_contains, counting, is_logged, wait_for};
 
-/// Its result has as many bytes as the value says.
+/// Each input value is a number: the size of its result in bytes.
 fn inflating() -> Topology {
     let app = Builder::new();
     app.stream(&INPUT).map(|size| "x".repeat(size.parse().unwrap())).to(&Topic::new("output"));
