@@ -256,7 +256,9 @@ fn start_way_out(fault: &StartFault, started_as: &StartedAs, settings: &Settings
     match fault {
         StartFault::Locked { .. } => format!("stop that process, or choose {directory_setting}"),
         StartFault::Unformatted { dir } => format_first(settings, dir, &file),
-        StartFault::Metadata { .. } => format!("restore it from a backup, or choose {directory_setting}"),
+        StartFault::Metadata { .. } => format!(
+            "restore it from a backup or from another node (see `klamm quorum --help`), or choose {directory_setting}"
+        ),
         StartFault::WrongClusterId { .. } => {
             format!("all log directories of a node must belong to one cluster: choose {directory_setting}")
         }

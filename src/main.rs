@@ -10,6 +10,7 @@ mod fault;
 mod links;
 mod names;
 mod prepare;
+mod quorum;
 mod registry;
 mod serve;
 mod start;
@@ -50,6 +51,7 @@ fn main() -> ExitCode {
         Ok(Command::Node(NodeCommand::Serve(arguments))) => serve::run(&arguments).map(drop),
         Ok(Command::Node(NodeCommand::SchemaRegistry(arguments))) => registry::run(&arguments),
         Ok(Command::Node(NodeCommand::PrepareForKafka(arguments))) => return prepare::run(arguments),
+        Ok(Command::Node(NodeCommand::Quorum(command))) => return quorum::run(command),
         Ok(Command::Start(arguments)) => return start::run(&arguments),
         Ok(Command::Connect(command, arguments)) => return connect::run(command, &arguments),
         Ok(Command::Node(NodeCommand::InstallLinks { dir })) => links::install(&dir),

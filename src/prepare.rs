@@ -4,16 +4,15 @@
 use std::path::Path;
 use std::process::ExitCode;
 
-use klamm_assembly::{Checkpoint, DirKind, LogDir, LogFault, RealDisk, Replayed, Settings, text_variables};
+use klamm_assembly::{Checkpoint, DirKind, LogDir, LogFault, RealDisk, Replayed};
 use klamm_tool_base::command_line::print_stream::{print, print_error};
 
-use crate::arguments::{ServeArguments, SettingsArguments};
-use crate::fault::CommandFault;
-use crate::serve;
+use crate::arguments::SettingsArguments;
+use crate::serve::stopped_settings;
 
 /// Prints a line for each log directory. One that fails does not stop the others.
 pub fn run(arguments: SettingsArguments) -> ExitCode {
-    let outcomes = match settings(arguments) {
+    let outcomes = match stopped_settings(arguments) {
         Ok(settings) => settings.log.dirs.iter().map(|dir| prepare(dir)).collect(),
         Err(fault) => vec![Err(fault.to_string())],
     };
@@ -24,19 +23,6 @@ pub fn run(arguments: SettingsArguments) -> ExitCode {
         }
     }
     if outcomes.iter().all(Result::is_ok) { ExitCode::SUCCESS } else { ExitCode::FAILURE }
-}
-
-/// Accepts settings that only Kafka supports, because the file may be meant for it already.
-fn settings(SettingsArguments { file, overrides }: SettingsArguments) -> Result<Settings, CommandFault> {
-    let arguments = ServeArguments { file, overrides, ..ServeArguments::default() };
-    let (properties, origin, unresolved) =
-        serve::properties(&arguments, &text_variables(std::env::vars_os()))?;
-    // The operator may lack the node's secrets.
-    let is_needed = |name| properties.get(name).is_some_and(|value| value.contains("${"));
-    if let Some(text) = unresolved.filter(|_| ["log.dirs", "log.dir"].into_iter().any(is_needed)) {
-        return Err(CommandFault::Provider { origin, text });
-    }
-    Settings::for_tool(&properties).map_err(|fault| CommandFault::Settings { origin, faults: vec![fault] })
 }
 
 fn prepare(dir: &Path) -> Result<String, String> {

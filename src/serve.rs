@@ -29,7 +29,7 @@ use klamm_tools::commands::start_check::{self, Configuration};
 use klamm_tools::commands::storage::fault::StorageFault;
 use klamm_tools::commands::storage::fresh::{Cluster, FirstStart, is_only_controller};
 
-use crate::arguments::ServeArguments;
+use crate::arguments::{ServeArguments, SettingsArguments};
 use crate::fault::{CommandFault, Origin, StartedAs};
 
 /// The cluster id of containers without `CLUSTER_ID`, as in Kafka's image.
@@ -50,6 +50,9 @@ const DEFAULTS: [(&str, &str); 12] = [
     ("transaction.state.log.replication.factor", "1"),
     ("transaction.state.log.min.isr", "1"),
 ];
+
+/// The settings that the commands for a stopped node cannot do without.
+const NEEDED_SETTINGS: [&str; 3] = ["log.dirs", "log.dir", "metadata.log.dir"];
 
 /// Serves until a signal stops it, and returns that signal.
 pub fn run(arguments: &ServeArguments) -> Result<StoppedBy, CommandFault> {
@@ -157,6 +160,21 @@ fn read(
         let faults = SettingsFindings::of(&properties, &[]).refused;
         CommandFault::Settings { origin, faults: if faults.is_empty() { vec![first] } else { faults } }
     })
+}
+
+/// The settings for a command that works on the directories of a stopped node. Accepts those that only Kafka supports,
+/// because the file may be meant for it.
+pub fn stopped_settings(
+    SettingsArguments { file, overrides }: SettingsArguments,
+) -> Result<Settings, CommandFault> {
+    let arguments = ServeArguments { file, overrides, ..ServeArguments::default() };
+    let (properties, origin, unresolved) = properties(&arguments, &text_variables(std::env::vars_os()))?;
+    // The operator may lack the node's secrets.
+    let is_needed = |name| properties.get(name).is_some_and(|value| value.contains("${"));
+    if let Some(text) = unresolved.filter(|_| NEEDED_SETTINGS.into_iter().any(is_needed)) {
+        return Err(CommandFault::Provider { origin, text });
+    }
+    Settings::for_tool(&properties).map_err(|fault| CommandFault::Settings { origin, faults: vec![fault] })
 }
 
 /// The properties of the file, the variables and the command line, or the default ones, with the values of config providers.

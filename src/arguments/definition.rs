@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 
 use clap::builder::{OsStringValueParser, TypedValueParser};
-use clap::{Args, CommandFactory, Parser};
+use clap::{Args, CommandFactory, Parser, Subcommand};
 
 use super::fault::UsageFault;
 
@@ -35,6 +35,23 @@ This command writes its records to the partitions and removes it. It also remove
 a power failure has left empty. It is not needed after a clean stop, or before Klamm starts. The node must not be
 running.";
 
+const RECOVER_NOTES: &str = "\
+Use it when a majority of the controllers has lost its disks or machines. Every controller and broker has a copy of
+the metadata. Stop all nodes, and run this command on ONE controller, which may have a newly formatted disk. FILE is
+its server.properties, with the addresses that the controllers have now; KAFKA_* variables apply as for klamm serve.
+
+The best copy has the highest epoch, and then the highest end offset; --dry-run shows these on any node. To offer the
+copy of another node, put its meta.properties and __cluster_metadata-0 into a directory on this machine.
+
+The old files are kept, and the command can be repeated after a crash.
+
+Example:
+  klamm quorum recover /etc/klamm/server.properties --from /tmp/broker-4 --dry-run";
+
+const REJOIN_NOTES: &str = "\
+Use it on a stopped node whose metadata is damaged, or that has ended with \"the controller has lost committed
+records\" if you want to continue without these. FILE is the node's server.properties. The old files are kept.";
+
 const LINKS_NOTES: &str = "\
 Creates a directory with the layout of Kafka's archive: DIR/bin with links to this program under the names of
 Kafka's scripts (kafka-topics.sh ...), DIR/config with sample properties files, and an empty DIR/libs.";
@@ -54,6 +71,9 @@ pub enum NodeCommand {
     /// Make the log directories of a crashed node readable for Kafka
     #[command(after_help = PREPARE_NOTES)]
     PrepareForKafka(SettingsArguments),
+    /// Recover a lost quorum of controllers from a copy of the metadata
+    #[command(subcommand)]
+    Quorum(QuorumCommand),
     /// Create links with the names of Kafka's scripts
     #[command(after_help = LINKS_NOTES)]
     InstallLinks {
@@ -167,6 +187,45 @@ pub struct SettingsArguments {
     /// Setting that overrides the file; may be repeated
     #[arg(long = "override", value_name = "NAME=VALUE", allow_hyphen_values = true, value_parser = setting)]
     pub overrides: Vec<(String, String)>,
+}
+
+#[derive(Debug, PartialEq, Eq, Subcommand)]
+pub enum QuorumCommand {
+    /// Rebuild the quorum on this controller from the best surviving copy of the metadata
+    #[command(after_help = RECOVER_NOTES)]
+    Recover(RecoverArguments),
+    /// Give up this node's copy of the metadata, so that it copies that of the quorum
+    #[command(after_help = REJOIN_NOTES)]
+    Rejoin {
+        #[command(flatten)]
+        settings: SettingsArguments,
+        #[command(flatten)]
+        confirm: ConfirmArguments,
+    },
+}
+
+#[derive(Debug, PartialEq, Eq, Args)]
+pub struct RecoverArguments {
+    #[command(flatten)]
+    pub settings: SettingsArguments,
+    /// Also compare the copy of another node in this directory; may be repeated
+    #[arg(long, value_name = "DIR", value_parser = OsStringValueParser::new().try_map(directory))]
+    pub from: Vec<PathBuf>,
+    /// Begin with the copy in this directory, even if another one is newer
+    #[arg(long = "use", value_name = "DIR", value_parser = OsStringValueParser::new().try_map(directory))]
+    pub chosen: Option<PathBuf>,
+    #[command(flatten)]
+    pub confirm: ConfirmArguments,
+}
+
+#[derive(Debug, PartialEq, Eq, Args)]
+pub struct ConfirmArguments {
+    /// Show what would happen, and change nothing
+    #[arg(long)]
+    pub dry_run: bool,
+    /// Do not ask for a confirmation
+    #[arg(short, long)]
+    pub yes: bool,
 }
 
 fn service_port(option: &'static str, text: &str) -> Result<ServicePort, UsageFault> {

@@ -130,6 +130,9 @@ impl UsageFault {
             }
             ErrorKind::InvalidValue => UsageFault::MissingValue(option),
             ErrorKind::TooManyValues => UsageFault::UnexpectedValue(option),
+            ErrorKind::InvalidSubcommand => {
+                UsageFault::Other(format!("{command} has only the commands recover and rejoin"))
+            }
             ErrorKind::MissingRequiredArgument => UsageFault::MissingDir,
             other => UsageFault::Other(other.to_string()),
         }

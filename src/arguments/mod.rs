@@ -14,7 +14,10 @@ use clap::{Parser, Subcommand};
 use klamm_assembly::nearest;
 
 use crate::names::{self, REGISTRY_START, RUN_CLASS, SERVER_START};
-pub use definition::{DevArguments, NodeCommand, ServeArguments, ServicePort, SettingsArguments, commands};
+pub use definition::{
+    ConfirmArguments, DevArguments, NodeCommand, QuorumCommand, RecoverArguments, ServeArguments,
+    ServicePort, SettingsArguments, commands,
+};
 pub use fault::UsageFault;
 pub use overview::tool_names;
 
@@ -86,7 +89,14 @@ fn node_command(name: &str, words: &[OsString]) -> Result<Command, UsageFault> {
     match NodeCommand::try_parse_from([&["klamm".into(), name.into()], words].concat()) {
         Ok(NodeCommand::Dev(dev)) => check_dev(&dev).map(|()| Command::Node(NodeCommand::Dev(dev))),
         Ok(command) => Ok(Command::Node(command)),
-        Err(help) if help.kind() == ErrorKind::DisplayHelp => Ok(Command::Help(help.to_string())),
+        Err(help)
+            if matches!(
+                help.kind(),
+                ErrorKind::DisplayHelp | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand
+            ) =>
+        {
+            Ok(Command::Help(help.to_string()))
+        }
         Err(error) => Err(UsageFault::of_parser(name, words, &flags_of(name), &error)),
     }
 }
@@ -94,8 +104,9 @@ fn node_command(name: &str, words: &[OsString]) -> Result<Command, UsageFault> {
 /// The long flags of a command, with their dashes.
 fn flags_of(name: &str) -> Vec<String> {
     let commands = commands();
-    let arguments =
-        commands.iter().filter(|command| command.get_name() == name).flat_map(clap::Command::get_arguments);
+    let named = commands.iter().filter(|command| command.get_name() == name);
+    let with_verbs = named.flat_map(|command| command.get_subcommands().chain([command]));
+    let arguments = with_verbs.flat_map(clap::Command::get_arguments);
     arguments.filter_map(clap::Arg::get_long).map(|flag| format!("--{flag}")).collect()
 }
 

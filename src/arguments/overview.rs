@@ -37,6 +37,7 @@ klamm {version}: Apache Kafka in one binary
   klamm serve [FILE] [OPTIONS]     start a node with Kafka's server.properties and KAFKA_* variables
   klamm schema-registry [FILE]     start a Schema Registry without a broker
   klamm prepare-for-kafka [FILE]   make the log directories of a crashed node readable for Kafka
+  klamm quorum ...                 recover a lost quorum of controllers from a copy of the metadata
 
 {nouns}
   klamm kafka-... [ARGUMENTS]      run one of Kafka's tools, also through links with these names (or .sh):

@@ -239,6 +239,7 @@ fn two_of_three_controllers_are_enough() {
     let voters = voters.collect::<Vec<_>>().join(",");
     let start = |id: u8, role, port| {
         let mut serve = serve(dirs[usize::from(id) % 3].path(), (id, role), port, CLUSTER_ID);
+        serve.env("KAFKA_KLAMM_QUORUM_FOUNDING_WAIT_MS", "1000");
         Node::spawn(serve.env("KAFKA_CONTROLLER_QUORUM_VOTERS", &voters))
     };
     let _first = start(1, "controller", ports[0]);

@@ -16,6 +16,7 @@ mod listeners;
 mod metrics;
 mod offered;
 mod process;
+mod quorum;
 mod readers;
 mod readme;
 mod registry;

@@ -34,10 +34,11 @@ pub enum ServerFault {
 }
 
 impl ServerFault {
-    /// The remedy if a disk has failed, which is the same for each way to start a server.
+    /// The remedy if a disk or the metadata has failed, which is the same for each way to start a server.
     pub fn disk_remedy(&self) -> Option<String> {
         let remedy = match self {
             ServerFault::Node(fault) | ServerFault::Stop(fault) => fault.remedy(),
+            ServerFault::Start(StartFault::Stopped { fault, .. }) => fault.remedy()?,
             ServerFault::Start(StartFault::Unreadable { fault: fault @ LogFault::Disk(disk), .. })
                 if !matches!(
                     disk.source.kind(),

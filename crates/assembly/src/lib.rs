@@ -36,5 +36,5 @@ pub use klamm_config::{ConfigFault, Properties, Settings, SettingsFindings, near
 pub use klamm_log::disk::real::RealDisk;
 pub use klamm_log::disk::{Disk, DiskLock};
 pub use klamm_log::{Checkpoint, DirKind, LogDir, LogFault, Replayed};
-pub use klamm_node::StartFault;
+pub use klamm_node::{MetadataCopy, NewQuorum, RecoveryFault, RecoveryPlan, StartFault, StoppedNode};
 pub use klamm_transport::tls::{Issued, Profile};

@@ -13,6 +13,7 @@
 //! - [`controller`]: one file per concern that decides; [`broker_watch`]: finds brokers whose process has ended
 //! - [`placement`]: which brokers get the replicas of a new topic
 //! - [`bootstrap`]: what a fresh cluster begins with; [`snapshot`]: an image as records and back
+//! - [`recovery`]: what a cluster begins with that has lost its quorum
 //! - [`metadata_version`], [`feature`]: which levels exist and what they allow
 //! - [`not_applied`]: what an image contains that Klamm does not serve yet
 //!
@@ -32,6 +33,7 @@ pub mod placement;
 pub mod record;
 pub mod record_options;
 pub mod records;
+pub mod recovery;
 pub mod replay_fault;
 pub mod snapshot;
 pub mod topic_name;

@@ -50,9 +50,11 @@ pub use host::peers::{
 pub use host::request::{Connection, ListenerRole, Principal};
 pub use host::store::{StoreCall, StoreQueue, StoreResponder};
 pub use host::workers::{OneWorker, Workers};
+pub use klamm_metadata::recovery::NewQuorum;
 pub use klamm_metadata::{PROBE_TIMEOUT_MS, Probe, ProbeOutcome};
 pub use lifecycle::registration::Phase;
 pub use metadata::raft_client::quorum::QuorumView;
+pub use metadata::recovery::{MetadataCopy, RecoveryFault, RecoveryPlan, StoppedNode};
 pub use node::{
     Background, BrokerMetrics, ClusterMetrics, Condition, DirectoryMetrics, Failover, GroupOffset,
     GroupsMetrics, LoadTimes, Node, NodeMetrics, NodeOptions, PartitionMetrics, PartitionName,

@@ -10,6 +10,13 @@ pub struct OffsetAndEpoch {
     pub epoch: i32,
 }
 
+impl OffsetAndEpoch {
+    /// Whether a log with this end may lead a voter whose log has the `other` end.
+    pub fn is_as_new_as(self, other: OffsetAndEpoch) -> bool {
+        (self.epoch, self.offset) >= (other.epoch, other.offset)
+    }
+}
+
 /// One event (Kafka: the `handle*` methods of `KafkaRaftClient`).
 #[derive(Clone, Debug, PartialEq)]
 pub enum Event {
@@ -17,8 +24,8 @@ pub enum Event {
     /// otherwise the snapshot's last contained offset) or from the log. Comes before `Start`, or from a
     /// batch that was copied from the leader.
     Loaded { offset: i64, record: ControlRecord },
-    /// Snapshot and log are loaded. `election` is the content of `quorum-state`, `None` without the file; `log_end` is the
-    /// end of the recovered log.
+    /// Snapshot and log are loaded. `election` is the content of `quorum-state`, `None` without the file, and if the log
+    /// has lost synced records; `log_end` is the end of the recovered log.
     Start { election: Option<ElectionState>, log_end: OffsetAndEpoch },
     /// A batch was appended to the log: written by this leader, or copied from the leader. `end_offset`
     /// is the new log end.
@@ -38,6 +45,8 @@ pub enum Event {
     Tick,
     /// A voter has answered [`ToControllers::AskForVotes`](crate::ToControllers::AskForVotes).
     Voted { voter_id: i32, epoch: i32, is_pre_vote: bool, is_granted: bool },
+    /// The same, also if the response has an error. `epoch` is that of the voter. Follows the response's `LeaderSeen`.
+    VoterAnswered { voter_id: i32, epoch: i32 },
     /// The leader has responded to a fetch of this follower.
     LeaderResponded,
     /// The leader of `epoch` itself has answered a request for a vote: it still leads.

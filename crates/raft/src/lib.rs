@@ -40,6 +40,7 @@ pub use control_record::ControlRecord;
 pub use election_state::ElectionState;
 pub use event::{Event, OffsetAndEpoch};
 pub use observers::{Observer, Observers};
+pub use quorum::amnesia::{VoterWait, is_recovery_between};
 pub use quorum::election::VoteRequest;
 pub use quorum::{Quorum, QuorumFault, Role, Timeouts};
 pub use raft_log::{CopyStep, RaftLog};
@@ -51,3 +52,6 @@ pub use voter_set::{VoterEndpoint, VoterNode, VoterSet};
 pub const KRAFT_VERSION_1: i16 = 1;
 /// Level of the kraft.version feature with voters in the configuration.
 pub const KRAFT_VERSION_0: i16 = 0;
+/// Number of epochs that `klamm quorum recover` skips. The old quorum cannot catch up with them by elections, and its
+/// nodes recognise the jump.
+pub const RECOVERY_EPOCHS: i32 = 1_000_000;

@@ -37,7 +37,9 @@
 //!
 //! * [`start`] – the first role; [`election`] – votes asked for, given and counted; [`membership`] – changes of the voters
 //! * [`log_end`] – log end and high watermark; [`followers`] – what the leader knows of the other voters
+//! * [`amnesia`] – further rules for a controller that may have lost its disk
 
+pub mod amnesia;
 pub mod election;
 mod followers;
 mod log_end;
@@ -47,6 +49,7 @@ mod start;
 use klamm_base::Mono;
 use klamm_base::rng::SeededRng;
 
+use self::amnesia::{Amnesia, is_recovery_between};
 use self::election::Votes;
 use self::followers::Followers;
 pub use self::start::QuorumFault;
@@ -97,11 +100,13 @@ pub struct Timeouts {
     pub fetch_ms: i64,
     /// Maximum delay of the election after a leader has resigned.
     pub backoff_max_ms: i64,
+    /// Time for which empty voters wait for the other voters before a majority of them founds a cluster.
+    pub founding_ms: i64,
 }
 
 impl Default for Timeouts {
     fn default() -> Timeouts {
-        Timeouts { election_ms: 1_000, fetch_ms: 2_000, backoff_max_ms: 1_000 }
+        Timeouts { election_ms: 1_000, fetch_ms: 2_000, backoff_max_ms: 1_000, founding_ms: 10_000 }
     }
 }
 
@@ -148,6 +153,8 @@ pub struct Quorum {
     durable_end: i64,
     /// High watermark of a replica that does not lead; `None` until it is known.
     committed: Option<i64>,
+    /// Set while this controller may have forgotten votes and records.
+    amnesia: Option<Amnesia>,
 }
 
 impl Quorum {
@@ -183,6 +190,7 @@ impl Quorum {
             log_end: 0,
             durable_end: 0,
             committed: None,
+            amnesia: None,
         }
     }
 
@@ -204,7 +212,7 @@ impl Quorum {
     /// Applies one event, and returns the actions for the caller, in order.
     pub fn step(&mut self, event: Event, now: Mono) -> Result<Vec<Action>, QuorumFault> {
         let was_voter = self.is_voter();
-        let actions = match event {
+        let mut actions = match event {
             Event::Loaded { offset, record } => {
                 assert!(
                     !self.is_leader(),
@@ -214,7 +222,7 @@ impl Quorum {
                 self.partition.replay(offset, &record);
                 Vec::new()
             }
-            Event::Start { election, log_end } => self.start(election.unwrap_or_default(), log_end, now)?,
+            Event::Start { election, log_end } => self.start(election, log_end, now)?,
             Event::Appended { end_offset } => {
                 self.appended(end_offset);
                 Vec::new()
@@ -225,9 +233,16 @@ impl Quorum {
             }
             Event::Installed { end_offset, control } => self.installed(end_offset, &control),
             Event::LeaderSeen { epoch, leader_id } => self.leader_seen(epoch, leader_id, now),
-            Event::CommittedByLeader { offset } => self.committed_by_leader(offset),
+            Event::CommittedByLeader { offset } => {
+                self.hear_high_watermark(offset);
+                self.committed_by_leader(offset)
+            }
             Event::Durable { end_offset } => self.durable(end_offset, now),
-            Event::Tick => self.tick(now),
+            Event::Tick => self.amnesia_tick(now).into_iter().chain(self.tick(now)).collect(),
+            Event::VoterAnswered { voter_id, epoch } => {
+                self.hear_response(voter_id, epoch);
+                Vec::new()
+            }
             Event::Voted { voter_id, epoch, is_pre_vote, is_granted } => {
                 self.voted_by(voter_id, epoch, is_pre_vote, is_granted, now)
             }
@@ -254,6 +269,7 @@ impl Quorum {
                 self.resign(now)
             }
         };
+        actions.extend(self.end_amnesia_if_caught_up());
         if self.is_voter() != was_voter && !self.is_leader() {
             self.deadline = self.role_deadline(now);
         }
@@ -302,7 +318,7 @@ impl Quorum {
 
     /// Whether this replica copies the log of a leader, or looks for one.
     pub fn copies(&self) -> bool {
-        matches!(self.role, Role::Follower { .. } | Role::Unattached { .. })
+        matches!(self.role, Role::Follower { .. } | Role::Unattached { .. }) && self.may_copy()
     }
 
     pub fn high_watermark(&self) -> Option<i64> {
@@ -371,7 +387,8 @@ impl Quorum {
         self.count_voters(now);
         self.reported = self.voters().with(&self.local);
         let records = self.start_of_epoch_records();
-        let mut actions = vec![self.persist(), self.append_control(records, now)];
+        let mut actions = Vec::from_iter(self.persist());
+        actions.push(self.append_control(records, now));
         actions.extend(self.announce(now));
         actions
     }
@@ -413,6 +430,7 @@ impl Quorum {
         // Elections that this epoch has ended keep their time: otherwise a voter that starts one again and again would keep
         // the others from it.
         let keeps_deadline = !matches!(self.role, Role::Follower { .. } | Role::Leader { .. });
+        let is_superseded = self.is_controller && is_recovery_between(self.epoch(), epoch);
         let mut actions = self.leave_leadership();
         if epoch > self.epoch() {
             self.voted = None;
@@ -423,19 +441,26 @@ impl Quorum {
         if !keeps_deadline || leader_id.is_some() || !self.is_voter() {
             self.deadline = self.role_deadline(now);
         }
-        actions.push(self.persist());
+        actions.extend(self.persist());
+        // The voters of a quorum that was replaced must not elect one of their own in the epochs of the new one.
+        if is_superseded {
+            self.begin_amnesia(now);
+        }
         actions
     }
 
-    /// Writes epoch, leader and vote.
-    fn persist(&self) -> Action {
+    /// Writes epoch, leader and vote, except during [`amnesia`].
+    fn persist(&self) -> Option<Action> {
+        if self.amnesia.is_some() {
+            return None;
+        }
         let election = ElectionState {
             epoch: self.epoch(),
             leader_id: self.leader_id(),
             voted: self.voted,
             voter_ids: self.voters().voter_ids().collect(),
         };
-        Action::PersistElection { election, version: self.kraft_version() }
+        Some(Action::PersistElection { election, version: self.kraft_version() })
     }
 
     /// Ends the leadership, if this replica is the leader.

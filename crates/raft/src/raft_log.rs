@@ -68,7 +68,7 @@ pub enum CopyStep {
 /// Whether the log must start again at the end of the snapshot: it has not all records of the snapshot, or others (Kafka:
 /// `KafkaRaftLog.truncateToLatestSnapshot`). This happens when a process ends after it has copied a snapshot.
 pub fn is_replaced(log_end: OffsetAndEpoch, snapshot: OffsetAndEpoch) -> bool {
-    (snapshot.epoch, snapshot.offset) > (log_end.epoch, log_end.offset)
+    !log_end.is_as_new_as(snapshot)
 }
 
 #[cfg(test)]

@@ -16,6 +16,8 @@ pub struct QuorumSettings {
     pub election_timeout_ms: i32,
     pub election_backoff_max_ms: i32,
     pub fetch_timeout_ms: i32,
+    /// `klamm.quorum.founding.wait.ms`
+    pub founding_wait_ms: i32,
     pub append_linger_ms: i32,
     pub request_timeout_ms: i32,
     pub retry_backoff_ms: i32,
@@ -30,6 +32,7 @@ impl QuorumSettings {
             election_timeout_ms: values.int("controller.quorum.election.timeout.ms"),
             election_backoff_max_ms: values.int("controller.quorum.election.backoff.max.ms"),
             fetch_timeout_ms: values.int("controller.quorum.fetch.timeout.ms"),
+            founding_wait_ms: values.int("klamm.quorum.founding.wait.ms"),
             append_linger_ms: values.int("controller.quorum.append.linger.ms"),
             request_timeout_ms: values.int("controller.quorum.request.timeout.ms"),
             retry_backoff_ms: values.int("controller.quorum.retry.backoff.ms"),

@@ -22,7 +22,7 @@ pub const DIR_NAME: &str = "__cluster_metadata-0";
 pub const BOOTSTRAP_CHECKPOINT: &str = "bootstrap.checkpoint";
 
 /// Maximum size of a snapshot.
-const SNAPSHOT_MAX_BYTES: u64 = 4 << 30;
+pub const SNAPSHOT_MAX_BYTES: u64 = 4 << 30;
 
 /// The directory of the metadata partition, with its vote and snapshots.
 #[derive(Clone)]
@@ -64,15 +64,22 @@ impl MetadataDir {
 
     /// Notes the end of records that are synced and committed. The file is not synced, because an earlier end is true too.
     pub fn note_synced_end(&self, end: i64) -> std::io::Result<()> {
-        let file = self.disk.open(&self.path.join(synced_end::FILE_NAME), OpenMode::CreateOrOpen)?;
-        file.write_at(&synced_end::encode(end), 0)
+        self.note_offset(synced_end::FILE_NAME, end)
+    }
+
+    /// Notes the end of records that a quorum of several voters has committed. This file is not synced either.
+    pub fn note_committed_end(&self, end: i64) -> std::io::Result<()> {
+        self.note_offset(synced_end::COMMITTED_FILE_NAME, end)
+    }
+
+    fn note_offset(&self, name: &str, offset: i64) -> std::io::Result<()> {
+        let file = self.disk.open(&self.path.join(name), OpenMode::CreateOrOpen)?;
+        file.write_at(&synced_end::encode(offset), 0)
     }
 
     /// The offset of [`MetadataDir::note_synced_end`].
     pub fn synced_end(&self) -> Option<i64> {
-        synced_end::decode(
-            &read_file(&*self.disk, &self.path.join(synced_end::FILE_NAME), synced_end::BYTES).ok()??,
-        )
+        read_offset(&*self.disk, &self.path.join(synced_end::FILE_NAME))
     }
 
     /// Complete snapshots, oldest first. Files of interrupted writes and deletions are removed.
@@ -159,6 +166,16 @@ impl MetadataDir {
         let sync = self.disk.sync_dir(&self.path);
         Ok(sync.map_err(|source| DiskFault::new(DiskOp::SyncDir, &*self.path, source))?)
     }
+}
+
+/// The end of the records that the owner of the metadata log in `dir` has noted as committed; 0 without a note.
+pub fn committed_end(disk: &dyn Disk, dir: &Path) -> i64 {
+    let names = [synced_end::FILE_NAME, synced_end::COMMITTED_FILE_NAME];
+    names.into_iter().filter_map(|name| read_offset(disk, &dir.join(name))).max().unwrap_or(0)
+}
+
+fn read_offset(disk: &dyn Disk, path: &Path) -> Option<i64> {
+    synced_end::decode(&read_file(disk, path, synced_end::BYTES).ok()??)
 }
 
 /// Opens the snapshot file again for each read.

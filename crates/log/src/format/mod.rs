@@ -15,6 +15,7 @@ pub mod partition_dir_name;
 pub mod partition_metadata;
 pub mod producer_snapshot;
 pub mod quorum_state;
+pub mod recovered_metadata;
 pub mod snapshot_name;
 pub mod synced_end;
 pub mod text_checkpoint;

@@ -1,10 +1,12 @@
-//! `klamm-synced-end` in the directory of the metadata log: how far the only voter has synced it. Kafka ignores the file.
+//! Two files in the directory of the metadata log, which Kafka ignores: `klamm-synced-end` says how far the only voter has
+//! synced the log, and `klamm-committed-end` how far any other node knows it to be committed.
 //!
-//! It has the offset in eight bytes, and their CRC-32C in four.
+//! Each has the offset in eight bytes, and their CRC-32C in four.
 
 use klamm_records::crc::crc32c;
 
 pub const FILE_NAME: &str = "klamm-synced-end";
+pub const COMMITTED_FILE_NAME: &str = "klamm-committed-end";
 pub const BYTES: u64 = 12;
 
 pub fn encode(offset: i64) -> Vec<u8> {

@@ -62,7 +62,9 @@ impl RegistrationFault {
     /// What to do about it.
     pub fn advice(&self) -> &'static str {
         match self {
-            RegistrationFault::NoResponse { .. } => "start the controller, or correct its address",
+            RegistrationFault::NoResponse { .. } => {
+                "start the controller, or correct its address; if most controllers have lost their disks, see `klamm quorum recover --help`"
+            }
             RegistrationFault::Refused { error } => match error {
                 ErrorCode::InconsistentClusterId => {
                     "set log.dirs to empty directories, and format them with the cluster.id in meta.properties of the controller"
@@ -74,7 +76,9 @@ impl RegistrationFault {
                 ErrorCode::UnknownTopicOrPartition | ErrorCode::UnknownTopicId => {
                     "correct the setting: the port of a controller is that of its listener in controller.listener.names"
                 }
-                ErrorCode::UnknownLeaderEpoch => "restore metadata.log.dir of the controller",
+                ErrorCode::UnknownLeaderEpoch => {
+                    "restore metadata.log.dir of the controller, or stop all nodes and run `klamm quorum recover`"
+                }
                 ErrorCode::ClusterAuthorizationFailed => NODE_REMEDY,
                 ErrorCode::UnsupportedVersion => "see kafka-features describe",
                 _ => "see the log of the controller",
@@ -106,10 +110,7 @@ impl NodeFault {
     pub fn remedy(&self) -> &'static str {
         match self {
             NodeFault::MetadataLog(fault) | NodeFault::AllDirectories(fault) => fault.remedy(),
-            NodeFault::Metadata(fault) => match &**fault {
-                LoadFault::Log(fault) => fault.remedy(),
-                _ => "repair the disk of metadata.log.dir",
-            },
+            NodeFault::Metadata(fault) => fault.remedy().unwrap_or("repair the disk of metadata.log.dir"),
         }
     }
 }
@@ -141,11 +142,51 @@ pub enum LoadFault {
     },
     Quorum(QuorumFault),
     Activation(ActivationFault),
-    /// The controller's log ends, or its snapshot, before the high watermark that this node knows.
-    CommittedRecordsLost {
-        high_watermark: i64,
+    /// The active controller lacks records that this node knows to be committed.
+    CommittedRecordsLost(Divergence),
+    /// A copy of the log ends before the records that its node knew to be committed.
+    Short {
         end_offset: i64,
+        committed_end: i64,
     },
+}
+
+impl LoadFault {
+    /// What to do, unless that depends on how the node was started.
+    pub fn remedy(&self) -> Option<&'static str> {
+        match self {
+            LoadFault::Log(fault) => Some(fault.remedy()),
+            LoadFault::CommittedRecordsLost(_) => Some(
+                "this node has kept its metadata. To continue with it, stop all nodes and run `klamm quorum recover`; to \
+                 give it up, run `klamm quorum rejoin` here",
+            ),
+            _ => None,
+        }
+    }
+}
+
+/// How the metadata log of the active controller differs from the committed records of this node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Divergence {
+    Shorter { end_offset: i64, committed_end: i64 },
+    OtherRecord { offset: i64 },
+    MissingTopic { name: Arc<str> },
+}
+
+impl fmt::Display for Divergence {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Divergence::Shorter { end_offset, committed_end } => write!(
+                f,
+                "its metadata log agrees with this node's at most up to offset {end_offset}, but records up to \
+                 {committed_end} are committed"
+            ),
+            Divergence::OtherRecord { offset } => {
+                write!(f, "its metadata log does not have this node's committed record at offset {offset}")
+            }
+            Divergence::MissingTopic { name } => write!(f, "its metadata does not have the topic {name}"),
+        }
+    }
 }
 
 /// Why a coordinator cannot read the rest of its log.
@@ -194,9 +235,12 @@ impl fmt::Display for LoadFault {
             }
             LoadFault::Quorum(fault) => fault.fmt(f),
             LoadFault::Activation(fault) => fault.fmt(f),
-            LoadFault::CommittedRecordsLost { high_watermark, end_offset } => write!(
+            LoadFault::CommittedRecordsLost(divergence) => {
+                write!(f, "the controller has lost committed records: {divergence}")
+            }
+            LoadFault::Short { end_offset, committed_end } => write!(
                 f,
-                "the controller has lost committed records: its metadata log agrees with this node's only up to offset {end_offset}, but records up to {high_watermark} are committed; restore the controller's metadata.log.dir"
+                "the log ends at offset {end_offset}, but records up to {committed_end} were committed"
             ),
         }
     }

@@ -163,6 +163,12 @@ pub enum Recipient {
         epoch: i32,
         is_pre_vote: bool,
     },
+    /// The same, if the request has gone to another address than the voter's in the log.
+    VoteElsewhere {
+        voter_id: i32,
+        epoch: i32,
+        is_pre_vote: bool,
+    },
     /// The quorum, after it has sent a voter the leader.
     QuorumEpoch,
     /// The quorum, after it has notified a voter that this node no longer leads.

@@ -3,6 +3,7 @@
 //!
 //! ```text
 //! leader unknown ─► Fetch to each configured controller in turn ─► a response names the leader ─► Fetch to the leader
+//! new connection to a leader ─► Fetch of the last committed batch, to compare it ─► Fetch from the log end
 //! response names a snapshot ─► FetchSnapshot until it is complete ─► Fetch from the snapshot's end
 //! ```
 
@@ -65,6 +66,12 @@ pub struct MetadataFetcher {
     answered_at: Mono,
     /// High watermark in the last response with records; `None` until this leader has sent one.
     leader_high_watermark: Option<i64>,
+    /// The log of this leader is known to have the committed records of this node.
+    is_compared: bool,
+    /// The offset of the committed record that the last request asks for.
+    comparing: Option<i64>,
+    /// The epoch and the address that a leader has announced itself with.
+    announced: Option<(i32, Peer)>,
     is_in_flight: bool,
     /// The last request repeats one whose connection was closed.
     has_reconnected: bool,
@@ -113,6 +120,9 @@ impl MetadataFetcher {
             next: Mono::ZERO,
             answered_at: Mono::ZERO,
             leader_high_watermark: None,
+            is_compared: false,
+            comparing: None,
+            announced: None,
             is_in_flight: false,
             has_reconnected: false,
             number: 0,
@@ -149,6 +159,9 @@ impl MetadataFetcher {
         let to = self.recipient()?.clone();
         self.is_in_flight = true;
         self.number += 1;
+        let compared = position.last_committed.filter(|_| !self.is_compared && self.snapshot.is_none());
+        self.comparing = compared.map(|record| record.offset);
+        let position = Position { end: compared.unwrap_or(position.end), ..position };
         let request = match &self.snapshot {
             Some(snapshot) => LogRequest::Snapshot(self.replica.fetch_snapshot(position, snapshot)),
             None => LogRequest::Fetch(self.replica.fetch(position)),
@@ -159,6 +172,26 @@ impl MetadataFetcher {
     /// The controller that gets the next request, or has got the last one.
     fn recipient(&self) -> Option<&Peer> {
         self.leader.as_ref().or(self.controllers.get(self.next_controller))
+    }
+
+    /// The offset of the committed record that the last request has asked for; `None` after a fetch from the log end.
+    pub fn comparing(&self) -> Option<i64> {
+        self.comparing
+    }
+
+    /// The leader has the committed records of this node, or can no longer send them.
+    pub fn compared(&mut self) {
+        self.is_compared = true;
+    }
+
+    /// The leader of `epoch` has told its address. The own log may still have an earlier one.
+    pub fn note_announced(&mut self, epoch: i32, address: Peer) {
+        self.announced = Some((epoch, address));
+    }
+
+    /// The address that the leader of `epoch` has told.
+    pub fn announced(&self, epoch: i32) -> Option<Peer> {
+        self.announced.clone().filter(|(of, _)| *of == epoch).map(|(_, address)| address)
     }
 
     /// Number of the last request.
@@ -174,6 +207,7 @@ impl MetadataFetcher {
         }
         self.leader = leader;
         self.leader_high_watermark = None;
+        self.is_compared = false;
         self.snapshot = None;
         self.number += 1;
         (self.has_reconnected, self.is_in_flight, self.next) = (false, false, now);
@@ -188,6 +222,7 @@ impl MetadataFetcher {
         if is_possible {
             (self.has_reconnected, self.is_in_flight, self.next) = (true, false, now);
             self.leader_high_watermark = None;
+            self.is_compared = false;
         }
         is_possible
     }
@@ -208,6 +243,7 @@ impl MetadataFetcher {
     /// The leader has told its high watermark.
     pub fn note_high_watermark(&mut self, high_watermark: i64) {
         self.leader_high_watermark = Some(high_watermark);
+        self.is_compared = true;
     }
 
     /// Whether a log that ends at `log_end` has all records that were committed at the last response.
@@ -258,6 +294,7 @@ impl MetadataFetcher {
         (self.has_reconnected, self.is_in_flight) = (false, false);
         (self.leader, self.leader_high_watermark) = (None, None);
         self.snapshot = None;
+        self.is_compared = false;
         self.next_controller = (self.next_controller + 1) % self.controllers.len().max(1);
         self.next = now.plus_ms(self.retry_backoff_ms);
     }
@@ -265,6 +302,7 @@ impl MetadataFetcher {
     /// Sets the leader's address from a response. Returns whether it is a new one.
     pub fn set_leader(&mut self, leader: Option<Peer>) -> bool {
         let is_new = leader.is_some() && leader != self.leader;
+        self.is_compared &= !is_new;
         self.leader = leader;
         is_new
     }
@@ -363,8 +401,12 @@ mod tests {
         MetadataFetcher::with_servers(replica, vec![peer(1), peer(2)], 20)
     }
 
-    const AT: Position =
-        Position { epoch: 3, end: OffsetAndEpoch { offset: 10, epoch: 2 }, high_watermark: 8 };
+    const AT: Position = Position {
+        epoch: 3,
+        end: OffsetAndEpoch { offset: 10, epoch: 2 },
+        high_watermark: 8,
+        last_committed: None,
+    };
 
     fn receiver(fetcher: &mut MetadataFetcher, now: Mono) -> Option<u16> {
         fetcher.next_request(AT, now).map(|(to, _)| to.port)

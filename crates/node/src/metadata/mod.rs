@@ -5,6 +5,7 @@
 //! * [`fetcher`] – copies the metadata log of the active controller on another node
 //! * [`controller_channel`] – requests of this node to the active controller, on another node or this one
 //! * [`image`] – the published image
+//! * [`recovery`] – repairs the metadata of a stopped node
 
 pub mod controller;
 pub mod controller_channel;
@@ -12,3 +13,4 @@ pub mod fetcher;
 pub mod image;
 pub mod loader;
 pub mod raft_client;
+pub mod recovery;

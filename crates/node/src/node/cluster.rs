@@ -5,6 +5,7 @@ use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use klamm_base::codec::Records;
+use klamm_base::rng::random_uuid;
 use klamm_base::{ErrorCode, Now};
 use klamm_log::{SnapshotId, Writes};
 use klamm_raft::{Event, OffsetAndEpoch};
@@ -15,7 +16,7 @@ use super::Node;
 use crate::api::auto_topic_creation;
 use crate::broker::MetadataManager;
 use crate::host::events::MetadataEvent;
-use crate::host::fault::{LoadFault, NodeFault};
+use crate::host::fault::{Divergence, LoadFault, NodeFault};
 use crate::host::peers::{Channel, Outgoing, Peer, PeerFault, PeerResponse, Recipient, Traffic};
 use crate::lifecycle::registration::Phase;
 use crate::metadata::fetcher::LogRequest;
@@ -68,6 +69,9 @@ impl Node {
             }
             Recipient::Vote { voter_id, epoch, is_pre_vote } => {
                 self.broker.metadata.deliver_vote((voter_id, epoch, is_pre_vote), response);
+            }
+            Recipient::VoteElsewhere { voter_id, epoch, is_pre_vote } => {
+                self.broker.metadata.deliver_vote_from_elsewhere((voter_id, epoch, is_pre_vote), response);
             }
             Recipient::QuorumEpoch => self.broker.metadata.deliver_quorum_epoch(response),
             Recipient::ReportedVoter { epoch } => {
@@ -235,6 +239,35 @@ impl Node {
         if !error.is_none() {
             return Ok(knows_leader(&self.broker.metadata));
         }
+        self.broker.metadata.raft.check_high_watermark(partition.high_watermark)?;
+        let comparing = self.broker.metadata.fetcher.lock().comparing();
+        match comparing {
+            Some(offset) => self.compare_log(offset, partition)?,
+            None => self.continue_log(partition, now)?,
+        }
+        self.copied(now)?;
+        Ok(true)
+    }
+
+    /// Applies the leader's response to a Fetch of the committed record at `offset`.
+    fn compare_log(&self, offset: i64, partition: PartitionData) -> Result<(), LoadFault> {
+        if partition.diverging_epoch.epoch >= 0 {
+            return Err(LoadFault::CommittedRecordsLost(Divergence::OtherRecord { offset }));
+        }
+        let raft = &self.broker.metadata.raft;
+        let records = bytes_of(partition.records);
+        if !records.is_empty() {
+            raft.compare_committed(offset, &records)?;
+        }
+        // With a snapshot id, the leader has deleted the record. Without either, the request is repeated.
+        if !records.is_empty() || partition.snapshot_id.end_offset >= 0 {
+            self.broker.metadata.fetcher.lock().compared();
+        }
+        Ok(())
+    }
+
+    /// Applies the leader's response to a Fetch from the log end.
+    fn continue_log(&self, partition: PartitionData, now: Now) -> Result<(), LoadFault> {
         let PartitionData { diverging_epoch, snapshot_id, high_watermark, records, .. } = partition;
         let raft = &self.broker.metadata.raft;
         if diverging_epoch.epoch >= 0 {
@@ -250,8 +283,7 @@ impl Node {
             self.broker.metadata.fetcher.lock().note_high_watermark(high_watermark);
             self.sync_copied(now);
         }
-        self.copied(now)?;
-        Ok(true)
+        Ok(())
     }
 
     /// Applies a FetchSnapshot response; false when the next request must go to another controller.
@@ -273,11 +305,21 @@ impl Node {
         let bytes = bytes_of(piece.unaligned_records);
         let whole = self.broker.metadata.fetcher.lock().add_piece(id, piece.position, &bytes, piece.size);
         if let Some((id, bytes)) = whole {
-            self.settle_in(&self.broker.metadata.raft.directory(), now);
-            self.broker.metadata.raft.install_snapshot(id, &bytes, now)?;
+            self.install_snapshot(id, &bytes, now)?;
         }
         self.copied(now)?;
         Ok(true)
+    }
+
+    fn install_snapshot(&self, id: SnapshotId, bytes: &Bytes, now: Now) -> Result<(), LoadFault> {
+        let MetadataManager { raft, loader, common, .. } = &self.broker.metadata;
+        self.settle_in(&raft.directory(), now);
+        let own = loader.with_images(|images| images.settled().clone());
+        let unique = || random_uuid(&mut common.host.rng.clone());
+        if let Some(dir) = raft.install_snapshot(id, bytes, &own, unique, now)? {
+            common.log(MetadataEvent::MetadataKept { dir });
+        }
+        Ok(())
     }
 
     /// The leader has responded with a part of its log.
@@ -308,7 +350,9 @@ impl Node {
         }
         raft.step(Event::LeaderSeen { epoch, leader_id: (id >= 0).then_some(id) }, now)?;
         let endpoint = endpoints.into_iter().find(|(node, ..)| *node == id);
-        let address = endpoint.map(|(_, host, port)| Peer { host, port });
+        // Another controller knows the leader's address only from its log, which may be outdated.
+        let announced = self.broker.metadata.fetcher.lock().announced(epoch);
+        let address = announced.or(endpoint.map(|(_, host, port)| Peer { host, port }));
         // Responses of older versions contain no address: then the address in the voter set is used.
         let leader = address.or_else(|| {
             let listener = self.broker.common.static_settings.listeners.controller_names.first()?;

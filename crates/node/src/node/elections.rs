@@ -4,6 +4,7 @@ use klamm_base::Now;
 use klamm_raft::Event;
 
 use super::Node;
+use crate::host::events::MetadataEvent;
 use crate::host::fault::NodeFault;
 
 impl Node {
@@ -18,6 +19,9 @@ impl Node {
             }
         };
         self.broker.metadata.send_to_controllers(messages);
+        if let Some(wait) = self.broker.metadata.raft.new_voter_wait() {
+            self.broker.common.log(MetadataEvent::VoterWaits(wait));
+        }
         if let Err(fault) = self.follow_metadata_log(now) {
             self.fault.lock().get_or_insert(fault);
         }
@@ -35,7 +39,9 @@ impl Node {
             return;
         }
         let is_own = leader.id == self.broker.common.node_id;
-        let address = if is_own { None } else { self.broker.metadata.address_of(&leader.endpoints) };
+        let announced = self.broker.metadata.fetcher.lock().announced(leader.epoch);
+        let address = announced.or_else(|| self.broker.metadata.address_of(&leader.endpoints));
+        let address = address.filter(|_| !is_own);
         if (is_own || address.is_some()) && self.broker.metadata.fetcher.lock().follow(address, now.mono) {
             self.heartbeat_at_once();
         }

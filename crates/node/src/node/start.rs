@@ -83,7 +83,7 @@ impl Node {
         let settings = Arc::new(settings);
         let mut rng = SharedRng::new(rng);
         let directories = directories::open(&disk, &settings, &mut rng, now)?;
-        let mut loaded = boot::load_metadata(&directories, &settings, now)?;
+        let mut loaded = boot::load_metadata(&directories, &settings, &mut rng, now)?;
         let (cut, start) = (loaded.cut.take(), loaded.start.clone());
         let not_applied = not_applied(loaded.images.latest(), &settings);
         let node = Node::assemble(&directories, settings.clone(), loaded, clock, rng, now);

@@ -64,20 +64,22 @@ impl Quorum {
         end: OffsetAndEpoch,
         now: Mono,
     ) -> (Vec<Action>, Result<bool, ErrorCode>) {
+        self.hear_request(request);
         if request.epoch < self.epoch() {
             return (Vec::new(), Err(ErrorCode::FencedLeaderEpoch));
         }
         let mut actions = self.leader_seen(request.epoch, None, now);
-        let has_newer_log = (request.end.epoch, request.end.offset) >= (end.epoch, end.offset);
-        let is_granted = self.would_vote(request, has_newer_log, now);
+        let has_newer_log = request.end.is_as_new_as(end);
+        let is_granted = self.may_vote(request) && self.would_vote(request, has_newer_log, now);
         if is_granted && !request.is_pre_vote {
             if self.voted.is_none() {
                 self.voted = Some(request.candidate);
                 // The candidate has at least as good a chance as this voter.
                 self.deadline = self.role_deadline(now);
             }
+            self.end_amnesia_if_best(end);
             // Also when the candidate asks again: the disk may have failed to take the vote before.
-            actions.push(self.persist());
+            actions.extend(self.persist());
         }
         self.validate();
         (actions, Ok(is_granted))
@@ -101,13 +103,14 @@ impl Quorum {
 
     /// When [`Event::Tick`](crate::Event::Tick) is due.
     pub fn next_deadline(&self) -> Mono {
-        match self.role {
+        let of_role = match self.role {
             Role::Loading => Mono::NEVER,
             Role::Leader { .. } => self.followers.next_deadline().min(self.resign_at),
             Role::Follower { .. } if self.is_controller => self.deadline.min(self.report_at),
             Role::Prospective { .. } | Role::Candidate { .. } => self.deadline.min(self.votes.ask_again_at),
             _ => self.deadline,
-        }
+        };
+        of_role.min(self.amnesia_deadline())
     }
 
     pub(super) fn tick(&mut self, now: Mono) -> Vec<Action> {
@@ -154,7 +157,7 @@ impl Quorum {
                 // A new epoch, because responses in the old one name this node as the leader.
                 (self.role, self.voted) = (Role::Unattached { epoch: epoch + 1 }, None);
                 self.deadline = self.role_deadline(now);
-                vec![self.persist()]
+                Vec::from_iter(self.persist())
             }
             Role::Loading | Role::Leader { .. } => Vec::new(),
         }
@@ -170,8 +173,9 @@ impl Quorum {
         self.count_votes(now).unwrap_or_else(|| self.ask_for_votes(now))
     }
 
-    pub(super) fn become_candidate(&mut self, now: Mono) -> Action {
+    pub(super) fn become_candidate(&mut self, now: Mono) -> Option<Action> {
         assert!(!matches!(self.role, Role::Leader { .. } | Role::Loading), "candidate from {:?}", self.role);
+        self.amnesia = None;
         self.role = Role::Candidate { epoch: self.epoch() + 1 };
         self.voted = Some(self.local.key);
         self.stand(now);
@@ -225,7 +229,8 @@ impl Quorum {
     /// Ends the role of a nominee if the responses of the voters decide it; `None` if more are needed.
     fn count_votes(&mut self, now: Mono) -> Option<Vec<Action>> {
         let majority = self.voters().len() / 2 + 1;
-        let has_won = self.is_voter() && self.count(true) >= majority;
+        let granted = self.count(true);
+        let has_won = self.is_voter() && granted >= majority && self.may_stand(granted);
         let has_lost = self.count(false) > self.voters().len() - majority;
         match self.role {
             // The others may have lost the leader for the same reason. Its own response decides.
@@ -239,7 +244,7 @@ impl Quorum {
             Role::Prospective { .. } if has_won => {
                 let persist = self.become_candidate(now);
                 let next = self.count_votes(now).unwrap_or_else(|| self.ask_for_votes(now));
-                Some([persist].into_iter().chain(next).collect())
+                Some(persist.into_iter().chain(next).collect())
             }
             Role::Prospective { .. } if has_lost => Some(self.lose_pre_vote(now)),
             Role::Candidate { .. } if has_won => Some(self.become_leader(now)),
@@ -347,6 +352,10 @@ impl Quorum {
     pub(super) fn fetched(&mut self, replica: &ReplicaKey, end_offset: i64, now: Mono) -> Vec<Action> {
         if !self.is_leader() || !self.voters().is_voter(replica) {
             return Vec::new();
+        }
+        // The process was paused, and may have a successor. A voter with amnesia relies on its resignation.
+        if self.followers.has_lost_majority(now) {
+            return self.resign(now);
         }
         self.followers.fetched(replica.id, end_offset, now);
         self.commit(now)

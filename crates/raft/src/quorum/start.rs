@@ -4,6 +4,7 @@ use std::fmt;
 
 use klamm_base::Mono;
 
+use super::amnesia::is_recovery_between;
 use super::{Quorum, Role, follower_role};
 use crate::{Action, ElectionState, KRAFT_VERSION_0, KRAFT_VERSION_1, OffsetAndEpoch, ReplicaKey, VoterSet};
 
@@ -50,12 +51,14 @@ impl std::error::Error for QuorumFault {}
 impl Quorum {
     pub(super) fn start(
         &mut self,
-        election: ElectionState,
+        election: Option<ElectionState>,
         log_end: OffsetAndEpoch,
         now: Mono,
     ) -> Result<Vec<Action>, QuorumFault> {
         assert!(self.role == Role::Loading, "started twice, now {:?}", self.role);
         self.check_served()?;
+        let remembers = election.as_ref().is_some_and(|it| !is_recovery_between(log_end.epoch, it.epoch));
+        let election = election.unwrap_or_default();
         (self.log_end, self.durable_end) = (log_end.offset, log_end.offset);
         if !self.is_controller {
             let epoch = election.epoch.max(log_end.epoch);
@@ -67,11 +70,14 @@ impl Quorum {
         self.voted = election.voted.filter(|_| election.epoch == self.epoch());
         self.stand(now);
         if !self.voters().is_only_voter(&self.local.key) {
+            if !remembers {
+                self.begin_amnesia(now);
+            }
             return Ok(self.resume(now));
         }
         let mut actions = Vec::new();
         if !matches!(self.role, Role::Candidate { .. }) {
-            actions.push(self.become_candidate(now));
+            actions.extend(self.become_candidate(now));
         }
         actions.extend(self.become_leader(now));
         Ok(actions)

@@ -1,5 +1,6 @@
 //! Sequences of events for a quorum, and the expected actions.
 
+mod amnesia;
 mod elections;
 mod voters;
 
@@ -352,6 +353,6 @@ fn truncating_committed_records_panics() {
 fn one_of_three() -> Quorum {
     let voters = VoterSet::from_static("C", [(1, endpoint(1)), (2, endpoint(2)), (3, endpoint(3))]);
     let mut quorum = Quorum::new(node(DIRECTORY, 1), voters);
-    assert_eq!(quorum.tell(start(None, 10, 4)), Ok(vec![]));
+    assert_eq!(quorum.tell(start(Some(election(4, None, None)), 10, 4)), Ok(vec![]));
     quorum
 }

@@ -19,12 +19,17 @@ impl Elections {
         self.leaders.last_key_value().map_or((0, -1), |(epoch, leader)| (*epoch, leader.id))
     }
 
-    /// Checks what a controller knows after an event. On a failing disk, the last epoch may be missing after a restart.
+    /// A controller has given up its metadata, and with it its epoch.
+    pub fn forget(&mut self, own: ReplicaKey) {
+        self.epochs.remove(&own);
+    }
+
+    /// Checks what a controller knows after an event. On a failing disk and during amnesia, the last epoch may be missing after a restart.
     pub fn check(&mut self, own: ReplicaKey, quorum: &QuorumView, is_disk_failing: bool) {
         let QuorumView { epoch, leader_id, is_leader, .. } = *quorum;
         let before = self.epochs.get(&own).copied().unwrap_or(0);
         assert!(before <= epoch, "{own} goes back from epoch {before} to epoch {epoch}");
-        if !is_disk_failing {
+        if !is_disk_failing && !quorum.has_amnesia {
             self.epochs.insert(own, epoch);
         }
         if is_leader {

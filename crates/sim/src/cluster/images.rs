@@ -73,17 +73,9 @@ fn check_replicas(image: &MetadataImage) {
 
 /// Epochs, levels and ids never decrease from an image to a later one.
 fn check_order(before: &MetadataImage, after: &MetadataImage) {
-    let offsets = (offset_of(before), offset_of(after));
-    let ordered = |what: &str, before: i64, after: i64| {
-        assert!(before <= after, "{what} decreases from {before} to {after}, offsets {offsets:?}");
-    };
+    let ordered = ordered(before, after);
     let epochs = |image: &MetadataImage| i64::from(image.provenance.last_contained_epoch);
     ordered("the epoch of the quorum", epochs(before), epochs(after));
-    ordered(
-        "the next producer id",
-        before.producer_ids.next_producer_id(),
-        after.producer_ids.next_producer_id(),
-    );
     let levels = after.features.finalized();
     for (feature, level) in before.features.finalized() {
         ordered(feature, level.into(), levels.get(feature).copied().unwrap_or(0).into());
@@ -92,6 +84,22 @@ fn check_order(before: &MetadataImage, after: &MetadataImage) {
         let later = after.cluster.broker(broker.id).map_or(i64::MAX, |later| later.epoch);
         ordered(&format!("the epoch of broker {}", broker.id), broker.epoch, later);
     }
+    check_topics_and_ids(before, after);
+}
+
+/// Returns an assertion that a value does not decrease between these images.
+fn ordered(before: &MetadataImage, after: &MetadataImage) -> impl Fn(&str, i64, i64) {
+    let offsets = (offset_of(before), offset_of(after));
+    move |what, before, after| {
+        assert!(before <= after, "{what} decreases from {before} to {after}, offsets {offsets:?}");
+    }
+}
+
+/// Producer ids and the epochs of partitions do not decrease, not even when the quorum is recovered from a stale copy.
+pub fn check_topics_and_ids(before: &MetadataImage, after: &MetadataImage) {
+    let ordered = ordered(before, after);
+    let next_id = |image: &MetadataImage| image.producer_ids.next_producer_id();
+    ordered("the next producer id", next_id(before), next_id(after));
     for topic in before.topics.iter() {
         for (index, partition) in topic.partitions() {
             let Some(later) = after.topics.partition(topic.id, index) else { continue };

@@ -15,6 +15,7 @@
 //! * [`replicated`] – runs with a topic that has three replicas; [`streams`] – its clients; [`replicas`] – its logs
 //! * [`directories`] – runs with several log directories, which fail, and between which replicas move
 //! * [`voters`] – runs with changes of the quorum's voters, and lost disks
+//! * [`recoveries`] – runs with stale and empty voters, in which the quorum is lost and recovered
 //! * [`outages`] – runs in which all replicas lose power, and one loses records
 //! * [`tiered`] – runs with a topic whose segments move to a store that fails
 
@@ -39,6 +40,7 @@ mod promises;
 mod queues;
 #[cfg(test)]
 mod quorum_scripts;
+mod recoveries;
 mod replicas;
 mod replicated;
 #[cfg(test)]
@@ -63,6 +65,8 @@ pub use self::outages::run_outages;
 pub use self::outcome::{Outcome, TieringCounts};
 use self::probes::Probes;
 use self::promises::Promises;
+use self::recoveries::QuorumLoss;
+pub use self::recoveries::run_recoveries;
 use self::replicas::Replicas;
 use self::streams::Streams;
 use self::tiered::audit::Audit;
@@ -141,6 +145,7 @@ struct Cluster {
     clients: Vec<SimClient>,
     images: Images,
     elections: Elections,
+    quorum_loss: QuorumLoss,
     promises: Promises,
     /// Clients of the topic with three replicas; none in runs without it.
     streams: Streams,
@@ -216,6 +221,7 @@ impl Cluster {
             clients: (0..CLIENTS).map(|_| SimClient::default()).collect(),
             images: Images::default(),
             elections: Elections::default(),
+            quorum_loss: QuorumLoss::None,
             promises: Promises::default(),
             streams: Streams::default(),
             replicas: Replicas::default(),
@@ -378,6 +384,9 @@ impl Cluster {
         let Some(node) = machine.node().cloned() else { return };
         let fault = node.take_start_fault().map(|fault| fault.to_string());
         if let Some(fault) = fault.or_else(|| node.fault().map(|fault| fault.to_string())) {
+            if self.has_refused_leader(id, &fault) {
+                return;
+            }
             let is_ambiguous = self.has_ambiguous_replica(id, &fault);
             self.outcome.is_over_budget |= is_ambiguous;
             if is_ambiguous || (self.is_durable && self.explains(id, &fault)) {
@@ -396,6 +405,9 @@ impl Cluster {
         }
         self.send_probes(id, &node);
         self.store.accept(id, &node, now.mono);
+        if self.quorum_loss == QuorumLoss::SecondHistory {
+            return;
+        }
         for event in node.take_log_events() {
             self.check_fencing(&event);
             const LOST: RegistrationFault =

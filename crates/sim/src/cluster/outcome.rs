@@ -19,6 +19,10 @@ pub struct Outcome {
     /// Confirmed changes of the quorum's voters.
     pub voter_changes: u32,
     pub lost_disks: u32,
+    /// Runs of `klamm quorum recover`, clusters that empty voters have founded, and nodes that have refused a leader.
+    pub recoveries: u32,
+    pub second_histories: u32,
+    pub refused_leaders: u32,
     pub flipped_bits: u32,
     /// Failed log directories, and requests that move replicas to other directories and to other brokers.
     pub failed_directories: u32,

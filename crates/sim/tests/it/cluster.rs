@@ -75,6 +75,23 @@ fn m3_answered_changes_stay_when_voters_change_and_lose_their_disks() {
 }
 
 #[test]
+fn committed_metadata_survives_stale_and_empty_voters_and_a_lost_quorum_is_recovered() {
+    let all = run_all(1..7, cluster::run_recoveries);
+    let sum = |count: fn(&Outcome) -> u64| all.iter().map(count).sum::<u64>();
+    expect_all(
+        all.len(),
+        &[
+            ("lost disks", sum(|run| run.lost_disks.into())),
+            ("second histories", sum(|run| run.second_histories.into())),
+            ("refused leaders", sum(|run| run.refused_leaders.into())),
+            ("recoveries", sum(|run| run.recoveries.into())),
+            ("power cuts", sum(|run| run.power_cuts.into())),
+            ("records", sum(|run| run.replicated_records)),
+        ],
+    );
+}
+
+#[test]
 fn b1_replicated_records_survive_and_all_replicas_become_equal() {
     let all = run_all(1..4, |seed, is_shown| cluster::run_replicated(seed, REPLICATED_STEPS, is_shown));
     let sum = |count: fn(&Outcome) -> u64| all.iter().map(count).sum::<u64>();

@@ -37,7 +37,8 @@ pub async fn controller(connection: &Connection) -> Vec<Check> {
         }
         Err(fault) if fault.is_retriable() => {
             let remedy = "Start a majority of the controllers, and check that the brokers reach them. Until then, \
-                          topics cannot be created, and leaders are not replaced.";
+                          topics cannot be created, and leaders are not replaced. If most controllers have lost their \
+                          disks, see `klamm quorum recover --help`.";
             vec![Check::failed(CONTROLLER, format_args!("no active controller: {fault}"), remedy)]
         }
         Err(fault) => vec![Check::unknown(CONTROLLER, cause(&fault))],

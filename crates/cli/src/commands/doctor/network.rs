@@ -100,7 +100,8 @@ fn remedy(socket: &SocketAddr, error: io::ErrorKind) -> &'static str {
         }
         io::ErrorKind::ConnectionRefused => {
             "The host is up, but no program listens on this port. Check that the broker runs, and that `listeners` \
-             has this port with an address other than localhost."
+             has this port with an address other than localhost. A broker opens the port only when there is an active \
+             controller; if most controllers have lost their disks, see `klamm quorum recover --help`."
         }
         io::ErrorKind::TimedOut => {
             "A firewall drops the packets, or the host is down. Check the firewall, the security groups and the VPN."

@@ -10,6 +10,7 @@ use super::quorum_epoch;
 use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::MetadataManager;
 use crate::broker::authorizer::Operation;
+use crate::host::peers::Peer;
 use crate::host::request::RequestContext;
 use crate::metadata::raft_client::metadata_log::METADATA_TOPIC;
 
@@ -32,20 +33,25 @@ fn handle(
     request: &BeginQuorumEpochRequest,
 ) -> BeginQuorumEpochResponse {
     quorum_epoch::answer!(begin_quorum_epoch, BeginQuorumEpochResponse, metadata, context, request, |told| {
-        take(metadata, context, request.voter_id, told)
+        take(metadata, context, request, told)
     })
 }
 
 fn take(
     metadata: &MetadataManager,
     context: &RequestContext,
-    voter_id: i32,
+    request: &BeginQuorumEpochRequest,
     told: &request::PartitionData,
 ) -> Result<(), ErrorCode> {
     let (epoch, leader_id) = (told.leader_epoch, told.leader_id);
     quorum_epoch::check(metadata, leader_id, epoch)?;
+    let listener = metadata.common.static_settings.listeners.controller_names.first();
+    if let Some(endpoint) = request.leader_endpoints.iter().find(|it| Some(&it.name) == listener) {
+        let address = Peer { host: endpoint.host.clone(), port: endpoint.port };
+        metadata.fetcher.lock().note_announced(epoch, address);
+    }
     metadata.raft.told(Event::LeaderSeen { epoch, leader_id: Some(leader_id) }, context.now)?;
-    match quorum_epoch::names_this_voter(metadata, voter_id, told.voter_directory_id) {
+    match quorum_epoch::names_this_voter(metadata, request.voter_id, told.voter_directory_id) {
         true => Ok(()),
         false => Err(ErrorCode::InvalidVoterKey),
     }

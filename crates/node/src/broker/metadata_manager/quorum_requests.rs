@@ -21,11 +21,22 @@ impl MetadataManager {
             match message {
                 ToControllers::AskForVotes { epoch, is_pre_vote, voters } => {
                     self.each_of(&others, &voters, |voter, to| {
-                        self.ask_for_vote(epoch, is_pre_vote, voter, to)
+                        let recipient = Recipient::Vote { voter_id: voter.key.id, epoch, is_pre_vote };
+                        self.ask_for_vote(epoch, is_pre_vote, voter, to, recipient);
+                    });
+                    self.each_elsewhere(&others, &voters, |voter, to| {
+                        let recipient =
+                            Recipient::VoteElsewhere { voter_id: voter.key.id, epoch, is_pre_vote };
+                        self.ask_for_vote(epoch, is_pre_vote, voter, to, recipient);
                     });
                 }
                 ToControllers::BeginEpoch { epoch, voters } => {
-                    self.each_of(&others, &voters, |voter, to| self.begin_epoch(epoch, voter, to));
+                    self.each_of(&others, &voters, |voter, to| {
+                        self.begin_epoch(epoch, voter, to, Recipient::QuorumEpoch)
+                    });
+                    self.each_elsewhere(&others, &voters, |voter, to| {
+                        self.begin_epoch(epoch, voter, to, Recipient::Discard)
+                    });
                 }
                 ToControllers::EndEpoch { epoch, successors } => {
                     self.each_of(&others, &successors, |_, to| {
@@ -46,7 +57,32 @@ impl MetadataManager {
         }
     }
 
-    fn ask_for_vote(&self, epoch: i32, is_pre_vote: bool, voter: &VoterNode, to: (Peer, Channel)) {
+    /// Calls `send` for each of these voters and each bootstrap server that is the address of no voter. The voter may have
+    /// moved there, and its address in the log can change only when there is a leader. A request names its voter by id and
+    /// directory id, so any other controller refuses it.
+    fn each_elsewhere(&self, others: &[VoterNode], ids: &[i32], send: impl Fn(&VoterNode, (Peer, Channel))) {
+        let logged = others.iter().filter_map(|voter| self.address_of(&voter.listeners));
+        let own = self.own_endpoints().map(|(_, host, port)| Peer { host, port });
+        let known: Vec<Peer> = logged.chain(own).collect();
+        let servers = self.common.static_settings.quorum.bootstrap_servers.iter();
+        let servers = servers.map(|(host, port)| Peer { host: host.clone(), port: *port });
+        for server in servers.filter(|server| !known.contains(server)) {
+            let is_wanted =
+                |voter: &&VoterNode| voter.key.directory_id.is_some() && ids.contains(&voter.key.id);
+            for voter in others.iter().filter(is_wanted) {
+                send(voter, (server.clone(), Channel::Quorum));
+            }
+        }
+    }
+
+    fn ask_for_vote(
+        &self,
+        epoch: i32,
+        is_pre_vote: bool,
+        voter: &VoterNode,
+        to: (Peer, Channel),
+        recipient: Recipient,
+    ) {
         let raft = &self.raft;
         let (own, end) = (raft.replica(), raft.position().end);
         let partition = vote::request::PartitionData {
@@ -62,11 +98,10 @@ impl MetadataManager {
         let topic_name = METADATA_TOPIC.to_owned();
         let topics = vec![vote::request::TopicData { topic_name, partitions: vec![partition] }];
         let request = VoteRequest { cluster_id: self.cluster_id(), voter_id: voter.key.id, topics };
-        let recipient = Recipient::Vote { voter_id: voter.key.id, epoch, is_pre_vote };
         self.common.host.peers.send(to, self.quorum_timeout_ms(), request, recipient);
     }
 
-    fn begin_epoch(&self, epoch: i32, voter: &VoterNode, to: (Peer, Channel)) {
+    fn begin_epoch(&self, epoch: i32, voter: &VoterNode, to: (Peer, Channel), recipient: Recipient) {
         let partition = begin_quorum_epoch::request::PartitionData {
             partition_index: 0,
             voter_directory_id: voter.key.directory_id_or_zero(),
@@ -82,7 +117,7 @@ impl MetadataManager {
             leader_endpoints: self.own_endpoints().map(endpoint).collect(),
         };
         let timeout_ms = self.quorum_timeout_ms();
-        self.common.host.peers.send(to, timeout_ms, request, Recipient::QuorumEpoch);
+        self.common.host.peers.send(to, timeout_ms, request, recipient);
     }
 
     fn end_epoch(&self, epoch: i32, successors: &[i32], others: &[VoterNode], to: (Peer, Channel)) {

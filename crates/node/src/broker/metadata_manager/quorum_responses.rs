@@ -5,10 +5,11 @@ use std::sync::atomic::Ordering;
 use klamm_base::{ErrorCode, SortedMap};
 use klamm_config::Settings;
 use klamm_raft::{Event, VoterEndpoint, VoterNode};
+use klamm_wire::vote::response::PartitionData as VoteAnswer;
 use klamm_wire::{BeginQuorumEpochRequest, UpdateRaftVoterRequest, VoteRequest};
 
 use super::MetadataManager;
-use crate::host::peers::{Peer, PeerFault, PeerResponse};
+use crate::host::peers::{self, Peer, PeerFault, PeerResponse};
 
 impl MetadataManager {
     pub fn deliver_reported_voter(&self, epoch: i32, response: PeerResponse) {
@@ -40,22 +41,27 @@ impl MetadataManager {
                 let partition = response.topics.into_iter().flat_map(|topic| topic.partitions).next();
                 let Some(partition) = partition else { return };
                 self.common.host.events.check(klamm_wire::ApiKey::Vote, Ok(partition.error_code));
-                let (leader_epoch, leader_id) = (partition.leader_epoch, partition.leader_id);
-                let seen = Event::LeaderSeen {
-                    epoch: leader_epoch,
-                    leader_id: (leader_id >= 0).then_some(leader_id),
-                };
-                let leads = Event::LeaderAnswered { epoch: leader_epoch, leader_id };
-                let leads = (leader_id == voter_id).then_some(leads);
-                let answer =
-                    (partition.error_code == ErrorCode::None.code()).then(|| voted(partition.vote_granted));
-                raft.answered([seen].into_iter().chain(leads).chain(answer));
+                raft.answered(vote_events((voter_id, epoch, is_pre_vote), &partition));
             }
             Err(PeerFault::Unreachable) => raft.answered([Event::Unreachable { voter_id }]),
             // Nodes before Kafka 4.0 do not know the question whether they would vote: the election itself asks them.
             Err(PeerFault::UnsupportedVersion) if is_pre_vote => raft.answered([voted(true)]),
             // The quorum asks again.
             Err(_) => {}
+        }
+    }
+
+    /// Applies the response of a bootstrap server at which a voter was looked for, if the server is that voter.
+    pub fn deliver_vote_from_elsewhere(&self, asked: (i32, i32, bool), response: PeerResponse) {
+        let Ok(response) = peers::read::<VoteRequest>(response) else { return };
+        let partitions = response.topics.into_iter().flat_map(|topic| topic.partitions);
+        for partition in partitions {
+            match ErrorCode::from_code(partition.error_code) {
+                ErrorCode::None => self.raft.answered(vote_events(asked, &partition)),
+                // Any controller may answer so, before it compares the ids.
+                ErrorCode::FencedLeaderEpoch => self.raft.answered([leader_seen(&partition)]),
+                _ => {}
+            }
         }
     }
 
@@ -92,6 +98,24 @@ impl MetadataManager {
         let endpoint = endpoints.get(listener)?;
         Some(Peer { host: endpoint.host.clone(), port: endpoint.port })
     }
+}
+
+/// What a voter's response to a request for a vote tells the quorum.
+fn vote_events((voter_id, epoch, is_pre_vote): (i32, i32, bool), response: &VoteAnswer) -> Vec<Event> {
+    let VoteAnswer { leader_epoch, leader_id, error_code, vote_granted, .. } = *response;
+    let mut events = vec![leader_seen(response), Event::VoterAnswered { voter_id, epoch: leader_epoch }];
+    if leader_id == voter_id {
+        events.push(Event::LeaderAnswered { epoch: leader_epoch, leader_id });
+    }
+    if error_code == ErrorCode::None.code() {
+        events.push(Event::Voted { voter_id, epoch, is_pre_vote, is_granted: vote_granted });
+    }
+    events
+}
+
+fn leader_seen(response: &VoteAnswer) -> Event {
+    let leader_id = (response.leader_id >= 0).then_some(response.leader_id);
+    Event::LeaderSeen { epoch: response.leader_epoch, leader_id }
 }
 
 /// Addresses of the other voters: those of the configuration, then those of the log.

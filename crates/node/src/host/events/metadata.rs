@@ -1,11 +1,12 @@
 //! Events of the quorum and the metadata.
 
 use std::fmt;
+use std::path::PathBuf;
 
 use klamm_config::ConfigFault;
 use klamm_log::{LogFault, SnapshotId};
 use klamm_metadata::{BalanceEvent, DeadBroker, NotApplied, UncleanElection};
-use klamm_raft::ReplicaKey;
+use klamm_raft::{ReplicaKey, VoterWait};
 use klamm_wire::ApiKey;
 
 use super::line::{PARTITIONS_SHOWN, Severity};
@@ -34,6 +35,10 @@ pub enum MetadataEvent {
     WithoutVote { own: ReplicaKey, voters: Vec<ReplicaKey> },
     /// `controller.quorum.voters` is not set, and the metadata log does not contain the voters yet.
     WithoutVoters { own: ReplicaKey },
+    /// This voter may have lost its disk, and cannot take part in elections yet.
+    VoterWaits(VoterWait),
+    /// A snapshot has replaced the metadata log, whose files were copied to this directory.
+    MetadataKept { dir: PathBuf },
     /// The active controller no longer responds, or refuses this broker.
     ControllerLost { why: RegistrationFault },
     /// Another node has refused a request of this one, or its response cannot be decoded.
@@ -53,6 +58,8 @@ impl MetadataEvent {
             | MetadataEvent::ControllerNotAmongVoters { .. }
             | MetadataEvent::WithoutVote { .. }
             | MetadataEvent::WithoutVoters { .. }
+            | MetadataEvent::VoterWaits(_)
+            | MetadataEvent::MetadataKept { .. }
             | MetadataEvent::ControllerLost { .. }
             | MetadataEvent::RequestFailed { .. }
             | MetadataEvent::NotApplied(_) => Severity::Warn,
@@ -77,6 +84,8 @@ impl MetadataEvent {
             MetadataEvent::ControllerNotAmongVoters { .. }
             | MetadataEvent::WithoutVote { .. }
             | MetadataEvent::WithoutVoters { .. }
+            | MetadataEvent::VoterWaits(_)
+            | MetadataEvent::MetadataKept { .. }
             | MetadataEvent::ControllerLost { .. } => "org.apache.kafka.raft.KafkaRaftClient",
             MetadataEvent::UncleanElections(_) => "org.apache.kafka.controller.PartitionChangeBuilder",
             MetadataEvent::Balance(_)
@@ -120,7 +129,7 @@ impl fmt::Display for MetadataEvent {
             ),
             MetadataEvent::WithoutVote { own, voters } if voters.is_empty() => write!(
                 f,
-                "this controller, {own}, has no vote in the quorum until it is added; known voters: []. It waits for a running controller; in a new cluster, empty the directories of one and format them with --standalone"
+                "this controller, {own}, has no vote in the quorum until it is added; known voters: []. It waits for a running controller; in a new cluster, empty the directories of one and format them with --standalone. If most controllers of an existing cluster have lost their disks, see `klamm quorum recover --help`"
             ),
             MetadataEvent::WithoutVote { own, voters } => {
                 let voters: Vec<String> = voters.iter().map(ToString::to_string).collect();
@@ -137,9 +146,15 @@ impl fmt::Display for MetadataEvent {
             MetadataEvent::ControllerLost { why } => {
                 write!(
                     f,
-                    "there is no active controller: {why}; requests that change the cluster have to wait"
+                    "there is no active controller: {why}; requests that change the cluster have to wait. If most controllers have lost their disks, see `klamm quorum recover --help`"
                 )
             }
+            MetadataEvent::VoterWaits(wait) => write_voter_wait(f, wait),
+            MetadataEvent::MetadataKept { dir } => write!(
+                f,
+                "a snapshot of the active controller has replaced this node's metadata log; it follows a recovery of the quorum, or lacks topics of this node, so the old files are kept in {}",
+                dir.display()
+            ),
             MetadataEvent::RequestFailed { request, why } => {
                 write!(
                     f,
@@ -150,5 +165,24 @@ impl fmt::Display for MetadataEvent {
             MetadataEvent::NotApplied(found) => write!(f, "{found}; {}", found.advice()),
             MetadataEvent::SettingLeftOut { fault } => write!(f, "ignored a stored setting: {fault}"),
         }
+    }
+}
+
+fn write_voter_wait(f: &mut fmt::Formatter<'_>, wait: &VoterWait) -> fmt::Result {
+    let list = |ids: &[i32]| ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
+    match wait {
+        VoterWait::Founding { silent } => write!(
+            f,
+            "this controller has no metadata, and waits for the voters that may have some: {}. A majority of empty voters founds a new cluster after klamm.quorum.founding.wait.ms",
+            list(silent)
+        ),
+        VoterWait::ForVoters { silent } => write!(
+            f,
+            "this controller may have lost metadata, so it does not vote until it has compared the logs of all voters; it waits for: {}. Start them; if they are lost, see `klamm quorum recover --help`",
+            list(silent)
+        ),
+        VoterWait::BrokerIsAhead => f.write_str(
+            "most voters have no metadata, and a broker has more of it than any voter, so no controller is elected; see `klamm quorum recover --help`",
+        ),
     }
 }

@@ -18,11 +18,13 @@ use std::path::Path;
 use std::sync::Arc;
 
 use klamm_base::Now;
+use klamm_base::rng::random_uuid;
 use klamm_config::Settings;
 use klamm_log::{DirKind, LogFault};
 
 use crate::host::fault::{LoadFault, StartFault};
-use crate::metadata::loader::load::{self, Load};
+use crate::host::random::SharedRng;
+use crate::metadata::loader::load::{self, Load, has_only_own_address};
 use crate::metadata::raft_client::metadata_log::metadata_partition;
 use crate::partitions::Directory;
 use directories::Directories;
@@ -31,9 +33,11 @@ use directories::Directories;
 pub fn load_metadata(
     directories: &Directories,
     settings: &Arc<Settings>,
+    rng: &mut SharedRng,
     now: Now,
 ) -> Result<load::Loaded, StartFault> {
     let directory = &directories.metadata;
+    finish_recovery(directory, rng).map_err(|fault| start_fault(directory.path(), fault))?;
     let loaded =
         load::load(&Load { directory, settings, now }).map_err(|fault| metadata_fault(directory, fault))?;
     // The voters of a dynamic quorum are lost with the log.
@@ -52,11 +56,12 @@ pub fn load_metadata(
     Ok(loaded)
 }
 
-/// Whether all bootstrap servers are addresses of this controller.
-fn has_only_own_address(settings: &Settings) -> bool {
-    let own = || settings.listeners.advertised_controller.iter().chain(&settings.listeners.controller);
-    let is_own = |(host, port): &(String, u16)| own().any(|own| own.host == *host && own.port == *port);
-    settings.quorum.bootstrap_servers.iter().all(is_own)
+/// Completes a `klamm quorum recover` that was interrupted.
+fn finish_recovery(directory: &Directory, rng: &mut SharedRng) -> Result<(), LogFault> {
+    if directory.log_dir.has_metadata_replacement()? {
+        directory.log_dir.finish_metadata_replacement(random_uuid(rng))?;
+    }
+    Ok(())
 }
 
 pub fn metadata_fault(directory: &Directory, fault: LoadFault) -> StartFault {

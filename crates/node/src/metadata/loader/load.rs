@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use klamm_base::{Mono, Now, SortedMap, Uuid};
 use klamm_config::Settings;
-use klamm_log::directory::metadata_dir::read_bootstrap_checkpoint;
+use klamm_log::directory::metadata_dir::{committed_end, read_bootstrap_checkpoint};
 use klamm_log::format::file_name::{FileKind, FileName};
 use klamm_log::{
     DiskFault, DiskOp, FileSlice, Log, LogBeginning, LogConfig, LogFault, LogView, MetadataDir, OpenLog,
@@ -58,7 +58,7 @@ pub fn load(load: &Load<'_>) -> Result<Loaded, LoadFault> {
     let log_dir = &load.directory.log_dir;
     let files = MetadataDir::open(log_dir.disk().clone(), log_dir.path())?;
     let new = if load.settings.identity.is_controller { Quorum::new } else { Quorum::observer };
-    let mut quorum = new(local_voter(load), static_voters(load.settings))
+    let mut quorum = new(local_voter(load.settings, load.directory.id), static_voters(load.settings))
         .with_timeouts(timeouts(load.settings), seed(load));
     if load.settings.quorum.auto_join {
         quorum = quorum.joining();
@@ -86,10 +86,15 @@ pub fn load(load: &Load<'_>) -> Result<Loaded, LoadFault> {
     }
     let bytes = replay(&log.view(), from, Some(&mut quorum), &mut images)?;
     let log_end = end_of(&log).unwrap_or(snapshot_end);
-    let start = Event::Start { election: quorum_state_file::read(&files)?, log_end };
+    let committed_end = committed_end(&**log_dir.disk(), files.path()).max(snapshot_end.offset);
+    // A controller whose log has lost synced records must not count as the voter that had them.
+    let has_lost_records = load.settings.identity.is_controller && log_end.offset < committed_end;
+    let is_only_voter = quorum.voters().is_only_voter(&quorum.local().key);
+    let election = quorum_state_file::read(&files)?.filter(|_| !has_lost_records || is_only_voter);
+    let start = Event::Start { election, log_end };
     let snapshots = Snapshots::new(&load.settings.metadata, known, bytes);
     let log = MetadataLog::new(log, files, load.directory.clone());
-    let raft = RaftClient::new(quorum, log, snapshots, load.now);
+    let raft = RaftClient::new(quorum, log, snapshots, committed_end, load.now);
     Ok(Loaded { raft, images, bootstrap, cut, start })
 }
 
@@ -300,14 +305,22 @@ fn log_config(settings: &Settings) -> LogConfig {
     }
 }
 
-fn local_voter(load: &Load<'_>) -> VoterNode {
-    let listeners = load.settings.listeners.advertised_controller.iter();
+/// This node as a voter.
+pub fn local_voter(settings: &Settings, directory_id: Uuid) -> VoterNode {
+    let listeners = settings.listeners.advertised_controller.iter();
     let endpoint = |host: &str, port| VoterEndpoint { host: host.to_owned(), port };
     VoterNode {
-        key: ReplicaKey::new(load.settings.identity.node_id, load.directory.id),
+        key: ReplicaKey::new(settings.identity.node_id, directory_id),
         listeners: listeners.map(|e| (e.name.clone(), endpoint(&e.host, e.port))).collect(),
         supported_kraft_versions: (klamm_raft::KRAFT_VERSION_0, klamm_raft::KRAFT_VERSION_1),
     }
+}
+
+/// Whether all bootstrap servers are addresses of this controller.
+pub fn has_only_own_address(settings: &Settings) -> bool {
+    let own = || settings.listeners.advertised_controller.iter().chain(&settings.listeners.controller);
+    let is_own = |(host, port): &(String, u16)| own().any(|own| own.host == *host && own.port == *port);
+    settings.quorum.bootstrap_servers.iter().all(is_own)
 }
 
 fn timeouts(settings: &Settings) -> Timeouts {
@@ -316,6 +329,7 @@ fn timeouts(settings: &Settings) -> Timeouts {
         election_ms: quorum.election_timeout_ms.into(),
         fetch_ms: quorum.fetch_timeout_ms.into(),
         backoff_max_ms: quorum.election_backoff_max_ms.into(),
+        founding_ms: quorum.founding_wait_ms.into(),
     }
 }
 

@@ -99,6 +99,7 @@ impl RaftClient {
     pub fn copy(&self, request: &CopyRequest, now: Now) -> Result<Copied, ErrorCode> {
         let (view, mut copied) = {
             let mut state = self.state.lock();
+            state.quorum.hear_fetch(request.replica.id, request.end);
             state.check_leader_epoch(request.leader_epoch)?;
             let next = state.next_for(request.end);
             if matches!(next, Next::Records(_)) && request.replica.id >= 0 {
@@ -109,6 +110,8 @@ impl RaftClient {
                 state.observers.fetched((replica, voter), request.end.offset, log_end, now.wall_ms);
                 self.voter_fetched(&mut state, replica, request.end.offset, now)?;
             }
+            // A fetch can end the leadership of a process that was paused.
+            state.check_leader_epoch(request.leader_epoch)?;
             let high_watermark = state.quorum.high_watermark().unwrap_or(-1);
             (state.log.view(), Copied { high_watermark, log_start: state.log.start(), next })
         };
@@ -129,7 +132,7 @@ impl RaftClient {
         let committed = state.quorum.high_watermark();
         let stepped = state.step(Event::Fetched { replica, end_offset }, now);
         stepped.map_err(|fault| self.failed(state, fault))?;
-        if state.quorum.high_watermark() != committed {
+        if state.quorum.high_watermark() != committed || !state.quorum.is_leader() {
             // The other replicas learn it from the responses that they wait for.
             let mut wakes = Wakes::default();
             state.waiting_fetches.drain(..).for_each(|gather| gather.interrupt(&mut wakes));

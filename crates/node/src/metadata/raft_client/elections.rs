@@ -3,7 +3,7 @@
 use std::sync::atomic::Ordering;
 
 use klamm_base::{ErrorCode, Now};
-use klamm_raft::{Event, RaftLog, ReplicaKey, ToControllers, VoteRequest, VoterNode};
+use klamm_raft::{Event, RaftLog, ReplicaKey, ToControllers, VoteRequest, VoterNode, VoterWait};
 
 use super::RaftClient;
 use crate::host::fault::LoadFault;
@@ -66,6 +66,14 @@ impl RaftClient {
         });
         wakes.wake_all();
         to_controllers.map(Some)
+    }
+
+    /// Why this voter cannot take part in elections, once for each reason.
+    pub fn new_voter_wait(&self) -> Option<VoterWait> {
+        let mut state = self.state.lock();
+        let wait = state.quorum.voter_wait().filter(|wait| state.reported_wait.as_ref() != Some(wait))?;
+        state.reported_wait = Some(wait.clone());
+        Some(wait)
     }
 
     /// The voters except this node.

@@ -64,6 +64,11 @@ impl MetadataLog {
         self.log.latest_epoch()
     }
 
+    /// The epoch of the record at `offset`.
+    pub fn epoch_at(&self, offset: i64) -> Option<i32> {
+        self.log.epoch_for_offset(offset)
+    }
+
     /// The largest epoch in the log that is not above `epoch`, and its end offset; `None` for an epoch above all epochs in
     /// the log (Kafka: `KafkaRaftLog.endOffsetForEpoch`).
     pub fn end_of_epoch(&self, epoch: i32) -> Option<OffsetAndEpoch> {
@@ -81,6 +86,11 @@ impl MetadataLog {
         let (deleted, roll) = self.log.delete_below(offset.min(active), now_ms)?;
         assert!(roll.is_none(), "the active segment at {active} was deleted");
         Some(deleted)
+    }
+
+    /// End of the records that are in the files.
+    pub fn written_end(&self) -> i64 {
+        self.log.ends().written.offset
     }
 
     /// End of the synced records.

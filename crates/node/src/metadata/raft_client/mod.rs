@@ -9,10 +9,12 @@
 //!
 //! * [`log_change`] – what the loader receives; [`metadata_log`] – the log and its directory
 //! * [`copying`] – the leader's responses to replicas of the log; [`replica`] – a replica's copy of the log
+//! * `committed` – protects committed records from a leader that lacks them
 //! * [`elections`] – votes, and requests to the other voters; [`membership`] – changes of the voters
 //! * [`quorum`] – the quorum in responses and metrics; [`quorum_state_file`] – the file with epoch and vote
 //! * [`snapshots`] – when a snapshot is written or deleted; [`upkeep`] – its files
 
+mod committed;
 pub mod copying;
 pub mod elections;
 pub mod log_change;
@@ -32,11 +34,12 @@ use klamm_base::owned::Mutex;
 use klamm_base::{ErrorCode, Mono, Now};
 use klamm_log::{LogFault, LogView, MetadataDir, Progress};
 use klamm_metadata::{MetadataImage, VersionedRecord};
-use klamm_raft::{Action, Event, Observers, Quorum, ToControllers};
+use klamm_raft::{Action, Event, Observers, Quorum, ToControllers, VoterWait};
 
 use crate::host::fault::{LoadFault, NodeFault};
 use crate::partitions::Directory;
 use crate::waiting::gather::{Gather, Wakes};
+use committed::CommittedEnd;
 use log_change::{Batch, LogChange};
 use metadata_log::{MetadataLog, Offline};
 use snapshots::Snapshots;
@@ -59,6 +62,9 @@ struct State {
     quorum: Quorum,
     log: MetadataLog,
     snapshots: Snapshots,
+    committed: CommittedEnd,
+    /// What [`RaftClient::new_voter_wait`] has returned last.
+    reported_wait: Option<VoterWait>,
     /// Epoch that this node leads, from the commit of its first record on.
     active_epoch: Option<i32>,
     /// Replicas that have fetched from this leader in its epoch.
@@ -76,13 +82,22 @@ struct State {
 }
 
 impl RaftClient {
-    pub fn new(quorum: Quorum, log: MetadataLog, mut snapshots: Snapshots, now: Now) -> RaftClient {
+    /// `committed_end` is the end of the records that earlier processes knew to be committed.
+    pub fn new(
+        quorum: Quorum,
+        log: MetadataLog,
+        mut snapshots: Snapshots,
+        committed_end: i64,
+        now: Now,
+    ) -> RaftClient {
         snapshots.start(now.mono);
         let kraft_version = AtomicI16::new(quorum.kraft_version());
         let state = State {
             quorum,
             log,
             snapshots,
+            committed: CommittedEnd::new(committed_end),
+            reported_wait: None,
             active_epoch: None,
             observers: Observers::default(),
             to_controllers: Vec::new(),
@@ -156,7 +171,11 @@ impl RaftClient {
             let _ = state.log.files().note_synced_end(end.offset);
         }
         let event = Event::Durable { end_offset: state.log.durable_end() };
-        state.step(event, now).map_err(|fault| NodeFault::Metadata(fault.into()))
+        state.step(event, now).map_err(|fault| NodeFault::Metadata(fault.into()))?;
+        drop(state);
+        // Only a thread that has just written may wait for this disk.
+        self.note_committed_end();
+        Ok(())
     }
 
     /// Removes and returns the oldest change of the log that the metadata loader has not applied.
@@ -220,6 +239,7 @@ impl RaftClient {
 
     /// Closes the log.
     pub fn close(&self) -> Result<(), LogFault> {
+        self.note_committed_end();
         self.state.lock().log.close()
     }
 
@@ -271,6 +291,7 @@ impl State {
                     self.appended(batch.map_err(|Offline| LoadFault::Offline)?, now);
                 }
                 Action::HighWatermark { offset } => {
+                    self.committed.raise(offset);
                     self.changes.push_back(LogChange::Committed { high_watermark: offset });
                 }
                 Action::BecomeLeader { epoch } => self.active_epoch = Some(epoch),

@@ -12,6 +12,8 @@ pub struct QuorumView {
     /// Whether this node is the leader.
     pub is_leader: bool,
     pub epoch: i32,
+    /// Whether this controller may have lost its disk, and has not caught up yet.
+    pub has_amnesia: bool,
     /// `None` while it is unknown: on the leader until a record of the epoch is on the disk.
     pub high_watermark: Option<i64>,
     pub log_end: OffsetAndEpoch,
@@ -32,6 +34,7 @@ impl RaftClient {
             leader_id: quorum.leader_id().unwrap_or(-1),
             is_leader: quorum.is_leader(),
             epoch: quorum.epoch(),
+            has_amnesia: quorum.has_amnesia(),
             high_watermark: quorum.high_watermark(),
             log_end: state.end(),
             voters: quorum.voters().voters().cloned().collect(),

@@ -1,10 +1,13 @@
 //! A replica's copy of the metadata log: appends the leader's batches, truncates the log where it diverges, and
 //! installs snapshots (Kafka: `KafkaRaftClient.handleFetchResponse`, `KafkaRaftLog.truncateToEndOffset`).
 
+use std::path::PathBuf;
+
 use bytes::Bytes;
-use klamm_base::{ErrorCode, Now};
+use klamm_base::{ErrorCode, Now, Uuid};
 use klamm_log::SnapshotId;
-use klamm_metadata::snapshot;
+use klamm_metadata::recovery::missing_topics;
+use klamm_metadata::{MetadataImage, snapshot};
 use klamm_raft::{Event, OffsetAndEpoch, RaftLog};
 
 use super::log_change::{Batch, LogChange};
@@ -20,6 +23,8 @@ pub struct Position {
     pub end: OffsetAndEpoch,
     /// -1 until a response of a leader contains one.
     pub high_watermark: i64,
+    /// Offset and epoch of the record that is compared with the log of each new leader.
+    pub last_committed: Option<OffsetAndEpoch>,
 }
 
 impl RaftClient {
@@ -29,6 +34,7 @@ impl RaftClient {
             epoch: state.quorum.epoch(),
             end: state.end(),
             high_watermark: state.quorum.high_watermark().unwrap_or(-1),
+            last_committed: state.last_committed(),
         }
     }
 
@@ -62,12 +68,23 @@ impl RaftClient {
     }
 
     /// Replaces the log by a snapshot of the leader; the log then starts at the snapshot's end. Blocks on the disk.
+    /// `own` is the image of the log. Returns the directory with a copy of the old files, if they had to be kept; `unique`
+    /// becomes a part of its name.
     ///
     /// # Errors
     /// As for [`RaftClient::truncate_copied`].
-    pub fn install_snapshot(&self, id: SnapshotId, bytes: &Bytes, now: Now) -> Result<(), LoadFault> {
-        self.state.lock().check_uncommitted(id.end_offset)?;
+    pub fn install_snapshot(
+        &self,
+        id: SnapshotId,
+        bytes: &Bytes,
+        own: &MetadataImage,
+        unique: impl FnOnce() -> Uuid,
+        now: Now,
+    ) -> Result<Option<PathBuf>, LoadFault> {
         let content = snapshot::read(bytes).map_err(|fault| LoadFault::Snapshot { id, fault })?;
+        let missing = missing_topics(own, &content.records);
+        let must_keep = self.state.lock().check_snapshot(id, missing)?;
+        let kept = must_keep.then(|| self.directory().log_dir.copy_metadata_aside(unique())).transpose()?;
         let files = self.files();
         files.write_snapshot(id, bytes, id.end_offset.unsigned_abs())?;
         let superfluous = self.change(|state| {
@@ -81,22 +98,11 @@ impl RaftClient {
             Ok::<_, LoadFault>(state.snapshots.forget_before(id))
         })?;
         superfluous.into_iter().try_for_each(|old| files.delete_snapshot(old))?;
-        Ok(())
+        Ok(kept)
     }
 }
 
 impl State {
-    /// Checks that the log loses no committed records when it ends at `end_offset` (Kafka:
-    /// `KafkaRaftLog.truncateToEndOffset`).
-    fn check_uncommitted(&self, end_offset: i64) -> Result<(), LoadFault> {
-        match self.quorum.high_watermark() {
-            Some(high_watermark) if end_offset < high_watermark => {
-                Err(LoadFault::CommittedRecordsLost { high_watermark, end_offset })
-            }
-            _ => Ok(()),
-        }
-    }
-
     fn append_copied(&mut self, mut bytes: Bytes, now: Now) -> Result<(), LoadFault> {
         while let Some((batch, control)) = Batch::read(&bytes)? {
             let batch_bytes = bytes.split_to(batch.bytes as usize);

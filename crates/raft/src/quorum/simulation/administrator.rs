@@ -15,6 +15,9 @@ use crate::{KRAFT_VERSION_0, KRAFT_VERSION_1, ReplicaKey, VoterChange, VoterChan
 /// Maximum time in milliseconds until a request is repeated.
 const RETRY_MAX_MS: u64 = 300;
 
+/// Time before which `kraft.version` is not raised.
+const RAISE_FROM: Mono = Mono(25_000_000);
+
 /// A removal that no response has confirmed yet.
 #[derive(Clone, Copy)]
 pub struct Removal {
@@ -42,7 +45,10 @@ impl World {
         let id = 1 + self.rng.below(NODES as u64) as i32;
         let leader = self.leader().filter(|_| self.lost.is_none())?;
         if self.controller(leader).quorum.kraft_version() == KRAFT_VERSION_0 {
-            self.raise_kraft_version(leader);
+            // Static voters lose their disks meanwhile.
+            if self.now >= RAISE_FROM {
+                self.raise_kraft_version(leader);
+            }
             return None;
         }
         let voter = self.controller(leader).quorum.voters().get(id)?.key;

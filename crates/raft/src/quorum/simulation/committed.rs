@@ -82,7 +82,8 @@ impl World {
         let (voters, last) = (controller.quorum.voters(), controller.log.from(end - 1)[0]);
         let has_records = |voter: &&VoterNode| {
             let controller = &self.controllers[voter.key.id as usize - 1];
-            !voter.is_voter(&controller.key()) || controller.log.has_synced(end, last)
+            let is_lost = !voter.is_voter(&controller.key()) || self.lost == Some(voter.key.id);
+            is_lost || controller.log.has_synced(end, last)
         };
         let count = voters.voters().filter(has_records).count();
         assert!(count > voters.len() / 2, "{count} of {} voters have the records before {end}", voters.len());

@@ -186,14 +186,16 @@ impl World {
         self.refuse_connections(id);
         let voters = self.controllers[id as usize - 1].quorum.voters();
         let is_known = self.controllers.iter().all(|controller| controller.quorum.voters() == voters);
-        // Without directory ids, an empty disk would count as the lost one.
-        let is_known = is_known && self.committed.kraft_version() == KRAFT_VERSION_1;
+        let is_known = is_known && self.controllers.iter().all(|it| !it.quorum.has_amnesia());
         if self.lost.is_none() && voters.len() >= 3 && is_known && self.rng.below(4) == 0 {
             self.lost = Some(id);
             let mut directory = [0; 16];
             directory[..8].copy_from_slice(&self.rng.next_u64().to_be_bytes());
             self.controller(id).replace_disk(Uuid(directory));
+            // No connection outlasts the process.
+            self.network.retain(|_, (_, to, _)| *to != id);
             self.marks.lost_disks += 1;
+            self.marks.lost_static_disks += u64::from(self.committed.kraft_version() < KRAFT_VERSION_1);
         }
     }
 

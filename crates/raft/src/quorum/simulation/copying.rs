@@ -23,7 +23,7 @@ impl World {
         let now = self.now;
         let controller = self.controller(id);
         controller.fetch_at = now.plus_ms(FETCH_MS);
-        if to == id {
+        if to == id || !controller.quorum.copies() {
             return;
         }
         controller.fetch += 1;

@@ -45,6 +45,8 @@ struct Marks {
     /// Confirmed removals.
     removals: u64,
     lost_disks: u64,
+    /// Those of them that static voters have lost, which keep their votes.
+    lost_static_disks: u64,
     /// Higher levels of `kraft.version`, committed or not.
     raised: u64,
     /// Snapshots written by a controller of its own log.
@@ -231,6 +233,7 @@ impl World {
             }
             Message::Voted { epoch, is_pre_vote, is_granted, leader } => {
                 self.step(to, Event::LeaderSeen { epoch: leader.0, leader_id: leader.1 });
+                self.step(to, Event::VoterAnswered { voter_id: from, epoch: leader.0 });
                 if leader.1 == Some(from) {
                     self.step(to, Event::LeaderAnswered { epoch: leader.0, leader_id: from });
                 }
@@ -286,7 +289,11 @@ impl World {
             self.step(id, Event::Tick);
         }
         let key = self.controller(id).key();
-        if self.lost == Some(id) && self.committed.voters_before(i64::MAX).is_voter(&key) {
+        // A leader that knows only the old directory of a static voter would write that into the log.
+        let quorum = &self.controller(id).quorum;
+        let is_known = quorum.has_reported || quorum.kraft_version() == KRAFT_VERSION_1;
+        let is_back = is_known && !quorum.has_amnesia();
+        if self.lost == Some(id) && is_back && self.committed.voters_before(i64::MAX).is_voter(&key) {
             self.lost = None;
         }
         if self.controller(id).snapshot_at <= now {
@@ -388,14 +395,16 @@ fn epochs_have_one_leader_and_committed_records_stay_randomized() {
         sum.changes += marks.changes;
         sum.removals += marks.removals;
         sum.lost_disks += marks.lost_disks;
+        sum.lost_static_disks += marks.lost_static_disks;
         sum.raised += marks.raised;
         sum.written += marks.written;
         sum.installed += marks.installed;
         sum.cut_installs += marks.cut_installs;
     }
     println!("{sum:?}");
-    let Marks { changes, removals, lost_disks, raised, written, installed, cut_installs } = sum;
+    let Marks { changes, removals, lost_disks, lost_static_disks, raised, written, installed, cut_installs } =
+        sum;
     let is_ordinary = std::env::var_os("KLAMM_RAFT_SEEDS").is_none();
-    let counts = [changes, removals, lost_disks, raised, written, installed, cut_installs];
+    let counts = [changes, removals, lost_disks, lost_static_disks, raised, written, installed, cut_installs];
     assert!(!is_ordinary || !counts.contains(&0), "the seeds do not contain all events: {sum:?}");
 }

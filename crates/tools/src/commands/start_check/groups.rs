@@ -5,12 +5,11 @@ use std::path::{Path, PathBuf};
 use bytes::Bytes;
 use klamm_coordinator::group::shard::{GroupMetrics, GroupShard};
 use klamm_coordinator::shard::CoordinatorShard;
+use klamm_log::directory::segments::Segments;
 use klamm_log::disk::Disk;
 use klamm_log::format::partition_dir_name;
 use klamm_log::{DirKind, DiskFault, DiskOp, LogFault};
 use klamm_records::{BatchView, ControlRecordType, Limits, RecordFault, Scratch};
-
-use super::segments::Segments;
 
 const TOPIC: &str = "__consumer_offsets";
 

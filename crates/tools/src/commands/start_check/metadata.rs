@@ -4,6 +4,7 @@ use std::fmt;
 use std::path::Path;
 
 use klamm_log::directory::metadata_dir;
+use klamm_log::directory::segments::{Segments, repeated};
 use klamm_log::disk::Disk;
 use klamm_log::files::log_files::{dir_exists, read_file};
 use klamm_log::format::snapshot_name::SnapshotFile;
@@ -12,11 +13,6 @@ use klamm_metadata::batch::{self, MetadataBatchFault};
 use klamm_metadata::image::Provenance;
 use klamm_metadata::snapshot::{self, SnapshotContent, SnapshotFault};
 use klamm_metadata::{ImageHistory, MetadataImage, ReplayFault};
-
-use super::segments::{Segments, repeated};
-
-/// Maximum size of a snapshot.
-const SNAPSHOT_BYTES_MAX: u64 = 4 << 30;
 
 /// Why the metadata cannot be read.
 #[derive(Debug)]
@@ -84,7 +80,7 @@ fn newest_snapshot(disk: &dyn Disk, dir: &Path) -> Result<Option<(SnapshotId, Ve
     let Some(id) = ids.max() else { return Ok(None) };
     let path = dir.join(id.file_name());
     let deleted = || DiskFault::new(DiskOp::Open, &*path, std::io::ErrorKind::NotFound.into());
-    let bytes = read_file(disk, &path, SNAPSHOT_BYTES_MAX)?.ok_or_else(deleted)?;
+    let bytes = read_file(disk, &path, metadata_dir::SNAPSHOT_MAX_BYTES)?.ok_or_else(deleted)?;
     Ok(Some((id, bytes)))
 }
 

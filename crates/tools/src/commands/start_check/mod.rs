@@ -15,7 +15,6 @@ mod groups;
 mod metadata;
 mod report;
 mod reporters;
-mod segments;
 
 use std::collections::BTreeMap;
 use std::io;

@@ -6,11 +6,12 @@ use std::sync::Arc;
 
 use klamm_base::SortedMap;
 use klamm_base::sorting::sort;
-use klamm_log::disk::{Disk, DiskFile, OpenMode};
-use klamm_log::format::file_name::{FileKind, FileName, Suffix};
-use klamm_log::{DiskFault, DiskOp, LogFault};
 use klamm_records::BatchHeader;
 use klamm_records::header::position;
+
+use crate::disk::{Disk, DiskFile, OpenMode};
+use crate::fault::{DiskFault, DiskOp, LogFault};
+use crate::format::file_name::{FileKind, FileName, Suffix};
 
 /// Bytes read at once. A larger batch is read whole.
 const CHUNK_BYTES: usize = 1 << 20;
@@ -125,8 +126,8 @@ fn batch_size(bytes: &[u8]) -> Option<usize> {
 
 #[cfg(test)]
 mod tests {
-    use klamm_log::disk::sim::SimDisk;
-    use klamm_log::files::log_files::write_file;
+    use crate::disk::sim::SimDisk;
+    use crate::files::log_files::write_file;
     use klamm_records::{BatchBuilder, BatchOptions, Scratch};
 
     use super::*;

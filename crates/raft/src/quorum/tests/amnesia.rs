@@ -1,0 +1,108 @@
+//! Voters that start without `quorum-state`.
+
+use super::*;
+use crate::{RECOVERY_EPOCHS, VoterWait};
+
+const EMPTY: OffsetAndEpoch = OffsetAndEpoch { offset: 0, epoch: 0 };
+const STALE: OffsetAndEpoch = OffsetAndEpoch { offset: 10, epoch: 4 };
+const BEST: OffsetAndEpoch = OffsetAndEpoch { offset: 20, epoch: 4 };
+const AFTER_ALL_WAITS: Mono = Mono(10_000_000);
+
+/// Voter 1 of three, with an empty disk.
+fn empty_voter() -> Quorum {
+    let voters = VoterSet::from_static("C", [(1, endpoint(1)), (2, endpoint(2)), (3, endpoint(3))]);
+    let mut quorum = Quorum::new(node(DIRECTORY, 1), voters);
+    assert_eq!(quorum.tell(start(None, 0, 0)), Ok(vec![]));
+    quorum
+}
+
+fn request(id: i32, epoch: i32, end: OffsetAndEpoch, is_pre_vote: bool) -> VoteRequest {
+    VoteRequest { candidate: ReplicaKey::new(id, DIRECTORY), epoch, end, is_pre_vote }
+}
+
+fn would_vote(quorum: &mut Quorum, id: i32, epoch: i32, end: OffsetAndEpoch) -> bool {
+    quorum.vote(&request(id, epoch, end, true), EMPTY, Mono::ZERO).1 == Ok(true)
+}
+
+fn votes(quorum: &mut Quorum, id: i32, epoch: i32, end: OffsetAndEpoch) -> bool {
+    quorum.vote(&request(id, epoch, end, false), EMPTY, Mono::ZERO).1 == Ok(true)
+}
+
+#[test]
+fn an_empty_voter_votes_only_for_the_best_of_all_logs() {
+    let mut quorum = empty_voter();
+    assert!(!would_vote(&mut quorum, 2, 4, STALE), "voter 3 may have more");
+    quorum.step(Event::Tick, AFTER_ALL_WAITS).expect("served");
+    assert!(!would_vote(&mut quorum, 2, 4, STALE), "waiting does not help");
+    assert_eq!(quorum.voter_wait(), Some(VoterWait::ForVoters { silent: vec![3] }));
+    assert!(would_vote(&mut quorum, 3, 4, BEST));
+    assert!(!would_vote(&mut quorum, 2, 4, STALE) && !votes(&mut quorum, 2, 5, STALE));
+    assert!(votes(&mut quorum, 3, 6, BEST));
+    assert!(quorum.has_amnesia(), "it still lacks the records");
+}
+
+#[test]
+fn an_empty_voter_does_not_vote_in_an_epoch_in_which_it_may_have_voted() {
+    let mut quorum = empty_voter();
+    assert!(!votes(&mut quorum, 2, 5, BEST));
+    assert!(!votes(&mut quorum, 3, 5, BEST), "its old vote may be on the way to voter 2");
+    assert!(votes(&mut quorum, 3, 6, BEST));
+}
+
+#[test]
+fn an_empty_voter_copies_the_log_when_no_replaced_leader_can_use_its_fetches() {
+    let mut quorum = empty_voter();
+    let ask = ToControllers::AskForVotes { epoch: 0, is_pre_vote: true, voters: vec![2, 3] };
+    assert_eq!(quorum.tell(Event::Tick), Ok(vec![Action::Send(ask)]));
+    assert_eq!(
+        quorum.tell(Event::LeaderSeen { epoch: 4, leader_id: Some(2) }),
+        Ok(vec![]),
+        "no quorum-state"
+    );
+    quorum.tell(Event::VoterAnswered { voter_id: 2, epoch: 4 }).expect("served");
+    assert!(!quorum.copies(), "voter 3 may lead a later epoch");
+    quorum.tell(Event::VoterAnswered { voter_id: 3, epoch: 4 }).expect("served");
+    assert!(quorum.copies());
+
+    quorum.tell(Event::Appended { end_offset: 20 }).expect("served");
+    quorum.tell(Event::CommittedByLeader { offset: 20 }).expect("served");
+    assert!(quorum.has_amnesia(), "the records are not synced");
+    let actions = quorum.tell(Event::Durable { end_offset: 20 }).expect("served");
+    assert!(matches!(actions[..], [Action::PersistElection { .. }]) && !quorum.has_amnesia(), "{actions:?}");
+}
+
+#[test]
+fn a_new_cluster_is_founded_by_all_voters_or_after_the_wait() {
+    let mut together = empty_voter();
+    assert!(!would_vote(&mut together, 2, 0, EMPTY));
+    assert!(would_vote(&mut together, 3, 0, EMPTY) && votes(&mut together, 3, 1, EMPTY));
+    assert!(!together.has_amnesia());
+
+    let mut without_third = empty_voter();
+    assert!(!would_vote(&mut without_third, 2, 0, EMPTY));
+    without_third.step(Event::Tick, AFTER_ALL_WAITS).expect("served");
+    assert!(would_vote(&mut without_third, 2, 0, EMPTY));
+}
+
+#[test]
+fn empty_voters_found_no_cluster_while_a_broker_has_metadata() {
+    let mut quorum = empty_voter();
+    quorum.hear_fetch(7, STALE);
+    quorum.step(Event::Tick, AFTER_ALL_WAITS).expect("served");
+    assert!(!would_vote(&mut quorum, 2, 0, EMPTY) && !would_vote(&mut quorum, 3, 0, EMPTY));
+    assert_eq!(quorum.voter_wait(), Some(VoterWait::BrokerIsAhead));
+}
+
+#[test]
+fn voters_of_a_replaced_quorum_do_not_elect_each_other() {
+    let mut quorum = one_of_three();
+    let epoch = 4 + RECOVERY_EPOCHS;
+    let actions = quorum.tell(Event::LeaderSeen { epoch, leader_id: None }).expect("served");
+    let [Action::PersistElection { election, .. }] = &actions[..] else { panic!("{actions:?}") };
+    let asked = request(2, epoch, STALE, true);
+    assert_eq!(quorum.vote(&asked, STALE, Mono::ZERO).1, Ok(false));
+
+    let mut restarted = Quorum::new(quorum.local().clone(), quorum.voters().clone());
+    restarted.tell(start(Some(election.clone()), 10, 4)).expect("served");
+    assert_eq!(restarted.vote(&asked, STALE, Mono::ZERO).1, Ok(false));
+}

@@ -1,0 +1,195 @@
+//! `klamm quorum`, and controllers that get new addresses. The simulator has the many orders of events.
+
+use std::path::{Path, PathBuf};
+use std::time::Instant;
+
+use tempfile::TempDir;
+
+use crate::process::{Node, PATIENCE, free_port, klamm, refusal, run};
+
+const CLUSTER_ID: &str = "Y2x1c3Rlcl9vZl90ZXN0cw";
+const CONTROLLERS: [usize; 3] = [1, 2, 3];
+const BROKER: usize = 4;
+
+/// Three controllers with a dynamic quorum, and one broker.
+struct Cluster {
+    dir: TempDir,
+    /// By node id, from 1 on.
+    ports: [u16; 4],
+}
+
+impl Cluster {
+    fn formatted() -> Cluster {
+        let cluster =
+            Cluster { dir: TempDir::new().expect("a folder"), ports: [(); 4].map(|()| free_port()) };
+        cluster.write_settings();
+        cluster.format(1, "--standalone");
+        for id in [2, 3, BROKER] {
+            cluster.format(id, "--no-initial-controllers");
+        }
+        cluster
+    }
+
+    fn write_settings(&self) {
+        let servers = CONTROLLERS.map(|id| self.address(id)).join(",");
+        for id in 1..=BROKER {
+            let role = match id {
+                BROKER => "process.roles=broker\nlisteners=PLAINTEXT",
+                _ => {
+                    "process.roles=controller\ncontroller.quorum.auto.join.enable=true\nlisteners=CONTROLLER"
+                }
+            };
+            let settings = format!(
+                "node.id={id}\n{role}://{}\ncontroller.listener.names=CONTROLLER\n\
+                 controller.quorum.bootstrap.servers={servers}\nlog.dirs={}\nbroker.session.timeout.ms=3000\n",
+                self.address(id),
+                self.data(id).display()
+            );
+            std::fs::write(self.file(id), settings).expect("written");
+        }
+    }
+
+    fn address(&self, id: usize) -> String {
+        format!("localhost:{}", self.ports[id - 1])
+    }
+
+    fn file(&self, id: usize) -> String {
+        text(&self.dir.path().join(format!("{id}.properties"))).to_owned()
+    }
+
+    fn data(&self, id: usize) -> PathBuf {
+        self.dir.path().join(id.to_string())
+    }
+
+    fn format(&self, id: usize, voters: &str) {
+        succeed(&["kafka-storage", "format", "-t", CLUSTER_ID, "-c", &self.file(id), voters]);
+    }
+
+    fn replace_disk(&self, id: usize, voters: &str) {
+        std::fs::remove_dir_all(self.data(id)).expect("removed");
+        self.format(id, voters);
+    }
+
+    fn start(&self, id: usize) -> Node {
+        Node::spawn(klamm().args(["serve", &self.file(id)]))
+    }
+
+    /// Starts all nodes, and waits until the broker runs and all controllers vote. The broker is the first one returned.
+    fn start_all(&self) -> Vec<Node> {
+        let controllers = CONTROLLERS.map(|id| self.start(id));
+        let mut broker = self.start(BROKER);
+        broker.line_with("Kafka Server started");
+        let end = Instant::now() + PATIENCE;
+        let broker_address = self.address(BROKER);
+        let describe =
+            ["kafka-metadata-quorum", "--bootstrap-server", &broker_address, "describe", "--status"];
+        loop {
+            let status = String::from_utf8(run(&describe).stdout).expect("text");
+            if CONTROLLERS.iter().all(|id| status.contains(&self.address(*id))) {
+                return [broker].into_iter().chain(controllers).collect();
+            }
+            assert!(Instant::now() < end, "not all controllers vote: {status}");
+        }
+    }
+
+    fn create(&self, topic: &str) {
+        succeed(&["topic", "create", topic, "-b", &self.address(BROKER)]);
+    }
+
+    fn topics(&self) -> String {
+        succeed(&["kafka-topics", "--list", "--bootstrap-server", &self.address(BROKER)])
+    }
+
+    /// A cluster that has created the topic `orders`, and is stopped.
+    fn with_topic() -> Cluster {
+        let cluster = Cluster::formatted();
+        let nodes = cluster.start_all();
+        cluster.create("orders");
+        for node in nodes {
+            node.stop_and_read();
+        }
+        cluster
+    }
+
+    fn kept_copies(&self, id: usize) -> usize {
+        let entries = std::fs::read_dir(self.data(id)).expect("a directory").flatten();
+        entries.filter(|entry| entry.file_name().to_string_lossy().ends_with("-stray")).count()
+    }
+}
+
+fn text(path: &Path) -> &str {
+    path.to_str().expect("a name of characters")
+}
+
+fn succeed(arguments: &[&str]) -> String {
+    let output = run(arguments);
+    assert!(output.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8(output.stdout).expect("text")
+}
+
+#[test]
+fn the_quorum_is_recovered_from_the_copy_of_a_broker_at_new_addresses() {
+    let mut cluster = Cluster::with_topic();
+    cluster.ports = [(); 4].map(|()| free_port());
+    cluster.write_settings();
+    for id in CONTROLLERS {
+        cluster.replace_disk(id, "--no-initial-controllers");
+    }
+    let file = cluster.file(2);
+    let broker_data = cluster.data(BROKER);
+    assert!(refusal(&["quorum", "recover", &file]).contains("there is no usable copy"));
+    let recover = ["quorum", "recover", &file, "--from", text(&broker_data)];
+    assert!(refusal(&recover).contains("add --yes"));
+    let preview = succeed(&[&recover[..], &["--dry-run"]].concat());
+    assert!(
+        preview.contains("1 topic, last record at") && preview.contains("What may be missing"),
+        "{preview}"
+    );
+    assert_eq!(cluster.kept_copies(2), 0, "nothing has changed");
+
+    succeed(&[&recover[..], &["--yes"]].concat());
+    assert_eq!(cluster.kept_copies(2), 1);
+    let _nodes = cluster.start_all();
+    assert_eq!(cluster.kept_copies(BROKER), 1, "the old metadata, but not the partition");
+    assert_eq!(cluster.topics(), "orders\n");
+    assert!(refusal(&recover).contains("stop the node first"));
+}
+
+#[test]
+fn a_node_keeps_its_metadata_under_a_second_history_until_the_operator_chooses() {
+    let cluster = Cluster::with_topic();
+    cluster.replace_disk(1, "--standalone");
+    // Each start begins an epoch. The broker would ignore a controller in an earlier one than its own.
+    for _ in 0..5 {
+        let mut founder = cluster.start(1);
+        founder.line_with("Kafka Server started");
+        founder.stop_and_read();
+    }
+    let founder = cluster.start(1);
+    let (status, _, error) = cluster.start(BROKER).wait_and_read();
+    assert_eq!(status.code(), Some(1), "{error}");
+    assert!(error.contains("lost committed records") && error.contains("klamm quorum recover"), "{error}");
+    founder.stop_and_read();
+
+    let file = cluster.file(1);
+    let broker_data = cluster.data(BROKER);
+    let line = refusal(&["quorum", "recover", &file, "--from", text(&broker_data), "--yes"]);
+    assert!(line.contains("different histories"), "{line}");
+    succeed(&["quorum", "recover", &file, "--use", text(&broker_data), "--yes"]);
+    // These two may have committed records after the broker's stop.
+    for id in [2, 3] {
+        succeed(&["quorum", "rejoin", &cluster.file(id), "--yes"]);
+        assert_eq!(cluster.kept_copies(id), 1);
+    }
+    let _nodes = cluster.start_all();
+    assert_eq!(cluster.topics(), "orders\n");
+}
+
+#[test]
+fn controllers_find_each_other_at_new_addresses() {
+    let mut cluster = Cluster::with_topic();
+    cluster.ports = [(); 4].map(|()| free_port());
+    cluster.write_settings();
+    let _nodes = cluster.start_all();
+    assert_eq!(cluster.topics(), "orders\n");
+}
