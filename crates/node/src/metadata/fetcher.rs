@@ -11,12 +11,14 @@ use bytes::{Bytes, BytesMut};
 use klamm_base::{ErrorCode, Mono, Uuid};
 use klamm_config::Settings;
 use klamm_log::SnapshotId;
+use klamm_raft::OffsetAndEpoch;
 use klamm_wire::fetch::{FetchPartition, FetchTopic, ReplicaState};
 use klamm_wire::fetch_snapshot::request::{self, PartitionSnapshot, TopicSnapshot};
 use klamm_wire::{FetchRequest, FetchSnapshotRequest};
 
 use crate::host::fault::RegistrationFault;
 use crate::host::peers::Peer;
+use crate::metadata::raft_client::copying::COMPARISON_BYTES;
 use crate::metadata::raft_client::metadata_log::METADATA_TOPIC;
 use crate::metadata::raft_client::replica::Position;
 
@@ -68,8 +70,8 @@ pub struct MetadataFetcher {
     leader_high_watermark: Option<i64>,
     /// The log of this leader is known to have the committed records of this node.
     is_compared: bool,
-    /// The offset of the committed record that the last request asks for.
-    comparing: Option<i64>,
+    /// What the last Fetch is for.
+    purpose: Purpose,
     /// The epoch and the address that a leader has announced itself with.
     announced: Option<(i32, Peer)>,
     is_in_flight: bool,
@@ -81,6 +83,17 @@ pub struct MetadataFetcher {
     /// Time without a valid response after which a leader of an earlier epoch has not just been replaced. A leader without a
     /// majority resigns after half of it.
     replaced_max_ms: i64,
+}
+
+/// What a Fetch is for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Purpose {
+    /// To find the leader. Its records are not used, because its log has not been compared yet.
+    FindLeader,
+    /// To compare the leader's batch with the own committed one that contains this record.
+    Compare(OffsetAndEpoch),
+    /// To continue the log.
+    Copy,
 }
 
 /// A request for the metadata log.
@@ -121,7 +134,7 @@ impl MetadataFetcher {
             answered_at: Mono::ZERO,
             leader_high_watermark: None,
             is_compared: false,
-            comparing: None,
+            purpose: Purpose::Copy,
             announced: None,
             is_in_flight: false,
             has_reconnected: false,
@@ -159,12 +172,14 @@ impl MetadataFetcher {
         let to = self.recipient()?.clone();
         self.is_in_flight = true;
         self.number += 1;
-        let compared = position.last_committed.filter(|_| !self.is_compared && self.snapshot.is_none());
-        self.comparing = compared.map(|record| record.offset);
-        let position = Position { end: compared.unwrap_or(position.end), ..position };
+        self.purpose = match position.last_committed.filter(|_| !self.is_compared) {
+            Some(_) if self.leader.is_none() => Purpose::FindLeader,
+            Some(record) => Purpose::Compare(record),
+            None => Purpose::Copy,
+        };
         let request = match &self.snapshot {
             Some(snapshot) => LogRequest::Snapshot(self.replica.fetch_snapshot(position, snapshot)),
-            None => LogRequest::Fetch(self.replica.fetch(position)),
+            None => LogRequest::Fetch(self.replica.fetch(position, self.purpose)),
         };
         Some((to, request))
     }
@@ -174,9 +189,9 @@ impl MetadataFetcher {
         self.leader.as_ref().or(self.controllers.get(self.next_controller))
     }
 
-    /// The offset of the committed record that the last request has asked for; `None` after a fetch from the log end.
-    pub fn comparing(&self) -> Option<i64> {
-        self.comparing
+    /// What the last Fetch was for.
+    pub fn purpose(&self) -> Purpose {
+        self.purpose
     }
 
     /// The leader has the committed records of this node, or can no longer send them.
@@ -343,12 +358,16 @@ impl MetadataFetcher {
 }
 
 impl Replica {
-    fn fetch(&self, position: Position) -> FetchRequest {
+    fn fetch(&self, position: Position, purpose: Purpose) -> FetchRequest {
+        let (from, max_bytes) = match purpose {
+            Purpose::Compare(record) => (record, COMPARISON_BYTES as i32),
+            Purpose::FindLeader | Purpose::Copy => (position.end, BYTES_MAX),
+        };
         let partition = FetchPartition {
             partition: 0,
             current_leader_epoch: position.epoch,
-            fetch_offset: position.end.offset,
-            last_fetched_epoch: position.end.epoch,
+            fetch_offset: from.offset,
+            last_fetched_epoch: from.epoch,
             replica_directory_id: self.directory_id,
             high_watermark: position.high_watermark,
             ..FetchPartition::default()
@@ -361,8 +380,8 @@ impl Replica {
         FetchRequest {
             cluster_id: Some(self.cluster_id.clone()),
             replica_state: ReplicaState { replica_id: self.node_id, replica_epoch: -1 },
-            max_wait_ms: WAIT_MS_MAX,
-            max_bytes: BYTES_MAX,
+            max_wait_ms: if purpose == Purpose::FindLeader { 0 } else { WAIT_MS_MAX },
+            max_bytes,
             topics: vec![topic],
             ..FetchRequest::default()
         }
@@ -388,8 +407,6 @@ impl Replica {
 
 #[cfg(test)]
 mod tests {
-    use klamm_raft::OffsetAndEpoch;
-
     use super::*;
 
     fn peer(port: u16) -> Peer {

@@ -19,7 +19,7 @@ use crate::host::events::MetadataEvent;
 use crate::host::fault::{Divergence, LoadFault, NodeFault};
 use crate::host::peers::{Channel, Outgoing, Peer, PeerFault, PeerResponse, Recipient, Traffic};
 use crate::lifecycle::registration::Phase;
-use crate::metadata::fetcher::LogRequest;
+use crate::metadata::fetcher::{LogRequest, Purpose};
 use crate::metadata::raft_client::replica::is_about_leader;
 
 impl Node {
@@ -240,10 +240,12 @@ impl Node {
             return Ok(knows_leader(&self.broker.metadata));
         }
         self.broker.metadata.raft.check_high_watermark(partition.high_watermark)?;
-        let comparing = self.broker.metadata.fetcher.lock().comparing();
-        match comparing {
-            Some(offset) => self.compare_log(offset, partition)?,
-            None => self.continue_log(partition, now)?,
+        let purpose = self.broker.metadata.fetcher.lock().purpose();
+        match purpose {
+            Purpose::FindLeader if !knows_leader(&self.broker.metadata) => return Ok(false),
+            Purpose::FindLeader => {}
+            Purpose::Compare(record) => self.compare_log(record.offset, partition)?,
+            Purpose::Copy => self.continue_log(partition, now)?,
         }
         self.copied(now)?;
         Ok(true)

@@ -2,12 +2,12 @@
 //!
 //! Raft is safe only if voters remember what they have acknowledged. A static voter with a new disk has the same identity
 //! as before, so its vote could help to elect a voter that lacks committed records. Kafka allows that. Here the controller
-//! first replaces what it has forgotten by what the other voters tell it. This needs no new request: each Vote request
+//! first replaces what it has forgotten by what the other voters tell it. This needs no new request: each Vote and Fetch
 //! contains the epoch and the log end of its sender, so voters of Kafka take part too.
 //!
 //! | With amnesia, it may | when |
 //! |---|---|
-//! | copy the log | it knows the epoch of every other voter, or a replaced leader would have resigned by now |
+//! | copy the log | it has reached the epoch of every other voter, or a replaced leader would have resigned by now |
 //! | vote | it knows the log end of every other voter, the candidate's log is the best of them, and the epoch is new |
 //! | stand | it knows the log end of every other voter, and all of them would vote for it |
 //! | vote and stand as usual | no replica is known to have a record, and the founding wait is over |
@@ -60,6 +60,13 @@ pub(super) struct Amnesia {
     founding_at: Option<Mono>,
 }
 
+impl Amnesia {
+    fn hear(&mut self, voter_id: i32, epoch: i32, end: OffsetAndEpoch) {
+        self.first_epochs.entry(voter_id).or_insert(epoch);
+        self.ends.insert(voter_id, end);
+    }
+}
+
 /// Whether `klamm quorum recover` lies between two epochs. The margin allows for elections of the old quorum.
 pub fn is_recovery_between(earlier: i32, later: i32) -> bool {
     later.saturating_sub(earlier) >= RECOVERY_EPOCHS / 2
@@ -87,8 +94,7 @@ impl Quorum {
     /// Notes the epoch and the log end of a voter that asks for a vote, even if its request is refused.
     pub(super) fn hear_request(&mut self, request: &VoteRequest) {
         let Some(amnesia) = &mut self.amnesia else { return };
-        amnesia.first_epochs.entry(request.candidate.id).or_insert(request.epoch);
-        amnesia.ends.insert(request.candidate.id, request.end);
+        amnesia.hear(request.candidate.id, request.epoch, request.end);
     }
 
     /// Notes the epoch of a voter that has answered a request for a vote.
@@ -98,13 +104,13 @@ impl Quorum {
         amnesia.informed.insert(voter_id);
     }
 
-    /// Notes the log end of a replica that looks for the leader. A voter's fetch does not count, because it may begin
-    /// before the end of its log.
-    pub fn hear_fetch(&mut self, replica_id: i32, end: OffsetAndEpoch) {
+    /// Notes the epoch and the log end of a replica that looks for the leader.
+    pub fn hear_fetch(&mut self, replica_id: i32, epoch: i32, end: OffsetAndEpoch) {
         let is_voter = self.voters().get(replica_id).is_some();
-        if let Some(amnesia) = &mut self.amnesia
-            && !is_voter
-        {
+        let Some(amnesia) = &mut self.amnesia else { return };
+        if is_voter {
+            amnesia.hear(replica_id, epoch, end);
+        } else {
             amnesia.observed_end = best([amnesia.observed_end, end]);
         }
     }
@@ -113,8 +119,9 @@ impl Quorum {
     /// that leader's successor.
     pub(super) fn may_copy(&self) -> bool {
         let Some(amnesia) = &self.amnesia else { return true };
-        let knows_all_epochs = self.other_voters().all(|id| amnesia.first_epochs.contains_key(&id));
-        !self.is_voter() || amnesia.resigned_at.is_none() || knows_all_epochs
+        let is_reached = |id: i32| amnesia.first_epochs.get(&id).is_some_and(|first| *first <= self.epoch());
+        let has_all_epochs = self.other_voters().all(is_reached);
+        !self.is_voter() || amnesia.resigned_at.is_none() || has_all_epochs
     }
 
     /// Whether amnesia permits this vote. The ordinary rules apply too.
@@ -153,7 +160,7 @@ impl Quorum {
     }
 
     pub(super) fn amnesia_deadline(&self) -> Mono {
-        let Some(amnesia) = &self.amnesia else { return Mono::NEVER };
+        let Some(amnesia) = self.amnesia.as_ref().filter(|_| self.is_voter()) else { return Mono::NEVER };
         let ask_at = (!self.uninformed_voters(amnesia).is_empty()).then_some(amnesia.ask_again_at);
         [ask_at, amnesia.resigned_at, amnesia.founding_at].into_iter().flatten().min().unwrap_or(Mono::NEVER)
     }

@@ -18,6 +18,9 @@ use klamm_raft::{CopyStep, Event, OffsetAndEpoch, RaftLog, ReplicaKey, VoterEndp
 use super::{RaftClient, State};
 use crate::waiting::gather::{Gather, Wakes};
 
+/// `max_bytes` of a Fetch that asks for one batch to compare it. Its offset is not the log end of the replica.
+pub const COMPARISON_BYTES: u32 = 1;
+
 /// A replica's request for records.
 #[derive(Clone, Copy, Debug)]
 pub struct CopyRequest {
@@ -99,7 +102,9 @@ impl RaftClient {
     pub fn copy(&self, request: &CopyRequest, now: Now) -> Result<Copied, ErrorCode> {
         let (view, mut copied) = {
             let mut state = self.state.lock();
-            state.quorum.hear_fetch(request.replica.id, request.end);
+            if request.max_bytes != COMPARISON_BYTES {
+                state.quorum.hear_fetch(request.replica.id, request.leader_epoch, request.end);
+            }
             state.check_leader_epoch(request.leader_epoch)?;
             let next = state.next_for(request.end);
             if matches!(next, Next::Records(_)) && request.replica.id >= 0 {

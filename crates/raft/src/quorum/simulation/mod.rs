@@ -25,7 +25,7 @@ use klamm_testing::random::seeds_from;
 use self::administrator::Removal;
 use self::committed::Committed;
 use self::controller::{Controller, first_voters, static_voters};
-use self::network::Message;
+use self::network::{Fetch, Message};
 use crate::{
     Action, ControlRecord, Event, KRAFT_VERSION_0, KRAFT_VERSION_1, RaftLog, Role, ToControllers,
     VoteRequest, VoterChange, VoterSet,
@@ -244,6 +244,9 @@ impl World {
                 self.step(to, Event::LeaderResigned { epoch, leader_id: from, rank, successors });
             }
             Message::Fetch { replica, number, epoch: asked, request } => {
+                if let Fetch::Log(end) = request {
+                    self.controller(to).quorum.hear_fetch(replica.id, asked, end);
+                }
                 if !self.controller(to).quorum.is_leader() || asked != epoch {
                     return self.send(to, from, Message::NotLeader { number, epoch, leader_id });
                 }

@@ -87,7 +87,7 @@ fn a_new_cluster_is_founded_by_all_voters_or_after_the_wait() {
 #[test]
 fn empty_voters_found_no_cluster_while_a_broker_has_metadata() {
     let mut quorum = empty_voter();
-    quorum.hear_fetch(7, STALE);
+    quorum.hear_fetch(7, 4, STALE);
     quorum.step(Event::Tick, AFTER_ALL_WAITS).expect("served");
     assert!(!would_vote(&mut quorum, 2, 0, EMPTY) && !would_vote(&mut quorum, 3, 0, EMPTY));
     assert_eq!(quorum.voter_wait(), Some(VoterWait::BrokerIsAhead));

@@ -109,6 +109,7 @@ fn a_controller_with_a_new_disk_asks_for_a_vote() {
     quorum.tell(start(None, 30, 1)).expect("an observer");
     assert_eq!((quorum.is_voter(), quorum.next_deadline()), (false, Mono::NEVER));
     quorum.tell(Event::LeaderSeen { epoch: 2, leader_id: Some(2) }).expect("an observer");
+    quorum.tell(Event::CommittedByLeader { offset: 30 }).expect("an observer");
     let mut now = Mono::ZERO;
     let mut next = |quorum: &mut Quorum| {
         now = now.plus_ms(Timeouts::default().fetch_ms);
