@@ -1,5 +1,6 @@
 //! gzip members around raw deflate (RFC 1952), as `GZIPInputStream` and `GZIPOutputStream` treat them:
-//! several members may follow each other, anything behind the last that is no member is ignored.
+//! several members may follow each other, anything behind the last that is no member is ignored. Both are
+//! [quirks](Quirk).
 //!
 //! The framing is read here because the library's own gzip reader cannot be used again for the next
 //! batch without giving up its 32 KiB of state.
@@ -8,7 +9,7 @@ use bytes::{BufMut, BytesMut};
 use flate2::{Compress, Crc, Decompress, FlushCompress, FlushDecompress, Status};
 use zlib_rs::crc32::crc32;
 
-use super::Pull;
+use super::{Pull, Quirk, Quirks};
 
 const MAGIC: [u8; 2] = [0x1f, 0x8b];
 const DEFLATE: u8 = 8;
@@ -16,6 +17,8 @@ const HEADER_SIZE: usize = 10;
 const TRAILER_SIZE: usize = 8;
 /// Java's reader never takes this number of bytes after a member, or fewer, for another member.
 const NO_MEMBER_BYTES_MAX: usize = 18;
+const FLAGS_AT: usize = 3;
+const FLAGS_RESERVED: u8 = 0xe0;
 const FLAG_HEADER_CRC: u8 = 0x02;
 const FLAG_EXTRA: u8 = 0x04;
 const FLAG_NAME: u8 = 0x08;
@@ -35,6 +38,7 @@ pub(super) struct Reader<'a, 's> {
     input: &'a [u8],
     inflate: &'s mut Decompress,
     crc: Crc,
+    quirks: Quirks,
     at: Position,
 }
 
@@ -47,9 +51,9 @@ enum Position {
 }
 
 impl<'a, 's> Reader<'a, 's> {
-    pub fn open(input: &'a [u8], state: &'s mut State) -> Reader<'a, 's> {
+    pub fn open(input: &'a [u8], quirks: Quirks, state: &'s mut State) -> Reader<'a, 's> {
         let inflate = state.inflate.get_or_insert_with(|| Box::new(Decompress::new(false)));
-        Reader { input, inflate, crc: Crc::new(), at: Position::FirstHeader }
+        Reader { input, inflate, crc: Crc::new(), quirks, at: Position::FirstHeader }
     }
 
     pub fn pull(&mut self, out: &mut Vec<u8>) -> Result<bool, Pull> {
@@ -58,6 +62,8 @@ impl<'a, 's> Reader<'a, 's> {
                 Position::End => return Ok(false),
                 Position::FirstHeader | Position::NextHeader => match header_size(self.input) {
                     Some(size) => {
+                        let has_reserved_flags = self.input[FLAGS_AT] & FLAGS_RESERVED != 0;
+                        self.quirks.check(Quirk::GzipReservedFlags, has_reserved_flags)?;
                         self.input = &self.input[size..];
                         self.inflate.reset(false);
                         self.crc.reset();
@@ -100,6 +106,8 @@ impl<'a, 's> Reader<'a, 's> {
             return Err(Pull::Corrupt);
         }
         self.input = &self.input[TRAILER_SIZE..];
+        // The decoders agree that zeros are padding.
+        self.quirks.check(Quirk::GzipBytesAfterMember, self.input.iter().any(|byte| *byte != 0))?;
         let another = self.input.len() > NO_MEMBER_BYTES_MAX;
         self.at = if another { Position::NextHeader } else { Position::End };
         Ok(())
@@ -112,7 +120,7 @@ fn header_size(input: &[u8]) -> Option<usize> {
     if head[..2] != MAGIC || head[2] != DEFLATE {
         return None;
     }
-    let flags = head[3];
+    let flags = head[FLAGS_AT];
     let mut size = HEADER_SIZE;
     if flags & FLAG_EXTRA != 0 {
         let len = input.get(size..)?.first_chunk::<2>()?;

@@ -3,17 +3,17 @@
 //!
 //! Written: `04224d18 60 40 82` (independent blocks of 64 KiB, no checksums, no content size). Read:
 //! one frame with independent blocks of up to 4 MiB, with or without checksums and content size; bytes
-//! behind the frame are ignored. Unlike the C library, the decoder accepts blocks that end with fewer than five literals.
+//! behind the frame are a [quirk](Quirk).
 //!
 //! The frames are handled here, because the library's reader copies every byte three more times.
 
 use std::hash::Hasher;
 
 use bytes::{BufMut, BytesMut};
-use lz4_flex::block::{compress_into, decompress_into, get_maximum_output_size};
+use lz4_flex::block::{compress_into, get_maximum_output_size};
 use twox_hash::XxHash32;
 
-use super::Pull;
+use super::{Pull, Quirk, Quirks, lz4_block};
 
 const MAGIC: [u8; 4] = [0x04, 0x22, 0x4d, 0x18];
 /// The flags, the code of the block size and their checksum in frames that are written.
@@ -27,13 +27,12 @@ const FLAG_CONTENT_SIZE: u8 = 0x08;
 const FLAG_CONTENT_CHECKSUM: u8 = 0x04;
 /// Top bit of a block's length: the block is stored, not compressed.
 const STORED: u32 = 0x8000_0000;
-/// The room for a block, as multiples of its size. The first suffices for most; no block expands beyond the second, because a
-/// byte adds at most 255 to the length of a match.
-const EXPANSIONS: [usize; 2] = [24, 255];
+const END_MARK: [u8; 4] = [0; 4];
 
 /// Reads one frame.
 pub(super) struct Reader<'a> {
     input: &'a [u8],
+    quirks: Quirks,
     at: Position,
     block_bytes_max: usize,
     has_block_checksums: bool,
@@ -50,9 +49,10 @@ enum Position {
 }
 
 impl<'a> Reader<'a> {
-    pub fn open(input: &'a [u8]) -> Reader<'a> {
+    pub fn open(input: &'a [u8], quirks: Quirks) -> Reader<'a> {
         Reader {
             input,
+            quirks,
             at: Position::Header,
             block_bytes_max: 0,
             has_block_checksums: false,
@@ -64,12 +64,11 @@ impl<'a> Reader<'a> {
     pub fn pull(&mut self, out: &mut Vec<u8>) -> Result<bool, Pull> {
         let from = out.len();
         while out.len() == from {
-            let read = match self.at {
-                Position::Header => self.header(),
-                Position::Blocks => self.block(out),
+            match self.at {
+                Position::Header => self.header().ok_or(Pull::Corrupt)?,
+                Position::Blocks => self.block(out)?,
                 Position::End => return Ok(false),
-            };
-            read.ok_or(Pull::Corrupt)?;
+            }
         }
         Ok(true)
     }
@@ -95,33 +94,38 @@ impl<'a> Reader<'a> {
     }
 
     /// Appends the next block to `out`, or ends the frame. As in Java, a stored block without bytes is an end mark too.
-    fn block(&mut self, out: &mut Vec<u8>) -> Option<()> {
-        let length = u32::from_le_bytes(self.take()?);
+    fn block(&mut self, out: &mut Vec<u8>) -> Result<(), Pull> {
+        let length = u32::from_le_bytes(self.take().ok_or(Pull::Corrupt)?);
         let len = (length & !STORED) as usize;
         if len == 0 {
-            return self.end();
+            // Just before the end mark, it does not matter which of the two ends the frame.
+            let is_last_block = length == STORED && self.input == END_MARK;
+            let is_harmless = is_last_block && !self.has_block_checksums && self.content_checksum.is_none();
+            self.quirks.check(Quirk::Lz4EmptyBlock, length == STORED && !is_harmless)?;
+            self.end().ok_or(Pull::Corrupt)?;
+            return self.quirks.check(Quirk::Lz4BytesAfterFrame, !self.input.is_empty() && !is_harmless);
         }
+        let block = self.take_block(len).ok_or(Pull::Corrupt)?;
+        let from = out.len();
+        match self.quirks {
+            _ if length & STORED != 0 => out.extend_from_slice(block),
+            Quirks::Accepted => lz4_block::decompress(block, self.block_bytes_max, out)?,
+            Quirks::Refused => lz4_block::decompress_strictly(block, self.block_bytes_max, out)?,
+        }
+        self.quirks.check(Quirk::Lz4EmptyBlock, out.len() == from)?;
+        if let Some(missing) = &mut self.missing {
+            *missing = missing.checked_sub((out.len() - from) as u64).ok_or(Pull::Corrupt)?;
+        }
+        self.content_checksum.iter_mut().for_each(|checksum| checksum.write(&out[from..]));
+        Ok(())
+    }
+
+    fn take_block(&mut self, len: usize) -> Option<&'a [u8]> {
         let block = self.input.split_off(..len).filter(|_| len <= self.block_bytes_max)?;
         if self.has_block_checksums {
             self.expect(XxHash32::oneshot(0, block))?;
         }
-        let from = out.len();
-        if length & STORED != 0 {
-            out.extend_from_slice(block);
-        } else {
-            let written = EXPANSIONS.into_iter().find_map(|expansion| {
-                // The zeros also keep a fault of the decoder from revealing an earlier batch.
-                out.resize(from + self.block_bytes_max.min(len * expansion), 0);
-                decompress_into(block, &mut out[from..]).ok()
-            });
-            out.truncate(from + written.unwrap_or(0));
-            written?;
-        }
-        if let Some(missing) = &mut self.missing {
-            *missing = missing.checked_sub((out.len() - from) as u64)?;
-        }
-        self.content_checksum.iter_mut().for_each(|checksum| checksum.write(&out[from..]));
-        Some(())
+        Some(block)
     }
 
     fn end(&mut self) -> Option<()> {
@@ -159,5 +163,5 @@ pub(super) fn compress(input: &[u8], out: &mut BytesMut) {
         out[length_at..from]
             .copy_from_slice(&(len as u32 | if is_stored { STORED } else { 0 }).to_le_bytes());
     }
-    out.put_u32(0);
+    out.put_slice(&END_MARK);
 }

@@ -16,6 +16,9 @@
 mod gzip;
 #[cfg(feature = "lz4")]
 mod lz4;
+#[cfg(feature = "lz4")]
+mod lz4_block;
+mod quirk;
 #[cfg(feature = "snappy")]
 mod snappy;
 mod window;
@@ -26,6 +29,7 @@ use std::marker::PhantomData;
 
 use bytes::{BufMut, BytesMut};
 
+pub use quirk::{Quirk, Quirks};
 pub(crate) use window::Window;
 
 use crate::{Compression, CompressionType};
@@ -83,6 +87,8 @@ pub enum CodecFault {
     TooLarge { limit: u64 },
     /// A zstd frame with a window above [`Limits::zstd_window_log_max`].
     WindowTooLarge { window_log_max: u32 },
+    /// Some consumers could not read the stream. Only with [`Quirks::Refused`].
+    Quirk(Quirk),
 }
 
 impl std::fmt::Display for CodecFault {
@@ -93,6 +99,7 @@ impl std::fmt::Display for CodecFault {
             Self::WindowTooLarge { window_log_max } => {
                 write!(f, "zstd window larger than 2^{window_log_max} bytes")
             }
+            Self::Quirk(quirk) => write!(f, "{quirk}, so some consumers could not read the batch"),
         }
     }
 }
@@ -173,6 +180,7 @@ enum Pull {
     Corrupt,
     TooLarge,
     WindowTooLarge,
+    Quirk(Quirk),
 }
 
 /// Appends the compressed form of `input` to `out`. Lz4 has one level here, the fast one that Kafka's
@@ -207,11 +215,26 @@ pub fn decompress(
     scratch: &mut Scratch,
     out: &mut BytesMut,
 ) -> Result<(), CodecFault> {
+    decompress_with(Quirks::Accepted, codec, input, limits, scratch, out)
+}
+
+/// Like [`decompress`], with the choice to refuse what a leader refuses from a producer.
+///
+/// # Errors
+/// As for [`decompress`].
+pub fn decompress_with(
+    quirks: Quirks,
+    codec: CompressionType,
+    input: &[u8],
+    limits: &Limits,
+    scratch: &mut Scratch,
+    out: &mut BytesMut,
+) -> Result<(), CodecFault> {
     if codec == CompressionType::None {
         out.put_slice(input);
         return Ok(());
     }
-    let mut window = Window::open(codec, input, limits, scratch);
+    let mut window = Window::open_with(quirks, codec, input, limits, scratch);
     while window.ensure(1)? {
         let all = window.available().len();
         out.put_slice(window.consume(all));

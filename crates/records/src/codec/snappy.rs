@@ -3,11 +3,11 @@
 //!
 //! Framing: `82 'SNAPPY' 00`, version int32 1, compatible version int32 1 (neither is looked at), then
 //! blocks of int32 length and raw snappy; big-endian. A stream may be followed by another one, header and all. Up to three
-//! bytes left over at the end are ignored, as the Java client does.
+//! bytes left over at the end are ignored, as the Java client does. Both are [quirks](Quirk).
 
 use bytes::{BufMut, BytesMut};
 
-use super::Pull;
+use super::{Pull, Quirk, Quirks};
 
 const MAGIC: [u8; 8] = [0x82, b'S', b'N', b'A', b'P', b'P', b'Y', 0];
 const HEADER_SIZE: usize = 16;
@@ -26,6 +26,7 @@ pub(super) struct State {
 /// Reads the blocks of one payload.
 pub(super) struct Reader<'a> {
     input: &'a [u8],
+    quirks: Quirks,
     at: Position,
 }
 
@@ -37,8 +38,8 @@ enum Position {
 }
 
 impl<'a> Reader<'a> {
-    pub fn open(input: &'a [u8]) -> Reader<'a> {
-        Reader { input, at: Position::Start }
+    pub fn open(input: &'a [u8], quirks: Quirks) -> Reader<'a> {
+        Reader { input, quirks, at: Position::Start }
     }
 
     pub fn pull(&mut self, out: &mut Vec<u8>, left: u64) -> Result<bool, Pull> {
@@ -78,11 +79,13 @@ impl<'a> Reader<'a> {
             if self.input.len() < HEADER_SIZE {
                 return Err(Pull::Corrupt);
             }
+            self.quirks.check(Quirk::SnappyBytesAfterBlocks, true)?;
             self.at = if self.input.starts_with(&MAGIC) { Position::Blocks } else { Position::End };
             self.input = &self.input[HEADER_SIZE..];
             return Ok(None);
         }
         let Some((len, rest)) = self.input.split_first_chunk::<4>() else {
+            self.quirks.check(Quirk::SnappyBytesAfterBlocks, !self.input.is_empty())?;
             self.at = Position::End;
             return Ok(None);
         };

@@ -2,7 +2,7 @@
 
 use bytes::BytesMut;
 
-use super::{CodecFault, Limits, Pull, Scratch, Stream, recycle};
+use super::{CodecFault, Limits, Pull, Quirks, Scratch, Stream, recycle};
 use crate::CompressionType;
 
 /// Room made before a codec is asked for more: one lz4 block of Kafka's producers, and small enough to
@@ -34,18 +34,34 @@ impl<'a, 's> Window<'a, 's> {
         limits: &Limits,
         scratch: &'s mut Scratch,
     ) -> Window<'a, 's> {
+        Window::open_with(Quirks::Accepted, codec, input, limits, scratch)
+    }
+
+    /// Like [`Window::open`]. Some quirks show only when the stream is read to its end.
+    pub fn open_with(
+        quirks: Quirks,
+        codec: CompressionType,
+        input: &'a [u8],
+        limits: &Limits,
+        scratch: &'s mut Scratch,
+    ) -> Window<'a, 's> {
         let stream = match codec {
             CompressionType::None => unreachable!("an uncompressed batch has no stream to open"),
             #[cfg(feature = "gzip")]
-            CompressionType::Gzip => Stream::Gzip(super::gzip::Reader::open(input, &mut scratch.gzip)),
-            #[cfg(feature = "snappy")]
-            CompressionType::Snappy => Stream::Snappy(super::snappy::Reader::open(input)),
-            #[cfg(feature = "lz4")]
-            CompressionType::Lz4 => Stream::Lz4(super::lz4::Reader::open(input)),
-            #[cfg(feature = "zstd")]
-            CompressionType::Zstd => {
-                Stream::Zstd(super::zstd::Reader::open(input, limits.zstd_window_log_max, &mut scratch.zstd))
+            CompressionType::Gzip => {
+                Stream::Gzip(super::gzip::Reader::open(input, quirks, &mut scratch.gzip))
             }
+            #[cfg(feature = "snappy")]
+            CompressionType::Snappy => Stream::Snappy(super::snappy::Reader::open(input, quirks)),
+            #[cfg(feature = "lz4")]
+            CompressionType::Lz4 => Stream::Lz4(super::lz4::Reader::open(input, quirks)),
+            #[cfg(feature = "zstd")]
+            CompressionType::Zstd => Stream::Zstd(super::zstd::Reader::open(
+                input,
+                quirks,
+                limits.zstd_window_log_max,
+                &mut scratch.zstd,
+            )),
             #[allow(unreachable_patterns, reason = "only without some features")]
             _ => Stream::Unavailable(std::marker::PhantomData),
         };
@@ -143,6 +159,7 @@ impl<'a, 's> Window<'a, 's> {
         match why {
             Pull::Corrupt => CodecFault::Corrupt(self.codec),
             Pull::TooLarge => CodecFault::TooLarge { limit: self.limits.decompressed_bytes_max },
+            Pull::Quirk(quirk) => CodecFault::Quirk(quirk),
             Pull::WindowTooLarge => {
                 CodecFault::WindowTooLarge { window_log_max: self.limits.zstd_window_log_max }
             }

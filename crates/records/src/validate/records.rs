@@ -6,7 +6,7 @@
 use bytes::BytesMut;
 
 use super::{ProduceRules, RecordError, RecordErrorKind, RecordErrors, Refusal, Validated};
-use crate::codec::Window;
+use crate::codec::{Quirks, Window};
 use crate::reader::{next_shape, split_plain};
 use crate::record::RecordShape;
 use crate::{BatchHeader, BatchView, CompressionType, NO_TIMESTAMP, RecordFault, Scratch, TimestampType};
@@ -25,7 +25,7 @@ pub(super) fn walk(
         walk.plain(batch.payload()).map_err(Refusal::Records)?;
         (batch.payload().len() as u64, None)
     } else {
-        let mut window = Window::open(codec, batch.payload(), &rules.limits, scratch);
+        let mut window = Window::open_with(Quirks::Refused, codec, batch.payload(), &rules.limits, scratch);
         if kept_max > 0 {
             window.copy_to(BytesMut::zeroed(BatchHeader::SIZE), kept_max);
         }

@@ -1,6 +1,7 @@
 //! Small batches that decompress to a lot: bounded by the limits, and read without much memory.
 
 use bytes::BytesMut;
+use flate2::{Compress, Crc, FlushCompress};
 use klamm_records::codec::{compress, decompress};
 use klamm_records::{
     BatchHeader, BatchView, CodecFault, Compression, CompressionType, Limits, RecordFault, Refusal, Scratch,
@@ -34,12 +35,41 @@ fn bomb_stream(codec: CompressionType) -> Vec<u8> {
     if codec == CompressionType::Lz4 {
         return lz4_frame(&head, VALUE_MIB * 16, &tail);
     }
-    // All other codecs let streams follow each other.
+    if codec == CompressionType::Gzip {
+        return gzip_member(&head, &tail);
+    }
+    // Frames of zstd may follow each other, and so may the blocks after the header of snappy.
+    let header_bytes = if codec == CompressionType::Snappy { 16 } else { 0 };
     let zeros = packed(codec, &vec![0; 1 << 20]);
     let mut stream = packed(codec, &head);
-    (0..VALUE_MIB).for_each(|_| stream.extend_from_slice(&zeros));
-    stream.extend_from_slice(&packed(codec, &tail));
+    (0..VALUE_MIB).for_each(|_| stream.extend_from_slice(&zeros[header_bytes..]));
+    stream.extend_from_slice(&packed(codec, &tail)[header_bytes..]);
     stream
+}
+
+/// One member whose middle blocks, 1 MiB of zeros, come many times.
+fn gzip_member(head: &[u8], tail: &[u8]) -> Vec<u8> {
+    let mut member = packed(CompressionType::Gzip, &[])[..10].to_vec();
+    let mut total = Crc::new();
+    let zeros = vec![0; 1 << 20];
+    let parts = [
+        (head, 1, FlushCompress::Full),
+        (&zeros, VALUE_MIB, FlushCompress::Full),
+        (tail, 1, FlushCompress::Finish),
+    ];
+    for (plain, count, flush) in parts {
+        let mut blocks = Vec::with_capacity(1 << 16);
+        Compress::new(flate2::Compression::default(), false).compress_vec(plain, &mut blocks, flush).unwrap();
+        let mut crc = Crc::new();
+        crc.update(plain);
+        for _ in 0..count {
+            member.extend_from_slice(&blocks);
+            total.combine(&crc);
+        }
+    }
+    member.extend_from_slice(&total.sum().to_le_bytes());
+    member.extend_from_slice(&total.amount().to_le_bytes());
+    member
 }
 
 /// One frame whose middle block, 64 KiB of zeros, comes many times.

@@ -3,6 +3,7 @@
 mod bombs;
 mod build;
 mod damage;
+mod decoders;
 mod golden;
 mod properties;
 mod support;
