@@ -1,5 +1,6 @@
 //! Appending one batch.
 
+use std::fmt;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -87,6 +88,14 @@ pub enum AppendError {
     NotVerified {
         producer_id: i64,
     },
+    /// The producer may have been forgotten because of a limit, and the log cannot tell whether it has the batch.
+    ProducerForgotten {
+        producer_id: i64,
+    },
+    /// The batches of a forgotten producer cannot be read now: they are not written yet, or the disk has failed.
+    SearchFailed {
+        producer_id: i64,
+    },
     /// The batch is larger than `segment.bytes`.
     BatchTooLarge {
         size: usize,
@@ -113,10 +122,50 @@ impl AppendError {
                 ErrorCode::InvalidTxnState
             }
             AppendError::CoordinatorFenced { .. } => ErrorCode::TransactionCoordinatorFenced,
+            // After OUT_OF_ORDER_SEQUENCE_NUMBER and UNKNOWN_PRODUCER_ID, clients send the batch again with a new epoch.
+            // After this error neither Java's producer nor librdkafka does.
+            AppendError::ProducerForgotten { .. } => ErrorCode::InvalidProducerIdMapping,
             AppendError::BatchTooLarge { .. } => ErrorCode::RecordListTooLarge,
             AppendError::UnexpectedOffset { .. } => ErrorCode::UnknownServerError,
             AppendError::BadMarker => ErrorCode::InvalidRecord,
-            AppendError::Offline => ErrorCode::KafkaStorageError,
+            AppendError::SearchFailed { .. } | AppendError::Offline => ErrorCode::KafkaStorageError,
+        }
+    }
+}
+
+impl fmt::Display for AppendError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            AppendError::OutOfOrderSequence { producer_id, sequence, last_sequence } => {
+                write!(f, "sequence {sequence} of producer {producer_id} does not follow {last_sequence}")
+            }
+            AppendError::InvalidProducerEpoch { producer_id, epoch, current_epoch } => {
+                write!(f, "epoch {epoch} of producer {producer_id} is older than {current_epoch}")
+            }
+            AppendError::TransactionOngoing { producer_id } => {
+                write!(f, "a batch of producer {producer_id} is not part of its open transaction")
+            }
+            AppendError::CoordinatorFenced { producer_id, coordinator_epoch, current_epoch } => write!(
+                f,
+                "coordinator epoch {coordinator_epoch} of producer {producer_id} is older than {current_epoch}"
+            ),
+            AppendError::NotVerified { producer_id } => {
+                write!(f, "the coordinator has not confirmed the transaction of producer {producer_id}")
+            }
+            AppendError::ProducerForgotten { producer_id } => {
+                write!(f, "the batch may be in the log already, but producer {producer_id} is not remembered")
+            }
+            AppendError::SearchFailed { producer_id } => {
+                write!(f, "the earlier batches of producer {producer_id} cannot be read")
+            }
+            AppendError::BatchTooLarge { size, segment_bytes } => {
+                write!(f, "a batch of {size} bytes is larger than segment.bytes, {segment_bytes}")
+            }
+            AppendError::UnexpectedOffset { base_offset, expected } => {
+                write!(f, "a batch begins at offset {base_offset}, and the log ends at {expected}")
+            }
+            AppendError::BadMarker => f.write_str("a control batch of a producer has no transaction marker"),
+            AppendError::Offline => f.write_str("the log is offline after an error of the disk"),
         }
     }
 }
@@ -276,12 +325,17 @@ impl Log {
         };
         if !header.attributes.is_control() {
             let checked = self.producers.check_data(header, place, strictness);
-            if let Err(ProducerError::OutOfOrderSequence { .. }) = checked
-                && let Some(batch) = self.find_repeat(header)
-            {
-                return Ok(Some(Checked::Duplicate(batch)));
-            }
-            return Ok(Some(checked?));
+            let repeated = match checked {
+                Err(ProducerError::OutOfOrderSequence { .. }) => self.find_repeat(header)?,
+                Ok(_)
+                    if strictness == Strictness::Client
+                        && self.producers.may_have_forgotten(header.producer_id) =>
+                {
+                    self.find_repeat_of_forgotten(header)?
+                }
+                _ => None,
+            };
+            return Ok(Some(repeated.map_or(checked, |batch| Ok(Checked::Duplicate(batch)))?));
         }
         match read_marker(batch) {
             Ok(Some(marker)) => {

@@ -18,6 +18,7 @@ use crate::fault::{DiskFault, DiskOp, LogFault};
 use crate::files::log_files::replace_file;
 use crate::format::file_name::{FileKind, FileName};
 use crate::format::offset_index::OffsetEntry;
+use crate::format::producer_snapshot;
 use crate::format::time_index::TimeEntry;
 use crate::producer::ProducerState;
 use crate::segment::Segment;
@@ -81,8 +82,9 @@ impl Log {
         if offset == log_start {
             return Ok(LogBeginning::at(offset));
         }
-        let entries = read_snapshot(self.log_queue.home(), offset)?.ok();
-        let snapshot = entries.map(|entries| crate::format::producer_snapshot::encode(entries.into_iter()));
+        let file = read_snapshot(self.log_queue.home(), offset)?.ok();
+        let snapshot =
+            file.map(|file| producer_snapshot::encode_all(file.entries.into_iter(), &file.forgotten));
         Ok(LogBeginning { offset, log_start, epochs: self.epochs().to_vec(), snapshot })
     }
 }
@@ -163,9 +165,9 @@ impl ClosedSegment {
         let (mut producers, mut from) = (ProducerState::default(), self.segments[0].base_offset());
         let mut has_base = from == 0;
         for offset in self.snapshots.iter().rev().filter(|offset| **offset <= end) {
-            if let Ok(entries) = read_snapshot(self.segments[0].home(), *offset)? {
+            if let Ok(snapshot) = read_snapshot(self.segments[0].home(), *offset)? {
                 // No producer expires here.
-                producers.load(*offset, &entries, 0, i64::MAX);
+                producers.load(*offset, &snapshot, 0, i64::MAX);
                 (from, has_base) = (*offset, true);
                 break;
             }

@@ -9,7 +9,7 @@ use klamm_records::{BatchView, NO_PRODUCER_ID};
 use crate::fault::{LogFault, Malformed};
 use crate::files::log_files::{LogFiles, read_counted_file, write_file};
 use crate::format::file_name::{FileKind, FileName};
-use crate::format::producer_snapshot::{self, ProducerSnapshotEntry};
+use crate::format::producer_snapshot::{self, ProducerSnapshot};
 use crate::format::transaction_index::AbortedTxn;
 use crate::offset::LogOffset;
 use crate::producer::check::Strictness;
@@ -51,12 +51,12 @@ impl ProducerLoad<'_> {
         self.producers.reset(from);
         while let Some(offset) = self.producers.snapshots().last().copied() {
             let snapshot = match at_end.filter(|_| offset == end) {
-                Some(bytes) => producer_snapshot::decode(bytes),
+                Some(bytes) => producer_snapshot::decode_all(bytes),
                 None => read_snapshot(self.log_queue.home(), offset)?,
             };
             match snapshot {
-                Ok(entries) => {
-                    self.producers.load(offset, &entries, self.now_ms, self.expiration_ms);
+                Ok(snapshot) => {
+                    self.producers.load(offset, &snapshot, self.now_ms, self.expiration_ms);
                     from = offset;
                     break;
                 }
@@ -122,14 +122,14 @@ impl ProducerLoad<'_> {
     }
 }
 
-/// The entries of a snapshot file, or why it is missing or damaged.
+/// The content of a snapshot file, or why it is missing or damaged.
 pub(crate) fn read_snapshot(
     home: &LogFiles,
     offset: i64,
-) -> Result<Result<Vec<ProducerSnapshotEntry>, Malformed>, LogFault> {
+) -> Result<Result<ProducerSnapshot, Malformed>, LogFault> {
     let path = home.dir().join(FileName::new(offset, FileKind::ProducerSnapshot).to_string());
     match read_counted_file(&**home.disk(), &path, producer_snapshot::BYTES_MAX) {
-        Ok(bytes) => Ok(producer_snapshot::decode(&bytes.unwrap_or_default())),
+        Ok(bytes) => Ok(producer_snapshot::decode_all(&bytes.unwrap_or_default())),
         Err(LogFault::Malformed { why, .. }) => Ok(Err(why)),
         Err(fault) => Err(fault),
     }

@@ -2,6 +2,7 @@
 //!
 //! * [`entry`] – one producer; `entries` – all of a log.
 //! * [`check`] – checks a batch before it is appended (Kafka: `ProducerAppendInfo`).
+//! * `forgotten` – what remains of producers that were forgotten because of a limit.
 //! * [`tally`] – the producers of several logs, for their common limit.
 //! * [`verification`] – transactions that their coordinator has to confirm.
 //! * `marker` – the end of a transaction, read from its batch.
@@ -12,6 +13,7 @@
 pub mod check;
 mod entries;
 pub mod entry;
+mod forgotten;
 pub(crate) mod marker;
 pub mod tally;
 pub mod verification;
@@ -19,13 +21,16 @@ pub mod verification;
 use std::sync::Arc;
 
 use klamm_base::SortedMap;
+use klamm_records::BatchHeader;
 
 pub use self::check::{Checked, ProducerError, Update};
 use self::entries::Entries;
 pub use self::entry::ProducerEntry;
+use self::forgotten::Forgotten;
+pub(crate) use self::forgotten::{Suspicion, first_timestamp};
 pub use self::tally::ProducerTally;
 pub use self::verification::{Beginning, Verification};
-use crate::format::producer_snapshot::{self, ProducerSnapshotEntry};
+use crate::format::producer_snapshot::{self, ProducerSnapshot};
 use crate::format::transaction_index::AbortedTxn;
 use crate::offset::LogOffset;
 
@@ -42,6 +47,7 @@ struct TxnMetadata {
 #[derive(Debug, Default)]
 pub struct ProducerState {
     producers: Entries,
+    forgotten: Forgotten,
     /// Open transactions by first offset.
     ongoing: SortedMap<i64, TxnMetadata>,
     /// Completed ones whose marker the high watermark has not passed, by first offset.
@@ -89,7 +95,8 @@ impl ProducerState {
         let producer_id = update.producer_id;
         let entry = self.producers.entry(producer_id);
         match update.kind {
-            check::UpdateKind::Data { batch, opens } => {
+            check::UpdateKind::Data { batch, opens, clock_lead_ms } => {
+                entry.clock_lead_ms = entry.clock_lead_ms.max(clock_lead_ms);
                 entry.add_batch(update.epoch, batch);
                 if let Some(first_offset) = opens {
                     entry.current_txn_first_offset = Some(first_offset.offset);
@@ -156,6 +163,8 @@ impl ProducerState {
     pub fn remove_expired(&mut self, now_ms: i64, expiration_ms: i64) {
         self.producers.retain(|_, entry| !is_expired(entry, now_ms, expiration_ms));
         self.verifications.remove_expired(now_ms, expiration_ms);
+        self.forgotten.remove_expired(now_ms, expiration_ms);
+        self.forgotten.shrink(self.producers.len(), self.end_offset);
         self.recount();
     }
 
@@ -181,23 +190,21 @@ impl ProducerState {
     /// this mark. Returns the number of the latter.
     pub fn forget_silent(&mut self, mark: u64, at_mark: usize) -> usize {
         let mut left = at_mark;
-        self.producers.retain(|_, entry| {
+        self.forget(|_, entry| {
             if entry.current_txn_first_offset.is_some() || entry.heard > mark {
-                return true;
+                return false;
             }
             if entry.heard == mark && left == 0 {
-                return true;
+                return false;
             }
             left -= usize::from(entry.heard == mark);
-            false
+            true
         });
-        self.recount();
         at_mark - left
     }
 
     /// If there are more than `max` producers, forgets those without an open transaction that have been silent for
-    /// longest, and a tenth of `max` in addition. A forgotten producer is treated as after its expiration: its next
-    /// batch is accepted, even if it is a duplicate.
+    /// longest, and a tenth of `max` in addition.
     pub fn keep(&mut self, max: usize) {
         if self.producers.len() <= max {
             return;
@@ -208,13 +215,36 @@ impl ProducerState {
         oldest.sort_unstable();
         let surplus = self.producers.len() - max + max / 10;
         oldest.truncate(surplus);
-        self.producers.retain(|id, entry| oldest.binary_search(&(last_offset(entry), id)).is_err());
+        self.forget(|id, entry| oldest.binary_search(&(last_offset(entry), id)).is_ok());
+    }
+
+    /// Removes producers before their expiration. Their batches must still not be appended twice.
+    fn forget(&mut self, mut is_forgotten: impl FnMut(i64, &ProducerEntry) -> bool) {
+        self.producers.retain(|id, entry| {
+            let is_kept = !is_forgotten(id, entry);
+            if !is_kept {
+                self.forgotten.add(id, entry);
+            }
+            is_kept
+        });
+        self.forgotten.shrink(self.producers.len(), self.end_offset);
         self.recount();
+    }
+
+    /// Whether a producer is unknown, and the log has forgotten any.
+    pub(crate) fn may_have_forgotten(&self, producer_id: i64) -> bool {
+        !self.forgotten.ranges().is_empty() && self.get(producer_id).is_none()
+    }
+
+    /// Where an earlier copy of a batch may be, if its producer was forgotten after it.
+    pub(crate) fn suspicions(&self, header: &BatchHeader) -> Vec<Suspicion> {
+        self.forgotten.suspicions(header)
     }
 
     /// Forgets everything and starts over at `offset`, keeping the list of snapshot files.
     pub fn reset(&mut self, offset: i64) {
         self.producers = Entries::default();
+        self.forgotten = Forgotten::default();
         self.ongoing.clear();
         self.unreplicated.clear();
         self.verifications.clear();
@@ -223,9 +253,11 @@ impl ProducerState {
     }
 
     /// Takes the state of a snapshot file that is valid before `offset`.
-    pub fn load(&mut self, offset: i64, entries: &[ProducerSnapshotEntry], now_ms: i64, expiration_ms: i64) {
+    pub fn load(&mut self, offset: i64, file: &ProducerSnapshot, now_ms: i64, expiration_ms: i64) {
         self.reset(offset);
-        for snapshot in entries {
+        self.forgotten = Forgotten::new(file.forgotten.clone());
+        self.forgotten.remove_expired(now_ms, expiration_ms);
+        for snapshot in &file.entries {
             let entry = ProducerEntry::from_snapshot(snapshot);
             if is_expired(&entry, now_ms, expiration_ms) {
                 continue;
@@ -259,7 +291,8 @@ impl ProducerState {
     }
 
     pub(crate) fn snapshot_bytes(&self) -> Vec<u8> {
-        producer_snapshot::encode(self.producers.iter().map(|(id, entry)| entry.to_snapshot(id)))
+        let entries = self.producers.iter().map(|(id, entry)| entry.to_snapshot(id));
+        producer_snapshot::encode_all(entries, self.forgotten.ranges())
     }
 
     /// Takes snapshots out of the list; their files are the caller's business.

@@ -1,8 +1,9 @@
 //! Produce: acknowledgements, refusals, idempotence.
 
 use bytes::Bytes;
+use klamm_base::ErrorCode;
 use klamm_node::{CloseReason, RequestOutcome};
-use klamm_records::BatchOptions;
+use klamm_records::{BatchOptions, Compression, CompressionType};
 use klamm_sim::Script;
 use klamm_sim::calls::create_topic;
 use klamm_sim::requests::{batch, batch_of, fetch, produce, records};
@@ -227,6 +228,73 @@ fn a_batch_does_not_overtake_one_of_its_producer_that_was_refused_and_will_be_se
     assert_eq!(write(&mut sim, &mut client, 8, 1), 0, "of this one, nothing was refused");
     assert_eq!(write(&mut sim, &mut client, 7, 0), 0);
     assert_eq!(write(&mut sim, &mut client, 7, 1), 0);
+}
+
+#[test]
+fn a_batch_does_not_overtake_a_refused_one_after_many_other_refusals() {
+    let mut sim = SimNode::started(1, &[]);
+    let mut client = Client::new(&sim);
+    let write = |sim: &mut SimNode, client: &mut Client, producer_id: i64, sequence: i32| {
+        let records = idempotent(producer_id, 0, sequence, &["a"]);
+        only(&client.call(sim, ApiKey::Produce, 9, &produce("t", &[(0, records)]))).0
+    };
+    for producer_id in 0..1010 {
+        assert_eq!(write(&mut sim, &mut client, producer_id, 0), ErrorCode::UnknownTopicOrPartition.code());
+    }
+    create_topic(&mut sim, &mut client, "t", 1, &[]);
+    assert_eq!(write(&mut sim, &mut client, 7, 1), ErrorCode::NotEnoughReplicas.code());
+    assert_eq!(write(&mut sim, &mut client, 5000, 1), 0, "of this one, nothing was refused");
+    assert_eq!(write(&mut sim, &mut client, 7, 0), 0);
+    assert_eq!(write(&mut sim, &mut client, 7, 1), 0);
+    sim.advance(121_000);
+    assert_eq!(write(&mut sim, &mut client, 3, 1), 0, "no earlier request can still arrive");
+}
+
+#[test]
+fn a_refusal_does_not_hold_back_a_producer_that_has_written_and_was_forgotten() {
+    let mut sim = SimNode::started(1, &[("klamm.max.producer.ids.per.partition", "1")]);
+    let mut client = Client::new(&sim);
+    let request = |producer_id, sequence| produce("t", &[(0, idempotent(producer_id, 0, sequence, &["a"]))]);
+    assert_eq!(only(&client.call(&mut sim, ApiKey::Produce, 9, &request(7, 0))).0, 3);
+    create_topic(&mut sim, &mut client, "t", 1, &[]);
+    for (offset, request) in (0..).zip([request(7, 0), request(8, 0), request(7, 1)]) {
+        assert_eq!(only(&client.call(&mut sim, ApiKey::Produce, 9, &request)), (0, offset));
+    }
+}
+
+#[test]
+fn a_forgotten_producer_gets_its_offset_or_an_error_that_names_the_limit() {
+    let mut sim = SimNode::started(1, &[("klamm.max.producer.ids.per.partition", "2")]);
+    let mut client = Client::new(&sim);
+    create_topic(&mut sim, &mut client, "t", 1, &[]);
+    let mut write = |producer_id: i64, epoch: i16| -> ProduceResponse {
+        let records = idempotent(producer_id, epoch, 0, &["a"]);
+        client.call(&mut sim, ApiKey::Produce, 9, &produce("t", &[(0, records)]))
+    };
+    for producer_id in (0..20).chain(0..20) {
+        assert_eq!(only(&write(producer_id, 0)), (0, producer_id));
+    }
+    let refused = write(3, 1);
+    assert_eq!(only(&refused), (ErrorCode::InvalidProducerIdMapping.code(), -1));
+    let message = refused.responses[0].partition_responses[0].error_message.clone().expect("a message");
+    assert!(message.contains("klamm.max.producer.ids.per.partition"), "{message}");
+    assert_eq!(only(&write(20, 0)), (0, 20));
+}
+
+#[test]
+fn a_batch_that_some_consumers_could_not_read_is_refused_with_the_reason() {
+    let mut script = Script::with_topic("t", 1);
+    let compression = Compression::of(CompressionType::Lz4);
+    let mut bytes = batch_of(BatchOptions { compression, ..BatchOptions::default() }, &["a"]).to_vec();
+    bytes.push(0);
+    let length = bytes.len() as i32 - 12;
+    bytes[8..12].copy_from_slice(&length.to_be_bytes());
+    let crc = klamm_records::crc::crc32c(&bytes[21..]);
+    bytes[17..21].copy_from_slice(&crc.to_be_bytes());
+    let response = script.produce(&produce("t", &[(0, bytes.into())]));
+    assert_eq!(only(&response), (ErrorCode::InvalidRecord.code(), -1));
+    let message = response.responses[0].partition_responses[0].error_message.clone().expect("a message");
+    assert!(message.starts_with("the lz4 stream has bytes after its frame"), "{message}");
 }
 
 #[test]

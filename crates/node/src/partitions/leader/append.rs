@@ -7,7 +7,7 @@ use bytes::{Bytes, BytesMut};
 use klamm_base::{ErrorCode, Now};
 use klamm_config::TopicConfig;
 use klamm_config::topic::{CompressionType as TopicCompression, TimestampType as TopicTimestampType};
-use klamm_log::{AppendContext, AppendOrigin, Appended, Progress};
+use klamm_log::{AppendContext, AppendError, AppendOrigin, Appended, Progress};
 use klamm_records::{
     BatchHeader, BatchView, CodecFault, Compression, CompressionType, Limits, ProduceRules, RecordFault,
     Refusal, Scratch, TimestampType, Validated, patch, recompress,
@@ -81,6 +81,8 @@ pub struct AppendResult {
 pub enum AppendFailure {
     /// The partition cannot take the batch, or the producer is out of order.
     Code { error: ErrorCode, log_start_offset: i64 },
+    /// The batch may be a repeat, and a limit has made the log forget its producer.
+    ProducerForgotten { cause: AppendError, log_start_offset: i64 },
     /// The batch is invalid.
     Refused { refusal: Refusal, log_start_offset: i64 },
     /// The batch must be rewritten, and is larger than [`BatchLimits::rewritten_max`].
@@ -272,8 +274,8 @@ impl Partition {
             return Err(failure(ErrorCode::KafkaStorageError));
         }
         let is_new = header.has_producer_id() && !state.log.knows_producer(header.producer_id);
-        if is_new && append.refused.has_earlier(&header, self.id, &self.topic, append.now.mono) {
-            return Err(failure(ErrorCode::OutOfOrderSequenceNumber));
+        if is_new {
+            append.refused.check(&header, self.id, &self.topic, append.now.mono).map_err(failure)?;
         }
         append.transaction.check(&state.log, &header).map_err(|error| failure(error.code()))?;
         let (header, batch) = with_append_time(header, batch, append.clock).map_err(failure)?;
@@ -283,7 +285,15 @@ impl Partition {
             now_ms: append.now.wall_ms,
             sync: state.acknowledge == Acknowledge::Durable,
         };
-        let appended = state.log.append(&header, batch, &context).map_err(|error| failure(error.code()))?;
+        let appended = state.log.append(&header, batch, &context).map_err(|cause| match cause {
+            AppendError::ProducerForgotten { .. } => {
+                AppendFailure::ProducerForgotten { cause, log_start_offset }
+            }
+            _ => failure(cause.code()),
+        })?;
+        if is_new {
+            append.refused.remove(&header, self.id, &self.topic);
+        }
         let (base_offset, last_offset, log_append_time) = match appended {
             Appended::New { base_offset, last_offset, op } => {
                 self.directory.writer.submit(op, LogOwner::Partition(self.clone()));

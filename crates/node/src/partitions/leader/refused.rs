@@ -8,14 +8,18 @@
 //! Kafka does this only for batches of transactions (`VerificationStateEntry.lowestSequence`).
 
 use std::collections::VecDeque;
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use klamm_base::owned::Mutex;
 use klamm_base::{ErrorCode, Mono, TopicIdPartition, Uuid};
 use klamm_records::BatchHeader;
 
-/// Maximum number of entries; the oldest is dropped for a new one.
+/// Maximum number of entries; the oldest is dropped for a new one, and only its sequence remains.
 const ENTRIES_MAX: usize = 1000;
+
+/// Number of slots for the sequences of dropped entries: 256 KiB.
+const SLOTS: usize = 1 << 16;
 
 /// Later requests that were sent before the refusal have arrived after this time.
 const KEPT_MS: i64 = 60_000;
@@ -35,10 +39,23 @@ struct Entry {
     at: Mono,
 }
 
+/// The lowest sequences of entries that were dropped before their time. Several producers share a slot.
+struct Dropped {
+    lowest_sequences: Box<[i32]>,
+    since: Mono,
+}
+
+#[derive(Default)]
+struct Refusals {
+    entries: VecDeque<Entry>,
+    /// Each takes entries for [`KEPT_MS`] and is kept as long again, so there are at most two.
+    dropped: VecDeque<Dropped>,
+}
+
 #[derive(Default)]
 pub struct RefusedSequences {
     is_used: AtomicBool,
-    entries: Mutex<VecDeque<Entry>>,
+    refusals: Mutex<Refusals>,
 }
 
 impl RefusedSequences {
@@ -49,31 +66,86 @@ impl RefusedSequences {
         }
         let producer = (header.producer_id, header.producer_epoch);
         let entry = Entry { place: place(), producer, sequence: header.base_sequence, at: now };
-        let mut entries = self.entries.lock();
-        if entries.len() == ENTRIES_MAX {
-            entries.pop_front();
+        let mut refusals = self.refusals.lock();
+        refusals.remove_expired(now);
+        if refusals.entries.len() == ENTRIES_MAX {
+            refusals.drop_oldest(now);
         }
-        entries.push_back(entry);
+        refusals.entries.push_back(entry);
         self.is_used.store(true, Ordering::Release);
     }
 
-    /// Whether a batch of the same producer with a lower sequence was refused a short time ago.
-    pub fn has_earlier(&self, header: &BatchHeader, id: TopicIdPartition, topic: &str, now: Mono) -> bool {
+    /// Checks that no batch of the same producer with a lower sequence was refused a short time ago.
+    ///
+    /// # Errors
+    /// `OUT_OF_ORDER_SEQUENCE_NUMBER` if one was, and `NOT_ENOUGH_REPLICAS` if one may have been. The former would end
+    /// a producer of librdkafka that has no earlier batch, whereas all producers retry the latter.
+    pub fn check(
+        &self,
+        header: &BatchHeader,
+        id: TopicIdPartition,
+        topic: &str,
+        now: Mono,
+    ) -> Result<(), ErrorCode> {
         if !self.is_used.load(Ordering::Acquire) {
-            return false;
+            return Ok(());
         }
-        let mut entries = self.entries.lock();
-        while entries.front().is_some_and(|entry| entry.at.plus_ms(KEPT_MS) < now) {
-            entries.pop_front();
+        let mut refusals = self.refusals.lock();
+        refusals.remove_expired(now);
+        self.is_used.store(!refusals.entries.is_empty() || !refusals.dropped.is_empty(), Ordering::Release);
+        let is_earlier =
+            |entry: &Entry| entry.is_of(header, id, topic) && entry.sequence < header.base_sequence;
+        if refusals.entries.iter().any(is_earlier) {
+            return Err(ErrorCode::OutOfOrderSequenceNumber);
         }
-        self.is_used.store(!entries.is_empty(), Ordering::Release);
-        entries.iter().any(|Entry { place, producer, sequence, .. }| {
-            *producer == (header.producer_id, header.producer_epoch)
-                && *sequence < header.base_sequence
-                && place.partition == id.partition
-                && (place.topic_id == id.topic_id || place.topic == topic)
-        })
+        let slot = slot_of((header.producer_id, header.producer_epoch), id.partition);
+        let may_have_earlier =
+            refusals.dropped.iter().any(|dropped| dropped.lowest_sequences[slot] < header.base_sequence);
+        if may_have_earlier { Err(ErrorCode::NotEnoughReplicas) } else { Ok(()) }
     }
+
+    /// Notes that a batch is in the log. Its producer may stay unknown, or be forgotten, and its next batch must pass then.
+    pub fn remove(&self, header: &BatchHeader, id: TopicIdPartition, topic: &str) {
+        if self.is_used.load(Ordering::Acquire) {
+            let is_same =
+                |entry: &Entry| entry.is_of(header, id, topic) && entry.sequence == header.base_sequence;
+            self.refusals.lock().entries.retain(|entry| !is_same(entry));
+        }
+    }
+}
+
+impl Entry {
+    /// Whether the entry is about this producer and this partition.
+    fn is_of(&self, header: &BatchHeader, id: TopicIdPartition, topic: &str) -> bool {
+        self.producer == (header.producer_id, header.producer_epoch)
+            && self.place.partition == id.partition
+            && (self.place.topic_id == id.topic_id || self.place.topic == topic)
+    }
+}
+
+impl Refusals {
+    fn remove_expired(&mut self, now: Mono) {
+        while self.entries.front().is_some_and(|entry| entry.at.plus_ms(KEPT_MS) < now) {
+            self.entries.pop_front();
+        }
+        self.dropped.retain(|dropped| now <= dropped.since.plus_ms(2 * KEPT_MS));
+    }
+
+    fn drop_oldest(&mut self, now: Mono) {
+        let Some(oldest) = self.entries.pop_front() else { return };
+        if self.dropped.back().is_none_or(|dropped| dropped.since.plus_ms(KEPT_MS) < now) {
+            self.dropped.push_back(Dropped { lowest_sequences: vec![i32::MAX; SLOTS].into(), since: now });
+        }
+        if let Some(dropped) = self.dropped.back_mut() {
+            let lowest = &mut dropped.lowest_sequences[slot_of(oldest.producer, oldest.place.partition)];
+            *lowest = oldest.sequence.min(*lowest);
+        }
+    }
+}
+
+/// The topic does not count, because requests name it in two ways.
+fn slot_of(producer: (i64, i16), partition: i32) -> usize {
+    BuildHasherDefault::<DefaultHasher>::default().hash_one((producer, partition)) as usize % SLOTS
 }
 
 fn is_sent_again(error: ErrorCode) -> bool {

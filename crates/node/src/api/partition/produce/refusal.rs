@@ -13,6 +13,7 @@ use crate::partitions::{AppendFailure, Partition};
 
 const REWRITTEN_MAX: &str = "klamm.max.rewritten.batch.bytes";
 const DECOMPRESSED_MAX: &str = "klamm.max.decompressed.batch.bytes";
+const PRODUCERS_MAX: &str = "klamm.max.producer.ids.per.partition or klamm.max.producer.ids";
 
 /// Writes the failure into the response, with at most `named_max` record errors.
 pub fn respond(
@@ -25,6 +26,12 @@ pub fn respond(
         AppendFailure::Code { error, log_start_offset } => {
             response.error_code = error.code();
             response.log_start_offset = log_start_offset_with(error, log_start_offset);
+        }
+        AppendFailure::ProducerForgotten { cause, log_start_offset } => {
+            response.error_code = cause.code().code();
+            response.log_start_offset = log_start_offset;
+            response.error_message =
+                Some(format!("{cause}; create a new producer, and raise {PRODUCERS_MAX}"));
         }
         AppendFailure::TooLargeToRewrite { bytes, log_start_offset } => {
             let error = ErrorCode::MessageTooLarge;
@@ -52,6 +59,11 @@ pub fn respond(
             if is_about_records(&refusal) {
                 response.log_start_offset = log_start_offset;
             }
+            // Kafka may accept such a batch, so the producer needs to know the reason.
+            if let Refusal::Records(RecordFault::Codec(fault @ CodecFault::Quirk(_))) = &refusal {
+                response.error_message =
+                    Some(format!("{fault}; use another codec or another version of the client"));
+            }
             if let Refusal::RecordErrors(errors) = &refusal {
                 let named = errors.errors.iter().take(named_max);
                 response.record_errors = named.map(|error| record_error(target, error)).collect();
@@ -65,6 +77,7 @@ pub fn respond(
 pub fn event(target: &Partition, failure: &AppendFailure) -> Option<RequestEvent> {
     let settings = match failure {
         AppendFailure::TooLargeToRewrite { .. } => REWRITTEN_MAX,
+        AppendFailure::ProducerForgotten { .. } => PRODUCERS_MAX,
         AppendFailure::Refused {
             refusal: Refusal::Records(RecordFault::Codec(CodecFault::TooLarge { .. })),
             ..
