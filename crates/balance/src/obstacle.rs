@@ -3,6 +3,7 @@
 use std::fmt;
 
 use klamm_base::TopicPartition;
+use klamm_base::text::Quoted;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Obstacle {
@@ -115,7 +116,7 @@ impl fmt::Display for Cause {
             Cause::Stalled(None) => f.write_str(
                 "no progress for 5 minutes; klamm.balance.bytes.per.second must be above the rate at which the moving partitions are written, and a new replica of a tiered topic must reach remote storage",
             ),
-            Cause::Malformed { setting, entry } => write!(f, "ignored the invalid entry {entry:?} of {setting}"),
+            Cause::Malformed { setting, entry } => write!(f, "ignored the invalid entry {} of {setting}", Quoted(entry)),
         }
     }
 }

@@ -1,4 +1,5 @@
-//! Types that several crates share: ids, error codes, time and randomness as plain values, the codec, locks, sorted maps, sorting.
+//! Types that several crates share: ids, error codes, time and randomness as plain values, the codec, locks, sorted maps, sorting,
+//! values in messages.
 //!
 //! Not here: I/O, threads, clocks, anything that only one crate uses.
 
@@ -13,6 +14,7 @@ pub mod owned;
 pub mod rng;
 pub mod sorted;
 pub mod sorting;
+pub mod text;
 pub mod time;
 mod topic_partition;
 mod uuid;

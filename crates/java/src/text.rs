@@ -20,6 +20,7 @@ impl fmt::Display for JavaDouble {
             return f.write_str(if self.0 > 0.0 { "Infinity" } else { "-Infinity" });
         }
         match magnitude == 0.0 || (1e-3..1e7).contains(&magnitude) {
+            // Debug format: it writes whole numbers with `.0`, as Java does.
             true => write!(f, "{:?}", self.0),
             false => scientific(f, &format!("{:e}", self.0)),
         }
@@ -33,6 +34,7 @@ impl fmt::Display for JavaFloat {
             return JavaDouble(f64::from(self.0)).fmt(f);
         }
         match magnitude == 0.0 || (1e-3..1e7).contains(&magnitude) {
+            // Debug format: it writes whole numbers with `.0`, as Java does.
             true => write!(f, "{:?}", self.0),
             false => scientific(f, &format!("{:e}", self.0)),
         }

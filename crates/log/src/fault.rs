@@ -145,6 +145,39 @@ pub enum Malformed {
     BadGroup { position: u32 },
 }
 
+impl fmt::Display for Malformed {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Malformed::TooLarge => f.write_str("it is larger than any valid file of its kind"),
+            Malformed::Truncated => f.write_str("it ends too early"),
+            Malformed::NotText => f.write_str("it is not text in UTF-8"),
+            Malformed::BadLine { line } => write!(f, "line {line} is invalid"),
+            Malformed::CountMismatch { expected, found } => {
+                write!(f, "it announces {expected} entries, and has {found}")
+            }
+            Malformed::UnknownVersion { found } => write!(f, "version {found} is unknown"),
+            Malformed::CrcMismatch { stored, computed } => {
+                write!(f, "stored CRC {stored:08x} differs from computed {computed:08x}")
+            }
+            Malformed::MissingKey(key) => write!(f, "{key} is missing"),
+            Malformed::BadValue(key) => write!(f, "the value of {key} is invalid"),
+            Malformed::OutOfOrder { entry } => write!(f, "entry {entry} is out of order"),
+            Malformed::BadName => f.write_str("its name is not valid in a log directory"),
+            Malformed::BadBatch { position, why } => write!(f, "no valid batch at byte {position}: {why}"),
+            Malformed::BadOffset { position, offset, expected } => {
+                write!(f, "offset {offset} of the batch at byte {position} does not fit offset {expected}")
+            }
+            Malformed::BadEpoch { position, epoch, latest } => {
+                write!(f, "the batch at byte {position} has leader epoch {epoch}, after epoch {latest}")
+            }
+            Malformed::BadRecords { position, why } => {
+                write!(f, "the records of the batch at byte {position} cannot be read: {why}")
+            }
+            Malformed::BadGroup { position } => write!(f, "it is damaged at byte {position}"),
+        }
+    }
+}
+
 /// A fault of one file or of the disk below it.
 #[derive(Clone, Debug)]
 pub enum LogFault {
@@ -261,7 +294,7 @@ impl fmt::Display for LogFault {
             LogFault::Malformed { path, why: Malformed::BadGroup { position } } => {
                 write!(f, "the write-ahead log {} is damaged at byte {position}", path.display())
             }
-            LogFault::Malformed { path, why } => write!(f, "{} is malformed: {why:?}", path.display()),
+            LogFault::Malformed { path, why } => write!(f, "{} is malformed: {why}", path.display()),
             LogFault::DamagedTopicId { path, expected } => write!(
                 f,
                 "{} is missing or damaged: it needs the lines \"version: 0\" and \"topic_id: {expected}\"",

@@ -10,6 +10,7 @@
 //! | change compatibility or mode | AlterConfigs | AlterConfigs |
 
 use klamm_access::{Refusal, Rights, Service};
+use klamm_base::text::Quoted;
 use klamm_security::acl::{CLUSTER_NAME, Operation, ResourceType};
 
 use crate::api::{self, Fault};
@@ -39,7 +40,7 @@ pub fn check(rights: &Rights, operation: api::Operation, subject: Option<&str>) 
     let (user, name) = (&rights.user, needed.name());
     match subject.map(topic_of) {
         Some(topic) if !rights.allows(needed, (ResourceType::Topic, topic)) => {
-            Err(format!("User:{user} needs the right {name} to topic {topic:?}"))
+            Err(format!("User:{user} needs the right {name} to topic {}", Quoted(topic)))
         }
         None if !rights.allows(needed, (ResourceType::Cluster, CLUSTER_NAME)) => {
             Err(format!("User:{user} needs the right {name} to the cluster"))

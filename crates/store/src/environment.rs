@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use klamm_base::SortedMap;
+use klamm_base::text::Quoted;
 use klamm_config::environment::text_variables;
 use klamm_config::jvm::ConnectionOptions;
 use klamm_config::settings::security::tls::{StoreSource, TlsOptions, TrustStore};
@@ -120,9 +121,10 @@ impl Environment {
             // The SDKs' name for the endpoints without a region, which are in this one.
             "aws-global" => Ok("us-east-1".to_owned()),
             region if is_name(region, "-_") => Ok(region.to_owned()),
-            region => {
-                Err(SetupFault::invalid("the region", format!("{region:?} is not a name like eu-west-1")))
-            }
+            region => Err(SetupFault::invalid(
+                "the region",
+                format!("{} is not a name like eu-west-1", Quoted(region)),
+            )),
         }
     }
 

@@ -77,12 +77,19 @@ impl fmt::Display for HandshakeFault {
             HandshakeFault::TooLarge => f.write_str("the TLS handshake is too large"),
             HandshakeFault::Certificate(fault) => fault.fmt(f),
             HandshakeFault::Protocol(Error::AlertReceived(alert)) => {
-                write!(f, "the other side {} (TLS alert {alert:?})", meaning(*alert))
+                write!(f, "the other side {} (TLS alert {})", meaning(*alert), u8::from(*alert))
             }
             HandshakeFault::Protocol(Error::NoCertificatesPresented) => {
                 f.write_str("the client has no certificate, or none from a trusted CA, but ssl.client.auth=required")
             }
-            HandshakeFault::Protocol(Error::PeerIncompatible(why)) => write!(f, "{} ({why:?})", difference(why)),
+            HandshakeFault::Protocol(Error::PeerIncompatible(why)) => f.write_str(difference(why)),
+            // The library describes these two only by the names in its code.
+            HandshakeFault::Protocol(Error::InvalidMessage(_)) => {
+                f.write_str("the other side has sent a malformed TLS message")
+            }
+            HandshakeFault::Protocol(Error::PeerMisbehaved(_)) => {
+                f.write_str("the other side has violated the TLS protocol")
+            }
             HandshakeFault::Protocol(error) => write!(f, "TLS error: {error}"),
         }
     }

@@ -91,7 +91,7 @@ impl<'a> Retries<'a> {
             if !fault.is_retriable() || self.retries >= self.options.retries || !has_time {
                 return Err(fault);
             }
-            tracing::debug!(%fault, ?pause, "retrying a request");
+            tracing::debug!(%fault, pause_ms = pause.as_millis() as u64, "retrying a request");
             self.retries += u32::from(!fault.is_unsent());
             (self.failures, self.last_fault) = (self.failures + 1, fault);
             tokio::time::sleep(pause).await;

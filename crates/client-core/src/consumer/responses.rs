@@ -192,7 +192,7 @@ impl Consumer {
                 return Ok(());
             }
             (Some(ErrorCode::OffsetOutOfRange), Some(reset)) => {
-                tracing::warn!(%partition, offset = position.next_offset(), ?reset, "the offset does not exist; resetting it");
+                tracing::warn!(%partition, offset = position.next_offset(), "the offset does not exist; resetting it as auto.offset.reset says");
                 if let Some(offset) = position.next_offset() {
                     self.missing_offsets.insert(partition.clone(), offset);
                 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use klamm_base::text::listed;
 use klamm_base::{CollectByInserting, ErrorCode, SortedMap, TopicPartition, Uuid};
 use klamm_wire::offset_commit::{OffsetCommitRequestPartition, OffsetCommitRequestTopic};
 use klamm_wire::offset_fetch::{
@@ -177,11 +178,14 @@ pub(super) async fn commit_all(
         let message = format!("the offset of {partition} was not committed");
         ClientFault::check(error.code(), Some(message))?;
     }
-    let offsets = offsets
+    let offsets: BTreeMap<_, _> = offsets
         .into_iter()
         .map(|(partition, committed)| (partition, committed.offset))
         .collect_by_inserting();
-    tracing::debug!(?offsets, "committed");
+    tracing::debug!(
+        offsets = listed(offsets.iter().map(|(partition, offset)| format!("{partition}={offset}"))),
+        "committed"
+    );
     on_commit.inspect(|on_commit| on_commit(&offsets));
     Ok(offsets)
 }

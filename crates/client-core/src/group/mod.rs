@@ -42,6 +42,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
+use klamm_base::text::listed;
 use klamm_base::{CollectByInserting, TopicPartition};
 use tokio::time::Instant;
 
@@ -320,7 +321,17 @@ impl GroupConsumer {
     }
 
     async fn notify_listener(&mut self, event: Event, partitions: &BTreeSet<TopicPartition>) {
-        tracing::info!(group = self.group_metadata().group_id, ?event, ?partitions, "rebalance");
+        let change = match event {
+            Event::Revoked => "revoked",
+            Event::Lost => "lost",
+            Event::Assigned => "assigned",
+        };
+        tracing::info!(
+            group = self.group_metadata().group_id,
+            event = change,
+            partitions = listed(partitions),
+            "rebalance"
+        );
         self.listener.clone().call(event, self, partitions).await;
     }
 

@@ -173,7 +173,8 @@ impl Producer {
         let _no_linger = self.shared.accumulator.skip_linger(&self.shared.ready);
         let result = tokio::time::timeout(self.shared.options.block_timeout, transactional.result()).await;
         let result = result.unwrap_or(Err(TransactionFault::TimedOut { operation }));
-        tracing::debug!(transactional_id = transactional.id, %operation, ?result, "transaction");
+        let fault = result.as_ref().err().map(tracing::field::display);
+        tracing::debug!(transactional_id = transactional.id, %operation, fault, "transaction");
         result
     }
 }

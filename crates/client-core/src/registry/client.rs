@@ -149,7 +149,7 @@ impl Registry {
     pub(super) async fn send<T>(&self, request: Request<'_>, read: fn(&Value) -> Option<T>) -> Result<T> {
         let response = self.rest.request(request).await?;
         read(&response).ok_or_else(|| {
-            let text = format_args!("the response of {:?} is not that of a Schema Registry", self.rest);
+            let text = format_args!("the response of {} is not that of a Schema Registry", self.rest);
             RegistryFault::new(Cause::Malformed, text)
         })
     }

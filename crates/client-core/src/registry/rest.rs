@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use klamm_base::base64;
+use klamm_base::text::listed;
 use klamm_http::Method;
 use klamm_http::client::{Fetch, FetchFault, Url};
 use serde_json::Value;
@@ -148,6 +149,12 @@ impl Rest {
 }
 
 /// Shows only the URLs, because the header fields contain credentials.
+impl fmt::Display for Rest {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&listed(self.nodes.iter().map(|(base, _)| base)))
+    }
+}
+
 impl fmt::Debug for Rest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_list().entries(self.nodes.iter().map(|(base, _)| base)).finish()

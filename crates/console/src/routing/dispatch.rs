@@ -3,6 +3,7 @@
 use std::rc::Rc;
 use std::time::Duration;
 
+use klamm_base::text::Quoted;
 use klamm_http::{Head, Method, Reply, Request, Response, Status};
 use klamm_operations::{Fault, FaultKind, Mode, Result};
 use tokio::task::spawn_local;
@@ -78,7 +79,7 @@ fn take_mode(query: &mut Parameters) -> Result<Mode> {
         _ if given.is_empty() => Ok(Mode::Apply),
         "false" => Ok(Mode::Apply),
         "true" | "" => Ok(Mode::DryRun),
-        other => Err(Fault::invalid(format_args!("dry_run must be true or false, not {other:?}"))),
+        other => Err(Fault::invalid(format_args!("dry_run must be true or false, not {}", Quoted(other)))),
     }
 }
 

@@ -1,6 +1,7 @@
 //! Makes one JSON value of a request's path, query and body. The schema of the handler's input says which texts are
 //! numbers, flags and lists.
 
+use klamm_base::text::Quoted;
 use klamm_operations::{Fault, Result};
 use schemars::generate::SchemaSettings;
 use schemars::{Schema, SchemaGenerator};
@@ -104,7 +105,7 @@ fn scalar(schema: &Value, name: &str, text: &str) -> Result<Value> {
         _ if allows("number") => "a number",
         _ => return Ok(text.into()),
     };
-    Err(Fault::invalid(format_args!("{name} must be {expected}, not {text:?}")))
+    Err(Fault::invalid(format_args!("{name} must be {expected}, not {}", Quoted(text))))
 }
 
 fn object(body: &[u8]) -> Result<Map<String, Value>> {

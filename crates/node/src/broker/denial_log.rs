@@ -61,11 +61,11 @@ impl DenialLog {
         if let Some(rule) = rule {
             let name = resource.name();
             self.events.add(AuthorizerEvent::Denied(format!(
-                "Principal = {} is Denied operation = {} from host = {host} on resource = {:?}:LITERAL:{} for request = \
+                "Principal = {} is Denied operation = {} from host = {host} on resource = {}:LITERAL:{} for request = \
                  {request} with resourceRefCount = 1 based on rule {rule}",
                 client.principal,
                 operation.name(),
-                resource.resource_type(),
+                resource.resource_type().title(),
                 &name[..name.floor_char_boundary(NAME_MAX)],
             )));
         }

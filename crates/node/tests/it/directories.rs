@@ -372,7 +372,7 @@ fn the_only_controller_does_not_begin_a_new_cluster_over_its_partitions() {
     files
         .filter(|file| file.extension().is_some_and(|it| it == "log"))
         .for_each(|file| disk.remove_file(&file).unwrap());
-    assert!(fault_of(&sim).to_string().contains("Truncated"));
+    assert!(fault_of(&sim).to_string().contains("it ends too early"));
     disk.remove_file(Path::new("/data/__cluster_metadata-0/klamm-synced-end")).unwrap();
     let fault = sim.start().expect_err("the topic would be unknown").to_string();
     assert!(fault.contains("although this node has partitions"), "{fault}");

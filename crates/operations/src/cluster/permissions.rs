@@ -32,7 +32,7 @@ impl Permissions {
         }
         let needed = match operation {
             Operation::Describe => "the permission Describe".to_owned(),
-            other => format!("the permissions Describe and {other:?}"),
+            other => format!("the permissions Describe and {}", other.title()),
         };
         let fault = Fault::new(FaultKind::Forbidden, format!("the user may not see {subject}"));
         Err(fault.with_remedy(format!("The user needs {needed} on the cluster.")))

@@ -181,7 +181,7 @@ impl Group {
             return Ok(());
         }
         let fault = Fault::new(FaultKind::Forbidden, format!("not allowed to change group {}", self.id));
-        Err(fault.with_remedy(format!("The user needs the permission {operation:?} on the group.")))
+        Err(fault.with_remedy(format!("The user needs the permission {} on the group.", operation.title())))
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::num::{NonZeroU16, NonZeroU64};
 
+use klamm_base::text::listed;
 use klamm_base::{CollectByInserting, SortedSet};
 use klamm_client_core::admin::plans::throttles::Copies;
 use klamm_client_core::admin::reassignments::alter_reassignments;
@@ -121,7 +122,7 @@ impl StartReassignment {
         let mut targets = self.replicas.iter().filter(|broker| !has_all(*broker)).chain(&self.brokers);
         match targets.find(|broker| !layout.brokers.contains_key(broker)) {
             Some(broker) => Err(Fault::invalid(format!("broker {broker} does not exist, or is down"))
-                .with_remedy(format!("The live brokers are {:?}.", layout.brokers.keys()))),
+                .with_remedy(format!("The live brokers are {}.", listed(layout.brokers.keys())))),
             None => Ok(()),
         }
     }

@@ -199,6 +199,7 @@ impl Parts {
 
 impl Visit for Parts {
     fn record_debug(&mut self, field: &Field, value: &dyn fmt::Debug) {
+        // Debug format: `tracing` passes messages and `%` fields this way, and they print as with Display.
         self.take(field, format!("{value:?}"), false);
     }
 

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use klamm_base::Mono;
+use klamm_base::text::listed;
 
 use super::amnesia::is_recovery_between;
 use super::{Quorum, Role, follower_role};
@@ -25,7 +26,8 @@ impl fmt::Display for QuorumFault {
             QuorumFault::NotAVoter { voters, local } => {
                 write!(
                     f,
-                    "node {local} is a controller, but controller.quorum.voters contains only {voters:?}"
+                    "node {local} is a controller, but controller.quorum.voters contains only {}",
+                    listed(voters)
                 )
             }
             QuorumFault::UnknownDirectory { local, voters } => write!(

@@ -1,6 +1,7 @@
 //! Bytes as text, and back.
 
 use klamm_base::base64;
+use klamm_base::text::QuotedChar;
 use klamm_operations::{Fault, Result};
 
 /// The bytes, if they are UTF-8 with no other control characters than those of log lines.
@@ -31,7 +32,7 @@ pub fn from_hex(text: &str) -> Result<Vec<u8>> {
     let text = text.trim().trim_start_matches("0x");
     let digits = text.chars().filter(|c| !c.is_whitespace() && !matches!(c, ':' | '-')).map(|c| {
         let digit = c.to_digit(16).map(|digit| digit as u8);
-        digit.ok_or_else(|| Fault::invalid(format!("{c:?} is not a hex digit")))
+        digit.ok_or_else(|| Fault::invalid(format!("{} is not a hex digit", QuotedChar(c))))
     });
     match digits.collect::<Result<Vec<u8>>>()?.as_chunks() {
         (pairs, []) => Ok(pairs.iter().map(|[high, low]| (high << 4) | low).collect()),

@@ -14,6 +14,7 @@
 use std::cmp::Ordering::{self, Equal, Greater, Less};
 use std::fmt;
 
+use klamm_base::text::Quoted;
 use klamm_operations::{Fault, Result};
 
 use super::part::Part;
@@ -241,7 +242,7 @@ impl fmt::Display for Term {
             Target::Header(Some(name)) => write!(f, "header {name}")?,
         }
         match &self.test {
-            Test::Contains(text) => write!(f, " contains {text:?}"),
+            Test::Contains(text) => write!(f, " contains {}", Quoted(text)),
             Test::Compares(results, operand) => {
                 let operator =
                     OPERATORS.iter().rfind(|(_, known)| known == results).map_or("", |(name, _)| name);

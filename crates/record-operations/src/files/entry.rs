@@ -21,6 +21,18 @@ pub enum InputKind {
     Whole,
 }
 
+impl InputKind {
+    /// The value of the option `--input`.
+    pub fn name(self) -> &'static str {
+        match self {
+            InputKind::Lines => "lines",
+            InputKind::Json => "json",
+            InputKind::Csv => "csv",
+            InputKind::Whole => "whole",
+        }
+    }
+}
+
 #[derive(Clone, Debug, Default)]
 pub struct Options {
     /// Default: JSON or CSV for exported records, or else lines.

@@ -10,6 +10,7 @@
 
 use std::fmt::Write;
 
+use klamm_base::text::Quoted;
 use klamm_client_core::consumer::ConsumedRecord;
 use klamm_operations::{Fault, LocalBoxFuture, Result};
 use klamm_schema::Document;
@@ -121,7 +122,7 @@ fn check_fields(json: &Document) -> Result<()> {
     let unknown =
         json.members().unwrap_or_default().iter().find(|(name, _)| !FIELDS.contains(&name.as_str()));
     let cause = match unknown {
-        Some((name, _)) => format!("a record has no field {name:?}"),
+        Some((name, _)) => format!("a record has no field {}", Quoted(name)),
         None if json.get("value").is_none() => "the field \"value\" is missing".to_owned(),
         None => return Ok(()),
     };

@@ -3,6 +3,7 @@
 //! If the columns are those of a record, such as `key` and `value`, each row is that record. In any other table, each
 //! row becomes a value: a JSON object with the names of the columns.
 
+use klamm_base::text::{Quoted, QuotedChar};
 use klamm_operations::{Fault, Result};
 use klamm_schema::Document;
 
@@ -57,7 +58,8 @@ pub fn read(text: &str, options: &Options, remarks: &mut Vec<Remark>) -> Result<
     let meaning = if table.has_records { "a record" } else { "a JSON object" };
     let names = table.names.join(", ");
     remarks.push(Remark::Reading(format!(
-        "CSV with the separator {separator:?}; each row is {meaning} with {names}{ignored}"
+        "CSV with the separator {}; each row is {meaning} with {names}{ignored}",
+        QuotedChar(separator)
     )));
     let (count, size) = (rows.len() as u64, text.len() as u64);
     let entry = |(index, (line, cells)): (u64, Row)| {
@@ -164,12 +166,16 @@ impl<'a> Table<'a> {
             false => Ok((name, Document::String(cell))),
             true if cell.is_empty() => Ok((name, Document::Null)),
             true if self.has_semicolons && may_be_thousands(&cell) => Err(Fault::invalid(format!(
-                "the point in {cell:?} in column {name} may separate thousands or decimals"
+                "the point in {} in column {name} may separate thousands or decimals",
+                Quoted(&cell)
             ))
             .with_remedy("Remove separators of thousands, or separate the cells with commas.")),
             true => match number(&cell) {
                 Some(number) => Ok((name, number)),
-                None => Err(Fault::invalid(format!("{cell:?} in column {name} is not a number like 1234.5"))),
+                None => Err(Fault::invalid(format!(
+                    "{} in column {name} is not a number like 1234.5",
+                    Quoted(&cell)
+                ))),
             },
         };
         let value = Document::Object(cells.into_iter().map(member).collect::<Result<_>>()?);

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use klamm_base::text::listed;
 use klamm_client_core::Cluster;
 use klamm_client_core::producer::partitioner::partition_for_key;
 use klamm_client_core::registry::{Registry, header_name};
@@ -81,7 +82,7 @@ pub fn place_tombstone<'a>(
         let warning = match (&found[..], searched) {
             ([_], Ok(Ok(()))) => None,
             ([_], _) => Some("Not all other partitions were searched for the key.".to_owned()),
-            ([_, others @ ..], _) => Some(format!("The key also has values in the partitions {others:?}. Each needs a tombstone of its own.")),
+            ([_, others @ ..], _) => Some(format!("The key also has values in the partitions {}. Each needs a tombstone of its own.", listed(others))),
             ([], Ok(Ok(()))) => Some("No partition has a value for this key.".to_owned()),
             ([], Ok(Err(fault))) => Some(format!("The key's partition is not known: {fault}. The tombstone goes where Java's producer puts the key.")),
             ([], Err(_)) => Some("The key was not found in a short search. The tombstone goes where Java's producer puts the key; name the partition if another client wrote it.".to_owned()),

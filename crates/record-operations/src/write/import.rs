@@ -66,7 +66,7 @@ impl Change for Import {
         CommandLine::new("record produce")
             .operand(name)
             .option("file", ["FILE"])
-            .option("input", input.map(|kind| format!("{kind:?}").to_lowercase()))
+            .option("input", input.map(InputKind::name))
             .option("key-column", key_column)
             .option("numbers", numbers)
             .option("subject", subject)

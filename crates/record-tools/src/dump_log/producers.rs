@@ -90,7 +90,7 @@ fn unknown_version(why: Malformed, path: &FilePath) -> Exception {
         Malformed::UnknownVersion { found } => format!(
             "Unexpected aborted transaction version {found} in transaction index {file}, supported version range is 0 to 0"
         ),
-        other => format!("Failed to read from the transaction index {file}: {other:?}"),
+        other => format!("Failed to read from the transaction index {file}: {other}"),
     };
     Exception::new(KAFKA, text)
 }

@@ -3,6 +3,7 @@
 use std::collections::HashSet;
 use std::fmt;
 
+use klamm_base::text::Quoted;
 use klamm_schema::{Dependency, Format, Schema, SchemaFault};
 
 use super::content::{Content, Digests, Entry, Reference};
@@ -122,7 +123,7 @@ pub fn missing(reference: &Reference) -> String {
 fn cache_key(format: Format, text: &str, dependencies: &[(&str, &Entry)]) -> Guid {
     let mut key = format!("{format} {}", Guid::of(text));
     for (name, entry) in dependencies {
-        key += &format!(" {name:?} {}", entry.stored.guid);
+        key += &format!(" {} {}", Quoted(name), entry.stored.guid);
     }
     Guid::of(key)
 }

@@ -2,6 +2,8 @@
 
 use std::collections::HashMap;
 
+use klamm_base::text::QuotedChar;
+
 use super::value::Document;
 use crate::fault::SchemaFault;
 
@@ -149,7 +151,7 @@ impl<'a> Reader<'a> {
 
     fn expected(&self, what: &str) -> SchemaFault {
         match self.rest().chars().next() {
-            Some(found) => self.fault(&format!("expected {what}, found {found:?}")),
+            Some(found) => self.fault(&format!("expected {what}, found {}", QuotedChar(found))),
             None => self.fault(&format!("expected {what}, found the end of the text")),
         }
     }

@@ -209,6 +209,7 @@ fn encoding(kind: &Kind) -> Kind {
 
 /// For example `repeated int32`.
 fn declaration(field: &FieldDescriptor) -> String {
+    // Debug format: that of a kind is its name in Protobuf, such as `int32`.
     let name = |field: &FieldDescriptor| format!("{:?}", field.kind());
     match field.kind() {
         Kind::Message(entry) if field.is_map() => {

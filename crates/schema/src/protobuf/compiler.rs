@@ -2,6 +2,7 @@
 
 use std::collections::HashSet;
 
+use klamm_base::text::Quoted;
 use prost_reflect::prost_types::FileDescriptorProto;
 use prost_reflect::{DescriptorPool, FileDescriptor};
 
@@ -133,7 +134,8 @@ impl<'a> Compiler<'a> {
         }
         for name in &unimported {
             self.add_built_in(name)?;
-            missing_import.get_or_insert_with(|| format!("a type of {name:?} is used without its import"));
+            missing_import
+                .get_or_insert_with(|| format!("a type of {} is used without its import", Quoted(name)));
         }
         let located = |(path, cause): rules::Violation| source.at(&path, &cause);
         let broken_rule = rules::check(&source.file, &mut self.extensions).map_err(located)?.map(located);
@@ -162,7 +164,7 @@ impl<'a> Compiler<'a> {
     fn add_imports(&mut self, source: &Source) -> Result<Option<String>, String> {
         let (mut seen, mut missing) = (HashSet::new(), None);
         for (index, name) in (0..).zip(&source.file.dependency) {
-            let error = |cause| source.at(&[IMPORTS, index], &format!("the import {name:?} {cause}"));
+            let error = |cause| source.at(&[IMPORTS, index], &format!("the import {} {cause}", Quoted(name)));
             if !seen.insert(name) {
                 return Err(error("is listed twice"));
             } else if self.add_built_in(name)? {

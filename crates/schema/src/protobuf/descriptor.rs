@@ -3,6 +3,7 @@
 
 use std::collections::HashMap;
 
+use klamm_base::text::Quoted;
 use prost_reflect::prost_types::uninterpreted_option::NamePart;
 use prost_reflect::prost_types::{FileDescriptorProto, UninterpretedOption};
 use prost_reflect::{DescriptorPool, DynamicMessage, Kind, ReflectMessage, Value};
@@ -46,7 +47,7 @@ fn rewrite(descriptor: &mut DynamicMessage) -> Result<(), String> {
 
 fn check_name(name: &str) -> Result<(), String> {
     let is_valid = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_.".contains(&byte));
-    if is_valid { Ok(()) } else { Err(format!("the name {name:?} is invalid")) }
+    if is_valid { Ok(()) } else { Err(format!("the name {} is invalid", Quoted(name))) }
 }
 
 fn uninterpreted(options: &DynamicMessage) -> DynamicMessage {
@@ -97,6 +98,7 @@ fn texts(value: &Value, kind: &Kind) -> Vec<String> {
         Value::I64(value) => value.to_string(),
         Value::U32(value) => value.to_string(),
         Value::U64(value) => value.to_string(),
+        // Debug format: only it writes large numbers with an exponent.
         Value::F32(value) => format!("{value:?}").to_lowercase(),
         Value::F64(value) => float(*value),
         Value::String(text) => quoted(text.as_bytes()),

@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use klamm_base::text::QuotedChar;
+
 /// Maximum depth of brackets. protoc allows 31 levels of messages.
 const DEPTH_MAX: usize = 48;
 /// Maximum number of names, numbers and signs in a schema and its references. The parser needs about 200 bytes for each.
@@ -46,7 +48,9 @@ enum ScanFault {
 impl fmt::Display for ScanFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            ScanFault::InvalidCharacter(character) => write!(f, "invalid character {character:?}"),
+            ScanFault::InvalidCharacter(character) => {
+                write!(f, "invalid character {}", QuotedChar(*character))
+            }
             ScanFault::LongName => {
                 write!(f, "a name has more than {NAME_BYTES_MAX} characters or {NAME_DOTS_MAX} dots")
             }

@@ -49,5 +49,6 @@ fn digits(text: &[u8], radix: u32, most: usize) -> (u8, &[u8]) {
 
 /// A floating-point number. Large ones have an exponent, because the parser reads digits without a dot as a `u64`.
 pub(super) fn float(value: f64) -> String {
+    // Debug format: only it writes large numbers with an exponent.
     if value.is_nan() { "nan".into() } else { format!("{value:?}") }
 }

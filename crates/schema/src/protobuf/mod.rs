@@ -26,6 +26,7 @@ use std::collections::HashSet;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use klamm_base::text::{Quoted, listed};
 use prost_reflect::{DescriptorPool, FileDescriptor, MessageDescriptor};
 
 use self::compiler::{Compiled, Compiler};
@@ -49,7 +50,7 @@ impl Protobuf {
         let mut compiler = Compiler::new(&names);
         for Dependency { name, text } in dependencies {
             let added = compiler.add_reference(name, text);
-            added.map_err(|cause| SchemaFault(format!("in the reference {name:?}, {cause}")))?;
+            added.map_err(|cause| SchemaFault(format!("in the reference {}, {cause}", Quoted(name))))?;
         }
         let compiled = compiler.finish(text).map_err(SchemaFault)?;
         let message = compiled.file.messages().next();
@@ -123,7 +124,8 @@ impl Protobuf {
     /// Splits what follows the schema id in a record into the type of the message and the message.
     pub fn split_payload<'a>(&self, payload: &'a [u8]) -> Result<(MessageDescriptor, &'a [u8]), SchemaFault> {
         let (indexes, bytes) = indexes::split(payload)?;
-        let fault = || SchemaFault(format!("the schema has no message with the indexes {indexes:?}"));
+        let fault =
+            || SchemaFault(format!("the schema has no message with the indexes {}", listed(&indexes)));
         Ok((indexes::message_at(&self.compiled.file, &indexes).ok_or_else(fault)?, bytes))
     }
 

@@ -24,6 +24,13 @@ macro_rules! coded {
             }
 
             /// Name of Kafka's constant.
+            /// The name in Kafka's log lines and manual, such as `DescribeConfigs`.
+            pub const fn title(self) -> &'static str {
+                match self {
+                    $($type::$variant => stringify!($variant),)*
+                }
+            }
+
             pub const fn name(self) -> &'static str {
                 match self {
                     $($type::$variant => $name,)*

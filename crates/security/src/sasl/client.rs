@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use klamm_base::text::Quoted;
+
 /// One authentication of a client.
 pub trait ClientExchange: Send {
     /// Takes the server's last token, which is empty in the first call.
@@ -55,7 +57,9 @@ impl fmt::Display for ClientFault {
                 "the server asks for {count} iterations of SCRAM; {ITERATIONS_MIN} to {ITERATIONS_MAX} are allowed"
             ),
             ClientFault::ServerSignature => f.write_str("the server's SCRAM signature is wrong"),
-            ClientFault::Refused { error } => write!(f, "the server has refused the login: {error:?}"),
+            ClientFault::Refused { error } => {
+                write!(f, "the server has refused the login: {}", Quoted(error))
+            }
             ClientFault::NoToken => f.write_str("OAUTHBEARER needs a token"),
             ClientFault::Kerberos(message) => write!(f, "Kerberos: {message}"),
         }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use klamm_base::rng::Rng;
+use klamm_base::text::Quoted;
 use klamm_config::settings::security::sasl::Secret;
 
 use super::hash::Hash;
@@ -128,8 +129,8 @@ pub(super) struct QuotedText<'a>(pub &'a str);
 impl fmt::Display for QuotedText<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.0.char_indices().nth(SHOWN_MAX) {
-            Some((end, _)) => write!(f, "{:?}...", &self.0[..end]),
-            None => write!(f, "{:?}", self.0),
+            Some((end, _)) => write!(f, "{}...", Quoted(&self.0[..end])),
+            None => write!(f, "{}", Quoted(self.0)),
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use std::net::ToSocketAddrs;
 
+use klamm_base::text::Quoted;
 use tracing::warn;
 
 const LOGGER: &str = "kafka.server.KafkaConfig";
@@ -19,8 +20,9 @@ pub fn machine_name() -> String {
     }
     warn!(
         target: LOGGER,
-        "the host name {name:?} cannot be resolved, so clients are told to connect to localhost; set \
-         advertised.listeners"
+        "the host name {} cannot be resolved, so clients are told to connect to localhost; set \
+         advertised.listeners",
+        Quoted(&name)
     );
     "localhost".to_owned()
 }

@@ -66,7 +66,8 @@ fn check_range(fetched: &Fetched, wanted: &Range<u64>) -> Result<(), Failure> {
     match sent == (wanted.start..wanted.end.min(size)) && sent.end.checked_sub(sent.start) == Some(len) {
         true => Ok(()),
         false => Err(Failure::unavailable(format!(
-            "the response has {len} bytes as the range {sent:?} of {size}, instead of the range {wanted:?}"
+            "the response has {len} bytes as the range from {} to {} of {size}, instead of the range from {} to {}",
+            sent.start, sent.end, wanted.start, wanted.end
         ))),
     }
 }

@@ -1,5 +1,6 @@
 //! Rules about imports, features of dependencies, files and words that every checkout must satisfy.
 
+mod debug_output;
 mod doctests;
 mod examples;
 mod features;
@@ -26,6 +27,7 @@ pub fn run(repo: &Repo) -> Findings {
     for package in repo.crates() {
         let modules = modules::of_crate(repo, &package);
         findings.extend(words::check(&package, &modules));
+        findings.extend(debug_output::check(&package, &modules));
         findings.extend(seeds::check(&modules));
         findings.extend(files::check_modules(repo, &package, &modules));
         let manifest = repo.text(&package.folder.join("Cargo.toml")).unwrap_or_default();

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::path::PathBuf;
 
+use klamm_base::text::listed;
 use klamm_config::ConfigFault;
 use klamm_log::{LogFault, SnapshotId};
 use klamm_metadata::{BalanceEvent, DeadBroker, NotApplied, UncleanElection};
@@ -125,7 +126,8 @@ impl fmt::Display for MetadataEvent {
             }
             MetadataEvent::ControllerNotAmongVoters { controller, voters } => write!(
                 f,
-                "the active controller is node {controller}, but controller.quorum.voters contains only {voters:?}"
+                "the active controller is node {controller}, but controller.quorum.voters contains only {}",
+                listed(voters)
             ),
             MetadataEvent::WithoutVote { own, voters } if voters.is_empty() => write!(
                 f,

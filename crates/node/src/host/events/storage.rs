@@ -153,7 +153,7 @@ impl fmt::Display for StorageEvent {
                 write!(
                     f,
                     "{partition} in {}: truncated segment {segment_base_offset} to {kept_bytes} bytes, \
-                     removed {cut_bytes} bytes: {why:?}",
+                     removed {cut_bytes} bytes: {why}",
                     dir.display()
                 )
             }
@@ -173,7 +173,7 @@ impl fmt::Display for StorageEvent {
             StorageEvent::NotCopied { partition, why } => write!(
                 f,
                 "replication of {partition} has stopped until its leader or leader epoch changes: the \
-                 leader's records do not follow the local log: {why:?}"
+                 leader's records do not follow the local log: {why}"
             ),
             StorageEvent::NotMoved { partition, offset } => write!(
                 f,

@@ -3,6 +3,8 @@
 use std::fmt;
 use std::sync::Arc;
 
+use klamm_base::text::Quoted;
+
 use super::login::KerberosLogin;
 use super::rules::NameRules;
 use crate::sasl::client::{ClientExchange, ClientFault};
@@ -43,7 +45,7 @@ pub fn available(name: &str, setting: &str, library: Option<&dyn Kerberos>) -> R
         None => {
             let kerberos = if library.is_some() { "GSSAPI, " } else { "" };
             let remedy = format!("use {kerberos}{WITHOUT_KERBEROS}, in capital letters");
-            Err(SetupFault::new(setting, format!("the mechanism {name:?} is not supported"), remedy))
+            Err(SetupFault::new(setting, format!("the mechanism {} is not supported", Quoted(name)), remedy))
         }
     }
 }

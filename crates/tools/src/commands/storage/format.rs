@@ -275,7 +275,8 @@ fn describe(bootstrap: &BootstrapMetadata) -> String {
                      serverKey=(hidden), iterations={})",
                     record.name, record.mechanism, record.iterations
                 ),
-                other => format!("{other:?}"),
+                // Formatting writes no other records.
+                _ => "MetadataRecord()".to_owned(),
             };
             format!("ApiMessageAndVersion({record} at version {})", versioned.version)
         })
