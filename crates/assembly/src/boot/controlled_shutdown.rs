@@ -71,7 +71,8 @@ async fn controlled_shutdown(work: &Work, node_id: i32) {
             warn!(
                 target: LIFECYCLE_LOGGER,
                 "[BrokerLifecycleManager id={node_id}] stopping anyway: the controller has not allowed the \
-                 shutdown within {CONTROLLED_SHUTDOWN_MAX:?}"
+                 shutdown within {} s",
+                CONTROLLED_SHUTDOWN_MAX.as_secs()
             );
         }
     }
@@ -90,6 +91,7 @@ async fn controller_missing(work: &Work, node_id: i32) {
     warn!(
         target: LIFECYCLE_LOGGER,
         "[BrokerLifecycleManager id={node_id}] stopping without a controlled shutdown: there has been no \
-         active controller for {STOPPING_ALONE_MAX:?}"
+         active controller for {} s",
+        STOPPING_ALONE_MAX.as_secs()
     );
 }

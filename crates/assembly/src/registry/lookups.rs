@@ -94,7 +94,8 @@ impl Answering {
                 continue;
             };
             let answer = timeout(LOOKUP_TIME_MAX, self.source.subjects_of(lookup.id)).await;
-            let answer = answer.unwrap_or_else(|_| Err(format!("no answer within {LOOKUP_TIME_MAX:?}")));
+            let answer =
+                answer.unwrap_or_else(|_| Err(format!("no answer within {} s", LOOKUP_TIME_MAX.as_secs())));
             self.log_change(answer.as_ref().err());
             let is_found = answer.as_ref().is_ok_and(|subjects| !subjects.is_empty());
             self.lookups.deliver(lookup, answer);

@@ -115,7 +115,7 @@ async fn run(call: Call, pending: Pending, change: Option<Head>) -> Result<Reply
 
 fn too_slow(is_change: bool) -> Fault {
     let remedy = if is_change { "check whether the change has been made" } else { "try again" };
-    Fault::new(FaultKind::Unavailable, format_args!("no result within {HANDLER_TIME_MAX:?}"))
+    Fault::new(FaultKind::Unavailable, format_args!("no result within {} s", HANDLER_TIME_MAX.as_secs()))
         .with_remedy(remedy)
 }
 
