@@ -60,6 +60,23 @@ impl Schema {
         }
     }
 
+    /// A text that is equal for a schema and for what other registries store for it, except for the order of keys in JSON.
+    /// It is only for comparisons, and may change between releases. Returns `None` for invalid syntax, and for an Avro
+    /// schema that is invalid without references.
+    pub fn comparable_text(format: Format, text: &str) -> Option<String> {
+        let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+        match format {
+            Format::Avro => Some(parse_avro(text, &[]).ok()?.canonical().to_owned()),
+            #[cfg(feature = "protobuf")]
+            Format::Protobuf => crate::protobuf::Protobuf::comparable_text(text),
+            _ => {
+                let mut json = crate::Document::parse_relaxed(text).ok()?;
+                json.unify_numbers();
+                Some(json.to_string())
+            }
+        }
+    }
+
     /// The full name of the Avro type, the title of the JSON Schema, or the full name of the first Protobuf message.
     pub fn name(&self) -> Option<String> {
         self.parsed.name()

@@ -51,6 +51,7 @@ pub struct Candidate<'a> {
     original_text: String,
     is_normalized: bool,
     digests: OnceCell<Digests>,
+    comparable_digests: OnceCell<Option<Digests>>,
     resolved: OnceCell<String>,
 }
 
@@ -78,6 +79,7 @@ impl<'a> Candidate<'a> {
         let digests = OnceCell::new();
         Ok(Candidate {
             resolved: OnceCell::new(),
+            comparable_digests: OnceCell::new(),
             state,
             subject,
             config,
@@ -123,7 +125,16 @@ impl<'a> Candidate<'a> {
                 .or_else(|| similar.find(|entry| self.is_spelling_of(entry, search)))
                 .or_else(|| referring.find(|entry| self.writes_out(entry)))
         };
-        find(&self.complete).or_else(|| (self.sent != self.complete).then(|| find(&self.sent))?)
+        let find_comparable = |content: &Content| {
+            let similar =
+                entries.clone().rev().filter(|entry| self.has_attachments(content, entry.content()));
+            let mut similar = similar.filter(|entry| self.has_references(content, entry.content()));
+            similar.find(|entry| self.is_comparable_to(entry, search))
+        };
+        let contents =
+            || [&self.complete].into_iter().chain((self.sent != self.complete).then_some(&self.sent));
+        // The widest comparison comes last. A subject may have a version for each spelling, and each keeps its id.
+        contents().find_map(find).or_else(|| contents().find_map(find_comparable))
     }
 
     /// A version of any subject of the context that has exactly this content, or has it as Karapace stores it.
@@ -165,7 +176,22 @@ impl<'a> Candidate<'a> {
     /// Other registries store other texts for the same schema. Karapace, for example, sorts all keys.
     fn is_spelling_of(&self, entry: &Entry, search: Search) -> bool {
         let Some(stored) = self.state.digests(entry) else { return false };
-        let own = self.digests.get_or_init(|| Digests::of(&self.schema));
+        self.agrees(self.digests.get_or_init(|| Digests::of(&self.schema)), &stored, search)
+    }
+
+    /// Other registries also rewrite the numbers in a JSON Schema, and the options and groups in Protobuf.
+    fn is_comparable_to(&self, entry: &Entry, search: Search) -> bool {
+        let format = self.schema.format();
+        // The canonical text of Avro has only one spelling for everything.
+        if format == Format::Avro {
+            return false;
+        }
+        let Some(stored) = self.state.comparable_digests(entry) else { return false };
+        let compute = || Digests::of_comparable(format, self.schema.canonical(), &self.schema.normalized());
+        self.comparable_digests.get_or_init(compute).is_some_and(|own| self.agrees(&own, &stored, search))
+    }
+
+    fn agrees(&self, own: &Digests, stored: &Digests, search: Search) -> bool {
         let ignores_order = search == Search::Tolerant
             || self.schema.format() == Format::Avro
             || stored.canonical == stored.sorted;
@@ -179,19 +205,22 @@ impl<'a> Candidate<'a> {
 
 /// The newest of these versions with the text of a request that is no valid schema. Another registry has accepted it.
 pub fn find_invalid<'a>(
-    entries: impl DoubleEndedIterator<Item = &'a Entry>,
+    entries: impl DoubleEndedIterator<Item = &'a Entry> + Clone,
     sent: &Content,
 ) -> Option<&'a Entry> {
-    let spelling = sent.spelling();
-    let is_same = |entry: &&Entry| {
+    let similar = entries.rev().filter(|entry| {
         let stored = entry.content();
         stored.references.starts_with(&sent.references)
             && (sent.metadata.is_none() || sent.metadata == stored.metadata)
             && (sent.rule_set.is_none() || sent.rule_set == stored.rule_set)
             && sent.kind == stored.kind
-            && (sent.text == stored.text || spelling.is_some() && spelling == stored.spelling())
+    });
+    let find_by = |form: fn(&Content) -> Option<String>| {
+        let own = form(sent);
+        let is_same = |stored: &Content| sent.text == stored.text || own.is_some() && own == form(stored);
+        similar.clone().find(|entry| is_same(entry.content()))
     };
-    entries.rev().find(is_same)
+    find_by(Content::spelling).or_else(|| find_by(Content::comparable_text))
 }
 
 /// A request with only metadata or rules means the schema of the latest version.

@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 use klamm_schema::{Format, Schema};
 
 use super::guid::Guid;
-use super::json::{Fields, Object, Read, ToJson, required};
+use super::json::{self, Fields, Object, Read, ToJson, required};
 use super::metadata::Metadata;
 use super::rule_set::RuleSet;
 
@@ -44,6 +44,8 @@ pub struct Stored {
     pub guid: Guid,
     /// The digests are computed when they are first needed, because that means parsing.
     pub digests: OnceLock<Digests>,
+    /// The same for the comparable texts of the schema. They are `None` if its syntax is invalid.
+    pub comparable_digests: OnceLock<Option<Digests>>,
 }
 
 /// A version of a subject.
@@ -64,7 +66,12 @@ impl Entry {
 
 impl Stored {
     pub fn new(content: Content) -> Arc<Stored> {
-        Arc::new(Stored { guid: content.guid(), content, digests: OnceLock::new() })
+        Arc::new(Stored {
+            guid: content.guid(),
+            content,
+            digests: OnceLock::new(),
+            comparable_digests: OnceLock::new(),
+        })
     }
 }
 
@@ -85,10 +92,20 @@ impl Content {
         Format::from_name(&self.kind)
     }
 
-    /// Whether two texts differ at most in their layout, even if they are no valid schemas.
+    /// Whether two texts differ at most as registries spell one schema, even if they are no valid schemas.
     pub fn has_text_of(&self, other: &Content) -> bool {
+        let agrees_in =
+            |form: fn(&Content) -> Option<String>| form(self).is_some_and(|own| Some(own) == form(other));
         self.kind == other.kind
-            && (self.text == other.text || self.spelling().is_some_and(|own| Some(own) == other.spelling()))
+            && (self.text == other.text
+                || agrees_in(Content::spelling)
+                || agrees_in(Content::comparable_text))
+    }
+
+    /// Like [`Schema::comparable_text`], with sorted keys.
+    pub fn comparable_text(&self) -> Option<String> {
+        let text = Schema::comparable_text(self.format()?, &self.text)?;
+        Some(json::sorted(&text).unwrap_or(text))
     }
 
     pub fn spelling(&self) -> Option<String> {

@@ -20,9 +20,19 @@ enum Step<'a> {
 
 impl Digests {
     pub fn of(schema: &Schema) -> Digests {
-        let canonical = Guid::of(schema.canonical());
-        let sorted = json::sorted(schema.canonical()).map_or(canonical, Guid::of);
-        Digests { canonical, sorted, normalized: Guid::of(schema.normalized()) }
+        Digests::of_texts(schema.canonical(), &schema.normalized())
+    }
+
+    /// The digests of the comparable forms of a text and of its normalized text.
+    pub fn of_comparable(format: Format, text: &str, normalized: &str) -> Option<Digests> {
+        let text = Schema::comparable_text(format, text)?;
+        Some(Digests::of_texts(&text, &Schema::comparable_text(format, normalized)?))
+    }
+
+    fn of_texts(text: &str, normalized: &str) -> Digests {
+        let canonical = Guid::of(text);
+        let sorted = json::sorted(text).map_or(canonical, Guid::of);
+        Digests { canonical, sorted, normalized: Guid::of(normalized) }
     }
 }
 
@@ -83,6 +93,19 @@ impl State {
         }
         let schema = self.parse(&entry.subject, entry.content()).ok()?;
         Some(*entry.stored.digests.get_or_init(|| Digests::of(&schema)))
+    }
+
+    /// Returns `None` if the syntax of the schema is invalid.
+    pub(super) fn comparable_digests(&self, entry: &Entry) -> Option<Digests> {
+        *entry.stored.comparable_digests.get_or_init(|| {
+            let content = entry.content();
+            let normalized = self.parse(&entry.subject, content).map(|schema| schema.normalized());
+            Digests::of_comparable(
+                content.format()?,
+                &content.text,
+                normalized.as_ref().unwrap_or(&content.text),
+            )
+        })
     }
 
     /// Lists the dependencies, each after those to which it refers. A name is taken once, which also ends cycles.

@@ -1,5 +1,6 @@
 //! JSON that keeps the order of keys and the spelling of numbers, which `serde_json::Value` does not.
 
+mod numbers;
 mod read;
 #[cfg(test)]
 mod tests;

@@ -1,6 +1,7 @@
 //! Protobuf schemas: proto2 and proto3, as text or as a `FileDescriptorProto` in base64.
 
 mod built_in;
+mod comparable;
 mod compatibility;
 mod compiler;
 mod data;
@@ -63,6 +64,11 @@ impl Protobuf {
             .and_then(|_| Source::parse("", text))
             .ok()
             .map(|source| print::file(&source.file))
+    }
+
+    pub(crate) fn comparable_text(text: &str) -> Option<String> {
+        limits::check(text, 0).ok()?;
+        Some(comparable::text(Source::parse("", text).ok()?.file))
     }
 
     pub(crate) fn from_file_descriptor(file: &FileDescriptor) -> Result<Protobuf, SchemaFault> {

@@ -99,10 +99,10 @@ fn assignment(option: &UninterpretedOption) -> String {
     format!("{} = {value}", name_of(option))
 }
 
-type Tokens<'a> = Peekable<IntoIter<&'a str>>;
+pub(super) type Tokens<'a> = Peekable<IntoIter<&'a str>>;
 
 /// The parser keeps a value in braces as tokens with a space between them.
-fn tokens(text: &str) -> Tokens<'_> {
+pub(super) fn tokens(text: &str) -> Tokens<'_> {
     let (mut in_string, mut escaped) = (false, false);
     let is_end = |character| {
         in_string ^= character == '"' && !escaped;
@@ -118,17 +118,20 @@ fn is_closing(token: &str) -> bool {
 
 /// Leaves a closing bracket where a value is missing. Otherwise the depth of the calls could exceed that of the brackets.
 /// The missing value is printed as `?`, so that the text cannot be parsed.
-fn operand<'a>(tokens: &mut Tokens<'a>) -> &'a str {
+pub(super) fn operand<'a>(tokens: &mut Tokens<'a>) -> &'a str {
     tokens.next_if(|token| !is_closing(token)).unwrap_or("?")
+}
+
+/// The first token of the next field or element. Returns `None` after the bracket that ends the message or list.
+pub(super) fn next_item<'a>(tokens: &mut Tokens<'a>) -> Option<&'a str> {
+    tokens.find(|token| !matches!(*token, "," | ";")).filter(|token| !is_closing(token))
 }
 
 /// Reads up to the bracket that ends a message or a list.
 fn items(tokens: &mut Tokens<'_>, item: fn(&str, &mut Tokens<'_>) -> String) -> String {
     let mut items = Vec::new();
-    while let Some(first) = tokens.next().filter(|token| !is_closing(token)) {
-        if !matches!(first, "," | ";") {
-            items.push(item(first, tokens));
-        }
+    while let Some(first) = next_item(tokens) {
+        items.push(item(first, tokens));
     }
     lines(&items)
 }
@@ -137,16 +140,22 @@ fn message(tokens: &mut Tokens<'_>) -> String {
     format!("{{{}}}", items(tokens, field))
 }
 
-fn field(first: &str, tokens: &mut Tokens<'_>) -> String {
+/// Reads the name that begins with the token `first`, and the colon after it.
+pub(super) fn field_name(first: &str, tokens: &mut Tokens<'_>) -> String {
     let name = match first {
         "[" => format!("[{}]", tokens.take_while(|token| *token != "]").collect::<String>()),
         _ => first.into(),
     };
     tokens.next_if_eq(&":");
+    name
+}
+
+fn field(first: &str, tokens: &mut Tokens<'_>) -> String {
+    let name = field_name(first, tokens);
     format!("{name}: {}", value(operand(tokens), tokens))
 }
 
-fn value(first: &str, tokens: &mut Tokens<'_>) -> String {
+pub(super) fn value(first: &str, tokens: &mut Tokens<'_>) -> String {
     let inside = |token: &str| unescaped(token.get(1..token.len() - 1).unwrap_or_default());
     match first {
         "{" | "<" => message(tokens),

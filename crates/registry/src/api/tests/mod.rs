@@ -3,6 +3,7 @@
 mod compaction;
 mod contracts;
 mod deletes;
+mod inherited;
 mod registry;
 mod requests;
 mod scopes;
