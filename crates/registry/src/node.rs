@@ -65,10 +65,11 @@ impl Node {
         }
     }
 
-    /// Follows the topic and takes part in the election.
+    /// Follows and repairs the topic, and takes part in the election.
     pub async fn run(&self) -> Infallible {
         tokio::select! {
             never = self.service.store.follow(self.cluster.client()) => never,
+            never = self.service.repair() => never,
             never = self.service.access.follow() => never,
             never = self.learn_cluster_id() => never,
             never = self.stand_for_election() => never,

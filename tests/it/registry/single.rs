@@ -48,14 +48,24 @@ fn a_topic_that_would_lose_schemas_is_refused_until_it_is_repaired() {
     wait_until("the registry accepts the topic", || api.try_register("a").0 == 200);
 }
 
+/// The values of the first records of the topic, when it has that many.
+fn first_values(node: &Node, count: usize) -> String {
+    let line = "kafka-console-consumer --topic _schemas --partition 0 --offset earliest --timeout-ms 60000";
+    tool(node, &format!("{line} --max-messages {count}"))
+}
+
 #[test]
-fn a_deleted_topic_is_created_again() {
+fn a_deleted_topic_is_created_again_and_its_ids_stay_taken() {
     let dir = TempDir::new().expect("a directory");
     let (node, api) = dev(&dir, &[]);
     api.register("a");
     tool(&node, "kafka-topics --delete --topic _schemas");
     wait_until("the registry is empty", || api.call("GET", "/subjects", "") == (200, json!([])));
-    assert_eq!((api.register("b"), api.get("/subjects")), (1, json!(["b"])));
+    // A NOOP comes first.
+    assert!(first_values(&node, 2).contains(r#"{"subject":"__highest_schema_id","version":1}"#));
+    drop(node);
+    let (_node, api) = dev(&dir, &[]);
+    assert_eq!((api.register("b"), api.get("/subjects")), (2, json!(["b"])));
 }
 
 #[test]

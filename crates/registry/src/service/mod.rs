@@ -16,6 +16,7 @@
 mod decider;
 mod forward;
 
+use std::convert::Infallible;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -77,6 +78,12 @@ impl Service {
     pub async fn subjects_of_id(&self, id: i32) -> Result<Vec<String>, String> {
         self.store.catch_up(self.settings.timeout).await.map_err(|fault| self.describe(&fault))?;
         Ok(self.store.state().await.subjects_of(id))
+    }
+
+    /// Repairs the topic while any node of Klamm is the writer. That node may have started too late to know of the damage.
+    pub async fn repair(&self) -> Infallible {
+        let is_fenced = || matches!(*self.election.writer().borrow(), Writer::Fenced(_));
+        self.store.repair(|| self.election.is_writer() || is_fenced()).await
     }
 
     async fn allowed(&self, request: &Request) -> Result<Allowed, Response> {
@@ -150,8 +157,12 @@ impl Service {
     }
 
     async fn write(&self, allowed: &Arc<Allowed>) -> Result<Attempt, StoreFault> {
-        let written = self.store.write(async || self.decider.decide(allowed).await, || self.may_write());
-        Ok(written.await?.map_or(Attempt::Again(None), |decision| Attempt::Done(decision.response)))
+        let decide = async || {
+            let Decision { records, response } = self.decider.decide(allowed).await;
+            (records, response)
+        };
+        let written = self.store.write(decide, || self.may_write()).await?;
+        Ok(written.map_or(Attempt::Again(None), Attempt::Done))
     }
 
     /// Waits until a writer is known, and forwards the request if that is another node.

@@ -44,11 +44,12 @@ impl LocalCopy {
         self.progress.borrow().position
     }
 
-    /// Forgets everything, to read the topic from `position`.
+    /// Forgets everything but the highest ids, to read the topic from `position`.
     pub async fn reset(&self, position: Position) {
         self.progress.send_replace(Progress { position, ..Progress::default() });
         self.fence.take();
-        *self.state.write().await = State::default();
+        let mut state = self.state.write().await;
+        *state = state.after_loss();
     }
 
     /// Applies the batches of a response, up to the first one that is damaged.

@@ -17,12 +17,13 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use klamm_base::ErrorCode;
+use klamm_client_core::runtime::RepeatedFaultLog;
 use klamm_client_core::{ClientFault, Cluster};
 use klamm_config::settings::RegistrySettings;
 use tokio::sync::{Mutex, OwnedRwLockReadGuard};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
+use tracing::warn;
 
-use crate::api::Decision;
 use crate::clock;
 use crate::subjects::{State, noop};
 use batch::Record;
@@ -35,6 +36,8 @@ use partition::{END, Leader};
 const TURNS_MAX: usize = 16;
 /// Pause before a request is sent again.
 const PAUSE: Duration = Duration::from_millis(50);
+/// Pause after a repair has failed.
+const REPAIR_PAUSE: Duration = Duration::from_secs(1);
 
 pub struct Store {
     cluster: Cluster,
@@ -74,32 +77,69 @@ impl Store {
         self.read_to_end(0, Instant::now() + limit).await.map(drop)
     }
 
-    /// Decides against the latest state, writes the records as one batch, and waits until the state has them. Decides again
-    /// if another writer comes first. `None`: `may_write` has become false, and nothing has been written.
-    pub async fn write(
+    /// Writes the repairs that the state asks for, whenever `may_write` is true.
+    pub async fn repair(&self, may_write: impl Fn() -> bool) -> Infallible {
+        let mut progress = self.copy.progress.subscribe();
+        let mut fault_log = RepeatedFaultLog::default();
+        let decide = async || match self.state().await.repair() {
+            Some(repair) => (repair.records, Some(repair.description)),
+            None => (Vec::new(), None),
+        };
+        // The reader reports after each response, also an empty one, so a new writer notices its turn soon.
+        while progress.changed().await.is_ok() {
+            let is_loaded = progress.borrow().is_loaded;
+            if !is_loaded || !may_write() || self.state().await.repair().is_none() {
+                continue;
+            }
+            match self.write(&decide, &may_write).await {
+                Ok(written) => {
+                    fault_log.end();
+                    written.flatten().inspect(|description| warn!("{description}"));
+                }
+                Err(fault) => {
+                    let topic = &self.settings.topic;
+                    fault_log.report(
+                        format!("cannot protect the ids in topic {topic}: {fault}"),
+                        fault.is_permanent(),
+                    );
+                    sleep(REPAIR_PAUSE).await;
+                }
+            }
+        }
+        std::future::pending().await
+    }
+
+    /// Decides against the latest state, writes the records as one batch, waits until the state has them, and returns the
+    /// outcome of the decision. Decides again if another writer comes first. `None`: `may_write` has become false, and
+    /// nothing has taken effect.
+    pub async fn write<T>(
         &self,
-        decide: impl AsyncFn() -> Decision,
+        decide: impl AsyncFn() -> (Vec<Record>, T),
         may_write: impl Fn() -> bool,
-    ) -> Result<Option<Decision>, StoreFault> {
+    ) -> Result<Option<T>, StoreFault> {
         let limit = self.settings.timeout;
         let _writing = timeout(limit, self.writing.lock()).await.map_err(|_| StoreFault::Busy)?;
-        let mut kept: Option<(Position, Decision)> = None;
+        let mut kept: Option<(Position, (Vec<Record>, T))> = None;
         for _ in 0..TURNS_MAX {
             let leader = self.read_to_end(0, Instant::now() + limit).await?;
             let (position, turn) = (self.copy.position(), self.copy.fence.borrow_mut().begin(clock::now()));
-            let decision = match kept.take() {
+            let (records, outcome) = match kept.take() {
                 Some((valid_at, decision)) if valid_at == position => decision,
                 _ => decide().await,
             };
-            if decision.records.is_empty() {
-                return Ok(Some(decision));
+            if records.is_empty() {
+                return Ok(Some(outcome));
             } else if !may_write() {
                 return Ok(None);
             } else if turn.needs_noop {
                 let is_written = self.commit(leader, turn, &[noop()]).await?;
-                kept = is_written.then_some((Position { offset: position.offset + 1, ..position }, decision));
-            } else if self.commit(leader, turn, &decision.records).await? {
-                return Ok(Some(decision));
+                let after_noop = Position { offset: position.offset + 1, ..position };
+                kept = is_written.then_some((after_noop, (records, outcome)));
+            } else if self.commit(leader, turn, &records).await? {
+                // The fence does not stop writers of other products. One may have taken the id just before this batch.
+                if !self.state().await.contradicts(&records) {
+                    return Ok(Some(outcome));
+                }
             }
         }
         Err(StoreFault::Busy)

@@ -69,7 +69,8 @@ async fn start_again(leader: &Leader, name: &str, copy: &LocalCopy) -> Result<()
     let offset = leader.offset(START).await?;
     if copy.position().offset > 0 {
         error!(
-            "topic {name} was deleted or has lost records, so ids may be assigned again; reading it from its start"
+            "topic {name} was deleted or has lost records; reading it from its start. Records with the ids of lost schemas \
+             cannot be decoded until you import these schemas with their ids; new schemas get higher ids"
         );
     }
     copy.reset(Position { topic_id: leader.topic_id(), offset }).await;

@@ -11,7 +11,7 @@
 //! * values: `name`, `level`, `mode`, `metadata`, `rule_set`, `config`, `content`, `guid`, `fault`
 //! * the topic: `record`, `json`
 //! * the state: `state`, `index`, `cache`; queries: `lookup`, `scope`, `parsing`
-//! * decisions: `candidate`, `compatibility`, `register`, `delete`, `settings`
+//! * decisions: `candidate`, `compatibility`, `register`, `delete`, `settings`, `repair`
 
 mod cache;
 pub(crate) mod candidate;
@@ -31,6 +31,7 @@ pub(crate) mod name;
 mod parsing;
 pub(crate) mod record;
 pub(crate) mod register;
+mod repair;
 pub(crate) mod rule_set;
 mod scope;
 pub(crate) mod settings;

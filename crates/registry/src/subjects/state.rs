@@ -17,6 +17,7 @@ use super::index::{Index, Place};
 use super::mode::Mode;
 use super::name;
 use super::record::Record;
+use super::repair::Conflict;
 
 /// Maximum length of a key or a cause in the description of a skipped record.
 const QUOTED_CHARACTERS_MAX: usize = 200;
@@ -34,6 +35,10 @@ pub struct State {
     pub(super) contexts: SortedSet<String>,
     /// For each context, the highest id that was ever assigned.
     pub(super) highest_ids: SortedMap<String, i32>,
+    /// For each context, the id in its record for [`name::HIGHEST_ID`].
+    pub(super) marked_ids: SortedMap<String, i32>,
+    /// The records that have the id of another schema, by their keys as they are spelled in the topic.
+    pub(super) conflicts: SortedMap<Bytes, Conflict>,
     /// The versions by context and id.
     pub(super) by_id: Index<(String, i32)>,
     pub(super) by_guid: Index<Guid>,
@@ -81,7 +86,7 @@ impl State {
 
     /// Keys and values for the topic.
     pub(crate) fn encode(&self, records: &[Record]) -> Vec<(Bytes, Option<Bytes>)> {
-        let mut encoded = Vec::with_capacity(records.len());
+        let mut encoded = self.tombstones_before(records);
         for record in records {
             let (key, value) = (record.key(), record.value());
             let mut others = self.spellings.get(&key).cloned().unwrap_or_default();
@@ -95,11 +100,11 @@ impl State {
         encoded
     }
 
-    fn read(&mut self, key: &[u8], value: Option<&[u8]>) -> Result<Record, String> {
+    fn read(&mut self, key_bytes: &[u8], value: Option<&[u8]>) -> Result<Record, String> {
         let parse = |what: &str, bytes: &[u8]| {
             serde_json::from_slice::<Value>(bytes).map_err(|error| format!("the {what} is not JSON: {error}"))
         };
-        let key = parse("key", key)?;
+        let key = parse("key", key_bytes)?;
         let value = value.map(|value| parse("value", value)).transpose()?;
         // Clients may have the id, even if the rest of the record is damaged.
         let id = value.as_ref().and_then(|value| i32::try_from(value.get("id")?.as_i64()?).ok());
@@ -109,23 +114,11 @@ impl State {
             self.note_id(subject, id);
         }
         let record = Record::read(&key, value.as_ref().filter(|value| !value.is_null()))?;
-        if let Record::Schema(entry) = &record {
-            self.check_id(entry)?;
-        }
-        Ok(record)
-    }
-
-    /// Two writers may have given one id to different schemas. Records were written with the first one.
-    fn check_id(&self, entry: &Entry) -> Result<(), String> {
-        // Karapace may spell a schema in another way when it deletes its version.
-        let is_other = |other: &&Entry| {
-            !entry.is_deleted || (&other.subject, other.version) != (&entry.subject, entry.version)
-        };
-        match self.with_id(name::context_of(&entry.subject), entry.id).find(is_other) {
-            Some(first) if !first.content().has_text_of(entry.content()) => {
-                Err(format!("id {} belongs to another schema, in subject {}", entry.id, first.subject))
-            }
-            _ => Ok(()),
+        // For compaction, this record replaces an earlier one with the same key.
+        self.conflicts.remove(key_bytes);
+        match record {
+            Record::Schema(entry) => self.check_id(key_bytes, entry).map(Record::Schema),
+            other => Ok(other),
         }
     }
 
@@ -180,6 +173,7 @@ impl State {
             self.subjects.remove(subject);
         }
         self.index(&entry, false);
+        self.expose_conflicts_with(&entry);
     }
 
     fn index(&mut self, entry: &Entry, is_present: bool) {
@@ -196,6 +190,7 @@ impl State {
     fn mark_deleted(&mut self, subject: &str, version: i32) {
         if name::split(subject).1 == name::HIGHEST_ID {
             self.note_id(subject, version);
+            self.marked_ids.insert(name::context_of(subject).to_owned(), version);
         } else if let Some(versions) = self.subjects.get_mut(subject) {
             let earlier = versions.iter_mut().take_while(|(number, _)| **number <= version);
             earlier.for_each(|(_, entry)| entry.is_deleted = true);

@@ -5,6 +5,7 @@ mod contracts;
 mod deletes;
 mod inherited;
 mod registry;
+mod repairs;
 mod requests;
 mod scopes;
 mod switching;

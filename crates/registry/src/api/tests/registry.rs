@@ -60,6 +60,12 @@ impl Registry {
         self.topic.push((key, value));
     }
 
+    /// Appends a record that the state may skip.
+    pub fn offer(&mut self, key: Bytes, value: Option<Bytes>) {
+        self.state.replay(&key, value.as_deref()).ok();
+        self.topic.push((key, value));
+    }
+
     /// A record of another registry.
     pub fn receive(&mut self, key: &str, value: &str) {
         self.append(key.to_owned().into(), Some(value.to_owned().into()));
@@ -121,11 +127,20 @@ impl Registry {
 
     /// A registry that starts after the first `count` records were compacted, and their tombstones have expired.
     pub fn restarted(&self, count: usize) -> Registry {
+        self.replayed(count, Registry::append)
+    }
+
+    /// Like [`Registry::restarted`], for a topic with records that are skipped.
+    pub fn restarted_skipping(&self, count: usize) -> Registry {
+        self.replayed(count, Registry::offer)
+    }
+
+    fn replayed(&self, count: usize, append: fn(&mut Registry, Bytes, Option<Bytes>)) -> Registry {
         let last: HashMap<&Bytes, usize> = self.topic[..count].iter().map(|(key, _)| key).zip(0..).collect();
         let mut registry = Registry::default();
         for (at, (key, value)) in self.topic.iter().enumerate() {
             if at >= count || last[key] == at && value.is_some() {
-                registry.append(key.clone(), value.clone());
+                append(&mut registry, key.clone(), value.clone());
             }
         }
         registry
