@@ -94,6 +94,17 @@ fn logical_types_are_readable_and_plain_text_gets_a_warning() {
 }
 
 #[test]
+fn plain_text_gets_a_warning_if_the_registry_does_not_answer() {
+    let dev = Dev::with("--registry-port off");
+    dev.ok("topic create pay");
+    let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let ran = dev.run(&format!("--registry http://{} record produce pay x", silent.local_addr().unwrap()));
+    assert_eq!(ran.status, 0, "{ran:?}");
+    assert!(ran.stderr.contains("not known whether the value needs a schema"), "{ran:?}");
+    assert!(!ran.stderr.contains("whether the key"), "{ran:?}");
+}
+
+#[test]
 fn a_tombstone_goes_to_the_partition_of_its_key() {
     let dev = Dev::start();
     dev.ok("topic create t -p 6 -c cleanup.policy=compact");

@@ -10,6 +10,7 @@ use klamm_schema::Document;
 use super::csv::{Row, rows};
 use super::entry::{Content, Entry, IGNORED, Options, Remark};
 use super::lines::FIELDS;
+use super::totals;
 
 /// Number of rows from which the separator and the header are detected.
 const SAMPLE: usize = 200;
@@ -53,6 +54,10 @@ pub fn read(text: &str, options: &Options, remarks: &mut Vec<Remark>) -> Result<
             "without the column value_encoding, tombstones and binary data of an export are not restored"
                 .to_owned(),
         ));
+    }
+    // An export has no totals, whatever its keys and values are.
+    if !has("offset") && !has("value_encoding") {
+        totals::check(&rows, table.names.len(), remarks)?;
     }
     let ignored = if has("value_decoded") { IGNORED } else { "" };
     let meaning = if table.has_records { "a record" } else { "a JSON object" };

@@ -76,6 +76,40 @@ fn tables_that_could_be_misread_are_refused() {
 }
 
 #[test]
+fn a_row_of_totals_is_refused() {
+    let options = Options { kind: Some(InputKind::Csv), ..Options::default() };
+    let rows = "id;city;price\n1;Köln;1.200,50 €\n2;Bonn;3,25 €\n";
+    for end in [
+        "Total;;99",
+        ";Summe:;1.203,75 €",
+        "TOTAL;2 cities;1203,75",
+        "Total 2026;all;1203,75",
+        "Yhteensä;;1203,75",
+        ";;1203,75",
+        "Subtotal;;1203,75\n3;Ulm;1",
+    ] {
+        let refusal = "line 4 looks like the total of the rows above it".to_owned();
+        assert_eq!(read(format!("{rows}{end}"), &options), Err(refusal), "{end}");
+    }
+    assert!(read("id,total\n1,2.5\n2,4\nTotal,6.5", &table()).is_err());
+}
+
+#[test]
+fn records_that_resemble_totals_are_kept() {
+    let options = Options { kind: Some(InputKind::Csv), ..Options::default() };
+    for (file, expected_warnings) in [
+        ("name,city,n\nEsso,Rome,1\nShell,Oslo,2\nAral,Bonn,3", 0),
+        ("name,city,n\nEsso,Rome,1\nShell,Oslo,2\nTotal Recall,,7", 0),
+        ("name,city,n\nEsso,Rome,1\nShell,Oslo,2\nTotal,Paris,7", 1),
+        ("name,city,n\nTotal,,3\nEsso,Rome,1\nShell,Oslo,2", 1),
+        ("key,value,value_encoding\na,1,\nb,2,\ntotal,3,", 0),
+    ] {
+        let counts = read(file, &options).map(|(records, warnings)| (records.len(), warnings));
+        assert_eq!(counts, Ok((3, expected_warnings)), "{file}");
+    }
+}
+
+#[test]
 fn an_empty_cell_is_no_tombstone() {
     let options = Options { kind: Some(InputKind::Csv), ..Options::default() };
     let (rows, _) = read("Key,Value,value_encoding\na,,\nb,,null\n,x,", &options).unwrap();

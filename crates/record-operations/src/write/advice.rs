@@ -5,7 +5,7 @@ use std::time::Duration;
 use klamm_base::text::listed;
 use klamm_client_core::Cluster;
 use klamm_client_core::producer::partitioner::partition_for_key;
-use klamm_client_core::registry::{Registry, header_name};
+use klamm_client_core::registry::{Cause, Registry, header_name};
 use klamm_operations::{LocalBoxFuture, Result};
 
 use super::writer::Draft;
@@ -20,37 +20,25 @@ use crate::selection::Selection;
 /// Maximum time for the registry's answer, and for the search for a key.
 const TIME_MAX: Duration = Duration::from_secs(3);
 
-/// The parts of a topic's records that have a subject, and about which the user has not been warned yet.
+/// The parts of a topic's records that may need a schema, each with its warning, until the user has been warned.
 #[derive(Default)]
 pub struct Subjects {
-    found: Vec<(Part, String)>,
-    /// The warning that the registry has not answered.
-    unknown: Option<String>,
+    warnings: Vec<(Part, String)>,
 }
 
 impl Subjects {
     pub fn of<'a>(topic: &'a str, registry: Option<&'a Registry>) -> LocalBoxFuture<'a, Subjects> {
         Box::pin(async move {
-            let mut subjects = Subjects::default();
-            let Some(registry) = registry else { return subjects };
-            for part in [Part::Value, Part::Key] {
-                let subject = format!("{topic}-{}", part.name());
-                match tokio::time::timeout(TIME_MAX, registry.versions(&subject)).await {
-                    Ok(Ok(_)) => subjects.found.push((part, subject)),
-                    Ok(Err(fault)) if !fault.is_retriable() => {}
-                    _ => {
-                        subjects.unknown = Some(format!(
-                            "The Schema Registry did not answer, so it is not known whether records of {topic} need a schema."
-                        ));
-                        break;
-                    }
-                }
-            }
-            subjects
+            let Some(registry) = registry else { return Subjects::default() };
+            let (of_value, of_key) = tokio::join!(
+                warning_for(Part::Value, topic, registry),
+                warning_for(Part::Key, topic, registry)
+            );
+            Subjects { warnings: of_value.into_iter().chain(of_key).collect() }
         })
     }
 
-    /// Warns once for each part that has a subject, but no schema id in this record.
+    /// Warns once for each part that may have a subject, but has no schema id in this record.
     pub fn warnings(&mut self, draft: &Draft) -> Vec<String> {
         let lacks_id = |(part, _): &mut (Part, String)| {
             let bytes = if *part == Part::Key { &draft.key } else { &draft.value };
@@ -58,14 +46,29 @@ impl Subjects {
                 draft.headers.iter().any(|(name, _)| name == header_name(*part == Part::Key).as_bytes());
             bytes.as_ref().is_some_and(|bytes| !has_header && !matches!(bytes[..], [0 | 1, _, _, _, _, ..]))
         };
-        let warning = |(part, subject): (Part, String)| {
-            let part = part.name();
-            format!(
-                "The {part} is not encoded with the schema of subject {subject}, so consumers that use the registry will fail at this record. Name the subject to encode it."
-            )
-        };
-        self.found.extract_if(.., lacks_id).map(warning).chain(self.unknown.take()).collect()
+        self.warnings.extract_if(.., lacks_id).map(|(_, warning)| warning).collect()
     }
+}
+
+/// The warning for records whose `part` has no schema id. There is none only if the registry says that it has no such
+/// subject.
+async fn warning_for(part: Part, topic: &str, registry: &Registry) -> Option<(Part, String)> {
+    let name = part.name();
+    let subject = format!("{topic}-{name}");
+    let unknown = |cause: String| {
+        format!(
+            "It is not known whether the {name} needs a schema: {cause}. If the subject {subject} exists, consumers that use the registry will fail at this record. Name the subject to encode it."
+        )
+    };
+    let warning = match tokio::time::timeout(TIME_MAX, registry.versions(&subject)).await {
+        Ok(Ok(_)) => format!(
+            "The {name} is not encoded with the schema of subject {subject}, so consumers that use the registry will fail at this record. Name the subject to encode it."
+        ),
+        Ok(Err(fault)) if fault.cause == Cause::Status(404) => return None,
+        Ok(Err(fault)) => unknown(fault.to_string()),
+        Err(_) => unknown(format!("the Schema Registry did not answer within {} s", TIME_MAX.as_secs())),
+    };
+    Some((part, warning))
 }
 
 /// The partition for the tombstone of a key, and a warning if other records of the key may remain. Java, librdkafka and
