@@ -16,6 +16,7 @@
 //! - [`recovery`]: what a cluster begins with that has lost its quorum
 //! - [`metadata_version`], [`feature`]: which levels exist and what they allow
 //! - [`not_applied`]: what an image contains that Klamm does not serve yet
+//! - [`mixed_cluster`]: settings that the cluster's nodes of Kafka would drop
 //!
 //! Kafka: `metadata/src/main/java/org/apache/kafka/{controller,image,metadata}`, KIP-500, KIP-631.
 
@@ -28,6 +29,7 @@ pub mod directory_id;
 pub mod feature;
 pub mod image;
 pub mod metadata_version;
+pub mod mixed_cluster;
 pub mod not_applied;
 pub mod placement;
 pub mod record;

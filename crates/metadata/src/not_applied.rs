@@ -98,7 +98,7 @@ fn above_limits(image: &MetadataImage, limits: &LimitSettings) -> impl Iterator<
 }
 
 /// `None` for no names.
-fn counted(names: impl Iterator<Item = String>) -> Option<Counted> {
+pub(crate) fn counted(names: impl Iterator<Item = String>) -> Option<Counted> {
     let mut counted = Counted { count: 0, first: Vec::new() };
     for name in names {
         counted.count += 1;

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use klamm_base::{Now, SortedMap, SortedSet, Uuid};
 use klamm_metadata::image::ConfigResourceType;
+use klamm_metadata::mixed_cluster::SettingsAtRisk;
 use klamm_metadata::{MetadataImage, Published, is_tiered_on, tiered_topics};
 
 use crate::broker::Broker;
@@ -65,6 +66,9 @@ impl Publisher {
         apply_configs(broker, image, (!is_broker_level).then(|| changed_topics(broker, step)), now, wakes);
         end_doubt(broker);
         warn_about_tiering(broker, step);
+        if let Some(risk) = SettingsAtRisk::added_by(step, broker.common.node_id) {
+            broker.common.log(MetadataEvent::SettingsAtRisk(risk));
+        }
         pending_actions
     }
 
@@ -76,6 +80,9 @@ impl Publisher {
         broker.coordinators.groups.publish_all(image.clone().into_inner());
         broker.telemetry.publish(&image, &broker.common.host.events);
         self.refresh_settings(broker, &image);
+        if let Some(risk) = SettingsAtRisk::of(&image, broker.common.node_id) {
+            broker.common.log(MetadataEvent::SettingsAtRisk(risk));
+        }
         let mut applier = ImageApplier::new(&self.deletion_queue, broker, &image, None, now);
         // The partitions were opened with an earlier image.
         let topic_ids = broker.replicas.partitions.all().into_iter().map(|partition| partition.topic_id());

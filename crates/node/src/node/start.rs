@@ -9,6 +9,7 @@ use klamm_base::{Now, Uuid};
 use klamm_config::Settings;
 use klamm_config::settings::LimitSettings;
 use klamm_config::topic::Durability;
+use klamm_metadata::mixed_cluster::marked_incarnation_id;
 use klamm_metadata::{ControllerOptions, not_applied};
 use klamm_replica::fetch_session::FetchSessionCache;
 
@@ -127,7 +128,7 @@ impl Node {
         mut rng: SharedRng,
         now: Now,
     ) -> Node {
-        let incarnation_id = random_uuid(&mut rng);
+        let incarnation_id = marked_incarnation_id(random_uuid(&mut rng));
         let (raft, loader) = (Arc::new(loaded.raft), Arc::new(MetadataLoader::new(loaded.images)));
         let options = ControllerOptions {
             cluster_id: directories.cluster_id.clone(),
@@ -242,7 +243,7 @@ impl Node {
         wakes.wake_all();
         if has_lost_records {
             let incarnation_id = random_uuid(&mut self.broker.common.host.rng.clone());
-            self.lifecycle.lock().register_as_unclean(incarnation_id);
+            self.lifecycle.lock().register_as_unclean(marked_incarnation_id(incarnation_id));
         }
         self.has_open_logs.store(true, Ordering::Release);
         self.lifecycle.lock().recovered(some_failed, now.mono);

@@ -5,11 +5,11 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use klamm_base::ErrorCode;
-use klamm_node::{SchemaLookup, Services};
+use klamm_node::{ListenerRole, SchemaLookup, Services};
 use klamm_records::{BatchBuilder, BatchOptions, Compression, CompressionType, Scratch};
 use klamm_sim::client::Pending;
 use klamm_sim::requests::{batch_at, fetch, produce};
-use klamm_sim::{Client, Script, calls};
+use klamm_sim::{Client, Script, SimNode, calls};
 use klamm_wire::produce::PartitionProduceResponse;
 use klamm_wire::{ApiKey, ProduceResponse};
 
@@ -273,4 +273,22 @@ fn without_a_registry_the_error_names_the_setting() {
     assert!(response.error_message.is_some_and(|text| text.contains("confluent.schema.registry.url")));
     calls::set_topic_config(&mut node.0.sim, &mut node.0.client, "t", VALUES.0, "false");
     assert_eq!(node.produce(with_ids(&[1])).base_offset, 0);
+}
+
+#[test]
+fn the_log_warns_when_a_broker_of_kafka_registers() {
+    let Script { mut sim, .. } = Script::with_configs("t", 1, &[VALUES]);
+    let warnings = |sim: &SimNode| {
+        let lines = sim.node().take_log_events().into_iter().map(|event| event.to_string());
+        Vec::from_iter(lines.filter(|line| line.contains("Kafka ignores schema validation")))
+    };
+    assert!(warnings(&sim).is_empty());
+    let mut controller = Client::on(sim.connect_to("CONTROLLER", ListenerRole::Controller));
+    crate::scheduling::register(&mut sim, &mut controller);
+    sim.run();
+    let told = warnings(&sim);
+    assert!(
+        matches!(&told[..], [line] if line.contains("Klamm: 2. ") && line.contains("topics: t. ")),
+        "{told:?}"
+    );
 }

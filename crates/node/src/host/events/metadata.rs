@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use klamm_base::text::listed;
 use klamm_config::ConfigFault;
 use klamm_log::{LogFault, SnapshotId};
+use klamm_metadata::mixed_cluster::SettingsAtRisk;
 use klamm_metadata::{BalanceEvent, DeadBroker, NotApplied, UncleanElection};
 use klamm_raft::{ReplicaKey, VoterWait};
 use klamm_wire::ApiKey;
@@ -46,6 +47,8 @@ pub enum MetadataEvent {
     RequestFailed { request: ApiKey, why: String },
     /// The metadata contains something that this node does not apply.
     NotApplied(NotApplied),
+    /// Topics or groups have settings that the cluster's nodes of Kafka would drop.
+    SettingsAtRisk(SettingsAtRisk),
     /// A stored broker setting is invalid, or contradicts other settings.
     SettingLeftOut { fault: ConfigFault },
 }
@@ -63,6 +66,7 @@ impl MetadataEvent {
             | MetadataEvent::MetadataKept { .. }
             | MetadataEvent::ControllerLost { .. }
             | MetadataEvent::RequestFailed { .. }
+            | MetadataEvent::SettingsAtRisk(_)
             | MetadataEvent::NotApplied(_) => Severity::Warn,
             MetadataEvent::SnapshotWritten { .. }
             | MetadataEvent::MetadataCleaned { .. }
@@ -79,9 +83,9 @@ impl MetadataEvent {
                 "org.apache.kafka.image.publisher.SnapshotGenerator"
             }
             MetadataEvent::MetadataCleaned { .. } => "kafka.raft.KafkaMetadataLog",
-            MetadataEvent::NotApplied(_) | MetadataEvent::RequestFailed { .. } => {
-                "kafka.server.KafkaRaftServer"
-            }
+            MetadataEvent::NotApplied(_)
+            | MetadataEvent::SettingsAtRisk(_)
+            | MetadataEvent::RequestFailed { .. } => "kafka.server.KafkaRaftServer",
             MetadataEvent::ControllerNotAmongVoters { .. }
             | MetadataEvent::WithoutVote { .. }
             | MetadataEvent::WithoutVoters { .. }
@@ -165,6 +169,7 @@ impl fmt::Display for MetadataEvent {
             }
             MetadataEvent::Balance(event) => event.fmt(f),
             MetadataEvent::NotApplied(found) => write!(f, "{found}; {}", found.advice()),
+            MetadataEvent::SettingsAtRisk(risk) => risk.fmt(f),
             MetadataEvent::SettingLeftOut { fault } => write!(f, "ignored a stored setting: {fault}"),
         }
     }
