@@ -10,13 +10,14 @@
 //!
 //! * values: `name`, `level`, `mode`, `metadata`, `rule_set`, `config`, `content`, `guid`, `fault`
 //! * the topic: `record`, `json`
-//! * the state: `state`, `index`, `cache`; queries: `lookup`, `scope`, `parsing`
+//! * the state: `state`, `index`, `cache`, `conflict`; queries: `lookup`, `scope`, `parsing`
 //! * decisions: `candidate`, `compatibility`, `register`, `delete`, `settings`, `repair`
 
 mod cache;
 pub(crate) mod candidate;
 pub(crate) mod compatibility;
 pub(crate) mod config;
+mod conflict;
 pub(crate) mod content;
 pub(crate) mod delete;
 pub(crate) mod fault;

@@ -11,39 +11,20 @@
 //! | then another registry deletes one; or the conflict is about a version that exists | a [`Repair`]: the tombstone, and the valid versions again |
 //! | no record has the highest id | a [`Repair`]: the mark of that id |
 
-use std::sync::Arc;
-
 use bytes::Bytes;
 use serde_json::Value;
 
+use super::conflict::Conflict;
 use super::content::Entry;
 use super::name;
 use super::record::Record;
 use super::state::State;
-
-/// A record in the topic that has the id of another schema.
-#[derive(Debug)]
-pub(super) struct Conflict {
-    subject: Arc<str>,
-    version: i32,
-    id: i32,
-    /// Whether a valid version with this id has been written again or removed since, so that this record is the first
-    /// one with the id after compaction.
-    may_become_first: bool,
-}
 
 /// Records that a writer has to add without a request.
 pub(crate) struct Repair {
     pub records: Vec<(Bytes, Option<Bytes>)>,
     /// What the records do, for the log.
     pub description: String,
-}
-
-impl Conflict {
-    /// Whether the record has this id, in the context of this subject.
-    fn is_about(&self, subject: &str, id: i32) -> bool {
-        self.id == id && name::context_of(&self.subject) == name::context_of(subject)
-    }
 }
 
 impl State {

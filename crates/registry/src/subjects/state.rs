@@ -11,13 +11,13 @@ use serde_json::Value;
 
 use super::cache::Cache;
 use super::config::Config;
+use super::conflict::Conflict;
 use super::content::Entry;
 use super::guid::Guid;
 use super::index::{Index, Place};
 use super::mode::Mode;
 use super::name;
 use super::record::Record;
-use super::repair::Conflict;
 
 /// Maximum length of a key or a cause in the description of a skipped record.
 const QUOTED_CHARACTERS_MAX: usize = 200;

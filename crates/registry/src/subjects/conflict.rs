@@ -1,0 +1,23 @@
+//! Two schemas for one id. `repair` decides what happens to the second.
+
+use std::sync::Arc;
+
+use super::name;
+
+/// A record in the topic that has the id of another schema.
+#[derive(Debug)]
+pub(super) struct Conflict {
+    pub subject: Arc<str>,
+    pub version: i32,
+    pub id: i32,
+    /// Whether a valid version with this id has been written again or removed since, so that this record is the first
+    /// one with the id after compaction.
+    pub may_become_first: bool,
+}
+
+impl Conflict {
+    /// Whether the record has this id, in the context of this subject.
+    pub fn is_about(&self, subject: &str, id: i32) -> bool {
+        self.id == id && name::context_of(&self.subject) == name::context_of(subject)
+    }
+}
