@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use klamm_base::TopicPartition;
-use klamm_base::sorting::{sort_by, sort_by_key};
+use klamm_base::sorting::{sort, sort_by, sort_by_key};
 
 /// Brokers and topics at one moment.
 #[derive(Clone, Debug, Default)]
@@ -176,6 +176,34 @@ impl Partition {
     /// The replicas after the reassignment, if there is one.
     pub fn target(&self) -> impl Iterator<Item = i32> {
         self.replicas.iter().copied().filter(|id| !self.removing.contains(id))
+    }
+
+    /// The replicas before the reassignment, if there is one. A cancellation returns to them.
+    pub fn origin(&self) -> impl Iterator<Item = i32> {
+        self.replicas.iter().copied().filter(|id| !self.adding.contains(id))
+    }
+
+    /// Replaces a move of balancing by a user's reassignment to `asked`, as if the move had not begun. Kafka would count the
+    /// replicas that the move adds among the former ones, and a cancellation by the user would keep them.
+    ///
+    /// A new replica that is in sync stays until the user's reassignment ends, because the partition may need it.
+    pub fn redirect(&mut self, asked: &[i32]) {
+        let origin = Vec::from_iter(self.origin());
+        let is_kept = |id: &i32| origin.contains(id) || self.isr.contains(id);
+        self.removing =
+            self.replicas.iter().copied().filter(|id| !asked.contains(id) && is_kept(id)).collect();
+        self.adding = asked.iter().copied().filter(|id| !origin.contains(id)).collect();
+        sort(&mut self.removing);
+        sort(&mut self.adding);
+        self.replicas = [asked, &self.removing].concat();
+    }
+
+    /// Whether both have the same replicas, the same reassignment and the same ISR.
+    pub(crate) fn has_same_replicas(&self, other: &Partition) -> bool {
+        let has_same_isr =
+            self.isr.len() == other.isr.len() && self.isr.iter().all(|id| other.isr.contains(id));
+        let has_same_move = self.adding == other.adding && self.removing == other.removing;
+        self.replicas == other.replicas && has_same_move && has_same_isr
     }
 
     /// Takes note of the size of the replica on a broker.

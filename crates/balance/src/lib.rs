@@ -6,6 +6,7 @@
 //! - [`Cluster`]: brokers, disks and partitions, as the input of everything else
 //! - [`plan()`]: all moves between brokers; [`Obstacle`]: what cannot move, and why
 //! - [`Executor`]: starts a few moves at a time, with their throttles; [`State`]: what it stores in settings
+//! - `spread`: whether a move makes the loss of racks worse
 //! - [`directories`]: moves between the log directories of one broker; [`Deletions`]: space that disks will get back
 
 mod cluster;
@@ -14,6 +15,7 @@ pub mod directories;
 mod executor;
 mod obstacle;
 mod plan;
+mod spread;
 mod state;
 
 pub use cluster::{Broker, BrokerState, Cluster, Disk, Partition, Topic};

@@ -5,6 +5,8 @@ use std::fmt;
 use klamm_base::TopicPartition;
 use klamm_base::text::Quoted;
 
+use crate::state::join;
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Obstacle {
     /// `None` if the cause is about a whole broker.
@@ -24,6 +26,15 @@ pub enum Cause {
         before: usize,
         after: usize,
     },
+    /// The numbers of replicas in the racks of the partition.
+    UnevenRacks {
+        before: Vec<usize>,
+        after: Vec<usize>,
+    },
+    /// A replica that stays is not in sync, and the move would leave those that are in a weaker spread over racks.
+    OutOfSync {
+        broker: i32,
+    },
     NoRoom {
         bytes: i64,
     },
@@ -41,7 +52,7 @@ pub enum Cause {
     Full {
         broker: i32,
     },
-    /// The target of a move is down, and a cancellation would remove a replica that the partition needs.
+    /// The target of a move is down, and a cancellation would leave the partition with fewer in-sync replicas.
     TargetLost {
         broker: i32,
     },
@@ -89,6 +100,16 @@ impl fmt::Display for Cause {
             Cause::FewerRacks { before, after } => write!(
                 f,
                 "the number of its racks would fall from {before} to {after}; add a broker with free space to the rack, or confirm it with --allow-fewer-racks"
+            ),
+            Cause::UnevenRacks { before, after } => write!(
+                f,
+                "its replicas would be spread over racks as {} instead of {}; add a broker with free space to the rack, or confirm it with --allow-fewer-racks",
+                join(after.iter(), "+"),
+                join(before.iter(), "+")
+            ),
+            Cause::OutOfSync { broker } => write!(
+                f,
+                "its replica on broker {broker} is not in sync, and the others would be spread over racks less evenly; start that broker, or wait until it has caught up"
             ),
             Cause::NoRoom { bytes } => {
                 write!(f, "no other broker can take {bytes} bytes within klamm.balance.disk.max.percent")

@@ -16,7 +16,7 @@ use klamm_base::{SortedMap, SortedSet, TopicPartition};
 use klamm_config::Properties;
 use klamm_config::settings::balance_state::{BROKERS, DECOMMISSION, MOVES, PAUSED, RATES, RUN};
 
-use crate::{Cause, Leaving, Obstacle};
+use crate::{Cause, Leaving, Obstacle, Partition};
 
 const FEWER_RACKS: &str = "fewer-racks";
 
@@ -62,6 +62,15 @@ impl State {
             }
         }
         (state, ignored)
+    }
+
+    /// Reads only the running move of one partition.
+    pub fn running_move(settings: &Properties, id: &TopicPartition) -> Option<RunningMove> {
+        let prefix = format!("{}:{}:", id.topic, id.partition);
+        let entry = settings.get(MOVES)?.split(',').map(str::trim).find(|it| it.starts_with(&prefix))?;
+        let mut state = State::default();
+        state.add(MOVES, entry)?;
+        state.moves.pop()
     }
 
     fn add(&mut self, setting: &str, entry: &str) -> Option<()> {
@@ -133,12 +142,20 @@ impl RunningMove {
         format!("{}:{}:{}", self.partition.topic, self.partition.partition, lists.join(":"))
     }
 
+    /// Whether the partition's reassignment is this move. The target alone does not tell: a user may have asked for the same
+    /// one from other replicas, and a cancellation would then change the replication factor.
+    pub fn is_running_in(&self, partition: &Partition) -> bool {
+        let origin = SortedSet::from_iter(partition.origin());
+        let has_same_origin = origin == SortedSet::from_iter(self.from.iter().copied());
+        partition.is_moving() && has_same_origin && partition.target().eq(self.to.iter().copied())
+    }
+
     /// The brokers that get a replica.
     pub fn adding(&self) -> impl Iterator<Item = i32> {
         self.to.iter().copied().filter(|id| !self.from.contains(id))
     }
 }
 
-fn join(items: impl Iterator<Item: Display>, separator: &str) -> String {
+pub(crate) fn join(items: impl Iterator<Item: Display>, separator: &str) -> String {
     items.map(|item| item.to_string()).collect::<Vec<_>>().join(separator)
 }

@@ -2,10 +2,11 @@
 //!
 //! | A move | When | Then |
 //! |---|---|---|
-//! | waits in the queue | its brokers have free slots, and its targets have room | it starts, with its throttles |
+//! | waits in the queue | its brokers have free slots, its targets have room, and its ISR keeps its spread over racks | it starts, with its throttles |
 //! | waits in the queue | its partition has other replicas than it had | it is dropped |
 //! | runs | the reassignment has ended | its throttles are removed, and the preferred leader is elected |
-//! | runs | a target is down for a minute or leaves, or the run is cancelled | the reassignment is cancelled, unless the partition needs its new replicas |
+//! | runs | a target is down for a minute or leaves, racks have changed for the worse, or the run is cancelled | the reassignment is cancelled, unless that leaves fewer in-sync replicas |
+//! | runs | a user has replaced the reassignment | only its throttles are removed, when that ends |
 //!
 //! The queue is planned again when goals, settings or brokers change, and when nothing in it can start. A run ends when
 //! nothing of a new plan can start. Only the [`State`] has to survive: a new executor plans the rest again. A step whose
@@ -178,7 +179,7 @@ impl Executor {
             turn.step.status.waiting =
                 Some(Waiting::Directories { broker: broker.id, moves: broker.directory_moves });
         } else if is_fresh && is_idle(&turn.step) {
-            self.obstacles.extend(self.queue.drain(..).map(starts::without_room));
+            self.obstacles.extend(self.queue.drain(..).map(|change| starts::explain(change, turn)));
             turn.step.state.run = turn.step.state.run.filter(|_| !may_end);
         }
     }
@@ -207,6 +208,19 @@ fn why_wait(cluster: &Cluster, state: &State, goal: &Goal) -> Option<Waiting> {
             topic.partitions.iter().position(is_below).map(|number| Waiting::BelowMinIsr(topic.id_of(number)))
         })
     })
+}
+
+impl Step {
+    /// For an owner that cannot apply a step atomically: leaves alone the partitions that have changed since it has `seen`
+    /// them. The next step removes the entries and throttles of the moves that have not started.
+    pub fn skip_changed(&mut self, seen: &Cluster, current: &Cluster) {
+        let is_unchanged = |id: &TopicPartition| {
+            let both = seen.partition(id).zip(current.partition(id));
+            both.is_some_and(|(seen, current)| seen.has_same_replicas(current))
+        };
+        self.cancel.retain(is_unchanged);
+        self.start.retain(|change| is_unchanged(&change.partition));
+    }
 }
 
 impl Waiting {

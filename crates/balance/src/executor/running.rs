@@ -1,7 +1,8 @@
 //! Follows the moves that have started: cleans up after them, cancels them, and reports those without progress.
 
 use super::{Executor, Turn};
-use crate::{Cause, Move, Obstacle, Partition, Run, RunningMove};
+use crate::spread::Spread;
+use crate::{BrokerState, Cause, Move, Obstacle, Partition, Run, RunningMove};
 
 /// Time after which a move to a broker that is down is cancelled. A restart usually takes less.
 const TARGET_DOWN_MAX_MS: i64 = 60_000;
@@ -38,8 +39,11 @@ impl Executor {
         let is_cancelled = turn.step.state.run == Some(Run::Cancelled);
         let mut has_optional = false;
         for mut running in std::mem::take(&mut turn.step.state.moves) {
-            // The throttles of a deleted topic are gone with it.
-            let Some(partition) = cluster.partition(&running.partition) else { continue };
+            let Some(partition) = cluster.partition(&running.partition) else {
+                // The command may have written the throttles to a new topic of the same name.
+                turn.lists.remove(cluster, &running);
+                continue;
+            };
             if !partition.is_moving() {
                 turn.lists.remove(cluster, &running);
                 if partition.replicas == running.to && partition.leader != running.to.first().copied() {
@@ -50,26 +54,12 @@ impl Executor {
                 continue;
             }
             // If another tool has replaced the reassignment, only the throttles are left to remove when it ends.
-            if partition.target().eq(running.to.iter().copied()) {
+            if running.is_running_in(partition) {
                 let is_optional = !running.from.iter().any(|id| turn.goal.leaving.contains_key(id));
                 has_optional |= is_optional;
-                if (is_cancelled && is_optional) || self.has_lost_target(&running, turn) {
-                    // A cancellation removes the new replicas, also those that are in sync.
-                    let min_isr = cluster.topic(&running.partition.topic).map_or(1, |topic| topic.min_isr);
-                    let kept = running.from.iter().filter(|id| partition.isr.contains(id)).count();
-                    let is_safe = kept >= min_isr.min(partition.isr.len()).max(1);
-                    let down = running.adding().find(|id| self.triggers.down_ms(*id, turn.now).is_some());
-                    let id = running.partition.clone();
-                    if is_safe {
-                        turn.step.cancel.push(id);
-                    } else if let Some(broker) = down {
-                        let (partition, cause) = (Some(id), Cause::TargetLost { broker });
-                        turn.step.status.obstacles.push(Obstacle {
-                            partition,
-                            cause,
-                            is_required: !is_optional,
-                        });
-                    }
+                let is_harmful = self.has_lost_target(&running, turn) || weakens_spread(&running, turn);
+                if (is_cancelled && is_optional) || is_harmful {
+                    self.cancel(&running, partition, !is_optional, turn);
                 }
                 // Tools remove all throttles of a topic.
                 let adding = Vec::from_iter(running.adding());
@@ -83,6 +73,22 @@ impl Executor {
         }
         if is_cancelled && !has_optional {
             turn.step.state.run = None;
+        }
+    }
+
+    /// A cancellation removes the new replicas, also those that are in sync. If former replicas are not in sync, the new ones
+    /// stand in for them, and the move goes on.
+    fn cancel(&self, running: &RunningMove, partition: &Partition, is_required: bool, turn: &mut Turn<'_>) {
+        let id = running.partition.clone();
+        let kept = running.from.iter().filter(|id| partition.isr.contains(id)).count();
+        let needed = partition.isr.len().min(running.from.len()).max(1);
+        if kept >= needed {
+            turn.step.cancel.push(id);
+        } else if let Some(broker) =
+            running.adding().find(|id| self.triggers.down_ms(*id, turn.now).is_some())
+        {
+            let cause = Cause::TargetLost { broker };
+            turn.step.status.obstacles.push(Obstacle { partition: Some(id), cause, is_required });
         }
     }
 
@@ -119,6 +125,19 @@ impl Executor {
         let partition = Some(running.partition.clone());
         turn.step.status.obstacles.push(Obstacle { partition, ..Obstacle::general(Cause::Stalled(cause)) });
     }
+}
+
+/// No move starts like that without the user's consent. But a broker may return with another rack, and recommissioning
+/// takes the consent back.
+fn weakens_spread(running: &RunningMove, turn: &Turn<'_>) -> bool {
+    // A broker that has been unregistered meanwhile has no known rack, so the spreads cannot be compared.
+    let is_registered =
+        |id: &i32| turn.cluster.broker(*id).is_some_and(|it| it.state != BrokerState::Unregistered);
+    let before = Spread::of(turn.cluster, running.from.iter().copied());
+    let after = Spread::of(turn.cluster, running.to.iter().copied());
+    running.to.iter().all(is_registered)
+        && after.is_weaker_than(&before)
+        && !turn.goal.allows_weaker_spread(&running.from)
 }
 
 /// A cancellation leaves the former replicas in another order, and so with another preferred leader.

@@ -3,6 +3,7 @@
 use klamm_base::{SortedMap, SortedSet};
 
 use super::{LIST_BYTES_MAX, Turn};
+use crate::spread::weakens_isr;
 use crate::{Cause, Move, Obstacle, RunningMove};
 
 /// Maximum number of moves that start in one step, with those that only change the order of replicas.
@@ -39,6 +40,7 @@ pub(super) fn start(queue: &[Move], turn: &mut Turn<'_>) {
         };
         if change.adding().chain([leader]).all(is_free)
             && places().all(has_room)
+            && awaited_replica(change, turn).is_none()
             && turn.lists.has_room(cluster, &change.partition.topic)
         {
             change.adding().chain([leader]).for_each(|id| *copies.entry(id).or_default() += 1);
@@ -59,8 +61,20 @@ fn begin(change: &Move, turn: &mut Turn<'_>) -> usize {
     length
 }
 
+/// A replica that has to be in sync before the move may start.
+fn awaited_replica(change: &Move, turn: &Turn<'_>) -> Option<i32> {
+    let partition = turn.cluster.partition(&change.partition)?;
+    let is_behind = |id: &i32| change.from.contains(id) && !partition.isr.contains(id);
+    let behind = change.to.iter().copied().find(is_behind)?;
+    let is_confirmed = turn.goal.allows_weaker_spread(&change.from);
+    (!is_confirmed && weakens_isr(turn.cluster, partition, &change.to)).then_some(behind)
+}
+
 /// Explains a move of a new plan that cannot start although nothing else is running.
-pub(super) fn without_room(change: Move) -> Obstacle {
-    let Move { partition, bytes, is_required, .. } = change;
-    Obstacle { partition: Some(partition), cause: Cause::NoRoom { bytes }, is_required }
+pub(super) fn explain(change: Move, turn: &Turn<'_>) -> Obstacle {
+    let cause = match awaited_replica(&change, turn) {
+        Some(broker) => Cause::OutOfSync { broker },
+        None => Cause::NoRoom { bytes: change.bytes },
+    };
+    Obstacle { partition: Some(change.partition), cause, is_required: change.is_required }
 }

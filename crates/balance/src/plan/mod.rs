@@ -3,7 +3,7 @@
 //! | Goal | Module |
 //! |---|---|
 //! | 1. Brokers that leave have no replicas | `repairs` |
-//! | 2. Each partition is in as many racks as possible | `repairs` |
+//! | 2. Each partition is spread over the racks as evenly as possible | `repairs` |
 //! | 3. Disks are below their limit | `repairs` |
 //! | 4. Each topic has the same number of replicas on each broker | `counts` |
 //! | 5. Disks are equally full; then, brokers have the same number of replicas | `sizes`, `counts` |
@@ -42,7 +42,7 @@ pub struct Goal {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Leaving {
     KeepingRacks,
-    /// Its partitions may be in fewer racks afterwards.
+    /// Its partitions may be in fewer racks afterwards, or be spread over them less evenly.
     AllowingFewerRacks,
 }
 
@@ -53,7 +53,7 @@ pub struct Plan {
     pub obstacles: Vec<Obstacle>,
     /// In the order of [`Cluster::brokers`].
     pub brokers: Vec<BrokerLoad>,
-    /// Whether a partition is in too few racks, or a disk above its limit, and moves improve that.
+    /// Whether a partition is spread unevenly over racks, or a disk above its limit, and moves improve that.
     pub has_repairs: bool,
 }
 
@@ -140,6 +140,13 @@ fn limits(placement: &Placement<'_>) -> Vec<Obstacle> {
         }
     }
     obstacles
+}
+
+impl Goal {
+    /// Whether the user has accepted a weaker spread over racks for a partition with these replicas.
+    pub(crate) fn allows_weaker_spread(&self, replicas: &[i32]) -> bool {
+        replicas.iter().any(|id| self.leaving.get(id) == Some(&Leaving::AllowingFewerRacks))
+    }
 }
 
 impl Move {

@@ -148,14 +148,14 @@ impl<'a> Placement<'a> {
         self.parts[part].hosts.iter().filter(is_near).count()
     }
 
-    /// Whether a replica may move for the sake of balance, if there is room: its partition stays in as many racks.
+    /// Whether a replica may move for the sake of balance, if there is room: the racks of its partition become no less even.
     pub fn may_shift(&self, part: usize, from: usize, to: usize) -> bool {
         let Part { is_movable, hosts, fills_racks, .. } = &self.parts[part];
         if *fills_racks {
             return *is_movable && from != to && self.hosts[from].rack == self.hosts[to].rack;
         }
-        let keeps_racks = || self.in_rack(part, to, from) == 0 || self.in_rack(part, from, from) > 0;
-        *is_movable && !hosts.contains(&to) && keeps_racks()
+        let keeps_spread = || self.in_rack(part, to, from) <= self.in_rack(part, from, from);
+        *is_movable && !hosts.contains(&to) && keeps_spread()
     }
 
     /// The bytes that the plan copies in addition if this replica moves.

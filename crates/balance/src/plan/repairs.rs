@@ -7,6 +7,7 @@ use klamm_base::sorting::sort_by_key;
 
 use super::Leaving;
 use super::placement::{Part, Placement};
+use crate::spread::Spread;
 use crate::{Cause, Obstacle};
 
 /// Moves the replicas off the brokers that leave, large ones first, while there is most room.
@@ -49,37 +50,50 @@ fn replace(placement: &mut Placement<'_>, part: usize) -> Result<(), Cause> {
         let bytes = placement.parts[part].bytes;
         after.push(best_target(placement, part, &after).ok_or(Cause::NoRoom { bytes })?);
     }
-    let (before, now) = (racks(placement, &before), racks(placement, &after));
     let is_confirmed = |host: &usize| placement.hosts[*host].leaving == Some(Leaving::AllowingFewerRacks);
-    if now < before && !old.iter().any(is_confirmed) {
-        return Err(Cause::FewerRacks { before, after: now });
+    if !old.iter().any(is_confirmed) {
+        check_spread(spread(placement, &before), spread(placement, &after))?;
     }
     old.iter().zip(after.iter().rev()).for_each(|(from, to)| placement.shift(part, *from, *to));
     Ok(())
 }
 
-/// Number of racks of these hosts. That of a broker which is no longer registered is unknown, and does not count.
-fn racks(placement: &Placement<'_>, hosts: &[usize]) -> usize {
-    let hosts = hosts.iter().map(|host| &placement.hosts[*host]);
-    let known = hosts.filter(|host| host.broker.state != crate::BrokerState::Unregistered);
-    known.map(|host| host.rack).collect::<SortedSet<_>>().len()
+fn spread(placement: &Placement<'_>, hosts: &[usize]) -> Spread {
+    Spread::of(placement.cluster, hosts.iter().map(|host| placement.hosts[*host].broker.id))
 }
 
-/// The target with room that is best for another replica of a part next to those on `others`.
+fn check_spread(before: Spread, after: Spread) -> Result<(), Cause> {
+    if !after.is_weaker_than(&before) {
+        return Ok(());
+    }
+    let before = before.into_counts();
+    let after = after.into_counts();
+    if after.len() < before.len() {
+        return Err(Cause::FewerRacks { before: before.len(), after: after.len() });
+    }
+    Err(Cause::UnevenRacks { before, after })
+}
+
+/// The target with room that is best for another replica of a part next to those on `others`. Of the racks with the fewest
+/// replicas, it is in one with the fewest that are in sync, because the move would otherwise wait for the others.
 fn best_target(placement: &Placement<'_>, part: usize, others: &[usize]) -> Option<usize> {
-    let Part { topic, bytes, ref hosts, .. } = placement.parts[part];
+    let Part { partition, topic, bytes, ref hosts, .. } = placement.parts[part];
     let is_free = |host: &usize| !hosts.contains(host) && !others.contains(host);
+    let is_behind = |id: i32| partition.replicas.contains(&id) && !partition.isr.contains(&id);
     let free = placement.targets.iter().copied().filter(is_free);
     free.filter(|host| placement.has_room(*host, bytes)).min_by_key(|place| {
         let host = &placement.hosts[*place];
-        let in_rack = others.iter().filter(|other| placement.hosts[**other].rack == host.rack).count();
-        (in_rack, placement.count(topic, *place), host.surplus().div_euclid(host.tolerance), host.parts.len())
+        let near = others.iter().map(|other| &placement.hosts[*other]).filter(|it| it.rack == host.rack);
+        let in_rack = near.clone().count();
+        let in_sync_in_rack = near.filter(|other| !is_behind(other.broker.id)).count();
+        let fullness = host.surplus().div_euclid(host.tolerance);
+        (in_rack, in_sync_in_rack, placement.count(topic, *place), fullness, host.parts.len())
     })
 }
 
-/// Moves replicas that share a rack to racks without one.
+/// Moves replicas from the fullest rack of a partition to racks with at least two less.
 pub fn spread_over_racks(placement: &mut Placement<'_>) {
-    let available = racks(placement, &placement.targets);
+    let available = spread(placement, &placement.targets).into_counts().len();
     for part in 0..placement.parts.len() {
         while available > 1
             && let Some((from, to)) = shift_to_other_rack(placement, part)
@@ -91,14 +105,14 @@ pub fn spread_over_racks(placement: &mut Placement<'_>) {
 
 fn shift_to_other_rack(placement: &Placement<'_>, part: usize) -> Option<(usize, usize)> {
     let Part { topic, ref hosts, is_movable, .. } = placement.parts[part];
-    let shares_rack =
-        |host: &usize| placement.hosts[*host].is_target && placement.in_rack(part, *host, *host) > 0;
-    let crowded = hosts.iter().copied().filter(|host| is_movable && shares_rack(host));
-    let from =
-        crowded.max_by_key(|host| (placement.count(topic, *host), placement.hosts[*host].parts.len()))?;
-    best_target(placement, part, hosts)
-        .filter(|to| placement.in_rack(part, *to, *to) == 0)
-        .map(|to| (from, to))
+    let neighbours = |host: usize| placement.in_rack(part, host, host);
+    let is_crowded = |host: &usize| is_movable && placement.hosts[*host].is_target && neighbours(*host) > 0;
+    let from = hosts.iter().copied().filter(is_crowded).max_by_key(|host| {
+        (neighbours(*host), placement.count(topic, *host), placement.hosts[*host].parts.len())
+    })?;
+    let to = best_target(placement, part, hosts)?;
+    let is_more_even = placement.in_rack(part, to, from) < neighbours(from);
+    is_more_even.then_some((from, to))
 }
 
 /// Moves replicas off brokers whose disks together are above the limit.

@@ -80,6 +80,17 @@ pub fn racks(cluster: &Cluster, replicas: &[i32]) -> usize {
     racks.collect::<std::collections::BTreeSet<_>>().len()
 }
 
+/// Whether for every number of lost racks, the worst choice of them leaves as many replicas as `before`.
+pub fn survives_as_well(cluster: &Cluster, before: &[i32], after: &[i32]) -> bool {
+    let all = cluster.brokers.iter().map(|broker| &broker.rack).collect::<std::collections::BTreeSet<_>>();
+    let bit = |id: i32| 1 << all.iter().position(|rack| **rack == cluster.broker(id).unwrap().rack).unwrap();
+    let worst = |replicas: &[i32], lost_racks: u32| {
+        let losses = (0u32..1 << all.len()).filter(|lost| lost.count_ones() == lost_racks);
+        losses.map(|lost| replicas.iter().filter(|id| lost & bit(**id) == 0).count()).min()
+    };
+    (0..all.len() as u32).all(|lost_racks| worst(after, lost_racks) >= worst(before, lost_racks))
+}
+
 /// The difference between the largest and the smallest count of these brokers.
 pub fn spread(ids: impl IntoIterator<Item = i32>, count: impl Fn(i32) -> usize) -> usize {
     let counts = Vec::from_iter(ids.into_iter().map(count));

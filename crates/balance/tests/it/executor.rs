@@ -1,9 +1,7 @@
 //! The executor in a simulated cluster.
 
-use klamm_balance::{Cause, Cluster, Executor, Leaving, Run, State, Waiting};
+use klamm_balance::{Cause, Cluster, Leaving, Run, State, Waiting};
 use klamm_base::TopicPartition;
-use klamm_base::rng::{Rng, SeededRng};
-use klamm_testing::random::seeds_from;
 
 use crate::build::*;
 use crate::world::World;
@@ -17,21 +15,21 @@ fn world(racks: &str, values: &[(&str, &str)]) -> World {
     )
 }
 
-fn start(world: &mut World) {
+pub fn start(world: &mut World) {
     world.change(|state| state.run = Some(Run::Running));
     world.step(1, true);
 }
 
-fn decommission(world: &mut World, id: i32) {
+pub fn decommission(world: &mut World, id: i32) {
     world.change(|state| _ = state.decommission.insert(id, Leaving::KeepingRacks));
     world.step(1, true);
 }
 
-fn is_idle(world: &World) -> bool {
+pub fn is_idle(world: &World) -> bool {
     !world.state().is_busy()
 }
 
-fn throttles(cluster: &Cluster) -> Vec<String> {
+pub fn throttles(cluster: &Cluster) -> Vec<String> {
     let rates = cluster.brokers.iter().flat_map(|broker| broker.rates.iter().flatten());
     rates
         .chain(cluster.topics.iter().flat_map(|topic| &topic.throttled))
@@ -107,7 +105,6 @@ fn throttles_that_a_tool_removes_are_set_again() {
 fn a_move_stays_if_the_partition_needs_its_new_replica() {
     let cluster = Cluster::new(brokers("-----"), vec![topic("t", [partition(&[1, 4, 5], GB)])]);
     let (mut world, id) = (World::new(cluster, settings(&[]), |_| 1000 * GB), TopicPartition::new("t", 0));
-    world.topic("t").min_isr = 2;
     for broker in [4, 5] {
         world.set_up(broker, false);
         world.change(|state| _ = state.decommission.insert(broker, Leaving::KeepingRacks));
@@ -219,100 +216,4 @@ fn entries_that_cannot_be_read_are_named() {
         [(4, Leaving::KeepingRacks), (5, Leaving::AllowingFewerRacks)]
     );
     assert_eq!(ignored[0].to_string(), "ignored the invalid entry \"x\" of klamm.balance.state.decommission");
-}
-
-fn random_world(rng: &mut SeededRng) -> World {
-    let count = 3 + rng.below(4) as usize;
-    let letters = ["-", "ab", "abc"][rng.below(3) as usize].as_bytes();
-    let racks: String =
-        (0..count).map(|_| letters[rng.below(letters.len() as u64) as usize] as char).collect();
-    let mut topics = Vec::new();
-    for name in 0..1 + rng.below(4) {
-        let (partitions, factor, brokers) =
-            (1 + rng.below(10) as i32, 1 + rng.below(3) as i32, 3 + rng.below(count as u64 - 2) as i32);
-        let mut topic = striped(&format!("t{name}"), partitions, factor, brokers, |_| {
-            GB / 100 * [0, 1, 30, 1000][rng.below(4) as usize]
-        });
-        topic.min_isr = 1 + rng.below(2) as usize;
-        topic.throttled[1] = ["", "", "*", "0:1,1:4"][rng.below(4) as usize].into();
-        topics.push(topic);
-    }
-    let values = [
-        ("moves.per.broker", ["1", "4"][rng.below(2) as usize]),
-        ("exclude.topics", ["", "t2"][rng.below(2) as usize]),
-    ];
-    let totals = Vec::from_iter((0..=count).map(|_| GB * [60, 200, 1000][rng.below(3) as usize]));
-    let mut world =
-        World::new(Cluster::new(brokers(&racks), topics), settings(&values), |id| totals[id as usize]);
-    world.broker(1).rates[0] = (rng.below(4) == 0).then(|| "7".into());
-    world
-}
-
-fn disturb(world: &mut World, rng: &mut SeededRng) {
-    let broker = &world.cluster.brokers[rng.below(world.cluster.brokers.len() as u64) as usize];
-    let (id, is_up) = (broker.id, broker.is_active());
-    match rng.below(24) {
-        0 | 1 => world.change(|state| state.run = Some(Run::Running)),
-        2 => world.change(|state| state.run = state.run.and(Some(Run::Cancelled))),
-        3 => world.change(|state| state.is_paused = rng.below(3) == 0),
-        4 if id != 1 => {
-            let how = [Leaving::KeepingRacks, Leaving::AllowingFewerRacks][rng.below(2) as usize];
-            world.broker(id).is_cordoned = is_up;
-            world.change(|state| _ = state.decommission.insert(id, how));
-        }
-        5 | 6 => {
-            world.broker(id).is_cordoned = rng.below(6) == 0;
-            world.change(|state| _ = state.decommission.remove(&id));
-        }
-        7 => world.set_up(id, false),
-        8..=11 => world.set_up(id, true),
-        12 => world.executor = Executor::default(),
-        13 => {
-            let moved = TopicPartition::new("t0", 0);
-            let partition = world.partition(&moved);
-            if !partition.is_moving() && !partition.replicas.contains(&id) {
-                let to = [&[id], &partition.replicas[1..]].concat();
-                world.reassign(&moved, &to);
-                // The executor cannot tell its own move from an equal one that follows it at once.
-                if !world.state().moves.iter().any(|it| it.partition == moved && it.to == to) {
-                    world.foreign.push(moved);
-                }
-            }
-        }
-        _ => {}
-    }
-}
-
-#[test]
-fn invariants_hold_under_failures_and_every_run_ends_randomized() {
-    let (mut started, mut cancelled, mut cases) = (0, 0, 0);
-    for seed in seeds_from("KLAMM_BALANCE_SEEDS", 0..300) {
-        let mut rng = SeededRng::new(seed);
-        let mut world = random_world(&mut rng);
-        let before = throttles(&world.cluster);
-        for _ in 0..100 {
-            disturb(&mut world, &mut rng);
-            world.step([1, 1, 5, 70][rng.below(4) as usize], rng.below(10) > 0);
-        }
-        Vec::from_iter(world.cluster.brokers.iter().map(|it| it.id))
-            .into_iter()
-            .for_each(|id| world.set_up(id, true));
-        world.change(|state| state.is_paused = false);
-        world.until(|world| world.foreign.is_empty());
-        let has_ended = |world: &World| world.state().run.is_none() && world.state().moves.is_empty();
-        start(&mut world);
-        world.until(has_ended);
-        assert_eq!(throttles(&world.cluster), before);
-        for id in world.state().decommission.keys().filter(|id| world.cluster.replicas_on(**id) > 0) {
-            assert!(
-                world.status.obstacles.iter().any(|it| it.prevents_removal()),
-                "broker {id} stays without a reason"
-            );
-        }
-        (started, cancelled, cases) = (started + world.started, cancelled + world.cancelled, cases + 1);
-        world.started = 0;
-        start(&mut world);
-        assert!(has_ended(&world) && world.started == 0, "a second run moves: {:?}", world.state());
-    }
-    assert!(cases < 100 || (started > cases && cancelled > 0), "{started} moves, {cancelled} cancelled");
 }

@@ -4,4 +4,7 @@ mod build;
 mod directories;
 mod executor;
 mod plans;
+mod safety;
+mod simulation;
+mod users;
 mod world;

@@ -1,13 +1,13 @@
 //! A cluster that copies replicas as Kafka does, and checks the invariants of every step of the executor.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_balance::*;
 use klamm_base::{Mono, TopicPartition};
 use klamm_config::Properties;
 use klamm_config::settings::BalanceSettings;
 
-use crate::build::{racks, with_disks};
+use crate::build::{survives_as_well, with_disks};
 
 pub struct World {
     pub cluster: Cluster,
@@ -17,8 +17,14 @@ pub struct World {
     stored: Properties,
     pub now: Mono,
     pub status: Status,
-    /// Reassignments that the executor has not started.
-    pub foreign: Vec<TopicPartition>,
+    /// Reassignments that the executor has not started, with the number of replicas after a cancellation.
+    pub foreign: BTreeMap<TopicPartition, usize>,
+    /// The number of replicas that users have last asked for.
+    pub factors: BTreeMap<TopicPartition, usize>,
+    /// The throttled replicas that users have given each topic.
+    pub first_throttles: BTreeMap<String, [String; 2]>,
+    /// Brokers that are up, and join no ISR.
+    pub slow: BTreeSet<i32>,
     /// What a partition copies in a second.
     pub speed: i64,
     /// Whether removed replicas leave the disks.
@@ -33,16 +39,25 @@ pub struct World {
 impl World {
     pub fn new(cluster: Cluster, settings: BalanceSettings, total: impl Fn(i32) -> i64) -> World {
         let totals = cluster.brokers.iter().map(|broker| (broker.id, total(broker.id))).collect();
-        let (cluster, (executor, stored, now, status, foreign)) =
-            (with_disks(cluster, total), Default::default());
+        let mut factors = BTreeMap::new();
+        for topic in &cluster.topics {
+            for (number, partition) in (0..).zip(&topic.partitions) {
+                factors.insert(TopicPartition::new(topic.name.clone(), number), partition.replicas.len());
+            }
+        }
+        let first_throttles =
+            cluster.topics.iter().map(|it| (it.name.to_string(), it.throttled.clone())).collect();
         World {
-            cluster,
+            cluster: with_disks(cluster, total),
             settings,
-            executor,
-            stored,
-            now,
-            status,
-            foreign,
+            executor: Executor::default(),
+            stored: Properties::default(),
+            now: Mono::ZERO,
+            status: Status::default(),
+            foreign: BTreeMap::new(),
+            factors,
+            first_throttles,
+            slow: BTreeSet::new(),
             speed: 1 << 30,
             deletes: true,
             started: 0,
@@ -106,6 +121,22 @@ impl World {
         }
     }
 
+    /// The broker leaves the ISRs of the partitions that it does not lead.
+    pub fn slow_down(&mut self, id: i32) {
+        self.slow.insert(id);
+        let partitions = self.cluster.topics.iter_mut().flat_map(|topic| &mut topic.partitions);
+        for it in partitions.filter(|it| it.leader.is_some_and(|leader| leader != id)) {
+            it.isr.retain(|other| *other != id);
+        }
+    }
+
+    /// Cancels a reassignment.
+    pub fn revert(&mut self, id: &TopicPartition) {
+        let it = self.partition(id);
+        it.replicas.retain(|id| !it.adding.contains(id));
+        settle(it);
+    }
+
     pub fn reassign(&mut self, id: &TopicPartition, to: &[i32]) {
         let it = self.partition(id);
         it.adding = to.iter().copied().filter(|id| !it.replicas.contains(id)).collect();
@@ -115,6 +146,23 @@ impl World {
 
     /// Lets seconds pass, then runs a step. `is_applied` is false if the controller finds it outdated.
     pub fn step(&mut self, seconds: i64, is_applied: bool) {
+        let step = self.decide(seconds);
+        if is_applied {
+            self.apply(step, true);
+        }
+    }
+
+    /// A step of the command: `meanwhile` happens after its survey. It gets the partitions that the step wants to change.
+    pub fn step_with_delay(&mut self, seconds: i64, meanwhile: impl FnOnce(&mut World, &[TopicPartition])) {
+        let mut step = self.decide(seconds);
+        let seen = self.cluster.clone();
+        let started = step.start.iter().map(|change| &change.partition);
+        meanwhile(self, &Vec::from_iter(started.chain(&step.cancel).cloned()));
+        step.skip_changed(&seen, &self.cluster);
+        self.apply(step, false);
+    }
+
+    fn decide(&mut self, seconds: i64) -> Step {
         self.now = self.now.plus_ms(seconds * 1000);
         self.copy(seconds);
         let before = self.cluster.brokers.clone();
@@ -122,10 +170,7 @@ impl World {
         for (broker, before) in self.cluster.brokers.iter_mut().zip(before).filter(|_| !self.deletes) {
             broker.disks[0].usable_bytes = broker.disks[0].usable_bytes.min(before.disks[0].usable_bytes);
         }
-        let step = self.executor.step(&self.cluster, &self.settings, &self.state(), self.now);
-        if is_applied {
-            self.apply(step);
-        }
+        self.executor.step(&self.cluster, &self.settings, &self.state(), self.now)
     }
 
     /// Steps until the condition holds.
@@ -154,20 +199,23 @@ impl World {
             }
             let joins = |id: &&i32| {
                 up.contains(id)
+                    && !self.slow.contains(id)
                     && !it.isr.contains(id)
                     && (!it.adding.contains(id) || it.copied_bytes == whole)
             };
             it.isr.extend(Vec::from_iter(it.replicas.iter().filter(joins).copied()));
-            if it.is_moving() && it.adding.iter().all(|id| it.isr.contains(id)) {
+            // A reassignment to fewer replicas waits for all of them.
+            let is_awaited = |id: &i32| it.adding.contains(id) || it.adding.len() < it.removing.len();
+            if it.is_moving() && it.target().filter(is_awaited).all(|id| it.isr.contains(&id)) {
                 it.replicas = it.target().collect();
                 settle(it);
             }
         }
-        self.foreign.retain(|id| self.cluster.partition(id).unwrap().is_moving());
+        self.foreign.retain(|id, _| self.cluster.partition(id).unwrap().is_moving());
     }
 
-    fn apply(&mut self, step: Step) {
-        for SettingChange { resource, name, value } in step.settings {
+    fn write(&mut self, settings: Vec<SettingChange>) {
+        for SettingChange { resource, name, value } in settings {
             match resource {
                 Resource::Broker(id) if self.cluster.broker(id).is_none() => self.cleared.push((id, value)),
                 Resource::Broker(id) => self.broker(id).rates[usize::from(name == RATES[1])] = value,
@@ -177,29 +225,46 @@ impl World {
                 }
             }
         }
-        for id in &step.cancel {
-            assert!(!self.foreign.contains(id), "{id} is not the executor's");
-            let min_isr = self.topic(&id.topic).min_isr;
-            let it = self.partition(id);
-            let needed = min_isr.min(it.isr.len());
-            it.replicas.retain(|id| !it.adding.contains(id));
-            settle(it);
-            assert!(it.isr.len() >= needed, "{id} has lost a replica that it needs");
-            self.cancelled += 1;
-        }
+    }
+
+    fn cancel(&mut self, id: &TopicPartition) {
+        let before = self.partition(id).clone();
+        self.revert(id);
+        let after = self.partition(id).clone();
+        let needed = before.isr.len().min(after.replicas.len());
+        assert!(after.isr.len() >= needed, "{id} has fewer in-sync replicas: {before:?}");
+        // The executor cannot tell its own move from an equal one that follows it at once.
+        let is_equal = |own: &RunningMove| {
+            let has_same_origin = BTreeSet::from_iter(&own.from) == BTreeSet::from_iter(&after.replicas);
+            own.partition == *id && has_same_origin && before.target().eq(own.to.iter().copied())
+        };
+        assert!(self.state().moves.iter().any(is_equal), "{id} is not the executor's: {before:?}");
+        self.foreign.remove(id);
+        self.cancelled += 1;
+    }
+
+    /// `is_current` is false if users may have changed topics since the step was decided.
+    fn apply(&mut self, step: Step, is_current: bool) {
+        self.write(step.settings);
+        step.cancel.iter().for_each(|id| self.cancel(id));
         for id in &step.unregister {
             assert!(self.cluster.replicas_on(*id) == 0 && !self.broker(*id).is_active());
             self.cluster.brokers.retain(|broker| broker.id != *id);
         }
         for change in &step.start {
             // A cancelled move gets its former order back at any time.
-            if self.state().run != Some(Run::Cancelled) || change.adding().next().is_some() {
+            let restores_order = self.state().run == Some(Run::Cancelled) && change.adding().next().is_none();
+            self.check_safety(change, &step.state);
+            if is_current && !restores_order {
                 self.check(change, &step.state);
             }
             self.reassign(&change.partition, &change.to);
             self.started += 1;
         }
         for id in &step.elect {
+            if self.cluster.partition(id).is_none() {
+                continue;
+            }
             let it = self.partition(id);
             it.leader = it
                 .leader
@@ -207,16 +272,32 @@ impl World {
         }
         self.status = step.status;
         self.change(|state| *state = step.state);
+        for (id, factor) in &self.factors {
+            let partition = self.cluster.partition(id).unwrap();
+            assert_eq!(partition.target().count(), *factor, "replicas of {id}: {partition:?}");
+        }
     }
 
+    /// A move replaces no reassignment, keeps the number of replicas, and makes no loss of racks worse.
+    fn check_safety(&self, change: &Move, state: &State) {
+        let Move { partition: id, from, to, .. } = change;
+        let partition = self.cluster.partition(id).unwrap();
+        assert!(!partition.is_moving() && partition.replicas == *from, "{change:?} of {partition:?}");
+        assert_eq!(BTreeSet::from_iter(to).len(), from.len(), "{change:?}");
+        if from.iter().any(|id| state.decommission.get(id) == Some(&Leaving::AllowingFewerRacks)) {
+            return;
+        }
+        assert!(survives_as_well(&self.cluster, from, to), "racks of {change:?}");
+        let in_sync =
+            Vec::from_iter(to.iter().copied().filter(|id| partition.isr.contains(id) || !from.contains(id)));
+        assert!(survives_as_well(&self.cluster, &partition.isr, &in_sync), "{change:?} of {partition:?}");
+    }
+
+    /// A move keeps to the settings and to the states of the brokers.
     fn check(&self, change: &Move, state: &State) {
-        let (cluster, Move { partition: id, from, to, .. }) = (&self.cluster, change);
-        let partition = cluster.partition(id).unwrap();
-        assert!(!partition.is_moving() && partition.replicas == *from && !state.is_paused, "{change:?}");
-        assert_eq!(to.iter().collect::<std::collections::BTreeSet<_>>().len(), from.len(), "{change:?}");
-        let is_confirmed =
-            from.iter().any(|id| state.decommission.get(id) == Some(&Leaving::AllowingFewerRacks));
-        assert!(is_confirmed || racks(cluster, to) >= racks(cluster, from), "{change:?}");
+        let Move { partition: id, to, .. } = change;
+        let cluster = &self.cluster;
+        assert!(!state.is_paused, "{change:?}");
         assert!(
             to.iter()
                 .all(|id| !cluster.broker(*id).unwrap().is_cordoned && !state.decommission.contains_key(id)),

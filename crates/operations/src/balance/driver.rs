@@ -8,14 +8,14 @@ use std::time::{Duration, Instant};
 use klamm_balance::{
     Executor, Move, RATES, Resource, Run, SettingChange, State, Step, THROTTLED_REPLICAS, Topic,
 };
-use klamm_base::{CollectByInserting, Mono};
+use klamm_base::{CollectByInserting, Mono, SortedSet};
 use klamm_client_core::admin::configs::{self, ResourceType};
 use klamm_client_core::admin::elections::{ElectionType, elect_leaders};
 use klamm_client_core::admin::reassignments::alter_reassignments;
-use klamm_client_core::{ClientFault, Cluster};
+use klamm_client_core::{ClientFault, Cluster, ErrorCode};
 use klamm_config::settings::{BalanceMode, BalanceSettings};
 
-use super::survey::{Controller, Survey, alter, broker_resource};
+use super::survey::{Controller, Survey, alter, broker_resource, replicas_of};
 use super::{BalanceStatus, Decommission, LeavingBroker, Overrides};
 use crate::brokers::permission;
 use crate::configs::{ConfigOrigin, describe_request, entries_of};
@@ -85,6 +85,7 @@ impl Driver {
         self.state = step.state.clone();
         self.pending.append(&mut step.settings);
         self.write_settings(cluster).await?;
+        skip_changed(cluster, &model, &mut step).await?;
         let refusal = |fault| permission::refusal(fault, "cannot move replicas", "Alter on the cluster");
         reassign(cluster, &step).await.map_err(refusal)?;
         self.started = std::mem::take(&mut step.start);
@@ -221,6 +222,24 @@ async fn rates(cluster: &Cluster, broker: i32) -> Result<[Option<String>; 2]> {
     Ok(RATES.map(|name| own(name).map(|entry| entry.value.clone().unwrap_or_default())))
 }
 
+/// The survey and the throttles take many requests. A user may have changed a partition meanwhile, and Kafka has no request
+/// that changes replicas only if they are as expected.
+async fn skip_changed(cluster: &Cluster, seen: &klamm_balance::Cluster, step: &mut Step) -> Result<()> {
+    let partitions = step.cancel.iter().chain(step.start.iter().map(|change| &change.partition));
+    let topics: SortedSet<&str> = partitions.map(|id| &*id.topic).collect();
+    if !topics.is_empty() {
+        let current = replicas_of(cluster, topics).await?;
+        step.skip_changed(seen, &current);
+    }
+    Ok(())
+}
+
+/// Whether a move was refused because a user has just deleted its topic or changed its replication factor.
+fn is_outdated(fault: &ClientFault) -> bool {
+    fault.error_code() == Some(ErrorCode::InvalidReplicationFactor)
+        || Fault::from(fault.clone()).kind == FaultKind::NotFound
+}
+
 async fn reassign(cluster: &Cluster, step: &Step) -> Result<()> {
     // A reassignment that cannot be cancelled has just ended, or is tried again in the next step.
     if !step.cancel.is_empty() {
@@ -240,9 +259,7 @@ async fn reassign(cluster: &Cluster, step: &Step) -> Result<()> {
             }
             results => results?,
         };
-        results.retain(|_, result| {
-            !result.clone().is_err_and(|fault| Fault::from(fault).kind == FaultKind::NotFound)
-        });
+        results.retain(|_, result| !result.as_ref().is_err_and(is_outdated));
         all_succeeded(results)?;
     }
     // If a preferred leader is not in sync, the controller's periodic election comes back to it.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use klamm_balance::{Broker, BrokerState, Disk, Goal, Partition, State, Topic};
-use klamm_base::CollectByInserting;
+use klamm_base::{CollectByInserting, SortedSet};
 use klamm_client_core::admin::configs::{Change, Operation, Resource, ResourceType, alter_configs};
 use klamm_client_core::admin::log_dirs::LogDirDescription;
 use klamm_client_core::{ClientFault, Cluster, ErrorCode};
@@ -61,6 +61,18 @@ impl Survey {
         }
         Ok(Survey { model: klamm_balance::Cluster::new(brokers.collect(), topics), directories })
     }
+}
+
+/// The replicas of some topics, without brokers and sizes. The controller is asked last: it knows a reassignment that has
+/// just begun, which a broker would show as additional replicas.
+pub(super) async fn replicas_of(
+    cluster: &Cluster,
+    topics: SortedSet<&str>,
+) -> Result<klamm_balance::Cluster> {
+    let layout = Layout::of(cluster, topics).await?;
+    let moving = moving::load(cluster).await?;
+    let topics = layout.topics.values().map(|found| topic(found, &moving));
+    Ok(klamm_balance::Cluster::new(Vec::new(), topics.collect()))
 }
 
 /// Whether no directory of a broker may get new replicas.

@@ -54,6 +54,10 @@ pub(super) fn of(
     check_fits_one_batch(&records).ok().map(|()| records)
 }
 
+fn rack(image: &MetadataImage, broker: i32) -> Option<&str> {
+    image.cluster.broker(broker)?.rack.as_deref()
+}
+
 /// At most one record for each partition.
 fn of_partitions(view: &View<'_>, seen: &MetadataImage, step: &Step) -> Option<Vec<VersionedRecord>> {
     let unchanged = |id: &TopicPartition| -> Option<(&TopicImage, (i32, &PartitionRegistration))> {
@@ -68,7 +72,8 @@ fn of_partitions(view: &View<'_>, seen: &MetadataImage, step: &Step) -> Option<V
     }
     for change @ Move { partition, to, .. } in &step.start {
         let (topic, partition) = unchanged(partition)?;
-        if !change.adding().all(|id| view.image.cluster.is_active(id)) {
+        let has_same_racks = change.from.iter().chain(to).all(|id| rack(view.image, *id) == rack(seen, *id));
+        if !has_same_racks || !change.adding().all(|id| view.image.cluster.is_active(id)) {
             return None;
         }
         records.extend(match change.adding().next() {
