@@ -75,6 +75,21 @@ fn a_move_is_cancelled_if_its_target_returns_in_another_rack() {
 }
 
 #[test]
+fn a_move_is_not_cancelled_while_a_new_replica_stands_in_for_a_former_one() {
+    let mut world = world("-----", &[1, 2, 3]);
+    for id in [2, 3] {
+        world.set_up(id, false);
+        world.change(|state| _ = state.decommission.insert(id, Leaving::KeepingRacks));
+    }
+    world.step(1, true);
+    world.partition(&first()).isr.push(4);
+    world.change(|state| _ = state.decommission.insert(5, Leaving::KeepingRacks));
+    world.until(|world| world.state().moves.is_empty());
+    assert_eq!(world.cancelled, 0);
+    assert_eq!(world.partition(&first()).isr, [1, 4, 5]);
+}
+
+#[test]
 fn a_users_reassignment_with_the_same_target_is_not_cancelled() {
     let mut world = world("---", &[1, 2]);
     decommission(&mut world, 1);

@@ -12,6 +12,8 @@ use super::Overrides;
 use super::survey::{Controller, Survey};
 use crate::Result;
 
+const UNDER_KAFKA: &str = "Add no partitions to a topic and reassign none of them while it moves: Kafka's controller counts the new replica of a move as one of the partition's, so the replication factor can rise.";
+
 /// With `version` and `partitions`, its JSON is a file for `kafka-reassign-partitions --execute`.
 #[derive(Debug, Default, Serialize, JsonSchema)]
 pub struct BalancePlan {
@@ -106,6 +108,9 @@ impl BalancePlan {
             obstacles: planned.obstacles.iter().map(ToString::to_string).collect(),
             ..BalancePlan::empty(controller, settings)
         };
+        if !controller.reported.is_supported && planned.moves.iter().any(|it| it.adding().next().is_some()) {
+            described.warnings.push(UNDER_KAFKA.to_owned());
+        }
         for (broker, found) in
             survey.directories.iter().filter(|_| goal.balances && controller.reported.is_supported)
         {
