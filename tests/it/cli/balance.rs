@@ -65,6 +65,26 @@ fn an_impossible_request_is_refused_with_its_reason() {
 }
 
 #[test]
+fn controllers_that_the_quorum_needs_are_not_safe_to_stop() {
+    let dev = Dev::with(&format!("{CLUSTER} --registry-port off"));
+    dev.ok("cluster health --wait --fail-on critical");
+    let refusal = dev.fails("broker decommission 1 2 --wait");
+    assert!(refusal.contains("lose its majority") && refusal.contains("remove-controller"), "{refusal}");
+    assert!(!dev.ok("cluster disks").contains("cordoned"));
+
+    dev.until("cluster quorum -o json", |text| text.matches("in_sync").count() == 2);
+    dev.ok("broker decommission 1 --wait");
+    dev.until("balance status", |text| text.contains("safe to stop"));
+    let refusal = dev.fails("broker decommission 2");
+    assert!(refusal.contains("node 1 is decommissioned too"), "{refusal}");
+
+    let ran = dev.run("broker decommission 2 --keep-controllers --wait");
+    assert!(ran.status == 0 && ran.stderr.contains("keep the node running"), "{ran:?}");
+    let status = dev.ok("balance status");
+    assert!(status.contains("keep it running") && !status.contains("safe to stop"), "{status}");
+}
+
+#[test]
 fn a_user_without_rights_moves_nothing() {
     let dev = Dev::with("--secure");
     for line in

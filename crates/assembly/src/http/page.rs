@@ -65,7 +65,14 @@ pub fn status(observed: Option<&Observed>) -> String {
         None => "safe".to_owned(),
         Some(StopRisk::Lagging(id)) => format!("later (other replicas of {id} have to be in sync first)"),
         Some(StopRisk::NoController) => "later (no controller responds)".to_owned(),
-        Some(StopRisk::VoterDown(id)) => format!("later (the quorum needs controller {id}, which is down)"),
+        Some(StopRisk::VoterDown(id)) => {
+            format!("later (the quorum needs controller {id}, which is down or behind)")
+        }
+        Some(StopRisk::VoterLeaving(id)) => {
+            format!(
+                "disruptive (controller {id} is decommissioned too; remove one of them from the voters first)"
+            )
+        }
         Some(StopRisk::TooFewReplicas(id)) => format!("disruptive ({id} has too few other replicas)"),
         Some(StopRisk::Quorum) => {
             "disruptive (the other controllers are too few, or not known to be up)".to_owned()

@@ -3,12 +3,17 @@
 
 use std::sync::Arc;
 
+use klamm_balance::State;
 use klamm_base::{Now, TopicPartition};
 use klamm_config::Settings;
 use klamm_metadata::MetadataImage;
 use klamm_metadata::image::PartitionRegistration;
 
 use super::Node;
+use crate::metadata::raft_client::quorum::QuorumView;
+
+/// Time without all records of the metadata log after which a voter does not count for the majority.
+const BEHIND_MS: i64 = 5_000;
 
 /// The replicas of this node in the newest image, and its copy of the metadata log.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -29,8 +34,10 @@ pub enum StopRisk {
     Lagging(TopicPartition),
     /// No controller responds, so no other broker can take over.
     NoController,
-    /// The quorum would have no majority, until this voter is up again.
+    /// The quorum would have no majority, until this voter is up and has caught up.
     VoterDown(i32),
+    /// This node and that voter are both decommissioned, and the quorum would have no majority without them.
+    VoterLeaving(i32),
     TooFewReplicas(TopicPartition),
     /// There are too few other voters, or this node cannot see whether they are up, because they are no brokers.
     Quorum,
@@ -45,18 +52,30 @@ pub struct Standing {
     pub has_metadata_log: bool,
 }
 
+/// The voters of the quorum, by node id.
+struct Voters {
+    all: Vec<i32>,
+    behind: Vec<i32>,
+    /// The brokers that are decommissioned.
+    leaving: Vec<i32>,
+}
+
 impl Standing {
     /// Costs as much as there are partitions in the cluster.
     pub fn of(node: &Node, now: Now) -> Standing {
         let common = &node.broker.common;
         let (image, quorum) = (common.image.get(), node.broker.metadata.raft.quorum());
         let voters = Vec::from_iter(quorum.voters.iter().map(|voter| voter.key.id));
+        let behind = voters_behind(&quorum, now);
+        let leaving = Vec::from_iter(State::read(image.configs.cluster()).0.decommission.into_keys());
         let risks = [
             node.broker.metadata.is_outdated(now.mono).then_some(StopRisk::NoController),
             risk_for_partitions(&image, &common.settings(), common.node_id),
-            risk_for_quorum(&image, &voters, common.node_id),
+            risk_for_quorum(&image, &Voters { all: voters, behind, leaving }, common.node_id),
         ];
-        let is_lasting = |risk: &StopRisk| matches!(risk, StopRisk::TooFewReplicas(_) | StopRisk::Quorum);
+        let is_lasting = |risk: &StopRisk| {
+            matches!(risk, StopRisk::TooFewReplicas(_) | StopRisk::VoterLeaving(_) | StopRisk::Quorum)
+        };
         let stop_risk = risks.into_iter().flatten().min_by_key(is_lasting);
         Standing { stop_risk, has_metadata_log: quorum.log_end.offset > 0 }
     }
@@ -92,14 +111,30 @@ fn risk_for_partitions(image: &MetadataImage, settings: &Settings, node_id: i32)
     lasting
 }
 
-fn risk_for_quorum(image: &MetadataImage, voters: &[i32], node_id: i32) -> Option<StopRisk> {
-    let others = || voters.iter().copied().filter(|id| *id != node_id);
-    let majority = voters.len() / 2 + 1;
-    if !voters.contains(&node_id) || others().filter(|id| image.cluster.is_active(*id)).count() >= majority {
+/// Only the leader knows how far the other voters are.
+fn voters_behind(quorum: &QuorumView, now: Now) -> Vec<i32> {
+    let has_caught_up = |id: i32| {
+        let mut progress = quorum.followers.iter().filter(|(key, _)| key.id == id);
+        progress.any(|(_, follower)| now.wall_ms - follower.last_caught_up_ms <= BEHIND_MS)
+    };
+    let voters = quorum.voters.iter().map(|voter| voter.key.id);
+    voters.filter(|id| quorum.is_leader && *id != quorum.leader_id && !has_caught_up(*id)).collect()
+}
+
+fn risk_for_quorum(image: &MetadataImage, voters: &Voters, node_id: i32) -> Option<StopRisk> {
+    let majority = voters.all.len() / 2 + 1;
+    let others = || voters.all.iter().copied().filter(|id| *id != node_id);
+    // A node that is decommissioned will not return, so it cannot rely on others that leave too.
+    let leaves_too = |id: &i32| voters.leaving.contains(&node_id) && voters.leaving.contains(id);
+    let staying = || others().filter(|id| !leaves_too(id));
+    let is_up = |id: &i32| image.cluster.is_active(*id) && !voters.behind.contains(id);
+    if !voters.all.contains(&node_id) || staying().filter(is_up).count() >= majority {
         return None;
+    } else if staying().count() < majority {
+        return Some(others().find(leaves_too).map_or(StopRisk::Quorum, StopRisk::VoterLeaving));
     }
-    let down = others().find(|id| image.cluster.broker(*id).is_some_and(|broker| !broker.is_active()));
-    Some(down.filter(|_| others().count() >= majority).map_or(StopRisk::Quorum, StopRisk::VoterDown))
+    let down = staying().find(|id| image.cluster.broker(*id).is_some() && !is_up(id));
+    Some(down.map_or(StopRisk::Quorum, StopRisk::VoterDown))
 }
 
 fn of_image(image: &MetadataImage, node_id: i32) -> ReplicaSync {
@@ -132,6 +167,19 @@ mod tests {
         let missing: Vec<_> = sync.out_of_sync.iter().map(|(topic, number)| (&**topic, *number)).collect();
         assert_eq!((sync.replicas, missing), (6, vec![("mixed", 1), ("mixed", 3)]));
         assert_eq!(of_image(&example::cluster(), 7), ReplicaSync::default());
+    }
+
+    #[test]
+    fn voters_that_are_behind_or_leave_too_do_not_count() {
+        let image = example::cluster();
+        let risk = |behind: &[i32], leaving: &[i32]| {
+            let voters = Voters { all: vec![99, 1, 2], behind: behind.to_vec(), leaving: leaving.to_vec() };
+            risk_for_quorum(&image, &voters, 99)
+        };
+        assert_eq!(risk(&[], &[99]), None);
+        assert_eq!(risk(&[], &[1]), None);
+        assert_eq!(risk(&[], &[99, 1]), Some(StopRisk::VoterLeaving(1)));
+        assert_eq!(risk(&[2], &[]), Some(StopRisk::VoterDown(2)));
     }
 
     #[test]

@@ -9,10 +9,11 @@ use klamm_config::settings::balance_state::DECOMMISSION;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::majority::Majority;
 use super::runs::{controller_for, with_settings};
 use super::survey::{CORDONED, Controller, Survey, alter, broker_resource, cannot_alter, is_cordoned};
 use super::{BalancePlan, Overrides, directories};
-use crate::cluster::{self, nodes, quorum};
+use crate::cluster::{self, nodes};
 use crate::{Change, CommandLine, Fault, FaultKind, LocalBoxFuture, Mode, Result};
 
 /// Maximum time until the controller knows of a cordon, which a heartbeat tells it.
@@ -27,8 +28,10 @@ pub struct Decommission {
     pub brokers: Vec<i32>,
     /// Empties only this log directory of one broker, into its other ones.
     pub log_dir: Option<String>,
-    /// Partitions may be in fewer racks afterwards.
+    /// Partitions may be in fewer racks afterwards, or be spread over them less evenly.
     pub allow_fewer_racks: bool,
+    /// The nodes keep running as controllers, so their brokers are emptied even if the quorum needs them.
+    pub keep_controllers: bool,
     /// Values of `klamm.balance.*` that are set for the cluster first.
     pub settings: Overrides,
     /// The caller runs a [`Driver`](super::Driver) if the controller does not balance.
@@ -56,6 +59,7 @@ impl Change for Decommission {
         let command = self.brokers.iter().fold(CommandLine::new("broker decommission"), CommandLine::operand);
         let command =
             command.option("log-dir", &self.log_dir).flag("allow-fewer-racks", self.allow_fewer_racks);
+        let command = command.flag("keep-controllers", self.keep_controllers);
         with_settings(command, &self.settings)
     }
 
@@ -95,6 +99,7 @@ impl Decommission {
         self.check_brokers(&survey, &goal, controller)?;
         let (mut plan, obstacles) = BalancePlan::of(&survey, controller, &settings, &goal);
         self.check_obstacles(&survey, &obstacles)?;
+        plan.warnings.extend(self.check_quorum(&Majority::load(cluster, controller, &self.brokers).await?)?);
         if controller.reported.is_supported {
             controller.store(cluster, &state, &self.settings, Mode::DryRun).await?;
         }
@@ -104,11 +109,29 @@ impl Decommission {
         if controller.reported.is_supported && mode == Mode::Apply {
             self.store(cluster).await?;
         }
-        let voters = quorum::describe(cluster).await.map(|quorum| quorum.voters).unwrap_or_default();
-        plan.warnings.extend(voters.iter().filter(|voter| self.brokers.contains(&voter.id)).map(|voter| {
-            format!("Node {} is also a controller. Remove it from the voters with `kafka-metadata-quorum remove-controller`, or keep it running.", voter.id)
-        }));
         Ok(plan)
+    }
+
+    /// Returns a warning for each voter among the brokers.
+    fn check_quorum(&self, majority: &Majority) -> Result<Vec<String>> {
+        let mut warnings = Vec::new();
+        for &id in self.brokers.iter().filter(|id| majority.is_voter(**id)) {
+            warnings.push(match majority.objection(id) {
+                None => format!(
+                    "Node {id} is also a controller. Remove it from the voters with `kafka-metadata-quorum remove-controller`, or keep it running."
+                ),
+                Some(_) if self.keep_controllers => {
+                    format!("Node {id} is also a controller, and must keep running: the quorum needs it.")
+                }
+                Some(fault) => {
+                    let remedy = fault.remedy.clone().unwrap_or_default();
+                    return Err(fault.with_remedy(format!(
+                        "Nothing has changed. {remedy} If the node will keep running as a controller, confirm that with --keep-controllers."
+                    )));
+                }
+            });
+        }
+        Ok(warnings)
     }
 
     /// Kafka's brokers cannot append to a setting that they do not know, so the list is written whole. Another command may

@@ -200,8 +200,13 @@ impl Driver {
                     .collect(),
             }
         });
-        let leaving =
-            self.state.decommission.keys().map(|&id| LeavingBroker { id, replicas: model.replicas_on(id) });
+        // The driver does not look at the quorum, so it calls no broker safe to stop.
+        let leaving = self.state.decommission.keys().map(|&id| LeavingBroker {
+            id,
+            replicas: model.replicas_on(id),
+            is_safe_to_stop: false,
+            needed_by_quorum: None,
+        });
         let mut found = BalanceStatus::of(&self.state, &self.settings, leaving.collect(), running.collect());
         found.remaining_bytes += status.queued_bytes;
         found.waiting = status.waiting.map(|why| why.to_string());

@@ -7,6 +7,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::Overrides;
+use super::majority::Majority;
 use super::survey::Controller;
 use crate::reassignments::{self, ReassignmentQuery, RunningMove};
 use crate::{Fault, FaultKind, Result};
@@ -44,11 +45,15 @@ pub enum BalanceState {
     Moving,
 }
 
-#[derive(Clone, Copy, Debug, Serialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct LeavingBroker {
     pub id: i32,
-    /// Number of partitions that still name it. With none, it is safe to stop.
+    /// Number of partitions that still name it.
     pub replicas: usize,
+    /// It has no replicas, and the quorum of controllers keeps its majority without the nodes that are decommissioned.
+    pub is_safe_to_stop: bool,
+    /// Why the quorum needs the node, and the remedy.
+    pub needed_by_quorum: Option<Fault>,
 }
 
 /// # Errors
@@ -63,15 +68,43 @@ pub async fn status(cluster: &Cluster) -> Result<BalanceStatus> {
         running = reassignments::list(cluster, &ReassignmentQuery::default()).await?.items;
         running.retain(|it| controller.state.moves.iter().any(|own| own.partition == it.change.id()));
     }
-    let (settings, reported) = (controller.settings(&Overrides::new())?, controller.reported);
-    let leaving =
-        reported.leaving.iter().map(|it| LeavingBroker { id: it.broker_id, replicas: it.replicas as usize });
-    let mut status = BalanceStatus::of(&controller.state, &settings, leaving.collect(), running);
+    let settings = controller.settings(&Overrides::new())?;
+    let leaving = leaving_brokers(cluster, &controller).await?;
+    let reported = controller.reported;
+    let mut status = BalanceStatus::of(&controller.state, &settings, leaving, running);
     status.was_cancelled = reported.was_cancelled;
     status.queued_moves = reported.queued_moves as usize;
     status.remaining_bytes += reported.queued_bytes;
     (status.waiting, status.obstacles) = (reported.waiting, reported.obstacles);
     Ok(BalanceStatus { obstacle_count: reported.obstacle_count as usize, ..status })
+}
+
+async fn leaving_brokers(cluster: &Cluster, controller: &Controller) -> Result<Vec<LeavingBroker>> {
+    if controller.reported.leaving.is_empty() {
+        return Ok(Vec::new());
+    }
+    let majority = Majority::load(cluster, controller, &[]).await?;
+    let leaving = controller.reported.leaving.iter().map(|broker| {
+        let needed_by_quorum = majority.objection(broker.broker_id);
+        let is_safe_to_stop = broker.replicas == 0 && needed_by_quorum.is_none();
+        LeavingBroker {
+            id: broker.broker_id,
+            replicas: broker.replicas as usize,
+            is_safe_to_stop,
+            needed_by_quorum,
+        }
+    });
+    Ok(leaving.collect())
+}
+
+/// Those of these emptied brokers whose nodes the quorum of controllers needs now, each with the reason and the remedy.
+///
+/// # Errors
+/// The controller does not respond, or the user lacks Describe on the cluster.
+pub async fn objections_to_stop(cluster: &Cluster, brokers: &[i32]) -> Result<Vec<(i32, Fault)>> {
+    let controller = Controller::load(cluster).await?;
+    let majority = Majority::load(cluster, &controller, brokers).await?;
+    Ok(brokers.iter().filter_map(|id| Some((*id, majority.objection(*id)?))).collect())
 }
 
 pub(super) fn unsupported() -> Fault {

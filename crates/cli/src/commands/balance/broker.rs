@@ -41,9 +41,12 @@ pub struct Empty {
     /// Only this log directory; its replicas move to the broker's other ones
     #[arg(long, value_name = "PATH")]
     log_dir: Option<String>,
-    /// Accept that partitions are in fewer racks afterwards
+    /// Accept that partitions are in fewer racks afterwards, or spread over them less evenly
     #[arg(long, conflicts_with = "log_dir")]
     allow_fewer_racks: bool,
+    /// The nodes keep running as controllers; empty their brokers even if the quorum needs them
+    #[arg(long, conflicts_with = "log_dir")]
+    keep_controllers: bool,
     /// Wait until the brokers are safe to stop; with Kafka's controller, move the replicas from here
     #[arg(short, long)]
     wait: bool,
@@ -72,11 +75,12 @@ pub async fn run(verb: Verb, context: &Context) -> Done {
 
 impl Empty {
     async fn run(self, context: &Context) -> Done {
-        let Empty { brokers, log_dir, allow_fewer_racks, wait, settings, flags } = self;
+        let Empty { brokers, log_dir, allow_fewer_racks, keep_controllers, wait, settings, flags } = self;
         let change = Decommission {
             brokers,
             log_dir,
             allow_fewer_racks,
+            keep_controllers,
             settings: settings.overrides(),
             can_drive: wait,
         };
@@ -106,7 +110,14 @@ async fn finish(cluster: &Cluster, change: &Decommission, must_drive: bool) -> D
     let driver =
         if must_drive { Some(Driver::new(cluster, &change.settings, Some(change)).await?) } else { None };
     wait::until_done(cluster, driver, &change.brokers).await?;
+    let needed = wait::until_spared(cluster, &change.brokers, change.keep_controllers).await?;
     for id in &change.brokers {
+        if needed.contains(id) {
+            let text =
+                format!("broker {id} has no replicas; keep the node running, because the quorum needs it");
+            notify(Tone::Good, "done", &text);
+            continue;
+        }
         let then = match must_drive {
             true => format!(
                 "afterwards, run `kafka-cluster unregister --id {id}`. A later broker with this id needs `klamm broker recommission {id}`"

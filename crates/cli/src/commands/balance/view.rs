@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_operations::balance::{BalancePlan, BalanceStatus, BrokerPlan, Share};
+use klamm_operations::balance::{BalancePlan, BalanceStatus, BrokerPlan, LeavingBroker, Share};
 
 use crate::commands::reassignment::list::running_table;
 use crate::output::units::{bytes, count, duration};
@@ -88,6 +88,21 @@ fn obstacles(page: &mut Page, first: &[String], total: usize) {
     }
 }
 
+fn leaving(broker: &LeavingBroker) -> String {
+    let left = format!("{} left", count(broker.replicas, "replica"));
+    match &broker.needed_by_quorum {
+        _ if broker.is_safe_to_stop => "safe to stop".to_owned(),
+        Some(fault) => {
+            format!(
+                "{left}; keep it running: {}. {}",
+                fault.message,
+                fault.remedy.as_deref().unwrap_or_default()
+            )
+        }
+        None => left,
+    }
+}
+
 pub fn status(page: &mut Page, status: &BalanceStatus) {
     let paused = if status.is_paused { ", paused" } else { "" };
     page.field("State", format!("{}{paused}", Cell::variant(status.state)))
@@ -99,12 +114,7 @@ pub fn status(page: &mut Page, status: &BalanceStatus) {
     }
     status.waiting.iter().fold(&mut *page, |page, why| page.field("Waiting", why));
     for broker in &status.decommissioning {
-        let left = if broker.replicas > 0 {
-            format!("{} left", count(broker.replicas, "replica"))
-        } else {
-            "safe to stop".to_owned()
-        };
-        page.field(&format!("Broker {}", broker.id), left);
+        page.field(&format!("Broker {}", broker.id), leaving(broker));
     }
     if !status.running.is_empty() {
         running_table(page.gap(), &status.running);

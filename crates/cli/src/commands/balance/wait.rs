@@ -17,6 +17,8 @@ const INTERVAL: Duration = Duration::from_millis(300);
 const SILENCE_MAX: Duration = Duration::from_secs(120);
 /// Time for which a reason for a delay must hold before it is told.
 const TELL_AFTER: Duration = Duration::from_secs(5);
+/// Maximum time for which an emptied broker waits for other controllers, which may just be restarting.
+const QUORUM_WAIT: Duration = Duration::from_secs(30);
 
 /// Shows progress, and tells each reason for a delay once.
 struct Watcher {
@@ -92,6 +94,26 @@ pub async fn until_done(cluster: &Cluster, driver: Option<Driver>, brokers: &[i3
         }
     }
     Ok(status)
+}
+
+/// Returns when the quorum can do without these emptied brokers. It may have lost voters while they were emptied.
+///
+/// If the nodes keep running as controllers, it returns at once with those that the quorum needs.
+pub async fn until_spared(cluster: &Cluster, brokers: &[i32], keeps_controllers: bool) -> Result<Vec<i32>> {
+    let mut watcher = Watcher::new();
+    let began = Instant::now();
+    loop {
+        if let Some(objections) = watcher.tolerate(balance::objections_to_stop(cluster, brokers).await)? {
+            match objections.first() {
+                Some((_, fault)) if !keeps_controllers && began.elapsed() > QUORUM_WAIT => {
+                    return Err(fault.clone().context("the replicas have moved, but do not stop the nodes"));
+                }
+                Some((_, fault)) if !keeps_controllers => watcher.tell(&[&fault.message]),
+                _ => return Ok(objections.iter().map(|(id, _)| *id).collect()),
+            }
+        }
+        tokio::time::sleep(INTERVAL).await;
+    }
 }
 
 async fn watch(cluster: &Cluster, brokers: &[i32]) -> Result<BalanceStatus> {

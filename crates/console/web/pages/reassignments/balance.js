@@ -19,8 +19,9 @@ import { brokerLabel, inBytes } from './dialogs.js';
  * @typedef {{ partitions: unknown[], directory_moves: unknown[], brokers: BrokerPlan[], copy_bytes: number, bytes_per_second: number,
  *   seconds: number, obstacles: string[], warnings: string[] }} Plan
  */
+/** @typedef {{ id: number, replicas: number, is_safe_to_stop: boolean, needed_by_quorum: { message: string, remedy: string | null } | null }} Leaving */
 /**
- * @typedef {{ state: string, is_paused: boolean, mode: string, bytes_per_second: number, decommissioning: { id: number, replicas: number }[],
+ * @typedef {{ state: string, is_paused: boolean, mode: string, bytes_per_second: number, decommissioning: Leaving[],
  *   running: unknown[], queued_moves: number, remaining_bytes: number, waiting: string | null, obstacles: string[], obstacle_count: number }} Status
  */
 
@@ -92,11 +93,12 @@ function decommission(brokers) {
     fields: [
       fieldset('Brokers', h('div', { class: 'choices' }, brokers.map((broker) => checkbox(brokerLabel(broker), { name: 'brokers', value: String(broker.id) })))),
       field('Only this log directory', input({ name: 'log_dir', placeholder: 'All' }), 'Its replicas move to the other directories of the broker.'),
-      checkbox('Partitions may be in fewer racks afterwards', { name: 'allow_fewer_racks' }),
+      checkbox('Partitions may be in fewer racks afterwards, or spread less evenly', { name: 'allow_fewer_racks' }),
+      checkbox('The nodes keep running as controllers', { name: 'keep_controllers' }),
       throttleField(),
     ],
-    request: ({ brokers: ids = [], log_dir, allow_fewer_racks, throttle }) => {
-      const body = { brokers: ids.map(Number), log_dir: log_dir || null, allow_fewer_racks, settings: settings(throttle) };
+    request: ({ brokers: ids = [], log_dir, allow_fewer_racks, keep_controllers, throttle }) => {
+      const body = { brokers: ids.map(Number), log_dir: log_dir || null, allow_fewer_racks, keep_controllers, settings: settings(throttle) };
       return ids.length ? { path: '/balance/decommission', body } : null;
     },
     preview,
@@ -122,11 +124,14 @@ function control(action) {
   return changeButton(verb, () => confirm(`${verb} balancing`, description, '/balance/control', { action }), { key: action });
 }
 
-/** @param {{ id: number, replicas: number }} broker */
-function leaving({ id, replicas }) {
+/** @param {Leaving} broker */
+function leaving({ id, replicas, is_safe_to_stop: isSafe, needed_by_quorum: needed }) {
   const back = () => confirm(`Recommission broker ${id}`, 'It gets new replicas again. Those that have moved stay where they are.', '/balance/recommission', { broker: id });
-  const title = replicas ? `Broker ${id} is being emptied: ${plural(replicas, 'replica')} left` : `Broker ${id} is safe to stop`;
-  return notice(replicas ? 'info' : 'good', title, changeButton('Recommission', back, { small: true, 'aria-label': `Recommission broker ${id}` }));
+  const button = changeButton('Recommission', back, { small: true, 'aria-label': `Recommission broker ${id}` });
+  if (isSafe) return notice('good', `Broker ${id} is safe to stop`, button);
+  const title = replicas ? `Broker ${id} is being emptied: ${plural(replicas, 'replica')} left` : `Broker ${id} is empty, and must keep running`;
+  const reason = needed && h('p', null, visibleText(`${sentence(needed.message)} ${needed.remedy ?? ''}`));
+  return notice(needed ? 'warning' : 'info', title, reason, button);
 }
 
 function chooseBrokers() {
