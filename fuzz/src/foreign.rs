@@ -37,6 +37,7 @@ pub mod stores {
 
 #[path = "../../crates/transport/src/x509"]
 pub mod x509 {
+    mod address;
     pub mod certificate;
     pub mod der;
     pub mod fault;
@@ -48,4 +49,5 @@ pub mod x509 {
     mod signature;
     pub mod time;
     pub mod trust;
+    mod uri;
 }

@@ -64,7 +64,7 @@ pub struct Extensions<'a> {
     /// Where complete revocation lists are.
     pub list_urls: Vec<&'a str>,
     pub has_unknown_critical: bool,
-    has_critical_names: bool,
+    pub has_critical_names: bool,
     key_usage: Option<u8>,
     netscape_type: Option<u8>,
     purposes: Option<Vec<String>>,

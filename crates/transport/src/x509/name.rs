@@ -1,6 +1,7 @@
 //! Distinguished names as Java's `X500Principal.getName` prints them (RFC 2253). ACLs contain these texts, so every
 //! character matters.
 
+use klamm_base::sorting::sort;
 use klamm_java::java_trim;
 
 use std::fmt::Write;
@@ -27,6 +28,7 @@ const PRINTABLE: u8 = 0x13;
 const TELETEX: u8 = 0x14;
 const IA5: u8 = 0x16;
 const GENERAL: u8 = 0x1b;
+const UNIVERSAL: u8 = 0x1c;
 const BMP: u8 = 0x1e;
 
 /// Maximum number of characters of a name in a message.
@@ -62,15 +64,23 @@ impl<'a> Name<'a> {
 
     /// The most specific common name.
     pub fn common_name(self) -> Option<String> {
-        self.attribute(COMMON_NAME)
+        text(self.values(COMMON_NAME).next()?)
     }
 
-    pub fn email_address(self) -> Option<String> {
-        self.attribute(EMAIL_ADDRESS)
+    /// Like [`Name::common_name`], also if it is not valid text.
+    pub fn lossy_common_name(self) -> Option<String> {
+        lossy_text(self.values(COMMON_NAME).next()?)
     }
 
-    fn attribute(self, wanted: &str) -> Option<String> {
-        text(self.parts()?.into_iter().flatten().find(|(kind, _)| kind == wanted)?.1)
+    /// `None` if one of them is no string.
+    pub fn email_addresses(self) -> Option<Vec<String>> {
+        self.values(EMAIL_ADDRESS).map(lossy_text).collect()
+    }
+
+    /// The values of the attributes of one type, the most specific first.
+    fn values(self, wanted: &str) -> impl Iterator<Item = Element<'a>> {
+        let attributes = self.parts().into_iter().flatten().flatten();
+        attributes.filter(move |(kind, _)| kind == wanted).map(|(_, value)| value)
     }
 
     /// Whether two names of an issuer are equal. As in Java, the types of strings, case and runs of spaces do not count.
@@ -91,17 +101,32 @@ impl<'a> Name<'a> {
         (is_outside || own.ends_with(&base)).then_some(!is_outside)
     }
 
+    /// Like [`Name::is_below`], but case and spaces are ignored only where Java does that: in the attributes that have a
+    /// keyword, if their type is UTF8String or PrintableString. All others must have the same encoding.
+    pub fn is_exactly_below(self, base: Name<'_>) -> Option<bool> {
+        let exact = |attribute: &Attribute<'_>| {
+            let has_keyword = KEYWORDS.iter().any(|(oid, _)| *oid == attribute.0);
+            let is_folded = has_keyword && matches!(attribute.1.tag, der::UTF8 | PRINTABLE);
+            if is_folded {
+                folded(attribute)
+            } else {
+                format!("{}=#{}+", attribute.0, hexadecimal(attribute.1))
+            }
+        };
+        Some(self.comparable(&exact)?.ends_with(&base.comparable(&exact)?))
+    }
+
     /// A form that is equal for names that [match](Name::matches).
     pub fn canonical(self) -> Option<Vec<String>> {
-        let attribute = |attribute: &Attribute<'_>| match text(attribute.1) {
-            Some(text) => {
-                let words: Vec<&str> = java_trim(&text).split(' ').filter(|word| !word.is_empty()).collect();
-                format!("{}={}+", attribute.0, escape(&words.join(" ").to_ascii_lowercase()))
-            }
-            None => print(attribute) + "+",
-        };
+        self.comparable(&folded)
+    }
+
+    /// A text for each part, in which the order of its attributes does not count.
+    fn comparable(self, form: &dyn Fn(&Attribute<'_>) -> String) -> Option<Vec<String>> {
         let part = |part: &Vec<Attribute<'_>>| {
-            klamm_base::SortedSet::from_iter(part.iter().map(attribute)).into_iter().collect()
+            let mut attributes = Vec::from_iter(part.iter().map(form));
+            sort(&mut attributes);
+            attributes.concat()
         };
         Some(self.parts()?.iter().map(part).collect())
     }
@@ -124,11 +149,37 @@ fn print((kind, value): &Attribute<'_>) -> String {
     let keyword = KEYWORDS.iter().find(|(oid, _)| oid == kind).map(|(_, keyword)| *keyword);
     match (keyword, text(*value)) {
         (Some(keyword), Some(text)) => format!("{keyword}={}", escape(&text)),
-        _ => value.whole.iter().fold(format!("{}=#", keyword.unwrap_or(kind)), |mut text, byte| {
-            let _ = write!(text, "{byte:02x}");
-            text
-        }),
+        _ => format!("{}=#{}", keyword.unwrap_or(kind), hexadecimal(*value)),
     }
+}
+
+/// Without differences in the type of string, in case, and in runs of spaces.
+fn folded(attribute: &Attribute<'_>) -> String {
+    let Some(text) = text(attribute.1) else { return print(attribute) + "+" };
+    let words: Vec<&str> = java_trim(&text).split(' ').filter(|word| !word.is_empty()).collect();
+    format!("{}={}+", attribute.0, escape(&words.join(" ").to_ascii_lowercase()))
+}
+
+fn hexadecimal(value: Element<'_>) -> String {
+    value.whole.iter().fold(String::new(), |mut text, byte| {
+        let _ = write!(text, "{byte:02x}");
+        text
+    })
+}
+
+/// The text that Java checks against name constraints: invalid characters are replaced. `None` if the value is no string.
+fn lossy_text(value: Element<'_>) -> Option<String> {
+    let units = |width: usize| {
+        let number = |unit: &[u8]| unit.iter().fold(0, |number, byte| number << 8 | u32::from(*byte));
+        let letter = |unit| char::from_u32(number(unit)).unwrap_or(char::REPLACEMENT_CHARACTER);
+        value.body.chunks(width).map(letter).collect()
+    };
+    text(value).or_else(|| match value.tag {
+        der::UTF8 | PRINTABLE | IA5 | GENERAL => Some(String::from_utf8_lossy(value.body).into_owned()),
+        BMP => Some(units(2)),
+        UNIVERSAL => Some(units(4)),
+        _ => None,
+    })
 }
 
 /// `None` also for invalid text: with replacement characters, different names would be printed the same.

@@ -4,7 +4,8 @@
 //! policies and the common name, with which Java refuses others.
 
 use super::certificate::{Certificate, Purpose};
-use super::{name_constraints, policies, signature};
+use super::name_constraints::{self, Rules};
+use super::{policies, signature};
 
 /// Maximum number of signatures that are checked for one certificate. Also limits the length of a path.
 const SIGNATURES_MAX: usize = 16;
@@ -83,15 +84,17 @@ impl<'a> Search<'a> {
             authorities_below += u32::from(!issuer.is_self_issued());
         }
         for (at, issuer) in self.path.iter().enumerate().skip(1) {
-            // Java ignores the constraints of an anchor, so clients below it may have any common name.
-            let with_common_name = |it: &Certificate<'_>| {
+            let is_anchor = at == chain.len();
+            let rules = |it: &Certificate<'_>| {
                 // For Java, a name with these characters is no host.
-                let is_host = it.subject.common_name().is_some_and(|name| !name.contains(['_', '*']));
-                self.purpose == Purpose::Server || (at < chain.len() && is_host)
+                let is_host = it.subject.lossy_common_name().is_some_and(|name| !name.contains(['_', '*']));
+                // Java ignores the constraints of an anchor, so clients below it may have any common name.
+                let with_common_name = self.purpose == Purpose::Server || (!is_anchor && is_host);
+                Rules { with_common_name, is_anchor }
             };
             let below =
                 self.path[..at].iter().enumerate().filter(|(at, it)| *at == 0 || !it.is_self_issued());
-            if !below.into_iter().all(|(_, it)| name_constraints::allow(issuer, it, with_common_name(it))) {
+            if !below.into_iter().all(|(_, it)| name_constraints::allow(issuer, it, rules(it))) {
                 return Err(format!("has a name outside the name constraints of {}", issuer.subject.shown()));
             }
         }
