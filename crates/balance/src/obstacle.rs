@@ -5,8 +5,6 @@ use std::fmt;
 use klamm_base::TopicPartition;
 use klamm_base::text::Quoted;
 
-use crate::state::join;
-
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Obstacle {
     /// `None` if the cause is about a whole broker.
@@ -90,6 +88,11 @@ impl fmt::Display for Obstacle {
     }
 }
 
+/// Numbers as a text such as `2+2`.
+fn sum(counts: &[usize]) -> String {
+    counts.iter().map(usize::to_string).collect::<Vec<_>>().join("+")
+}
+
 impl fmt::Display for Cause {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -104,8 +107,8 @@ impl fmt::Display for Cause {
             Cause::UnevenRacks { before, after } => write!(
                 f,
                 "its replicas would be spread over racks as {} instead of {}; add a broker with free space to the rack, or confirm it with --allow-fewer-racks",
-                join(after.iter(), "+"),
-                join(before.iter(), "+")
+                sum(after),
+                sum(before)
             ),
             Cause::OutOfSync { broker } => write!(
                 f,

@@ -156,6 +156,6 @@ impl RunningMove {
     }
 }
 
-pub(crate) fn join(items: impl Iterator<Item: Display>, separator: &str) -> String {
+fn join(items: impl Iterator<Item: Display>, separator: &str) -> String {
     items.map(|item| item.to_string()).collect::<Vec<_>>().join(separator)
 }

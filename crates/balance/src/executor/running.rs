@@ -77,7 +77,7 @@ impl Executor {
     }
 
     /// A cancellation removes the new replicas, also those that are in sync. If former replicas are not in sync, the new ones
-    /// stand in for them, and the move goes on.
+    /// make up for them, and the move goes on.
     fn cancel(&self, running: &RunningMove, partition: &Partition, is_required: bool, turn: &mut Turn<'_>) {
         let id = running.partition.clone();
         let kept = running.from.iter().filter(|id| partition.isr.contains(id)).count();

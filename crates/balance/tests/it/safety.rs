@@ -75,7 +75,7 @@ fn a_move_is_cancelled_if_its_target_returns_in_another_rack() {
 }
 
 #[test]
-fn a_move_is_not_cancelled_while_a_new_replica_stands_in_for_a_former_one() {
+fn a_move_is_not_cancelled_while_a_new_replica_makes_up_for_a_former_one() {
     let mut world = world("-----", &[1, 2, 3]);
     for id in [2, 3] {
         world.set_up(id, false);
