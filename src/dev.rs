@@ -1,10 +1,12 @@
-//! `klamm dev`: one combined node on localhost that needs no file and no format step. [`cluster`] runs several;
+//! `klamm dev`: one combined node on localhost that needs no file and no format step. [`cluster`] runs several,
+//! of which [`quorum`] chooses the controllers;
 //! [`secure`] adds TLS, SASL and ACLs; [`files`] writes their settings; [`registry`] adds the Schema Registry,
 //! [`console`] the web console, and [`tiered`] tiered storage.
 
 mod cluster;
 mod console;
 mod files;
+mod quorum;
 mod registry;
 mod secure;
 mod tiered;
@@ -23,7 +25,7 @@ use klamm_server::listener::{BindFault, bind};
 use klamm_server::{Clock, OsRng, logging};
 use klamm_tool_base::Environment;
 use klamm_tool_base::command_line::print_stream::print_error;
-use klamm_tools::commands::storage::fresh::{Cluster, FirstStart};
+use klamm_tools::commands::storage::fresh::{Cluster, FirstStart, format_first_voter};
 
 use crate::arguments::DevArguments;
 use crate::banner::{Banner, SecureBanner, Urls};
@@ -103,7 +105,7 @@ fn serve(
     loop {
         let settings =
             settings(arguments, dir, secure, tiered, (controller.port, registry_port, console_port))?;
-        format(&settings, None, secure)?;
+        format(&settings, None, None, secure)?;
         let faulted = settings.clone();
         let ready = |settings: &Settings| {
             write_port(dir, settings);
@@ -157,10 +159,12 @@ fn port_of_running(fault: &ServerFault, dir: &Path) -> Option<u16> {
         .then_some(port)
 }
 
-/// Formats a new data directory, for `cluster` or for a new cluster.
+/// Formats a new data directory, for `cluster` or for a new cluster. `first_voters` are the controllers of a new dynamic
+/// quorum, if this node is one of them.
 pub fn format(
     settings: &Settings,
     cluster: Option<&str>,
+    first_voters: Option<&str>,
     secure: Option<&Secure>,
 ) -> Result<(), CommandFault> {
     let now_ms = Clock::start().now().wall_ms;
@@ -169,9 +173,13 @@ pub fn format(
     let mut env = Environment::new(out, err, RealDisk::shared(), &mut rng, now_ms);
     let users = secure.map(Secure::users).unwrap_or_default();
     let new = random_uuid(&mut OsRng).to_string();
-    let cluster = cluster.map_or(Cluster::Default(&new), Cluster::Given);
-    let formatted =
-        FirstStart { cluster, machine: "", marker: None }.format(settings, &users, &mut env).map(drop);
+    let formatted = match first_voters {
+        Some(voters) => format_first_voter(settings, cluster.unwrap_or(&new), voters, &users, &mut env),
+        None => {
+            let cluster = cluster.map_or(Cluster::Default(&new), Cluster::Given);
+            FirstStart { cluster, machine: "", marker: None }.format(settings, &users, &mut env).map(drop)
+        }
+    };
     formatted.map_err(|fault| CommandFault::Format { fault: Box::new(fault) })
 }
 

@@ -102,6 +102,11 @@ pub enum CommandFault {
     Registry(String),
     NoDataDirectory,
     NoFreePort(BindFault),
+    /// A controller of `klamm dev --nodes` cannot get the port that the quorum's metadata has for it.
+    ControllerPort {
+        node: u16,
+        fault: BindFault,
+    },
     /// A signal handler or a process could not be created.
     System(io::Error),
     /// A node of `klamm dev --nodes` has ended; `line` is the last one of its log.
@@ -170,6 +175,11 @@ impl fmt::Display for CommandFault {
                 )
             }
             CommandFault::NoFreePort(fault) => write!(f, "no free port for the controller: {fault}"),
+            CommandFault::ControllerPort { node, fault } => write!(
+                f,
+                "controller {node} needs the port that it had at the cluster's first start: {fault}; stop the program that uses \
+                 it, or choose another directory with --dir"
+            ),
             CommandFault::System(source) => write!(f, "cannot start the nodes: {source}"),
             CommandFault::NodeEnded { node, log, line } => {
                 write!(f, "node {node} has ended: {line} (see {})", log.display())

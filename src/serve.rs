@@ -79,7 +79,8 @@ pub fn run(arguments: &ServeArguments) -> Result<StoppedBy, CommandFault> {
             "kafka.tools.StorageTool",
             format_args!("formatted {} for cluster {id}", dirs.join(", ")),
         );
-        if matches!(first_start.cluster, Cluster::Given(_))
+        // A random id would make the other nodes of an existing cluster refuse this one.
+        if !matches!(first_start.cluster, Cluster::New)
             && settings.quorum.voters.is_empty()
             && is_only_controller(&settings, &machine)
         {

@@ -1,5 +1,5 @@
 //! `klamm dev --nodes N`: a cluster on localhost. Each node is a process of its own; the first three are also controllers, or
-//! only node 1 when there are two. A directory keeps the controllers that it was formatted with.
+//! only node 1 when there are two.
 //!
 //! | In the directory | Content |
 //! |---|---|
@@ -13,7 +13,6 @@
 //! process, which then closes all inputs; that also happens when this process is killed. A node that ends by itself does
 //! not stop the others.
 
-use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::Write;
 use std::net::TcpStream;
@@ -36,6 +35,7 @@ use crate::banner::ClusterBanner;
 use crate::dev;
 use crate::dev::console;
 use crate::dev::files::{at, properties_text, write_private};
+use crate::dev::quorum::{Kind, Quorum, properties_file};
 use crate::dev::registry;
 use crate::dev::secure::Secure;
 use crate::dev::tiered::Tiered;
@@ -44,17 +44,10 @@ use crate::names::SERVER_START;
 
 /// Interval at which the nodes are checked.
 const CHECK_INTERVAL: Duration = Duration::from_millis(50);
-/// Maximum number of replicas of topics and of controllers. With three, records, groups and the metadata survive the loss
-/// of any one node.
+/// Maximum number of replicas of topics. With three, records and groups survive the loss of any one node.
 const REPLICAS: u16 = 3;
 /// Exit code of [`SERVER_START`] after a clean stop, as with Java.
 const STOPPED: i32 = 143;
-
-/// The setting with the voters of the quorum.
-const VOTERS: &str = "controller.quorum.voters";
-
-/// Port of each controller, by id.
-type Controllers = BTreeMap<u16, u16>;
 
 /// Ports of a node for clients, of its Schema Registry, and of its console.
 type Ports = (u16, Option<u16>, Option<u16>);
@@ -128,49 +121,32 @@ fn start(
     tiered: Option<&Tiered>,
     nodes: &mut Vec<Node>,
 ) -> Result<Vec<Bound>, CommandFault> {
-    let controllers = controllers(arguments.nodes, fs::read(properties_file(dir, 1)).ok().as_deref());
-    let (controllers, ports, reserved) = free_ports(arguments, dir, controllers)?;
-    let mut cluster = None;
+    let mut quorum = Quorum::of_directory(dir, arguments.nodes);
+    let mut reserved = quorum.reserve_ports()?;
+    let (ports, for_clients) = free_ports(arguments, dir)?;
+    reserved.extend(for_clients);
+    let mut cluster = match &quorum.kind {
+        Kind::Dynamic { cluster_id } => Some(cluster_id.clone()),
+        Kind::New | Kind::Static => None,
+    };
+    let first_voters = (quorum.kind == Kind::New).then(|| quorum.initial_controllers());
     for (id, (port, registry_port, console_port)) in (1..).zip(ports) {
-        let mut properties = properties(arguments, dir, (id, port), &controllers, secure);
+        let mut properties = properties(arguments, dir, (id, port), &quorum, secure);
         tiered.inspect(|tiered| tiered.apply(&mut properties));
         registry::apply(&mut properties, arguments, registry_port);
         let settings = console::settings(&properties, arguments, console_port)
             .map_err(|fault| CommandFault::DevSetting { fault: Box::new(fault) })?;
-        dev::format(&settings, cluster.as_deref(), secure)?;
+        let voters = first_voters.as_deref().filter(|_| settings.identity.is_controller);
+        dev::format(&settings, cluster.as_deref(), voters, secure)?;
         cluster = cluster.or_else(|| cluster_id(RealDisk::shared().as_ref(), &settings));
         nodes.push(start_node(dir, (id, port), &properties, settings)?);
     }
     Ok(reserved)
 }
 
-fn properties_file(dir: &Path, id: u16) -> PathBuf {
-    dir.join(format!("{id}.properties"))
-}
-
-/// Ids of the controllers: those in the settings of the last start, because the voters of a quorum must not change with the
-/// number of nodes.
-fn controllers(nodes: u16, last: Option<&[u8]>) -> Vec<u16> {
-    let last = last.and_then(|text| klamm_assembly::parse_properties(text).ok()).unwrap_or_default();
-    let voters = last.get(VOTERS).map(String::as_str).unwrap_or_default();
-    let known: Vec<u16> =
-        voters.split(',').filter_map(|voter| voter.split_once('@')?.0.trim().parse().ok()).collect();
-    match known.is_empty() {
-        true if nodes < REPLICAS => vec![1],
-        true => (1..=REPLICAS).collect(),
-        false => known,
-    }
-}
-
-/// A free port for each controller, and the ports for clients, one for each node. While the returned sockets are open, the
-/// system gives these ports to no other program. They do not listen, so the nodes can still bind them.
-fn free_ports(
-    arguments: &DevArguments,
-    dir: &Path,
-    controllers: Vec<u16>,
-) -> Result<(Controllers, Vec<Ports>, Vec<Bound>), CommandFault> {
-    let for_controllers: Result<Vec<_>, _> = controllers.iter().map(|_| bind("localhost", 0)).collect();
-    let for_controllers = for_controllers.map_err(CommandFault::NoFreePort)?;
+/// The ports for clients, one set for each node. While the returned sockets are open, the system gives these ports to no
+/// other program. They do not listen, so the nodes can still bind them.
+fn free_ports(arguments: &DevArguments, dir: &Path) -> Result<(Vec<Ports>, Vec<Bound>), CommandFault> {
     let port = |node| if arguments.port == 0 { 0 } else { arguments.port.saturating_add(node) };
     // All are bound at the same time, so that no port is chosen twice.
     let bound: Result<Vec<_>, _> = (0..arguments.nodes).map(|node| bind("localhost", port(node))).collect();
@@ -187,10 +163,9 @@ fn free_ports(
     let port_of = |bound: &Option<Bound>| bound.as_ref().map(|bound| bound.port);
     let ports =
         (0..bound.len()).map(|at| (bound[at].port, port_of(&for_registries[at]), port_of(&for_consoles[at])));
-    let controllers = controllers.into_iter().zip(for_controllers.iter().map(|bound| bound.port));
-    let (controllers, ports) = (controllers.collect(), ports.collect());
+    let ports = ports.collect();
     let for_services = for_registries.into_iter().chain(for_consoles).flatten();
-    Ok((controllers, ports, for_controllers.into_iter().chain(bound).chain(for_services).collect()))
+    Ok((ports, bound.into_iter().chain(for_services).collect()))
 }
 
 /// The settings of one node: those of `klamm dev`, for a cluster.
@@ -198,15 +173,14 @@ fn properties(
     arguments: &DevArguments,
     dir: &Path,
     (id, port): (u16, u16),
-    controllers: &Controllers,
+    quorum: &Quorum,
     secure: Option<&Secure>,
 ) -> Properties {
-    let controller_port = controllers.get(&id).copied();
+    let controller_port = quorum.ports.get(&id).copied();
     let mut properties = dev_properties(&dir.join(id.to_string()), port, controller_port.unwrap_or_default());
+    quorum.apply(&mut properties, id);
     let mut set = |name: &str, value: String| drop(properties.insert(name.to_owned(), value));
     set("node.id", id.to_string());
-    let voters: Vec<_> = controllers.iter().map(|(id, port)| format!("{id}@localhost:{port}")).collect();
-    set(VOTERS, voters.join(","));
     let replicas = arguments.nodes.min(REPLICAS);
     for topics in ["default", "offsets.topic", "transaction.state.log", "share.coordinator.state.topic"] {
         set(&format!("{topics}.replication.factor"), replicas.to_string());
@@ -349,7 +323,8 @@ mod tests {
     fn one_replica_of_a_topic_may_be_missing() {
         for (nodes, replicas, in_sync) in [(2, "2", "1"), (3, "3", "2"), (9, "3", "2")] {
             let arguments = DevArguments { nodes, ..DevArguments::default() };
-            let properties = properties(&arguments, Path::new("/data"), (1, 9092), &[(1, 9991)].into(), None);
+            let quorum = Quorum { ports: [(1, 9991)].into(), kind: Kind::New };
+            let properties = properties(&arguments, Path::new("/data"), (1, 9092), &quorum, None);
             for topics in
                 ["default", "offsets.topic", "transaction.state.log", "share.coordinator.state.topic"]
             {
@@ -366,15 +341,15 @@ mod tests {
     }
 
     #[test]
-    fn three_nodes_are_controllers_unless_the_directory_has_others() {
+    fn three_nodes_are_controllers() {
         let arguments = DevArguments {
             nodes: 4,
             overrides: vec![("num.partitions".to_owned(), "3".to_owned())],
             ..DevArguments::default()
         };
-        let ports: Controllers = [(1, 9991), (2, 9992), (3, 9993)].into();
+        let quorum = Quorum { ports: [(1, 9991), (2, 9992), (3, 9993)].into(), kind: Kind::New };
         let of_node = |id, port| {
-            let properties = properties(&arguments, Path::new("/data"), (id, port), &ports, None);
+            let properties = properties(&arguments, Path::new("/data"), (id, port), &quorum, None);
             let read = klamm_assembly::parse_properties(properties_text(&properties).as_bytes())
                 .expect("valid escapes");
             assert_eq!(read, properties);
@@ -383,13 +358,11 @@ mod tests {
         let (third, fourth) = (of_node(3, 9094), of_node(4, 9095));
         assert!(third.identity.is_controller && third.identity.is_broker);
         assert!(!fourth.identity.is_controller && fourth.identity.is_broker);
-        assert_eq!((third.quorum.voters.len(), &third.quorum.voters), (3, &fourth.quorum.voters));
+        assert_eq!(third.quorum.bootstrap_servers.len(), 3);
+        assert_eq!(third.quorum.bootstrap_servers, fourth.quorum.bootstrap_servers);
         assert_eq!(fourth.log.dirs, [Path::new("/data/4")]);
         assert_eq!(fourth.topics.num_partitions, 3);
         assert_eq!(fourth.topics.default_replication_factor, 3);
         assert_eq!(fourth.topic_defaults.min_insync_replicas, 2);
-        assert_eq!(controllers(2, None), [1]);
-        assert_eq!(controllers(5, None), [1, 2, 3]);
-        assert_eq!(controllers(3, Some(b"controller.quorum.voters=1@localhost:9093\n")), [1]);
     }
 }

@@ -116,6 +116,33 @@ fn topics_of_dev_remain_available_when_any_node_ends() {
     write_and_read(&servers, "orders", &["before", "after"]);
 }
 
+#[test]
+fn the_first_node_of_dev_joins_its_cluster_again_without_its_directory() {
+    let dir = TempDir::new().expect("a folder");
+    let mut node = dev(dir.path());
+    let servers = addresses(&mut node).join(",");
+    topics(&["--create", "--topic", "kept", "--bootstrap-server", &servers]);
+    node.signal("INT");
+    node.wait();
+    std::fs::remove_dir_all(dir.path().join("1")).expect("the data of node 1");
+
+    let mut node = dev(dir.path());
+    let first = addresses(&mut node).remove(0);
+    assert_eq!(topics(&["--list", "--bootstrap-server", &first]), "kept\n");
+    let identity = std::fs::read_to_string(dir.path().join("1/meta.properties")).expect("formatted");
+    let directory_id = identity.lines().find_map(|line| line.strip_prefix("directory.id=")).expect("an id");
+    let is_voter = || {
+        let status = run(&["kafka-metadata-quorum", "--bootstrap-server", &first, "describe", "--status"]);
+        let status = String::from_utf8_lossy(&status.stdout);
+        status.lines().any(|line| line.starts_with("CurrentVoters") && line.contains(directory_id))
+    };
+    let end = Instant::now() + PATIENCE;
+    while !is_voter() {
+        assert!(Instant::now() < end, "the new directory of node 1 gets no vote");
+        std::thread::sleep(Duration::from_millis(100));
+    }
+}
+
 /// Writes the last of the records, then reads all of them in a new group.
 fn write_and_read(servers: &str, topic: &str, records: &[&str]) {
     let (klamm, count) = (env!("CARGO_BIN_EXE_klamm"), records.len());

@@ -153,7 +153,7 @@ fn quorum(settings: &Settings, matches: &Matches, rng: &mut dyn Rng) -> Result<F
 }
 
 /// Name of the quorum's listener.
-fn listener(settings: &Settings) -> &str {
+pub(super) fn listener(settings: &Settings) -> &str {
     settings.listeners.controller_names.first().map_or("", String::as_str)
 }
 

@@ -24,7 +24,8 @@ use klamm_tool_base::Environment;
 use super::ambiguity::Ambiguity;
 use super::directories::{Directories, names};
 use super::fault::StorageFault;
-use super::format::{Request, format, only_me};
+use super::format::{Request, format, listener, only_me};
+use super::voters;
 
 const LOCAL: [&str; 3] = ["localhost", "127.0.0.1", "::1"];
 
@@ -124,6 +125,25 @@ impl FirstStart<'_> {
         let text = b"The log directories have been formatted. Delete this file to let the next start format empty ones.\n";
         Ok(replace_file(disk, &Path::new(".").join(marker), text)?)
     }
+}
+
+/// Formats the empty directories of one of the first voters of a new dynamic quorum. `first_voters` has the syntax of
+/// `--initial-controllers`.
+pub fn format_first_voter(
+    settings: &Settings,
+    cluster_id: &str,
+    first_voters: &str,
+    users: &[String],
+    env: &mut Environment<'_>,
+) -> Result<(), StorageFault> {
+    if let Some(dir) = names(settings).into_iter().find(|dir| has_records(env.disk.as_ref(), Path::new(dir)))
+    {
+        return Err(StorageFault::Ambiguous(Ambiguity::HasRecords { dir }));
+    }
+    let quorum = FormatQuorum::Dynamic(voters::parse(first_voters, listener(settings))?);
+    let request =
+        Request { settings, cluster_id, format: Format::latest(quorum), users, ignore_formatted: false };
+    format(&request, env)
 }
 
 /// Whether the settings name no other controller than this node, which runs on the host `machine`.
