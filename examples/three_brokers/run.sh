@@ -45,8 +45,14 @@ stop() {
 describe() { klamm kafka-topics --bootstrap-server "$brokers" --describe --topic trucks; }
 
 cluster=$(klamm kafka-storage random-uuid)
+# The quorum knows each controller by the id of its directory, so an empty disk cannot vote in its place.
+controllers=
+for number in 1 2 3; do
+  controllers+="${controllers:+,}10$number@localhost:920$number:$(klamm kafka-storage random-uuid)"
+done
 for broker in 101 102 103; do
-  klamm kafka-storage format --cluster-id "$cluster" --config "$settings/$broker.properties" >/dev/null
+  klamm kafka-storage format --cluster-id "$cluster" --config "$settings/$broker.properties" \
+    --initial-controllers "$controllers" >/dev/null
 done
 start 101 102 103
 

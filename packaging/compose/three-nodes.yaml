@@ -6,6 +6,8 @@ name: klamm-cluster
 
 x-node: &node
   image: ${KLAMM_IMAGE:-klamm:0.1.0}
+  # Node 1 founds the quorum, but only when the others have confirmed on port 9404 that they have no metadata.
+  command: [/opt/klamm/container/compose]
   read_only: true
   stop_grace_period: 3m
 
@@ -15,7 +17,9 @@ x-settings: &settings
   KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: HOST:PLAINTEXT,SERVICES:PLAINTEXT,CONTROLLER:PLAINTEXT
   KAFKA_INTER_BROKER_LISTENER_NAME: SERVICES
   KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
-  KAFKA_CONTROLLER_QUORUM_VOTERS: 1@klamm-1:9093,2@klamm-2:9093,3@klamm-3:9093
+  KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: klamm-1:9093,klamm-2:9093,klamm-3:9093
+  KAFKA_CONTROLLER_QUORUM_AUTO_JOIN_ENABLE: "true"
+  KAFKA_KLAMM_HTTP_LISTENER: 0.0.0.0:9404
   KAFKA_LOG_DIRS: /var/lib/kafka/data
   KAFKA_DEFAULT_REPLICATION_FACTOR: 3
   KAFKA_MIN_INSYNC_REPLICAS: 2
@@ -33,7 +37,7 @@ services:
     environment:
       <<: *settings
       KAFKA_NODE_ID: 1
-      KAFKA_ADVERTISED_LISTENERS: HOST://localhost:9092,SERVICES://klamm-1:19092
+      KAFKA_ADVERTISED_LISTENERS: HOST://localhost:9092,SERVICES://klamm-1:19092,CONTROLLER://klamm-1:9093
       KAFKA_KLAMM_SCHEMA_REGISTRY_HOST_NAME: klamm-1
   klamm-2:
     <<: *node
@@ -42,7 +46,7 @@ services:
     environment:
       <<: *settings
       KAFKA_NODE_ID: 2
-      KAFKA_ADVERTISED_LISTENERS: HOST://localhost:9094,SERVICES://klamm-2:19092
+      KAFKA_ADVERTISED_LISTENERS: HOST://localhost:9094,SERVICES://klamm-2:19092,CONTROLLER://klamm-2:9093
       KAFKA_KLAMM_SCHEMA_REGISTRY_HOST_NAME: klamm-2
   klamm-3:
     <<: *node
@@ -51,7 +55,7 @@ services:
     environment:
       <<: *settings
       KAFKA_NODE_ID: 3
-      KAFKA_ADVERTISED_LISTENERS: HOST://localhost:9096,SERVICES://klamm-3:19092
+      KAFKA_ADVERTISED_LISTENERS: HOST://localhost:9096,SERVICES://klamm-3:19092,CONTROLLER://klamm-3:9093
       KAFKA_KLAMM_SCHEMA_REGISTRY_HOST_NAME: klamm-3
 
 volumes:

@@ -32,8 +32,10 @@ from wait import wait_for
 from workers import Rest
 
 DOMAIN = f"klamm-nodes.{NAMESPACE}.svc.cluster.local"
-SCENARIOS = ("compose", "compose_connect", "guide", "mistakes", "bucket", "single", "life", "secure", "connect", "secure_connect")
+SCENARIOS = ("compose", "compose_lost_volume", "compose_static_volumes", "compose_connect", "guide", "mistakes", "bucket",
+             "single", "life", "secure", "connect", "secure_connect")
 PARTITIONS = 10
+DATA = "/var/lib/kafka/data"
 # The nodes share a disk, which may be full of other files.
 CONFIG = {"klamm.balance.disk.max.percent": 100, "offsets.topic.num.partitions": 3}
 # Wrong values, and what Helm has to say.
@@ -88,6 +90,38 @@ def compose_services(file: str) -> Any:
     return json.loads(run("docker-compose", "--file", f"{os.environ['PACKAGING']}/compose/{file}.yaml", "config", "--format", "json"))["services"]
 
 
+def with_static_quorum(services: Mapping[str, Any]) -> dict[str, Any]:
+    """The services as the compose files of earlier versions had them."""
+    voters = ",".join(f"{service['environment']['KAFKA_NODE_ID']}@{name}:9093" for name, service in services.items())
+    earlier = {}
+    for name, service in services.items():
+        environment = {key: value for key, value in service["environment"].items() if "QUORUM" not in key}
+        environment["KAFKA_CONTROLLER_QUORUM_VOTERS"] = voters
+        environment["KAFKA_ADVERTISED_LISTENERS"] = environment["KAFKA_ADVERTISED_LISTENERS"].partition(",CONTROLLER:")[0]
+        earlier[name] = service | {"command": None, "environment": environment}
+    return earlier
+
+
+def wait_for_dynamic_voters(nodes: list[Container]) -> None:
+    """Only a dynamic quorum knows the directory ids of its voters."""
+    def are_voters() -> bool:
+        status = klamm(nodes[0], "kafka-metadata-quorum --bootstrap-server localhost:19092 describe --status")
+        voters = status.partition("CurrentVoters:")[2].splitlines()[0]
+        identities = [(node.mounts[DATA] / "meta.properties").read_text() for node in nodes]
+        return all(text.partition("directory.id=")[2].split()[0] in voters for text in identities)
+
+    wait_for("all nodes are voters with their present volumes", are_voters, retried=AssertionError)
+
+
+def write_greeting(node: Container) -> None:
+    klamm(node, "topic create greetings -b localhost:19092")
+    klamm(node, "record produce greetings hello -b localhost:19092")
+
+
+def wait_for_greeting(node: Container) -> None:
+    wait_for("the record is there", lambda: "hello" in klamm(node, "record consume greetings -b localhost:19092"), retried=AssertionError)
+
+
 class Suite:
     def __init__(self, home: pathlib.Path) -> None:
         self.home, self.engine = home, Engine(home, os.environ["IMAGE"])
@@ -117,15 +151,20 @@ class Suite:
     def health(self, container: Container) -> subprocess.CompletedProcess[str]:
         return container.execute(self.engine.config["Healthcheck"]["Test"][1:])
 
+    def new_project(self) -> pathlib.Path:
+        return pathlib.Path(tempfile.mkdtemp(dir=self.home))
+
     @contextlib.contextmanager
-    def services(self, services: Mapping[str, Any]) -> Iterator[list[Container]]:
-        """Runs services of a compose file until their health checks pass."""
+    def services(self, services: Mapping[str, Any], project: pathlib.Path | None = None) -> Iterator[list[Container]]:
+        """Runs services of a compose file until their health checks pass. The volumes are in the folder `project`, or new."""
+        project = project or self.new_project()
         containers = []
         for name, service in services.items():
-            mounts = {volume["target"]: pathlib.Path(tempfile.mkdtemp(dir=self.home)) / "volume" for volume in service["volumes"]}
+            mounts = {volume["target"]: project / f"{name}-{number}" for number, volume in enumerate(service["volumes"])}
             for path, folder in mounts.items():
-                # A new volume gets the owner and the content of the image's folder.
-                run("cp", "-a", f"{self.engine.root}{path}", folder)
+                if not folder.exists():
+                    # A new volume gets the owner and the content of the image's folder.
+                    run("cp", "-a", f"{self.engine.root}{path}", folder)
             containers.append(Container(self.engine, name, service.get("user", self.engine.config["User"]), service["environment"], mounts))
             self.engine.name([name], containers[-1].address)
             containers[-1].start(service.get("command") or self.engine.config["Cmd"])
@@ -138,7 +177,9 @@ class Suite:
     def compose(self) -> None:
         """Both compose files serve records, the console and the registry. So does a service that was written for Bitnami's image."""
         for file, first in (("one-node", "klamm"), ("three-nodes", "klamm-1")):
-            with self.services(compose_services(file)) as (container, *_):
+            with self.services(compose_services(file)) as nodes:
+                wait_for_dynamic_voters(nodes)
+                container = nodes[0]
                 klamm(container, f"topic create greetings -b {first}:19092")
                 klamm(container, f"record produce greetings hello -b {first}:19092")
                 assert "hello" in klamm(container, f"record consume greetings -b {first}:19092")
@@ -155,6 +196,30 @@ class Suite:
         with self.services({"shared": {"environment": shared, "volumes": [{"target": "/tmp"}]}}) as (container,):
             assert "use the command connect-distributed.sh" in container.log.read_text()
         assert list(self.engine.config["ExposedPorts"]) == ["9092/tcp"]
+
+    def compose_lost_volume(self) -> None:
+        """The node that has founded the quorum joins it again when its volume is empty."""
+        services = compose_services("three-nodes")
+        project = self.new_project()
+        with self.services(services, project) as nodes:
+            wait_for_dynamic_voters(nodes)
+            write_greeting(nodes[0])
+        shutil.rmtree(nodes[0].mounts[DATA])
+        with self.services(services, project) as nodes:
+            wait_for_dynamic_voters(nodes)
+            wait_for_greeting(nodes[0])
+
+    def compose_static_volumes(self) -> None:
+        """Volumes with a static quorum keep their records, and get a dynamic quorum, which the next start finds."""
+        for file in ("one-node", "three-nodes"):
+            services = compose_services(file)
+            project = self.new_project()
+            with self.services(with_static_quorum(services), project) as nodes:
+                write_greeting(nodes[0])
+            for _ in range(2):
+                with self.services(services, project) as nodes:
+                    wait_for_dynamic_voters(nodes)
+                    wait_for_greeting(nodes[0])
 
     def compose_connect(self) -> None:
         """The worker of the compose file copies a file through a topic."""

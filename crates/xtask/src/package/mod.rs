@@ -19,13 +19,14 @@ const VERSION: &str = env!("CARGO_PKG_VERSION");
 const PROGRAMS: [&str; 2] = ["klamm", "klamm-connect"];
 
 /// Files and folders of the repository that are copied into the directory, and their places there.
-const FILES: [(&str, &str); 10] = [
+const FILES: [(&str, &str); 11] = [
     ("LICENSE", "LICENSE"),
     ("packaging/README.md", "README.md"),
     ("packaging/klamm.service", "klamm.service"),
     ("packaging/klamm-connect.service", "klamm-connect.service"),
     ("packaging/klamm-connect.1", "share/man/man1/klamm-connect.1"),
     ("packaging/config", "config"),
+    ("packaging/container/compose", "container/compose"),
     ("packaging/container/health", "container/health"),
     ("packaging/container/health-of-worker", "container/health-of-worker"),
     ("packaging/container/install", "container/install"),

@@ -38,7 +38,7 @@ pub const STEPS: &[Step] = &[
         name: "deployment",
         meaning: "the image, the compose files, the guide and the Helm chart work, and lose no record",
         needs: &[Need::Python, Need::Iproute, Need::Fakeroot, Need::Klamm],
-        seconds: 450,
+        seconds: 510,
         covers: &[
             "packaging",
             "docs/operations/production.md",
