@@ -44,6 +44,7 @@ pub const TURNS: [&[&str]; 8] = [
         "balance",
         "tiered-faults",
         "connect-formats",
+        "mixedfaults",
     ],
     &[
         "cli",

@@ -90,6 +90,22 @@ pub const STEPS: &[Step] = &[
         },
     },
     Step {
+        name: "mixedfaults",
+        meaning: "all replicas equal a model after a mix of operations and faults, with both kinds of quorum",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        seconds: 130,
+        covers: &[
+            "crates/log/src/cleaner",
+            "crates/raft",
+            "crates/replica",
+            "crates/metadata/src/controller",
+            "crates/node/src/partitions",
+            "crates/node/src/replication",
+            "interop/cluster/history/links.py",
+        ],
+        run: Run::Suite { folder: "cluster/mixedfaults", arguments: &[], variables: &[] },
+    },
+    Step {
         name: "history-secure",
         meaning: "what clients with ACLs see while nodes and links with TLS and SASL fail",
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
