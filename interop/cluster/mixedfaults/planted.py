@@ -102,7 +102,7 @@ CASES: tuple[tuple[str, str | None, Callable[[Example], object]], ...] = (
     ("a record has moved", "wrong offset", move_the_last),
     ("records have changed places", "wrong order", send_in_another_order),
     ("a value has changed", "changed record", lambda it: it.second[PLAIN].update({0: Record("first", "a", "other")})),
-    ("nobody wrote a record", "foreign record", lambda it: it.second[PLAIN].update({11: Record("?", "a", "value")})),
+    ("no producer wrote a record", "foreign record", lambda it: it.second[PLAIN].update({11: Record("?", "a", "value")})),
     ("only one replica has an unanswered record", "replicas differ", lambda it: it.remove("unanswered")),
     ("half of a transaction is there", "torn transaction", lambda it: it.remove_everywhere("credit")),
     ("a transaction has only its offset", "torn transaction", lambda it: it.remove_everywhere("debit", "credit")),
