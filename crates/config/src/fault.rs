@@ -54,6 +54,11 @@ pub enum ConfigFault {
     NotDynamic {
         name: String,
     },
+    /// A stored dynamic value is valid by itself, but not together with the other settings.
+    Conflicting {
+        name: String,
+        why: Box<ConfigFault>,
+    },
     /// The value refers to a config provider where none is asked.
     Unresolved {
         name: String,
@@ -119,6 +124,9 @@ impl fmt::Display for ConfigFault {
                 write!(f, "Configuration '{name}' values must not be empty.")
             }
             ConfigFault::NotDynamic { name } => write!(f, "{name} cannot be set dynamically at this level"),
+            ConfigFault::Conflicting { name, why } => {
+                write!(f, "{name} conflicts with other settings, so change or delete it: {why}")
+            }
             ConfigFault::Unresolved { name } => {
                 write!(
                     f,

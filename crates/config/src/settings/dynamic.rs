@@ -9,11 +9,16 @@
 //! | `listener.name.<name>.<property>` | accepted | refused, except for limits of connections and threads |
 //! | cluster-wide in the table | accepted | accepted |
 //! | unknown | accepted | accepted |
+//!
+//! A change that conflicts with other settings is refused, but a stored value can come into conflict later, when
+//! `server.properties` is edited. Kafka then ignores all stored values, also a longer retention. Here only the values that
+//! conflict are ignored.
 
-use super::Settings;
+use super::layers::Layers;
 use super::synonyms::{self, of_listener};
+use super::{Settings, groups};
 use crate::definition::{Definition, Dynamic, Kind, Status};
-use crate::fault::{ConfigFault, DynamicFault, Expected};
+use crate::fault::{ConfigFault, Conflict, DynamicFault, Expected};
 use crate::properties::Properties;
 use crate::table;
 use crate::value::Value;
@@ -109,10 +114,7 @@ impl Settings {
     pub fn after_change(&self, proposed: &Properties, level: DynamicLevel) -> Result<Settings, ConfigFault> {
         check_names(proposed, level)?;
         let mut layers = self.layers.clone();
-        match level {
-            DynamicLevel::Cluster => layers.cluster = proposed.clone(),
-            DynamicLevel::Broker => layers.own = proposed.clone(),
-        }
+        layers.dynamic(level).clone_from(proposed);
         // Otherwise a client could read the files and variables of the node.
         if let Some(name) = crate::with_variables(&layers.merged()).next() {
             return Err(ConfigFault::Unresolved { name: name.clone() });
@@ -121,6 +123,96 @@ impl Settings {
         super::reconfigure::check(self, &then)?;
         check_served(proposed)?;
         Ok(then)
+    }
+}
+
+/// A stored value that has no effect yet.
+struct StoredValue<'a> {
+    level: DynamicLevel,
+    name: &'a String,
+    text: &'a String,
+    /// Why the last attempt to apply it has failed.
+    conflict: Option<ConfigFault>,
+}
+
+impl Layers {
+    fn dynamic(&mut self, level: DynamicLevel) -> &mut Properties {
+        match level {
+            DynamicLevel::Cluster => &mut self.cluster,
+            DynamicLevel::Broker => &mut self.own,
+        }
+    }
+
+    /// The dynamic values. Those of the broker come first, because they hide those of the cluster.
+    fn stored_values(&self) -> Vec<StoredValue<'_>> {
+        let mut values = Vec::new();
+        for (level, layer) in [(DynamicLevel::Broker, &self.own), (DynamicLevel::Cluster, &self.cluster)] {
+            values.extend(layer.iter().map(|(name, text)| StoredValue { level, name, text, conflict: None }));
+        }
+        values
+    }
+}
+
+impl Settings {
+    /// The settings with as many of the dynamic values of `layers` as fit together. `faults` gets the others.
+    pub(super) fn resolve_dynamic(&self, layers: &Layers, faults: &mut Vec<ConfigFault>) -> Settings {
+        let mut originals = layers.merged();
+        faults.extend(self.adjust(&mut originals));
+        match Settings::resolve(originals, layers.clone()) {
+            Ok(settings) => self.carry_over_to(settings),
+            Err(_) => self.resolve_one_by_one(layers, faults),
+        }
+    }
+
+    /// Begins with the static settings, and adds each dynamic value that causes no conflict.
+    fn resolve_one_by_one(&self, stored: &Layers, faults: &mut Vec<ConfigFault>) -> Settings {
+        let mut accepted = Layers { cluster: Properties::new(), own: Properties::new(), ..stored.clone() };
+        let mut settings = self.resolve_adjusted(&accepted).unwrap_or_else(|_| self.clone());
+        let mut left_out = stored.stored_values();
+        // A value may need one that comes later, such as a higher bound, so the rounds go on while they accept any.
+        loop {
+            let count = left_out.len();
+            left_out.retain_mut(|value| {
+                let mut tried = accepted.clone();
+                tried.dynamic(value.level).insert(value.name.clone(), value.text.clone());
+                let resolved = self.resolve_adjusted(&tried);
+                value.conflict = resolved.as_ref().err().cloned();
+                if let Ok(resolved) = resolved {
+                    accepted = tried;
+                    settings = resolved;
+                }
+                value.conflict.is_some()
+            });
+            if left_out.len() == count {
+                break;
+            }
+        }
+        faults.extend(left_out.into_iter().filter_map(|value| {
+            Some(ConfigFault::Conflicting { name: value.name.clone(), why: Box::new(value.conflict?) })
+        }));
+        settings
+    }
+
+    fn resolve_adjusted(&self, layers: &Layers) -> Result<Settings, ConfigFault> {
+        let mut originals = layers.merged();
+        self.adjust(&mut originals);
+        Settings::resolve(originals, layers.clone()).map(|settings| self.carry_over_to(settings))
+    }
+
+    /// Corrects the stored values that can be used in part. Returns a fault if it has dropped a part.
+    fn adjust(&self, originals: &mut Properties) -> Option<ConfigFault> {
+        groups::rules::clamp(originals);
+        // A directory that has left `log.dirs` must not end the cordon of the others.
+        let cordoned = originals.get_mut("cordoned.log.dirs")?;
+        let is_known =
+            |dir: &String| dir == "*" || self.log.dirs.iter().any(|known| known.as_os_str() == dir.as_str());
+        let dirs = cordoned.split(',').map(str::trim).filter(|dir| !dir.is_empty()).map(str::to_owned);
+        let (known, missing): (Vec<_>, Vec<_>) = dirs.partition(is_known);
+        if missing.is_empty() {
+            return None;
+        }
+        *cordoned = known.join(",");
+        Some(Conflict::CordonedUnknown { missing }.into())
     }
 }
 

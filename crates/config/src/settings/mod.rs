@@ -33,7 +33,7 @@ mod values;
 mod views;
 
 use crate::definition::{Default, Status};
-use crate::fault::{ConfigFault, Conflict};
+use crate::fault::ConfigFault;
 use crate::properties::Properties;
 use crate::table;
 use crate::value::Value;
@@ -238,8 +238,8 @@ impl Settings {
     /// BROKER, name ""), then `own` (resource BROKER, name = node id); earlier dynamic layers are
     /// replaced.
     ///
-    /// Invalid values are left out, as by Kafka, and returned as faults. If the others conflict, the values in effect stay
-    /// those of `self`. The listeners never change, because they are bound.
+    /// Invalid values are left out, as by Kafka, and returned as faults. So are values that conflict with other settings;
+    /// the rest takes effect. The listeners never change, because they are bound.
     pub fn with_dynamic(
         &self,
         cluster_default: &Properties,
@@ -264,27 +264,9 @@ impl Settings {
         for name in crate::with_variables(&layers.merged()) {
             layers.cluster.remove(name);
         }
-        let mut originals = layers.merged();
-        groups::rules::clamp(&mut originals);
-        // A directory that has left `log.dirs` must not cost the broker its other dynamic settings.
-        if let Some(cordoned) = originals.get_mut("cordoned.log.dirs") {
-            let is_known = |dir: &String| {
-                dir == "*" || self.log.dirs.iter().any(|known| known.as_os_str() == dir.as_str())
-            };
-            let dirs = cordoned.split(',').map(str::trim).filter(|dir| !dir.is_empty()).map(str::to_owned);
-            let (known, missing): (Vec<_>, Vec<_>) = dirs.partition(is_known);
-            if !missing.is_empty() {
-                *cordoned = known.join(",");
-                faults.push(Conflict::CordonedUnknown { missing }.into());
-            }
-        }
-        match Settings::resolve(originals, layers.clone()) {
-            Ok(settings) => (self.carry_over_to(settings), faults),
-            Err(fault) => {
-                faults.push(fault);
-                (Settings { layers, ..self.clone() }, faults)
-            }
-        }
+        let settings = self.resolve_dynamic(&layers, &mut faults);
+        // DescribeConfigs shows what is stored, also the values that have no effect.
+        (Settings { layers, ..settings }, faults)
     }
 
     /// The typed config of a topic with the configs `overrides`. For invalid values, which another version may have written,

@@ -125,7 +125,8 @@ fn conflicting_dynamic_values_change_nothing() {
     let file = settings(&[]);
     let (same, faults) =
         file.with_dynamic(&properties(&[("log.cleaner.dedupe.buffer.size", "5")]), &properties(&[]));
-    assert_eq!(faults, [ConfigFault::Rule(Rule::DedupeBuffer)]);
+    let why = Box::new(ConfigFault::Rule(Rule::DedupeBuffer));
+    assert_eq!(faults, [ConfigFault::Conflicting { name: "log.cleaner.dedupe.buffer.size".to_owned(), why }]);
     assert!(same.values == file.values && same.log == file.log, "the values in effect");
     assert_eq!(same.layers.cluster["log.cleaner.dedupe.buffer.size"], "5", "the stored layer is described");
 }

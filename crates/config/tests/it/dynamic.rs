@@ -248,3 +248,25 @@ fn the_cordon_of_a_removed_directory_leaves_the_other_dynamic_settings_in_effect
     assert_eq!((settings.topic_defaults.max_message_bytes, settings.log.cordoned_dirs.len()), (77, 1));
     assert!(faults[0].to_string().ends_with("Missing entries : /gone"), "{faults:?}");
 }
+
+#[test]
+fn a_conflict_with_the_file_leaves_the_other_dynamic_settings_in_effect() {
+    // The stored threads had enough memory before the file was edited.
+    let file = settings(&[("log.cleaner.dedupe.buffer.size", "2000000")]);
+    let cluster = properties(&[("log.cleaner.threads", "2"), ("log.retention.ms", "-1")]);
+    let (now, faults) = file.with_dynamic(&cluster, &properties(&[("message.max.bytes", "77")]));
+    assert_eq!(now.topic_defaults.retention_ms, -1);
+    assert_eq!(now.topic_defaults.max_message_bytes, 77);
+    assert_eq!(faults.len(), 1, "{faults:?}");
+    assert!(faults[0].to_string().starts_with("log.cleaner.threads conflicts with other"), "{}", faults[0]);
+}
+
+#[test]
+fn a_stored_value_that_needs_another_one_survives_a_conflict() {
+    let file = settings(&[("log.cleaner.dedupe.buffer.size", "2000000")]);
+    let cluster =
+        properties(&[("log.cleaner.dedupe.buffer.size", "8000000"), ("max.connections.per.ip", "0")]);
+    let (_, faults) = file.with_dynamic(&cluster, &properties(&[("log.cleaner.threads", "2")]));
+    assert_eq!(faults.len(), 1, "{faults:?}");
+    assert!(faults[0].to_string().starts_with("max.connections.per.ip conflicts"), "{}", faults[0]);
+}
