@@ -13,6 +13,7 @@
 //! - [`groups`]: members, lag and resets; [`transactions`]: open and hanging ones
 //! - [`access`]: ACLs, users and quotas; [`schemas`]: the Schema Registry; [`words`]: enums that people type
 //! - [`restore`]: a new cluster from the remote storage of a lost one; [`connectors`]: Kafka Connect
+//! - [`strays`]: directories of replicas that brokers have set aside
 
 pub mod access;
 pub mod balance;
@@ -29,6 +30,7 @@ pub mod reassignments;
 pub mod restore;
 pub mod schemas;
 pub mod similar;
+pub mod strays;
 pub mod topics;
 pub mod transactions;
 pub mod units;

@@ -15,6 +15,7 @@ mod queue;
 mod record;
 mod restore;
 mod schema;
+mod stray;
 mod streams;
 mod tiered;
 mod topic;

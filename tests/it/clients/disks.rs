@@ -46,6 +46,7 @@ async fn producers_without_retries_lose_nothing_while_a_replica_moves() {
             let topics = vec![AlterReplicaLogDirTopic { name: "t".to_owned(), partitions: vec![0] }];
             let request = AlterReplicaLogDirsRequest {
                 dirs: vec![AlterReplicaLogDir { path: target.display().to_string(), topics }],
+                ..Default::default()
             };
             let end = Instant::now() + PATIENCE;
             while !target.join("t-0").exists() {

@@ -21,6 +21,7 @@ mod reassignment;
 mod record;
 mod restore;
 mod schema;
+mod stray;
 mod topic;
 mod transaction;
 mod user;
@@ -77,6 +78,9 @@ pub enum Noun {
     /// Empty a broker or a log directory so that it can be removed
     #[command(subcommand)]
     Broker(balance::broker::Verb),
+    /// List, delete or restore the replicas that brokers have set aside
+    #[command(subcommand)]
+    Stray(stray::Verb),
     /// Fill a new cluster from the remote storage of a lost one
     #[command(after_help = restore::EXAMPLES)]
     Restore(restore::Flags),
@@ -103,6 +107,7 @@ pub async fn run(noun: Noun, context: &Context) -> Done {
         Noun::Reassignment(verb) => reassignment::run(verb, context).await,
         Noun::Balance(flags) => balance::run(flags, context).await,
         Noun::Broker(verb) => balance::broker::run(verb, context).await,
+        Noun::Stray(verb) => stray::run(verb, context).await,
         Noun::Restore(flags) => restore::run(flags, context).await,
         Noun::Profile(verb) => profile::run(verb, context),
         Noun::Doctor(flags) => doctor::run(flags, context).await,

@@ -41,7 +41,8 @@ pub async fn describe_log_dirs(
     cluster: &Cluster,
     node_id: i32,
 ) -> Result<Vec<LogDirDescription>, ClientFault> {
-    let response = cluster.send_to_node(node_id, &DescribeLogDirsRequest { topics: None }).await?;
+    let request = DescribeLogDirsRequest { topics: None, ..Default::default() };
+    let response = cluster.send_to_node(node_id, &request).await?;
     if response.results.is_empty() {
         ClientFault::check(response.error_code, None)?;
         return Err(ClientFault::refused(ErrorCode::ClusterAuthorizationFailed));
@@ -129,7 +130,8 @@ pub async fn alter_replica_directories(
             path: path.to_owned(),
             topics: topics.into_iter().map(topic).collect(),
         };
-        let request = AlterReplicaLogDirsRequest { dirs: directories.into_iter().map(directory).collect() };
+        let dirs = directories.into_iter().map(directory).collect();
+        let request = AlterReplicaLogDirsRequest { dirs, ..Default::default() };
         for topic in cluster.send_to_node(broker, &request).await?.results {
             for partition in topic.partitions {
                 let place = TopicPartition::new(topic.topic_name.as_str(), partition.partition_index);

@@ -1,14 +1,15 @@
 //! Whole directories.
 //!
 //! * [`log_dir`] – a log directory; [`summaries`] – fast starts with many logs; `topic_id` – unreadable topic ids
-//! * `future_logs` – copies of partitions that move here
 //! * [`metadata_dir`] – the directory of the metadata partition; `metadata_replacement` – replaces it
 //! * [`segments`] – reads a log without opening it
+//! * `future_logs` – copies of partitions that move here; [`strays`] – directories that are set aside
 
 mod future_logs;
 pub mod log_dir;
 pub mod metadata_dir;
 mod metadata_replacement;
 pub mod segments;
+pub mod strays;
 pub mod summaries;
 pub mod topic_id;

@@ -17,6 +17,7 @@ pub mod producer_snapshot;
 pub mod quorum_state;
 pub mod recovered_metadata;
 pub mod snapshot_name;
+pub mod stray_note;
 pub mod synced_end;
 pub mod text_checkpoint;
 pub mod time_index;

@@ -14,6 +14,10 @@ pub struct TopicChange {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Changes {
     pub topics: SortedMap<Uuid, TopicChange>,
+    /// The topics that a record has deleted.
+    pub deleted_topics: SortedSet<Uuid>,
+    /// A snapshot has replaced the image, so the records that explain the differences are unknown.
+    pub has_snapshot: bool,
     pub brokers: SortedSet<i32>,
     pub controllers: SortedSet<i32>,
     pub configs: SortedSet<ConfigResource>,
@@ -38,6 +42,7 @@ impl Changes {
 
     /// Marks the topics, brokers, controllers and configs that `before` contains and `after` does not as changed.
     pub(crate) fn note_removed(&mut self, before: &MetadataImage, after: &MetadataImage) {
+        self.has_snapshot = true;
         for topic in before.topics.iter().filter(|topic| after.topics.by_id(topic.id).is_none()) {
             self.topic(topic.id);
             self.configs.insert(ConfigResource::topic(&*topic.name));
@@ -55,6 +60,8 @@ impl Changes {
         for (topic_id, change) in later.topics {
             self.topics.entry(topic_id).or_default().partitions.extend(change.partitions);
         }
+        self.deleted_topics.extend(later.deleted_topics);
+        self.has_snapshot |= later.has_snapshot;
         self.brokers.extend(later.brokers);
         self.controllers.extend(later.controllers);
         self.configs.extend(later.configs);

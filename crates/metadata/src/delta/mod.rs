@@ -78,6 +78,7 @@ fn replay_topics(
         MetadataRecord::RemoveTopic(record) => {
             let removed = topics.replay_remove(record)?;
             changes.topic(record.topic_id);
+            changes.deleted_topics.insert(record.topic_id);
             changes.configs.insert(crate::image::ConfigResource::topic(&*removed.name));
             image.configs.remove_topic(&removed.name);
             Ok(())

@@ -150,6 +150,23 @@ fn a_log_that_is_read_becomes_one_step() {
 }
 
 #[test]
+fn a_deletion_is_told_apart_from_a_snapshot_that_lacks_a_topic() {
+    let mut history = ImageHistory::default();
+    append(&mut history, &[topic("a"), topic("b")]).expect("sound");
+    let image = history.commit(2).expect("a batch").image;
+    let topic_id = image.topics.id("a").expect("created");
+    let removal = RemoveTopicRecord { topic_id };
+    append(&mut history, &[MetadataRecord::RemoveTopic(removal)]).expect("sound");
+    let changes = history.commit(3).expect("a batch").changes;
+    assert!(changes.deleted_topics.contains(&topic_id) && !changes.has_snapshot);
+    let provenance = klamm_metadata::image::Provenance { last_contained_offset: 9, ..image.provenance };
+    history.load_snapshot(provenance, []).expect("sound");
+    append(&mut history, &[]).expect("sound");
+    let changes = history.commit(11).expect("the snapshot").changes;
+    assert!(changes.deleted_topics.is_empty() && changes.has_snapshot);
+}
+
+#[test]
 fn control_batches_move_the_offset_only() {
     let mut history = ImageHistory::default();
     append(&mut history, &[]).expect("sound");

@@ -15,6 +15,7 @@ use crate::metadata::image::ImageView;
 use crate::partitions::Truncation;
 use crate::partitions::directory::balancer::Balancer;
 use crate::partitions::directory::moves::Moves;
+use crate::partitions::directory::strays::Strays;
 use crate::partitions::log_states::LogStates;
 use crate::partitions::remote::{RemoteCounts, RemoteLog, RemoteStorage};
 use crate::partitions::shares::Shares;
@@ -43,6 +44,7 @@ pub struct ReplicaManager {
     pub doubt: Doubt,
     /// Replicas that do not exist yet.
     pub planned: PlannedReplicas,
+    pub strays: Strays,
     /// Replicas that move between log directories.
     pub moves: Moves,
     pub balancer: Balancer,

@@ -34,6 +34,7 @@ impl Publisher {
         if adds_restored_topic(step) {
             broker.coordinators.producer_ids.discard();
         }
+        broker.replicas.strays.observe(step, broker.common.node_id);
         broker.common.image.publish(step.image.clone());
         broker.coordinators.groups.publish(step);
         let image = &*step.image;
@@ -100,7 +101,6 @@ impl Publisher {
 
     fn refresh_settings(&self, broker: &Broker, image: &MetadataImage) {
         let configs = &image.configs;
-        // If the stored settings contradict each other, the current ones remain.
         let (settings, left_out) =
             broker.common.settings().with_dynamic(configs.cluster(), configs.broker(broker.common.node_id));
         left_out.into_iter().for_each(|fault| broker.common.log(MetadataEvent::SettingLeftOut { fault }));

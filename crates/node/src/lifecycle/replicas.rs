@@ -1,11 +1,14 @@
 //! Applies a new image to this broker's replicas: creates, leads, resigns, deletes (Kafka:
 //! `ReplicaManager.applyDelta`).
 
+mod strays;
+
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use klamm_base::rng::random_uuid;
 use klamm_base::{Now, TopicIdPartition, TopicPartition, Uuid};
+use klamm_config::TopicConfig;
 use klamm_log::{DirKind, LogFault, OpenLog};
 use klamm_metadata::MetadataImage;
 use klamm_metadata::image::{LeaderRecoveryState, PartitionRegistration, TopicImage};
@@ -110,6 +113,7 @@ impl<'a> ImageApplier<'a> {
             self.broker.replicas.follower_waits.leadership_began(self.now.mono, wakes);
         }
         self.broker.replicas.log_states.forget_others(self.image);
+        self.broker.replicas.strays.image_applied();
         self.pending_actions
     }
 
@@ -142,8 +146,13 @@ impl<'a> ImageApplier<'a> {
                 self.set_aside(&partition, wakes);
                 self.create(topic, index, registration)
             }
+            Some(partition) if self.makes_way(&partition, registration, wakes) => {
+                self.remove(topic.id, |removed| removed == index, wakes);
+                self.forget_deleted();
+                self.restore_or_create(topic, index, registration)
+            }
             Some(partition) => Some(partition),
-            None => self.create(topic, index, registration),
+            None => self.restore_or_create(topic, index, registration),
         };
         let Some(partition) = partition else { return };
         // A failed directory stays offline until the next start, whichever broker leads.
@@ -337,15 +346,7 @@ impl<'a> ImageApplier<'a> {
             checkpoints::rewrite(directory, &broker.replicas.partitions.all())?;
         }
         let config = self.configs.of(&topic.name);
-        let open = OpenLog {
-            config: log_config(&config, &broker.common.settings()),
-            clean: true,
-            recovery_point: 0,
-            log_start: 0,
-            now_ms: self.now.wall_ms,
-            seed: u64::from(index as u32),
-            sync_recovered: false,
-        };
+        let open = self.new_log(&config, index);
         let name = TopicPartition { topic: topic.name.clone(), partition: index };
         let (log, _recovery) = directory.log_dir.create_log(name, topic.id, open)?;
         let id = TopicIdPartition { topic_id: topic.id, partition: index };
@@ -356,9 +357,21 @@ impl<'a> ImageApplier<'a> {
         Ok(partition)
     }
 
+    fn new_log(&self, config: &TopicConfig, index: i32) -> OpenLog {
+        OpenLog {
+            config: log_config(config, &self.broker.common.settings()),
+            clean: true,
+            recovery_point: 0,
+            log_start: 0,
+            now_ms: self.now.wall_ms,
+            seed: u64::from(index as u32),
+            sync_recovered: false,
+        }
+    }
+
     /// Deletes the replicas of a topic that the image does not place on this broker: the topic is deleted, or the
     /// replicas are reassigned. Removes the partitions from the table and renames their directories. Directories in a failed
-    /// directory are set aside when a later start can read it.
+    /// directory are set aside when a later start can read it, and so are at once those that no record has removed.
     pub fn delete_replicas(&mut self, topic_id: Uuid, wakes: &mut Wakes) {
         let (topics, node_id) = (&self.image.topics, self.broker.common.node_id);
         let is_removed = |index| {
@@ -373,6 +386,10 @@ impl<'a> ImageApplier<'a> {
         for partition in self.broker.replicas.partitions.remove(topic_id, is_removed) {
             self.broker.replicas.fetchers.forget(partition.id);
             partition.wake_tiering(wakes);
+            if self.broker.replicas.strays.is_unexplained(partition.id) {
+                self.keep_unexplained(&partition, wakes);
+                continue;
+            }
             let unique = random_uuid(&mut self.broker.common.host.rng.clone());
             let directory = partition.directory.clone();
             match partition.give_up(DirKind::Delete, unique, wakes) {
@@ -392,22 +409,12 @@ impl<'a> ImageApplier<'a> {
         let (broker, id, directory) = (self.broker, partition.id, partition.directory.clone());
         broker.replicas.partitions.remove(id.topic_id, |index| index == id.partition);
         broker.replicas.fetchers.forget(id);
-        match partition.give_up(DirKind::Stray, random_uuid(&mut broker.common.host.rng.clone()), wakes) {
-            Ok(Some(stray)) => {
-                let dir = directory.path().to_owned();
-                broker.common.log(DiskEvent::CopiedAgain {
-                    dir,
-                    partition: partition.name(),
-                    kept: stray.name,
-                });
-                self.note_deleted_in(&directory);
-                self.forget_deleted();
-                broker.replicas.planned.postpone(id);
-                broker.replicas.planned.choose(partition.name(), directory, usize::MAX);
-            }
-            Ok(None) => {}
-            Err(fault) => self.pending_actions.faults.push(DirectoryFault { directory, fault }),
-        }
+        let Some(stray) = self.make_stray(partition, wakes) else { return };
+        let dir = directory.path().to_owned();
+        broker.common.log(DiskEvent::CopiedAgain { dir, partition: partition.name(), kept: stray.name });
+        self.forget_deleted();
+        broker.replicas.planned.postpone(id);
+        broker.replicas.planned.choose(partition.name(), directory, usize::MAX);
     }
 
     fn note_deleted_in(&mut self, directory: &Arc<Directory>) {

@@ -52,6 +52,7 @@ fn has_cluster_work(node: &Node) -> bool {
         || broker.metadata.raft.has_upkeep()
         || broker.metadata.raft.has_quorum_work()
         || node.repeat_is_due.load(Ordering::Acquire)
+        || broker.replicas.strays.has_work()
         || broker.coordinators.groups.has_work()
         || broker.coordinators.transactions.has_work()
         || broker.coordinators.shares.has_work()

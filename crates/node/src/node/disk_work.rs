@@ -8,7 +8,8 @@ use klamm_log::Writes;
 use super::{Background, Node};
 use crate::broker::Coordinators;
 use crate::coordinators::TransactionOwners;
-use crate::lifecycle::housekeeping::Worker;
+use crate::host::events::DiskEvent;
+use crate::lifecycle::housekeeping::{HOUR_MS, Worker};
 use crate::lifecycle::jobs;
 use crate::partitions::Directory;
 use crate::waiting::gather::Wakes;
@@ -80,6 +81,20 @@ impl Node {
     /// so it needs a thread of its own; [`Node::prepare_stop`] ends it early.
     pub fn cleaner_turn(&self, now: Now) -> bool {
         self.job_turn(Worker::Cleaner, now)
+    }
+
+    /// Delays retention at the start if the metadata log shows that the broker has not run for long.
+    pub(super) fn postpone_retention(&self, now: Now) {
+        let settings = self.broker.common.settings();
+        let loader = &self.broker.metadata.loader;
+        let last_ms = loader.with_images(|images| images.latest().provenance.last_contained_log_time_ms);
+        // A new node has no record with a time.
+        let stopped_ms = if last_ms > 0 { now.wall_ms.saturating_sub(last_ms) } else { 0 };
+        if settings.identity.is_broker
+            && self.housekeeping.lock().postpone_retention(&settings, stopped_ms, now.mono)
+        {
+            self.broker.common.log(DiskEvent::RetentionPostponed { hours: stopped_ms / HOUR_MS });
+        }
     }
 
     /// Runs the next job of a thread; false when none is due.

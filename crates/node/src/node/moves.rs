@@ -5,12 +5,12 @@ use std::sync::atomic::Ordering;
 
 use klamm_base::rng::random_uuid;
 use klamm_base::{Now, TopicIdPartition};
-use klamm_log::{DirKind, LogFault};
+use klamm_log::{DirKind, LogFault, PartitionDir};
 use klamm_metadata::directory_id::LOST;
 
 use super::Node;
 use crate::broker::Broker;
-use crate::host::events::{MoveWait, StorageEvent};
+use crate::host::events::{DiskEvent, MoveWait, StorageEvent};
 use crate::lifecycle::replicas::{DirectoryFault, ImageApplier, PendingActions};
 use crate::partitions::directory::checkpoints;
 use crate::partitions::directory::moving::{Copied, Copy, must_wait};
@@ -213,7 +213,13 @@ impl Node {
             let partition =
                 dir.topic_id.and_then(|id| self.broker.replicas.partitions.by_id(id, name.partition));
             let unique = random_uuid(&mut self.broker.common.host.rng.clone());
-            match directory.log_dir.mark_dir(&dir, DirKind::Delete, unique) {
+            let must_keep = may_be_only_copy(&self.broker, &directory, &dir, partition.as_deref());
+            let kind = if must_keep { DirKind::Stray } else { DirKind::Delete };
+            match directory.log_dir.mark_dir(&dir, kind, unique) {
+                Ok(kept) if must_keep => {
+                    let path = directory.path().join(kept.name);
+                    self.broker.common.log(DiskEvent::Vanished { partition: name.clone(), path });
+                }
                 Ok(left) => self.publisher.deletion_queue.later(now.mono, directory.clone(), left),
                 Err(fault) => {
                     self.directory_failed(&directory, fault, wakes);
@@ -225,6 +231,19 @@ impl Node {
             }
         }
     }
+}
+
+/// Whether the copy of an interrupted move has records, while its source is missing or empty and its topic was not deleted.
+fn may_be_only_copy(
+    broker: &Broker,
+    directory: &Directory,
+    copy: &PartitionDir,
+    source: Option<&Partition>,
+) -> bool {
+    let has_source = source.is_some_and(|source| source.log_ends().written.offset > 0);
+    !has_source
+        && !broker.replicas.strays.is_deleted(copy.topic_id)
+        && directory.log_dir.stray_files(copy).ok().is_none_or(|files| files.has_records())
 }
 
 /// The partition that moves to `target`. Ends the move if that is no longer possible.

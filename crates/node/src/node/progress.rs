@@ -106,7 +106,8 @@ impl Node {
 
     /// Applies again the parts of the image that have failed; false when nothing is due.
     pub(super) fn repeat_turn(&self, now: Now) -> bool {
-        if !self.repeat_is_due.swap(false, Ordering::AcqRel) {
+        let restores_stray = self.broker.replicas.strays.take_work();
+        if !self.repeat_is_due.swap(false, Ordering::AcqRel) && !restores_stray {
             return false;
         }
         // Log starts that could not be written: DeleteRecords requests claim them only once.

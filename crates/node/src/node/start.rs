@@ -95,6 +95,7 @@ impl Node {
             let dir = directories.metadata.path().to_owned();
             node.broker.common.log(StorageEvent::Cut { dir, partition: metadata_partition(), truncation });
         }
+        node.postpone_retention(now);
         not_applied.into_iter().for_each(|found| node.broker.common.log(MetadataEvent::NotApplied(found)));
         let started = node.broker.metadata.raft.step(start, now);
         started.map_err(|fault| boot::metadata_fault(&directories.metadata, fault))?;
@@ -339,6 +340,7 @@ fn replica_manager(
         log_states: LogStates::default(),
         doubt: Doubt::default(),
         planned: PlannedReplicas::default(),
+        strays: Default::default(),
         moves: Moves::default(),
         balancer: Balancer::default(),
         fetchers: Fetchers::default(),

@@ -303,6 +303,21 @@ fn a_replica_that_is_reassigned_to_another_broker_is_deleted() {
     assert_eq!(kinds.collect::<Vec<_>>(), [DirKind::Delete]);
 }
 
+#[test]
+fn a_replica_that_a_snapshot_lacks_is_kept() {
+    let topic_id = Uuid([7; 16]);
+    let (node, _) = leader_with_follower("t", topic_id);
+    let before = node.broker.common.image.get().into_inner();
+    let mut image = (*before).clone();
+    image.topics = Default::default();
+    let mut changes = klamm_metadata::Changes { has_snapshot: true, ..Default::default() };
+    changes.topics.insert(topic_id, Default::default());
+    let step = klamm_metadata::Published { before, image: Arc::new(image), changes, passed: Vec::new() };
+    node.publisher.publish(&node.broker, &step, NOW, &mut Wakes::default());
+    assert!(node.broker.replicas.partitions.by_id(topic_id, 0).is_none(), "the partition is still served");
+    assert_eq!(node.directories[0].log_dir.stray_names().expect("the disk works").len(), 1);
+}
+
 /// Another node leads the quorum before the records of this one are committed. Returns the requests that this node then
 /// sends to it.
 fn repeated_to_next_controller(node: &Node, mut now: Now) -> Vec<ApiKey> {

@@ -151,7 +151,7 @@ fn cluster(node: &mut Guarded) {
     refused!(ask_controller, ClusterAction, klamm_wire::UpdateRaftVoterRequest::default(), |r| r.error_code);
     let topic = AlterReplicaLogDirTopic { name: "t".to_owned(), partitions: vec![0] };
     let dirs = vec![AlterReplicaLogDir { path: "/data".to_owned(), topics: vec![topic] }];
-    let request = klamm_wire::AlterReplicaLogDirsRequest { dirs };
+    let request = klamm_wire::AlterReplicaLogDirsRequest { dirs, ..Default::default() };
     refused!(ask, Alter, request, |r| r.results[0].partitions[0].error_code);
     refused!(ask, Describe, ListPartitionReassignmentsRequest::default(), |r| r.error_code);
     refused!(ask, Describe, DescribeQuorumRequest::default(), |r| r.error_code);

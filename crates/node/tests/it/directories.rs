@@ -99,7 +99,7 @@ fn the_metadata_has_the_directory_of_each_replica() {
 }
 
 /// Copies the files of a directory, durably.
-fn copy_folder(sim: &SimNode, from: &str, to: &str) {
+pub fn copy_folder(sim: &SimNode, from: &str, to: &str) {
     let disk: Arc<dyn Disk> = Arc::new(sim.machine.disk.clone());
     disk.create_dir(Path::new(to)).expect("made");
     for (path, bytes) in sim.machine.disk.image(Path::new(from)) {
@@ -110,7 +110,7 @@ fn copy_folder(sim: &SimNode, from: &str, to: &str) {
     disk.file_system(Path::new("/")).expect("opened").expect("supported").sync().expect("synced");
 }
 
-fn remove_folder(sim: &SimNode, dir: &str) {
+pub fn remove_folder(sim: &SimNode, dir: &str) {
     let disk: Arc<dyn Disk> = Arc::new(sim.machine.disk.clone());
     for path in sim.machine.disk.image(Path::new(dir)).keys() {
         disk.remove_file(path).expect("there");

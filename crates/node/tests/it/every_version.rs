@@ -392,7 +392,7 @@ fn all_frames() -> Vec<Bytes> {
     let topic = TopicRequest { name: name(), partition_indexes: vec![0, 1] };
     let producers = DescribeProducersRequest { topics: vec![topic; 2] };
     let topic = DescribableLogDirTopic { topic: name(), partitions: vec![0, 1] };
-    let dirs = DescribeLogDirsRequest { topics: Some(vec![topic; 2]) };
+    let dirs = DescribeLogDirsRequest { topics: Some(vec![topic; 2]), ..Default::default() };
     let mut all = frames(ApiKey::Metadata, &metadata);
     all.extend(frames(ApiKey::DeleteRecords, &records));
     all.extend(frames(ApiKey::DescribeProducers, &producers));

@@ -21,7 +21,7 @@ fn ask(
         partitions: partitions.to_vec(),
     };
     let topics = topics.map(|topics| topics.iter().map(topic).collect());
-    let request = DescribeLogDirsRequest { topics };
+    let request = DescribeLogDirsRequest { topics, ..Default::default() };
     let response: DescribeLogDirsResponse = client.call(sim, ApiKey::DescribeLogDirs, 5, &request);
     assert_eq!(response.error_code, 0);
     response.results

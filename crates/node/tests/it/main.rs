@@ -37,6 +37,7 @@ mod schema_ids;
 mod scrubbing;
 mod sessions;
 mod shares;
+mod strays;
 mod streams_groups;
 mod telemetry;
 mod tiering;

@@ -12,8 +12,10 @@ use crate::directories::{THREE, folders, three};
 /// Error code of each partition.
 fn alter(sim: &mut SimNode, client: &mut Client, path: &str, partitions: &[i32]) -> Vec<i16> {
     let topics = vec![AlterReplicaLogDirTopic { name: "t".to_owned(), partitions: partitions.to_vec() }];
-    let request =
-        AlterReplicaLogDirsRequest { dirs: vec![AlterReplicaLogDir { path: path.to_owned(), topics }] };
+    let request = AlterReplicaLogDirsRequest {
+        dirs: vec![AlterReplicaLogDir { path: path.to_owned(), topics }],
+        ..Default::default()
+    };
     let response: AlterReplicaLogDirsResponse = client.call(sim, ApiKey::AlterReplicaLogDirs, 2, &request);
     response.results.iter().flat_map(|topic| &topic.partitions).map(|it| it.error_code).collect()
 }

@@ -70,10 +70,8 @@ fn requests(layout: &Layout, partitions: &[TopicPartition]) -> SortedMap<i32, De
     }
     let topic = |(name, partitions): (&str, _)| DescribableLogDirTopic { topic: name.to_owned(), partitions };
     let requests = asked.into_iter().map(|(broker, topics)| {
-        (
-            broker,
-            DescribeLogDirsRequest { topics: Some(topics.into_iter().map(topic).collect_by_inserting()) },
-        )
+        let topics = Some(topics.into_iter().map(topic).collect_by_inserting());
+        (broker, DescribeLogDirsRequest { topics, ..Default::default() })
     });
     requests.collect()
 }

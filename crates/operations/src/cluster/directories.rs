@@ -98,7 +98,7 @@ pub(crate) async fn describe(cluster: &Cluster, node_id: i32) -> Result<Vec<LogD
 
 /// The live brokers that may get no replicas, as far as they respond.
 pub(crate) async fn cordoned_brokers(cluster: &Cluster, layout: &Layout) -> Vec<i32> {
-    let request = DescribeLogDirsRequest { topics: Some(Vec::new()) };
+    let request = DescribeLogDirsRequest { topics: Some(Vec::new()), ..Default::default() };
     let responses = ask::each(layout.brokers.keys().copied(), |id| cluster.send_to_node(id, &request)).await;
     let is_cordoned = |response: &DescribeLogDirsResponse| {
         let mut online = response.results.iter().filter(|directory| directory.error_code == 0).peekable();

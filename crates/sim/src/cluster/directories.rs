@@ -109,7 +109,7 @@ impl Cluster {
         self.outcome.directory_moves += 1;
         let topics = vec![AlterReplicaLogDirTopic { name: TOPIC.to_owned(), partitions: vec![partition] }];
         let dirs = vec![AlterReplicaLogDir { path: dir.to_owned(), topics }];
-        self.send_to_broker(id, 2, AlterReplicaLogDirsRequest { dirs });
+        self.send_to_broker(id, 2, AlterReplicaLogDirsRequest { dirs, ..Default::default() });
     }
 
     pub(super) fn reassign_anywhere(&mut self, partition: i32) {

@@ -1,12 +1,32 @@
 //! AlterReplicaLogDirs (key 34): moves replicas between the directories of one broker (KIP-113).
 
+use klamm_base::Uuid;
 use klamm_wire_derive::Message;
 
 #[derive(Clone, Debug, PartialEq, Message)]
 #[kafka(request = 34, versions = "1-2", flexible = "2+", listeners = "broker")]
 pub struct AlterReplicaLogDirsRequest {
     pub dirs: Vec<AlterReplicaLogDir>,
+    /// Set by `klamm stray`. Kafka skips the field.
+    #[kafka(versions = "2+", tag = 19276, tagged = "2+")]
+    pub klamm_stray: StrayChange,
 }
+
+/// What the broker must do with one `-stray` directory.
+#[derive(Clone, Debug, PartialEq, Message)]
+pub struct StrayChange {
+    /// [`DELETE_STRAY`] or [`RESTORE_STRAY`]; 0 for no change.
+    pub action: i8,
+    pub log_dir: String,
+    pub name: String,
+    /// The topic that gets the records of a restored directory. It may be created afterwards.
+    pub topic_id: Uuid,
+}
+
+/// Removes the directory.
+pub const DELETE_STRAY: i8 = 1;
+/// Makes the directory the log of a partition that is empty, or does not exist yet.
+pub const RESTORE_STRAY: i8 = 2;
 
 #[derive(Clone, Debug, PartialEq, Message)]
 pub struct AlterReplicaLogDir {
@@ -27,6 +47,20 @@ pub struct AlterReplicaLogDirTopic {
 pub struct AlterReplicaLogDirsResponse {
     pub throttle_time_ms: i32,
     pub results: Vec<AlterReplicaLogDirTopicResult>,
+    #[kafka(versions = "2+", tag = 19276, tagged = "2+")]
+    pub klamm_stray: StrayOutcome,
+}
+
+/// The result of a [`StrayChange`].
+#[derive(Clone, Debug, PartialEq, Message)]
+pub struct StrayOutcome {
+    /// False after an error, and from a broker that has skipped the change.
+    pub is_done: bool,
+    pub error_code: i16,
+    #[kafka(nullable = "0+", default = null)]
+    pub error_message: Option<String>,
+    /// The end of a restored log, after its recovery.
+    pub end_offset: i64,
 }
 
 #[derive(Clone, Debug, PartialEq, Message)]

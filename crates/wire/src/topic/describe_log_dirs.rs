@@ -1,5 +1,6 @@
 //! DescribeLogDirs (key 35): directories of a broker, their partitions and how full they are.
 
+use klamm_base::Uuid;
 use klamm_wire_derive::Message;
 
 #[derive(Clone, Debug, PartialEq, Message)]
@@ -7,7 +8,16 @@ use klamm_wire_derive::Message;
 pub struct DescribeLogDirsRequest {
     #[kafka(nullable = "0+")]
     pub topics: Option<Vec<DescribableLogDirTopic>>,
+    /// [`STRAY_SIZES`] or [`STRAY_CONTENTS`] asks for the `-stray` directories instead of the replicas. Kafka skips the
+    /// field.
+    #[kafka(versions = "2+", tag = 19276, tagged = "2+", ignorable)]
+    pub klamm_strays: i8,
 }
+
+/// Asks for the names, topic ids and sizes of the `-stray` directories.
+pub const STRAY_SIZES: i8 = 1;
+/// Also asks for their [`StrayRecords`], for which the broker reads the last segment of each.
+pub const STRAY_CONTENTS: i8 = 2;
 
 #[derive(Clone, Debug, PartialEq, Message)]
 pub struct DescribableLogDirTopic {
@@ -36,6 +46,47 @@ pub struct DescribeLogDirsResult {
     pub usable_bytes: i64,
     #[kafka(versions = "5+", ignorable)]
     pub is_cordoned: bool,
+    /// Null unless the request has asked for them, and the broker is Klamm's.
+    #[kafka(versions = "2+", nullable = "2+", default = null, tag = 19276, tagged = "2+", ignorable)]
+    pub klamm_strays: Option<Vec<StrayDirectory>>,
+}
+
+/// The directory of a partition that the broker has set aside.
+#[derive(Clone, Debug, PartialEq, Message)]
+pub struct StrayDirectory {
+    /// Its name in the log directory.
+    pub name: String,
+    pub topic: String,
+    pub partition_index: i32,
+    /// Zero if the directory has no readable id.
+    pub topic_id: Uuid,
+    /// The size of all its files.
+    pub size_bytes: i64,
+    /// The broker has read the metadata record that deletes the topic with this id.
+    pub is_topic_deleted: bool,
+    /// Why the directory may have records that `records` does not describe.
+    #[kafka(nullable = "0+", default = null)]
+    pub problem: Option<String>,
+    pub records: StrayRecords,
+}
+
+/// The readable records of a `-stray` directory.
+#[derive(Clone, Debug, PartialEq, Message)]
+pub struct StrayRecords {
+    pub start_offset: i64,
+    pub end_offset: i64,
+    /// The base offset of the last batch; -1 without one.
+    #[kafka(default = -1)]
+    pub last_batch_offset: i64,
+    #[kafka(default = -1)]
+    pub last_leader_epoch: i32,
+    /// The checksum of the last batch; -1 if that has a format from before Kafka 0.11.
+    #[kafka(default = -1)]
+    pub last_checksum: i64,
+    #[kafka(default = -1)]
+    pub max_producer_id: i64,
+    /// The newest records are older than `retention.ms` of the topic with this id.
+    pub is_expired: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Message)]

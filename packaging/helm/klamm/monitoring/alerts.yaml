@@ -113,7 +113,7 @@ groups:
           summary: "{{ $labels.instance }} has found damaged records"
           description: >-
             The broker copies the partition again if other replicas are in sync; its log names the segment and says so.
-            Check the disk and the memory of the machine, and delete the directory named *-stray afterwards.
+            Check the disk and the memory of the machine, and run `klamm stray delete` afterwards.
       - alert: KlammMetadataBehind
         expr: kafka_server_broker_metadata_metrics_last_applied_record_lag_ms{job=~".*klamm.*"} > 60000
         for: 5m

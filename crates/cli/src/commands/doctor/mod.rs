@@ -3,7 +3,7 @@
 //! - `check`: results; `visit`: the steps to one address; `network`: names and ports; `greeting`: what listens there
 //! - `brokers`: advertised addresses; `cluster`: controller, clock and coordinators; `access`: a topic and a group
 //! - `tiering`, `copy_lag`: tiered storage; `tiered_topic`: what these two know of a topic
-//! - `queues`: share groups; `requests`: what these send
+//! - `queues`: share groups; `strays`: directories that brokers have set aside; `requests`: what these send
 
 mod access;
 mod brokers;
@@ -14,6 +14,7 @@ mod greeting;
 mod network;
 mod queues;
 mod requests;
+mod strays;
 mod tiered_topic;
 mod tiering;
 mod visit;
@@ -85,6 +86,7 @@ async fn examine(client: &Client, flags: &Flags) -> Vec<Check> {
     }
     checks.extend(queues::examine(&entrance, &brokers, flags.group.as_deref()).await);
     checks.extend(tiering::examine(&brokers, flags.topic.as_deref()).await);
+    checks.extend(strays::examine(&brokers).await);
     // Last: without a controller, the request gets no response, and its connection is closed.
     checks.extend(cluster::controller(&entrance.connection).await);
     checks

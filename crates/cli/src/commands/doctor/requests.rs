@@ -134,7 +134,8 @@ pub async fn sizes(
         topic: run[0].topic.to_string(),
         partitions: run.iter().map(|id| id.partition).collect(),
     });
-    let response = connection.call(&DescribeLogDirsRequest { topics: Some(topics.collect()) }).await?;
+    let request = DescribeLogDirsRequest { topics: Some(topics.collect()), ..Default::default() };
+    let response = connection.call(&request).await?;
     ClientFault::check(response.error_code, None)?;
     for topic in response.results.iter().flat_map(|directory| &directory.topics) {
         let replicas = topic.partitions.iter().filter(|replica| !replica.is_future_key);

@@ -5,15 +5,18 @@
 //! | exists | none | it moves |
 //! | does not exist, its topic does | REPLICA_NOT_AVAILABLE | it will be created in this directory |
 //! | is of an unknown topic | UNKNOWN_TOPIC_OR_PARTITION | the same |
+//!
+//! A field of Klamm deletes or restores a `-stray` directory.
 
 use std::path::Path;
 use std::sync::Arc;
 
 use klamm_base::{ErrorCode, TopicPartition};
-use klamm_metadata::topic_name;
+use klamm_metadata::{ApiError, topic_name};
 use klamm_wire::alter_replica_log_dirs::{AlterReplicaLogDirPartitionResult, AlterReplicaLogDirTopicResult};
 use klamm_wire::{AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse, ApiKey};
 
+use super::strays;
 use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::ReplicaManager;
 use crate::broker::authorizer::Operation;
@@ -28,13 +31,32 @@ pub const API: Api = Api {
     authorization: Authorization::Cluster(Operation::Alter),
     cost: Cost::Request,
     handler: handler! {
-        replicas, |_, request| answer(&request, |path, topic, index| alter(replicas, path, topic, index)),
-        denied: |error| answer(&request, |_, _, _| Err(error.error))
+        replicas, |_, request| handle(replicas, request).await,
+        denied: |error| refuse(&request, error)
     },
 };
 
 /// Maximum length of the name of a directory.
 const NAME_BYTES_MAX: usize = 255;
+
+async fn handle(
+    replicas: &Arc<ReplicaManager>,
+    request: AlterReplicaLogDirsRequest,
+) -> AlterReplicaLogDirsResponse {
+    let mut response = answer(&request, |path, topic, index| alter(replicas, path, topic, index));
+    if request.klamm_stray.action != 0 {
+        response.klamm_stray = strays::change(replicas, request.klamm_stray).await;
+    }
+    response
+}
+
+fn refuse(request: &AlterReplicaLogDirsRequest, error: ApiError) -> AlterReplicaLogDirsResponse {
+    let mut response = answer(request, |_, _, _| Err(error.error));
+    if request.klamm_stray.action != 0 {
+        response.klamm_stray = strays::refused(error);
+    }
+    response
+}
 
 fn answer(
     request: &AlterReplicaLogDirsRequest,

@@ -8,14 +8,20 @@
 //! | 5 | cordoned directories (KIP-1066) |
 //!
 //! A directory that has failed is listed with KAFKA_STORAGE_ERROR and nothing else. The metadata log is not listed.
+//! A field of Klamm asks for the `-stray` directories instead of the replicas.
 
 use std::path::Path;
 use std::sync::Arc;
 
+use bytes::Bytes;
+use klamm_base::codec::{Message, Reader};
 use klamm_base::{ErrorCode, SortedMap, SortedSet, Uuid};
-use klamm_wire::describe_log_dirs::{DescribeLogDirsPartition, DescribeLogDirsResult, DescribeLogDirsTopic};
-use klamm_wire::{ApiKey, DescribeLogDirsRequest, DescribeLogDirsResponse};
+use klamm_wire::describe_log_dirs::{
+    DescribeLogDirsPartition, DescribeLogDirsResult, DescribeLogDirsTopic, STRAY_CONTENTS,
+};
+use klamm_wire::{ApiKey, DescribeLogDirsRequest, DescribeLogDirsResponse, RequestHeader};
 
+use super::strays;
 use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::authorizer::Operation;
 use crate::broker::{Common, ReplicaManager};
@@ -28,12 +34,44 @@ pub const API: Api = Api {
     owner: Owner::Node,
     listeners: Listeners::BROKER,
     authorization: Authorization::Cluster(Operation::Describe),
-    cost: Cost::Listing,
+    cost: Cost::ListingIf(is_about_replicas),
     handler: handler! {
-        replicas, |_, request| handle(replicas, &request),
+        replicas, |_, request| answer(replicas, request).await,
         denied: |error| refuse(error.error)
     },
 };
+
+/// A request for `-stray` directories waits for the disks, which a listing must not do.
+fn is_about_replicas(frame: &Bytes, version: i16) -> bool {
+    let mut reader = Reader::new(frame.clone());
+    let header = RequestHeader::decode(&mut reader, ApiKey::DescribeLogDirs.request_header_version(version));
+    let request = header.and_then(|_| DescribeLogDirsRequest::decode(&mut reader, version));
+    request.ok().is_none_or(|request| request.klamm_strays == 0)
+}
+
+async fn answer(replicas: &Arc<ReplicaManager>, request: DescribeLogDirsRequest) -> DescribeLogDirsResponse {
+    if request.klamm_strays == 0 {
+        return handle(replicas, &request);
+    }
+    let mut results = Vec::new();
+    let settings = replicas.common.settings();
+    for path in settings.log.dirs.iter().collect::<SortedSet<_>>() {
+        let directory = replicas.directories.iter().find(|directory| directory.path() == path);
+        let strays = match directory.filter(|directory| !directory.is_offline() && !directory.is_stalled()) {
+            Some(directory) => {
+                strays::list(replicas, directory, request.klamm_strays == STRAY_CONTENTS).await.ok()
+            }
+            None => None,
+        };
+        let mut result = failed(path);
+        if strays.is_some() {
+            result.error_code = ErrorCode::None.code();
+            result.klamm_strays = strays;
+        }
+        results.push(result);
+    }
+    DescribeLogDirsResponse { results, ..DescribeLogDirsResponse::default() }
+}
 
 pub fn handle(replicas: &ReplicaManager, request: &DescribeLogDirsRequest) -> DescribeLogDirsResponse {
     let asked = asked(request);
@@ -105,6 +143,7 @@ fn describe(
         total_bytes: signed(space.total),
         usable_bytes: signed(space.usable),
         is_cordoned: is_cordoned(&replicas.common, directory.id),
+        klamm_strays: None,
     }
 }
 

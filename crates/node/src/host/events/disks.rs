@@ -52,6 +52,27 @@ pub enum DiskEvent {
         partition: TopicPartition,
         kept: String,
     },
+    /// The directory of a replica was renamed to `path`, because it may be the last copy of its records.
+    Vanished {
+        partition: TopicPartition,
+        path: PathBuf,
+    },
+    StrayDeleted {
+        path: PathBuf,
+    },
+    StrayRestored {
+        path: PathBuf,
+        partition: TopicPartition,
+    },
+    /// After a crash, all segments of a log end below the log start in the checkpoint.
+    BelowLogStart {
+        dir: PathBuf,
+        partition: TopicPartition,
+    },
+    /// The node has not run for so many hours.
+    RetentionPostponed {
+        hours: i64,
+    },
 }
 
 impl DiskEvent {
@@ -68,7 +89,11 @@ impl DiskEvent {
             DiskEvent::Postponed { .. }
             | DiskEvent::Full { .. }
             | DiskEvent::Stalled { .. }
+            | DiskEvent::Vanished { .. }
+            | DiskEvent::BelowLogStart { .. }
+            | DiskEvent::RetentionPostponed { .. }
             | DiskEvent::CopiedAgain { .. } => Severity::Warn,
+            DiskEvent::StrayDeleted { .. } | DiskEvent::StrayRestored { .. } => Severity::Info,
             DiskEvent::HasSpace { .. } | DiskEvent::Resumed { .. } => Severity::Info,
         }
     }
@@ -118,9 +143,31 @@ impl fmt::Display for DiskEvent {
             ),
             DiskEvent::CopiedAgain { dir, partition, kept } => write!(
                 f,
-                "{partition} in log directory {} is copied again from its leader; delete the damaged replica {kept} \
-                 when the new one is in sync",
+                "{partition} in log directory {} is copied again from its leader; when it is in sync, `klamm stray \
+                 delete` removes the damaged replica {kept}",
                 dir.display()
+            ),
+            DiskEvent::Vanished { partition, path } => write!(
+                f,
+                "{} is kept, because it may be the last copy of records of {partition}; see `klamm stray list`",
+                path.display()
+            ),
+            DiskEvent::StrayDeleted { path } => {
+                write!(f, "deleting {} at a client's request", path.display())
+            }
+            DiskEvent::StrayRestored { path, partition } => {
+                write!(f, "restored {} as the log of {partition}", path.display())
+            }
+            DiskEvent::BelowLogStart { dir, partition } => write!(
+                f,
+                "{partition} in {} ends below its offset in log-start-offset-checkpoint, and is now empty. If its records \
+                 were not deleted before the crash, that file is damaged: they are kept in the files *.damaged",
+                dir.display()
+            ),
+            DiskEvent::RetentionPostponed { hours } => write!(
+                f,
+                "this node has not run for {hours} hours, so retention begins only in an hour. If its data is from a \
+                 backup, raise the retention of the topics now; log.initial.task.delay.ms sets another delay"
             ),
         }
     }

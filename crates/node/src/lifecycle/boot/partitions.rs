@@ -6,8 +6,8 @@
 //! | whose topic id the image does not know, or that never had one | renamed to `-stray` and kept |
 //! | whose topic id is missing or damaged | restored if the checkpoint of topic ids has it; otherwise no start |
 //! | `-delete` | removed |
-//! | `-stray` | left alone |
-//! | `-future` | removed; its move begins again |
+//! | `-stray` | left alone, for `klamm stray` |
+//! | `-future` | removed, unless it may be the only copy; its move begins again |
 //! | of a partition that another directory has too, which the metadata names | renamed to `-stray` and kept |
 //! | the same, but the metadata names none and no election counts on the replica | the first is opened, the others `-stray` |
 //! | the same, but the metadata names neither of the two | no start, because the right one is unknown |
@@ -20,7 +20,9 @@ use klamm_base::owned::Mutex;
 use klamm_base::rng::random_uuid;
 use klamm_base::{Now, SortedMap, TopicIdPartition, TopicPartition};
 use klamm_config::TopicConfig;
-use klamm_log::{Checkpoint, DirKind, Log, LogFault, LogSummaries, OpenLog, PartitionDir, Recovery};
+use klamm_log::{
+    Checkpoint, DirKind, Log, LogFault, LogSummaries, OpenLog, PartitionDir, Recovery, StrayNote,
+};
 use klamm_metadata::MetadataImage;
 use klamm_metadata::image::TopicImage;
 use klamm_replica::Acknowledge;
@@ -30,7 +32,7 @@ use super::losses::{self, Found};
 use super::markers::Markers;
 use super::start_fault;
 use crate::broker::Broker;
-use crate::host::events::StorageEvent;
+use crate::host::events::{DiskEvent, StorageEvent};
 use crate::host::fault::StartFault;
 use crate::host::workers::Workers;
 use crate::lifecycle::replicas::DirectoryFault;
@@ -297,11 +299,11 @@ impl Opening<'_> {
             // Both fail for a damaged topic id: setting the directory aside would remove its records.
             self.check_other_topic_id(dir, checkpoints, configs)?;
             self.directory.log_dir.remove_unsynced_topic_id(dir)?;
-            self.set_aside(dir, false)?;
+            self.set_aside(dir, checkpoints, false)?;
             return Ok(None);
         };
         if self.is_replaced(dir, topic) {
-            self.set_aside(dir, true)?;
+            self.set_aside(dir, checkpoints, true)?;
             return Ok(None);
         }
         let id = TopicIdPartition { topic_id: topic.id, partition: name.partition };
@@ -393,7 +395,25 @@ impl Opening<'_> {
         found.is_some_and(|found| found.topic_id == dir.topic_id)
     }
 
-    fn set_aside(&self, dir: &PartitionDir, is_replaced: bool) -> Result<(), LogFault> {
+    fn set_aside(
+        &self,
+        dir: &PartitionDir,
+        checkpoints: &Checkpoints,
+        is_replaced: bool,
+    ) -> Result<(), LogFault> {
+        let of = |offsets: &SortedMap<TopicPartition, i64>| {
+            offsets.get(&dir.topic_partition).copied().unwrap_or(0)
+        };
+        let note = StrayNote {
+            is_topic_deleted: self.broker.replicas.strays.is_deleted(dir.topic_id),
+            log_start: of(&checkpoints.log_starts),
+            recovery_point: of(&checkpoints.recovery_points),
+        };
+        match self.directory.log_dir.write_stray_note(dir, &note) {
+            // A full disk must not prevent the start, after which an operator can delete the directory.
+            Err(fault) if fault.is_out_of_space() => {}
+            written => written?,
+        }
         let unique = random_uuid(&mut self.broker.common.host.rng.clone());
         let stray = self.directory.log_dir.mark_dir(dir, DirKind::Stray, unique)?;
         let (dir, name, now) = (self.directory.path().to_owned(), dir.name.clone(), stray.name);
@@ -418,6 +438,9 @@ impl Opening<'_> {
             self.broker
                 .common
                 .log(StorageEvent::LogStartIgnored { dir: dir(), partition: partition.clone() });
+        }
+        if recovery.restarted_at_log_start {
+            self.broker.common.log(DiskEvent::BelowLogStart { dir: dir(), partition: partition.clone() });
         }
         if recovery.dropped_segments > 0 {
             let (partition, segments) = (partition.clone(), recovery.dropped_segments);

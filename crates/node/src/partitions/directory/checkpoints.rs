@@ -45,11 +45,26 @@ pub fn write(
 
 /// Adds the log start of a partition that is about to move into a directory. The next start removes it if it has not.
 pub fn add_log_start(directory: &Directory, name: TopicPartition, offset: i64) -> Result<(), LogFault> {
-    let _alone = directory.write_checkpoints_alone();
-    let mut starts = directory.log_dir.read_checkpoint(Checkpoint::LogStart)?;
-    starts.insert(name, offset);
+    let added = add(directory, Checkpoint::LogStart, name, offset);
     directory.has_old_names.store(true, Ordering::Release);
-    directory.log_dir.write_checkpoint(Checkpoint::LogStart, starts.iter().map(|(name, at)| (name, *at)))
+    added
+}
+
+/// Adds the offset of a partition that is not in the table yet.
+pub fn add(
+    directory: &Directory,
+    which: Checkpoint,
+    name: TopicPartition,
+    offset: i64,
+) -> Result<(), LogFault> {
+    let _alone = directory.write_checkpoints_alone();
+    let mut offsets = match directory.log_dir.read_checkpoint(which) {
+        // The start has done without these recovery points too.
+        Err(LogFault::Malformed { .. }) if which == Checkpoint::RecoveryPoint => Default::default(),
+        read => read?,
+    };
+    offsets.insert(name, offset);
+    directory.log_dir.write_checkpoint(which, offsets.iter().map(|(name, at)| (name, *at)))
 }
 
 /// Writes all checkpoints of a directory again, so that they name only the partitions that are in it now.

@@ -4,6 +4,7 @@
 //! * [`checkpoints`] – its offset files; [`deletion_queue`] – removes deleted files
 //! * [`placement`] – in which directory a new log is created; [`planned`] – replicas that do not exist yet
 //! * [`moves`] – replicas that move between log directories; [`moving`] – copies one; [`balancer`] – chooses some
+//! * [`strays`] – directories that are set aside, and their way back
 
 pub mod balancer;
 pub mod checkpoints;
@@ -14,6 +15,7 @@ pub mod placement;
 pub mod planned;
 mod space;
 mod stall_detector;
+pub mod strays;
 
 use std::path::Path;
 use std::sync::Arc;

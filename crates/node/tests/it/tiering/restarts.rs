@@ -221,7 +221,10 @@ fn before_move() -> (Tiered, Vec<u8>) {
 
 fn move_request() -> AlterReplicaLogDirsRequest {
     let topics = vec![AlterReplicaLogDirTopic { name: "t".to_owned(), partitions: vec![0] }];
-    AlterReplicaLogDirsRequest { dirs: vec![AlterReplicaLogDir { path: "/three".to_owned(), topics }] }
+    AlterReplicaLogDirsRequest {
+        dirs: vec![AlterReplicaLogDir { path: "/three".to_owned(), topics }],
+        ..Default::default()
+    }
 }
 
 #[test]
