@@ -371,7 +371,7 @@ impl<'a> ImageApplier<'a> {
 
     /// Deletes the replicas of a topic that the image does not place on this broker: the topic is deleted, or the
     /// replicas are reassigned. Removes the partitions from the table and renames their directories. Directories in a failed
-    /// directory are set aside when a later start can read it, and so are at once those that no record has removed.
+    /// directory are set aside when a later start can read it. A replica that no record has removed is set aside at once.
     pub fn delete_replicas(&mut self, topic_id: Uuid, wakes: &mut Wakes) {
         let (topics, node_id) = (&self.image.topics, self.broker.common.node_id);
         let is_removed = |index| {

@@ -201,6 +201,31 @@ fn a_lost_topic_comes_back_with_its_offsets() {
 }
 
 #[test]
+fn gaps_of_compaction_and_a_torn_end_cost_no_record() {
+    let mut sim = SimNode::started(1, &[]);
+    let mut client = Client::new(&sim);
+    create_topic(&mut sim, &mut client, "t", 1, &[("segment.bytes", "1048576")]);
+    // Each record fills a segment.
+    let value = "x".repeat(700_000);
+    (0..3).for_each(|_| write(&mut sim, "t", &value));
+    sim.stop();
+    // As Kafka sets a directory aside: without a note, so that all segments are checked.
+    let name = "u-0.0123-stray";
+    let dir = Path::new("/data").join(name);
+    copy_folder(&sim, "/data/t-0", &dir.to_string_lossy());
+    sim.machine.disk.remove_file(&dir.join("00000000000000000001.log")).expect("the second segment");
+    sim.machine.disk.corrupt(&dir.join("00000000000000000002.log"), |bytes| bytes.extend(b"torn"));
+    sim.start().expect("starts");
+    assert!(strays(&mut sim)[0].problem.is_some());
+    assert_eq!(change(&mut sim, RESTORE_STRAY, name, OTHER_ID).end_offset, 3);
+    create_restored(&mut sim, "u", OTHER_ID, 1);
+    sim.power_cut();
+    sim.start().expect("starts");
+    assert_eq!(read_all(&mut sim, &mut client, "u", 0), (0, vec![(0, value.clone()), (2, value)]));
+    assert!(sim.machine.disk.image(Path::new("/data/u-0")).values().any(|bytes| bytes == b"torn"));
+}
+
+#[test]
 fn a_restore_can_be_repeated_after_a_crash_at_any_point() {
     let (mut sim, stray) = with_lost_topic();
     sim.machine.disk.record_crashes();

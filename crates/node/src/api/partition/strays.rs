@@ -74,7 +74,8 @@ fn examine(
 fn is_expired(replicas: &ReplicaManager, image: &MetadataImage, topic: &str, log: &StrayLog) -> bool {
     let config = replicas.common.topic_config(image, topic);
     let age_ms = replicas.common.now().wall_ms.saturating_sub(log.max_timestamp);
-    config.cleanup_delete && log.max_timestamp >= 0 && (0..age_ms).contains(&config.retention_ms)
+    let has_time_limit = config.cleanup_delete && config.retention_ms >= 0;
+    has_time_limit && log.max_timestamp >= 0 && age_ms > config.retention_ms
 }
 
 fn records_of(log: &StrayLog) -> StrayRecords {

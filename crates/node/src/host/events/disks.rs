@@ -69,7 +69,7 @@ pub enum DiskEvent {
         dir: PathBuf,
         partition: TopicPartition,
     },
-    /// The node has not run for so many hours.
+    /// The node has not run for this number of hours.
     RetentionPostponed {
         hours: i64,
     },
