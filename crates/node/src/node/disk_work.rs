@@ -83,20 +83,6 @@ impl Node {
         self.job_turn(Worker::Cleaner, now)
     }
 
-    /// Delays retention at the start if the metadata log shows that the broker has not run for long.
-    pub(super) fn postpone_retention(&self, now: Now) {
-        let settings = self.broker.common.settings();
-        let loader = &self.broker.metadata.loader;
-        let last_ms = loader.with_images(|images| images.latest().provenance.last_contained_log_time_ms);
-        // A new node has no record with a time.
-        let stopped_ms = if last_ms > 0 { now.wall_ms.saturating_sub(last_ms) } else { 0 };
-        if settings.identity.is_broker
-            && self.housekeeping.lock().postpone_retention(&settings, stopped_ms, now.mono)
-        {
-            self.broker.common.log(DiskEvent::RetentionPostponed { hours: stopped_ms / HOUR_MS });
-        }
-    }
-
     /// Runs the next job of a thread; false when none is due.
     pub(super) fn job_turn(&self, worker: Worker, now: Now) -> bool {
         let Some(job) = self.housekeeping.lock().take(worker) else { return false };
@@ -206,5 +192,19 @@ impl Node {
             self.sync_turn(dir, now);
         }
         while self.flush_turn(directory, now) {}
+    }
+}
+
+/// Delays retention at the start if the metadata log shows that the broker has not run for long.
+pub(super) fn postpone_retention(node: &Node, now: Now) {
+    let settings = node.broker.common.settings();
+    let loader = &node.broker.metadata.loader;
+    let last_ms = loader.with_images(|images| images.latest().provenance.last_contained_log_time_ms);
+    // A new node has no record with a time.
+    let stopped_ms = if last_ms > 0 { now.wall_ms.saturating_sub(last_ms) } else { 0 };
+    if settings.identity.is_broker
+        && node.housekeeping.lock().postpone_retention(&settings, stopped_ms, now.mono)
+    {
+        node.broker.common.log(DiskEvent::RetentionPostponed { hours: stopped_ms / HOUR_MS });
     }
 }

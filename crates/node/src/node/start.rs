@@ -95,7 +95,7 @@ impl Node {
             let dir = directories.metadata.path().to_owned();
             node.broker.common.log(StorageEvent::Cut { dir, partition: metadata_partition(), truncation });
         }
-        node.postpone_retention(now);
+        super::disk_work::postpone_retention(&node, now);
         not_applied.into_iter().for_each(|found| node.broker.common.log(MetadataEvent::NotApplied(found)));
         let started = node.broker.metadata.raft.step(start, now);
         started.map_err(|fault| boot::metadata_fault(&directories.metadata, fault))?;
