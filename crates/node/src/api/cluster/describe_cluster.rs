@@ -7,6 +7,8 @@
 //!
 //! A broker's listener describes brokers, a controller's listener describes controllers. Version 0 has no endpoint type:
 //! a controller's listener refuses it with INVALID_REQUEST.
+//!
+//! Unlike in Kafka, while all brokers are fenced, the response lists all of them instead of none.
 
 use klamm_base::ErrorCode;
 use klamm_metadata::MetadataVersion;
@@ -142,13 +144,17 @@ impl Asking<'_> {
     }
 
     fn brokers(&self, with_fenced: bool) -> Vec<DescribeClusterBroker> {
-        let shown = self.image.brokers(self.listener).filter(|(broker, ..)| with_fenced || !broker.fenced);
-        let nodes = shown.map(|(broker, host, port)| DescribeClusterBroker {
+        let shown: Vec<_> = match with_fenced {
+            true => self.image.brokers(self.listener).collect(),
+            false => self.image.brokers_for_clients(self.listener).collect(),
+        };
+        let has_fenced_flag = self.version >= 2;
+        let nodes = shown.into_iter().map(|(broker, host, port)| DescribeClusterBroker {
             broker_id: broker.id,
             host: host.to_owned(),
             port,
             rack: broker.rack.clone(),
-            is_fenced: broker.fenced,
+            is_fenced: broker.fenced && has_fenced_flag,
         });
         nodes.collect()
     }

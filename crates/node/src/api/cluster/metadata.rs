@@ -18,6 +18,7 @@
 //!
 //! Differences from Kafka: the error for a topic with neither id nor name is INVALID_REQUEST, not UNKNOWN_SERVER_ERROR. A
 //! broker with a store creates `__remote_log_metadata` also without `auto.create.topics.enable`, for `klamm restore`.
+//! While all brokers are fenced, the response lists all of them instead of none.
 
 use std::sync::Arc;
 
@@ -193,7 +194,7 @@ impl<'a> Asking<'a> {
     }
 
     fn answer(&self, topics: Vec<MetadataResponseTopic>) -> MetadataResponse {
-        let brokers = self.image.alive_brokers(self.listener).map(|(broker, host, port)| {
+        let brokers = self.image.brokers_for_clients(self.listener).map(|(broker, host, port)| {
             let (host, rack) = (host.to_owned(), broker.rack.clone());
             MetadataResponseBroker { node_id: broker.id, host, port, rack }
         });

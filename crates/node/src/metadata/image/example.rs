@@ -4,7 +4,7 @@
 //! |---|---|---|
 //! | 1 | PLAINTEXT, INTERNAL | alive, rack a, directory 1 |
 //! | 2 | INTERNAL | alive, directory 2 |
-//! | 3 | PLAINTEXT | fenced, directory 3 |
+//! | 3 | PLAINTEXT, LONELY | fenced, directory 3 |
 //! | 4 | – | not registered |
 //!
 //! | partition | replicas | ISR | leader |
@@ -40,7 +40,7 @@ pub fn cluster_at(metadata_version: MetadataVersion) -> ImageView {
             .into(),
         broker(1, &[("PLAINTEXT", 9092), ("INTERNAL", 9093)], Some("a"), false),
         broker(2, &[("INTERNAL", 9193)], None, false),
-        broker(3, &[("PLAINTEXT", 9292)], Some("c"), true),
+        broker(3, &[("PLAINTEXT", 9292), ("LONELY", 9293)], Some("c"), true),
         controller(3000),
     ];
     for (name, topic_id) in [("well", WELL), ("mixed", MIXED), ("__consumer_offsets", OFFSETS)] {

@@ -146,6 +146,16 @@ impl ImageView {
         self.brokers(listener).filter(|(broker, ..)| !broker.fenced)
     }
 
+    /// The brokers that clients should know: the unfenced ones, or all registered ones while none is unfenced, as when the
+    /// whole cluster stops. librdkafka forgets each broker that a response lacks, and may never connect again without any.
+    pub fn brokers_for_clients<'a>(
+        &'a self,
+        listener: &'a str,
+    ) -> impl Iterator<Item = (&'a Arc<BrokerRegistration>, &'a str, i32)> {
+        let are_all_fenced = self.alive_brokers(listener).next().is_none();
+        self.brokers(listener).filter(move |(broker, ..)| are_all_fenced || !broker.fenced)
+    }
+
     /// All registered brokers that have the listener, with the address on it.
     pub fn brokers<'a>(
         &'a self,

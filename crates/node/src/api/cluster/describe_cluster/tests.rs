@@ -55,6 +55,14 @@ fn brokers_of_the_listener() {
 }
 
 #[test]
+fn fenced_brokers_are_listed_instead_of_none() {
+    let brokers = |version| ask(ListenerRole::Broker, "LONELY", version, &DescribeClusterRequest::default());
+    assert_eq!(brokers(2), Ok((-1, vec!["3 host3:9293 Some(\"c\") fenced".to_owned()])));
+    // Earlier versions have no field for the state.
+    assert_eq!(brokers(1), Ok((-1, vec!["3 host3:9293 Some(\"c\")".to_owned()])));
+}
+
+#[test]
 fn controllers_of_the_listener() {
     let controllers = |listener| ask(ListenerRole::Controller, listener, 1, &of(CONTROLLERS));
     assert_eq!(controllers("CONTROLLER"), Ok((3000, vec!["3000 host3000:9094 None".to_owned()])));

@@ -52,6 +52,17 @@ fn partitions(version: i16, listener: &str) -> Vec<String> {
 }
 
 #[test]
+fn fenced_brokers_are_listed_only_instead_of_none() {
+    for version in 0..=13 {
+        let brokers = |listener: &str| -> Vec<i32> {
+            let response = ask(version, listener, &named(&["well"]));
+            response.brokers.iter().map(|broker| broker.node_id).collect()
+        };
+        assert_eq!([brokers("PLAINTEXT"), brokers("LONELY")], [[1], [3]], "version {version}");
+    }
+}
+
+#[test]
 fn partitions_on_the_outer_listener() {
     // Broker 3 is fenced, but the response names it as the leader, because no other replica can lead.
     let newest = [
