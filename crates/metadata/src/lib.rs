@@ -15,6 +15,7 @@
 //! - [`bootstrap`]: what a fresh cluster begins with; [`snapshot`]: an image as records and back
 //! - [`recovery`]: what a cluster begins with that has lost its quorum
 //! - [`metadata_version`], [`feature`]: which levels exist and what they allow
+//! - [`durability`]: which topics are synced before their records are acknowledged
 //! - [`not_applied`]: what an image contains that Klamm does not serve yet
 //! - [`mixed_cluster`]: settings that the cluster's nodes of Kafka would drop
 //!
@@ -26,6 +27,7 @@ pub mod broker_watch;
 pub mod controller;
 pub mod delta;
 pub mod directory_id;
+pub mod durability;
 pub mod feature;
 pub mod image;
 pub mod metadata_version;

@@ -5,6 +5,7 @@
 //! from        on                                                  to
 //! Committed   a follower outside has caught up                    Pending, expected to succeed
 //! Committed   members have fallen behind                          Pending, expected to fail
+//! Committed   the metadata has eligible replicas outside          Pending, with the same members
 //! Pending     accepted                                            Committed, the controller's ISR
 //! Pending     INELIGIBLE_REPLICA, OPERATION_NOT_ATTEMPTED         Committed, the ISR before
 //! Pending     an error of the partition's state (see `is_final`)  Pending until new metadata
@@ -14,6 +15,9 @@
 //! ```
 //! While a change is pending, the larger of both ISRs moves the high watermark: it is right whichever one the controller
 //! has (KIP-497).
+//!
+//! The controller may elect a replica of the ELR, so nothing is committed while it has one. It empties the ELR when it
+//! accepts an ISR of at least `min.insync.replicas` from the leader (ADR 0013).
 
 use klamm_base::ErrorCode;
 
@@ -47,6 +51,7 @@ pub struct Isr {
     /// Version of the partition's registration, which every change raises.
     partition_epoch: i32,
     committed: Vec<i32>,
+    has_elr: bool,
     pending: Option<Pending>,
 }
 
@@ -58,8 +63,13 @@ struct Pending {
 }
 
 impl Isr {
-    pub(crate) fn new(partition_epoch: i32, committed: Vec<i32>) -> Isr {
-        Isr { partition_epoch, committed, pending: None }
+    pub(crate) fn new(partition_epoch: i32, committed: Vec<i32>, has_elr: bool) -> Isr {
+        Isr { partition_epoch, committed, has_elr, pending: None }
+    }
+
+    /// Whether the metadata has eligible replicas outside the ISR, and the controller has accepted no proposal since.
+    pub(crate) fn has_elr(&self) -> bool {
+        self.has_elr
     }
 
     pub fn partition_epoch(&self) -> i32 {
@@ -117,6 +127,7 @@ impl Isr {
                     && decision.partition_epoch >= self.partition_epoch =>
             {
                 (self.partition_epoch, self.committed) = (decision.partition_epoch, decision.isr);
+                self.has_elr = false;
                 None
             }
             // The controller has not applied the change, and no other controller can have.

@@ -33,6 +33,8 @@ pub struct LeaderTerm {
     pub partition_epoch: i32,
     pub replicas: Vec<i32>,
     pub isr: Vec<i32>,
+    /// Whether replicas outside the ISR are eligible, which the controller may elect.
+    pub has_elr: bool,
 }
 
 /// What an event has changed for a leader.
@@ -81,7 +83,7 @@ impl Leader {
         min_insync_replicas: i32,
         now: Mono,
     ) -> Leader {
-        let LeaderTerm { leader_epoch, partition_epoch, replicas, isr } = term;
+        let LeaderTerm { leader_epoch, partition_epoch, replicas, isr, has_elr } = term;
         assert!(replicas.contains(&local_id), "broker {local_id} leads, but is not among {replicas:?}");
         let mut leader = Leader {
             local_id,
@@ -89,7 +91,7 @@ impl Leader {
             first_epoch: leader_epoch,
             epoch_start_offset: ends.assigned,
             replicas,
-            isr: Isr::new(partition_epoch, isr),
+            isr: Isr::new(partition_epoch, isr, has_elr),
             followers: SortedMap::new(),
             local_end: ends.acknowledged,
             high_watermark: ends.high_watermark,
@@ -112,7 +114,7 @@ impl Leader {
         for id in self.isr.committed().iter().filter(|id| !term.isr.contains(id)) {
             self.followers.get_mut(id).into_iter().for_each(|follower| follower.was_away());
         }
-        self.isr = Isr::new(term.partition_epoch, term.isr);
+        self.isr = Isr::new(term.partition_epoch, term.isr, term.has_elr);
         self.assign_followers(None);
         if is_new_epoch {
             (self.leader_epoch, self.epoch_start_offset) = (term.leader_epoch, log_end);
@@ -170,7 +172,7 @@ impl Leader {
         let Some(follower) = self.followers.get_mut(&id) else { return LeaderChange::default() };
         follower.fetched(fetch, context.now);
         follower.judge(id, self.isr.committed().contains(&id), fetch.leader_end, context);
-        let proposal = self.maybe_expand_isr(id, context);
+        let proposal = self.maybe_expand_isr(id, context).or_else(|| self.maybe_confirm_isr(context));
         LeaderChange { has_moved: self.maybe_increment_high_watermark(), proposal }
     }
 
@@ -191,6 +193,7 @@ impl Leader {
         let members = self.isr.committed().iter().copied().filter(|id| *id != self.local_id);
         let slow: Vec<i32> = members.filter(is_slow).collect();
         let proposal = (!slow.is_empty()).then(|| self.propose(None, &slow, context));
+        let proposal = proposal.or_else(|| self.maybe_confirm_isr(context));
         LeaderChange { has_moved, proposal }
     }
 
@@ -214,6 +217,12 @@ impl Leader {
             && is_in_sync
             && follower.is_eligible(id, context);
         can_join.then(|| self.propose(Some(id), &[], context))
+    }
+
+    /// Proposes the ISR as it is, so that the controller empties the ELR and records can be committed again.
+    fn maybe_confirm_isr(&mut self, context: &IsrContext<'_>) -> Option<IsrProposal> {
+        let is_due = self.isr.has_elr() && !self.isr.is_pending() && !self.is_under_min_isr();
+        is_due.then(|| self.propose(None, &[], context))
     }
 
     fn propose(&mut self, joining: Option<i32>, leaving: &[i32], context: &IsrContext<'_>) -> IsrProposal {
@@ -282,7 +291,7 @@ impl Leader {
     /// Moves the high watermark to the smallest end of the maximal ISR and of caught-up followers outside it. Without
     /// the latter, a follower that is always a little behind a lone leader could never join.
     fn maybe_increment_high_watermark(&mut self) -> bool {
-        if self.is_under_min_isr() {
+        if self.is_under_min_isr() || self.isr.has_elr() {
             return false;
         }
         let is_waited_for = |id, follower: &ReplicaState| self.isr.is_in_maximal(id) || follower.may_join;

@@ -150,10 +150,11 @@ impl<T> PartitionState<T> {
     /// Checks whether a client may append. Returns the leader epoch for the batch.
     ///
     /// # Errors
-    /// As [`PartitionState::leader`], and `NOT_ENOUGH_REPLICAS` for acks=all while the ISR is too small.
+    /// As [`PartitionState::leader`], and `NOT_ENOUGH_REPLICAS` while the ISR is too small and the append would have
+    /// to wait for it.
     pub fn check_append(&self, acks: Acks) -> Result<i32, ErrorCode> {
         let leader = self.leader(-1)?;
-        if acks == Acks::All && leader.is_under_min_isr() {
+        if matches!(acks, Acks::All | Acks::LeaderInDoubt) && leader.is_under_min_isr() {
             return Err(ErrorCode::NotEnoughReplicas);
         }
         Ok(leader.leader_epoch())

@@ -46,10 +46,10 @@ pub async fn leave_cluster(work: &Work, identity: &IdentitySettings) {
     let _ = tokio::time::timeout(RESIGNATION_MAX, work.resign()).await;
 }
 
-/// Returns when no other broker is in controlled shutdown.
+/// Returns when no other broker is in controlled shutdown, and the leaders can commit records without this node.
 async fn others_stopped(work: &Work) {
     tokio::time::sleep(SIGNALS_APART).await;
-    while work.node.has_brokers_in_controlled_shutdown() {
+    while work.node.has_brokers_that_need_a_controller() {
         tokio::time::sleep(CHECK_INTERVAL).await;
     }
 }

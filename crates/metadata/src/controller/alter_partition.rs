@@ -25,7 +25,7 @@ use klamm_wire::{AlterPartitionRequest, AlterPartitionResponse};
 use super::decision::{ApiError, Decision};
 use super::heartbeat;
 use super::leadership;
-use super::partition_change::Election;
+use super::partition_change::{Cause, Election};
 use super::view::View;
 use crate::image::{LeaderRecoveryState, PartitionRegistration, TopicImage};
 use crate::record::{MetadataRecord, VersionedRecord};
@@ -101,6 +101,7 @@ impl Altered<'_> {
         let recovery_state = self.check(partition, request, &isr)?;
         let record = leadership::change(self.view, topic, (id, partition), |change| {
             change.election = election;
+            change.cause = Cause::AskedByLeader;
             change.target_isr = isr.iter().map(|member| member.broker_id).collect();
             change.target_recovery_state = recovery_state;
         });

@@ -42,7 +42,7 @@ pub(super) fn decide(
         directories.push(response::DirectoryData { id: directory.id, topics });
     }
     let Assigned { mut records, offline } = assigned;
-    leadership::update_named(view, BrokerChange::Leaves(broker.id), &offline, &mut records);
+    leadership::update_named(view, BrokerChange::LostDirectory(broker.id), &offline, &mut records);
     let response = AssignReplicasToDirsResponse { directories, ..AssignReplicasToDirsResponse::default() };
     Ok(Decision::sequence(records, response))
 }

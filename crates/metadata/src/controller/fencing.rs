@@ -68,7 +68,12 @@ pub(super) fn enter_controlled_shutdown(
         let change = BrokerRegistrationChangeRecord { in_controlled_shutdown: 1, ..of(broker) };
         records.push(VersionedRecord::new(change, 1));
     }
-    leave_isrs(view, broker.id, &mut records);
+    leadership::update(
+        view,
+        BrokerChange::ShutsDown(broker.id),
+        |it| it.isr.contains(&broker.id),
+        &mut records,
+    );
     records
 }
 
@@ -113,7 +118,7 @@ pub(super) fn directories_offline(
         let on_it = |partition: &crate::image::PartitionRegistration| {
             partition.directory(broker.id) == Some(*directory)
         };
-        leadership::update(view, BrokerChange::Leaves(broker.id), on_it, &mut records);
+        leadership::update(view, BrokerChange::LostDirectory(broker.id), on_it, &mut records);
     }
     if !newly_offline.is_empty() {
         let change = BrokerRegistrationChangeRecord { log_dirs: online, ..of(broker) };

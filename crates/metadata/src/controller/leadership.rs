@@ -1,10 +1,13 @@
 //! New leaders and ISRs when a broker comes, goes or leaves in good order. Kafka:
 //! `ReplicationControlManager.generateLeaderAndIsrUpdates`.
 
+use std::cell::LazyCell;
+
 use klamm_base::{SortedMap, SortedSet, TopicIdPartition, Uuid};
 
-use super::partition_change::{Election, PartitionChange};
+use super::partition_change::{Cause, Election, PartitionChange};
 use super::view::View;
+use crate::durability::{awaits_elr, may_be_durable};
 use crate::image::{PartitionRegistration, TopicImage};
 use crate::record::VersionedRecord;
 
@@ -17,20 +20,35 @@ pub(super) enum BrokerChange {
     Comes(i32),
     /// It was killed and may lack records it acknowledged: not even eligible.
     LostUnsynced(i32),
+    /// It begins a controlled shutdown, which is one way of leaving.
+    ShutsDown(i32),
+    /// One of its log directories has failed. For the partitions in it, this is like leaving.
+    LostDirectory(i32),
 }
 
 impl BrokerChange {
     fn is_acceptable_leader(self, broker: i32, view: &View<'_>) -> bool {
         match self {
-            BrokerChange::Leaves(gone) | BrokerChange::LostUnsynced(gone) if gone == broker => false,
+            _ if self.leaves_isr(broker) => false,
             BrokerChange::Comes(new) if new == broker => true,
             _ => view.image.cluster.is_active(broker),
         }
     }
 
+    fn cause(self) -> Cause {
+        match self {
+            BrokerChange::ShutsDown(_) => Cause::ControlledShutdown,
+            BrokerChange::LostDirectory(broker) => Cause::LostDirectory(broker),
+            BrokerChange::Leaves(_) | BrokerChange::Comes(_) | BrokerChange::LostUnsynced(_) => Cause::Other,
+        }
+    }
+
     fn leaves_isr(self, broker: i32) -> bool {
         match self {
-            BrokerChange::Leaves(gone) | BrokerChange::LostUnsynced(gone) => gone == broker,
+            BrokerChange::Leaves(gone)
+            | BrokerChange::LostUnsynced(gone)
+            | BrokerChange::ShutsDown(gone)
+            | BrokerChange::LostDirectory(gone) => gone == broker,
             BrokerChange::Comes(_) => false,
         }
     }
@@ -76,6 +94,7 @@ pub(super) fn update_topic(
     }
     let election = election_of(view, topic);
     let min_isr = view.effective_min_isr(topic);
+    let is_durable = LazyCell::new(|| may_be_durable(view.settings, view.image, &topic.name));
     for (partition_id, partition) in partitions {
         let target_isr = partition.isr.iter().copied().filter(|&id| !change.leaves_isr(id)).collect();
         let record = PartitionChange {
@@ -91,6 +110,8 @@ pub(super) fn update_topic(
                 BrokerChange::LostUnsynced(broker) => Some(broker),
                 _ => None,
             },
+            cause: change.cause(),
+            awaits_elr: &|broker| *is_durable && awaits_elr(view.image, broker),
             assigned: None,
             target: None,
             is_acceptable_leader: &|broker| {
@@ -126,12 +147,13 @@ pub(super) fn change(
     (partition_id, partition): (i32, &PartitionRegistration),
     adjust: impl FnOnce(&mut PartitionChange<'_>),
 ) -> Option<VersionedRecord> {
-    let is_acceptable_leader =
-        |id: i32| view.image.cluster.is_active(id) && view.has_online_replica(id, partition);
+    let is_acceptable_leader = |id: i32| view.can_lead(id, partition);
     let report = |id: i32| {
         view.report(id, TopicIdPartition { topic_id: topic.id, partition: partition_id }, partition)
     };
     let default_directory = |id: i32| view.default_directory(id);
+    let is_durable = LazyCell::new(|| may_be_durable(view.settings, view.image, &topic.name));
+    let awaits_elr = |id: i32| awaits_elr(view.image, id) && *is_durable;
     let mut change = PartitionChange {
         partition,
         topic_id: topic.id,
@@ -142,6 +164,8 @@ pub(super) fn change(
         target_isr: partition.isr.clone(),
         target_recovery_state: partition.leader_recovery_state,
         unclean_shutdown: None,
+        cause: Cause::Other,
+        awaits_elr: &awaits_elr,
         assigned: None,
         target: None,
         is_acceptable_leader: &is_acceptable_leader,

@@ -74,6 +74,7 @@ use crate::record::VersionedRecord;
 use crate::records::NoOpRecord;
 use balancing::Balancing;
 use heartbeat::Heartbeats;
+use leader_election::leaderless::Leaderless;
 use log_reports::LogReports;
 use periodic_elections::PeriodicElections;
 use view::View;
@@ -106,6 +107,7 @@ pub struct Controller {
     dynamic: [Option<Arc<ConfigMap>>; 2],
     heartbeats: Heartbeats,
     log_reports: LogReports,
+    leaderless: Leaderless,
     /// Log offset of each broker's registration. A broker may be unfenced when it has read the log up to there.
     registration_offsets: SortedMap<i32, i64>,
     elections: PeriodicElections,
@@ -143,6 +145,7 @@ impl Controller {
             dynamic: Default::default(),
             heartbeats: Heartbeats::default(),
             log_reports: LogReports::default(),
+            leaderless: Leaderless::default(),
             registration_offsets: latest.cluster.brokers().map(|broker| (broker.id, last_offset)).collect(),
             elections: PeriodicElections::default(),
             balancing: Balancing::default(),

@@ -21,6 +21,7 @@ use klamm_wire::{
 use super::Controller;
 use super::assignment;
 use super::decision::{ApiError, Decision, check_fits_one_batch};
+use super::leader_election::leaderless;
 use super::leadership;
 use super::partition_change::{Election, Target};
 use super::view::View;
@@ -47,6 +48,10 @@ impl Controller {
         let mut response = list(&self.view(), request);
         if request.klamm_balance {
             response.klamm_balance = self.balance_status();
+        }
+        if request.klamm_leaderless {
+            let named = request.topics.as_deref().unwrap_or_default();
+            response.klamm_leaderless = leaderless::describe_named(&self.view(), named);
         }
         Ok(Decision::answer(response))
     }
@@ -162,7 +167,7 @@ pub(super) fn cancel(
     let refused = |message: String| Err(ApiError::new(ErrorCode::InvalidReplicaAssignment, message));
     let unclean = view.topic_config(&topic.name).unclean_leader_election_enable;
     if isr.is_empty() {
-        // Only the new ones are in sync: the first of the old would lead without what they have.
+        // No old replica is in sync, so the election has to choose among them by their logs.
         let Some(&first) = replicas.first() else {
             return refused("Invalid replica assignment: addingReplicas contains all replicas.".to_owned());
         };
@@ -172,7 +177,19 @@ pub(super) fn cancel(
                 topic.name
             ));
         }
-        isr.push(first);
+        // Without the ELR, the ISR cannot be empty, and whoever is put there counts as complete.
+        if !view.options().elr_enabled {
+            let has_choice = replicas.len() > 1 && !replicas.iter().all(|id| view.log_reports.is_kafka(*id));
+            if has_choice {
+                return refused(format!(
+                    "Unable to revert partition assignment for {}:{id} because no original replica is in sync, and \
+                     broker {first} would lead whatever its log contains. Wait until one is in sync, or enable the \
+                     feature eligible.leader.replicas.version.",
+                    topic.name
+                ));
+            }
+            isr.push(first);
+        }
     }
     let target = Target { replicas, removing: Vec::new(), adding: Vec::new() };
     Ok(leadership::change(view, topic, (id, partition), |change| {

@@ -68,6 +68,11 @@ impl View<'_> {
         registration.zip(directory).is_some_and(|(broker, directory)| broker.has_online_directory(directory))
     }
 
+    /// Whether `broker` runs, does not shut down, and has the partition's directory online.
+    pub(crate) fn can_lead(&self, broker: i32, partition: &PartitionRegistration) -> bool {
+        self.image.cluster.is_active(broker) && self.has_online_replica(broker, partition)
+    }
+
     /// What `broker` has reported about its replica.
     pub(crate) fn report(
         &self,

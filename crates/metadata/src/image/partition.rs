@@ -50,7 +50,7 @@ pub struct PartitionRegistration {
     pub isr: Vec<i32>,
     pub removing_replicas: Vec<i32>,
     pub adding_replicas: Vec<i32>,
-    /// Out of sync, but complete up to the high watermark (KIP-966).
+    /// Outside the ISR, but complete up to the high watermark (KIP-966).
     pub elr: Vec<i32>,
     /// The last leader of a partition that has none. It is elected if ISR and ELR are empty.
     pub last_known_elr: Vec<i32>,

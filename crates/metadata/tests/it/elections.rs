@@ -168,8 +168,8 @@ fn a_cancelled_reassignment_leaves_no_added_replica_in_the_elr_or_as_last_known_
          kill 1      => leader 2 epoch 1; isr 2; elr 1; replicas 2,3,1; adding 2,3; removing 1
          kill 2      => leader -1 epoch 2; elr 1,2; last 2; replicas 2,3,1; adding 2,3; removing 1
          set unclean.leader.election.enable=true => leader -1 epoch 2; elr 1,2; last 2; replicas 2,3,1; adding 2,3; removing 1
-         cancel      => leader -1 epoch 3; isr 1
-         unfence 2   => leader -1 epoch 3; isr 1
+         cancel      => leader -1 epoch 3; elr 1
+         unfence 2   => leader -1 epoch 3; elr 1
          unfence 1   => leader 1 epoch 4; isr 1",
     );
 }

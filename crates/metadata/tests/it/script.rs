@@ -11,15 +11,21 @@
 //! elect preferred | elect unclean
 //! move 2,3 | cancel    AlterPartitionReassignments
 //! set NAME=VALUE       a setting of the topic
+//! controller           another controller becomes active
+//! log 1: 50 [torn]     the end of the log that a broker of Klamm reports from now on, after a crash
 //! wait 300             seconds in which the running brokers send heartbeats
 //! ```
 
 use std::fmt::Write;
 
-use klamm_base::{ErrorCode, SortedSet};
-use klamm_metadata::{ApiError, Decision};
+use klamm_base::{ErrorCode, SortedMap, SortedSet};
+use klamm_config::topic::Durability;
+use klamm_metadata::durability::broker_features;
+use klamm_metadata::{ApiError, Decision, LogState};
 use klamm_wire::alter_partition::request::{BrokerState, PartitionData, TopicData};
 use klamm_wire::alter_partition_reassignments::{ReassignablePartition, ReassignableTopic};
+use klamm_wire::broker_heartbeat::LogReport;
+use klamm_wire::broker_registration::Feature;
 use klamm_wire::elect_leaders::TopicPartitions;
 use klamm_wire::incremental_alter_configs::{AlterConfigsResource, AlterableConfig};
 use klamm_wire::{
@@ -27,7 +33,7 @@ use klamm_wire::{
     BrokerRegistrationRequest, ElectLeadersRequest, IncrementalAlterConfigsRequest, UnregisterBrokerRequest,
 };
 
-use crate::cluster::{Cluster, registration};
+use crate::cluster::{Cluster, registration, settings};
 
 pub struct Scene {
     pub cluster: Cluster,
@@ -36,11 +42,19 @@ pub struct Scene {
     incarnation: u8,
     /// Leaders of unclean elections since the last event.
     unclean: Vec<i32>,
+    /// The end and the state of the log on each broker of Klamm. The others register and send heartbeats as Kafka does.
+    logs: SortedMap<i32, (i64, LogState)>,
+    /// `klamm.durability` in the files of Klamm's brokers. The controller's file does not set it.
+    durability: &'static str,
 }
 
 /// Plays the events of a script, each up to its `=>`, and compares the outcomes.
 pub fn play(replicas: &[i32], configs: &[(&str, &str)], script: &str) {
-    let mut scene = Scene::new(&[], replicas, configs);
+    play_in(Scene::new(&[], replicas, configs), script);
+}
+
+/// Like [`play`], in any scene.
+pub fn play_in(mut scene: Scene, script: &str) {
     let lines: Vec<&str> = script.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
     let mut played = String::new();
     for line in &lines {
@@ -61,7 +75,42 @@ impl Scene {
         let mut cluster = Cluster::working(&all);
         (2..=4).for_each(|id| cluster.start_broker(id));
         cluster.create_partition(replicas, configs);
-        Scene { cluster, running: (1..=4).collect(), incarnation: 10, unclean: Vec::new() }
+        Scene::around(cluster)
+    }
+
+    /// Like [`Scene::new`], but these brokers run Klamm, with this `klamm.durability` in their files.
+    pub fn of_klamm(
+        brokers: &[i32],
+        durability: &'static str,
+        replicas: &[i32],
+        configs: &[(&str, &str)],
+    ) -> Scene {
+        let mut scene = Scene::around(Cluster::active(&[("metadata.max.idle.interval.ms", "0")]));
+        scene.logs = brokers.iter().map(|id| (*id, (50, LogState::Complete))).collect();
+        scene.durability = durability;
+        for broker in 1..=4 {
+            scene.restarts(broker, true);
+        }
+        scene.cluster.create_partition(replicas, configs);
+        scene
+    }
+
+    fn around(cluster: Cluster) -> Scene {
+        let running = (1..=4).collect();
+        Scene {
+            cluster,
+            running,
+            incarnation: 10,
+            unclean: Vec::new(),
+            logs: SortedMap::new(),
+            durability: "os",
+        }
+    }
+
+    /// The processes of all brokers end, and the controller does not notice it yet.
+    pub fn crash_all(&mut self) {
+        self.running.clear();
+        self.logs.values_mut().for_each(|(_, state)| *state = LogState::Crashed);
     }
 
     /// Returns the outcome.
@@ -82,6 +131,8 @@ impl Scene {
             "move" => self.reassign(Some(ids(object))),
             "cancel" => self.reassign(None),
             "set" => self.set(object),
+            "controller" => self.change_controller(),
+            "log" => self.has_log(number(), &rest),
             "wait" => self.wait(number()),
             _ => panic!("unknown event: {event}"),
         };
@@ -94,12 +145,42 @@ impl Scene {
         self.cluster.apply(decision).0
     }
 
+    fn change_controller(&mut self) -> ErrorCode {
+        self.cluster.lead();
+        ErrorCode::None
+    }
+
+    fn has_log(&mut self, broker: i32, words: &[&str]) -> ErrorCode {
+        let state = if words.contains(&"torn") { LogState::Torn } else { LogState::Crashed };
+        self.logs.insert(broker, (words[0].parse().expect("an offset"), state));
+        ErrorCode::None
+    }
+
+    /// What a broker of Klamm reports while the partition has no leader.
+    fn reports(&self, broker: i32) -> Option<Vec<LogReport>> {
+        let &(end_offset, state) = self.logs.get(&broker)?;
+        let report = self.cluster.image().topics.by_name("t").and_then(|topic| {
+            let partition =
+                topic.partition(0).filter(|it| !it.has_leader() && it.replicas.contains(&broker))?;
+            Some(LogReport {
+                topic_id: topic.id,
+                leader_epoch: partition.leader_epoch,
+                end_offset,
+                prior_epoch: -1,
+                state: state as i8,
+                ..Default::default()
+            })
+        });
+        Some(Vec::from_iter(report))
+    }
+
     fn beat(&mut self, broker_id: i32, adjust: impl FnOnce(&mut BrokerHeartbeatRequest)) -> bool {
         let registered = self.cluster.image().cluster.broker(broker_id).expect("registered");
         let mut request = BrokerHeartbeatRequest {
             broker_id,
             broker_epoch: registered.epoch,
             current_metadata_offset: self.cluster.images.next_offset() - 1,
+            klamm_logs: self.reports(broker_id),
             ..Default::default()
         };
         adjust(&mut request);
@@ -137,13 +218,33 @@ impl Scene {
     fn restarts(&mut self, broker: i32, is_clean: bool) -> ErrorCode {
         let epoch = self.cluster.image().cluster.broker(broker).map_or(-1, |registered| registered.epoch);
         self.incarnation += 1;
-        let request = BrokerRegistrationRequest {
+        let mut request = BrokerRegistrationRequest {
             previous_broker_epoch: if is_clean { epoch } else { -1 },
             ..registration(broker, self.incarnation)
         };
+        if self.logs.contains_key(&broker) {
+            self.add_fields_of_klamm(&mut request);
+        }
+        // As when the controller has found the process dead.
+        self.cluster.controller.end_session(broker, &request.log_dirs);
         let decision = self.cluster.controller.register_broker(&request, self.cluster.now);
         self.apply(decision.expect("the session has ended"));
         self.runs(broker)
+    }
+
+    fn add_fields_of_klamm(&self, request: &mut BrokerRegistrationRequest) {
+        let settings = settings(&[("klamm.durability", self.durability)]);
+        for (name, (min_supported_version, max_supported_version)) in broker_features(&settings) {
+            request.features.push(Feature {
+                name: name.to_owned(),
+                min_supported_version,
+                max_supported_version,
+            });
+        }
+        let image = self.cluster.image();
+        if settings.topic_config(image.configs.topic("t")).durability == Durability::Commit {
+            request.klamm_durable_topics.extend(image.topics.id("t"));
+        }
     }
 
     fn set(&mut self, setting: &str) -> ErrorCode {

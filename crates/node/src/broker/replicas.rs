@@ -89,11 +89,16 @@ impl ReplicaManager {
 
     /// Looks for followers that have fallen behind, on all partitions that this broker leads.
     pub fn check_isrs(&self, now: Now, wakes: &mut Wakes) {
-        let image = self.common.image.get();
         for partition in self.partitions.all() {
-            let change = partition.check_isr(&self.isr_context(&image, now.mono), wakes);
-            self.leader_changed(&partition, change, now, wakes);
+            self.check_isr(&partition, now, wakes);
         }
+    }
+
+    /// Proposes the change of the ISR that a partition needs, if this broker leads it.
+    pub fn check_isr(&self, partition: &Arc<Partition>, now: Now, wakes: &mut Wakes) {
+        let image = self.common.image.get();
+        let change = partition.check_isr(&self.isr_context(&image, now.mono), wakes);
+        self.leader_changed(partition, change, now, wakes);
     }
 
     /// Carries out what a [`LeaderChange`] demands outside the partition.

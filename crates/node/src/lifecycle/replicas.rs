@@ -169,6 +169,13 @@ impl<'a> ImageApplier<'a> {
         self.note_place(&partition, registration);
     }
 
+    /// Whether a replica that still leads was removed from the ISR although its broker has not asked to stop.
+    fn is_deposed(&self, partition: &Partition, registration: &PartitionRegistration) -> bool {
+        let node_id = self.broker.common.node_id;
+        let is_stopping = || self.image.cluster.broker(node_id).is_some_and(|it| it.in_controlled_shutdown);
+        !registration.isr.contains(&node_id) && partition.is_in_sync(node_id) && !is_stopping()
+    }
+
     /// Makes a replica leader or follower.
     fn give_role(
         &mut self,
@@ -189,14 +196,24 @@ impl<'a> ImageApplier<'a> {
                 partition_epoch: registration.partition_epoch,
                 replicas: registration.replicas.clone(),
                 isr: registration.isr.clone(),
+                // Kafka's controller leaves brokers in the ELR that are no longer replicas.
+                has_elr: registration.elr.iter().any(|id| registration.replicas.contains(id)),
             };
+            let has_elr = term.has_elr;
             let has_followers = term.replicas.len() > 1;
             let is_new_epoch = partition.lead(term, self.now.mono, wakes);
             self.is_newly_followed |= is_new_epoch && has_followers;
+            if has_elr {
+                // Producers wait until the controller has accepted the ISR from this leader.
+                self.broker.replicas.check_isr(partition, self.now, wakes);
+            }
             // Records may be committed without a replica that has left the ISR.
             self.broker.replicas.high_watermark_moved(partition, self.now, wakes);
             self.broker.replicas.fetchers.follow(partition, None, &self.broker.common.settings());
         } else {
+            if self.is_deposed(partition, registration) {
+                self.broker.replicas.log_states.note_deposed(partition.id);
+            }
             let may_follow = registration.leader >= 0 && !self.may_exist_twice(registration);
             let term = FollowerTerm {
                 leader: may_follow.then_some(registration.leader),

@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use klamm_base::{ErrorCode, Now, SortedMap};
 use klamm_log::{AppendOrigin, Checkpoint};
-use klamm_metadata::LogState;
 use klamm_replica::LeaderResponse;
 use klamm_wire::{ApiKey, FetchRequest, ListOffsetsRequest};
 
@@ -75,8 +74,8 @@ impl Node {
                     break;
                 }
                 let partition = truncation.partition.clone();
-                let has_crashed = self.broker.replicas.log_states.get(partition.id) != LogState::Complete;
-                let carried_out = truncation.carry_out(has_crashed, now, wakes);
+                let keeps_all = self.broker.replicas.log_states.may_have_acknowledged_all(partition.id);
+                let carried_out = truncation.carry_out(keeps_all, now, wakes);
                 let carried_out = carried_out.inspect_err(|fault| partition.log_failed(fault, wakes));
                 truncated = carried_out.map(|Truncated { deleted, refused, warning }| {
                     let due = now.mono.plus_ms(partition.config().file_delete_delay_ms);

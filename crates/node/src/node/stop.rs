@@ -3,6 +3,7 @@
 use std::sync::atomic::Ordering;
 
 use klamm_base::{Mono, Now};
+use klamm_metadata::durability::has_unconfirmed_isr;
 use klamm_metadata::image::BrokerRegistration;
 use klamm_raft::Event;
 
@@ -31,9 +32,11 @@ impl Node {
         self.any_other_broker(|_| true)
     }
 
-    /// Whether another broker is in controlled shutdown: it needs an active controller.
-    pub fn has_brokers_in_controlled_shutdown(&self) -> bool {
+    /// Whether another broker waits for the active controller: it is in controlled shutdown, or must confirm an ISR.
+    pub fn has_brokers_that_need_a_controller(&self) -> bool {
+        let common = &self.broker.common;
         self.any_other_broker(|broker| broker.in_controlled_shutdown)
+            || has_unconfirmed_isr(&common.settings(), &common.image.get())
     }
 
     /// A broker that this controller has allowed to stop counts until that is committed, because it has no response before.

@@ -269,11 +269,11 @@ impl Partition {
 
 impl Truncation {
     /// Truncates the log, unless the partition has another leader by now. Blocks on the disk with the partition's lock held.
-    /// Committed records are kept aside. If the replica `has_crashed`, its high watermark is outdated, so it keeps all.
+    /// Committed records are kept aside. With `keeps_all`, so are those above the high watermark.
     ///
     /// # Errors
     /// The disk; the log is offline then.
-    pub fn carry_out(self, has_crashed: bool, now: Now, wakes: &mut Wakes) -> Result<Truncated, LogFault> {
+    pub fn carry_out(self, keeps_all: bool, now: Now, wakes: &mut Wakes) -> Result<Truncated, LogFault> {
         let Truncation { partition, leader_epoch, cut } = self;
         let mut guard = partition.lock();
         let state = &mut *guard;
@@ -285,7 +285,7 @@ impl Truncation {
             return Ok(Truncated::default());
         }
         let (high_watermark, end) = (state.replica.high_watermark().offset, state.log.ends().assigned.offset);
-        let committed = if has_crashed { end } else { high_watermark };
+        let committed = if keeps_all { end } else { high_watermark };
         let (mut warning, is_remote) = (None, matches!(cut, Cut::Remote(_)));
         let (deleted, batches) = match cut {
             Cut::End(offset) if offset < committed && state.log.ends().log_start < end => {

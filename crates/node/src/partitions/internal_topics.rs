@@ -2,9 +2,10 @@
 
 use klamm_config::topic::Durability;
 use klamm_config::topic::TopicTiering;
-use klamm_config::{Properties, Settings, TopicConfig};
+use klamm_config::{Settings, TopicConfig};
 use klamm_metadata::MetadataImage;
-use klamm_metadata::image::ConfigResourceType;
+use klamm_metadata::durability::is_durable_for_others;
+pub use klamm_metadata::durability::{following_durability, sets_durability};
 use klamm_remote::METADATA_TOPIC;
 use klamm_wire::create_topics::{CreatableTopic, CreatableTopicConfig};
 
@@ -17,18 +18,7 @@ pub fn is_internal(topic: &str) -> bool {
 /// topics with these are durable if any topic is.
 pub fn topic_config(settings: &Settings, image: &MetadataImage, topic: &str) -> TopicConfig {
     let mut config = settings.topic_config(image.configs.topic(topic));
-    let has_durable_topic = || {
-        let mut topics = image.configs.iter().filter(|(it, _)| it.resource_type == ConfigResourceType::Topic);
-        settings.topic_defaults.durability == Durability::Commit
-            || topics.any(|(_, own)| {
-                sets_durability(own) && settings.topic_config(own).durability == Durability::Commit
-            })
-    };
-    if following_durability(settings).contains(&topic) && has_durable_topic() {
-        config.durability = Durability::Commit;
-    }
-    if topic == METADATA_TOPIC {
-        // Local segments are deleted because of its records.
+    if is_durable_for_others(settings, image, topic) {
         config.durability = Durability::Commit;
     }
     if topic == METADATA_TOPIC || is_internal(topic) {
@@ -37,16 +27,6 @@ pub fn topic_config(settings: &Settings, image: &MetadataImage, topic: &str) -> 
             TopicTiering { is_enabled: false, copies: false, deletes_on_disable: false, ..config.tiering };
     }
     config
-}
-
-/// The topics that are durable if any topic is.
-pub fn following_durability(settings: &Settings) -> [&str; 4] {
-    ["__consumer_offsets", "__transaction_state", "__share_group_state", &settings.registry.topic]
-}
-
-/// Whether the settings of a topic can change its durability.
-pub fn sets_durability(own: &Properties) -> bool {
-    own.contains_key("klamm.durability") || own.contains_key("flush.messages")
 }
 
 /// Settings of a topic that is created automatically: internal topics have their own, others get the defaults (Kafka:

@@ -23,6 +23,8 @@ struct State {
     incomplete: SortedMap<TopicIdPartition, LogState>,
     /// Partitions that had no leader in some image.
     leaderless: SortedSet<TopicIdPartition>,
+    /// Replicas that were fenced while they led.
+    deposed: SortedSet<TopicIdPartition>,
     is_file_outdated: bool,
 }
 
@@ -40,10 +42,23 @@ impl LogStates {
         }
     }
 
+    /// A replica was fenced while it led. It may have the only copy of records with `acks=1`.
+    pub fn note_deposed(&self, id: TopicIdPartition) {
+        self.0.lock().deposed.insert(id);
+    }
+
+    /// Whether records above the high watermark of a replica may have been acknowledged, so that it must keep a copy of
+    /// those that it removes.
+    pub fn may_have_acknowledged_all(&self, id: TopicIdPartition) -> bool {
+        let state = self.0.lock();
+        state.incomplete.contains_key(&id) || state.deposed.contains(&id)
+    }
+
     /// Applies the metadata of a replica's partition. Returns whether the controller needs a report.
     pub fn apply(&self, id: TopicIdPartition, registration: &PartitionRegistration, node_id: i32) -> bool {
         let mut state = self.0.lock();
         if registration.has_leader() && registration.isr.contains(&node_id) {
+            state.deposed.remove(&id);
             let before = state.incomplete.remove(&id);
             state.is_file_outdated |= before >= Some(LogState::Torn);
         }
@@ -100,7 +115,9 @@ impl LogStates {
         let has_no_leader = |id: &TopicIdPartition| {
             image.topics.partition(id.topic_id, id.partition).is_some_and(|it| !it.has_leader())
         };
-        self.0.lock().leaderless.retain(has_no_leader);
+        let mut state = self.0.lock();
+        state.leaderless.retain(has_no_leader);
+        state.deposed.retain(|id| image.topics.by_id(id.topic_id).is_some());
     }
 
     /// Adds the states in the file of a directory.

@@ -50,7 +50,8 @@ pub fn numbered(topic: &str, number: i32, config: TopicConfig) -> Arc<Partition>
 
 /// The broker leads the partition in this epoch.
 pub fn lead(partition: &Partition, leader_epoch: i32) {
-    let term = LeaderTerm { leader_epoch, partition_epoch: 0, replicas: vec![1], isr: vec![1] };
+    let term =
+        LeaderTerm { leader_epoch, partition_epoch: 0, replicas: vec![1], isr: vec![1], has_elr: false };
     partition.lead(term, NOW.mono, &mut Wakes::default());
 }
 

@@ -2,6 +2,7 @@
 //!
 //! To the controller, a proxy that resets and refuses connections looks like the end of the broker's process. So from the loss
 //! of its connection until it has all metadata again, a broker acknowledges `acks=1` only when its followers have the records.
+//! Below `min.insync.replicas`, where nothing is committed, it refuses them.
 //! After the session timeout it acknowledges as Kafka does, so that producers can continue without a controller.
 
 use std::sync::atomic::{AtomicU64, Ordering};

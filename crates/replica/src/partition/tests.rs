@@ -12,7 +12,7 @@ fn end(offset: i64) -> LogOffsetMetadata {
 }
 
 fn term(leader_epoch: i32, isr: &[i32]) -> LeaderTerm {
-    LeaderTerm { leader_epoch, partition_epoch: 0, replicas: vec![1, 2], isr: isr.to_vec() }
+    LeaderTerm { leader_epoch, partition_epoch: 0, replicas: vec![1, 2], isr: isr.to_vec(), has_elr: false }
 }
 
 /// A partition and the events for its waiting requests.
@@ -100,20 +100,45 @@ fn a_small_isr_refuses_appends_and_commits_nothing() {
     script.lead(5, &[1]);
     assert!(script.told.is_empty(), "below the minimum the high watermark stands");
     assert_eq!(script.state.check_append(Acks::All), Err(ErrorCode::NotEnoughReplicas));
+    assert_eq!(script.state.check_append(Acks::LeaderInDoubt), Err(ErrorCode::NotEnoughReplicas));
     assert_eq!(script.state.check_append(Acks::Leader), Ok(5));
+}
+
+struct NoBrokers;
+
+impl crate::Brokers for NoBrokers {
+    fn alive_epoch(&self, _: i32) -> Option<i64> {
+        None
+    }
+
+    fn eligible_epoch(&self, _: i32) -> Option<i64> {
+        None
+    }
+}
+
+#[test]
+fn nothing_is_committed_without_an_eligible_replica_until_the_controller_accepts_the_isr() {
+    let context = crate::IsrContext { now: Mono::ZERO, lag_max_ms: 1, brokers: &NoBrokers };
+    let mut script = Script::leading(&[1, 2]);
+    let shrunk = LeaderTerm { partition_epoch: 2, has_elr: true, ..term(5, &[1]) };
+    script.state.lead(ME, shrunk, end(0), Mono::ZERO, |_| {});
+    script.state.wait_for_append(Acks::All, 1, "all");
+    assert_eq!(script.wrote(1), [""; 0]);
+
+    let refused = script.state.check_isr(1, &context).proposal.expect("the ELR must become empty");
+    assert_eq!(refused.isr, [(1, -1)]);
+    assert_eq!(script.state.check_isr(1, &context).proposal, None, "one is pending");
+    assert!(!script.state.isr_answered(&refused, Err(ErrorCode::IneligibleReplica)).has_moved);
+
+    let proposal = script.state.check_isr(1, &context).proposal.expect("it tries again");
+    let decision = crate::IsrDecision { leader_epoch: 5, partition_epoch: 3, isr: vec![1] };
+    assert!(script.state.isr_answered(&proposal, Ok(decision)).has_moved);
+    assert_eq!(script.wrote(1), ["all 0"]);
+    assert_eq!(script.state.check_isr(1, &context).proposal, None);
 }
 
 #[test]
 fn a_leader_that_has_failed_knows_which_metadata_has_its_isr() {
-    struct NoBrokers;
-    impl crate::Brokers for NoBrokers {
-        fn alive_epoch(&self, _: i32) -> Option<i64> {
-            None
-        }
-        fn eligible_epoch(&self, _: i32) -> Option<i64> {
-            None
-        }
-    }
     let mut state = Script::leading(&[1, 2]).state;
     let beyond = |state: &PartitionState<_>| [1, 2].map(|epoch| state.has_isr_beyond(epoch));
     assert_eq!(beyond(&state), [false, false]);

@@ -291,7 +291,13 @@ impl Run {
             broker.state.follow(FollowerTerm { leader, leader_epoch, partition_epoch }, |_| {});
             return;
         }
-        let term = LeaderTerm { leader_epoch, partition_epoch, replicas: BROKERS.into(), isr: isr.clone() };
+        let term = LeaderTerm {
+            leader_epoch,
+            partition_epoch,
+            replicas: BROKERS.into(),
+            isr: isr.clone(),
+            has_elr: false,
+        };
         if broker.state.lead(broker.id, term, end(&broker.log), self.now, |_| {}) {
             broker.log.begin_epoch(leader_epoch);
             self.elections += 1;

@@ -120,6 +120,7 @@ impl LeaderScript {
             partition_epoch: argument(command, "version").expect("a version"),
             replicas: list(command, "replicas"),
             isr: list(command, "isr"),
+            has_elr: false,
         };
         let result = &mut self.result;
         let is_new = self.state.lead(1, term, end(self.log_end), self.now, |released| show(result, released));

@@ -2,7 +2,7 @@
 
 use klamm_base::Mono;
 use klamm_base::rng::SeededRng;
-
+use klamm_metadata::image::PartitionRegistration;
 use klamm_wire::{ProduceRequest, ProduceResponse};
 
 use super::clients::Goal;
@@ -145,4 +145,71 @@ fn a_broker_that_may_have_been_fenced_acknowledges_only_copied_records() {
         cluster.run_for(returns_after_ms.min(3_000) + 500);
         assert_eq!(produce(&mut cluster), [true, false], "with the controller, or after the session timeout");
     }
+}
+
+/// A controller and the brokers 2 to 4, with one partition of `t` and `min.insync.replicas=1`. Returns its leader too.
+fn with_one_partition(durability: &str) -> (Cluster, i32) {
+    let mut cluster = Cluster::with_roles(1, 3, false, SeededRng::new(1), false);
+    for machine in cluster.machines.values_mut().filter(|machine| machine.is_broker()) {
+        machine.settings = machine.settings_with(&[("klamm.durability", durability)]);
+    }
+    cluster.network.delays = Delays::default();
+    cluster.recover();
+    cluster.clients[0].set_goal(Goal::CreateReplicated { name: "t".to_owned(), min_isr: 1, partitions: 1 });
+    cluster.run_until(|cluster| cluster.clients[0].goal.is_none());
+    cluster.run_for(500);
+    let leader = cluster.only_partition().leader;
+    (cluster, leader)
+}
+
+impl Cluster {
+    fn only_partition(&self) -> &PartitionRegistration {
+        let image = self.images.newest().expect("started");
+        image.topics.by_name("t").and_then(|it| it.partition(0)).expect("created")
+    }
+
+    /// Whether a broker acknowledges a record within 300 ms.
+    fn is_acknowledged_by(&mut self, broker: i32, acks: i16) -> bool {
+        let request = requests::produce("t", 0, requests::batch(Default::default(), 0..1));
+        let (sender, responses) = std::sync::mpsc::channel();
+        self.send_for_client(
+            Caller::Script(sender),
+            requests::send(broker, 9, ProduceRequest { acks, ..request }),
+        );
+        self.run_for(300);
+        responses.try_recv().is_ok_and(|response| {
+            let response: ProduceResponse = requests::read(response.expect("connected").0, 9);
+            response.responses[0].partition_responses[0].error_code == 0
+        })
+    }
+}
+
+#[test]
+fn a_leader_that_is_left_alone_confirms_its_isr_at_once() {
+    let (mut cluster, leader) = with_one_partition("commit");
+    for follower in (2..=4).filter(|id| *id != leader) {
+        cluster.kill_until(follower, Mono::NEVER);
+    }
+    cluster.run_until(|cluster| cluster.only_partition().isr.len() == 1);
+    assert!(
+        !cluster.only_partition().elr.is_empty(),
+        "the controller knows from the brokers that `t` is durable"
+    );
+    assert!(cluster.is_acknowledged_by(leader, -1));
+    assert!(cluster.only_partition().elr.is_empty());
+}
+
+#[test]
+fn a_leader_that_was_fenced_while_it_ran_keeps_the_records_that_only_it_has() {
+    let (mut cluster, leader) = with_one_partition("os");
+    assert!(cluster.is_acknowledged_by(leader, -1));
+    for other in (1..=4).filter(|id| *id != leader) {
+        cluster.network.cut(End::Node(leader), End::Node(other), cluster.now.mono.plus_ms(5_000));
+    }
+    assert!(cluster.is_acknowledged_by(leader, 1));
+    cluster.run_until(|cluster| cluster.only_partition().leader != leader);
+    cluster.run_until(|cluster| cluster.only_partition().isr.len() == 3);
+    let files = cluster.machines[&leader].replica("t-0");
+    let mut kept = files.into_iter().filter(|(path, _)| path.extension().is_some_and(|it| it == "truncated"));
+    assert!(kept.any(|(_, bytes)| !bytes.is_empty()));
 }

@@ -61,7 +61,7 @@ use self::elections::Elections;
 use self::images::{Images, offset_of};
 use self::member::CONTROLLER;
 use self::network::{Caller, Delays, Delivery, Network};
-pub use self::outages::run_outages;
+pub use self::outages::{run_dead_machines, run_outages};
 pub use self::outcome::{Outcome, TieringCounts};
 use self::probes::Probes;
 use self::promises::Promises;

@@ -2,16 +2,21 @@
 //!
 //! A round has four steps: load, during which a write or sync of one broker fails; the power failure; the damage; and the
 //! return of the nodes in any order.
+//!
+//! In other runs nothing is damaged, but one machine stays away after the power failure.
 
 use std::path::{Path, PathBuf};
 
+use klamm_base::Mono;
 use klamm_base::rng::{Rng, SeededRng, random_uuid};
 use klamm_config::topic::Durability;
 use klamm_log::Disk;
 use klamm_log::disk::sim::{Faults, SimDisk};
 use klamm_metadata::bootstrap::FormatQuorum;
+use klamm_metadata::image::{LeaderRecoveryState, PartitionRegistration};
 use klamm_node::Phase;
 
+use super::replicated::partitions;
 use super::streams::{PARTITIONS, TOPIC};
 use super::{Cluster, Outcome};
 use crate::machine::DIR;
@@ -22,6 +27,24 @@ const RETURN_MAX_MS: u64 = 12_000;
 
 /// Runs the rounds of `seed`. Panics if an acknowledged record is lost, or a partition gets no leader.
 pub fn run_outages(seed: u64, is_shown: bool) -> Outcome {
+    let mut cluster = durable_cluster(seed, is_shown);
+    (0..ROUNDS).for_each(|_| cluster.outage());
+    cluster.finish()
+}
+
+/// Runs the rounds of `seed`, in each of which one machine stays away. Panics if an acknowledged record is lost, if an
+/// election is unclean, or if the survivors of a simultaneous failure get no leader.
+pub fn run_dead_machines(seed: u64, is_shown: bool) -> Outcome {
+    let mut cluster = durable_cluster(seed, is_shown);
+    cluster.fail_at_once();
+    cluster.fail_one_by_one();
+    let is_clean = |it: &PartitionRegistration| it.leader_recovery_state == LeaderRecoveryState::Recovered;
+    let are_all_clean = cluster.images.by_offset.values().all(|image| partitions(image).all(is_clean));
+    assert!(are_all_clean, "an election was unclean");
+    cluster.finish()
+}
+
+fn durable_cluster(seed: u64, is_shown: bool) -> Cluster {
     let mut rng = SeededRng::new(seed);
     let (is_combined, min_isr) = (rng.below(3) == 0, 1 + rng.below(2) as u8);
     let (controllers, brokers) = if is_combined { (3, 0) } else { (1, 3) };
@@ -39,14 +62,74 @@ pub fn run_outages(seed: u64, is_shown: bool) -> Outcome {
     cluster.is_durable = true;
     // Their topics have one replica.
     cluster.clients.clear();
-    (0..ROUNDS).for_each(|_| cluster.outage());
-    cluster.finish()
+    cluster
 }
 
 impl Cluster {
-    fn outage(&mut self) {
+    /// All replicas are in sync when they lose power, so any two of them must elect a leader.
+    fn fail_at_once(&mut self) {
         self.is_ending = false;
-        self.fail_an_operation();
+        self.load_until_in_sync();
+        let newest = self.images.newest().expect("the topic exists");
+        let first_leader = partitions(newest).next().expect("it has partitions").leader;
+        let dead = if self.rng.below(2) == 0 { first_leader } else { self.any_broker() };
+        self.cut_power_of_brokers();
+        self.machine(dead).start_at = Mono::NEVER;
+        self.is_ending = true;
+        let epochs_before: Vec<i32> = self.newest_partitions().map(|it| it.leader_epoch).collect();
+        self.kill_a_controller_soon(dead);
+        self.run_until(|cluster| {
+            let is_led = |(partition, before): (&PartitionRegistration, &i32)| {
+                partition.leader_epoch > *before && partition.isr.len() == 2 && !partition.isr.contains(&dead)
+            };
+            cluster.newest_partitions().zip(&epochs_before).all(is_led)
+        });
+        self.machine(dead).start_at = self.now.mono;
+        self.recover();
+    }
+
+    /// The brokers lose power under load, some too soon after each other for a leader to confirm its ISR. The last one may
+    /// have committed records alone, and returns long after the others.
+    fn fail_one_by_one(&mut self) {
+        self.is_ending = false;
+        self.load_until_in_sync();
+        let mut brokers: Vec<i32> =
+            self.machines.values().filter(|it| it.is_broker()).map(|it| it.id).collect();
+        let first = self.rng.below(brokers.len() as u64) as usize;
+        brokers.rotate_left(first);
+        for &id in &brokers {
+            // The session timeout has 3000 ms.
+            let pause_ms = self.rng.below(5_000) as i64;
+            self.run_for(pause_ms);
+            self.cut_power(id);
+            self.machine(id).start_at = Mono::NEVER;
+        }
+        self.is_ending = true;
+        for &id in &brokers {
+            self.machine(id).start_at = self.now.mono;
+            let pause_ms = self.rng.below(RETURN_MAX_MS) as i64;
+            self.run_for(pause_ms);
+        }
+        self.recover();
+    }
+
+    /// The next controller has only the metadata log.
+    fn kill_a_controller_soon(&mut self, dead: i32) {
+        let pause_ms = self.rng.below(RETURN_MAX_MS) as i64;
+        self.run_for(pause_ms);
+        let (_, active) = self.elections.last();
+        if active != dead && self.machines[&active].node().is_some() {
+            self.machine(active).kill();
+            self.process_ended(active);
+            self.outcome.kills += 1;
+        }
+    }
+
+    fn newest_partitions(&self) -> impl Iterator<Item = &PartitionRegistration> {
+        self.images.newest().into_iter().flat_map(|image| partitions(image))
+    }
+
+    fn load_until_in_sync(&mut self) {
         let load_ms = 300 + self.rng.below(2_000) as i64;
         self.run_for(load_ms);
         // Otherwise one replica may have the only copy of a record. A slow one may never catch up under load.
@@ -55,6 +138,10 @@ impl Cluster {
             cluster.are_in_sync(|_| true) && cluster.machines.values().all(|it| it.node().is_some())
         });
         self.network.delays.slow_follower = slow_follower;
+    }
+
+    /// Controllers on machines of their own may keep their power.
+    fn cut_power_of_brokers(&mut self) {
         let ids: Vec<i32> = self.machines.keys().copied().collect();
         for id in ids {
             if self.machines[&id].is_broker() || self.rng.below(2) == 0 {
@@ -62,6 +149,13 @@ impl Cluster {
                 self.machine(id).start_at = self.now.mono.plus_ms(self.rng.below(RETURN_MAX_MS) as i64);
             }
         }
+    }
+
+    fn outage(&mut self) {
+        self.is_ending = false;
+        self.fail_an_operation();
+        self.load_until_in_sync();
+        self.cut_power_of_brokers();
         let victim = self.any_broker();
         let segment = self.lose_records(victim);
         self.is_ending = true;

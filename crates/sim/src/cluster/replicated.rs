@@ -240,7 +240,7 @@ impl Cluster {
     }
 }
 
-fn partitions(image: &MetadataImage) -> impl Iterator<Item = &PartitionRegistration> {
+pub(super) fn partitions(image: &MetadataImage) -> impl Iterator<Item = &PartitionRegistration> {
     let topic = image.topics.by_name(TOPIC);
     topic.into_iter().flat_map(|topic| topic.partitions().map(|(_, partition)| &**partition))
 }

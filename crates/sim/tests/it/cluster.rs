@@ -150,6 +150,20 @@ fn replicated_records_survive_failed_directories_and_moves() {
 }
 
 #[test]
+fn durable_topics_get_a_leader_without_a_dead_machine_and_lose_nothing() {
+    let all = run_all(2..6, cluster::run_dead_machines);
+    let sum = |count: fn(&Outcome) -> u64| all.iter().map(count).sum::<u64>();
+    expect_all(
+        all.len(),
+        &[
+            ("power cuts", sum(|run| run.power_cuts.into())),
+            ("killed controllers", sum(|run| run.kills.into())),
+            ("records", sum(|run| run.replicated_records)),
+        ],
+    );
+}
+
+#[test]
 fn durable_records_survive_a_power_failure_of_all_replicas_and_the_loss_of_one() {
     let all = run_all(2..6, cluster::run_outages);
     let sum = |count: fn(&Outcome) -> u64| all.iter().map(count).sum::<u64>();

@@ -12,6 +12,9 @@ pub struct ListPartitionReassignmentsRequest {
     /// Asks for the status of balancing. Kafka skips the field.
     #[kafka(tag = 19276, tagged = "0+")]
     pub klamm_balance: bool,
+    /// Asks for the replicas of those partitions in `topics` that have no leader. Kafka skips the field.
+    #[kafka(tag = 19277, tagged = "0+")]
+    pub klamm_leaderless: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Message)]
@@ -30,6 +33,31 @@ pub struct ListPartitionReassignmentsResponse {
     pub topics: Vec<OngoingTopicReassignment>,
     #[kafka(tag = 19276, tagged = "0+")]
     pub klamm_balance: BalanceStatus,
+    #[kafka(tag = 19277, tagged = "0+")]
+    pub klamm_leaderless: Vec<LeaderlessPartition>,
+}
+
+/// What the active controller knows about a partition without a leader.
+#[derive(Clone, Debug, PartialEq, Message)]
+pub struct LeaderlessPartition {
+    pub topic: String,
+    pub partition_index: i32,
+    /// The broker that an unclean election would choose now; -1 if it would fail.
+    pub unclean_leader: i32,
+    pub replicas: Vec<LeaderlessReplica>,
+}
+
+#[derive(Clone, Debug, PartialEq, Message)]
+pub struct LeaderlessReplica {
+    pub broker_id: i32,
+    /// It is eligible, or was the last leader and no replica is eligible.
+    pub was_in_sync: bool,
+    /// The end of its log; -1 if the broker is down or does not report it.
+    pub end_offset: i64,
+    /// The end of its log is incomplete, after a crash or because of damage.
+    pub is_torn: bool,
+    /// It lacks records that it had.
+    pub has_loss: bool,
 }
 
 /// What the active controller does to balance the cluster.

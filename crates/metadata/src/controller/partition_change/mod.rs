@@ -11,6 +11,10 @@
 //!
 //! Outside the ISR, [`best_replica`] decides instead if brokers report their logs.
 //!
+//! In Kafka, the ELR is empty while the ISR has `min.insync.replicas` members, because the leader may be committing
+//! records. So when all brokers fail, only the last ones to be fenced stay eligible. Here, replicas of a durable topic stay
+//! eligible until the leader itself has asked for an ISR without them, if it commits nothing before that (ADR 0013).
+//!
 //! Unlike in Kafka, a broker that is no longer a replica is neither in the ELR nor the last known leader.
 
 mod best_replica;
@@ -42,6 +46,18 @@ impl Election {
     }
 }
 
+/// Why a partition changes, as far as the ELR depends on it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Cause {
+    /// The leader has asked for the ISR, and commits records with it afterwards.
+    AskedByLeader,
+    /// A member of the ISR stops in good order.
+    ControlledShutdown,
+    /// The directory with this broker's replica has failed.
+    LostDirectory(i32),
+    Other,
+}
+
 /// The replicas that a partition will have, including those that are being added and removed.
 pub(crate) struct Target {
     pub replicas: Vec<i32>,
@@ -61,6 +77,9 @@ pub(crate) struct PartitionChange<'a> {
     pub target_recovery_state: LeaderRecoveryState,
     /// A broker that lost what it had not synced: neither in sync nor eligible.
     pub unclean_shutdown: Option<i32>,
+    pub cause: Cause,
+    /// Whether the topic may be durable, and this broker as its leader commits nothing while the ELR has members.
+    pub awaits_elr: &'a dyn Fn(i32) -> bool,
     /// A broker that has reported the directory of its replica.
     pub assigned: Option<(i32, Uuid)>,
     /// `None`: the replicas stay.
@@ -107,6 +126,7 @@ impl<'a> PartitionChange<'a> {
         builder.complete_reassignment();
         builder.populate_elr();
         builder.elect();
+        builder.drop_replicas_that_may_fall_behind();
         builder.bump_leader_epoch_for_removed_replicas();
         builder.set_elr();
         builder.set_isr();
@@ -135,13 +155,9 @@ impl Builder<'_> {
         }
     }
 
-    /// While the ISR is below the minimum, replicas that leave it stay eligible.
+    /// Replicas that leave the ISR have all records that are committed so far.
     fn populate_elr(&mut self) {
         if !self.elr_enabled() {
-            return;
-        }
-        if self.isr.len() >= self.input.min_isr {
-            self.elr = Vec::new();
             return;
         }
         let mut elr = [&self.elr[..], &self.input.partition.isr].concat();
@@ -150,6 +166,30 @@ impl Builder<'_> {
         sort(&mut elr);
         elr.dedup();
         self.elr = elr;
+    }
+
+    /// Replicas stay eligible only while no leader can commit records without them.
+    ///
+    /// With `min.insync.replicas=1`, Kafka's controller elects one member of the ELR and keeps the others in it, although
+    /// its broker commits alone. It must therefore not find several members of which one may run Kafka.
+    fn drop_replicas_that_may_fall_behind(&mut self) {
+        let PartitionChange { partition, min_isr, cause, awaits_elr, .. } = self.input;
+        if self.elr.is_empty() {
+            return;
+        }
+        if self.isr.len() >= min_isr {
+            let has_leader = match self.record.leader {
+                NO_LEADER_CHANGE => partition.has_leader(),
+                elected => elected != NO_LEADER,
+            };
+            let must_be_confirmed =
+                has_leader && cause != Cause::AskedByLeader && self.isr.iter().all(|id| awaits_elr(*id));
+            // A damaged replica is replaced only if it is not eligible.
+            self.elr.retain(|&id| must_be_confirmed && awaits_elr(id) && cause != Cause::LostDirectory(id));
+        } else if min_isr == 1 && cause == Cause::ControlledShutdown {
+            // Kafka may be started on the directories of a cluster that was stopped.
+            self.elr.retain(|id| partition.isr.contains(id));
+        }
     }
 
     /// Whether `broker` is a replica both before and after the change. A removed replica deletes its log. Kafka's
@@ -165,8 +205,7 @@ impl Builder<'_> {
         }
         if leader != NO_LEADER && !unclean && !self.isr.contains(&leader) {
             self.isr = vec![leader];
-            // A leader that commits alone leaves the others behind.
-            self.elr.retain(|&id| id != leader && self.input.min_isr > 1);
+            self.elr.retain(|&id| id != leader);
         }
         self.record.leader = leader;
         if unclean {
@@ -208,7 +247,9 @@ impl Builder<'_> {
     /// The replicas that can lead, if their logs decide: none is in sync with a leader, and some report.
     fn reporting_replicas(&self) -> Option<Vec<(i32, Report)>> {
         let PartitionChange { partition, is_acceptable_leader, report, .. } = self.input;
+        // Brokers do not report the only replica of a partition.
         if partition.replicas.len() == 1
+            || self.replicas.len() == 1
             || (partition.has_leader() && self.isr.iter().any(|id| is_acceptable_leader(*id)))
         {
             return None;

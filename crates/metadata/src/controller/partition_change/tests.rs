@@ -65,6 +65,8 @@ impl Scene {
             target_isr: self.target_isr.clone(),
             target_recovery_state: self.partition.leader_recovery_state,
             unclean_shutdown: self.unclean_shutdown,
+            cause: Cause::Other,
+            awaits_elr: &|_| false,
             assigned: None,
             target: self.added.map(|id| Target {
                 replicas: [&self.partition.replicas[..], &[id]].concat(),

@@ -1,6 +1,6 @@
 //! How controllers find brokers whose process has ended.
 //!
-//! - `rules`: one script for each rule
+//! - `rules`: one script for each rule; `survivors`: which replica leads after the others have failed
 //! - `world`: controllers and brokers from a seed, without disks and without a quorum; `brokers`, `controllers` and
 //!   `faults` have its events, and `host` has what a probe finds
 
@@ -9,6 +9,7 @@ mod controllers;
 mod faults;
 mod host;
 mod rules;
+mod survivors;
 mod world;
 
 use klamm_testing::random::seeds_from;

@@ -4,6 +4,7 @@ use std::fmt;
 use std::path::PathBuf;
 
 use klamm_base::text::listed;
+use klamm_base::TopicPartition;
 use klamm_config::ConfigFault;
 use klamm_log::{LogFault, SnapshotId};
 use klamm_metadata::mixed_cluster::SettingsAtRisk;
@@ -25,6 +26,8 @@ pub enum MetadataEvent {
     MetadataCleaned { up_to: SnapshotId },
     /// This node's controller has elected leaders that may lack acknowledged records.
     UncleanElections(Vec<UncleanElection>),
+    /// This node's controller elects no leader for these partitions, although some of their replicas run.
+    Leaderless(Vec<TopicPartition>),
     /// This node's controller has fenced a broker whose process has ended.
     BrokerDead(DeadBroker),
     /// This node's controller has fenced a broker that sends no heartbeats.
@@ -58,6 +61,7 @@ impl MetadataEvent {
         match self {
             MetadataEvent::SnapshotFailed { .. } | MetadataEvent::SettingLeftOut { .. } => Severity::Error,
             MetadataEvent::UncleanElections(_)
+            | MetadataEvent::Leaderless(_)
             | MetadataEvent::Balance(BalanceEvent::Blocked(_))
             | MetadataEvent::ControllerNotAmongVoters { .. }
             | MetadataEvent::WithoutVote { .. }
@@ -92,13 +96,29 @@ impl MetadataEvent {
             | MetadataEvent::VoterWaits(_)
             | MetadataEvent::MetadataKept { .. }
             | MetadataEvent::ControllerLost { .. } => "org.apache.kafka.raft.KafkaRaftClient",
-            MetadataEvent::UncleanElections(_) => "org.apache.kafka.controller.PartitionChangeBuilder",
+            MetadataEvent::UncleanElections(_) | MetadataEvent::Leaderless(_) => {
+                "org.apache.kafka.controller.PartitionChangeBuilder"
+            }
             MetadataEvent::Balance(_)
             | MetadataEvent::BrokerDead(_)
             | MetadataEvent::SessionExpired { .. } => "org.apache.kafka.controller.ReplicationControlManager",
             MetadataEvent::SettingLeftOut { .. } => "kafka.server.DynamicBrokerConfig",
         }
     }
+}
+
+fn write_leaderless(f: &mut fmt::Formatter<'_>, partitions: &[TopicPartition]) -> fmt::Result {
+    f.write_str(
+        "partitions have no leader, because no running replica is known to have all acknowledged records:",
+    )?;
+    for partition in partitions.iter().take(PARTITIONS_SHOWN) {
+        write!(f, " {partition};")?;
+    }
+    write!(
+        f,
+        " {} in total. Start their other brokers. If these are lost, `klamm cluster health` shows what an unclean election would cost, and `klamm topic elect-leaders --unclean` holds it",
+        partitions.len()
+    )
 }
 
 impl fmt::Display for MetadataEvent {
@@ -120,6 +140,7 @@ impl fmt::Display for MetadataEvent {
                 }
                 write!(f, " {} in total", elections.len())
             }
+            MetadataEvent::Leaderless(partitions) => write_leaderless(f, partitions),
             MetadataEvent::BrokerDead(DeadBroker { id, address, .. }) => write!(
                 f,
                 "fenced broker {id}: it has no connection to this controller, and {}:{} refuses connections. If the broker still runs, a firewall or proxy refuses them: correct that, or set klamm.fast.failover.enable=false",

@@ -34,7 +34,7 @@ pub enum StorageEvent {
     LogStartIgnored { dir: PathBuf, partition: TopicPartition },
     /// `partition.metadata` was missing or unreadable, and has been written again.
     TopicIdRestored { dir: PathBuf, partition: TopicPartition },
-    /// A follower has removed records that were committed, or that may have been before a crash.
+    /// A follower has removed records that were committed, or that it may have acknowledged.
     Truncated { partition: TopicPartition, offsets: Range<i64>, high_watermark: i64, are_kept: bool },
     /// Retention has taken old segments out of logs of this directory; their files go soon.
     Retained { dir: PathBuf, logs: usize, bytes: u64 },
@@ -239,7 +239,7 @@ fn write_truncated(
     )?;
     match offsets.start < high_watermark {
         true => write!(f, "Those below {high_watermark} were committed. ")?,
-        false => f.write_str("They may have been committed before the crash. ")?,
+        false => f.write_str("They may have been acknowledged before this broker crashed or was fenced. ")?,
     }
     f.write_str(if are_kept {
         "They are kept in the files *.truncated of the partition"

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use klamm_base::Uuid;
 use klamm_base::sorting::sort_by_key;
 use klamm_config::Settings;
+use klamm_metadata::durability::broker_features;
 use klamm_metadata::feature::supported_features;
 use klamm_wire::broker_registration::{Feature, Listener};
 use klamm_wire::{
@@ -57,7 +58,8 @@ pub fn broker_registration(
         port: endpoint.port,
         security_protocol: endpoint.protocol as i16,
     });
-    let features = supported_features();
+    let mut features = supported_features();
+    features.extend(broker_features(settings));
     let features = features.iter().map(|(name, (min, max))| Feature {
         name: (*name).to_owned(),
         min_supported_version: *min,

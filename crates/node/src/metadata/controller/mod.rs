@@ -278,6 +278,11 @@ impl QuorumController {
         let mut rng = self.rng.clone();
         let mut active = self.active.lock();
         let active = active.as_mut().ok_or_else(not_controller)?;
+        // The heartbeats of brokers pass here, so the search needs no timer.
+        let leaderless = active.controller.newly_leaderless(now.mono);
+        if !leaderless.is_empty() {
+            self.events.add(MetadataEvent::Leaderless(leaderless));
+        }
         let decision = decide(&mut active.controller, &mut rng)?;
         if !decision.records.is_empty() && self.raft.waits_for_space() {
             let message = "The controller's metadata.log.dir is full: free space on its file system.";

@@ -333,8 +333,13 @@ mod tests {
     #[test]
     fn an_append_that_waits_for_the_isr_outlasts_the_swap() {
         let lead = |partition: &Partition, isr: &[i32], partition_epoch| {
-            let term =
-                LeaderTerm { leader_epoch: 1, partition_epoch, replicas: vec![1, 2], isr: isr.to_vec() };
+            let term = LeaderTerm {
+                leader_epoch: 1,
+                partition_epoch,
+                replicas: vec![1, 2],
+                isr: isr.to_vec(),
+                has_elr: false,
+            };
             partition.lead(term, NOW.mono, &mut Wakes::default());
         };
         let [old, new] = [0, 1].map(|_| {

@@ -1,5 +1,9 @@
 //! Leaders on demand: the preferred one, or any that is alive. Kafka:
 //! `ReplicationControlManager.electLeaders`, KIP-460.
+//!
+//! - `leaderless`: what an operator needs to know before an unclean election
+
+pub(super) mod leaderless;
 
 use klamm_base::ErrorCode;
 use klamm_wire::elect_leaders::{PartitionResult, ReplicaElectionResult};

@@ -1,0 +1,77 @@
+//! Which topics are durable, and what brokers say about that when they register (ADR 0013).
+//!
+//! A broker says it with two supported features that are never finalized. Every controller, also Kafka's, stores the
+//! features of a registration, so the next controller knows them although the broker may be dead by then.
+
+use klamm_config::topic::Durability;
+use klamm_config::{Properties, Settings};
+
+use crate::MetadataImage;
+use crate::image::{BrokerRegistration, ConfigResourceType};
+
+/// As a leader, the broker commits nothing while the ELR has members, however large the ISR is.
+const AWAITS_ELR: &str = "klamm.awaits.elr";
+/// The broker's own file makes topics durable. The file of a controller need not say so.
+const DURABLE_BY_DEFAULT: &str = "klamm.durable.by.default";
+
+/// The features, with their ranges of levels, that a broker with these static settings adds to its registration.
+pub fn broker_features(settings: &Settings) -> impl Iterator<Item = (&'static str, (i16, i16))> {
+    let is_durable = settings.topic_defaults.durability == Durability::Commit;
+    let names = [Some(AWAITS_ELR), is_durable.then_some(DURABLE_BY_DEFAULT)];
+    names.into_iter().flatten().map(|name| (name, (0, 1)))
+}
+
+/// The topics that are durable if any topic is.
+pub fn following_durability(settings: &Settings) -> [&str; 4] {
+    ["__consumer_offsets", "__transaction_state", "__share_group_state", &settings.registry.topic]
+}
+
+/// Whether the settings of a topic can change its durability.
+pub fn sets_durability(own: &Properties) -> bool {
+    own.contains_key("klamm.durability") || own.contains_key("flush.messages")
+}
+
+/// Whether a topic is durable whatever its own settings say, because other topics depend on its records.
+pub fn is_durable_for_others(settings: &Settings, image: &MetadataImage, topic: &str) -> bool {
+    // Local segments are deleted because of its records.
+    topic == "__remote_log_metadata"
+        || (following_durability(settings).contains(&topic) && has_durable_topic(settings, image))
+}
+
+fn has_durable_topic(settings: &Settings, image: &MetadataImage) -> bool {
+    let mut topics = image.configs.iter().filter(|(it, _)| it.resource_type == ConfigResourceType::Topic);
+    settings.topic_defaults.durability == Durability::Commit
+        || topics.any(|(_, own)| {
+            sets_durability(own) && settings.topic_config(own).durability == Durability::Commit
+        })
+}
+
+/// Whether a topic may be durable on some broker, judged by a controller with these settings. A wrong "yes" costs one
+/// request of each leader when a broker fails, and no records.
+pub(crate) fn may_be_durable(settings: &Settings, image: &MetadataImage, topic: &str) -> bool {
+    let is_durable_by_default = |broker: &BrokerRegistration| {
+        let stored = |name: &str| image.configs.broker(broker.id).get(name).map(|value| value.trim());
+        broker.supported_features.contains_key(DURABLE_BY_DEFAULT)
+            || stored("klamm.durability") == Some("commit")
+            || stored("log.flush.interval.messages") == Some("1")
+    };
+    settings.topic_config(image.configs.topic(topic)).durability == Durability::Commit
+        || is_durable_for_others(settings, image, topic)
+        || image.cluster.brokers().any(|broker| is_durable_by_default(broker))
+}
+
+/// Whether a leader on this broker commits nothing while the ELR has members. Kafka's brokers and earlier releases of
+/// Klamm look only at the size of the ISR.
+pub(crate) fn awaits_elr(image: &MetadataImage, broker: i32) -> bool {
+    image.cluster.broker(broker).is_some_and(|broker| broker.supported_features.contains_key(AWAITS_ELR))
+}
+
+/// Whether some leader commits nothing until an active controller has accepted its ISR.
+pub fn has_unconfirmed_isr(settings: &Settings, image: &MetadataImage) -> bool {
+    image.topics.iter().any(|topic| {
+        let min_isr = || settings.min_insync_replicas(image.configs.topic(&topic.name));
+        topic
+            .partitions()
+            .any(|(_, partition)| !partition.elr.is_empty() && partition.isr.len() as i32 >= min_isr())
+    })
+}
