@@ -2,7 +2,7 @@
 //!
 //! - [`state`]: what the brokers and the controller report, made of [`nodes`], [`partitions`], [`quorum`] and
 //!   [`directories`]; [`survey`]: asks for it
-//! - [`problems`]: judges it
+//! - [`problems`]: judges it; [`unclean`]: what unclean elections would cost
 //! - [`details`]: more about one broker
 //! - [`history`]: throughput from samples of counters; [`forecast`]: when a disk will be full
 //! - [`permissions`]: what the user may see; [`settings`]: one setting of many resources; `words`: figures in sentences
@@ -19,4 +19,5 @@ pub mod quorum;
 pub mod settings;
 pub mod state;
 pub mod survey;
+pub mod unclean;
 mod words;

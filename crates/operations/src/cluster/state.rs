@@ -10,6 +10,7 @@ use super::history::NodeHistory;
 use super::nodes::{self, ClusterNode, NodeState};
 use super::partitions::{PartitionContext, PartitionCounts};
 use super::quorum::{Quorum, QuorumReplicaState};
+use super::unclean::UncleanElections;
 use crate::brokers::ask::Missing;
 use crate::brokers::layout::Layout;
 use crate::{FaultKind, Result};
@@ -23,6 +24,8 @@ pub struct ClusterState {
     /// Number of topics that the user may describe, without internal ones, whose names begin with `_`.
     pub topics: usize,
     pub partitions: PartitionCounts,
+    /// Empty if no controller has responded.
+    pub unclean_elections: UncleanElections,
     /// Whether a controller has responded; null if none was asked.
     pub has_controller: Option<bool>,
     pub quorum: Option<Quorum>,

@@ -11,6 +11,7 @@ use klamm_client_core::{Cluster, TopicPartition};
 use super::partitions::{PartitionContext, lacks_replicas};
 use super::quorum::{self, Quorum};
 use super::state::ClusterState;
+use super::unclean::UncleanElections;
 use super::{directories, nodes, settings};
 use crate::brokers::ask::{self, Missing};
 use crate::brokers::layout::Layout;
@@ -58,6 +59,9 @@ impl Surveyor {
             let known = PartitionContext { min_isr, reassignments };
             let mut state = ClusterState { missing, ..ClusterState::new(described, &layout, &known) };
             state.add_quorum(quorum);
+            if state.has_controller == Some(true) {
+                add_unclean_elections(&mut state, cluster, &layout).await;
+            }
             directories.into_iter().for_each(|(id, described)| state.add_directories(id, described));
             Ok(state)
         })
@@ -71,6 +75,13 @@ impl Surveyor {
         let mut faults = found.0.as_ref().err().into_iter().chain(found.1.as_ref().err());
         self.to_controller.set(faults.all(|fault| fault.code.is_some()).then_some(own));
         found
+    }
+}
+
+async fn add_unclean_elections(state: &mut ClusterState, cluster: &Cluster, layout: &Layout) {
+    state.unclean_elections = UncleanElections::of(layout);
+    if let Err(fault) = state.unclean_elections.ask_controller(cluster).await {
+        state.missing.push(Missing::new("the logs of offline partitions", fault));
     }
 }
 

@@ -5,6 +5,7 @@ use super::problem::Severity::{Critical, Notice, Warning};
 use crate::CommandLine;
 use crate::cluster::partitions::Affected;
 use crate::cluster::state::ClusterState;
+use crate::cluster::unclean::UncleanElections;
 use crate::cluster::words::{counted, listed};
 
 /// Share of the partitions with another leader than the preferred one above which the leaders count as unbalanced.
@@ -19,6 +20,7 @@ pub fn find(state: &ClusterState) -> Vec<Problem> {
     };
     let problems = [
         found(&counts.offline, offline),
+        unclean_election(&state.unclean_elections),
         found(&counts.under_min_isr, under_min_isr),
         found(&counts.under_replicated, under_replicated),
         found(&counts.reassigning, reassigning),
@@ -36,6 +38,22 @@ fn offline(affected: &Affected) -> Problem {
     let action = "Start the brokers or repair their log directories. An unclean leader election is the last \
         resort, because it loses records.";
     with_topic(Critical.problem("offline_partitions", title(affected, "offline"), evidence, action), affected)
+}
+
+/// The command names only partitions whose cost is shown.
+fn unclean_election(elections: &UncleanElections) -> Option<Problem> {
+    let topic = &elections.first.first()?.topic;
+    let title = format!("An unclean election could give {} a leader", counted(elections.count, "partition"));
+    let costs = elections.first.iter().map(|it| format!("{}-{}: {}", it.topic, it.partition, it.cost));
+    let mut sentences: Vec<String> = costs.collect();
+    let others = elections.count - elections.first.len();
+    sentences.extend((others > 0).then(|| format!("Not shown: {}.", counted(others, "partition"))));
+    let action = "Hold the election only if the missing brokers will not return: when they do afterwards, they \
+        remove the records that the new leader lacks. Without a topic, the command elects for all partitions.";
+    let partitions = elections.first.iter().filter(|it| it.topic == *topic).map(|it| it.partition);
+    let command = CommandLine::new("topic elect-leaders").operand(topic).option("partition", partitions);
+    let problem = Critical.problem("unclean_election", title, sentences.join(" "), action);
+    Some(problem.with_command(command.flag("unclean", true)).with_link(format!("/topics/{topic}/partitions")))
 }
 
 fn under_min_isr(affected: &Affected) -> Problem {

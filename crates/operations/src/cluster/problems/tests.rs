@@ -8,6 +8,7 @@ use crate::cluster::nodes::{ClusterNode, NodeState};
 use crate::cluster::partitions::{Affected, PartitionCounts};
 use crate::cluster::quorum::{Quorum, QuorumReplica, QuorumReplicaState};
 use crate::cluster::state::ClusterState;
+use crate::cluster::unclean::{UncleanElection, UncleanElections};
 
 const GB: u64 = 1_000_000_000;
 const HOUR_MS: i64 = 3_600_000;
@@ -87,6 +88,18 @@ fn problems_of_partitions_name_brokers_and_topics() {
     assert_eq!((verdict, titles), (Verdict::Critical, expected.to_vec()));
     assert_eq!(problems[2].evidence, "Replicas on broker 3 are not in sync. Topics: __x, orders and 5 more.");
     assert_eq!(problems[2].command.as_deref(), Some("klamm topic describe orders"));
+}
+
+#[test]
+fn the_command_of_an_unclean_election_names_only_partitions_whose_cost_is_shown() {
+    let election =
+        |topic: &str, partition| UncleanElection { topic: topic.into(), partition, cost: "Unknown.".into() };
+    let mut state = healthy(3);
+    state.unclean_elections = UncleanElections { count: 4, first: vec![election("a", 2), election("b", 0)] };
+    let problem = Overview::of(state).problems.remove(0);
+    assert_eq!(problem.title, "An unclean election could give 4 partitions a leader");
+    assert_eq!(problem.evidence, "a-2: Unknown. b-0: Unknown. Not shown: 2 partitions.");
+    assert_eq!(problem.command.as_deref(), Some("klamm topic elect-leaders a --partition 2 --unclean"));
 }
 
 #[test]
