@@ -6,8 +6,8 @@
 use klamm_config::topic::Durability;
 use klamm_config::{Properties, Settings};
 
-use crate::MetadataImage;
 use crate::image::{BrokerRegistration, ConfigResourceType};
+use crate::{MetadataImage, MetadataRecord};
 
 /// As a leader, the broker commits nothing while the ELR has members, however large the ISR is.
 const AWAITS_ELR: &str = "klamm.awaits.elr";
@@ -29,6 +29,16 @@ pub fn following_durability(settings: &Settings) -> [&str; 4] {
 /// Whether the settings of a topic can change its durability.
 pub fn sets_durability(own: &Properties) -> bool {
     own.contains_key("klamm.durability") || own.contains_key("flush.messages")
+}
+
+/// Whether a record may change which replicas of a broker are durable. After a power failure, a broker reads that from its
+/// own copy of the metadata log, so it syncs these records.
+pub fn decides_durability(record: &MetadataRecord) -> bool {
+    match record {
+        MetadataRecord::Partition(_) | MetadataRecord::Config(_) => true,
+        MetadataRecord::PartitionChange(change) => change.replicas.is_some(),
+        _ => false,
+    }
 }
 
 /// Whether a topic is durable whatever its own settings say, because other topics depend on its records.

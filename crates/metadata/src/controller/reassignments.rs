@@ -177,7 +177,7 @@ pub(super) fn cancel(
                 topic.name
             ));
         }
-        // Without the ELR, the ISR cannot be empty, and whoever is put there counts as complete.
+        // Without the ELR, the ISR cannot be empty, and the replica that is put there counts as complete.
         if !view.options().elr_enabled {
             let has_choice = replicas.len() > 1 && !replicas.iter().all(|id| view.log_reports.is_kafka(*id));
             if has_choice {

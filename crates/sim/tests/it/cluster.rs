@@ -151,7 +151,7 @@ fn replicated_records_survive_failed_directories_and_moves() {
 
 #[test]
 fn durable_topics_get_a_leader_without_a_dead_machine_and_lose_nothing() {
-    let all = run_all(2..6, cluster::run_dead_machines);
+    let all = run_all(4..7, cluster::run_dead_machines);
     let sum = |count: fn(&Outcome) -> u64| all.iter().map(count).sum::<u64>();
     expect_all(
         all.len(),

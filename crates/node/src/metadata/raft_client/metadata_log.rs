@@ -1,5 +1,5 @@
 //! The files of the metadata log `__cluster_metadata-0` (Kafka: `KafkaRaftLog`). The leader syncs each batch before it is
-//! committed; observers do not sync.
+//! committed; observers sync only those that decide which of their replicas are durable.
 
 use std::sync::Arc;
 

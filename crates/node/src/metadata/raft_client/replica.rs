@@ -8,6 +8,7 @@ use klamm_base::{ErrorCode, Now, Uuid};
 use klamm_log::SnapshotId;
 use klamm_metadata::recovery::missing_topics;
 use klamm_metadata::{MetadataImage, snapshot};
+use klamm_metadata::durability::decides_durability;
 use klamm_raft::{Event, OffsetAndEpoch, RaftLog};
 
 use super::log_change::{Batch, LogChange};
@@ -110,7 +111,8 @@ impl State {
             if batch.base_offset != self.quorum.log_end() || batch.epoch > self.quorum.epoch() {
                 return Ok(());
             }
-            let appended = self.log.append_copied(batch_bytes, self.quorum.is_controller(), now.wall_ms);
+            let must_sync = self.quorum.is_controller() || batch.records.iter().any(decides_durability);
+            let appended = self.log.append_copied(batch_bytes, must_sync, now.wall_ms);
             appended.map_err(|Offline| LoadFault::Offline)?;
             let base_offset = batch.base_offset;
             self.appended(batch, now);
