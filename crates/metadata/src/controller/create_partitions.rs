@@ -13,6 +13,7 @@ use klamm_wire::{CreatePartitionsRequest, CreatePartitionsResponse};
 use super::assignment::{self, NewPartitions};
 use super::create_topics::check_cluster_size;
 use super::decision::{ApiError, Decision, RECORDS_PER_BATCH_MAX, check_fits_one_batch};
+use super::reassignments::factor_in_the_end;
 use super::rights::TopicRights;
 use super::view::View;
 use crate::image::TopicImage;
@@ -115,7 +116,8 @@ fn partitions_of(
     rng: &mut dyn Rng,
 ) -> Result<NewPartitions, ApiError> {
     let (_, example) = topic.partitions().next().expect("a topic is made with a partition at least");
-    let factor = example.replicas.len();
+    // Kafka counts all replicas, so during a move new partitions get more than the others.
+    let factor = factor_in_the_end(example);
     match &request.assignments {
         Some(assignments) => {
             let replicas = assignments.iter().map(|assignment| &assignment.broker_ids[..]);

@@ -8,7 +8,8 @@
 //! called off before that     ─► replicas [3, 1]
 //! ```
 
-use klamm_base::{ErrorCode, SortedSet};
+use klamm_balance::State;
+use klamm_base::{ErrorCode, SortedSet, TopicPartition};
 use klamm_wire::alter_partition_reassignments::{
     ReassignablePartition, ReassignablePartitionResponse, ReassignableTopicResponse,
 };
@@ -125,6 +126,9 @@ pub(super) fn start(
         let message = format!("The replication factor is changed from {factor} to {}", asked.len());
         return Err(ApiError::new(ErrorCode::InvalidReplicationFactor, message));
     }
+    if let Some(target) = instead_of_balancing(view, topic, (id, partition), asked) {
+        return Ok(leadership::change(view, topic, (id, partition), |change| change.target = Some(target)));
+    }
     let current = &partition.replicas;
     let without = |list: &[i32], others: &[i32]| -> Vec<i32> {
         let left: SortedSet<i32> = list.iter().copied().filter(|id| !others.contains(id)).collect();
@@ -145,8 +149,35 @@ pub(super) fn start(
     Ok(leadership::change(view, topic, (id, partition), |change| change.target = Some(target)))
 }
 
+/// The lists of a reassignment that replaces a move of balancing; `None` if the partition has no such move.
+fn instead_of_balancing(
+    view: &View<'_>,
+    topic: &TopicImage,
+    (id, partition): (i32, &PartitionRegistration),
+    asked: &[i32],
+) -> Option<Target> {
+    if !is_in_progress(partition) {
+        return None;
+    }
+    let running =
+        State::running_move(view.image.configs.cluster(), &TopicPartition::new(topic.name.clone(), id))?;
+    let mut lists = klamm_balance::Partition {
+        replicas: partition.replicas.clone(),
+        adding: partition.adding_replicas.clone(),
+        removing: partition.removing_replicas.clone(),
+        // An eligible replica has all committed records too.
+        isr: [&partition.isr[..], &partition.elr].concat(),
+        ..klamm_balance::Partition::default()
+    };
+    if !running.is_running_in(&lists) {
+        return None;
+    }
+    lists.redirect(asked);
+    Some(Target { replicas: lists.replicas, adding: lists.adding, removing: lists.removing })
+}
+
 /// How many replicas there are when what is under way is through.
-fn factor_in_the_end(partition: &PartitionRegistration) -> usize {
+pub(super) fn factor_in_the_end(partition: &PartitionRegistration) -> usize {
     let replicas: SortedSet<i32> =
         partition.replicas.iter().chain(&partition.adding_replicas).copied().collect();
     replicas.iter().filter(|id| !partition.removing_replicas.contains(id)).count()

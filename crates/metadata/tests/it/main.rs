@@ -3,6 +3,7 @@
 
 mod activation;
 mod alter_partition;
+mod balancing;
 mod bootstrap;
 mod brokers;
 mod cluster;

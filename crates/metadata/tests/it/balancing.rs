@@ -1,0 +1,75 @@
+//! Users change a topic while the controller moves one of its partitions.
+
+use klamm_config::settings::balance_state::DECOMMISSION;
+use klamm_metadata::TopicRights;
+use klamm_wire::create_partitions::CreatePartitionsTopic;
+use klamm_wire::incremental_alter_configs::{AlterConfigsResource, AlterableConfig};
+use klamm_wire::{CreatePartitionsRequest, IncrementalAlterConfigsRequest};
+
+use crate::script::Scene;
+
+const BROKER_RESOURCE: i8 = 4;
+
+/// The controller is moving `t-0` from the brokers 1 and 2 to 3 and 2.
+fn moving() -> Scene {
+    let mut scene = Scene::new(&[], &[1, 2], &[]);
+    let config =
+        AlterableConfig { name: DECOMMISSION.to_owned(), config_operation: 0, value: Some("1".to_owned()) };
+    let resource = AlterConfigsResource {
+        resource_type: BROKER_RESOURCE,
+        resource_name: String::new(),
+        configs: vec![config],
+    };
+    let request = IncrementalAlterConfigsRequest { resources: vec![resource], validate_only: false };
+    let decision = scene.cluster.controller.incremental_alter_configs(&request, true);
+    scene.cluster.apply(decision.expect("answered by resource"));
+    // The first turn waits for sizes, which these brokers do not report.
+    for _ in 0..12 {
+        if let Some(mut turn) = scene.cluster.controller.begin_balance_turn(scene.cluster.now) {
+            turn.run();
+            let decision = scene.cluster.controller.end_balance_turn(turn);
+            scene.cluster.apply(decision);
+        }
+        scene.event("wait 1");
+    }
+    assert_eq!(replicas(&scene, 0), [3, 2, 1]);
+    scene
+}
+
+fn replicas(scene: &Scene, partition: i32) -> Vec<i32> {
+    let topic = scene.cluster.image().topics.by_name("t").expect("created");
+    topic.partition(partition).expect("created").replicas.clone()
+}
+
+#[test]
+fn a_partition_that_is_added_gets_the_factor_of_the_topic() {
+    let mut scene = moving();
+    let topic = CreatePartitionsTopic { name: "t".to_owned(), count: 2, assignments: None };
+    let request = CreatePartitionsRequest { topics: vec![topic], ..Default::default() };
+    let cluster = &mut scene.cluster;
+    let decision = cluster.controller.create_partitions(&TopicRights::ALL, &request, &mut cluster.rng);
+    cluster.apply(decision.expect("answered by topic"));
+    assert_eq!(replicas(&scene, 1).len(), 2);
+}
+
+#[test]
+fn a_reassignment_that_replaces_the_move_is_cancelled_to_the_former_replicas() {
+    for asked in ["move 2,4", "move 2,3,4", "move 1,2,3"] {
+        let mut scene = moving();
+        scene.event(asked);
+        scene.event("cancel");
+        let mut replicas = replicas(&scene, 0);
+        replicas.sort_unstable();
+        assert_eq!(replicas, [1, 2], "{asked}");
+    }
+}
+
+#[test]
+fn a_reassignment_that_replaces_the_move_waits_for_the_new_replica_of_the_move() {
+    let mut scene = moving();
+    scene.event("move 2,3,4");
+    scene.event("isr 1: 1,2,4");
+    assert_eq!(replicas(&scene, 0), [2, 3, 4, 1]);
+    scene.event("isr 1: 1,2,3,4");
+    assert_eq!(replicas(&scene, 0), [2, 3, 4]);
+}
