@@ -43,7 +43,7 @@ pub mod view;
 pub mod wal;
 pub mod writer;
 
-pub use cleaner::{CleanRules, Cleanable, Cleaned, Cleaning, Groups, MapSize};
+pub use cleaner::{CleanRules, Cleanable, Cleaned, Cleaning, Groups, MapSize, RemovalBounds};
 pub use config::{LogConfig, Retention};
 pub use directory::log_dir::{Checkpoint, LogDir, PartitionDir, Shutdown};
 pub use directory::metadata_dir::MetadataDir;
@@ -57,6 +57,7 @@ pub use format::log_summaries::{LogSummaries, LogSummary};
 pub use format::meta_properties::MetaProperties;
 pub use format::partition_dir_name::DirKind;
 pub use format::quorum_state::{QuorumState, QuorumStateVersion};
+pub use format::removals::{Postponed, Removals};
 pub use format::snapshot_name::SnapshotId;
 pub use format::stray_note::StrayNote;
 pub use log::Log;

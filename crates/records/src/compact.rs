@@ -18,8 +18,8 @@ pub enum Left {
     Nothing,
 }
 
-/// Keeps the records of a batch for which `keep` says so. A batch with tombstones, or one with `needs_horizon`, that
-/// has no delete horizon yet gets `horizon_ms` (KIP-534). The records that stay are held at once: bound them with
+/// Keeps the records of a batch for which `keep` says so. A batch with tombstones that has no delete horizon yet
+/// gets `horizon_ms` (KIP-534), and so does any batch with `needs_horizon`. The records that stay are held at once: bound them with
 /// `limits`.
 ///
 /// # Errors
@@ -46,7 +46,7 @@ pub fn retain(
     if !kept.contains(&true) {
         return Ok(Left::Nothing);
     }
-    let sets_horizon = (has_tombstones || needs_horizon) && header.delete_horizon_ms().is_none();
+    let sets_horizon = needs_horizon || (has_tombstones && header.delete_horizon_ms().is_none());
     if !sets_horizon && !kept.contains(&false) {
         return Ok(Left::Whole);
     }
@@ -177,18 +177,22 @@ mod tests {
             assert_eq!((header.producer_id, header.base_sequence), (7, 5));
             assert_eq!((header.partition_leader_epoch, header.codec()), (3, Some(codec)));
             assert_eq!(header.delete_horizon_ms(), Some(5_000), "it has tombstones");
-            // The horizon is given once.
+            // The horizon is given once, unless the caller asks for a new one.
             let view = BatchView::parse(&kept).unwrap();
             assert_eq!(
-                retain(&view, &Limits::default(), 9_000, true, &mut scratch, |_| true).unwrap(),
+                retain(&view, &Limits::default(), 9_000, false, &mut scratch, |_| true).unwrap(),
                 Left::Whole
             );
             let left =
-                retain(&view, &Limits::default(), 9_000, true, &mut scratch, |record| record.offset < 12)
+                retain(&view, &Limits::default(), 9_000, false, &mut scratch, |record| record.offset < 12)
                     .unwrap();
             let Left::Rewritten(kept) = left else { panic!("{left:?}") };
             assert_eq!(BatchView::parse(&kept).unwrap().header().delete_horizon_ms(), Some(5_000));
             assert_eq!(shown(&kept), ["10@100", "11@101"]);
+            let left = retain(&view, &Limits::default(), 9_000, true, &mut scratch, |_| true).unwrap();
+            let Left::Rewritten(renewed) = left else { panic!("{left:?}") };
+            assert_eq!(BatchView::parse(&renewed).unwrap().header().delete_horizon_ms(), Some(9_000));
+            assert_eq!(shown(&renewed), shown(view.bytes()));
         }
     }
 

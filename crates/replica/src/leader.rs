@@ -282,6 +282,11 @@ impl Leader {
         near.max_by_key(|(id, follower)| (follower.freshness(), **id)).map(|(id, _)| *id)
     }
 
+    /// Each follower with the offset of its last fetch; 0 if it has not fetched from this leader.
+    pub fn follower_ends(&self) -> impl Iterator<Item = (i32, i64)> {
+        self.followers.iter().map(|(id, follower)| (*id, follower.end.offset.max(0)))
+    }
+
     /// The smallest log start of the replicas whose brokers are alive; -1 while one of them has not fetched.
     pub(crate) fn low_watermark(&self, local_log_start: i64) -> i64 {
         let alive = self.followers.values().filter(|follower| follower.is_alive);

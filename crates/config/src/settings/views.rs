@@ -157,6 +157,8 @@ pub struct CleanerSettings {
     pub map_bytes: usize,
     /// `log.cleaner.io.buffer.load.factor`: maximum part of that memory in use.
     pub map_load_factor: f64,
+    /// `klamm.log.cleaner.replica.wait.max.ms`.
+    pub replica_wait_max_ms: i64,
 }
 
 impl CleanerSettings {
@@ -167,6 +169,7 @@ impl CleanerSettings {
             is_enabled: values.boolean("log.cleaner.enable"),
             map_bytes: usize::try_from(bytes).unwrap_or(0),
             map_load_factor: values.double("log.cleaner.io.buffer.load.factor"),
+            replica_wait_max_ms: values.long("klamm.log.cleaner.replica.wait.max.ms"),
         }
     }
 }

@@ -30,7 +30,7 @@ pub struct CleanRules {
 pub struct Cleanable {
     /// May lie within a segment: the map of keys was full there in the last round.
     pub first_dirty: i64,
-    /// Base offset of the first segment that must not be compacted yet.
+    /// Base offset of the first segment that must not be compacted yet; `first_dirty` in a round without a dirty part.
     pub first_uncleanable: i64,
     /// Dirty bytes divided by clean and dirty bytes. The log with the largest ratio is compacted first.
     pub dirty_ratio: f64,
@@ -49,9 +49,7 @@ impl LogView {
         now_ms: i64,
     ) -> Result<Option<Cleanable>, ReadError> {
         let Some((_, closed)) = self.segments().split_last() else { return Ok(None) };
-        // A checkpoint outside the log was written before the log lost its end or its start.
-        let valid = self.log_start()..=self.written().offset;
-        let first_dirty = checkpoint.filter(|offset| valid.contains(offset)).unwrap_or(self.log_start());
+        let first_dirty = self.first_dirty(checkpoint);
         // The segment that holds the first dirty offset is dirty.
         let from = self.segment_index(first_dirty).unwrap_or(0);
         let mut to = self.segment_index(last_stable).unwrap_or(0).min(closed.len());
@@ -81,6 +79,22 @@ impl LogView {
             || is_overdue(&closed[from..], rules.max_compaction_lag_ms, now_ms)?;
         let first_uncleanable = self.segments()[to].base_offset();
         Ok(is_due.then_some(Cleanable { first_dirty, first_uncleanable, dirty_ratio }))
+    }
+
+    /// A round that reads no keys, and only writes the clean part again to remove the tombstones and markers below `end`.
+    /// `None` if these are not all in the clean part.
+    pub fn clean_part(&self, checkpoint: Option<i64>, last_stable: i64, end: i64) -> Option<Cleanable> {
+        let first_dirty = self.first_dirty(checkpoint);
+        // After a restart, the last stable offset may be lower than in the last round.
+        let first_unstable_segment = &self.segments()[self.segment_index(last_stable)?];
+        let is_clean = end <= first_dirty && first_dirty <= first_unstable_segment.base_offset();
+        is_clean.then_some(Cleanable { first_dirty, first_uncleanable: first_dirty, dirty_ratio: 0.0 })
+    }
+
+    fn first_dirty(&self, checkpoint: Option<i64>) -> i64 {
+        // A checkpoint outside the log was written before the log lost its end or its start.
+        let valid = self.log_start()..=self.written().offset;
+        checkpoint.filter(|offset| valid.contains(offset)).unwrap_or(self.log_start())
     }
 }
 

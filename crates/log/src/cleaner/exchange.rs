@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use crate::fault::LogFault;
 use crate::format::file_name::Suffix;
+use crate::format::removals::Postponed;
 use crate::log::Log;
+use crate::log::removals::RemovalState;
 use crate::log::retention::DeletedSegments;
 use crate::segment::Segment;
 use crate::writer::LogQueue;
@@ -15,6 +17,8 @@ pub struct Cleaned {
     pub(super) old: Vec<Arc<Segment>>,
     /// Several when one would be too large.
     pub(super) new: Vec<Arc<Segment>>,
+    /// Set if the new segments lack tombstones or markers that have expired.
+    pub(super) removal_state: Option<RemovalState>,
 }
 
 impl Cleaned {
@@ -34,6 +38,10 @@ impl Cleaned {
         for segment in &self.old {
             segment.with_index(|_| ())?;
             segment.with_aborted(|_| ())?;
+        }
+        // Before the segments change, so that the log never lacks more than the file says.
+        if let Some(state) = self.removal_state {
+            state.write(home)?;
         }
         // Recovery takes a `.swap` file for complete if it finds no `.cleaned` one, so those names must be durable first.
         home.sync_dir()?;
@@ -64,7 +72,16 @@ impl Log {
             return None;
         }
         self.replace_segments(&cleaned.old, &cleaned.new);
+        // Together with the segments, so that a reader gets the removals of the segments that it reads.
+        if let Some(state) = cleaned.removal_state {
+            self.removal_state = state;
+        }
         cleaned.log_queue.forget(&cleaned.old, None);
         Some(self.renamed_segments(cleaned.old.clone()))
+    }
+
+    /// Takes the result of [`Groups::finish`](super::Groups::finish).
+    pub fn set_postponed(&mut self, postponed: Postponed) {
+        self.removal_state.postponed = postponed;
     }
 }

@@ -9,6 +9,7 @@ use klamm_records::Limits;
 
 use super::dirty_keys::DirtyKeys;
 use super::exchange::Cleaned;
+use super::expiry::{Expired, RemovalBounds};
 use super::rewrite::{Rewrite, groups};
 use super::transactions::{self, CleanedTransactions};
 use super::{Abort, CleanRules, Cleanable, Cleaning};
@@ -16,6 +17,8 @@ use crate::disk::EntryKind;
 use crate::fault::{DiskFault, LogFault};
 use crate::files::log_files::{LogFiles, names_of};
 use crate::format::file_name::Suffix;
+use crate::format::removals::{Postponed, Removals};
+use crate::log::removals::RemovalState;
 use crate::segment::Segment;
 
 /// A round after its keys are read.
@@ -26,6 +29,7 @@ pub struct Groups<'a> {
     abort: Abort<'a>,
     keys: DirtyKeys,
     transactions: CleanedTransactions,
+    expired: Expired,
     left: std::vec::IntoIter<Vec<Arc<Segment>>>,
 }
 
@@ -47,7 +51,8 @@ impl<'a> Groups<'a> {
         let start = below_end.first().map_or(first_dirty, |segment| segment.base_offset());
         let transactions = CleanedTransactions::new(&aborted, start);
         let left = groups.into_iter();
-        Ok(Groups { cleaning, rules: *rules, now_ms, abort, keys, transactions, left })
+        let expired = Expired::default();
+        Ok(Groups { cleaning, rules: *rules, now_ms, abort, keys, transactions, expired, left })
     }
 
     /// The first dirty offset after the round.
@@ -65,9 +70,15 @@ impl<'a> Groups<'a> {
     /// round is aborted. Files of an aborted round are removed at the next start, those of a failed one also when the
     /// disk is full.
     ///
+    /// `new_id` returns a random number. It is called if the group loses tombstones or markers that have expired.
+    ///
     /// # Errors
     /// [`LogFault`]: of the disk, or of a batch that cannot be read.
-    pub fn write_next(&mut self) -> Result<Option<Cleaned>, LogFault> {
+    pub fn write_next(
+        &mut self,
+        bounds: RemovalBounds,
+        new_id: &mut dyn FnMut() -> i64,
+    ) -> Result<Option<Cleaned>, LogFault> {
         if self.abort.is_set() {
             return Ok(None);
         }
@@ -76,6 +87,7 @@ impl<'a> Groups<'a> {
         let rewrite = Rewrite {
             home: cleaning.log_queue.home(),
             keys: &self.keys,
+            first_dirty: cleaning.cleanable.first_dirty,
             limits: &limits(&self.rules),
             producers: &cleaning.producers,
             high_watermark: cleaning.high_watermark,
@@ -84,16 +96,48 @@ impl<'a> Groups<'a> {
             free_bytes_min: self.rules.free_bytes_min,
             horizon_ms: self.now_ms.saturating_add(self.rules.delete_retention_ms),
             now_ms: self.now_ms,
+            bounds,
             abort: &self.abort,
         };
-        let new = rewrite.run(&old, &mut self.transactions);
+        let removed_before = self.expired.removed_end;
+        let new = rewrite.run(&old, &mut self.transactions, &mut self.expired);
         let new = new.or_else(|fault| {
             if fault.is_out_of_space() {
                 remove_cleaned(rewrite.home)?;
             }
             Err(fault)
         })?;
-        Ok((!self.abort.is_set()).then(|| Cleaned { log_queue: cleaning.log_queue.clone(), old, new }))
+        if self.abort.is_set() {
+            return Ok(None);
+        }
+        let has_removed = self.expired.removed_end > removed_before;
+        let removal_state = has_removed.then(|| self.note_removal(new_id()));
+        Ok(Some(Cleaned { log_queue: self.cleaning.log_queue.clone(), old, new, removal_state }))
+    }
+
+    fn note_removal(&mut self, id: i64) -> RemovalState {
+        let state = &mut self.cleaning.removal_state;
+        state.removals = Removals { end: state.removals.end.max(self.expired.removed_end), id };
+        *state
+    }
+
+    /// The offset after the last expired tombstone or marker that the round has removed; 0 without any.
+    pub fn removed_end(&self) -> i64 {
+        self.expired.removed_end
+    }
+
+    /// Stores and returns what a complete round has postponed, so that a later one is due for it also after a restart.
+    ///
+    /// # Errors
+    /// [`LogFault`]: of the disk.
+    pub fn finish(&self) -> Result<Postponed, LogFault> {
+        let stored = self.cleaning.removal_state;
+        let postponed = self.expired.postponed;
+        if postponed != stored.postponed {
+            let _io = self.cleaning.log_queue.exclusive();
+            RemovalState { postponed, ..stored }.write(self.cleaning.log_queue.home())?;
+        }
+        Ok(postponed)
     }
 }
 

@@ -20,13 +20,18 @@
 //! * [`cleanable`] – step 1
 //! * [`dirty_keys`] – reads the dirty part into an [`offset_map`]
 //! * [`transactions`] – which batches were aborted, which markers are still needed
+//! * [`expiry`] – which expired tombstones and markers other copies of the log still need
 //! * [`groups`] – step 3, one group after the other, by [`rewrite`]; [`exchange`] – steps 4 and 5
+//!
+//! After the last group, [`Groups::finish`] and [`Log::set_postponed`](crate::Log::set_postponed) store which expired
+//! tombstones and markers have stayed.
 //!
 //! Batches of magic 0 and 1 are written again as magic 2.
 
 mod cleanable;
 mod dirty_keys;
 mod exchange;
+mod expiry;
 mod groups;
 mod offset_map;
 mod rewrite;
@@ -44,10 +49,12 @@ use klamm_records::{AnyBatch, BatchView, CodecFault, Limits, RecordFault, Scratc
 
 pub use self::cleanable::{CleanRules, Cleanable};
 pub use self::exchange::Cleaned;
+pub use self::expiry::RemovalBounds;
 pub use self::groups::Groups;
 pub use self::offset_map::MapSize;
 use crate::fault::LogFault;
 use crate::log::Log;
+use crate::log::removals::RemovalState;
 use crate::segment::Segment;
 use crate::segment::scan::BatchHead;
 use crate::writer::LogQueue;
@@ -75,6 +82,8 @@ pub struct Cleaning {
     high_watermark: i64,
     producers: SortedMap<i64, LastRecord>,
     cleanable: Cleanable,
+    /// The content of the log's file, also after the round has changed it.
+    removal_state: RemovalState,
 }
 
 impl Log {
@@ -96,6 +105,7 @@ impl Log {
             size_max: i32::MAX as u32,
             high_watermark,
             cleanable,
+            removal_state: self.removal_state,
         }
     }
 }

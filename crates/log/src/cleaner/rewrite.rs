@@ -12,6 +12,7 @@ use klamm_records::compact::{Left, emptied, retain};
 use klamm_records::{BatchHeader, BatchView, Limits, Record, Scratch};
 
 use super::dirty_keys::DirtyKeys;
+use super::expiry::{Expired, RemovalBounds};
 use super::transactions::CleanedTransactions;
 use super::{Abort, LastRecord, batch_in, read_batch};
 use crate::disk::{DiskFile, OpenMode};
@@ -63,6 +64,7 @@ pub fn groups(
 pub struct Rewrite<'a> {
     pub home: &'a Arc<LogFiles>,
     pub keys: &'a DirtyKeys,
+    pub first_dirty: i64,
     pub limits: &'a Limits,
     pub producers: &'a SortedMap<i64, LastRecord>,
     pub high_watermark: i64,
@@ -73,6 +75,7 @@ pub struct Rewrite<'a> {
     /// Delete horizon (KIP-534) of batches that get one in this round.
     pub horizon_ms: i64,
     pub now_ms: i64,
+    pub bounds: RemovalBounds,
     pub abort: &'a Abort<'a>,
 }
 
@@ -94,6 +97,7 @@ impl Rewrite<'_> {
         &self,
         group: &[Arc<Segment>],
         transactions: &mut CleanedTransactions,
+        expired: &mut Expired,
     ) -> Result<Vec<Arc<Segment>>, LogFault> {
         let modified_ms = group[group.len() - 1].modified_ms()?;
         let mut finished = Vec::new();
@@ -105,7 +109,7 @@ impl Rewrite<'_> {
                 let mut kept = Vec::new();
                 let mut upgraded = Bytes::new();
                 let batch = batch_in(&bytes, &mut upgraded, (old, head), self.limits, &mut scratch)?;
-                let left = self.rewrite(&batch, transactions, &mut kept, &mut scratch);
+                let left = self.rewrite(&batch, transactions, &mut kept, expired, &mut scratch);
                 if let Some(left) = left.map_err(|why| why.at(old, head))? {
                     if !target.has_room(left.len(), head, self.size_max) {
                         let next = self.target(target.next_base_offset(head))?;
@@ -147,22 +151,34 @@ impl Rewrite<'_> {
         batch: &BatchView<'_>,
         transactions: &mut CleanedTransactions,
         kept: &mut Vec<crate::format::transaction_index::AbortedTxn>,
+        expired: &mut Expired,
         scratch: &mut Scratch,
     ) -> Result<Option<Bytes>, RewriteFault> {
         let header = *batch.header();
         let is_control = header.attributes.is_control();
         let is_useless = transactions.on_batch(batch, Some(kept)).map_err(RewriteFault::Log)?;
-        let horizon_is_over = header.delete_horizon_ms().is_some_and(|horizon_ms| horizon_ms <= self.now_ms);
-        let discards = is_useless && (!is_control || horizon_is_over);
+        let end = header.next_offset();
+        let horizon_ms = header.delete_horizon_ms();
+        let expired_at = horizon_ms.filter(|horizon_ms| *horizon_ms <= self.now_ms);
+        // A dirty batch has got its horizon in another copy of the log. This one may have had the records that it deletes or
+        // ends until now, so its readers need the whole time again.
+        let is_renewed = horizon_ms.is_some() && end > self.first_dirty;
+        let may_remove = !is_renewed && expired_at.is_some_and(|at| self.bounds.allow(end, at, self.now_ms));
+        // The number of markers and tombstones that no record of this log needs after the round.
+        let mut removable = u64::from(is_control && (is_useless || is_renewed));
+        let discards = is_useless && (!is_control || may_remove);
         let left = match discards {
             true => Left::Nothing,
             false => {
-                let needs_horizon = is_useless && is_control;
-                let keep = |record: &Record<'_>| is_control || self.stays(record, horizon_is_over);
+                let needs_horizon = is_renewed || (is_useless && is_control && horizon_ms.is_none());
+                let keep = |record: &Record<'_>| is_control || self.stays(record, may_remove, &mut removable);
                 retain(batch, self.limits, self.horizon_ms, needs_horizon, scratch, keep)
                     .map_err(RewriteFault::Records)?
             }
         };
+        if let Some(at) = expired_at {
+            expired.add(removable, end, if is_renewed { self.horizon_ms } else { at }, may_remove);
+        }
         Ok(match left {
             Left::Whole => Some(Bytes::copy_from_slice(batch.bytes())),
             Left::Rewritten(bytes) => Some(bytes),
@@ -171,14 +187,16 @@ impl Rewrite<'_> {
         })
     }
 
-    fn stays(&self, record: &Record<'_>, horizon_is_over: bool) -> bool {
+    /// Adds a tombstone that is the newest record of its key to `tombstones`.
+    fn stays(&self, record: &Record<'_>, may_remove_tombstones: bool, tombstones: &mut u64) -> bool {
         if record.offset >= self.keys.end() {
             return true;
         }
         // Records without a key are deleted. A topic has them from the time before it was compacted.
-        record.key.is_some_and(|key| {
-            self.keys.is_newest(key, record.offset) && (record.value.is_some() || !horizon_is_over)
-        })
+        let is_newest = record.key.is_some_and(|key| self.keys.is_newest(key, record.offset));
+        let is_tombstone = record.value.is_none();
+        *tombstones += u64::from(is_newest && is_tombstone);
+        is_newest && !(is_tombstone && may_remove_tombstones)
     }
 
     /// Whether the batch stays even without records: it has the last sequence number or epoch of its producer, or the last

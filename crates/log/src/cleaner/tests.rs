@@ -2,6 +2,7 @@
 
 mod cleanable;
 mod crashes;
+mod expiry;
 mod faults;
 mod records;
 mod segments;
@@ -17,7 +18,7 @@ use klamm_records::{
     AnyBatch, BatchBuilder, BatchHeader, BatchOptions, Batches, EndTxnMarker, Limits, Scratch, end_txn_batch,
 };
 
-use super::{CleanRules, Cleaning, MapSize};
+use super::{CleanRules, Cleaned, Cleaning, Groups, MapSize, RemovalBounds};
 use crate::disk::sim::Faults;
 use crate::segment::Segment;
 use crate::testing::{NOW_MS, Subject};
@@ -129,11 +130,16 @@ fn round(
     let is_over = AtomicBool::new(false);
     let mut groups = cleaning.start(rules, now_ms, &is_over).unwrap();
     let mut removed = Vec::new();
-    while let Some(cleaned) = groups.write_next().unwrap() {
+    while let Some(cleaned) = write_next(&mut groups).unwrap() {
         cleaned.rename().unwrap();
         removed.push(subject.log.exchange(&cleaned).expect("the log is there"));
     }
     Some((groups.end(), removed))
+}
+
+/// The next group of a log without other copies.
+fn write_next(groups: &mut Groups<'_>) -> Result<Option<Cleaned>, LogFault> {
+    groups.write_next(RemovalBounds::NONE, &mut || 1)
 }
 
 /// `offset:key=value` of all records, tombstones without a value.

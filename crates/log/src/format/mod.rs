@@ -16,6 +16,7 @@ pub mod partition_metadata;
 pub mod producer_snapshot;
 pub mod quorum_state;
 pub mod recovered_metadata;
+pub mod removals;
 pub mod snapshot_name;
 pub mod stray_note;
 pub mod synced_end;

@@ -8,7 +8,7 @@
 //! * [`retention`] – deletes old segments.
 //! * [`export`] – reads a closed segment for remote storage.
 //! * [`truncation`] – removes records from the end. [`beginning`] – the state of an emptied log.
-//! * [`exchange`] – replaces segments, for compaction.
+//! * [`exchange`] – replaces segments, for compaction. `removals` – the tombstones and markers that it has removed.
 //! * [`close`] – closes a log, or gives it up when its partition is deleted. `summary` – its state for the next start.
 
 pub mod append;
@@ -17,6 +17,7 @@ pub mod close;
 mod exchange;
 pub mod export;
 pub(crate) mod producer_load;
+pub(crate) mod removals;
 mod repeats;
 pub mod retention;
 mod summary;
@@ -34,6 +35,7 @@ use crate::config::LogConfig;
 use crate::epochs::{EpochCache, EpochEntry};
 use crate::files::log_files::LogFiles;
 use crate::log::append::AppendError;
+use crate::log::removals::RemovalState;
 use crate::log::syncs::SyncState;
 use crate::offset::{LogEnds, LogOffset};
 use crate::producer::{Beginning, ProducerEntry, ProducerState, ProducerTally, Verification};
@@ -63,6 +65,7 @@ pub struct Log {
     syncs: SyncState,
     jitter: SeededRng,
     truncations: u64,
+    pub(crate) removal_state: RemovalState,
 }
 
 /// What rolling needs to know about the last segment, as far as it was assigned.
@@ -142,6 +145,7 @@ impl Log {
             syncs,
             jitter,
             truncations: 0,
+            removal_state: RemovalState::default(),
         };
         log.update_first_unstable();
         log.validate();
@@ -205,6 +209,8 @@ impl Log {
     /// Notes that this replica leads from now on with `epoch`, whose first offset is the assigned end.
     pub fn begin_leader_epoch(&mut self, epoch: i32) {
         self.epochs.assign(epoch, self.ends.assigned.offset);
+        // An unclean election may choose an incomplete copy. Its file may keep the higher offset, which only costs copies.
+        self.removal_state.removals = self.removals_so_far();
     }
 
     /// Number of truncations since the log was opened. Records that were read before a truncation may no longer be in the

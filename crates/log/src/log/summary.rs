@@ -1,14 +1,19 @@
 //! The summary of a closed log: see [`summaries`](crate::directory::summaries).
 
 use super::Log;
+use super::removals::RemovalState;
 use crate::epochs::EpochEntry;
 use crate::format::file_name::FileName;
 use crate::format::leader_epoch_checkpoint;
 use crate::format::log_summaries::LogSummary;
 
 impl Log {
-    /// `changed_ms` and `files` are those of the log's directory. `None` when the index files lack entries.
+    /// `changed_ms` and `files` are those of the log's directory. `None` when the index files lack entries, and when
+    /// the next start has to read the file of removals.
     pub(crate) fn summary(&self, changed_ms: i64, files: Vec<FileName>) -> Option<LogSummary> {
+        if self.removal_state != RemovalState::default() {
+            return None;
+        }
         let (end, size) = (self.ends.assigned.offset, self.active.size);
         let indexes = self.split_segments().0.with_index(|state| {
             let is_written = size == 0 || (state.is_exact() && !state.has_tail());

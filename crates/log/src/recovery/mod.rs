@@ -76,6 +76,8 @@ pub struct Recovery {
     pub restarted_at_log_start: bool,
     /// The log start was behind the end of a log that has lost nothing, so its checkpoint is damaged.
     pub ignored_log_start: bool,
+    /// The file `klamm-removals` was damaged, and has been written again.
+    pub reset_removals: bool,
     /// Number of files with removed data that had been synced.
     pub kept_aside: u32,
 }
@@ -102,6 +104,8 @@ struct Loading {
     is_untouched: bool,
     /// An index is invalid, so it is not enough to check the end.
     must_scan: bool,
+    /// The directory has the file `klamm-removals`.
+    has_removals: bool,
     segments: Vec<Arc<Segment>>,
     producers: ProducerState,
     epochs: EpochCache,
@@ -152,7 +156,7 @@ pub(crate) fn load(
         true => loading.open.log_start,
         false => loading.open.log_start.max(first_base),
     };
-    let log = Log::assemble(Parts {
+    let mut log = Log::assemble(Parts {
         topic_partition: identity.topic_partition,
         topic_id: identity.topic_id,
         config: loading.open.config,
@@ -169,6 +173,7 @@ pub(crate) fn load(
         now_ms: loading.open.now_ms,
         seed: loading.open.seed,
     })?;
+    loading.report.reset_removals = loading.has_removals && !log.load_removals(loading.open.now_ms)?;
     Ok((log, loading.report))
 }
 
@@ -181,6 +186,7 @@ impl Loading {
             checkpointed: open.recovery_point,
             open,
             must_scan: false,
+            has_removals: false,
             is_untouched: false,
             segments: Vec::new(),
             producers: ProducerState::default(),
@@ -213,6 +219,7 @@ impl Loading {
             return Ok(end);
         }
         let names = temp_files::clean(&self.home)?;
+        self.has_removals = names.iter().any(|name| name == crate::format::removals::FILE_NAME);
         if self.open.sync_recovered && self.known_synced == 0 {
             self.write_lost_topic_id()?;
         }

@@ -76,7 +76,16 @@ pub fn work_off(
             let (is_stopping, events) = (&broker.common.is_stopping, &broker.common.host.events);
             let map_size = MapSize { bytes: cleaner.map_bytes, load_factor: cleaner.map_load_factor };
             let batch_bytes_max = broker.replicas.batch_limits.rewritten_max;
-            let round = cleaning::Round { map_size, batch_bytes_max, now, is_stopping, events };
+            let round = cleaning::Round {
+                map_size,
+                batch_bytes_max,
+                replica_wait_max_ms: cleaner.replica_wait_max_ms,
+                moves: &broker.replicas.moves,
+                rng: &broker.common.host.rng,
+                now,
+                is_stopping,
+                events,
+            };
             for directory in good().filter(|_| cleaner.is_enabled) {
                 let discard = |delay_ms, old| deletion_queue.segments_after(delay_ms, directory.clone(), old);
                 let cleaned = cleaning::clean_dirtiest(directory, &partitions, round, &discard, wakes);
@@ -101,7 +110,8 @@ fn remove_deleted(broker: &Broker, deletion_queue: &DeletionQueue, now: Now) -> 
     Ok(())
 }
 
-fn write_log_states(broker: &Broker) -> Result<(), Failed> {
+/// Writes the states of incomplete replicas, if they have changed.
+pub fn write_log_states(broker: &Broker) -> Result<(), Failed> {
     let directory = broker.metadata.raft.directory();
     let written = broker.replicas.log_states.write(&directory.log_dir, &broker.common.image.get());
     written.map_err(|fault| (directory, fault))

@@ -8,10 +8,12 @@ use klamm_replica::LeaderResponse;
 use klamm_wire::{ApiKey, FetchRequest, ListOffsetsRequest};
 
 use super::Node;
+use crate::broker::Broker;
 use crate::host::events::StorageEvent;
 use crate::host::peers::{FetcherId, PeerResponse};
+use crate::lifecycle::jobs;
 use crate::partitions::directory::checkpoints;
-use crate::partitions::{Copying, Directory, FromLeader, Truncated, Truncation};
+use crate::partitions::{Copying, Directory, FromLeader, Partition, Truncated, Truncation};
 use crate::replication::fetchers::Part;
 use crate::waiting::gather::Wakes;
 
@@ -61,6 +63,17 @@ impl Node {
     pub(super) fn truncate(&self, truncations: Vec<Truncation>, now: Now, wakes: &mut Wakes) {
         let mut by_directory: SortedMap<_, (Arc<Directory>, Vec<Truncation>)> = SortedMap::new();
         for truncation in truncations {
+            let may_go_on = match truncation.discards_copy() {
+                true => note_discarded(&self.broker, &truncation.partition),
+                false => Ok(true),
+            };
+            if !matches!(may_go_on, Ok(true)) {
+                truncation.cancel();
+                if let Err((directory, fault)) = may_go_on {
+                    self.directory_failed(&directory, fault, wakes);
+                }
+                continue;
+            }
             let directory = truncation.partition.directory.clone();
             let entry = by_directory.entry(directory.path().to_owned());
             entry.or_insert_with(|| (directory, Vec::new())).1.push(truncation);
@@ -82,8 +95,8 @@ impl Node {
                     let later =
                         |old| self.publisher.deletion_queue.segments_later(due, directory.clone(), old);
                     deleted.into_iter().for_each(later);
-                    let refused =
-                        refused.map(|why| StorageEvent::NotCopied { partition: partition.name(), why });
+                    let refused = refused
+                        .map(|why| StorageEvent::NotCopied { partition: partition.name(), why }.into());
                     warning.into_iter().chain(refused).for_each(|event| self.broker.common.log(event));
                 });
             }
@@ -97,4 +110,17 @@ impl Node {
             }
         }
     }
+}
+
+/// Stores that a replica lacks records that it had, before its log is emptied, so that no election prefers it to a complete
+/// one. Returns false while it is in the ISR. It leaves the ISR soon, because it appends nothing.
+fn note_discarded(broker: &Broker, partition: &Partition) -> Result<bool, jobs::Failed> {
+    let image = broker.common.image.get();
+    let registration = image.topics.partition(partition.id.topic_id, partition.id.partition);
+    if registration.is_none_or(|it| it.isr.contains(&broker.common.node_id)) {
+        return Ok(false);
+    }
+    broker.replicas.log_states.note(partition.id, LogState::Lost);
+    jobs::write_log_states(broker)?;
+    Ok(true)
 }

@@ -12,14 +12,17 @@ use bytes::Bytes;
 use klamm_base::{ErrorCode, Mono, Now};
 use klamm_log::{
     AppendContext, AppendError, AppendOrigin, Appended, DeletedSegments, Log, LogBeginning, LogFault,
+    Removals,
 };
 use klamm_records::{AnyBatch, BatchFault, BatchHeader};
 use klamm_replica::{Acknowledge, FetchedOffsets, FollowerAction, LeaderResponse, LocalLog, Role, Step};
+use klamm_wire::fetch::LeaderCompaction;
 
+use super::maintenance::other_copies::CopyCheck;
 use super::partition::{Counters, Repair, State, acknowledged_end, tell};
 use super::remote::RemoteLog;
 use super::{Claim, LogOwner, Partition};
-use crate::host::events::StorageEvent;
+use crate::host::events::{CompactionEvent, LogEvent, StorageEvent};
 use crate::waiting::gather::Wakes;
 
 /// Pause while the cleaner or retention ends its work on a log that must be truncated.
@@ -52,6 +55,7 @@ pub enum FromLeader {
         records: Bytes,
         high_watermark: i64,
         log_start: i64,
+        compaction: LeaderCompaction,
     },
     /// Every other response.
     Response(LeaderResponse),
@@ -73,6 +77,10 @@ enum Cut {
     All { start: i64, batches: Vec<Batch> },
     /// Everything goes. The log continues after a remote segment.
     Remote(LogBeginning),
+    /// Everything goes, because the leader lacks tombstones or markers. The log begins here, with the leader's removals.
+    Anew { start: i64, removals: Removals },
+    /// No record goes: see [`CopyCheck::ChangeSource`].
+    ChangeSource,
 }
 
 type Batch = (BatchHeader, Bytes);
@@ -85,7 +93,7 @@ pub struct Truncated {
     /// Why batches of the leader were not appended afterwards.
     pub refused: Option<AppendError>,
     /// The warning about removed records that may have been committed.
-    pub warning: Option<StorageEvent>,
+    pub warning: Option<LogEvent>,
 }
 
 /// What applies to all parts of a response.
@@ -149,11 +157,14 @@ impl Partition {
         wakes: &mut Wakes,
     ) -> Result<Option<Truncation>, AppendError> {
         let Copying { origin, backoff_ms, now } = copying;
-        let (response, batches) = examine(response);
+        let (response, batches, compaction) = examine(response);
         let mut guard = self.lock();
         let state = &mut *guard;
         if state.check_log().is_err() {
             return Ok(None);
+        }
+        if let Some(cut) = state.check_copy(step, response, compaction, now.mono) {
+            return Ok(self.cut_before_records(state, step, cut, copying));
         }
         let has_space = self.take_space(&batches);
         state.space.has_refused |= !has_space;
@@ -203,6 +214,24 @@ impl Partition {
         state.tell_readers(wakes);
         appended?;
         Ok(cut.and_then(|cut| self.truncation(state, cut)))
+    }
+
+    /// Drops the records of a response. They are fetched again after a pause, also if the cut cannot be made yet.
+    fn cut_before_records(
+        self: &Arc<Self>,
+        state: &mut State,
+        step: Step,
+        cut: Cut,
+        copying: Copying,
+    ) -> Option<Truncation> {
+        let failed = LeaderResponse::Failed(ErrorCode::OperationNotAttempted);
+        let Copying { backoff_ms, now, .. } = copying;
+        let _nothing = state.replica.leader_answered(step, failed, &Local(&state.log), now.mono, backoff_ms);
+        if state.must_not_truncate() {
+            self.end_cleaning();
+            return None;
+        }
+        self.truncation(state, cut)
     }
 
     /// Prepares a bootstrapping follower or a held leader of this epoch to continue after a remote segment.
@@ -268,6 +297,16 @@ impl Partition {
 }
 
 impl Truncation {
+    /// Whether committed records are removed in order to copy them again.
+    pub fn discards_copy(&self) -> bool {
+        matches!(self.cut, Cut::Anew { .. }) && self.partition.lock().has_records()
+    }
+
+    /// Leaves the log as it is.
+    pub fn cancel(self) {
+        self.partition.lock().recovery_bound = None;
+    }
+
     /// Truncates the log, unless the partition has another leader by now. Blocks on the disk with the partition's lock held.
     /// Committed records are kept aside. With `keeps_all`, so are those above the high watermark.
     ///
@@ -291,12 +330,9 @@ impl Truncation {
             Cut::End(offset) if offset < committed && state.log.ends().log_start < end => {
                 let (deleted, are_kept) = state.log.truncate_keeping(offset, now.wall_ms)?;
                 let offsets = state.log.ends().assigned.offset..end;
-                warning = Some(StorageEvent::Truncated {
-                    partition: partition.name(),
-                    offsets,
-                    high_watermark,
-                    are_kept,
-                });
+                let partition = partition.name();
+                warning =
+                    Some(StorageEvent::Truncated { partition, offsets, high_watermark, are_kept }.into());
                 (deleted, Vec::new())
             }
             Cut::End(offset) => (state.log.truncate_to(offset, now.wall_ms)?, Vec::new()),
@@ -304,6 +340,19 @@ impl Truncation {
                 (Some(state.log.truncate_fully(&LogBeginning::at(start), now.wall_ms)?), batches)
             }
             Cut::Remote(beginning) => (Some(state.log.truncate_fully(&beginning, now.wall_ms)?), Vec::new()),
+            Cut::Anew { start, removals } => {
+                let event = CompactionEvent::CopiedAgain {
+                    partition: partition.name(),
+                    end,
+                    removals_end: removals.end,
+                };
+                warning = state.has_records().then(|| event.into());
+                (Some(state.begin_again(start, removals, now)?), Vec::new())
+            }
+            Cut::ChangeSource => {
+                state.log.set_removals(state.log.removals_so_far())?;
+                return Ok(Truncated::default());
+            }
         };
         let (log_start, end) = (state.log.ends().log_start, acknowledged_end(&state.log, state.acknowledge));
         match is_remote {
@@ -329,6 +378,39 @@ impl Truncation {
 }
 
 impl State {
+    /// Takes note of what a leader tells about its compaction. Returns what must happen before its records are appended.
+    fn check_copy(
+        &mut self,
+        step: Step,
+        response: LeaderResponse,
+        compaction: LeaderCompaction,
+        now: Mono,
+    ) -> Option<Cut> {
+        let LeaderResponse::Fetched { log_start, .. } = response else { return None };
+        let Step::Fetch { offset, current_leader_epoch, .. } = step else { return None };
+        self.other_copies.leader_told(current_leader_epoch, compaction);
+        let cut = match CopyCheck::of(self.log.removals(), offset, compaction) {
+            CopyCheck::Continue => return None,
+            CopyCheck::BeginAgain(removals) => {
+                Cut::Anew { start: log_start.max(self.log.ends().log_start), removals }
+            }
+            CopyCheck::ChangeSource => Cut::ChangeSource,
+        };
+        let is_current = self.replica.next_step(now, &Local(&self.log)) == Some(step);
+        is_current.then_some(cut)
+    }
+
+    fn begin_again(&mut self, start: i64, removals: Removals, now: Now) -> Result<DeletedSegments, LogFault> {
+        // In this order, because after a crash the old records must not pass as a copy of the leader's.
+        let deleted = self.log.truncate_fully(&LogBeginning::at(start), now.wall_ms)?;
+        self.log.set_removals(removals)?;
+        Ok(deleted)
+    }
+
+    fn has_records(&self) -> bool {
+        self.log.ends().log_start < self.log.ends().assigned.offset
+    }
+
     /// The cleaner or retention works on the files without the lock.
     fn must_not_truncate(&self) -> bool {
         self.keeps_segments || self.log.is_deleting()
@@ -354,7 +436,9 @@ impl State {
 /// The recovery point after the cut is at least this: the first offset of the segment that is cut.
 fn recovery_bound(log: &Log, cut: &Cut) -> i64 {
     match cut {
-        Cut::All { start, .. } | Cut::Remote(LogBeginning { offset: start, .. }) => *start,
+        Cut::All { start, .. } | Cut::Anew { start, .. } => *start,
+        Cut::Remote(beginning) => beginning.offset,
+        Cut::ChangeSource => log.ends().recovery_point,
         Cut::End(offset) => {
             let bases = log.segment_base_offsets().take_while(|base| base <= offset);
             bases.last().unwrap_or(log.ends().log_start.min(*offset))
@@ -363,10 +447,12 @@ fn recovery_bound(log: &Log, cut: &Cut) -> i64 {
 }
 
 /// Splits records into batches and checks them. A batch that is cut off at the end comes whole with the next fetch.
-fn examine(response: FromLeader) -> (LeaderResponse, Vec<Batch>) {
-    let (records, high_watermark, log_start) = match response {
-        FromLeader::Records { records, high_watermark, log_start } => (records, high_watermark, log_start),
-        FromLeader::Response(response) => return (response, Vec::new()),
+fn examine(response: FromLeader) -> (LeaderResponse, Vec<Batch>, LeaderCompaction) {
+    let (records, high_watermark, log_start, compaction) = match response {
+        FromLeader::Records { records, high_watermark, log_start, compaction } => {
+            (records, high_watermark, log_start, compaction)
+        }
+        FromLeader::Response(response) => return (response, Vec::new(), LeaderCompaction::default()),
     };
     match batches_of(records) {
         Some(batches) => {
@@ -375,9 +461,9 @@ fn examine(response: FromLeader) -> (LeaderResponse, Vec<Batch>) {
                 first: first.base_offset,
                 last: last.last_offset(),
             });
-            (LeaderResponse::Fetched { records, high_watermark, log_start }, batches)
+            (LeaderResponse::Fetched { records, high_watermark, log_start }, batches, compaction)
         }
-        None => (LeaderResponse::Failed(ErrorCode::CorruptMessage), Vec::new()),
+        None => (LeaderResponse::Failed(ErrorCode::CorruptMessage), Vec::new(), compaction),
     }
 }
 

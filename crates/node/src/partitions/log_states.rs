@@ -15,7 +15,10 @@ use super::{Partition, Partitions};
 
 /// The states of this broker's replicas. Partitions with one replica have none.
 #[derive(Default)]
-pub struct LogStates(Mutex<State>);
+pub struct LogStates(Mutex<State>, Writing);
+
+/// Held while the file is written.
+type Writing = Mutex<()>;
 
 #[derive(Default)]
 struct State {
@@ -135,8 +138,9 @@ impl LogStates {
         Ok(())
     }
 
-    /// Writes the file if it is outdated. Only one thread may call it at a time.
+    /// Writes the file if it is outdated. Waits if another thread is writing it.
     pub fn write(&self, log_dir: &LogDir, image: &MetadataImage) -> Result<(), LogFault> {
+        let _alone = self.1.lock();
         let mut state = self.0.lock();
         if !std::mem::take(&mut state.is_file_outdated) {
             return Ok(());

@@ -24,6 +24,8 @@ pub struct LogMetrics {
     pub producers: usize,
     /// Timestamp of the last records in the oldest open transaction.
     pub oldest_transaction_ms: Option<i64>,
+    /// Number of expired tombstones and transaction markers that compaction still keeps; see [`klamm_log::Postponed`].
+    pub postponed_removals: u64,
     /// The topic's `min.insync.replicas`.
     pub min_insync_replicas: i32,
     /// Number of appends that wait in this partition.
@@ -111,6 +113,7 @@ impl Partition {
             segments: state.log.segment_base_offsets().count(),
             producers: state.log.producers().len(),
             oldest_transaction_ms: state.log.oldest_transaction_ms(),
+            postponed_removals: state.log.postponed().count,
             min_insync_replicas,
             waiting_appends,
             waiting_fetches,

@@ -14,6 +14,7 @@ use klamm_replica::{
 };
 
 use super::directory::Directory;
+use super::maintenance::other_copies::OtherCopies;
 use crate::partitions::remote::RemoteLog;
 use crate::waiting::gather::{Gather, Wakes};
 use crate::waiting::idle_partitions::Watch;
@@ -68,6 +69,7 @@ pub(super) struct State {
     pub flushed_ms: Option<i64>,
     /// The log has an unreadable batch, so the cleaner skips it.
     pub uncleanable: bool,
+    pub other_copies: OtherCopies,
     /// Upper bound of the recovery point in the checkpoint, while the log is about to be truncated.
     pub recovery_bound: Option<i64>,
     /// Whether a [`KeptSegments`] exists for this partition.
@@ -395,6 +397,7 @@ impl State {
             claimed_start: 0,
             flushed_ms: None,
             uncleanable: false,
+            other_copies: OtherCopies::default(),
             recovery_bound: None,
             keeps_segments: false,
             deleted: false,

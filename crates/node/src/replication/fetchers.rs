@@ -337,8 +337,12 @@ mod tests {
         fn answer(&mut self, id: FetcherId, partition: &Arc<Partition>, committed: i64) {
             let fetcher = self.fetchers.get_mut(&id).expect("a fetcher that has asked");
             let (_, step) = fetcher.fetched(partition.id).expect("a partition that was asked for");
-            let answer =
-                FromLeader::Records { records: Default::default(), high_watermark: committed, log_start: 0 };
+            let answer = FromLeader::Records {
+                records: Default::default(),
+                high_watermark: committed,
+                log_start: 0,
+                compaction: Default::default(),
+            };
             let copied = partition.copy(step, answer, COPYING, &mut Wakes::default());
             assert!(copied.expect("no batches").is_none());
             fetcher.applied([partition.id]);

@@ -112,7 +112,7 @@ fn from_leader(data: PartitionData) -> FromLeader {
         _ => Bytes::new(),
     };
     let (high_watermark, log_start) = (data.high_watermark, data.log_start_offset);
-    FromLeader::Records { records, high_watermark, log_start }
+    FromLeader::Records { records, high_watermark, log_start, compaction: data.klamm_compaction }
 }
 
 pub fn list_offsets(replica: Replica, steps: &[(Arc<Partition>, Step)]) -> ListOffsetsRequest {

@@ -15,6 +15,7 @@ struct CachedPartition {
     /// The value in the last response; -1 makes the next response contain the partition.
     high_watermark: i64,
     log_start_offset: i64,
+    replicated_end: i64,
 }
 
 impl CachedPartition {
@@ -24,6 +25,7 @@ impl CachedPartition {
             || news.error != ErrorCode::None
             || news.high_watermark != self.high_watermark
             || news.log_start_offset != self.log_start_offset
+            || news.replicated_end != self.replicated_end
     }
 }
 
@@ -64,14 +66,20 @@ impl SessionPartitions {
         self.wake(&key);
         match self.turns.get(&key).and_then(|turn| self.by_turn.get_mut(turn)) {
             Some(known) => known.fetch = fetch,
-            None => self.push(CachedPartition { key, fetch, high_watermark: -1, log_start_offset: -1 }),
+            None => self.push(CachedPartition {
+                key,
+                fetch,
+                high_watermark: -1,
+                log_start_offset: -1,
+                replicated_end: -1,
+            }),
         }
     }
 
     /// Adds a partition whose first response goes out now.
     fn remember(&mut self, key: FetchKey, fetch: PartitionFetch, news: PartitionNews) {
-        let PartitionNews { high_watermark, log_start_offset, .. } = news;
-        self.push(CachedPartition { key, fetch, high_watermark, log_start_offset });
+        let PartitionNews { high_watermark, log_start_offset, replicated_end, .. } = news;
+        self.push(CachedPartition { key, fetch, high_watermark, log_start_offset, replicated_end });
     }
 
     pub(super) fn forget(&mut self, forgotten: &Forgotten) {
@@ -103,6 +111,7 @@ impl SessionPartitions {
         let Some(cached) = self.by_turn.get_mut(&turn) else { return false };
         let must_tell = cached.is_changed_by(&news);
         cached.log_start_offset = news.log_start_offset;
+        cached.replicated_end = news.replicated_end;
         // After an error the partition is named once more when the error is gone.
         cached.high_watermark = if news.error == ErrorCode::None { news.high_watermark } else { -1 };
         if news.has_records {

@@ -46,6 +46,7 @@ fn at(fetch_offset: i64) -> PartitionFetch {
 }
 
 const QUIET: PartitionNews = PartitionNews {
+    replicated_end: -1,
     error: ErrorCode::None,
     high_watermark: 10,
     log_start_offset: 0,

@@ -175,6 +175,11 @@ fn write_directories(text: &mut Text, metrics: &NodeMetrics) {
         "Log directories whose writes or syncs do not end.",
         stalled,
     );
+    text.number(
+        "klamm_log_cleaner_postponed_records",
+        "Expired tombstones and transaction markers that are kept for a replica or a move that lacks or has just copied them.",
+        logs(metrics).map(|log| log.postponed_removals).sum::<u64>(),
+    );
     text.total("klamm_log_scrubbed_bytes", "Bytes that the scrubber has checked.", metrics.scrubbed.bytes);
     text.total(
         "klamm_log_scrub_errors",

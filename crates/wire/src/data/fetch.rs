@@ -127,6 +127,23 @@ pub struct PartitionData {
     pub preferred_read_replica: i32,
     #[kafka(nullable = "0+")]
     pub records: Records,
+    /// Only Klamm's brokers send the field, to followers of compacted partitions. Kafka skips it.
+    #[kafka(tag = 19276, tagged = "12+")]
+    pub klamm_compaction: LeaderCompaction,
+}
+
+/// What a follower has to know about the tombstones and transaction markers of its leader.
+#[derive(Clone, Copy, Debug, PartialEq, Message)]
+pub struct LeaderCompaction {
+    /// All replicas have the records below this offset. -1 if the leader does not tell.
+    #[kafka(versions = "12+", default = -1)]
+    pub replicated_end: i64,
+    /// The leader's log may lack tombstones and markers below this offset.
+    #[kafka(versions = "12+")]
+    pub removals_end: i64,
+    /// Changes whenever the leader removes some of them.
+    #[kafka(versions = "12+")]
+    pub removals_id: i64,
 }
 
 #[derive(Clone, Debug, PartialEq, Message)]

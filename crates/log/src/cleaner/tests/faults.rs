@@ -16,9 +16,9 @@ fn an_aborted_round_does_not_change_the_log() {
     let cleaning = subject.log.cleaning(cleanable, end.offset);
     let is_over = AtomicBool::new(false);
     let mut groups = cleaning.start(&rules(), NOW_MS, &is_over).unwrap();
-    assert!(groups.write_next().unwrap().is_some());
+    assert!(write_next(&mut groups).unwrap().is_some());
     is_over.store(true, Ordering::Relaxed);
-    assert!(groups.write_next().unwrap().is_none());
+    assert!(write_next(&mut groups).unwrap().is_none());
     assert_eq!(subject.values().len(), 6);
     // The next start removes the files of the aborted round.
     let (subject, _) = subject.reopen(true);
@@ -42,7 +42,7 @@ fn a_batch_that_cannot_be_rewritten_is_a_fault() {
     let cleanable = subject.log.view().cleanable(&rules(), None, end, NOW_MS).unwrap().unwrap();
     let cleaning = subject.log.cleaning(cleanable, end);
     let is_over = AtomicBool::new(false);
-    let cleaned = cleaning.start(&rules(), NOW_MS, &is_over).unwrap().write_next().map(|_| ());
+    let cleaned = write_next(&mut cleaning.start(&rules(), NOW_MS, &is_over).unwrap()).map(|_| ());
     assert!(matches!(cleaned, Err(LogFault::Malformed { .. })), "{cleaned:?}");
     assert_eq!(read(&subject.log.view()), before);
 }
@@ -81,7 +81,7 @@ fn a_round_without_enough_space_fails_and_leaves_no_files() {
     let cleanable = subject.log.view().cleanable(&rules, None, end, NOW_MS).unwrap().unwrap();
     let is_over = AtomicBool::new(false);
     let mut groups = subject.log.cleaning(cleanable, end).start(&rules, NOW_MS, &is_over).unwrap();
-    let fault = std::iter::from_fn(|| groups.write_next().transpose()).find_map(Result::err);
+    let fault = std::iter::from_fn(|| write_next(&mut groups).transpose()).find_map(Result::err);
     assert!(fault.is_some_and(|fault| fault.is_out_of_space()));
     assert_eq!((subject.file_names(), subject.log.is_offline()), (before, false));
 }

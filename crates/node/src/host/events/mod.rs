@@ -1,10 +1,11 @@
 //! Log lines for operators about events that no response reports. The node collects them, the server writes each to its
 //! log once.
 //!
-//! One file for each owner: [`storage`], [`disks`], [`metadata`], [`coordinators`], `shares`, `remote`,
+//! One file for each owner: [`storage`], [`disks`], `compaction`, [`metadata`], [`coordinators`], `shares`, `remote`,
 //! [`requests`], [`authorizer`].
 
 pub mod authorizer;
+mod compaction;
 pub mod coordinators;
 pub mod disks;
 pub mod line;
@@ -25,6 +26,7 @@ use klamm_wire::{ApiKey, Request};
 use super::peers::{PeerFault, PeerResponse, read};
 
 pub use authorizer::AuthorizerEvent;
+pub use compaction::{CompactionEvent, WaitsFor};
 pub use coordinators::CoordinatorEvent;
 pub use disks::DiskEvent;
 pub use line::Severity;
@@ -44,6 +46,7 @@ const REPETITION_MS: i64 = 60_000;
 pub enum LogEvent {
     Storage(StorageEvent),
     Disk(DiskEvent),
+    Compaction(CompactionEvent),
     Metadata(MetadataEvent),
     Coordinator(CoordinatorEvent),
     Share(ShareEvent),
@@ -57,6 +60,7 @@ macro_rules! each {
         match $self {
             LogEvent::Storage($event) => $value,
             LogEvent::Disk($event) => $value,
+            LogEvent::Compaction($event) => $value,
             LogEvent::Metadata($event) => $value,
             LogEvent::Coordinator($event) => $value,
             LogEvent::Share($event) => $value,
@@ -105,6 +109,12 @@ impl From<StorageEvent> for LogEvent {
 impl From<DiskEvent> for LogEvent {
     fn from(event: DiskEvent) -> LogEvent {
         LogEvent::Disk(event)
+    }
+}
+
+impl From<CompactionEvent> for LogEvent {
+    fn from(event: CompactionEvent) -> LogEvent {
+        LogEvent::Compaction(event)
     }
 }
 

@@ -442,6 +442,12 @@ impl Opening<'_> {
         if recovery.restarted_at_log_start {
             self.broker.common.log(DiskEvent::BelowLogStart { dir: dir(), partition: partition.clone() });
         }
+        if recovery.reset_removals {
+            let partition = partition.clone();
+            self.broker
+                .common
+                .log(crate::host::events::CompactionEvent::RemovalsReset { dir: dir(), partition });
+        }
         if recovery.dropped_segments > 0 {
             let (partition, segments) = (partition.clone(), recovery.dropped_segments);
             self.broker.common.log(StorageEvent::Dropped { dir: dir(), partition, segments });

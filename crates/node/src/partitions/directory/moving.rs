@@ -7,7 +7,7 @@ use bytes::{Bytes, BytesMut};
 use klamm_base::{ErrorCode, Mono, Now, Uuid};
 use klamm_log::{
     AppendContext, AppendOrigin, Appended, DiskFault, DiskOp, Log, LogBeginning, LogFault, OpenLog,
-    ReadError, Writer,
+    ReadError, Removals, Writer,
 };
 
 use klamm_replica::{Acks, AppendWaiters};
@@ -30,6 +30,7 @@ pub struct Copy {
     writer: Writer<()>,
     /// Those of the source's log when the copy began.
     truncations: u64,
+    removals: Removals,
     /// The last step has copied all that was written when it began.
     has_caught_up: bool,
 }
@@ -40,7 +41,7 @@ pub enum Copied {
     Bytes(usize),
     /// The copy has everything that was written when the step began.
     All,
-    /// The source was truncated, so the copy must begin again.
+    /// The source was truncated or has lost tombstones or markers, so the copy must begin again.
     Diverged,
     /// The next batch of the source is damaged, or the copy does not take it.
     Refused,
@@ -86,8 +87,9 @@ impl Copy {
             sync_recovered: false,
         };
         let truncations = source.lock().log.truncations();
+        let removals = source.lock().log.removals();
         let log = target.log_dir.create_future_log(source.name(), source.topic_id(), unique, open)?;
-        Ok(Copy { source, target, log, writer: Writer::new(), truncations, has_caught_up: false })
+        Ok(Copy { source, target, log, writer: Writer::new(), truncations, removals, has_caught_up: false })
     }
 
     /// End and size of the copy.
@@ -113,7 +115,7 @@ impl Copy {
         let written = self.source.lock().log.ends().written.offset;
         let had_caught_up = std::mem::take(&mut self.has_caught_up);
         let records = self.source.read_to_copy(end);
-        if self.source.lock().log.truncations() != self.truncations {
+        if self.has_diverged() {
             return Ok(Copied::Diverged);
         }
         let records = match records {
@@ -156,6 +158,12 @@ impl Copy {
         Ok(if had_caught_up && self.has_caught_up { Copied::All } else { Copied::Bytes(bytes) })
     }
 
+    /// The cleaner removes no tombstone or marker during a move, but it may have been writing a segment when the move began.
+    fn has_diverged(&self) -> bool {
+        let source = self.source.lock();
+        source.log.truncations() != self.truncations || source.log.removals() != self.removals
+    }
+
     /// Whether the copy also has the records that were appended to the source, but not yet written at the last step.
     pub fn is_complete(&self) -> bool {
         self.log.ends().assigned.offset >= self.source.lock().log.ends().assigned.offset
@@ -172,6 +180,7 @@ impl Copy {
     /// The target's disk. The copy may have the name already, so it must be discarded.
     pub fn make_live(&mut self) -> Result<(), LogFault> {
         self.log.advance_log_start(self.source.log_start());
+        self.log.set_removals(self.removals)?;
         self.log.close()?;
         if self.log.config().is_tiered || self.log.ends().log_start > 0 {
             // Recovery cannot tell it from the segments.

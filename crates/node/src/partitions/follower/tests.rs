@@ -57,7 +57,12 @@ fn records(leader: &Partition, fetch_offset: i64) -> FromLeader {
     let file = slice.source.open().expect("a good disk");
     file.read_exact_at(&mut records, slice.position).expect("a good disk");
     let records = records.into();
-    FromLeader::Records { records, high_watermark: found.high_watermark, log_start: 0 }
+    FromLeader::Records {
+        records,
+        high_watermark: found.high_watermark,
+        log_start: 0,
+        compaction: found.compaction,
+    }
 }
 
 fn step(follower: &Partition) -> Step {
@@ -92,7 +97,12 @@ fn the_next_fetch_waits_until_the_records_are_written() {
 #[test]
 fn messages_of_before_kafka_0_11_stay_as_they_are() {
     let (follower, messages) = (follower(3), [old_message(0, b"a"), old_message(1, b"bc")].concat());
-    let response = FromLeader::Records { records: messages.clone().into(), high_watermark: 2, log_start: 0 };
+    let response = FromLeader::Records {
+        records: messages.clone().into(),
+        high_watermark: 2,
+        log_start: 0,
+        compaction: Default::default(),
+    };
     assert!(copy(&follower, response).is_none());
     write(&follower);
     let fetch = Step::Fetch { offset: 2, current_leader_epoch: 3, last_fetched_epoch: -1 };
@@ -105,12 +115,12 @@ fn messages_of_before_kafka_0_11_stay_as_they_are() {
 #[test]
 fn damaged_records_are_fetched_again_after_a_pause() {
     let (leader, follower) = (leader(&[3]), follower(3));
-    let FromLeader::Records { records, high_watermark, log_start } = records(&leader, 0) else {
+    let FromLeader::Records { records, high_watermark, log_start, compaction } = records(&leader, 0) else {
         panic!("a leader has records")
     };
     let mut damaged = records.to_vec();
     *damaged.last_mut().expect("not empty") ^= 1;
-    let response = FromLeader::Records { records: damaged.into(), high_watermark, log_start };
+    let response = FromLeader::Records { records: damaged.into(), high_watermark, log_start, compaction };
     assert!(copy(&follower, response).is_none());
     assert_eq!(follower.next_step(NOW.mono), NextStep::At(NOW.mono.plus_ms(10)));
     assert_eq!(follower.log_ends().assigned.offset, 0);
@@ -189,7 +199,9 @@ fn a_truncation_is_given_up_when_the_leader_has_changed() {
 fn a_log_start_inside_the_fetched_records_is_followed_when_they_are_written() {
     let (leader, follower) = (leader(&[3, 5]), follower(5));
     let FromLeader::Records { records, .. } = records(&leader, 0) else { panic!("records") };
-    assert!(copy(&follower, FromLeader::Records { records, high_watermark: 2, log_start: 1 }).is_none());
+    let response =
+        FromLeader::Records { records, high_watermark: 2, log_start: 1, compaction: Default::default() };
+    assert!(copy(&follower, response).is_none());
     write(&follower);
     assert_eq!(follower.checkpointed().map(|it| it.log_start), Some(1));
 }

@@ -9,6 +9,7 @@ use klamm_log::{
 use klamm_remote::History;
 use klamm_remote::reader::{Batches, ReadLimits};
 use klamm_replica::{FetchWaiter, FollowerFetch, LogOffsetMetadata, NewBytes, ReadBound};
+use klamm_wire::fetch::LeaderCompaction;
 
 use crate::partitions::partition::{Counters, State, log_offset, metadata};
 use crate::partitions::{Partition, WaitingRequest};
@@ -45,6 +46,8 @@ pub struct PartitionRead {
     pub slice: Option<FileSlice>,
     /// The aborted transactions; `None` unless the isolation level is read_committed.
     pub aborted: Option<Vec<AbortedTransaction>>,
+    /// For followers: what this log lacked when the records were read.
+    pub compaction: LeaderCompaction,
     /// Where reading begins, for waiting and for reading on.
     start: LogOffsetMetadata,
     leader_epoch: i32,
@@ -61,6 +64,7 @@ impl PartitionRead {
             preferred_replica: None,
             slice: None,
             aborted: None,
+            compaction: look.compaction,
             start: LogOffsetMetadata::offset_only(read.fetch_offset),
             leader_epoch: look.leader_epoch,
         }
@@ -116,6 +120,7 @@ struct Look {
     log_start_offset: i64,
     log_end: i64,
     diverging_epoch: Option<(i32, i64)>,
+    compaction: LeaderCompaction,
     /// Set if the offset is only in remote storage.
     history: Option<History>,
 }
@@ -326,7 +331,12 @@ impl Partition {
             ReadBound::LastStableOffset => ends.last_stable,
         };
         let diverging_epoch = diverging_epoch(&state, read)?;
+        let compaction = match read.bound {
+            ReadBound::LogEnd => state.compaction_for_followers(),
+            ReadBound::HighWatermark | ReadBound::LastStableOffset => LeaderCompaction::default(),
+        };
         Ok(Look {
+            compaction,
             history: (diverging_epoch.is_none() && state.is_remote(read.fetch_offset))
                 .then(|| state.history()),
             view: state.log.view(),

@@ -6,10 +6,16 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use klamm_base::rng::Rng;
 use klamm_base::{Now, SortedMap, TopicPartition};
-use klamm_log::{Checkpoint, CleanRules, Cleanable, Cleaned, DeletedSegments, LogFault, MapSize};
+use klamm_log::{
+    Checkpoint, CleanRules, Cleanable, Cleaned, DeletedSegments, Groups, LogFault, MapSize, Postponed,
+    RemovalBounds,
+};
 
-use crate::host::events::{EventLog, StorageEvent};
+use crate::host::events::{CompactionEvent, EventLog, StorageEvent, WaitsFor};
+use crate::host::random::SharedRng;
+use crate::partitions::directory::moves::Moves;
 use crate::partitions::partition::{in_directory, log_offset};
 use crate::partitions::{Directory, Partition};
 use crate::waiting::gather::Wakes;
@@ -21,10 +27,22 @@ pub struct Round<'a> {
     pub map_size: MapSize,
     /// `klamm.max.rewritten.batch.bytes`
     pub batch_bytes_max: u64,
+    /// `klamm.log.cleaner.replica.wait.max.ms`
+    pub replica_wait_max_ms: i64,
+    pub moves: &'a Moves,
+    pub rng: &'a SharedRng,
     pub now: Now,
     /// The node stops: no further log is compacted.
     pub is_stopping: &'a AtomicBool,
     pub events: &'a EventLog,
+}
+
+/// A log that is due for a round.
+#[derive(Clone, Copy)]
+struct Due {
+    cleanable: Cleanable,
+    /// Those of the log before it was found to be due. After a further one, its clean part may have other records.
+    truncations: u64,
 }
 
 impl Partition {
@@ -39,6 +57,7 @@ impl Partition {
             (state.log.view(), state.log.last_stable_offset(high_watermark).offset)
         };
         let rules = rules(self, round);
+        let released_end = self.check_postponed(round);
         // After a failure the log waits for the next check.
         let cleanable =
             view.cleanable(&rules, checkpoint, last_stable, round.now.wall_ms).unwrap_or_default();
@@ -46,7 +65,42 @@ impl Partition {
             let first_dirty = checkpoint.unwrap_or_default().max(view.log_start());
             self.warn_of_future_timestamps(&view, first_dirty, round.now, round.events);
         }
-        cleanable
+        // Without new records, a round is due only for the tombstones and markers that have waited.
+        cleanable.or_else(|| view.clean_part(checkpoint, last_stable, released_end?))
+    }
+
+    /// The end of the postponed tombstones and markers, if all of them may be removed now. Warns if they wait for a copy.
+    fn check_postponed(&self, round: Round<'_>) -> Option<i64> {
+        let bounds = self.removal_bounds(round);
+        let postponed = self.lock().log.postponed();
+        if postponed.count == 0 || postponed.horizon_ms > round.now.wall_ms {
+            return None;
+        }
+        if !bounds.allow(postponed.end, postponed.horizon_ms, round.now.wall_ms) {
+            self.warn_of_postponed(postponed, round);
+            return None;
+        }
+        Some(postponed.end)
+    }
+
+    fn is_moving(&self, round: Round<'_>) -> bool {
+        round.moves.of(self.id).is_some()
+    }
+
+    fn removal_bounds(&self, round: Round<'_>) -> RemovalBounds {
+        let is_moving = self.is_moving(round);
+        self.lock().removal_bounds(is_moving, round.replica_wait_max_ms, round.now.mono)
+    }
+
+    fn warn_of_postponed(&self, postponed: Postponed, round: Round<'_>) {
+        let is_moving = self.is_moving(round);
+        let mut state = self.lock();
+        if state.other_copies.postponed_warning.take(round.now.mono) {
+            let waits_for = state.waits_for(postponed.end, is_moving);
+            drop(state);
+            let count = postponed.count;
+            round.events.add(CompactionEvent::Postponed { partition: self.name(), count, waits_for });
+        }
     }
 
     /// One round. `discard` takes the old segments, to be removed after their delay. Returns the first offset that is still
@@ -54,7 +108,7 @@ impl Partition {
     /// compacted until the next start, as in Kafka.
     fn clean(
         &self,
-        cleanable: Cleanable,
+        due: Due,
         round: Round<'_>,
         discard: &dyn Fn(i64, DeletedSegments),
         wakes: &mut Wakes,
@@ -67,17 +121,20 @@ impl Partition {
         }
         let cleaning = {
             let state = self.lock();
-            if state.check_log().is_err() {
+            if state.check_log().is_err() || state.log.truncations() != due.truncations {
                 return Ok(None);
             }
-            state.log.cleaning(cleanable, state.replica.high_watermark().offset)
+            state.log.cleaning(due.cleanable, state.replica.high_watermark().offset)
         };
         let mut groups = match cleaning.start(&rules, round.now.wall_ms, &self.must_end_cleaning) {
             Ok(groups) => groups,
             Err(fault) => return self.not_cleaned(fault, round),
         };
         loop {
-            let cleaned = match groups.write_next() {
+            // A move or a reassignment may begin during the round.
+            let bounds = self.removal_bounds(round);
+            let mut new_id = || round.rng.clone().next_u64().cast_signed();
+            let cleaned = match groups.write_next(bounds, &mut new_id) {
                 Ok(Some(cleaned)) => cleaned,
                 Ok(None) => break,
                 Err(fault) => return self.not_cleaned(fault, round),
@@ -92,7 +149,29 @@ impl Partition {
             let Some(old) = self.exchange(&cleaned) else { return Ok(None) };
             discard(self.config().file_delete_delay_ms, old);
         }
-        Ok(groups.is_done().then(|| groups.end()))
+        if groups.is_done() { self.finish(&groups, round) } else { Ok(None) }
+    }
+
+    /// Stores and logs what a complete round has done to expired tombstones and markers. Returns the first dirty offset.
+    fn finish(&self, groups: &Groups<'_>, round: Round<'_>) -> Result<Option<i64>, LogFault> {
+        match groups.finish() {
+            Ok(postponed) => self.lock().log.set_postponed(postponed),
+            Err(fault) => return self.not_cleaned(fault, round),
+        }
+        if groups.removed_end() > 0 {
+            self.warn_of_removed(groups.removed_end(), round);
+        }
+        Ok(Some(groups.end()))
+    }
+
+    /// Names the followers that lack the tombstones and markers which were removed below `end`.
+    fn warn_of_removed(&self, end: i64, round: Round<'_>) {
+        let mut state = self.lock();
+        let WaitsFor::Followers(brokers) = state.waits_for(end, false) else { return };
+        if !brokers.is_empty() && state.other_copies.not_awaited_warning.take(round.now.mono) {
+            drop(state);
+            round.events.add(CompactionEvent::NotAwaited { partition: self.name(), brokers });
+        }
     }
 
     /// A round that could not read or write: the fault is the directory's, unless the log has been deleted or a batch is
@@ -146,15 +225,18 @@ pub fn clean_dirtiest(
     let ends = checkpoint(directory)?;
     let dirty = compacted.into_iter().filter_map(|partition| {
         let end = ends.get(&partition.name()).copied();
-        Some((partition, partition.cleanable(round, end)?))
+        let truncations = partition.lock().log.truncations();
+        Some((partition, Due { cleanable: partition.cleanable(round, end)?, truncations }))
     });
-    let dirtiest = dirty.max_by(|(_, a), (_, b)| a.dirty_ratio.total_cmp(&b.dirty_ratio));
-    let Some((partition, cleanable)) = dirtiest else { return Ok(false) };
-    let Some(end) = partition.clean(cleanable, round, discard, wakes)? else { return Ok(false) };
+    let dirtiest = dirty.max_by(|(_, a), (_, b)| a.cleanable.dirty_ratio.total_cmp(&b.cleanable.dirty_ratio));
+    let Some((partition, due)) = dirtiest else { return Ok(false) };
+    let Some(end) = partition.clean(due, round, discard, wakes)? else { return Ok(false) };
     let _alone = directory.write_checkpoints_alone();
     // Other topics may have been deleted during the round, or this one.
     let mut ends = checkpoint(directory)?;
-    if partition.checkpointed().is_some() {
+    // A log that was emptied just after its round gets records below `end` again, which are dirty.
+    let is_truncated = partition.lock().log.truncations() != due.truncations;
+    if partition.checkpointed().is_some() && !is_truncated {
         ends.insert(partition.name(), end);
     }
     let ends = ends.iter().map(|(name, end)| (name, *end));

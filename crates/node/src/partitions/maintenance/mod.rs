@@ -1,6 +1,7 @@
 //! Periodic work on the logs of partitions.
 //!
 //! * [`log_start`] – retention and DeleteRecords; [`cleaning`] – compaction
+//! * [`other_copies`] – the tombstones and transaction markers that other copies of a log still need
 //! * `future_timestamps` – warns when timestamps prevent both
 //! * `flush` – syncs by age
 
@@ -8,3 +9,4 @@ pub mod cleaning;
 mod flush;
 mod future_timestamps;
 pub mod log_start;
+pub mod other_copies;

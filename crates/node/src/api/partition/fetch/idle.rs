@@ -58,6 +58,7 @@ impl<'a> Skipping<'a> {
             error: ErrorCode::None,
             high_watermark: seen.log_end,
             log_start_offset: seen.log_start,
+            replicated_end: found.compaction.replicated_end,
             has_records: false,
             must_tell: false,
         };

@@ -64,6 +64,7 @@ impl FetchedPartition {
                 if let Some((epoch, end_offset)) = found.diverging_epoch {
                     data.diverging_epoch = EpochEndOffset { epoch, end_offset };
                 }
+                data.klamm_compaction = found.compaction;
                 data.records = Records::Gap(found.size_in_bytes());
                 data.aborted_transactions = found.aborted.map(|aborted| {
                     let transaction = |aborted: klamm_log::AbortedTransaction| AbortedTransaction {
@@ -103,6 +104,7 @@ impl Answered for FetchedPartition {
             error: ErrorCode::from_code(self.data.error_code),
             high_watermark: self.data.high_watermark,
             log_start_offset: self.data.log_start_offset,
+            replicated_end: self.data.klamm_compaction.replicated_end,
             has_records: self.slice.is_some(),
             must_tell: self.data.diverging_epoch.epoch >= 0 || self.data.preferred_read_replica >= 0,
         }

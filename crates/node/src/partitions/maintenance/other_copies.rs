@@ -1,0 +1,166 @@
+//! Keeps tombstones and transaction markers for the other copies of a log, and finds the copies for which it is too late
+//! (ADR 0021).
+//!
+//! | This replica | removes expired tombstones and markers |
+//! |---|---|
+//! | leads | below the last fetch offsets of all followers |
+//! | follows a broker of Klamm | below the offset that the leader has told it |
+//! | follows a broker of Kafka | all, as its leader does |
+//! | has no leader, or no response from it | none |
+//! | moves to another log directory, or is an incomplete copy | none, however long that takes |
+//!
+//! After `klamm.log.cleaner.replica.wait.max.ms` they are removed anyway, unless the leader sees that a follower which lacks
+//! them makes progress. A follower that then finds them missing begins again: see [`CopyCheck`].
+
+use klamm_base::{Mono, SortedMap};
+use klamm_log::{Log, RemovalBounds, Removals};
+use klamm_replica::{Leader, Role};
+use klamm_wire::fetch::LeaderCompaction;
+
+use crate::host::events::WaitsFor;
+use crate::partitions::partition::State;
+
+/// A follower counts as active until its fetch offset has not changed for `klamm.log.cleaner.replica.wait.max.ms`, within
+/// these bounds. A throttled follower may copy other partitions for a long time.
+const ACTIVE_MIN_MS: i64 = 1_000;
+const ACTIVE_MAX_MS: i64 = 3_600_000;
+/// Minimum time between two equal warnings about a partition.
+const WARNING_PAUSE_MS: i64 = 3_600_000;
+
+/// What a replica knows about the other replicas of its partition.
+#[derive(Default)]
+pub(in crate::partitions) struct OtherCopies {
+    /// A follower's leader epoch, and [`LeaderCompaction::replicated_end`] of the last response in it.
+    told: Option<(i32, i64)>,
+    /// The followers that lack committed records: their fetch offsets, and when the cleaner has first seen these.
+    behind: SortedMap<i32, (i64, Mono)>,
+    pub postponed_warning: Warning,
+    pub not_awaited_warning: Warning,
+}
+
+/// When a warning was last logged.
+#[derive(Default)]
+pub(in crate::partitions) struct Warning(Option<Mono>);
+
+impl Warning {
+    /// Whether the warning is due again. The caller must log it.
+    pub fn take(&mut self, now: Mono) -> bool {
+        let is_due = self.0.is_none_or(|at| at.plus_ms(WARNING_PAUSE_MS) <= now);
+        if is_due {
+            self.0 = Some(now);
+        }
+        is_due
+    }
+}
+
+impl OtherCopies {
+    /// Takes note of a response of the leader.
+    pub fn leader_told(&mut self, leader_epoch: i32, compaction: LeaderCompaction) {
+        self.told = Some((leader_epoch, compaction.replicated_end));
+    }
+
+    fn bounds_of_follower(&self, leader_epoch: i32, wait_max_ms: i64) -> RemovalBounds {
+        let all_copies = match self.told.filter(|(epoch, _)| *epoch == leader_epoch) {
+            None => 0,
+            // Kafka's brokers tell nothing.
+            Some((_, ..0)) => i64::MAX,
+            Some((_, replicated_end)) => replicated_end,
+        };
+        RemovalBounds { all_copies, active_copies: i64::MAX, wait_max_ms }
+    }
+
+    fn bounds_of_leader(&mut self, leader: &Leader, log: &Log, wait_max_ms: i64, now: Mono) -> RemovalBounds {
+        let mut bounds = RemovalBounds { wait_max_ms, ..RemovalBounds::NONE };
+        let before = std::mem::take(&mut self.behind);
+        for (id, end) in leader.follower_ends().filter(|(_, end)| *end < leader.high_watermark().offset) {
+            let unchanged = before.get(&id).filter(|(earlier_end, _)| *earlier_end == end);
+            let since = unchanged.map_or(now, |(_, since)| *since);
+            self.behind.insert(id, (end, since));
+            // Any removal would make a follower begin again that has not passed the earlier ones.
+            let bound = if end < log.removals().end { 0 } else { end };
+            bounds.all_copies = bounds.all_copies.min(bound);
+            if now.ms_since(since) < wait_max_ms.clamp(ACTIVE_MIN_MS, ACTIVE_MAX_MS) {
+                bounds.active_copies = bounds.active_copies.min(bound);
+            }
+        }
+        bounds
+    }
+}
+
+impl State {
+    /// Which expired tombstones and markers the cleaner may remove now.
+    pub(super) fn removal_bounds(&mut self, is_moving: bool, wait_max_ms: i64, now: Mono) -> RemovalBounds {
+        if is_moving || self.is_incomplete_copy() {
+            return RemovalBounds { all_copies: 0, active_copies: 0, wait_max_ms };
+        }
+        match self.replica.role() {
+            Role::Leader(leader) => self.other_copies.bounds_of_leader(leader, &self.log, wait_max_ms, now),
+            Role::Follower(follower) => {
+                self.other_copies.bounds_of_follower(follower.term().leader_epoch, wait_max_ms)
+            }
+            Role::NoRole | Role::Offline => RemovalBounds { all_copies: 0, active_copies: 0, wait_max_ms },
+        }
+    }
+
+    /// Whether the log has not reached the end of the removals that it has taken over from its leader. A removal of its own
+    /// would make it differ from the leader's, so that it had to begin again.
+    fn is_incomplete_copy(&self) -> bool {
+        self.log.ends().assigned.offset < self.log.removals().end
+    }
+
+    /// The copies that need the tombstones and markers below `end`.
+    pub(super) fn waits_for(&self, end: i64, is_moving: bool) -> WaitsFor {
+        match self.replica.role() {
+            _ if is_moving => WaitsFor::Move,
+            Role::Leader(leader) => {
+                let needed = end.max(self.log.removals().end);
+                let behind = leader.follower_ends().filter(|(_, follower_end)| *follower_end < needed);
+                WaitsFor::Followers(behind.map(|(id, _)| id).collect())
+            }
+            Role::Follower(_) | Role::NoRole | Role::Offline => WaitsFor::Replicas,
+        }
+    }
+
+    /// What this leader tells its followers. It is the default, which is not sent, for logs that were never compacted.
+    pub(in crate::partitions) fn compaction_for_followers(&self) -> LeaderCompaction {
+        let Removals { end, id } = self.log.removals();
+        match self.replica.role() {
+            Role::Leader(leader) if self.log.config().compact || end > 0 => LeaderCompaction {
+                replicated_end: leader.follower_ends().map(|(_, end)| end).min().unwrap_or(0),
+                removals_end: end,
+                removals_id: id,
+            },
+            _ => LeaderCompaction::default(),
+        }
+    }
+}
+
+/// What a follower must do before it appends records of a leader.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CopyCheck {
+    /// Nothing: the leader has every tombstone and marker that this log needs.
+    Continue,
+    /// The leader may lack some of them. The log is emptied, and takes over the leader's removals.
+    BeginAgain(Removals),
+    /// The log has begun as the copy of a leader that lacked more than the present one. It must forget that leader's
+    /// removals, because it may now get records whose tombstones and markers that leader lacks.
+    ChangeSource,
+}
+
+impl CopyCheck {
+    pub fn of(own: Removals, log_end: i64, leader: LeaderCompaction) -> CopyCheck {
+        let of_leader = Removals { end: leader.removals_end, id: leader.removals_id };
+        if own == of_leader {
+            CopyCheck::Continue
+        } else if log_end < of_leader.end {
+            CopyCheck::BeginAgain(of_leader)
+        } else if log_end < own.end {
+            CopyCheck::ChangeSource
+        } else {
+            CopyCheck::Continue
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;
