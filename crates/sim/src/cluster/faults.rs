@@ -76,6 +76,7 @@ impl Cluster {
         self.probes.process_ended(id);
         self.replicas.process_ended(id);
         self.store.process_ended(id);
+        self.compaction.iter_mut().for_each(|checker| checker.process_ended(id, &self.machines));
         let lost = self.network.process_ended(id, self.now.mono, &mut self.rng);
         self.lost(lost);
     }

@@ -18,8 +18,10 @@
 //! * [`recoveries`] – runs with stale and empty voters, in which the quorum is lost and recovered
 //! * [`outages`] – runs in which all replicas lose power, and one loses records
 //! * [`tiered`] – runs with a topic whose segments move to a store that fails
+//! * [`compacted`] – runs with a topic whose tombstones and transaction markers expire
 
 mod clients;
+mod compacted;
 mod directories;
 #[cfg(test)]
 mod directory_scripts;
@@ -57,12 +59,14 @@ use klamm_base::{ErrorCode, Mono, Now, SortedMap};
 use klamm_node::{Channel, LogEvent, MetadataEvent, PeerResponse, RegistrationFault, Traffic};
 
 use self::clients::SimClient;
+use self::compacted::checker::Checker;
+pub use self::compacted::run_compacted;
 use self::elections::Elections;
 use self::images::{Images, offset_of};
 use self::member::CONTROLLER;
 use self::network::{Caller, Delays, Delivery, Network};
 pub use self::outages::{run_dead_machines, run_outages};
-pub use self::outcome::{Outcome, TieringCounts};
+pub use self::outcome::{CompactionCounts, Outcome, TieringCounts};
 use self::probes::Probes;
 use self::promises::Promises;
 use self::recoveries::QuorumLoss;
@@ -153,6 +157,8 @@ struct Cluster {
     store: SimStore,
     /// Set in runs in which the topic is tiered.
     audit: Option<Audit>,
+    /// Set in runs in which the topic is compacted.
+    compaction: Option<Checker>,
     /// Brokers have several log directories.
     has_directories: bool,
     /// The brokers sync all records, so any number of them may lose power.
@@ -227,6 +233,7 @@ impl Cluster {
             replicas: Replicas::default(),
             store: SimStore::new(0),
             audit: None,
+            compaction: None,
             has_directories: false,
             is_durable: false,
             failing: None,
@@ -330,6 +337,9 @@ impl Cluster {
             Event::Start(id) => self.start(id),
             Event::Turn(id, turn) => {
                 let now = self.now;
+                if turn == Turn::Cleaner {
+                    self.before_cleaning(id);
+                }
                 self.machine(id).turn(turn, now);
                 if matches!(turn, Turn::Sync(_)) && self.rng.below(4) == 0 {
                     self.machine(id).busy_until = Mono(now.mono.0 + self.rng.below(SYNC_MAX));
@@ -339,6 +349,9 @@ impl Cluster {
                     self.process_ended(id);
                 } else {
                     self.look_after(id);
+                }
+                if turn == Turn::Cleaner {
+                    self.check_compacted(id);
                 }
             }
             Event::Delivery(Delivery::Request(connection)) => self.deliver_request(connection),
@@ -368,6 +381,7 @@ impl Cluster {
 
     fn start(&mut self, id: i32) {
         self.repair_directories(id);
+        self.compaction.iter_mut().for_each(|checker| checker.process_started(id));
         self.probes.without_power.remove(&id);
         let (now, rng) = (self.now, SeededRng::new(self.rng.next_u64()));
         let machine = self.machine(id);
@@ -410,6 +424,7 @@ impl Cluster {
         }
         for event in node.take_log_events() {
             self.check_fencing(&event);
+            self.count_compaction(&event);
             const LOST: RegistrationFault =
                 RegistrationFault::Refused { error: ErrorCode::UnknownLeaderEpoch };
             let is_alarm =
@@ -432,6 +447,7 @@ impl Cluster {
             self.promises.check(id, &image);
             self.note(&format!("node {id} has the image at {}", offset_of(&image)));
             self.note_partitions(&image);
+            self.compaction.iter_mut().for_each(|checker| checker.note_image(&image));
         }
     }
 

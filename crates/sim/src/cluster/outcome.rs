@@ -46,6 +46,19 @@ pub struct Outcome {
     pub diverging: u64,
     pub truncations: u64,
     pub tiering: TieringCounts,
+    pub compaction: CompactionCounts,
+}
+
+/// What has happened to the compacted topic in a run.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct CompactionCounts {
+    /// Warnings that tombstones and markers wait for a copy, and that they were removed before it had them.
+    pub postponed: u64,
+    pub not_awaited: u64,
+    /// Replicas that were emptied.
+    pub copied_again: u64,
+    /// Keys with values at the end, on all replicas together.
+    pub keys: u64,
 }
 
 /// What has happened to the remote segments in a run.

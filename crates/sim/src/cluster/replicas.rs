@@ -39,6 +39,8 @@ pub struct Replicas {
     pub damaged: Option<i32>,
     /// The log directories that have failed in this run, by node.
     pub failed_directories: Vec<(i32, String)>,
+    /// The topic is compacted, so a replica outside the ISR may be emptied and copied again.
+    pub are_compacted: bool,
     /// How often a running replica has become shorter.
     pub truncations: u32,
 }
@@ -61,7 +63,9 @@ impl Replicas {
                 let Some(log) = &partition.log else { continue };
                 let registered = image.topics.by_name(TOPIC).and_then(|it| it.partition(partition.partition));
                 let epoch = registered.map_or(-1, |registered| registered.leader_epoch);
-                if registered.is_some_and(|registered| may_begin_again(registered, machine.id)) {
+                let may_be_emptied =
+                    |it: &PartitionRegistration| self.are_compacted && !it.isr.contains(&machine.id);
+                if registered.is_some_and(|it| may_begin_again(it, machine.id) || may_be_emptied(it)) {
                     self.seen.remove(&(machine.id, partition.partition));
                 }
                 self.check_one(machine.id, partition.partition, epoch, log);

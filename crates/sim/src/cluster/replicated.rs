@@ -79,7 +79,7 @@ impl Cluster {
     }
 
     pub(super) fn is_replicated(&self) -> bool {
-        self.streams.len() > 0
+        self.streams.len() > 0 || self.compaction.is_some()
     }
 
     pub(super) fn act_in_stream(&mut self, id: usize) {
@@ -225,6 +225,8 @@ impl Cluster {
         }
         match &self.audit {
             Some(audit) => audit.check_logs(&self.machines, &self.streams.journals),
+            // Each replica compacts its log at other times, so their bytes differ.
+            None if self.compaction.is_some() => {}
             None => super::replicas::check_logs(&self.machines, &self.streams.journals),
         }
         self.outcome.truncations = self.replicas.truncations.into();

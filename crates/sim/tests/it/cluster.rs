@@ -12,6 +12,7 @@ const STEPS: u32 = 6_000;
 /// The same with a replicated topic.
 const REPLICATED_STEPS: u32 = 10_000;
 const TIERED_STEPS: u32 = 18_000;
+const COMPACTED_STEPS: u32 = 15_000;
 
 #[test]
 fn a_cluster_keeps_its_promises_and_recovers_from_all_faults() {
@@ -199,6 +200,27 @@ fn tiered_records_survive_faults_of_brokers_and_of_the_store() {
             ("bootstraps", sum(|run| run.tiering.bootstraps)),
             ("deleted segments", sum(|run| run.tiering.deletions)),
             ("mishaps of the store", sum(|run| run.tiering.mishaps)),
+        ],
+    );
+}
+
+#[test]
+fn compaction_brings_back_no_deleted_key_or_aborted_record() {
+    let all = run_all(2..6, |seed, is_shown| cluster::run_compacted(seed, COMPACTED_STEPS, is_shown));
+    let sum = |count: fn(&Outcome) -> u64| all.iter().map(count).sum::<u64>();
+    expect_all(
+        all.len(),
+        &[
+            ("runs within the budget", sum(|run| u64::from(!run.is_over_budget))),
+            ("seconds", sum(|run| run.seconds)),
+            ("kills", sum(|run| run.kills.into())),
+            ("power cuts", sum(|run| run.power_cuts.into())),
+            ("moves between directories", sum(|run| run.directory_moves.into())),
+            ("reassignments", sum(|run| run.reassignments.into())),
+            ("keys", sum(|run| run.compaction.keys)),
+            ("postponed removals", sum(|run| run.compaction.postponed)),
+            ("removals without waiting", sum(|run| run.compaction.not_awaited)),
+            ("replicas that were copied again", sum(|run| run.compaction.copied_again)),
         ],
     );
 }

@@ -8,7 +8,7 @@
 
 mod actors;
 pub mod audit;
-mod committed;
+pub mod committed;
 #[cfg(test)]
 mod scripts;
 

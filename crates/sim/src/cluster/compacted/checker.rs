@@ -1,0 +1,146 @@
+//! Compares the replicas of the compacted topic with everything that was ever committed (invariants 48 and 49).
+//!
+//! Before each turn of a cleaner, the batches that its broker has committed are added to the history. So the history has each
+//! batch as it was written.
+
+use klamm_base::{SortedMap, SortedSet};
+use klamm_metadata::MetadataImage;
+use klamm_node::LogMetrics;
+
+use super::model::{Entries, Entry, Table, markers_and_tombstones};
+use crate::cluster::streams::{PARTITIONS, TOPIC};
+use crate::cluster::tiered::committed::{Batch, Folder};
+use crate::machine::Machine;
+
+/// What is known about a partition.
+#[derive(Default)]
+pub struct History {
+    pub entries: Entries,
+    /// The offset after the last entry.
+    pub end: i64,
+    /// The brokers that have been replicas in all images.
+    permanent: Option<SortedSet<i32>>,
+    /// For each broker that does not run, an offset that its log has not passed.
+    absent: SortedMap<i32, i64>,
+    /// A broker whose log is moving to another directory, with an offset that the copy has not passed.
+    pub moving: Option<(i32, i64)>,
+}
+
+pub struct Checker {
+    pub partitions: Vec<History>,
+    /// The brokers wait for absent replicas for longer than a run takes.
+    waits_for_ever: bool,
+}
+
+impl Checker {
+    pub fn new(waits_for_ever: bool) -> Checker {
+        Checker { partitions: (0..PARTITIONS).map(|_| History::default()).collect(), waits_for_ever }
+    }
+
+    fn numbered(&mut self) -> impl Iterator<Item = (i32, &mut History)> {
+        (0..).zip(&mut self.partitions)
+    }
+
+    pub fn note_image(&mut self, image: &MetadataImage) {
+        let Some(topic) = image.topics.by_name(TOPIC) else { return };
+        for (index, history) in self.numbered() {
+            let Some(partition) = topic.partition(index) else { continue };
+            let permanent =
+                history.permanent.get_or_insert_with(|| partition.replicas.iter().copied().collect());
+            permanent.retain(|id| partition.replicas.contains(id));
+        }
+    }
+
+    /// No broker that runs can believe that the one which has ended has more than the longest of their logs.
+    pub fn process_ended(&mut self, id: i32, machines: &SortedMap<i32, Machine>) {
+        for (index, history) in self.numbered() {
+            let ends = machines.values().filter_map(|machine| Some(log_of(machine, index)?.log_end));
+            history.absent.entry(id).or_insert(ends.fold(history.end, i64::max));
+        }
+    }
+
+    pub fn process_started(&mut self, id: i32) {
+        self.partitions.iter_mut().for_each(|history| _ = history.absent.remove(&id));
+    }
+
+    /// Adds the batches that a broker knows to be committed.
+    pub fn extend(&mut self, machine: &Machine) {
+        for (index, history) in self.numbered() {
+            let Some(log) = log_of(machine, index).filter(|log| log.high_watermark > history.end) else {
+                continue;
+            };
+            for batch in batches_of(machine, index, log.log_end) {
+                if batch.0.base_offset == history.end && batch.0.next_offset() <= log.high_watermark {
+                    history.entries.insert(history.end, Entry::of(&batch));
+                    history.end = batch.0.next_offset();
+                }
+            }
+        }
+    }
+
+    /// Checks the logs of a broker. `newest` is the newest image of any node.
+    pub fn check(&self, machine: &Machine, newest: &MetadataImage) {
+        let Some(topic) = newest.topics.by_name(TOPIC) else { return };
+        for (index, history) in (0..).zip(&self.partitions) {
+            let is_in_isr =
+                topic.partition(index).is_some_and(|partition| partition.isr.contains(&machine.id));
+            // A shorter log may lack values, because later records have replaced them in its source.
+            let is_complete = |log: &LogMetrics| is_in_isr && log.log_end >= history.end && !log.is_offline;
+            let Some(log) = log_of(machine, index).filter(is_complete) else { continue };
+            let batches = batches_of(machine, index, log.log_end);
+            let known = batches.iter().filter(|(header, _)| header.base_offset < history.end);
+            let entries: Entries = known.map(|batch| (batch.0.base_offset, Entry::of(batch))).collect();
+            history.check_table(&Table::of(&entries), machine.id, index);
+            if let Some(needed_from) = history.needed_from(machine.id, self.waits_for_ever) {
+                history.check_kept(&entries, needed_from, machine.id, index);
+            }
+        }
+    }
+}
+
+impl History {
+    pub fn check_table(&self, table: &Table, node: i32, index: i32) {
+        let expected = Table::of(&self.entries);
+        assert_eq!(
+            table.first_unstable, expected.first_unstable,
+            "the first open transaction of {TOPIC}-{index} on node {node}"
+        );
+        let differences = table.differences(&expected);
+        assert!(differences.is_empty(), "{TOPIC}-{index} on node {node} has wrong values: {differences:?}");
+    }
+
+    /// The offset from which some copy of a broker's log certainly needs all tombstones and markers.
+    fn needed_from(&self, node: i32, waits_for_ever: bool) -> Option<i64> {
+        let is_awaited =
+            |id: &i32| waits_for_ever && self.permanent.as_ref().is_some_and(|ids| ids.contains(id));
+        let of_absent = self.absent.iter().filter(|(id, _)| is_awaited(id)).map(|(_, end)| *end);
+        let of_move = self.moving.filter(|(id, _)| *id == node).map(|(_, end)| end);
+        of_absent.chain(of_move).min()
+    }
+
+    fn check_kept(&self, entries: &Entries, needed_from: i64, node: i32, index: i32) {
+        let kept = markers_and_tombstones(entries);
+        for offset in markers_and_tombstones(&self.entries) {
+            assert!(
+                offset < needed_from || kept.contains(&offset),
+                "node {node} has removed offset {offset} of {TOPIC}-{index}, but a copy ends at {needed_from}"
+            );
+        }
+    }
+}
+
+/// The replica of a broker that runs.
+pub fn log_of(machine: &Machine, index: i32) -> Option<LogMetrics> {
+    let topics = machine.node().filter(|_| machine.is_broker())?.metrics(0).topics;
+    let topic = topics.iter().find(|topic| &*topic.name == TOPIC)?;
+    topic.partitions.iter().find(|partition| partition.partition == index)?.log
+}
+
+/// The batches of the replica that ends at `log_end`. A directory that has failed may have another one.
+fn batches_of(machine: &Machine, index: i32, log_end: i64) -> Vec<Batch> {
+    let folders = Folder::all(machine, &format!("{TOPIC}-{index}"));
+    let mut logs = folders.iter().map(Folder::batches);
+    let is_in_use =
+        |batches: &Vec<Batch>| batches.last().is_some_and(|(last, _)| last.next_offset() == log_end);
+    logs.find(is_in_use).unwrap_or_else(|| Folder::newest_batches(&folders))
+}
