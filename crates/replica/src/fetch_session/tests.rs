@@ -124,6 +124,10 @@ fn an_incremental_answer_names_only_what_changed() {
     assert_eq!(broker.fetch(1, 3, &[], &[(1, moved)]), ok(1, &[]));
     let trimmed = PartitionNews { log_start_offset: 3, ..QUIET };
     assert_eq!(broker.fetch(1, 4, &[], &[(1, moved), (2, trimmed)]), ok(1, &[(2, 7)]));
+    // Another follower has caught up, which this one must learn also if nothing is written.
+    let replicated = PartitionNews { replicated_end: 10, ..trimmed };
+    assert_eq!(broker.fetch(1, 5, &[], &[(1, moved), (2, replicated)]), ok(1, &[(2, 7)]));
+    assert_eq!(broker.fetch(1, 6, &[], &[(1, moved), (2, replicated)]), ok(1, &[]));
 }
 
 #[test]

@@ -7,7 +7,7 @@ use klamm_base::{SortedMap, SortedSet};
 use klamm_metadata::MetadataImage;
 use klamm_node::LogMetrics;
 
-use super::model::{Entries, Entry, Table, markers_and_tombstones};
+use super::model::{Entries, Entry, Table, markers_and_tombstones, unstable_keys};
 use crate::cluster::streams::{PARTITIONS, TOPIC};
 use crate::cluster::tiered::committed::{Batch, Folder};
 use crate::machine::Machine;
@@ -22,7 +22,7 @@ pub struct History {
     permanent: Option<SortedSet<i32>>,
     /// For each broker that does not run, an offset that its log has not passed.
     absent: SortedMap<i32, i64>,
-    /// A broker whose log is moving to another directory, with an offset that the copy has not passed.
+    /// A broker whose log is moving to another directory, with the offset from which nothing was removed before.
     pub moving: Option<(i32, i64)>,
 }
 
@@ -101,11 +101,13 @@ impl Checker {
 impl History {
     pub fn check_table(&self, table: &Table, node: i32, index: i32) {
         let expected = Table::of(&self.entries);
-        assert_eq!(
-            table.first_unstable, expected.first_unstable,
-            "the first open transaction of {TOPIC}-{index} on node {node}"
-        );
-        let differences = table.differences(&expected);
+        if let Some(offset) = table.first_unstable {
+            let is_possible = expected.first_unstable.is_some_and(|first| first <= offset);
+            assert!(is_possible, "{TOPIC}-{index} on node {node} lacks the marker for offset {offset}");
+        }
+        let unstable = unstable_keys(&self.entries, expected.first_unstable);
+        let mut differences = table.differences(&expected);
+        differences.retain(|key, _| !unstable.contains(key));
         assert!(differences.is_empty(), "{TOPIC}-{index} on node {node} has wrong values: {differences:?}");
     }
 
@@ -123,7 +125,7 @@ impl History {
         for offset in markers_and_tombstones(&self.entries) {
             assert!(
                 offset < needed_from || kept.contains(&offset),
-                "node {node} has removed offset {offset} of {TOPIC}-{index}, but a copy ends at {needed_from}"
+                "node {node} has removed offset {offset} of {TOPIC}-{index}, but a copy needs all from {needed_from}"
             );
         }
     }

@@ -1,6 +1,6 @@
 //! Keys and transactions, as a consumer with `read_committed` that has read a partition from its start knows them.
 
-use klamm_base::SortedMap;
+use klamm_base::{SortedMap, SortedSet};
 use klamm_records::{BatchView, Limits, Scratch};
 
 use crate::cluster::tiered::committed::Batch;
@@ -81,9 +81,24 @@ impl Table {
 /// because they have expired.
 pub fn markers_and_tombstones(entries: &Entries) -> Vec<i64> {
     let markers = entries.iter().filter(|(_, entry)| matches!(entry, Entry::Marker { .. }));
-    let (last_writes, _) = last_writes(entries);
-    let tombstones = last_writes.values().filter(|write| write.value.is_none());
+    let (last_writes, first_unstable) = last_writes(entries);
+    let unstable = unstable_keys(entries, first_unstable);
+    let is_final = |write: &&Write| !unstable.contains(&write.key);
+    let tombstones = last_writes.values().filter(|write| write.value.is_none()).filter(is_final);
     markers.map(|(offset, _)| *offset).chain(tombstones.map(|write| write.offset)).collect()
+}
+
+/// The keys that are written from the oldest open transaction on. Their earlier records may be compacted already: a broker that
+/// starts takes a transaction as ended if it has its marker, also above the high watermark. The marker may yet be truncated, but
+/// the next one has the same outcome.
+pub fn unstable_keys(entries: &Entries, first_unstable: Option<i64>) -> SortedSet<u64> {
+    let mut keys = SortedSet::new();
+    for (_, entry) in entries.range(first_unstable.unwrap_or(i64::MAX)..) {
+        if let Entry::Writes(writes) | Entry::InTransaction { writes, .. } = entry {
+            keys.extend(writes.iter().map(|write| write.key));
+        }
+    }
+    keys
 }
 
 /// The last committed write of each key before the oldest open transaction, and the first offset of that.
