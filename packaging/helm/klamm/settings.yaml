@@ -164,6 +164,7 @@ klamm.group.share.rebalance.heartbeat.interval.ms: {kind: INT, min: 1}
 klamm.group.streams.max.description.bytes: {kind: INT, min: 0}
 klamm.group.streams.max.tasks: {kind: INT, min: 1}
 klamm.http.listener: {kind: STRING}
+klamm.log.cleaner.replica.wait.max.ms: {kind: LONG, min: 0}
 klamm.log.dir.reserve.bytes: {kind: LONG, min: 0}
 klamm.log.dir.stall.ms: {kind: LONG, min: 1}
 klamm.log.format: {kind: STRING, oneOf: ["text", "json"]}

@@ -78,7 +78,7 @@ enum Cut {
     /// Everything goes. The log continues after a remote segment.
     Remote(LogBeginning),
     /// Everything goes, because the leader lacks tombstones or markers. The log begins here, with the leader's removals.
-    Anew { start: i64, removals: Removals },
+    Again { start: i64, removals: Removals },
     /// No record goes: see [`CopyCheck::ChangeSource`].
     ChangeSource,
 }
@@ -299,7 +299,7 @@ impl Partition {
 impl Truncation {
     /// Whether committed records are removed in order to copy them again.
     pub fn discards_copy(&self) -> bool {
-        matches!(self.cut, Cut::Anew { .. }) && self.partition.lock().has_records()
+        matches!(self.cut, Cut::Again { .. }) && self.partition.lock().has_records()
     }
 
     /// Leaves the log as it is.
@@ -340,7 +340,7 @@ impl Truncation {
                 (Some(state.log.truncate_fully(&LogBeginning::at(start), now.wall_ms)?), batches)
             }
             Cut::Remote(beginning) => (Some(state.log.truncate_fully(&beginning, now.wall_ms)?), Vec::new()),
-            Cut::Anew { start, removals } => {
+            Cut::Again { start, removals } => {
                 let event = CompactionEvent::CopiedAgain {
                     partition: partition.name(),
                     end,
@@ -392,7 +392,7 @@ impl State {
         let cut = match CopyCheck::of(self.log.removals(), offset, compaction) {
             CopyCheck::Continue => return None,
             CopyCheck::BeginAgain(removals) => {
-                Cut::Anew { start: log_start.max(self.log.ends().log_start), removals }
+                Cut::Again { start: log_start.max(self.log.ends().log_start), removals }
             }
             CopyCheck::ChangeSource => Cut::ChangeSource,
         };
@@ -436,7 +436,7 @@ impl State {
 /// The recovery point after the cut is at least this: the first offset of the segment that is cut.
 fn recovery_bound(log: &Log, cut: &Cut) -> i64 {
     match cut {
-        Cut::All { start, .. } | Cut::Anew { start, .. } => *start,
+        Cut::All { start, .. } | Cut::Again { start, .. } => *start,
         Cut::Remote(beginning) => beginning.offset,
         Cut::ChangeSource => log.ends().recovery_point,
         Cut::End(offset) => {
