@@ -72,21 +72,9 @@ pub fn work_off(
         Job::CheckIsrs => broker.replicas.check_isrs(now, wakes),
         Job::Flush => partitions.iter().for_each(|partition| partition.flush_if_due(now.wall_ms)),
         Job::Clean => {
-            let cleaner = broker.common.settings().log.cleaner;
-            let (is_stopping, events) = (&broker.common.is_stopping, &broker.common.host.events);
-            let map_size = MapSize { bytes: cleaner.map_bytes, load_factor: cleaner.map_load_factor };
-            let batch_bytes_max = broker.replicas.batch_limits.rewritten_max;
-            let round = cleaning::Round {
-                map_size,
-                batch_bytes_max,
-                replica_wait_max_ms: cleaner.replica_wait_max_ms,
-                moves: &broker.replicas.moves,
-                rng: &broker.common.host.rng,
-                now,
-                is_stopping,
-                events,
-            };
-            for directory in good().filter(|_| cleaner.is_enabled) {
+            let is_enabled = broker.common.settings().log.cleaner.is_enabled;
+            let round = cleaning_round(broker, now);
+            for directory in good().filter(|_| is_enabled) {
                 let discard = |delay_ms, old| deletion_queue.segments_after(delay_ms, directory.clone(), old);
                 let cleaned = cleaning::clean_dirtiest(directory, &partitions, round, &discard, wakes);
                 has_more |= cleaned.map_err(|fault| (directory.clone(), fault))?;
@@ -98,6 +86,20 @@ pub fn work_off(
         Job::RemoveDeleted => remove_deleted(broker, deletion_queue, now)?,
     }
     Ok(has_more)
+}
+
+fn cleaning_round(broker: &Broker, now: Now) -> cleaning::Round<'_> {
+    let cleaner = broker.common.settings().log.cleaner;
+    cleaning::Round {
+        map_size: MapSize { bytes: cleaner.map_bytes, load_factor: cleaner.map_load_factor },
+        batch_bytes_max: broker.replicas.batch_limits.rewritten_max,
+        replica_wait_max_ms: cleaner.replica_wait_max_ms,
+        moves: &broker.replicas.moves,
+        rng: &broker.common.host.rng,
+        now,
+        is_stopping: &broker.common.is_stopping,
+        events: &broker.common.host.events,
+    }
 }
 
 fn remove_deleted(broker: &Broker, deletion_queue: &DeletionQueue, now: Now) -> Result<(), Failed> {

@@ -14,11 +14,8 @@
 
 use klamm_base::{Mono, SortedMap};
 use klamm_log::{Log, RemovalBounds, Removals};
-use klamm_replica::{Leader, Role};
+use klamm_replica::Leader;
 use klamm_wire::fetch::LeaderCompaction;
-
-use crate::host::events::WaitsFor;
-use crate::partitions::partition::State;
 
 /// A follower counts as active until its fetch offset has not changed for `klamm.log.cleaner.replica.wait.max.ms`, within
 /// these bounds. A throttled follower may copy other partitions for a long time.
@@ -59,7 +56,7 @@ impl OtherCopies {
         self.told = Some((leader_epoch, compaction.replicated_end));
     }
 
-    fn bounds_of_follower(&self, leader_epoch: i32, wait_max_ms: i64) -> RemovalBounds {
+    pub(super) fn bounds_of_follower(&self, leader_epoch: i32, wait_max_ms: i64) -> RemovalBounds {
         let all_copies = match self.told.filter(|(epoch, _)| *epoch == leader_epoch) {
             None => 0,
             // Kafka's brokers tell nothing.
@@ -69,7 +66,13 @@ impl OtherCopies {
         RemovalBounds { all_copies, active_copies: i64::MAX, wait_max_ms }
     }
 
-    fn bounds_of_leader(&mut self, leader: &Leader, log: &Log, wait_max_ms: i64, now: Mono) -> RemovalBounds {
+    pub(super) fn bounds_of_leader(
+        &mut self,
+        leader: &Leader,
+        log: &Log,
+        wait_max_ms: i64,
+        now: Mono,
+    ) -> RemovalBounds {
         let mut bounds = RemovalBounds { wait_max_ms, ..RemovalBounds::NONE };
         let before = std::mem::take(&mut self.behind);
         for (id, end) in leader.follower_ends().filter(|(_, end)| *end < leader.high_watermark().offset) {
@@ -84,54 +87,6 @@ impl OtherCopies {
             }
         }
         bounds
-    }
-}
-
-impl State {
-    /// Which expired tombstones and markers the cleaner may remove now.
-    pub(super) fn removal_bounds(&mut self, is_moving: bool, wait_max_ms: i64, now: Mono) -> RemovalBounds {
-        if is_moving || self.is_incomplete_copy() {
-            return RemovalBounds { all_copies: 0, active_copies: 0, wait_max_ms };
-        }
-        match self.replica.role() {
-            Role::Leader(leader) => self.other_copies.bounds_of_leader(leader, &self.log, wait_max_ms, now),
-            Role::Follower(follower) => {
-                self.other_copies.bounds_of_follower(follower.term().leader_epoch, wait_max_ms)
-            }
-            Role::NoRole | Role::Offline => RemovalBounds { all_copies: 0, active_copies: 0, wait_max_ms },
-        }
-    }
-
-    /// Whether the log has not reached the end of the removals that it has taken over from its leader. A removal of its own
-    /// would make it differ from the leader's, so that it had to begin again.
-    fn is_incomplete_copy(&self) -> bool {
-        self.log.ends().assigned.offset < self.log.removals().end
-    }
-
-    /// The copies that need the tombstones and markers below `end`.
-    pub(super) fn waits_for(&self, end: i64, is_moving: bool) -> WaitsFor {
-        match self.replica.role() {
-            _ if is_moving => WaitsFor::Move,
-            Role::Leader(leader) => {
-                let needed = end.max(self.log.removals().end);
-                let behind = leader.follower_ends().filter(|(_, follower_end)| *follower_end < needed);
-                WaitsFor::Followers(behind.map(|(id, _)| id).collect())
-            }
-            Role::Follower(_) | Role::NoRole | Role::Offline => WaitsFor::Replicas,
-        }
-    }
-
-    /// What this leader tells its followers. It is the default, which is not sent, for logs that were never compacted.
-    pub(in crate::partitions) fn compaction_for_followers(&self) -> LeaderCompaction {
-        let Removals { end, id } = self.log.removals();
-        match self.replica.role() {
-            Role::Leader(leader) if self.log.config().compact || end > 0 => LeaderCompaction {
-                replicated_end: leader.follower_ends().map(|(_, end)| end).min().unwrap_or(0),
-                removals_end: end,
-                removals_id: id,
-            },
-            _ => LeaderCompaction::default(),
-        }
     }
 }
 
@@ -161,6 +116,3 @@ impl CopyCheck {
         }
     }
 }
-
-#[cfg(test)]
-mod tests;

@@ -138,11 +138,13 @@ pub fn log_of(machine: &Machine, index: i32) -> Option<LogMetrics> {
     topic.partitions.iter().find(|partition| partition.partition == index)?.log
 }
 
-/// The batches of the replica that ends at `log_end`. A directory that has failed may have another one.
+/// The batches of the replica that ends at `log_end`. A directory that has failed may have another log, which may even have
+/// that end in an earlier leader epoch.
 fn batches_of(machine: &Machine, index: i32, log_end: i64) -> Vec<Batch> {
     let folders = Folder::all(machine, &format!("{TOPIC}-{index}"));
-    let mut logs = folders.iter().map(Folder::batches);
-    let is_in_use =
-        |batches: &Vec<Batch>| batches.last().is_some_and(|(last, _)| last.next_offset() == log_end);
-    logs.find(is_in_use).unwrap_or_else(|| Folder::newest_batches(&folders))
+    let rank = |batches: &Vec<Batch>| {
+        let (last, _) = batches.last()?;
+        Some((last.next_offset() == log_end, last.partition_leader_epoch, last.base_offset))
+    };
+    folders.iter().map(Folder::batches).max_by_key(rank).unwrap_or_default()
 }
