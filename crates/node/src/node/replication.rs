@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use klamm_base::{ErrorCode, Now, SortedMap};
 use klamm_log::{AppendOrigin, Checkpoint};
+use klamm_metadata::LogState;
 use klamm_replica::LeaderResponse;
 use klamm_wire::{ApiKey, FetchRequest, ListOffsetsRequest};
 

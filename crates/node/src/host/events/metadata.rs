@@ -3,8 +3,8 @@
 use std::fmt;
 use std::path::PathBuf;
 
-use klamm_base::text::listed;
 use klamm_base::TopicPartition;
+use klamm_base::text::listed;
 use klamm_config::ConfigFault;
 use klamm_log::{LogFault, SnapshotId};
 use klamm_metadata::mixed_cluster::SettingsAtRisk;

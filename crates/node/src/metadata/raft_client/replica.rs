@@ -6,9 +6,9 @@ use std::path::PathBuf;
 use bytes::Bytes;
 use klamm_base::{ErrorCode, Now, Uuid};
 use klamm_log::SnapshotId;
+use klamm_metadata::durability::decides_durability;
 use klamm_metadata::recovery::missing_topics;
 use klamm_metadata::{MetadataImage, snapshot};
-use klamm_metadata::durability::decides_durability;
 use klamm_raft::{Event, OffsetAndEpoch, RaftLog};
 
 use super::log_change::{Batch, LogChange};
