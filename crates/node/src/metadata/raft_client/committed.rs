@@ -19,6 +19,7 @@ use klamm_records::BatchHeader;
 
 use super::{RaftClient, State};
 use crate::host::fault::{Divergence, LoadFault};
+use crate::partitions::internal_topics::is_internal;
 
 /// End of the records that this node knows to be committed, also from earlier processes.
 #[derive(Clone, Copy, Debug)]
@@ -118,7 +119,7 @@ impl State {
             return Err(lost(Divergence::OtherRecord { offset: last.offset }));
         }
         // Users delete their topics while a node is away, but hardly ever those of the cluster.
-        let is_unexpected = |name: &&Arc<str>| follows_recovery || name.starts_with("__");
+        let is_unexpected = |name: &&Arc<str>| follows_recovery || is_internal(name);
         match missing.iter().find(is_unexpected) {
             Some(name) => Err(lost(Divergence::MissingTopic { name: name.clone() })),
             None => Ok(follows_recovery || !missing.is_empty()),
