@@ -47,8 +47,7 @@ impl RaftClient {
         let synced_end = if state.quorum.is_controller() { state.log.durable_end() } else { i64::MAX };
         let end = state.committed.known.min(synced_end);
         // The only voter notes the end of its synced records instead.
-        let is_only_voter = state.quorum.is_leader() && state.quorum.voters().len() == 1;
-        if end <= state.committed.noted || is_only_voter {
+        if end <= state.committed.noted || state.commits_alone() {
             return;
         }
         state.committed.noted = end;
@@ -86,6 +85,12 @@ impl RaftClient {
 }
 
 impl State {
+    /// Whether each synced record is committed. A leader that removes itself from two voters also knows only one voter,
+    /// but needs that other one to commit.
+    pub(super) fn commits_alone(&self) -> bool {
+        self.quorum.is_leader() && self.quorum.is_voter() && self.quorum.voters().len() == 1
+    }
+
     /// End of the committed records in this log.
     fn committed_end(&self) -> i64 {
         self.committed.known.min(self.quorum.log_end())

@@ -164,9 +164,7 @@ impl RaftClient {
         if let Some(fault) = &progress.fault {
             return Err(NodeFault::MetadataLog(fault.clone()));
         }
-        if let Some(end) =
-            progress.durable.filter(|_| state.quorum.is_leader() && state.quorum.voters().len() == 1)
-        {
+        if let Some(end) = progress.durable.filter(|_| state.commits_alone()) {
             // Without it, the next start checks fewer records. If the disk fails, the next append reports that.
             let _ = state.log.files().note_synced_end(end.offset);
         }
