@@ -186,6 +186,17 @@ fn a_node_keeps_its_metadata_under_a_second_history_until_the_operator_chooses()
 }
 
 #[test]
+fn a_node_that_rejoins_gives_up_its_interrupted_recovery() {
+    let cluster = Cluster::formatted();
+    let stored_result = cluster.data(2).join("klamm-recovered-metadata");
+    std::fs::write(&stored_result, [1; 12]).expect("written");
+    let file = cluster.file(2);
+    assert!(succeed(&["quorum", "recover", &file, "--dry-run"]).contains("was interrupted"));
+    succeed(&["quorum", "rejoin", &file, "--yes"]);
+    assert!(!stored_result.exists());
+}
+
+#[test]
 fn controllers_find_each_other_at_new_addresses() {
     let mut cluster = Cluster::with_topic();
     cluster.ports = [(); 4].map(|()| free_port());

@@ -71,6 +71,17 @@ impl LogDir {
         Ok(kept)
     }
 
+    /// Gives up an interrupted [`LogDir::replace_metadata`], so that the next start does not complete it.
+    pub fn abandon_metadata_replacement(&self) -> Result<(), LogFault> {
+        if !self.has_metadata_replacement()? {
+            return Ok(());
+        }
+        let path = self.path().join(recovered_metadata::FILE_NAME);
+        self.disk().remove_file(&path).map_err(|source| DiskFault::new(DiskOp::Remove, path, source))?;
+        self.sync_dir()?;
+        Ok(())
+    }
+
     /// Renames the directory of the metadata log to `-stray`, and returns its new path; `None` if there is none.
     pub fn set_metadata_aside(&self, unique: Uuid) -> Result<Option<PathBuf>, LogFault> {
         let from = self.path().join(DIR_NAME);

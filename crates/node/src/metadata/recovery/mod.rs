@@ -152,7 +152,10 @@ impl<'a> StoppedNode<'a> {
     /// Moves this node's metadata log away, so that it copies that of the quorum. Returns the directory with the old files.
     pub fn rejoin(&self, unique: Uuid) -> Result<Option<PathBuf>, RecoveryFault> {
         self.check_rejoin()?;
-        Ok(self.log_dir.set_metadata_aside(unique)?)
+        let kept = self.log_dir.set_metadata_aside(unique)?;
+        // Otherwise the next start would complete that recovery, and begin a second quorum.
+        self.log_dir.abandon_metadata_replacement()?;
+        Ok(kept)
     }
 
     /// A quorum keeps its kind, unless it was static and the settings no longer name its voters.
