@@ -51,7 +51,8 @@ pub struct ExportedSegment {
     pub offset_index: Vec<u8>,
     pub time_index: Vec<u8>,
     pub transaction_index: Vec<u8>,
-    /// The producers at `end`.
+    /// The producers at `end`, without forgotten ones: releases that do not know their trailer take it for damage, and
+    /// could then neither begin a replica after this segment nor restore it.
     pub snapshot: Vec<u8>,
     /// All epochs of the log that begin before `end`.
     pub epochs: Vec<EpochEntry>,
@@ -103,7 +104,7 @@ impl ClosedSegment {
             return Err(fault);
         }
         let is_deleting = first.home().pending_deletions.load(Ordering::Acquire) > 0;
-        let (snapshot, has_base) = self.snapshot(self.end)?;
+        let (producers, has_base) = self.producers_at(self.end)?;
         if !has_base && (is_deleting || first.is_outdated()) {
             let path = first.path(FileKind::ProducerSnapshot);
             return Err(DiskFault::new(DiskOp::Open, path, std::io::ErrorKind::NotFound.into()).into());
@@ -119,7 +120,7 @@ impl ClosedSegment {
             time_index: times,
             transaction_index: segment
                 .with_aborted(|all| all.iter().flat_map(|it| it.to_bytes()).collect())?,
-            snapshot,
+            snapshot: producers.snapshot_bytes_without_forgotten(),
             epochs: self.epochs,
         })
     }
@@ -153,7 +154,8 @@ impl ClosedSegment {
             let file = file.map_err(|source| DiskFault::new(DiskOp::Open, &*path, source))?;
             return Ok(file.sync_all().map_err(|source| DiskFault::new(DiskOp::Sync, path, source))?);
         }
-        match self.snapshot(end).and_then(|(bytes, _)| Ok(replace_file(&**home.disk(), &path, &bytes)?)) {
+        let built = self.producers_at(end).map(|(producers, _)| producers.snapshot_bytes());
+        match built.and_then(|bytes| Ok(replace_file(&**home.disk(), &path, &bytes)?)) {
             Err(fault) if fault.is_out_of_space() || matches!(fault, LogFault::Malformed { .. }) => Ok(()),
             written => written,
         }
@@ -161,7 +163,7 @@ impl ClosedSegment {
 
     /// The newest valid snapshot, with the batches from it to `end`; and whether it includes the producers before the
     /// first segment.
-    fn snapshot(&self, end: i64) -> Result<(Vec<u8>, bool), LogFault> {
+    fn producers_at(&self, end: i64) -> Result<(ProducerState, bool), LogFault> {
         let (mut producers, mut from) = (ProducerState::default(), self.segments[0].base_offset());
         let mut has_base = from == 0;
         for offset in self.snapshots.iter().rev().filter(|offset| **offset <= end) {
@@ -176,7 +178,7 @@ impl ClosedSegment {
         for segment in self.segments[first..].iter().take_while(|it| from.max(it.base_offset()) < end) {
             take_segment(&mut producers, segment, from..end, self.config.producers_max)?;
         }
-        Ok((producers.snapshot_bytes(), has_base))
+        Ok((producers, has_base))
     }
 }
 

@@ -295,6 +295,10 @@ impl ProducerState {
         producer_snapshot::encode_all(entries, self.forgotten.ranges())
     }
 
+    pub(crate) fn snapshot_bytes_without_forgotten(&self) -> Vec<u8> {
+        producer_snapshot::encode(self.producers.iter().map(|(id, entry)| entry.to_snapshot(id)))
+    }
+
     /// Takes snapshots out of the list; their files are the caller's business.
     pub fn drop_snapshots(&mut self, drop: impl Fn(i64) -> bool) -> Vec<i64> {
         self.snapshots.extract_if(.., |offset| drop(*offset)).collect()

@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use klamm_records::{BatchBuilder, BatchHeader, BatchOptions, Scratch, TimestampType, patch};
 
+use crate::format::producer_snapshot;
 use crate::testing::{NOW_MS, Subject};
 use crate::{AppendContext, AppendError, AppendOrigin, Appended, LogConfig};
 
@@ -197,4 +198,14 @@ fn forgotten_producers_expire_like_others() {
     delete_below(&mut subject, 30);
     subject.log.remove_expired_producers(NOW_MS + subject.config.producer_id_expiration_ms);
     assert_eq!(send(&mut subject, first_batch(0)), Ok(40));
+}
+
+#[test]
+fn remote_storage_gets_no_ranges_of_forgotten_producers() {
+    let subject = crowded();
+    let base_offset = subject.log.segment_base_offsets().nth(1).unwrap();
+    let exported = subject.log.closed_segment(base_offset).unwrap().export().unwrap();
+    let snapshot = producer_snapshot::decode_all(&exported.snapshot).unwrap();
+    assert_eq!(snapshot.entries.len(), PRODUCERS_MAX);
+    assert!(snapshot.forgotten.is_empty());
 }
