@@ -41,6 +41,8 @@ pub struct Options {
     pub key_column: Option<String>,
     /// The columns of CSV that have numbers. All others are text.
     pub numbers: Vec<String>,
+    /// Rows of CSV that look like totals are records too.
+    pub keep_totals: bool,
 }
 
 pub struct Entry {

@@ -56,7 +56,8 @@ pub fn read(text: &str, options: &Options, remarks: &mut Vec<Remark>) -> Result<
         ));
     }
     // An export has no totals, whatever its keys and values are.
-    if !has("offset") && !has("value_encoding") {
+    let is_export = has("offset") || has("value_encoding");
+    if !is_export && !options.keep_totals {
         totals::check(&rows, table.names.len(), remarks)?;
     }
     let ignored = if has("value_decoded") { IGNORED } else { "" };

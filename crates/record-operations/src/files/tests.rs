@@ -27,7 +27,12 @@ fn utf16(text: &str) -> Vec<u8> {
 }
 
 fn table() -> Options {
-    Options { kind: Some(InputKind::Csv), key_column: Some("id".into()), numbers: vec!["total".into()] }
+    Options {
+        kind: Some(InputKind::Csv),
+        key_column: Some("id".into()),
+        numbers: vec!["total".into()],
+        keep_totals: false,
+    }
 }
 
 #[test]
@@ -95,6 +100,15 @@ fn a_row_of_totals_is_refused() {
 }
 
 #[test]
+fn totals_are_records_if_the_user_says_so() {
+    let census = "sex,year,people\nfemale,2020,5\ntotal,2020,9\nfemale,2021,6\ntotal,2021,11";
+    let mut options = Options { kind: Some(InputKind::Csv), ..Options::default() };
+    assert!(read(census, &options).is_err());
+    options.keep_totals = true;
+    assert_eq!(read(census, &options).map(|(records, warnings)| (records.len(), warnings)), Ok((4, 0)));
+}
+
+#[test]
 fn records_that_resemble_totals_are_kept() {
     let options = Options { kind: Some(InputKind::Csv), ..Options::default() };
     for (file, expected_warnings) in [
@@ -102,6 +116,7 @@ fn records_that_resemble_totals_are_kept() {
         ("name,city,n\nEsso,Rome,1\nShell,Oslo,2\nTotal Recall,,7", 0),
         ("name,city,n\nEsso,Rome,1\nShell,Oslo,2\nTotal,Paris,7", 1),
         ("name,city,n\nTotal,,3\nEsso,Rome,1\nShell,Oslo,2", 1),
+        ("id,name,note\n1,Ann,new\n2,Bob,old\n3,Eve,", 0),
         ("key,value,value_encoding\na,1,\nb,2,\ntotal,3,", 0),
     ] {
         let counts = read(file, &options).map(|(records, warnings)| (records.len(), warnings));

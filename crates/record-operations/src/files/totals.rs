@@ -51,7 +51,7 @@ pub(super) fn check(rows: &[Row], width: usize, remarks: &mut Vec<Remark>) -> Re
         let label = label.trim_end_matches([':', ' ']);
         if index > 0 && is_total(label, cells, &columns, index + 1 == rows.len()) {
             return Err(Fault::invalid(format!("line {line} looks like the total of the rows above it"))
-                .with_remedy("Remove the row. If it is a record, move it directly below the header."));
+                .with_remedy("Remove the row. If it is a record, confirm that with --keep-totals."));
         }
         if LABELS.contains(&label) {
             labelled_line.get_or_insert(*line);
@@ -74,7 +74,9 @@ fn is_total(label: &str, cells: &[String], columns: &[Column], is_last: bool) ->
     }
     // Such as "Total 2026" or "North Total".
     let mentions_total = label.split(' ').any(|word| LABELS.contains(&word));
-    (mentions_total || is_last && has_gap) && has_sum_of(2)
+    // A row that begins with its id is a record, although 3 is the sum of the ids 1 and 2.
+    let has_id = cells.first().is_some_and(|cell| amounts(cell).iter().any(Option::is_some));
+    (mentions_total || is_last && has_gap && !has_id) && has_sum_of(2)
 }
 
 impl Column {

@@ -36,6 +36,9 @@ pub struct ImportRequest {
     /// The columns of CSV that have numbers. All others are text.
     #[serde(default)]
     pub numbers: Vec<String>,
+    /// Rows of CSV that look like totals are records too.
+    #[serde(default)]
+    pub keep_totals: bool,
     /// A subject whose latest schema encodes the values.
     pub subject: Option<String>,
     /// Leaves out the partitions and timestamps of the file.
@@ -69,6 +72,7 @@ impl Change for Import {
             .option("input", input.map(InputKind::name))
             .option("key-column", key_column)
             .option("numbers", numbers)
+            .flag("keep-totals", self.request.keep_totals)
             .option("subject", subject)
             .option("ignore", ignore_places.then_some("partition,timestamp"))
     }
@@ -126,7 +130,12 @@ impl Import {
         let value =
             Encoder::new(&Input { subject: subject.clone(), ..Input::default() }, self.registry.as_ref())
                 .await?;
-        let options = Options { kind: *input, key_column: key_column.clone(), numbers: numbers.clone() };
+        let options = Options {
+            kind: *input,
+            key_column: key_column.clone(),
+            numbers: numbers.clone(),
+            keep_totals: self.request.keep_totals,
+        };
         let (mut entries, mut drafts) =
             (Entries::open(Box::new(std::io::Cursor::new(bytes)), &options)?, Vec::new());
         let read = |content: Result<Content>| {

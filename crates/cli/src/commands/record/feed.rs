@@ -80,7 +80,12 @@ pub async fn run(flags: &flags::Produce, change: &Produce, context: &Context) ->
     let kind = flags.input.or(flags.key_separator.is_some().then_some(InputKind::Lines));
     let source = Source::open(
         path,
-        Options { kind, key_column: flags.key_column.clone(), numbers: flags.numbers.clone() },
+        Options {
+            kind,
+            key_column: flags.key_column.clone(),
+            numbers: flags.numbers.clone(),
+            keep_totals: flags.keep_totals,
+        },
     )?;
     let (size, progress) = (source.size, (!is_typed).then(Progress::start));
     let (sender, receiver) = mpsc::channel(GROUPS_IN_FLIGHT);

@@ -178,6 +178,9 @@ pub struct Produce {
     /// The columns of CSV that have numbers; all others are text
     #[arg(long, value_name = "NAMES", value_delimiter = ',', conflicts_with_all = ["value", "tombstone"])]
     pub numbers: Vec<String>,
+    /// Rows of CSV that look like totals are records too
+    #[arg(long, conflicts_with_all = ["value", "tombstone"])]
+    pub keep_totals: bool,
     /// Each line has a key before this text
     #[arg(long, value_name = "TEXT", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     pub key_separator: Option<String>,

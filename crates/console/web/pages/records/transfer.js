@@ -36,6 +36,7 @@ function importFields(values) {
     values.input === 'csv' && fieldRow(
       field('Column of the keys', input({ name: 'key_column', placeholder: 'None' })),
       field('Columns with numbers', input({ name: 'numbers', placeholder: 'Such as total, count' }))),
+    values.input === 'csv' && checkbox('Keep rows that look like totals', { name: 'keep_totals' }),
     session.has_registry && field('Subject of the values', input({ name: 'subject', placeholder: 'No schema' })),
     checkbox('Ignore the partitions and times in the file', { name: 'ignore_places' }),
   ];
@@ -48,6 +49,7 @@ async function importBody(values) {
     input: values.input || null,
     key_column: values.key_column?.trim() || null,
     numbers: (values.numbers ?? '').split(',').map((/** @type {string} */ column) => column.trim()).filter(Boolean),
+    keep_totals: Boolean(values.keep_totals),
     subject: values.subject?.trim() || null,
     ignore_places: values.ignore_places,
   };
