@@ -9,6 +9,7 @@
 //! | a conflict is about a version that does not exist | none: compaction keeps both records in their order |
 //! | then a request deletes a version with the id | the tombstone of the conflict, in the same batch |
 //! | then another registry deletes one; or the conflict is about a version that exists | a [`Repair`]: the tombstone, and the valid versions again |
+//! | another registry has removed all valid versions with the id | none: the second schema is the only one left |
 //! | no record has the highest id | a [`Repair`]: the mark of that id |
 
 use bytes::Bytes;
@@ -82,6 +83,17 @@ impl State {
         for conflict in self.conflicts.values_mut() {
             conflict.may_become_first |= conflict.is_about(&entry.subject, entry.id);
         }
+    }
+
+    /// Forgets the conflicts whose id has no valid version left. An operator of another registry has then decided for the
+    /// second schema, and its record may be the only copy of a schema that is in use.
+    pub(super) fn forget_settled_conflicts(&mut self) {
+        let mut conflicts = std::mem::take(&mut self.conflicts);
+        conflicts.retain(|_, conflict| {
+            let has_owner = self.with_id(name::context_of(&conflict.subject), conflict.id).next().is_some();
+            has_owner || self.replaced_by(conflict).is_some()
+        });
+        self.conflicts = conflicts;
     }
 
     /// The tombstones of the conflicts that would take over an id after these records and compaction.

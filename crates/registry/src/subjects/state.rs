@@ -144,7 +144,10 @@ impl State {
     fn apply(&mut self, record: Record) {
         match record {
             Record::Schema(entry) => self.insert(entry),
-            Record::NoSchema { subject, version } => self.remove(&subject, version),
+            Record::NoSchema { subject, version } => {
+                self.remove(&subject, version);
+                self.forget_settled_conflicts();
+            }
             Record::Config { subject, config } => set(&mut self.configs, subject, config),
             Record::Mode { subject, mode } => set(&mut self.modes, subject, mode),
             Record::DeleteSubject { subject, version: Some(version) } => self.mark_deleted(&subject, version),
@@ -202,6 +205,7 @@ impl State {
         for entry in deleted {
             self.remove(&entry.subject, entry.version);
         }
+        self.forget_settled_conflicts();
     }
 
     pub(super) fn entries_at<'a>(

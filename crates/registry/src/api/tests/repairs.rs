@@ -82,14 +82,14 @@ fn a_second_schema_in_another_subject_is_removed_only_with_a_change_of_the_first
 }
 
 #[test]
-fn a_second_schema_does_not_inherit_the_id_when_another_registry_deletes_the_first() {
+fn a_second_schema_stays_when_another_registry_has_removed_the_first() {
     let mut registry = Registry::default();
     registry.register("a", &first());
     misuse_id(&mut registry, &key("b"), false);
     registry.append(key("a").into(), None);
     repair(&mut registry);
-    assert_lasts(&mut registry, &[]);
-    assert_eq!(registry.compacted().register("c", &second()), 2);
+    assert_eq!(registry.compacted().get("/subjects"), json!(["b"]));
+    assert_eq!(registry.compacted().register("c", &record(&[])), 2);
 }
 
 #[test]
