@@ -113,6 +113,12 @@ def wait_for_dynamic_voters(nodes: list[Container]) -> None:
     wait_for("all nodes are voters with their present volumes", are_voters, retried=AssertionError)
 
 
+def upgrade_quorum(node: Container) -> None:
+    """The leader refuses until it has heard from all voters."""
+    command = "kafka-features --bootstrap-server localhost:19092 upgrade --feature kraft.version=1"
+    wait_for("the quorum is upgraded", lambda: "upgraded" in klamm(node, command), retried=AssertionError)
+
+
 def write_greeting(node: Container) -> None:
     klamm(node, "topic create greetings -b localhost:19092")
     klamm(node, "record produce greetings hello -b localhost:19092")
@@ -210,16 +216,21 @@ class Suite:
             wait_for_greeting(nodes[0])
 
     def compose_static_volumes(self) -> None:
-        """Volumes with a static quorum keep their records, and get a dynamic quorum, which the next start finds."""
+        """Volumes with a static quorum keep their records. They can return to the earlier file until the quorum is upgraded."""
         for file in ("one-node", "three-nodes"):
             services = compose_services(file)
             project = self.new_project()
             with self.services(with_static_quorum(services), project) as nodes:
                 write_greeting(nodes[0])
-            for _ in range(2):
-                with self.services(services, project) as nodes:
-                    wait_for_dynamic_voters(nodes)
+            for version in (services, with_static_quorum(services)):
+                with self.services(version, project) as nodes:
                     wait_for_greeting(nodes[0])
+            with self.services(services, project) as nodes:
+                upgrade_quorum(nodes[0])
+                wait_for_dynamic_voters(nodes)
+            with self.services(services, project) as nodes:
+                wait_for_dynamic_voters(nodes)
+                wait_for_greeting(nodes[0])
 
     def compose_connect(self) -> None:
         """The worker of the compose file copies a file through a topic."""
