@@ -177,7 +177,7 @@ impl fmt::Display for CommandFault {
             CommandFault::NoFreePort(fault) => write!(f, "no free port for the controller: {fault}"),
             CommandFault::ControllerPort { node, fault } => write!(
                 f,
-                "controller {node} needs the port that it had at the cluster's first start: {fault}; stop the program that uses \
+                "controller {node} needs the port that it had at the cluster's last start: {fault}; stop the program that uses \
                  it, or choose another directory with --dir"
             ),
             CommandFault::System(source) => write!(f, "cannot start the nodes: {source}"),

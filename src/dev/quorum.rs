@@ -1,7 +1,7 @@
 //! The controllers of `klamm dev --nodes`. A directory keeps the controllers and the kind of quorum that it was formatted with.
 //!
-//! A new quorum is dynamic. Its metadata log contains the controllers' addresses, so they keep their ports. Earlier versions
-//! formatted static quorums, whose controllers get free ports at each start.
+//! A new quorum of three is dynamic. Its metadata log contains the controllers' addresses, so they keep their ports. The
+//! quorum of a single controller is static, as are those of earlier versions; these controllers get free ports at each start.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -30,7 +30,7 @@ pub struct Quorum {
 
 #[derive(Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// No controller has a formatted directory yet.
+    /// A dynamic quorum in which no controller has a formatted directory yet.
     New,
     /// A node with an empty directory joins the cluster with this id, also if it is node 1.
     Dynamic {
@@ -73,6 +73,8 @@ impl Quorum {
             ports.clone_from(&usual);
         }
         match ports.keys().find_map(|id| cluster_of(*id)) {
+            // A single voter has no others that its empty disk could outvote.
+            None if count == 1 => Quorum { ports: usual, kind: Kind::Static },
             None => Quorum { ports: usual, kind: Kind::New },
             Some(cluster_id) if is_dynamic => Quorum { ports, kind: Kind::Dynamic { cluster_id } },
             Some(_) => Quorum { ports, kind: Kind::Static },
@@ -82,12 +84,18 @@ impl Quorum {
     /// Chooses the ports that are still open, and returns sockets that reserve all of them.
     pub fn reserve_ports(&mut self) -> Result<Vec<Bound>, CommandFault> {
         let mut reserved = Vec::new();
+        let mut has_moved = false;
         for (id, port) in &mut self.ports {
-            let is_fixed = *port != ANY_PORT;
-            let bound = bind("localhost", *port).map_err(|fault| match is_fixed {
-                true => CommandFault::ControllerPort { node: *id, fault },
-                false => CommandFault::NoFreePort(fault),
-            })?;
+            let bound = match bind("localhost", *port) {
+                Ok(bound) => bound,
+                Err(fault) if *port == ANY_PORT => return Err(CommandFault::NoFreePort(fault)),
+                Err(fault) if has_moved => return Err(CommandFault::ControllerPort { node: *id, fault }),
+                // One controller may move: the other two elect a leader, which stores the new address.
+                Err(_) => {
+                    has_moved = true;
+                    bind("localhost", ANY_PORT).map_err(CommandFault::NoFreePort)?
+                }
+            };
             *port = bound.port;
             reserved.push(bound);
         }
@@ -130,9 +138,9 @@ mod tests {
 
     #[test]
     fn a_new_quorum_has_one_controller_or_three() {
-        for (nodes, controllers) in [(2, 1), (3, 3), (5, 3)] {
+        for (nodes, controllers, kind) in [(2, 1, Kind::Static), (3, 3, Kind::New), (5, 3, Kind::New)] {
             let quorum = Quorum::choose(nodes, &Properties::new(), &|_| None);
-            assert_eq!(quorum.kind, Kind::New);
+            assert_eq!(quorum.kind, kind);
             assert_eq!(quorum.ports.len(), controllers, "{nodes} nodes");
         }
     }
@@ -145,6 +153,21 @@ mod tests {
         assert_eq!(quorum.ports, [(1, 7001), (2, 7002), (3, 7003)].into());
         // A second quorum must not get the id of the cluster that the broker knows.
         assert_eq!(after(line, &[4]).kind, Kind::New);
+    }
+
+    #[test]
+    fn one_controller_whose_port_is_taken_gets_another() {
+        let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");
+        let taken = listener.local_addr().expect("bound").port();
+        let with_second = |port: u16| Quorum {
+            ports: [(1, taken), (2, port), (3, ANY_PORT)].into(),
+            kind: Kind::Dynamic { cluster_id: "cluster".to_owned() },
+        };
+        let mut quorum = with_second(ANY_PORT);
+        assert!(quorum.reserve_ports().is_ok());
+        assert_ne!(quorum.ports[&1], taken);
+        let refusal = with_second(taken).reserve_ports();
+        assert!(matches!(refusal, Err(CommandFault::ControllerPort { node: 2, .. })));
     }
 
     #[test]
