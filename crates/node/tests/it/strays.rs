@@ -171,6 +171,18 @@ fn only_stray_directories_can_be_deleted() {
 }
 
 #[test]
+fn an_old_metadata_log_can_be_deleted_but_not_restored() {
+    let name = "__cluster_metadata-0.0123-stray";
+    let mut sim = SimNode::started(1, &[]);
+    sim.stop();
+    copy_folder(&sim, METADATA, &format!("/data/{name}"));
+    sim.start().expect("starts");
+    assert_eq!(change(&mut sim, RESTORE_STRAY, name, OTHER_ID).error_code, ErrorCode::InvalidRequest.code());
+    assert!(change(&mut sim, DELETE_STRAY, name, Uuid::ZERO).is_done);
+    assert!(strays(&mut sim).is_empty());
+}
+
+#[test]
 fn a_crash_during_a_deletion_leaves_all_or_nothing() {
     let (mut sim, stray) = with_lost_topic();
     sim.machine.disk.record_crashes();

@@ -15,6 +15,9 @@ use klamm_wire::describe_log_dirs::StrayDirectory;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+/// The topic in the name of a directory that keeps an old metadata log.
+const METADATA_TOPIC: &str = "__cluster_metadata";
+
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct Stray {
     pub broker: i32,

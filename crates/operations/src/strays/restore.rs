@@ -22,7 +22,7 @@ use serde::Serialize;
 use tokio::time::{Instant, sleep};
 
 use super::list::{find, list};
-use super::{Stray, plan, requests};
+use super::{METADATA_TOPIC, Stray, plan, requests};
 use crate::brokers::ask::{Missing, only};
 use crate::brokers::layout::{Layout, TopicLayout};
 use crate::brokers::{offsets, permission};
@@ -84,6 +84,11 @@ impl Change for RestoreStrays {
 
 impl RestoreStrays {
     async fn restore(&self, cluster: &Cluster, mode: Mode) -> Result<RestoredStrays> {
+        if self.topic == METADATA_TOPIC {
+            let fault =
+                Fault::new(FaultKind::Invalid, "its directories are old metadata logs, not partitions");
+            return Err(fault.with_remedy("`klamm stray delete NAME` removes one that is no longer needed."));
+        }
         permission::may_alter_cluster(cluster).await?;
         let found = list(cluster, Some(&self.topic)).await?;
         let candidates = plan::candidates(found.strays, &self.directories)?;

@@ -7,7 +7,7 @@
 use klamm_client_core::{Cluster, TopicPartition};
 use klamm_records::BatchHeader;
 
-use super::{Stray, Verdict, requests};
+use super::{METADATA_TOPIC, Stray, Verdict, requests};
 use crate::Result;
 use crate::brokers::layout::{Layout, TopicLayout};
 use crate::brokers::offsets::{self, OffsetRange};
@@ -41,6 +41,10 @@ pub async fn judge(cluster: &Cluster, layout: &Layout, strays: &mut [Stray]) {
 }
 
 fn by_metadata<'a>(stray: &Stray, all: &[Stray], layout: &'a Layout) -> Step<'a> {
+    // Its snapshots may have all the metadata, even if its segments are empty.
+    if stray.topic == METADATA_TOPIC {
+        return Step::Done(keep("it is an old metadata log; delete it by name when it is no longer needed"));
+    }
     let topic = layout.topics.values().find(|topic| stray.topic_id.is_some() && topic.id == stray.id());
     let partition = topic.and_then(|topic| topic.partitions.iter().find(|it| it.index == stray.partition));
     if stray.found.is_topic_deleted && topic.is_none() {
@@ -199,6 +203,13 @@ pub mod tests {
         assert_eq!(verdict(&deleted, &layout(ID, &[1])), Some(Verdict::Keep), "the topic is back");
         assert_eq!(verdict(&[stray(1, 1, -1, 0)], &unknown), Some(Verdict::Empty));
         assert_eq!(verdict(&[stray(1, 1, -1, 0), stray(1, 0, 0, 5)], &unknown), Some(Verdict::Keep));
+    }
+
+    #[test]
+    fn an_old_metadata_log_is_kept_even_without_records() {
+        let mut old = [stray(1, 0, -1, 0)];
+        old[0].topic = METADATA_TOPIC.to_owned();
+        assert_eq!(verdict(&old, &layout(Uuid([8; 16]), &[1, 2])), Some(Verdict::Keep));
     }
 
     #[test]

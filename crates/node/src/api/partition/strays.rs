@@ -15,6 +15,7 @@ use klamm_wire::describe_log_dirs::{StrayDirectory, StrayRecords};
 
 use crate::broker::ReplicaManager;
 use crate::host::events::DiskEvent;
+use crate::metadata::raft_client::metadata_log::METADATA_TOPIC;
 use crate::partitions::directory::strays::Chosen;
 use crate::partitions::{Directory, log_config};
 
@@ -126,6 +127,9 @@ fn carry_out(
     };
     match change.action {
         DELETE_STRAY => delete(replicas, directory, &dir).map(|()| 0).map_err(storage_error),
+        RESTORE_STRAY if &*dir.topic_partition.topic == METADATA_TOPIC => {
+            Err(ApiError::new(ErrorCode::InvalidRequest, "an old metadata log cannot become a partition"))
+        }
         RESTORE_STRAY if !change.topic_id.is_reserved() => {
             let partition = dir.topic_partition.partition;
             restore(replicas, directory, &dir, TopicIdPartition { topic_id: change.topic_id, partition })
