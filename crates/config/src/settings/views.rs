@@ -133,6 +133,8 @@ pub struct LogSettings {
     pub scrub_interval_ms: i64,
     /// Time before the first run of the periodic tasks.
     pub initial_task_delay_ms: i64,
+    /// Whether the operator has set that time, even to its default.
+    pub is_initial_task_delay_set: bool,
     pub recovery_point_checkpoint_interval_ms: i32,
     pub log_start_checkpoint_interval_ms: i32,
     pub high_watermark_checkpoint_interval_ms: i64,
@@ -192,6 +194,7 @@ impl LogSettings {
             scrub_bytes_per_second: values.long("klamm.log.scrub.bytes.per.second"),
             scrub_interval_ms: values.long("klamm.log.scrub.interval.ms"),
             initial_task_delay_ms: values.long("log.initial.task.delay.ms"),
+            is_initial_task_delay_set: values.is_set("log.initial.task.delay.ms"),
             recovery_point_checkpoint_interval_ms: values.int("log.flush.offset.checkpoint.interval.ms"),
             log_start_checkpoint_interval_ms: values.int("log.flush.start.offset.checkpoint.interval.ms"),
             high_watermark_checkpoint_interval_ms: values

@@ -13,8 +13,6 @@ const FIRST_SCRUB_MS: i64 = 3_600_000;
 /// Time without metadata records after which the data of a starting node may be from a backup.
 const LONG_STOP_MS: i64 = 24 * HOUR_MS;
 pub const HOUR_MS: i64 = 3_600_000;
-/// The default of `log.initial.task.delay.ms`.
-const DEFAULT_DELAY_MS: i64 = 30_000;
 
 /// A periodic task that needs the disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -113,8 +111,7 @@ impl Housekeeping {
     /// Gives the operator an hour before retention deletes all that has expired during a long stop, unless the settings
     /// choose the delay. Returns whether it has.
     pub fn postpone_retention(&mut self, settings: &Settings, stopped_ms: i64, now: Mono) -> bool {
-        let is_postponed =
-            stopped_ms >= LONG_STOP_MS && settings.log.initial_task_delay_ms == DEFAULT_DELAY_MS;
+        let is_postponed = stopped_ms >= LONG_STOP_MS && !settings.log.is_initial_task_delay_set;
         // The cleaner applies retention to compacted logs.
         let deleting = self.chores.iter_mut().filter(|chore| matches!(chore.job, Job::Retain | Job::Clean));
         for chore in deleting.filter(|_| is_postponed) {

@@ -339,19 +339,35 @@ fn a_log_start_that_empties_a_log_is_logged_and_can_be_undone() {
     assert_eq!(read_all(&mut sim, &mut client, "t", 0), (0, vec![(0, "a".to_owned())]));
 }
 
-#[test]
-fn retention_waits_for_an_hour_after_a_long_stop() {
-    let mut sim = SimNode::started(1, &[("metadata.max.idle.interval.ms", "0")]);
+/// A node that has just started after a stop of 30 days, so that the only record of its topic `t` has expired.
+fn after_long_stop(overrides: &[(&str, &str)]) -> (SimNode, Client) {
+    let mut settings = vec![("metadata.max.idle.interval.ms", "0")];
+    settings.extend_from_slice(overrides);
+    let mut sim = SimNode::started(1, &settings);
     let mut client = Client::new(&sim);
     create_topic(&mut sim, &mut client, "t", 1, &[]);
     write(&mut sim, "t", "a");
     sim.stop();
     sim.now.wall_ms += 30 * 24 * 3_600_000;
     sim.start().expect("starts");
+    (sim, client)
+}
+
+#[test]
+fn retention_waits_for_an_hour_after_a_long_stop() {
+    let (mut sim, mut client) = after_long_stop(&[]);
     assert!(has_line(&sim, "has not run for 720 hours"));
     for (pause_ms, expected) in [(3_500_000, 0), (200_000, ErrorCode::OffsetOutOfRange.code())] {
         sim.advance(pause_ms);
         sim.background();
         assert_eq!(read_all(&mut sim, &mut client, "t", 0).0, expected);
     }
+}
+
+#[test]
+fn a_delay_of_retention_that_is_set_to_its_default_applies_after_a_long_stop() {
+    let (mut sim, mut client) = after_long_stop(&[("log.initial.task.delay.ms", "30000")]);
+    sim.advance(31_000);
+    sim.background();
+    assert_eq!(read_all(&mut sim, &mut client, "t", 0).0, ErrorCode::OffsetOutOfRange.code());
 }
