@@ -62,6 +62,8 @@ pub struct Housekeeping {
     chores: Vec<Chore>,
     /// Deleted files are due for removal.
     disposal_is_due: bool,
+    /// When retention would have begun if it had not been postponed.
+    usual_retention_start: Option<Mono>,
 }
 
 #[derive(Debug)]
@@ -105,7 +107,7 @@ impl Housekeeping {
             next: now.plus_ms(first_ms),
             is_due: false,
         };
-        Housekeeping { chores: chores.map(chore).into(), disposal_is_due: false }
+        Housekeeping { chores: chores.map(chore).into(), disposal_is_due: false, usual_retention_start: None }
     }
 
     /// Gives the operator an hour before retention deletes all that has expired during a long stop, unless the settings
@@ -115,9 +117,18 @@ impl Housekeeping {
         // The cleaner applies retention to compacted logs.
         let deleting = self.chores.iter_mut().filter(|chore| matches!(chore.job, Job::Retain | Job::Clean));
         for chore in deleting.filter(|_| is_postponed) {
+            self.usual_retention_start = Some(chore.next);
             chore.next = now.plus_ms(HOUR_MS);
         }
         is_postponed
+    }
+
+    /// Takes back [`Housekeeping::postpone_retention`].
+    pub fn resume_retention(&mut self) {
+        let Some(usual_start) = self.usual_retention_start.take() else { return };
+        for chore in self.chores.iter_mut().filter(|chore| matches!(chore.job, Job::Retain | Job::Clean)) {
+            chore.next = chore.next.min(usual_start);
+        }
     }
 
     /// Marks the jobs that have become due. `deletion_queue` is the time of the next removal.
@@ -171,7 +182,11 @@ mod tests {
 
     fn with(jobs: &[Job]) -> Housekeeping {
         let chore = |job: &Job| Chore { job: *job, interval_ms: 10, next: Mono(10_000), is_due: false };
-        Housekeeping { chores: jobs.iter().map(chore).collect(), disposal_is_due: false }
+        Housekeeping {
+            chores: jobs.iter().map(chore).collect(),
+            disposal_is_due: false,
+            usual_retention_start: None,
+        }
     }
 
     #[test]

@@ -173,6 +173,10 @@ fn watch_disks(node: &Node, now: Now) {
     let mut wakes = Wakes::default();
     let reports = node.disk_watch.lock().advance(&node.broker, now.mono, &mut wakes);
     node.assignments.report(&reports);
+    // Without retention, nothing frees the space of old segments, not even DeleteRecords.
+    if node.broker.replicas.directories.iter().any(|it| !it.is_offline() && it.space.is_full()) {
+        node.housekeeping.lock().resume_retention();
+    }
     wakes.wake_all();
 }
 

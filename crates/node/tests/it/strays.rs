@@ -4,7 +4,7 @@ use std::path::Path;
 
 use klamm_base::{ErrorCode, Uuid};
 use klamm_log::Disk;
-use klamm_log::disk::sim::SimDisk;
+use klamm_log::disk::sim::{Faults, SimDisk};
 use klamm_sim::calls::{create_topic, delete_records, delete_topic, produce_to, read_all};
 use klamm_sim::{Client, SimNode};
 use klamm_wire::alter_replica_log_dirs::{DELETE_STRAY, RESTORE_STRAY, StrayChange, StrayOutcome};
@@ -369,5 +369,20 @@ fn a_delay_of_retention_that_is_set_to_its_default_applies_after_a_long_stop() {
     let (mut sim, mut client) = after_long_stop(&[("log.initial.task.delay.ms", "30000")]);
     sim.advance(31_000);
     sim.background();
+    assert_eq!(read_all(&mut sim, &mut client, "t", 0).0, ErrorCode::OffsetOutOfRange.code());
+}
+
+#[test]
+fn a_full_log_directory_ends_the_delay_of_retention() {
+    let (mut sim, mut client) = after_long_stop(&[]);
+    create_topic(&mut sim, &mut client, "other", 1, &[]);
+    // Half of the reserve.
+    sim.machine.disk.set_faults(Faults { space_left: Some(1 << 29), ..Faults::default() });
+    for _ in 0..40 {
+        sim.advance(1_000);
+        sim.background();
+        // A write has the free space measured. Its record would keep the segment, so it goes to another topic.
+        produce_to(&mut sim, &mut client, "other", 0, &["b"]);
+    }
     assert_eq!(read_all(&mut sim, &mut client, "t", 0).0, ErrorCode::OffsetOutOfRange.code());
 }

@@ -166,8 +166,9 @@ impl fmt::Display for DiskEvent {
             ),
             DiskEvent::RetentionPostponed { hours } => write!(
                 f,
-                "this node has not run for {hours} hours, so retention begins only in an hour. If its data is from a \
-                 backup, raise the retention of the topics now; log.initial.task.delay.ms sets another delay"
+                "this node has not run for {hours} hours, so retention begins only in an hour, or when a log \
+                 directory is full. If its data is from a backup, raise the retention of the topics now; \
+                 log.initial.task.delay.ms sets another delay"
             ),
         }
     }
