@@ -121,7 +121,7 @@ fn by_last_batch(stray: &Stray, batch: Option<&BatchHeader>) -> Judgement {
             && i64::from(batch.crc) == own.last_checksum
     });
     if is_same {
-        (Verdict::Copied, "all replicas of its partition are in sync and have its records".to_owned())
+        (Verdict::Copied, "all replicas of its partition are in sync and have its last batch".to_owned())
     } else {
         keep(format!(
             "its partition has other records at offset {}, or has compacted them",
