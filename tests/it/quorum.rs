@@ -204,3 +204,24 @@ fn controllers_find_each_other_at_new_addresses() {
     let _nodes = cluster.start_all();
     assert_eq!(cluster.topics(), "orders\n");
 }
+
+#[test]
+fn a_former_only_voter_gives_way_to_the_recovered_quorum() {
+    let cluster = Cluster::formatted();
+    let mut old = cluster.start(1);
+    old.line_with("Kafka Server started");
+    let mut broker = cluster.start(BROKER);
+    broker.line_with("Kafka Server started");
+    broker.stop_and_read();
+    old.stop_and_read();
+    succeed(&["quorum", "recover", &cluster.file(2), "--from", text(&cluster.data(1)), "--yes"]);
+    let mut new = cluster.start(2);
+    new.line_with("Kafka Server started");
+    let _old = cluster.start(1);
+    let state = cluster.data(1).join("__cluster_metadata-0/quorum-state");
+    let end = Instant::now() + PATIENCE;
+    while !std::fs::read_to_string(&state).is_ok_and(|text| text.contains("\"leaderId\":2")) {
+        assert!(Instant::now() < end, "the old voter does not follow the new one");
+        std::thread::sleep(std::time::Duration::from_millis(10));
+    }
+}

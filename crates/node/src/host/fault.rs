@@ -156,6 +156,10 @@ impl LoadFault {
     pub fn remedy(&self) -> Option<&'static str> {
         match self {
             LoadFault::Log(fault) => Some(fault.remedy()),
+            LoadFault::CommittedRecordsLost(Divergence::MissingTopic { .. }) => Some(
+                "this node has kept its metadata. If the topic was deleted, run `klamm quorum rejoin` here; otherwise \
+                 stop all nodes and run `klamm quorum recover` with this node's copy",
+            ),
             LoadFault::CommittedRecordsLost(_) => Some(
                 "this node has kept its metadata. To continue with it, stop all nodes and run `klamm quorum recover`; to \
                  give it up, run `klamm quorum rejoin` here",

@@ -9,7 +9,7 @@
 //! |---|---|
 //! | copy the log | it has reached the epoch of every other voter, or a replaced leader would have resigned by now |
 //! | vote | it knows the log end of every other voter, the candidate's log is the best of them, and the epoch is new |
-//! | stand | it knows the log end of every other voter, and all of them would vote for it |
+//! | stand | there are other voters, it knows their log ends, and all of them would vote for it |
 //! | vote and stand as usual | no replica is known to have a record, and the founding wait is over |
 //!
 //! | Amnesia | when |
@@ -38,6 +38,8 @@ pub enum VoterWait {
     ForVoters { silent: Vec<i32> },
     /// Most voters are empty, and a broker has more records than any voter.
     BrokerIsAhead,
+    /// This was the only voter, and the quorum has been recovered without it.
+    Superseded,
 }
 
 /// What this process has learned from the other replicas.
@@ -134,7 +136,8 @@ impl Quorum {
 
     /// Whether amnesia permits this voter to become a candidate, when `granted` voters would vote for it.
     pub(super) fn may_stand(&self, granted: usize) -> bool {
-        let is_unanimous = self.required_end().is_some() && granted == self.voters().len();
+        // The only voter of a quorum that was replaced would always be unanimous.
+        let is_unanimous = self.required_end().is_some() && granted == self.voters().len() && granted > 1;
         self.amnesia.is_none() || is_unanimous || self.founds_without_all()
     }
 
@@ -183,6 +186,9 @@ impl Quorum {
         let amnesia = self.amnesia.as_ref().filter(|amnesia| amnesia.resigned_at.is_none())?;
         if !self.is_voter() || matches!(self.role, Role::Follower { .. }) {
             return None;
+        }
+        if self.voters().len() == 1 {
+            return Some(VoterWait::Superseded);
         }
         let silent: Vec<i32> = self.other_voters().filter(|id| !amnesia.ends.contains_key(id)).collect();
         if silent.is_empty() {

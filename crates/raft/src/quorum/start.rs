@@ -59,7 +59,8 @@ impl Quorum {
     ) -> Result<Vec<Action>, QuorumFault> {
         assert!(self.role == Role::Loading, "started twice, now {:?}", self.role);
         self.check_served()?;
-        let remembers = election.as_ref().is_some_and(|it| !is_recovery_between(log_end.epoch, it.epoch));
+        let is_superseded = election.as_ref().is_some_and(|it| is_recovery_between(log_end.epoch, it.epoch));
+        let remembers = election.is_some() && !is_superseded;
         let election = election.unwrap_or_default();
         (self.log_end, self.durable_end) = (log_end.offset, log_end.offset);
         if !self.is_controller {
@@ -71,7 +72,7 @@ impl Quorum {
         self.role = self.initial_role(&election, log_end.epoch);
         self.voted = election.voted.filter(|_| election.epoch == self.epoch());
         self.stand(now);
-        if !self.voters().is_only_voter(&self.local.key) {
+        if is_superseded || !self.voters().is_only_voter(&self.local.key) {
             if !remembers {
                 self.begin_amnesia(now);
             }

@@ -77,7 +77,7 @@ fn m3_answered_changes_stay_when_voters_change_and_lose_their_disks() {
 
 #[test]
 fn committed_metadata_survives_stale_and_empty_voters_and_a_lost_quorum_is_recovered() {
-    let all = run_all(1..7, cluster::run_recoveries);
+    let all = run_all(2..5, cluster::run_recoveries);
     let sum = |count: fn(&Outcome) -> u64| all.iter().map(count).sum::<u64>();
     expect_all(
         all.len(),

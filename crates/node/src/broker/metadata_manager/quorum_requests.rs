@@ -3,7 +3,7 @@
 use std::sync::atomic::Ordering;
 
 use klamm_base::Uuid;
-use klamm_raft::{ToControllers, VoterChange, VoterNode};
+use klamm_raft::{ReplicaKey, ToControllers, VoterChange, VoterNode};
 use klamm_wire::{
     AddRaftVoterRequest, BeginQuorumEpochRequest, EndQuorumEpochRequest, RemoveRaftVoterRequest,
     UpdateRaftVoterRequest, VoteRequest, add_raft_voter, begin_quorum_epoch, end_quorum_epoch,
@@ -13,6 +13,9 @@ use klamm_wire::{
 use super::MetadataManager;
 use crate::host::peers::{Channel, Peer, Recipient};
 use crate::metadata::raft_client::metadata_log::METADATA_TOPIC;
+
+/// The recipient of a request that any controller may accept.
+const ANY_CONTROLLER: ReplicaKey = ReplicaKey { id: -1, directory_id: None };
 
 impl MetadataManager {
     pub fn send_to_controllers(&self, messages: Vec<ToControllers>) {
@@ -32,10 +35,10 @@ impl MetadataManager {
                 }
                 ToControllers::BeginEpoch { epoch, voters } => {
                     self.each_of(&others, &voters, |voter, to| {
-                        self.begin_epoch(epoch, voter, to, Recipient::QuorumEpoch)
+                        self.begin_epoch(epoch, voter.key, to, Recipient::QuorumEpoch)
                     });
                     self.each_elsewhere(&others, &voters, |voter, to| {
-                        self.begin_epoch(epoch, voter, to, Recipient::Discard)
+                        self.begin_epoch(epoch, voter.key, to, Recipient::Discard)
                     });
                 }
                 ToControllers::EndEpoch { epoch, successors } => {
@@ -45,6 +48,15 @@ impl MetadataManager {
                 }
                 ToControllers::AskLeader { epoch, change } => self.ask_leader(epoch, change),
             }
+        }
+    }
+
+    /// Tells all other bootstrap servers that this node leads. The only voter needs no election, so it would not learn
+    /// otherwise that the quorum has been recovered on another node, and the old voters would not learn of this one.
+    pub fn announce_to_bootstrap_servers(&self) {
+        let leader = self.raft.leader();
+        for server in self.unknown_bootstrap_servers(&[]) {
+            self.begin_epoch(leader.epoch, ANY_CONTROLLER, (server, Channel::Quorum), Recipient::QuorumEpoch);
         }
     }
 
@@ -61,18 +73,23 @@ impl MetadataManager {
     /// moved there, and its address in the log can change only when there is a leader. A request names its voter by id and
     /// directory id, so any other controller refuses it.
     fn each_elsewhere(&self, others: &[VoterNode], ids: &[i32], send: impl Fn(&VoterNode, (Peer, Channel))) {
-        let logged = others.iter().filter_map(|voter| self.address_of(&voter.listeners));
-        let own = self.own_endpoints().map(|(_, host, port)| Peer { host, port });
-        let known: Vec<Peer> = logged.chain(own).collect();
-        let servers = self.common.static_settings.quorum.bootstrap_servers.iter();
-        let servers = servers.map(|(host, port)| Peer { host: host.clone(), port: *port });
-        for server in servers.filter(|server| !known.contains(server)) {
+        for server in self.unknown_bootstrap_servers(others) {
             let is_wanted =
                 |voter: &&VoterNode| voter.key.directory_id.is_some() && ids.contains(&voter.key.id);
             for voter in others.iter().filter(is_wanted) {
                 send(voter, (server.clone(), Channel::Quorum));
             }
         }
+    }
+
+    /// The bootstrap servers that are neither this controller nor the address of one of these voters.
+    fn unknown_bootstrap_servers(&self, others: &[VoterNode]) -> Vec<Peer> {
+        let logged = others.iter().filter_map(|voter| self.address_of(&voter.listeners));
+        let own = self.own_endpoints().map(|(_, host, port)| Peer { host, port });
+        let known: Vec<Peer> = logged.chain(own).collect();
+        let servers = self.common.static_settings.quorum.bootstrap_servers.iter();
+        let servers = servers.map(|(host, port)| Peer { host: host.clone(), port: *port });
+        servers.filter(|server| !known.contains(server)).collect()
     }
 
     fn ask_for_vote(
@@ -101,10 +118,10 @@ impl MetadataManager {
         self.common.host.peers.send(to, self.quorum_timeout_ms(), request, recipient);
     }
 
-    fn begin_epoch(&self, epoch: i32, voter: &VoterNode, to: (Peer, Channel), recipient: Recipient) {
+    fn begin_epoch(&self, epoch: i32, voter: ReplicaKey, to: (Peer, Channel), recipient: Recipient) {
         let partition = begin_quorum_epoch::request::PartitionData {
             partition_index: 0,
-            voter_directory_id: voter.key.directory_id_or_zero(),
+            voter_directory_id: voter.directory_id_or_zero(),
             leader_id: self.common.node_id,
             leader_epoch: epoch,
         };
@@ -112,7 +129,7 @@ impl MetadataManager {
         let endpoint = |(name, host, port)| begin_quorum_epoch::request::LeaderEndpoint { name, host, port };
         let request = BeginQuorumEpochRequest {
             cluster_id: self.cluster_id(),
-            voter_id: voter.key.id,
+            voter_id: voter.id,
             topics: vec![begin_quorum_epoch::request::TopicData { topic_name, partitions: vec![partition] }],
             leader_endpoints: self.own_endpoints().map(endpoint).collect(),
         };

@@ -209,6 +209,9 @@ fn write_voter_wait(f: &mut fmt::Formatter<'_>, wait: &VoterWait) -> fmt::Result
             "this controller may have lost metadata, so it does not vote until it has compared the logs of all voters; it waits for: {}. Start them; if they are lost, see `klamm quorum recover --help`",
             list(silent)
         ),
+        VoterWait::Superseded => f.write_str(
+            "this controller was the only voter, but the quorum has been recovered on another node; give it the addresses of the new controllers, so that it can copy their metadata",
+        ),
         VoterWait::BrokerIsAhead => f.write_str(
             "most voters have no metadata, and a broker has more of it than any voter, so no controller is elected; see `klamm quorum recover --help`",
         ),

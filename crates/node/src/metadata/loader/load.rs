@@ -21,6 +21,7 @@ use klamm_raft::{
 
 use crate::host::fault::LoadFault;
 use crate::metadata::raft_client::RaftClient;
+use crate::metadata::raft_client::committed::CommittedEnd;
 use crate::metadata::raft_client::copying::position_of;
 use crate::metadata::raft_client::log_change::Batch;
 use crate::metadata::raft_client::metadata_log::{METADATA_TOPIC, MetadataLog, metadata_partition};
@@ -94,7 +95,8 @@ pub fn load(load: &Load<'_>) -> Result<Loaded, LoadFault> {
     let start = Event::Start { election, log_end };
     let snapshots = Snapshots::new(&load.settings.metadata, known, bytes);
     let log = MetadataLog::new(log, files, load.directory.clone());
-    let raft = RaftClient::new(quorum, log, snapshots, committed_end, load.now);
+    let committed = CommittedEnd::new(committed_end, log_end.offset);
+    let raft = RaftClient::new(quorum, log, snapshots, committed, load.now);
     Ok(Loaded { raft, images, bootstrap, cut, start })
 }
 

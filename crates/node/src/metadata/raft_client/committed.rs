@@ -30,8 +30,9 @@ pub struct CommittedEnd {
 }
 
 impl CommittedEnd {
-    pub fn new(noted: i64) -> CommittedEnd {
-        CommittedEnd { known: noted, noted }
+    /// The file may be ahead of a log that has lost records, or that a backup has copied first.
+    pub fn new(noted: i64, log_end: i64) -> CommittedEnd {
+        CommittedEnd { known: noted.min(log_end), noted }
     }
 
     pub fn raise(&mut self, end: i64) {

@@ -9,12 +9,12 @@
 //!
 //! * [`log_change`] – what the loader receives; [`metadata_log`] – the log and its directory
 //! * [`copying`] – the leader's responses to replicas of the log; [`replica`] – a replica's copy of the log
-//! * `committed` – protects committed records from a leader that lacks them
+//! * [`committed`] – protects committed records from a leader that lacks them
 //! * [`elections`] – votes, and requests to the other voters; [`membership`] – changes of the voters
 //! * [`quorum`] – the quorum in responses and metrics; [`quorum_state_file`] – the file with epoch and vote
 //! * [`snapshots`] – when a snapshot is written or deleted; [`upkeep`] – its files
 
-mod committed;
+pub mod committed;
 pub mod copying;
 pub mod elections;
 pub mod log_change;
@@ -82,12 +82,11 @@ struct State {
 }
 
 impl RaftClient {
-    /// `committed_end` is the end of the records that earlier processes knew to be committed.
     pub fn new(
         quorum: Quorum,
         log: MetadataLog,
         mut snapshots: Snapshots,
-        committed_end: i64,
+        committed: CommittedEnd,
         now: Now,
     ) -> RaftClient {
         snapshots.start(now.mono);
@@ -96,7 +95,7 @@ impl RaftClient {
             quorum,
             log,
             snapshots,
-            committed: CommittedEnd::new(committed_end),
+            committed,
             reported_wait: None,
             active_epoch: None,
             observers: Observers::default(),

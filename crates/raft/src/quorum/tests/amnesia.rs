@@ -106,3 +106,20 @@ fn voters_of_a_replaced_quorum_do_not_elect_each_other() {
     restarted.tell(start(Some(election.clone()), 10, 4)).expect("served");
     assert_eq!(restarted.vote(&asked, STALE, Mono::ZERO).1, Ok(false));
 }
+
+#[test]
+fn the_only_voter_of_a_replaced_quorum_never_leads_again() {
+    let mut running = static_quorum();
+    running.tell(start(None, 10, 4)).expect("served");
+    let epoch = 4 + RECOVERY_EPOCHS;
+    running.tell(Event::LeaderSeen { epoch, leader_id: None }).expect("served");
+    let mut restarted = static_quorum();
+    restarted.tell(start(Some(election(epoch, None, None)), 10, 4)).expect("served");
+    for mut quorum in [running, restarted] {
+        for seconds in 1..20 {
+            quorum.step(Event::Tick, Mono::ZERO.plus_ms(1_000 * seconds)).expect("served");
+            assert_eq!(quorum.epoch(), epoch, "it has begun an election");
+        }
+        assert_eq!(quorum.voter_wait(), Some(VoterWait::Superseded));
+    }
+}

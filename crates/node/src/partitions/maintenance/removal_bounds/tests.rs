@@ -44,7 +44,13 @@ impl Brokers for Fenced {
 /// The same with the followers 2 and 3, which are not in the ISR.
 fn with_followers() -> Arc<Partition> {
     let leader = filled();
-    let term = LeaderTerm { leader_epoch: 1, partition_epoch: 1, replicas: vec![1, 2, 3], isr: vec![1] };
+    let term = LeaderTerm {
+        leader_epoch: 1,
+        partition_epoch: 1,
+        replicas: vec![1, 2, 3],
+        isr: vec![1],
+        has_elr: false,
+    };
     leader.lead(term, NOW.mono, &mut Wakes::default());
     leader
 }
