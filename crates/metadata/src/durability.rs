@@ -56,8 +56,8 @@ fn has_durable_topic(settings: &Settings, image: &MetadataImage) -> bool {
         })
 }
 
-/// Whether a topic may be durable on some broker, judged by a controller with these settings. A wrong "yes" costs one
-/// request of each leader when a broker fails, and no records.
+/// Whether a topic may be durable on some broker, judged by a controller with these settings. A wrong "yes" loses no
+/// records. But after a crash of all replicas, the partition then waits for all of them, and not only for its last leader.
 pub(crate) fn may_be_durable(settings: &Settings, image: &MetadataImage, topic: &str) -> bool {
     let is_durable_by_default = |broker: &BrokerRegistration| {
         let stored = |name: &str| image.configs.broker(broker.id).get(name).map(|value| value.trim());
@@ -65,9 +65,11 @@ pub(crate) fn may_be_durable(settings: &Settings, image: &MetadataImage, topic: 
             || stored("klamm.durability") == Some("commit")
             || stored("log.flush.interval.messages") == Some("1")
     };
-    settings.topic_config(image.configs.topic(topic)).durability == Durability::Commit
+    let own = image.configs.topic(topic);
+    let follows_brokers = !own.contains_key("klamm.durability");
+    settings.topic_config(own).durability == Durability::Commit
         || is_durable_for_others(settings, image, topic)
-        || image.cluster.brokers().any(|broker| is_durable_by_default(broker))
+        || (follows_brokers && image.cluster.brokers().any(|broker| is_durable_by_default(broker)))
 }
 
 /// Whether a leader on this broker commits nothing while the ELR has members. Kafka's brokers and earlier releases of

@@ -113,9 +113,20 @@ fn only_topics_that_may_be_durable_need_a_confirmation() {
 #[test]
 fn a_replica_that_has_crashed_without_syncing_is_not_eligible() {
     play_in(
+        durable(&[1, 2]),
+        "fence 2                  => leader 1 epoch 0; isr 1; elr 2
+         set klamm.durability=os  => leader 1 epoch 0; isr 1; elr 2
+         restart 2                => leader 1 epoch 0; isr 1",
+    );
+}
+
+/// Broker 1 leaves the ELR when it registers after a crash. If broker 2 were in it, the partition would wait for that one.
+#[test]
+fn a_topic_that_overrides_the_durability_of_its_brokers_waits_only_for_its_last_leader() {
+    play_in(
         Scene::of_klamm(ALL, "commit", &[1, 2], &[("klamm.durability", "os")]),
-        "fence 2    => leader 1 epoch 0; isr 1; elr 2
-         restart 2  => leader 1 epoch 0; isr 1",
+        "fence 2  => leader 1 epoch 0; isr 1
+         fence 1  => leader -1 epoch 1; elr 1; last 1",
     );
 }
 
