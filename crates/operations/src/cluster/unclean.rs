@@ -126,17 +126,21 @@ fn about_leader(leader: &LeaderlessReplica) -> String {
     format!("broker {} would lead; {log}.{loss}", leader.broker_id)
 }
 
-/// `None` for a replica whose log is known to be no longer than the leader's.
+/// `None` for a replica whose log is known to be no longer than the leader's, unless its loss may be the partition's.
 fn about_other(other: &LeaderlessReplica, leader: &LeaderlessReplica) -> Option<String> {
     let id = other.broker_id;
     match other.end_offset {
         ..0 if other.was_in_sync => Some(format!(
             "Broker {id} was in sync last: acknowledged records that only it has would be lost, and their number is unknown."
         )),
-        ..0 => Some(format!("Whether broker {id} has more is unknown.")),
+        // The metadata may name no replica as in sync, for example after a recovery of the quorum.
+        ..0 => Some(format!("Broker {id} may have more acknowledged records, which would be lost.")),
         end if end > leader.end_offset => {
             Some(format!("Broker {id} has a log up to offset {end}, and would remove what the leader lacks."))
         }
+        _ if other.was_in_sync && other.has_loss => Some(format!(
+            "Broker {id} was in sync last, but has lost records, so the leader may lack them too."
+        )),
         _ => None,
     }
 }
@@ -168,7 +172,16 @@ mod tests {
             cost_with(1, &[damaged, replica(2, 12), replica(3, -1)]).as_deref(),
             Some(
                 "broker 1 would lead; its log ends at offset 10. It is known to lack records that it had. Broker 2 has \
-                 a log up to offset 12, and would remove what the leader lacks. Whether broker 3 has more is unknown."
+                 a log up to offset 12, and would remove what the leader lacks. Broker 3 may have more acknowledged \
+                 records, which would be lost."
+            )
+        );
+        let emptied = LeaderlessReplica { was_in_sync: true, has_loss: true, ..replica(1, 0) };
+        assert_eq!(
+            cost_with(2, &[emptied, replica(2, 40)]).as_deref(),
+            Some(
+                "broker 2 would lead; its log ends at offset 40. Broker 1 was in sync last, but has lost records, so \
+                 the leader may lack them too."
             )
         );
         let of_kafka = cost_with(1, &[replica(1, -1)]);
