@@ -66,6 +66,7 @@ pub struct Log {
     jitter: SeededRng,
     truncations: u64,
     pub(crate) removal_state: RemovalState,
+    is_removals_file_outdated: bool,
 }
 
 /// What rolling needs to know about the last segment, as far as it was assigned.
@@ -146,6 +147,7 @@ impl Log {
             jitter,
             truncations: 0,
             removal_state: RemovalState::default(),
+            is_removals_file_outdated: false,
         };
         log.update_first_unstable();
         log.validate();
@@ -209,7 +211,8 @@ impl Log {
     /// Notes that this replica leads from now on with `epoch`, whose first offset is the assigned end.
     pub fn begin_leader_epoch(&mut self, epoch: i32) {
         self.epochs.assign(epoch, self.ends.assigned.offset);
-        // An unclean election may choose an incomplete copy. Its file may keep the higher offset, which only costs copies.
+        // An unclean election may choose an incomplete copy. Its file keeps the higher offset until it follows again.
+        self.is_removals_file_outdated |= self.removals_so_far() != self.removals();
         self.removal_state.removals = self.removals_so_far();
     }
 

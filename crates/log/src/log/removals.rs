@@ -42,12 +42,19 @@ impl Log {
     /// The log is offline then.
     pub fn set_removals(&mut self, removals: Removals) -> Result<(), LogFault> {
         let state = RemovalState { removals, postponed: self.postponed() };
-        if state != self.removal_state {
+        if state != self.removal_state || self.is_removals_file_outdated {
             let home = self.log_queue.home();
             state.write(home).inspect_err(|fault| home.fail(fault.clone()))?;
             self.removal_state = state;
+            self.is_removals_file_outdated = false;
         }
         Ok(())
+    }
+
+    /// Whether the file still has the removals of a source that this log has left by becoming the leader. Then
+    /// [`Log::set_removals`] is due before it copies another log, or after a restart it would pass as a copy of the first.
+    pub fn is_removals_file_outdated(&self) -> bool {
+        self.is_removals_file_outdated
     }
 
     /// The removals of this log if its further records come from another source than the earlier ones.

@@ -390,6 +390,7 @@ impl State {
         let Step::Fetch { offset, current_leader_epoch, .. } = step else { return None };
         self.other_copies.leader_told(current_leader_epoch, compaction);
         let cut = match CopyCheck::of(self.log.removals(), offset, compaction) {
+            CopyCheck::Continue if self.log.is_removals_file_outdated() => Cut::ChangeSource,
             CopyCheck::Continue => return None,
             CopyCheck::BeginAgain(removals) => {
                 Cut::Again { start: log_start.max(self.log.ends().log_start), removals }

@@ -169,6 +169,20 @@ fn an_incomplete_copy_does_not_return_to_its_leader_after_records_of_another_sou
 }
 
 #[test]
+fn an_incomplete_copy_that_has_led_stores_its_removals_before_it_copies_again() {
+    let follower = filled();
+    set_removals(&follower, 20, 5);
+    lead(&follower, 1);
+    follow(&follower, 2);
+    let truncation = respond(&follower, KAFKA).expect("the file still has the offset 20");
+    assert!(!truncation.discards_copy());
+    assert_eq!(carry_out(truncation), None);
+    assert_eq!(follower.lock().log.removals(), Removals { end: 10, id: 5 });
+    follow(&follower, 3);
+    assert!(respond(&follower, KAFKA).is_none(), "the file is written once");
+}
+
+#[test]
 fn a_move_takes_the_removals_along_and_begins_again_when_they_change() {
     let source = filled();
     set_removals(&source, 5, 1);
