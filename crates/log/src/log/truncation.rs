@@ -21,7 +21,7 @@ use crate::log::producer_load::ProducerLoad;
 use crate::offset::LogOffset;
 use crate::segment::Segment;
 
-/// Suffix of the files of [`Log::truncate_keeping`].
+/// Suffix of the files of [`Log::truncate_keeping`] and [`Log::truncate_fully_keeping`].
 const KEPT: &str = "truncated";
 
 /// Where the last segment that stays is cut.
@@ -115,6 +115,15 @@ impl Log {
         now_ms: i64,
     ) -> Result<DeletedSegments, LogFault> {
         self.restart_at(beginning, false, now_ms)
+    }
+
+    /// Like [`Log::truncate_fully`], but renames the segments to `*.truncated`, which needs no space.
+    pub fn truncate_fully_keeping(
+        &mut self,
+        beginning: &LogBeginning,
+        now_ms: i64,
+    ) -> Result<DeletedSegments, LogFault> {
+        self.restart_at(beginning, true, now_ms)
     }
 
     fn restart_at(

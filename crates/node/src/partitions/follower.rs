@@ -77,7 +77,8 @@ enum Cut {
     All { start: i64, batches: Vec<Batch> },
     /// Everything goes. The log continues after a remote segment.
     Remote(LogBeginning),
-    /// Everything goes, because the leader lacks tombstones or markers. The log begins here, with the leader's removals.
+    /// Everything is kept aside, because the leader lacks tombstones or markers. The log begins here, with the leader's
+    /// removals.
     Again { start: i64, removals: Removals },
     /// No record goes: see [`CopyCheck::ChangeSource`].
     ChangeSource,
@@ -342,6 +343,7 @@ impl Truncation {
             Cut::Remote(beginning) => (Some(state.log.truncate_fully(&beginning, now.wall_ms)?), Vec::new()),
             Cut::Again { start, removals } => {
                 let event = CompactionEvent::CopiedAgain {
+                    dir: partition.directory.path().to_owned(),
                     partition: partition.name(),
                     end,
                     removals_end: removals.end,
@@ -402,8 +404,13 @@ impl State {
     }
 
     fn begin_again(&mut self, start: i64, removals: Removals, now: Now) -> Result<DeletedSegments, LogFault> {
-        // In this order, because after a crash the old records must not pass as a copy of the leader's.
-        let deleted = self.log.truncate_fully(&LogBeginning::at(start), now.wall_ms)?;
+        let beginning = LogBeginning::at(start);
+        let deleted = match self.has_records() {
+            // They are the last copy if the leader's log is lost before this one is complete.
+            true => self.log.truncate_fully_keeping(&beginning, now.wall_ms)?,
+            false => self.log.truncate_fully(&beginning, now.wall_ms)?,
+        };
+        // Only now, because after a crash the old records must not pass as a copy of the leader's.
         self.log.set_removals(removals)?;
         Ok(deleted)
     }

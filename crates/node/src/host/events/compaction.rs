@@ -17,8 +17,8 @@ pub enum CompactionEvent {
     Postponed { partition: TopicPartition, count: u64, waits_for: WaitsFor },
     /// The leader has removed tombstones or markers that these followers lack.
     NotAwaited { partition: TopicPartition, brokers: Vec<i32> },
-    /// A follower has emptied its log, which ended at `end`.
-    CopiedAgain { partition: TopicPartition, end: i64, removals_end: i64 },
+    /// A follower has emptied its log, which ended at `end`. `dir` is its log directory.
+    CopiedAgain { dir: PathBuf, partition: TopicPartition, end: i64, removals_end: i64 },
     /// The file of a log's removals was damaged.
     RemovalsReset { dir: PathBuf, partition: TopicPartition },
 }
@@ -61,10 +61,12 @@ impl fmt::Display for CompactionEvent {
                  or deleted keys and aborted records may return",
                 named(brokers)
             ),
-            CompactionEvent::CopiedAgain { partition, end, removals_end } => write!(
+            CompactionEvent::CopiedAgain { dir, partition, end, removals_end } => write!(
                 f,
                 "{partition} is copied again from its start: this replica ended at offset {end}, and the leader has removed \
-                 tombstones or transaction markers below offset {removals_end}. See {SETTING}"
+                 tombstones or transaction markers below offset {removals_end}. See {SETTING}. The old records are \
+                 kept in {}/{partition}/*.truncated; delete these files when the replica is in the ISR again",
+                dir.display()
             ),
             CompactionEvent::RemovalsReset { dir, partition } => write!(
                 f,

@@ -1,5 +1,6 @@
 //! The bounds of leaders and followers, and what a follower does with the removals of its leader.
 
+use std::path::Path;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -148,6 +149,23 @@ fn a_follower_begins_again_once_for_each_state_of_its_leader() {
         respond(&follower, LeaderCompaction { removals_id: 6, ..leader }).expect("another state");
     assert!(!truncation.discards_copy(), "it has no records");
     assert_eq!(carry_out(truncation), None);
+}
+
+#[test]
+fn a_follower_that_begins_again_keeps_its_old_records_aside() {
+    let follower = filled();
+    let old_bytes = follower.size_in_bytes();
+    follow(&follower, 1);
+    let leader = LeaderCompaction { replicated_end: 10, removals_end: 11, removals_id: 5 };
+    let truncation = respond(&follower, leader).expect("it may lack a tombstone at offset 10");
+    let truncated = truncation.carry_out(false, NOW, &mut Wakes::default()).expect("a good disk");
+    truncated.deleted.expect("the log was emptied").remove().expect("a good disk");
+    let warning = truncated.warning.expect("it had records").to_string();
+    assert!(warning.contains("/data/t-0/*.truncated"), "{warning}");
+    let path = Path::new("/data/t-0/00000000000000000000.log.truncated");
+    let kept = follower.directory.log_dir.disk().stat(path).expect("the old segment");
+    assert_eq!(kept.len, old_bytes);
+    assert_eq!(follower.size_in_bytes(), 0);
 }
 
 #[test]
