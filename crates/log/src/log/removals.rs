@@ -1,9 +1,15 @@
 //! What a log knows about the tombstones and transaction markers that compaction has removed or kept (ADR 0021).
 
+use klamm_records::BatchHeader;
+
 use super::Log;
-use crate::fault::LogFault;
+use crate::disk::OpenMode;
+use crate::fault::{DiskFault, DiskOp, LogFault};
 use crate::files::log_files::{LogFiles, read_file, replace_file};
+use crate::format::file_name::FileKind;
 use crate::format::removals::{self, BYTES, FILE_NAME, Postponed, Removals};
+use crate::segment::Segment;
+use crate::segment::scan::BatchHead;
 
 /// The content of the file [`FILE_NAME`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -63,8 +69,8 @@ impl Log {
         Removals { end: removals.end.min(self.ends.assigned.offset), ..removals }
     }
 
-    /// Reads the file of a log that is being opened. Returns false if it is damaged: then every closed segment counts as
-    /// one that may lack tombstones and markers.
+    /// Reads the file of a log that is being opened. Returns false if it is damaged: then every missing record counts as
+    /// a removed tombstone or marker.
     pub(crate) fn load_removals(&mut self, now_ms: i64) -> Result<bool, LogFault> {
         let home = self.log_queue.home();
         let bytes = match read_file(&**home.disk(), &home.dir().join(FILE_NAME), BYTES) {
@@ -75,8 +81,58 @@ impl Log {
             self.removal_state = RemovalState { removals, postponed };
             return Ok(true);
         }
-        let (active, _) = self.split_segments();
-        self.set_removals(Removals { end: active.base_offset(), id: now_ms })?;
+        let end = self.compacted_end()?;
+        self.set_removals(Removals { end, id: now_ms })?;
         Ok(false)
     }
+
+    /// The offset from which the log has a record at every offset. Reads the headers of the batches from there on.
+    ///
+    /// Only compaction leaves gaps, and only among committed records, so a replica that has all of these has reached this
+    /// offset. The high watermark cannot serve instead: after a crash its checkpoint may be below the last removal.
+    fn compacted_end(&self) -> Result<i64, LogFault> {
+        let mut end = self.ends.assigned.offset;
+        for segment in self.segments.iter().rev() {
+            match last_gap_end(segment, end) {
+                Ok(None) => end = segment.base_offset(),
+                Ok(Some(gap_end)) => return Ok(gap_end),
+                // A damaged segment may hide a gap, and must not prevent the start.
+                Err(LogFault::Malformed { .. }) => return Ok(end),
+                Err(fault) => return Err(fault),
+            }
+        }
+        Ok(end)
+    }
+}
+
+/// Where the last gap ends in a segment that reaches up to `end`. A gap within a batch ends with that batch.
+fn last_gap_end(segment: &Segment, end: i64) -> Result<Option<i64>, LogFault> {
+    let mut gap_end = None;
+    let mut next_offset = segment.base_offset();
+    segment.walk(0, segment.size(), |head| {
+        if next_offset < head.base_offset {
+            gap_end = Some(head.base_offset);
+        }
+        next_offset = head.last_offset.saturating_add(1);
+        if lacks_records(segment, head)? {
+            gap_end = Some(next_offset);
+        }
+        Ok(true)
+    })?;
+    Ok(if next_offset < end { Some(end) } else { gap_end })
+}
+
+/// Whether a batch has fewer records than offsets.
+fn lacks_records(segment: &Segment, head: &BatchHead) -> Result<bool, LogFault> {
+    // Older formats have no count. Their head has only the last offset, so the other ones count as a gap before it.
+    if head.magic < 2 {
+        return Ok(false);
+    }
+    let mut bytes = [0; BatchHeader::SIZE];
+    let file = segment.file(OpenMode::Read)?;
+    file.read_exact_at(&mut bytes, u64::from(head.position))
+        .map_err(|source| DiskFault::new(DiskOp::Read, segment.path(FileKind::Log), source))?;
+    let header = BatchHeader::parse(&bytes)
+        .map_err(|why| LogFault::corrupt(segment.path(FileKind::Log), head.position, why))?;
+    Ok(header.record_count <= header.last_offset_delta)
 }

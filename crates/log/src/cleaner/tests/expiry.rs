@@ -124,13 +124,41 @@ fn a_log_never_lacks_more_than_its_file_says_randomized() {
     assert!(changed > 0);
 }
 
-#[test]
-fn with_a_damaged_file_all_closed_segments_may_lack_some() {
-    let (mut subject, checkpoint) = expiring();
-    clean_again(&mut subject, checkpoint, absent_at(4), HORIZON_MS);
+fn reopen_with_damaged_file(subject: Subject) -> Subject {
     subject.disk.corrupt(&Path::new("/data/t-0").join(FILE_NAME), |bytes| bytes[7] ^= 4);
     let (subject, recovery) = subject.reopen(false);
     assert!(recovery.reset_removals);
-    assert_eq!(Some(subject.log.removals().end), subject.log.segment_base_offsets().last());
+    subject
+}
+
+#[test]
+fn with_a_damaged_file_the_removals_end_after_the_last_missing_record() {
+    let (mut subject, checkpoint) = expiring();
+    clean_again(&mut subject, checkpoint, absent_at(4), HORIZON_MS);
+    // These fill several segments, and other replicas may lack them.
+    let committed = subject.log.ends().written.offset;
+    overwrite(&mut subject, "uncommitted", 20);
+    assert!(subject.log.segment_base_offsets().last() > Some(committed));
+    let subject = reopen_with_damaged_file(subject);
+    let records = read(&subject.log.view());
+    let present: Vec<i64> =
+        records.iter().filter(|record| !record.ends_with("(0)")).map(|record| offset_of(record)).collect();
+    let last_missing = (0..committed).rev().find(|offset| !present.contains(offset)).unwrap();
+    assert!(last_missing >= 3, "the marker was removed");
+    assert_eq!(subject.log.removals().end, last_missing + 1);
     assert!(!subject.reopen(false).1.reset_removals);
+}
+
+#[test]
+fn with_a_damaged_file_a_gap_within_a_batch_counts() {
+    let mut subject = compacted();
+    append(&mut subject, By::default(), &[("a", Some("old")), ("b", Some("old"))]);
+    append(&mut subject, By::default(), &[("a", Some("new"))]);
+    for n in 0..10 {
+        let key = format!("k{n}");
+        append(&mut subject, By::default(), &[(key.as_str(), Some("only"))]);
+    }
+    assert!(clean(&mut subject, &rules(), None, NOW_MS).is_some());
+    subject.log.set_removals(Removals { end: 1, id: ID }).unwrap();
+    assert_eq!(reopen_with_damaged_file(subject).log.removals().end, 2);
 }
