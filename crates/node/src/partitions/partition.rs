@@ -232,7 +232,12 @@ impl Partition {
     pub fn follow(&self, term: FollowerTerm, wakes: &mut Wakes) {
         let mut state = self.lock();
         state.tiering.held = None;
-        state.replica.follow(term, |released| tell(released, wakes));
+        let is_same_leader =
+            matches!(state.replica.role(), Role::Follower(follower) if follower.term().leader == term.leader);
+        let is_new_epoch = state.replica.follow(term, |released| tell(released, wakes));
+        if is_new_epoch && !is_same_leader {
+            state.other_copies.leader_changed(term.leader_epoch);
+        }
         state.check_watch(wakes);
     }
 

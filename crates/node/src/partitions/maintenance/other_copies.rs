@@ -27,8 +27,11 @@ const WARNING_PAUSE_MS: i64 = 3_600_000;
 /// What a replica knows about the other replicas of its partition.
 #[derive(Default)]
 pub(in crate::partitions) struct OtherCopies {
-    /// A follower's leader epoch, and [`LeaderCompaction::replicated_end`] of the last response in it.
-    told: Option<(i32, i64)>,
+    /// [`LeaderCompaction::replicated_end`] of the last response of the present leader. It outlasts a new epoch of the same
+    /// leader, because a fetch session repeats it only when it changes.
+    told: Option<i64>,
+    /// The first epoch in which this replica has followed the present leader.
+    first_leader_epoch: i32,
     /// The followers that lack committed records: their fetch offsets, and when the cleaner has first seen these.
     behind: SortedMap<i32, (i64, Mono)>,
     pub postponed_warning: Warning,
@@ -51,17 +54,25 @@ impl Warning {
 }
 
 impl OtherCopies {
-    /// Takes note of a response of the leader.
-    pub fn leader_told(&mut self, leader_epoch: i32, compaction: LeaderCompaction) {
-        self.told = Some((leader_epoch, compaction.replicated_end));
+    /// From this epoch on, another broker than before leads, or none.
+    pub fn leader_changed(&mut self, leader_epoch: i32) {
+        self.told = None;
+        self.first_leader_epoch = leader_epoch;
     }
 
-    pub(super) fn bounds_of_follower(&self, leader_epoch: i32, wait_max_ms: i64) -> RemovalBounds {
-        let all_copies = match self.told.filter(|(epoch, _)| *epoch == leader_epoch) {
+    /// Takes note of a response to a fetch in this epoch, unless it is a late one of an earlier leader.
+    pub fn leader_told(&mut self, leader_epoch: i32, compaction: LeaderCompaction) {
+        if leader_epoch >= self.first_leader_epoch {
+            self.told = Some(compaction.replicated_end);
+        }
+    }
+
+    pub(super) fn bounds_of_follower(&self, wait_max_ms: i64) -> RemovalBounds {
+        let all_copies = match self.told {
             None => 0,
             // Kafka's brokers tell nothing.
-            Some((_, ..0)) => i64::MAX,
-            Some((_, replicated_end)) => replicated_end,
+            Some(..0) => i64::MAX,
+            Some(replicated_end) => replicated_end,
         };
         RemovalBounds { all_copies, active_copies: i64::MAX, wait_max_ms }
     }

@@ -17,9 +17,7 @@ impl State {
         }
         match self.replica.role() {
             Role::Leader(leader) => self.other_copies.bounds_of_leader(leader, &self.log, wait_max_ms, now),
-            Role::Follower(follower) => {
-                self.other_copies.bounds_of_follower(follower.term().leader_epoch, wait_max_ms)
-            }
+            Role::Follower(_) => self.other_copies.bounds_of_follower(wait_max_ms),
             Role::NoRole | Role::Offline => RemovalBounds { all_copies: 0, active_copies: 0, wait_max_ms },
         }
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use klamm_records::{BatchBuilder, BatchOptions, Scratch};
-use klamm_replica::{Brokers, FollowerFetch, IsrContext, LeaderTerm, LogOffsetMetadata};
+use klamm_replica::{Brokers, FollowerFetch, FollowerTerm, IsrContext, LeaderTerm, LogOffsetMetadata};
 
 use super::*;
 use crate::partitions::directory::moving::{Copied, Copy};
@@ -126,9 +126,17 @@ fn a_follower_takes_its_bound_from_the_present_leader() {
     assert!(respond(&follower, LeaderCompaction { replicated_end: 4, ..KAFKA }).is_none());
     assert_eq!(bounds(&follower, 0)[0], 4);
     follow(&follower, 2);
+    assert_eq!(bounds(&follower, 0)[0], 4, "the session of the same leader does not repeat the bound");
+    let term = FollowerTerm { leader: Some(3), leader_epoch: 3, partition_epoch: 0 };
+    follower.follow(term, &mut Wakes::default());
     assert_eq!(bounds(&follower, 0)[0], 0);
+    follower.lock().other_copies.leader_told(2, KAFKA);
+    assert_eq!(bounds(&follower, 0)[0], 0, "a late response of the earlier leader does not count");
     assert!(respond(&follower, KAFKA).is_none());
     assert_eq!(bounds(&follower, 0)[0], i64::MAX);
+    lead(&follower, 4);
+    follower.follow(FollowerTerm { leader_epoch: 5, ..term }, &mut Wakes::default());
+    assert_eq!(bounds(&follower, 0)[0], 0, "it has led in between");
 }
 
 #[test]
