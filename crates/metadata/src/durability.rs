@@ -21,6 +21,20 @@ pub fn broker_features(settings: &Settings) -> impl Iterator<Item = (&'static st
     names.into_iter().flatten().map(|name| (name, (0, 1)))
 }
 
+/// The settings by which a broker decides, after a crash, which of its replicas were synced. `current` are its static
+/// settings, and `image` has the registration of the process that crashed.
+///
+/// The file may have been edited since the crash, so its default counts only if that process has announced it. A process
+/// of an earlier release has announced nothing, and is assumed to have had the current file.
+pub fn settings_before_crash(current: &Settings, image: &MetadataImage, broker: i32) -> Settings {
+    let registration = image.cluster.broker(broker);
+    let was_durable = registration.is_some_and(|it| it.supported_features.contains_key(DURABLE_BY_DEFAULT));
+    let has_announced_features = awaits_elr(image, broker);
+    let of_file =
+        if has_announced_features && !was_durable { current.without_durability() } else { current.clone() };
+    of_file.with_dynamic(image.configs.cluster(), image.configs.broker(broker)).0
+}
+
 /// The topics that are durable if any topic is.
 pub fn following_durability(settings: &Settings) -> [&str; 4] {
     ["__consumer_offsets", "__transaction_state", "__share_group_state", &settings.registry.topic]
@@ -35,7 +49,7 @@ pub fn sets_durability(own: &Properties) -> bool {
 /// own copy of the metadata log, so it syncs these records.
 pub fn decides_durability(record: &MetadataRecord) -> bool {
     match record {
-        MetadataRecord::Partition(_) | MetadataRecord::Config(_) => true,
+        MetadataRecord::Partition(_) | MetadataRecord::Config(_) | MetadataRecord::RegisterBroker(_) => true,
         MetadataRecord::PartitionChange(change) => change.replicas.is_some(),
         _ => false,
     }

@@ -168,6 +168,18 @@ impl Settings {
         }
     }
 
+    /// These static settings without those that make topics durable by default.
+    pub fn without_durability(&self) -> Settings {
+        let mut layers = self.layers.clone();
+        layers.file.remove("klamm.durability");
+        layers.file.remove("log.flush.interval.messages");
+        match Settings::resolve(layers.merged(), layers) {
+            Ok(settings) => self.carry_over_to(settings),
+            // No rule needs one of the two names.
+            Err(_) => self.clone(),
+        }
+    }
+
     /// Records the port that the system chose for the console, so that DescribeConfigs shows it.
     pub fn set_console_port(&mut self, port: u16) {
         let Some(listener) = self.console.listener.as_mut().filter(|it| it.port != port) else { return };

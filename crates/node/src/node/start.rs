@@ -9,6 +9,7 @@ use klamm_base::{Now, Uuid};
 use klamm_config::Settings;
 use klamm_config::settings::LimitSettings;
 use klamm_config::topic::Durability;
+use klamm_metadata::durability::settings_before_crash;
 use klamm_metadata::mixed_cluster::marked_incarnation_id;
 use klamm_metadata::{ControllerOptions, not_applied};
 use klamm_replica::fetch_session::FetchSessionCache;
@@ -407,7 +408,7 @@ fn request_memory(limits: &LimitSettings) -> RequestMemory {
 fn durable_topics(broker: &Broker) -> Vec<Uuid> {
     let Common { node_id, static_settings, .. } = &*broker.common;
     let image = broker.metadata.loader.with_images(|images| images.latest().clone());
-    let (settings, _) = static_settings.with_dynamic(image.configs.cluster(), image.configs.broker(*node_id));
+    let settings = settings_before_crash(static_settings, &image, *node_id);
     let shared = image.topics.iter().filter(|topic| {
         topic.partitions().any(|(_, it)| it.replicas.len() > 1 && it.replicas.contains(node_id))
     });

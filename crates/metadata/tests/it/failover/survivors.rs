@@ -1,10 +1,12 @@
 //! Which replica leads after the others have failed, and what an operator learns if none does (ADR 0013).
 
 use klamm_base::TopicPartition;
-use klamm_metadata::durability::has_unconfirmed_isr;
+use klamm_config::topic::Durability;
+use klamm_metadata::durability::{has_unconfirmed_isr, settings_before_crash};
 use klamm_wire::list_partition_reassignments::ListPartitionReassignmentsTopics;
 use klamm_wire::{BrokerHeartbeatRequest, ListPartitionReassignmentsRequest};
 
+use crate::cluster::settings;
 use crate::script::{Scene, play_in};
 
 const ALL: &[i32] = &[1, 2, 3, 4];
@@ -118,6 +120,20 @@ fn a_replica_that_has_crashed_without_syncing_is_not_eligible() {
          set klamm.durability=os  => leader 1 epoch 0; isr 1; elr 2
          restart 2                => leader 1 epoch 0; isr 1",
     );
+}
+
+/// Broker 2 has registered without features of Klamm, as earlier releases do.
+#[test]
+fn a_file_that_was_made_durable_after_the_crash_does_not_count() {
+    for edit in [DURABLE, ("log.flush.interval.messages", "1")] {
+        let durability = |before: &'static str, broker: i32| {
+            let scene = Scene::of_klamm(&[1], before, &[1, 2], &[]);
+            settings_before_crash(&settings(&[edit]), scene.cluster.image(), broker).topic_defaults.durability
+        };
+        assert_eq!(durability("os", 1), Durability::Os);
+        assert_eq!(durability("commit", 1), Durability::Commit);
+        assert_eq!(durability("os", 2), Durability::Commit);
+    }
 }
 
 /// Broker 1 leaves the ELR when it registers after a crash. If broker 2 were in it, the partition would wait for that one.
