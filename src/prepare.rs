@@ -4,25 +4,60 @@
 use std::path::Path;
 use std::process::ExitCode;
 
-use klamm_assembly::{Checkpoint, DirKind, LogDir, LogFault, RealDisk, Replayed};
+use klamm_assembly::{Checkpoint, DirKind, LogDir, LogFault, RealDisk, Replayed, Settings, StoppedNode};
 use klamm_tool_base::command_line::print_stream::{print, print_error};
 
 use crate::arguments::SettingsArguments;
 use crate::serve::stopped_settings;
 
+/// Maximum number of partitions that a warning names.
+const NAMED_MAX: usize = 10;
+
 /// Prints a line for each log directory. One that fails does not stop the others.
 pub fn run(arguments: SettingsArguments) -> ExitCode {
-    let outcomes = match stopped_settings(arguments) {
-        Ok(settings) => settings.log.dirs.iter().map(|dir| prepare(dir)).collect(),
-        Err(fault) => vec![Err(fault.to_string())],
+    let settings = match stopped_settings(arguments) {
+        Ok(settings) => settings,
+        Err(fault) => {
+            print_error(format_args!("klamm: {fault}\n"));
+            return ExitCode::FAILURE;
+        }
     };
+    let outcomes: Vec<Result<String, String>> = settings.log.dirs.iter().map(|dir| prepare(dir)).collect();
     for outcome in &outcomes {
         match outcome {
             Ok(line) => print(format_args!("{line}\n")),
             Err(line) => print_error(format_args!("klamm: {line}\n")),
         }
     }
-    if outcomes.iter().all(Result::is_ok) { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    if outcomes.iter().any(Result::is_err) {
+        return ExitCode::FAILURE;
+    }
+    // Not a failure: the rest of the cluster may have continued since this node's copy of the metadata was written.
+    if let Some(warning) = election_warning(&settings) {
+        print_error(format_args!("klamm: warning: {warning}\n"));
+    }
+    ExitCode::SUCCESS
+}
+
+/// Names the partitions of which Kafka could elect a stale replica (ADR 0013).
+fn election_warning(settings: &Settings) -> Option<String> {
+    let node = StoppedNode::open(RealDisk::shared(), settings);
+    let partitions = match node.and_then(|node| node.partitions_unsafe_for_kafka()) {
+        Ok(partitions) => partitions,
+        Err(fault) => return Some(format!("cannot check which replicas Kafka may elect: {fault}")),
+    };
+    if partitions.is_empty() {
+        return None;
+    }
+    let mut names = partitions[..partitions.len().min(NAMED_MAX)].join(", ");
+    if partitions.len() > NAMED_MAX {
+        names = format!("{names} and {} more", partitions.len() - NAMED_MAX);
+    }
+    Some(format!(
+        "Kafka could lose acknowledged records of {names}: with min.insync.replicas=1, it keeps their replicas eligible \
+         while a leader commits alone. If the whole cluster is down, start Klamm until these partitions have leaders, then \
+         stop it cleanly"
+    ))
 }
 
 fn prepare(dir: &Path) -> Result<String, String> {

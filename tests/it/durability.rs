@@ -58,6 +58,7 @@ fn records_of_the_write_ahead_log_are_written_to_their_segments() {
             format!("{data} is ready for Kafka: {outcome}\n")
         );
         assert!(output.status.success() && !dir.path().join("klamm-wal").exists() && !never_synced.exists());
+        assert_eq!(String::from_utf8_lossy(&output.stderr), "");
         assert_eq!(fs::read(&segment).expect("a segment"), whole);
     }
 }

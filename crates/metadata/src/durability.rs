@@ -101,3 +101,22 @@ pub fn has_unconfirmed_isr(settings: &Settings, image: &MetadataImage) -> bool {
             .any(|(_, partition)| !partition.elr.is_empty() && partition.isr.len() as i32 >= min_isr())
     })
 }
+
+/// The names of the partitions of which Kafka's controller could elect a stale replica as clean. With
+/// `min.insync.replicas=1`, it keeps the other replicas eligible while the leader commits alone.
+pub fn unsafe_for_kafka(settings: &Settings, image: &MetadataImage) -> Vec<String> {
+    let mut names = Vec::new();
+    for topic in image.topics.iter() {
+        if settings.min_insync_replicas(image.configs.topic(&topic.name)) > 1 {
+            continue;
+        }
+        for (index, partition) in topic.partitions() {
+            // Kafka empties the ELR when a member leaves a larger ISR.
+            let keeps_elr = partition.isr.len() <= 1;
+            if keeps_elr && partition.isr.len() + partition.elr.len() > 1 {
+                names.push(format!("{}-{index}", topic.name));
+            }
+        }
+    }
+    names
+}

@@ -2,7 +2,7 @@
 
 use klamm_base::TopicPartition;
 use klamm_config::topic::Durability;
-use klamm_metadata::durability::{has_unconfirmed_isr, settings_before_crash};
+use klamm_metadata::durability::{has_unconfirmed_isr, settings_before_crash, unsafe_for_kafka};
 use klamm_wire::list_partition_reassignments::ListPartitionReassignmentsTopics;
 use klamm_wire::{BrokerHeartbeatRequest, ListPartitionReassignmentsRequest};
 
@@ -102,6 +102,22 @@ fn a_stop_of_all_brokers_leaves_the_elr_that_kafka_expects() {
         "leave 1  => leader 2 epoch 1; isr 2; elr 1
          leave 2  => leader -1 epoch 2; elr 2; last 2",
     );
+}
+
+#[test]
+fn several_eligible_replicas_are_unsafe_for_kafka_if_one_may_commit_alone() {
+    let after = |min_isr: &str, events: &[&str]| {
+        let mut scene = Scene::of_klamm(ALL, "os", &[1, 2], &[DURABLE, ("min.insync.replicas", min_isr)]);
+        for event in events {
+            scene.event(event);
+        }
+        unsafe_for_kafka(scene.cluster.controller.settings(), scene.cluster.image())
+    };
+    assert_eq!(after("1", &["fence 2"]), ["t-0"]);
+    assert_eq!(after("1", &["fence 2", "fence 1"]), ["t-0"]);
+    assert!(after("1", &[]).is_empty());
+    assert!(after("2", &["fence 2", "fence 1"]).is_empty());
+    assert!(after("1", &["fence 2", "fence 1", "restart 1", "leave 1"]).is_empty());
 }
 
 #[test]

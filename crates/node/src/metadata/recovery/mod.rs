@@ -13,6 +13,7 @@ use klamm_config::Settings;
 use klamm_log::directory::metadata_dir;
 use klamm_log::files::log_files::dir_exists;
 use klamm_log::{DirKind, Disk, LogDir, LogFault, PartitionDir, SnapshotId};
+use klamm_metadata::durability::unsafe_for_kafka;
 use klamm_metadata::feature::KRAFT_VERSION;
 use klamm_metadata::recovery::{NewQuorum, Replica, rebuild};
 use klamm_raft::{KRAFT_VERSION_0, KRAFT_VERSION_1};
@@ -80,6 +81,14 @@ impl<'a> StoppedNode<'a> {
     pub fn own_copy(&self) -> Result<MetadataCopy, RecoveryFault> {
         let dir = self.log_dir.path().join(metadata_dir::DIR_NAME);
         Ok(copies::read(&**self.log_dir.disk(), &dir, Some(self.settings.identity.node_id))?)
+    }
+
+    /// The partitions that Kafka must not take over yet, according to this node's copy of the metadata log.
+    pub fn partitions_unsafe_for_kafka(&self) -> Result<Vec<String>, RecoveryFault> {
+        let image = self.own_copy()?.replica.image;
+        let own = image.configs.broker(self.settings.identity.node_id);
+        let (settings, _) = self.settings.with_dynamic(image.configs.cluster(), own);
+        Ok(unsafe_for_kafka(&settings, &image))
     }
 
     /// Reads the copy in another log directory of this cluster, or in a directory of the metadata log in one.
