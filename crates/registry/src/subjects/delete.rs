@@ -28,6 +28,7 @@ pub fn version(
         (true, true) => remove(state, &[entry])?,
         (false, false) => {
             check_unreferenced(state, &[entry], false)?;
+            state.check_no_second_schema(&[entry])?;
             vec![Record::Schema(Entry { is_deleted: true, ..entry.clone() })]
         }
     };
@@ -87,6 +88,7 @@ fn not_deleted_first(code: i32, what: &str) -> Fault {
 /// It has the form of a deleted subject, which has no effect in other registries.
 pub(super) fn remove(state: &State, entries: &[&Entry]) -> Result<Vec<Record>, Fault> {
     check_unreferenced(state, entries, true)?;
+    state.check_no_second_schema(entries)?;
     let ids = entries.iter().map(|entry| (name::context_of(&entry.subject), entry.id));
     let highest: SortedSet<(&str, i32)> =
         ids.filter(|(context, id)| *id == state.highest_id(context)).collect_by_inserting();

@@ -7,7 +7,7 @@
 //! | Situation | Records |
 //! |---|---|
 //! | a conflict is about a version that does not exist | none: compaction keeps both records in their order |
-//! | then a request deletes a version with the id | the tombstone of the conflict, in the same batch |
+//! | then a request would rewrite or remove a version with the id | none: a deletion is refused, because it would need the tombstone of the conflict |
 //! | then another registry deletes one; or the conflict is about a version that exists | a [`Repair`]: the tombstone, and the valid versions again |
 //! | another registry has removed all valid versions with the id | none: the second schema is the only one left |
 //! | no record has the highest id | a [`Repair`]: the mark of that id |
@@ -17,6 +17,7 @@ use serde_json::Value;
 
 use super::conflict::Conflict;
 use super::content::Entry;
+use super::fault::{self, Fault};
 use super::name;
 use super::record::Record;
 use super::state::State;
@@ -94,6 +95,24 @@ impl State {
             has_owner || self.replaced_by(conflict).is_some()
         });
         self.conflicts = conflicts;
+    }
+
+    /// Refuses to rewrite or remove these versions while a second schema has one of their ids. That schema would have to
+    /// be removed too, and clients of another product may use it.
+    pub(super) fn check_no_second_schema(&self, entries: &[&Entry]) -> Result<(), Fault> {
+        for (key, conflict) in self.conflicts.iter() {
+            let shares_id = entries.iter().any(|entry| conflict.is_about(&entry.subject, entry.id));
+            if shares_id && self.replaced_by(conflict).is_none() {
+                let Conflict { subject, version, id, .. } = conflict;
+                let key = String::from_utf8_lossy(key);
+                return Err(fault::not_permitted(format!(
+                    "Another registry has given id {id} to a second schema, in version {version} of subject '{subject}', \
+                     and this deletion would remove that schema too. When no client needs it, write a tombstone with the \
+                     key {key} to the registry's topic, and try again"
+                )));
+            }
+        }
+        Ok(())
     }
 
     /// The tombstones of the conflicts that would take over an id after these records and compaction.

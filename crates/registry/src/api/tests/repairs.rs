@@ -71,14 +71,22 @@ fn a_deletion_with_a_second_schema_deletes_the_first() {
 }
 
 #[test]
-fn a_second_schema_in_another_subject_is_removed_only_with_a_change_of_the_first() {
+fn a_second_schema_in_another_subject_prevents_deletions_that_would_remove_it() {
     let mut registry = Registry::default();
     registry.register("a", &first());
     misuse_id(&mut registry, &key("b"), false);
     assert!(registry.state.repair().is_none());
     assert_lasts(&mut registry, &[("a", &first())]);
-    registry.delete("/subjects/a/versions/1");
+    let refusal = registry.fails("DELETE /subjects/a/versions/1", 42205);
+    assert!(refusal.contains(&key("b")), "{refusal}");
+    // This rewrites no version.
+    registry.delete("/subjects/a");
+    registry.fails("DELETE /subjects/a?permanent=true", 42205);
+    assert!(registry.topic.iter().all(|(_, value)| value.is_some()));
     assert_lasts(&mut registry, &[("a", &first())]);
+
+    registry.append(key("b").into(), None);
+    assert_eq!(registry.delete("/subjects/a?permanent=true"), json!([1]));
 }
 
 #[test]
