@@ -93,6 +93,15 @@ pub enum CommandFault {
         dir: PathBuf,
         marker: PathBuf,
     },
+    /// `klamm dev --nodes` on a dynamic quorum whose `N.properties` were deleted.
+    DevSettingsLost {
+        dir: PathBuf,
+    },
+    /// `klamm dev --nodes` on a dynamic quorum of which only this controller has its data.
+    DevQuorumLost {
+        dir: PathBuf,
+        node: u16,
+    },
     /// A config provider has failed.
     Provider {
         origin: Origin,
@@ -174,6 +183,18 @@ impl fmt::Display for CommandFault {
                     "no data directory: neither XDG_DATA_HOME nor HOME is set; choose one with --dir DIR"
                 )
             }
+            CommandFault::DevSettingsLost { dir } => write!(
+                f,
+                "{} has the data of a cluster, but not the files N.properties with the ports of its controllers; restore \
+                 1.properties, or delete the directory to begin a new cluster",
+                dir.display()
+            ),
+            CommandFault::DevQuorumLost { dir, node } => write!(
+                f,
+                "of the controllers in {dir}, only node {node} has its data, so they cannot elect a leader; to continue with \
+                 that data, run klamm quorum recover {dir}/{node}.properties, or delete the directory to begin a new cluster",
+                dir = dir.display()
+            ),
             CommandFault::NoFreePort(fault) => write!(f, "no free port for the controller: {fault}"),
             CommandFault::ControllerPort { node, fault } => write!(
                 f,

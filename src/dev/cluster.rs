@@ -122,6 +122,7 @@ fn start(
     nodes: &mut Vec<Node>,
 ) -> Result<Vec<Bound>, CommandFault> {
     let mut quorum = Quorum::of_directory(dir, arguments.nodes);
+    quorum.check_files(dir)?;
     let mut reserved = quorum.reserve_ports()?;
     let (ports, for_clients) = free_ports(arguments, dir)?;
     reserved.extend(for_clients);

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use klamm_assembly::{Properties, RealDisk, parse_properties, random_uuid};
+use klamm_assembly::{Properties, RealDisk, Settings, StoppedNode, parse_properties, random_uuid};
 use klamm_server::OsRng;
 use klamm_server::listener::{Bound, bind};
 use klamm_tools::commands::storage::directories::read_identity;
@@ -42,6 +42,17 @@ pub enum Kind {
 /// The file with the settings of a node.
 pub fn properties_file(dir: &Path, id: u16) -> PathBuf {
     dir.join(format!("{id}.properties"))
+}
+
+/// The number of voters in the metadata of a stopped node; 0 for a static quorum. `None` if it cannot be read.
+fn stored_voters(dir: &Path, id: u16) -> Option<usize> {
+    // Only the directory and the id matter: nothing listens on these ports.
+    let overrides =
+        [("node.id".to_owned(), id.to_string()), (VOTERS.to_owned(), format!("{id}@localhost:9093"))];
+    let settings = Settings::dev(&dir.join(id.to_string()), 9092, 9093, &overrides).ok()?;
+    let node = StoppedNode::open(RealDisk::shared(), &settings).ok()?;
+    let copy = node.own_copy().ok()?;
+    Some(copy.replica.voters.len())
 }
 
 impl Quorum {
@@ -79,6 +90,25 @@ impl Quorum {
             Some(cluster_id) if is_dynamic => Quorum { ports, kind: Kind::Dynamic { cluster_id } },
             Some(_) => Quorum { ports, kind: Kind::Static },
         }
+    }
+
+    /// Refuses a directory whose controllers could never elect a leader, because files were deleted.
+    pub fn check_files(&self, dir: &Path) -> Result<(), CommandFault> {
+        let has_settings = (1..=CONTROLLERS).any(|id| properties_file(dir, id).exists());
+        let is_dynamic = |id: u16| stored_voters(dir, id).is_some_and(|voters| voters > 0);
+        if !has_settings && (1..=CONTROLLERS).any(is_dynamic) {
+            return Err(CommandFault::DevSettingsLost { dir: dir.to_owned() });
+        }
+        let is_formatted = |id: &u16| dir.join(id.to_string()).join("meta.properties").exists();
+        let formatted: Vec<u16> = self.ports.keys().copied().filter(is_formatted).collect();
+        // After `klamm quorum recover`, the remaining controller is the only voter, and the others join it.
+        if matches!(self.kind, Kind::Dynamic { .. })
+            && let [node] = formatted[..]
+            && stored_voters(dir, node).is_some_and(|voters| voters != 1)
+        {
+            return Err(CommandFault::DevQuorumLost { dir: dir.to_owned(), node });
+        }
+        Ok(())
     }
 
     /// Chooses the ports that are still open, and returns sockets that reserve all of them.

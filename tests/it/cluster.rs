@@ -143,6 +143,30 @@ fn the_first_node_of_dev_joins_its_cluster_again_without_its_directory() {
     }
 }
 
+#[test]
+fn dev_names_the_deleted_files_without_which_its_quorum_cannot_elect_a_leader() {
+    let dir = TempDir::new().expect("a folder");
+    let mut node = dev(dir.path());
+    addresses(&mut node);
+    node.signal("INT");
+    node.wait();
+    let refusal =
+        || refusal_of(klamm().args(["dev", "--nodes", "3", "--port", "0", "--dir"]).arg(dir.path()));
+
+    for id in ["1", "3"] {
+        std::fs::remove_dir_all(dir.path().join(id)).expect("the data of a node");
+    }
+    let line = refusal();
+    assert!(line.contains("only node 2 has its data") && line.contains("klamm quorum recover"), "{line}");
+    assert!(!dir.path().join("1").exists());
+
+    for id in 1..=3 {
+        std::fs::remove_file(dir.path().join(format!("{id}.properties"))).expect("the settings of a node");
+    }
+    let line = refusal();
+    assert!(line.contains("restore 1.properties"), "{line}");
+}
+
 /// Writes the last of the records, then reads all of them in a new group.
 fn write_and_read(servers: &str, topic: &str, records: &[&str]) {
     let (klamm, count) = (env!("CARGO_BIN_EXE_klamm"), records.len());
