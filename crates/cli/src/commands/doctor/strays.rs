@@ -12,6 +12,10 @@ use crate::output::units::bytes;
 const NAME: &str = "stray directories";
 const REMEDY: &str = "`klamm stray list` says which of them are safe to delete, and `klamm stray delete` removes those. \
                       The others may be the only copy of their records, which `klamm stray restore` brings back.";
+/// How the name of an old metadata log begins.
+const METADATA_PREFIX: &str = "__cluster_metadata-";
+const METADATA_REMEDY: &str =
+    "This is an old metadata log. When you no longer need it, remove it with `klamm stray delete NAME`.";
 /// Maximum number of directories of a broker that get a line of their own.
 const SHOWN_MAX: usize = 20;
 
@@ -44,13 +48,32 @@ async fn find(broker: &Broker) -> Result<Vec<(String, i64)>, ClientFault> {
 
 fn describe(broker: i32, strays: &[(String, i64)]) -> Vec<Check> {
     let (shown, rest) = strays.split_at(strays.len().min(SHOWN_MAX));
-    let mut lines: Vec<_> = shown.iter().map(|(path, size)| format!("{} in {path}", bytes(*size))).collect();
+    let warning =
+        |what: String, remedy: &str| Check::warning(NAME, format!("broker {broker} has {what}"), remedy);
+    let mut checks = Vec::new();
+    for (path, size) in shown {
+        checks.push(warning(format!("{} in {path}", bytes(*size)), remedy_for(path)));
+    }
     if !rest.is_empty() {
         let size = bytes(rest.iter().map(|(_, size)| size).sum::<i64>());
-        lines.push(format!("{size} in {} more", rest.len()));
+        checks.push(warning(format!("{size} in {} more", rest.len()), REMEDY));
     }
-    lines
-        .iter()
-        .map(|line| Check::warning(NAME, format_args!("broker {broker} has {line}"), REMEDY))
-        .collect()
+    checks
+}
+
+/// `klamm stray restore` refuses old metadata logs.
+fn remedy_for(path: &str) -> &'static str {
+    let name = path.rsplit('/').next().unwrap_or(path);
+    if name.starts_with(METADATA_PREFIX) { METADATA_REMEDY } else { REMEDY }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn restore_is_not_suggested_for_an_old_metadata_log() {
+        assert!(!remedy_for("/data/__cluster_metadata-0.0123-stray").contains("restore"));
+        assert!(remedy_for("/data/orders-0.0123-stray").contains("klamm stray restore"));
+    }
 }
