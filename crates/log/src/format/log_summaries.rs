@@ -2,7 +2,7 @@
 //!
 //! | Part | Fields |
 //! |---|---|
-//! | file | int16 version, 0; int64 broker epoch of the stop; the logs; uint32 CRC-32C over all before it |
+//! | file | int16 version, 1; int64 broker epoch of the stop; the logs; uint32 CRC-32C over all before it |
 //! | log | name of its directory and its summary, each after a uint32 length |
 //! | summary | the fields of [`LogSummary`] in their order; lists and bytes after a uint32 length |
 
@@ -23,7 +23,9 @@ pub const FILE_NAME: &str = "klamm-log-summaries";
 /// Maximum size of the file; larger ones are ignored.
 pub const BYTES_MAX: u64 = 1 << 30;
 
-const VERSION: i16 = 0;
+/// Version 0 has the same layout, but its writers also summarized logs with a file `klamm-removals`, which a start with the
+/// summary does not read.
+const VERSION: i16 = 1;
 
 /// A closed log.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -5,7 +5,9 @@ use std::path::PathBuf;
 
 use klamm_log::disk::real::RealDisk;
 use klamm_log::format::log_summaries::FILE_NAME;
+use klamm_log::format::removals::{self, Postponed, Removals};
 use klamm_log::{AppendContext, AppendOrigin, Appended, Disk, Log, LogConfig, LogDir, OpenLog, Writer};
+use klamm_records::crc::crc32c;
 use tempfile::TempDir;
 
 use crate::harness::{NOW_MS, TOPIC_ID, Wanted, batch, open_params, read_all, small_config, tp};
@@ -151,6 +153,29 @@ fn an_incomplete_or_damaged_file_is_removed() {
             assert!(!stopped.start(BROKER_EPOCH).1 && !path.exists(), "byte {at}");
         }
     }
+}
+
+#[test]
+fn summaries_of_version_0_do_not_hide_the_removals() {
+    let mut stopped = Stopped::with(5);
+    let (log, _) = stopped.start(BROKER_EPOCH);
+    // The open log does not know the file, like a release that writes version 0.
+    let stored = Removals { end: 3, id: 9 };
+    fs::write(stopped.path(removals::FILE_NAME), removals::encode(stored, Postponed::default()))
+        .expect("written");
+    stopped.stop(log);
+    let path = stopped.dir.path().join(FILE_NAME);
+    let mut bytes = fs::read(&path).expect("read");
+    bytes.truncate(bytes.len() - 4);
+    bytes[..2].fill(0);
+    let crc = crc32c(&bytes);
+    bytes.extend(crc.to_be_bytes());
+    fs::write(&path, bytes).expect("written");
+
+    let (log, has_summary) = stopped.start(BROKER_EPOCH);
+    assert!(!has_summary);
+    assert_eq!(log.removals(), stored);
+    assert_eq!(log.ends().assigned.offset, 5);
 }
 
 #[test]
