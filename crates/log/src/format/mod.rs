@@ -6,6 +6,7 @@
 
 pub mod clean_shutdown;
 pub mod file_name;
+pub mod forgotten_batches;
 pub mod leader_epoch_checkpoint;
 pub mod log_summaries;
 pub mod meta_properties;

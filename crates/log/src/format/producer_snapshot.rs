@@ -13,15 +13,6 @@
 //! | | | 38 | int64 first offset of the open transaction, -1 none |
 //!
 //! After a marker with a bumped epoch, last sequence and last offset are -1 and the delta is 0.
-//!
-//! A log that has forgotten producers because of a limit adds a trailer after the entries. Kafka includes it in the checksum,
-//! and does not read it.
-//!
-//! | Pos | Field | Range | Field |
-//! |---|---|---|---|
-//! | 0 | `KLFP` | 0, 8 | int64 first and last producer id |
-//! | 4 | int32 count | 16, 24 | int64 first and last offset |
-//! | 8 | ranges of 40 bytes | 32 | int64 timestamp |
 
 use klamm_records::crc;
 
@@ -35,9 +26,6 @@ const VERSION: i16 = 1;
 const CRC_AT: usize = 2;
 const COUNT_AT: usize = 6;
 const ENTRIES_AT: usize = 10;
-const TRAILER_MAGIC: [u8; 4] = *b"KLFP";
-const RANGES_AT: usize = 8;
-const RANGE_BYTES: usize = 40;
 
 /// Larger files are refused: this is five million producers in one partition.
 pub const BYTES_MAX: u64 = (ENTRIES_AT + 5_000_000 * ENTRY_BYTES) as u64;
@@ -55,32 +43,7 @@ pub struct ProducerSnapshotEntry {
     pub current_txn_first_offset: i64,
 }
 
-/// What remains of some forgotten producers. All bounds are inclusive, and may also include producers that have never
-/// written to the log.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ForgottenRange {
-    pub first_id: i64,
-    pub last_id: i64,
-    /// The last batch of each producer lies between these offsets.
-    pub first_offset: i64,
-    pub last_offset: i64,
-    /// No batch that the producers may send again begins with a later timestamp.
-    pub timestamp: i64,
-}
-
-/// The content of a file.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ProducerSnapshot {
-    pub entries: Vec<ProducerSnapshotEntry>,
-    pub forgotten: Vec<ForgottenRange>,
-}
-
-/// The part of a file that Kafka reads.
 pub fn decode(bytes: &[u8]) -> Result<Vec<ProducerSnapshotEntry>, Malformed> {
-    decode_all(bytes).map(|snapshot| snapshot.entries)
-}
-
-pub fn decode_all(bytes: &[u8]) -> Result<ProducerSnapshot, Malformed> {
     if bytes.len() < ENTRIES_AT {
         return Err(Malformed::Truncated);
     }
@@ -93,22 +56,16 @@ pub fn decode_all(bytes: &[u8]) -> Result<ProducerSnapshot, Malformed> {
     if stored != computed {
         return Err(Malformed::CrcMismatch { stored, computed });
     }
-    let body = &bytes[ENTRIES_AT..];
+    let entries = &bytes[ENTRIES_AT..];
     let expected = u32::from_be_bytes(field(bytes, COUNT_AT));
-    let mismatch = Malformed::CountMismatch { expected, found: (body.len() / ENTRY_BYTES) as u32 };
-    let (entries, trailer) = body.split_at_checked(expected as usize * ENTRY_BYTES).ok_or(mismatch)?;
-    let forgotten = read_trailer(trailer).ok_or(mismatch)?;
-    Ok(ProducerSnapshot { entries: entries.chunks_exact(ENTRY_BYTES).map(read_entry).collect(), forgotten })
+    let found = (entries.len() / ENTRY_BYTES) as u32;
+    if expected != found || !entries.len().is_multiple_of(ENTRY_BYTES) {
+        return Err(Malformed::CountMismatch { expected, found });
+    }
+    Ok(entries.chunks_exact(ENTRY_BYTES).map(read_entry).collect())
 }
 
 pub fn encode(entries: impl ExactSizeIterator<Item = ProducerSnapshotEntry>) -> Vec<u8> {
-    encode_all(entries, &[])
-}
-
-pub fn encode_all(
-    entries: impl ExactSizeIterator<Item = ProducerSnapshotEntry>,
-    forgotten: &[ForgottenRange],
-) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(ENTRIES_AT + entries.len() * ENTRY_BYTES);
     bytes.extend_from_slice(&VERSION.to_be_bytes());
     bytes.extend_from_slice(&[0; 4]);
@@ -123,45 +80,9 @@ pub fn encode_all(
         bytes.extend_from_slice(&entry.coordinator_epoch.to_be_bytes());
         bytes.extend_from_slice(&entry.current_txn_first_offset.to_be_bytes());
     }
-    write_trailer(forgotten, &mut bytes);
     let crc = crc::crc32c(&bytes[COUNT_AT..]);
     bytes[CRC_AT..COUNT_AT].copy_from_slice(&crc.to_be_bytes());
     bytes
-}
-
-fn write_trailer(forgotten: &[ForgottenRange], bytes: &mut Vec<u8>) {
-    if forgotten.is_empty() {
-        return;
-    }
-    bytes.reserve_exact(RANGES_AT + forgotten.len() * RANGE_BYTES);
-    bytes.extend_from_slice(&TRAILER_MAGIC);
-    bytes.extend_from_slice(&(forgotten.len() as u32).to_be_bytes());
-    for range in forgotten {
-        for number in [range.first_id, range.last_id, range.first_offset, range.last_offset, range.timestamp]
-        {
-            bytes.extend_from_slice(&number.to_be_bytes());
-        }
-    }
-}
-
-/// `None` if the bytes are no trailer.
-fn read_trailer(trailer: &[u8]) -> Option<Vec<ForgottenRange>> {
-    if trailer.is_empty() {
-        return Some(Vec::new());
-    }
-    let (count, ranges) = trailer.strip_prefix(&TRAILER_MAGIC)?.split_first_chunk()?;
-    let is_complete = ranges.len() == u32::from_be_bytes(*count) as usize * RANGE_BYTES;
-    is_complete.then(|| ranges.chunks_exact(RANGE_BYTES).map(read_range).collect())
-}
-
-fn read_range(bytes: &[u8]) -> ForgottenRange {
-    ForgottenRange {
-        first_id: i64::from_be_bytes(field(bytes, 0)),
-        last_id: i64::from_be_bytes(field(bytes, 8)),
-        first_offset: i64::from_be_bytes(field(bytes, 16)),
-        last_offset: i64::from_be_bytes(field(bytes, 24)),
-        timestamp: i64::from_be_bytes(field(bytes, 32)),
-    }
 }
 
 fn read_entry(bytes: &[u8]) -> ProducerSnapshotEntry {
@@ -199,20 +120,6 @@ mod tests {
         let bytes = encode([].into_iter());
         assert_eq!(bytes, [0x00, 0x01, 0x48, 0x67, 0x4b, 0xc7, 0, 0, 0, 0]);
         assert_eq!(decode(&bytes), Ok(vec![]));
-    }
-
-    #[test]
-    fn forgotten_producers_follow_what_kafka_reads() {
-        let range = ForgottenRange { first_id: 2, last_id: 3, first_offset: 4, last_offset: 5, timestamp: 6 };
-        let bytes = encode_all([entry(1)].into_iter(), &[range]);
-        assert!(bytes[COUNT_AT..].starts_with(&encode([entry(1)].into_iter())[COUNT_AT..]));
-        assert_eq!(
-            decode_all(&bytes),
-            Ok(ProducerSnapshot { entries: vec![entry(1)], forgotten: vec![range] })
-        );
-        for len in 0..bytes.len() {
-            assert!(decode(&bytes[..len]).is_err(), "cut to {len}");
-        }
     }
 
     #[test]

@@ -88,11 +88,15 @@ pub enum AppendError {
     NotVerified {
         producer_id: i64,
     },
-    /// The producer may have been forgotten because of a limit, and the log cannot tell whether it has the batch.
+    /// A limit has made the log forget the producer. The log has a later batch of it, and cannot find this one.
     ProducerForgotten {
         producer_id: i64,
     },
-    /// The batches of a forgotten producer cannot be read now: they are not written yet, or the disk has failed.
+    /// The producer is unknown, and the log has no room to forget another one for it.
+    TooManyProducers {
+        producer_id: i64,
+    },
+    /// The disk has failed to read a batch of a forgotten producer.
     SearchFailed {
         producer_id: i64,
     },
@@ -122,9 +126,11 @@ impl AppendError {
                 ErrorCode::InvalidTxnState
             }
             AppendError::CoordinatorFenced { .. } => ErrorCode::TransactionCoordinatorFenced,
-            // After OUT_OF_ORDER_SEQUENCE_NUMBER and UNKNOWN_PRODUCER_ID, clients send the batch again with a new epoch.
-            // After this error neither Java's producer nor librdkafka does.
-            AppendError::ProducerForgotten { .. } => ErrorCode::InvalidProducerIdMapping,
+            // After the errors about sequences and producer ids, clients end or send the batch again with a new epoch.
+            // After this one they fail its records and continue.
+            AppendError::ProducerForgotten { .. } => ErrorCode::InvalidRecord,
+            // All clients retry this error with the same epoch and sequence.
+            AppendError::TooManyProducers { .. } => ErrorCode::NotEnoughReplicas,
             AppendError::BatchTooLarge { .. } => ErrorCode::RecordListTooLarge,
             AppendError::UnexpectedOffset { .. } => ErrorCode::UnknownServerError,
             AppendError::BadMarker => ErrorCode::InvalidRecord,
@@ -154,6 +160,12 @@ impl fmt::Display for AppendError {
             }
             AppendError::ProducerForgotten { producer_id } => {
                 write!(f, "the batch may be in the log already, but producer {producer_id} is not remembered")
+            }
+            AppendError::TooManyProducers { producer_id } => {
+                write!(
+                    f,
+                    "producer {producer_id} must wait, because too many producers are new in this partition"
+                )
             }
             AppendError::SearchFailed { producer_id } => {
                 write!(f, "the earlier batches of producer {producer_id} cannot be read")
@@ -231,7 +243,7 @@ impl Log {
             segment_base_offset: if rolls { base_offset } else { self.split_segments().0.base_offset() },
             position: if rolls { 0 } else { self.active.size },
         };
-        let update = match self.check_producer(header, &batch, place, context.origin)? {
+        let update = match self.check_producer(header, &batch, place, context)? {
             Some(Checked::Duplicate(original)) => {
                 return Ok(Appended::Duplicate {
                     base_offset: original.first_offset(),
@@ -260,6 +272,10 @@ impl Log {
         let records = header.last_offset_delta as u64 + 1;
         let sync = self.syncs.append(records, self.config.flush_messages, context.sync);
         let op = self.take_in(&head, update, batch, sync, rolled, context.origin);
+        match context.origin.is_copy() {
+            true => self.producers.forgotten.ignore_growth(),
+            false => self.producers.forgotten.note_growth(context.now_ms),
+        }
         Ok(Appended::New { base_offset, last_offset, op })
     }
 
@@ -311,12 +327,12 @@ impl Log {
         header: &BatchHeader,
         batch: &Bytes,
         place: LogOffset,
-        origin: AppendOrigin,
+        context: &AppendContext,
     ) -> Result<Option<Checked>, AppendError> {
         if !header.has_producer_id() {
             return Ok(None);
         }
-        let strictness = match origin {
+        let strictness = match context.origin {
             AppendOrigin::Client => Strictness::Client,
             AppendOrigin::Coordinator => Strictness::Coordinator,
             AppendOrigin::Replication | AppendOrigin::CatchUp | AppendOrigin::RaftLeader => {
@@ -326,12 +342,11 @@ impl Log {
         if !header.attributes.is_control() {
             let checked = self.producers.check_data(header, place, strictness);
             let repeated = match checked {
-                Err(ProducerError::OutOfOrderSequence { .. }) => self.find_repeat(header)?,
-                Ok(_)
-                    if strictness == Strictness::Client
-                        && self.producers.may_have_forgotten(header.producer_id) =>
-                {
-                    self.find_repeat_of_forgotten(header)?
+                Err(ProducerError::OutOfOrderSequence { .. }) => {
+                    self.find_forgotten(header)?.or_else(|| self.find_repeat(header))
+                }
+                Ok(_) if strictness == Strictness::Client && self.may_have_forgotten(header.producer_id) => {
+                    self.check_unknown(header, context.now_ms)?
                 }
                 _ => None,
             };
@@ -415,6 +430,7 @@ impl Log {
         // Kafka needs the snapshot to copy the segment to remote storage. Loading reads the batches if it is missing.
         let waiting = (self.unfinished_rolls.len() - 1) * self.producers.producers().len();
         let snapshot = if waiting > WAITING_PRODUCERS_MAX { None } else { self.producers.take_snapshot() };
+        self.log_queue.forgotten_changed(self.producers.forgotten.take_change());
         let new = new_segment(self.log_queue.home(), base_offset, &self.config);
         Arc::make_mut(&mut self.segments).push(new);
         self.active = ActiveSegment {

@@ -100,6 +100,7 @@ impl Log {
             for segment in self.segments.iter().filter(|segment| segment.has_index_tail()) {
                 self.log_queue.touched(segment, false);
             }
+            self.log_queue.forgotten_changed(self.producers.forgotten.take_change());
             let snapshot = self.producers.take_snapshot();
             let changed = std::mem::take(&mut self.epochs_changed);
             write(&self.log_queue, snapshot.as_ref(), changed.then(|| self.epochs.entries()))

@@ -18,7 +18,6 @@ use crate::fault::{DiskFault, DiskOp, LogFault};
 use crate::files::log_files::replace_file;
 use crate::format::file_name::{FileKind, FileName};
 use crate::format::offset_index::OffsetEntry;
-use crate::format::producer_snapshot;
 use crate::format::time_index::TimeEntry;
 use crate::producer::ProducerState;
 use crate::segment::Segment;
@@ -51,8 +50,7 @@ pub struct ExportedSegment {
     pub offset_index: Vec<u8>,
     pub time_index: Vec<u8>,
     pub transaction_index: Vec<u8>,
-    /// The producers at `end`, without forgotten ones: releases that do not know their trailer take it for damage, and
-    /// could then neither begin a replica after this segment nor restore it.
+    /// The producers at `end`.
     pub snapshot: Vec<u8>,
     /// All epochs of the log that begin before `end`.
     pub epochs: Vec<EpochEntry>,
@@ -83,9 +81,8 @@ impl Log {
         if offset == log_start {
             return Ok(LogBeginning::at(offset));
         }
-        let file = read_snapshot(self.log_queue.home(), offset)?.ok();
-        let snapshot =
-            file.map(|file| producer_snapshot::encode_all(file.entries.into_iter(), &file.forgotten));
+        let entries = read_snapshot(self.log_queue.home(), offset)?.ok();
+        let snapshot = entries.map(|entries| crate::format::producer_snapshot::encode(entries.into_iter()));
         Ok(LogBeginning { offset, log_start, epochs: self.epochs().to_vec(), snapshot })
     }
 }
@@ -104,7 +101,7 @@ impl ClosedSegment {
             return Err(fault);
         }
         let is_deleting = first.home().pending_deletions.load(Ordering::Acquire) > 0;
-        let (producers, has_base) = self.producers_at(self.end)?;
+        let (snapshot, has_base) = self.snapshot(self.end)?;
         if !has_base && (is_deleting || first.is_outdated()) {
             let path = first.path(FileKind::ProducerSnapshot);
             return Err(DiskFault::new(DiskOp::Open, path, std::io::ErrorKind::NotFound.into()).into());
@@ -120,7 +117,7 @@ impl ClosedSegment {
             time_index: times,
             transaction_index: segment
                 .with_aborted(|all| all.iter().flat_map(|it| it.to_bytes()).collect())?,
-            snapshot: producers.snapshot_bytes_without_forgotten(),
+            snapshot,
             epochs: self.epochs,
         })
     }
@@ -154,8 +151,7 @@ impl ClosedSegment {
             let file = file.map_err(|source| DiskFault::new(DiskOp::Open, &*path, source))?;
             return Ok(file.sync_all().map_err(|source| DiskFault::new(DiskOp::Sync, path, source))?);
         }
-        let built = self.producers_at(end).map(|(producers, _)| producers.snapshot_bytes());
-        match built.and_then(|bytes| Ok(replace_file(&**home.disk(), &path, &bytes)?)) {
+        match self.snapshot(end).and_then(|(bytes, _)| Ok(replace_file(&**home.disk(), &path, &bytes)?)) {
             Err(fault) if fault.is_out_of_space() || matches!(fault, LogFault::Malformed { .. }) => Ok(()),
             written => written,
         }
@@ -163,13 +159,13 @@ impl ClosedSegment {
 
     /// The newest valid snapshot, with the batches from it to `end`; and whether it includes the producers before the
     /// first segment.
-    fn producers_at(&self, end: i64) -> Result<(ProducerState, bool), LogFault> {
+    fn snapshot(&self, end: i64) -> Result<(Vec<u8>, bool), LogFault> {
         let (mut producers, mut from) = (ProducerState::default(), self.segments[0].base_offset());
         let mut has_base = from == 0;
         for offset in self.snapshots.iter().rev().filter(|offset| **offset <= end) {
-            if let Ok(snapshot) = read_snapshot(self.segments[0].home(), *offset)? {
+            if let Ok(entries) = read_snapshot(self.segments[0].home(), *offset)? {
                 // No producer expires here.
-                producers.load(*offset, &snapshot, 0, i64::MAX);
+                producers.load(*offset, &entries, 0, i64::MAX);
                 (from, has_base) = (*offset, true);
                 break;
             }
@@ -178,7 +174,7 @@ impl ClosedSegment {
         for segment in self.segments[first..].iter().take_while(|it| from.max(it.base_offset()) < end) {
             take_segment(&mut producers, segment, from..end, self.config.producers_max)?;
         }
-        Ok((producers, has_base))
+        Ok((producers.snapshot_bytes(), has_base))
     }
 }
 

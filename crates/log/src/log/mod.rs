@@ -4,7 +4,7 @@
 //!
 //! * [`append`] – appends a batch; begins a new segment when the last one is full.
 //! * `syncs` – decides how each append is synced.
-//! * `producer_load` – loads the producer state. `repeats` – finds batches that producers send again after a load.
+//! * `producer_load` – loads the producer state. `repeats` – finds batches that the producer state lacks.
 //! * [`retention`] – deletes old segments.
 //! * [`export`] – reads a closed segment for remote storage.
 //! * [`truncation`] – removes records from the end. [`beginning`] – the state of an emptied log.
@@ -149,6 +149,8 @@ impl Log {
             removal_state: RemovalState::default(),
             is_removals_file_outdated: false,
         };
+        log.producers.forgotten.truncate(parts.end);
+        log.producers.forgotten.ignore_growth();
         log.update_first_unstable();
         log.validate();
         Ok(log)

@@ -9,7 +9,7 @@ use klamm_records::{BatchView, NO_PRODUCER_ID};
 use crate::fault::{LogFault, Malformed};
 use crate::files::log_files::{LogFiles, read_counted_file, write_file};
 use crate::format::file_name::{FileKind, FileName};
-use crate::format::producer_snapshot::{self, ProducerSnapshot};
+use crate::format::producer_snapshot::{self, ProducerSnapshotEntry};
 use crate::format::transaction_index::AbortedTxn;
 use crate::offset::LogOffset;
 use crate::producer::check::Strictness;
@@ -49,14 +49,15 @@ impl ProducerLoad<'_> {
         self.drop_stray_snapshots();
         let mut from = log_start;
         self.producers.reset(from);
+        self.producers.forgotten.set_producers_max(self.producers_max);
         while let Some(offset) = self.producers.snapshots().last().copied() {
             let snapshot = match at_end.filter(|_| offset == end) {
-                Some(bytes) => producer_snapshot::decode_all(bytes),
+                Some(bytes) => producer_snapshot::decode(bytes),
                 None => read_snapshot(self.log_queue.home(), offset)?,
             };
             match snapshot {
-                Ok(snapshot) => {
-                    self.producers.load(offset, &snapshot, self.now_ms, self.expiration_ms);
+                Ok(entries) => {
+                    self.producers.load(offset, &entries, self.now_ms, self.expiration_ms);
                     from = offset;
                     break;
                 }
@@ -81,6 +82,8 @@ impl ProducerLoad<'_> {
     /// whether it has survived a crash.
     pub fn write_snapshot(&mut self) -> Result<(), LogFault> {
         let Some((offset, bytes)) = self.producers.take_snapshot() else { return Ok(()) };
+        self.log_queue.forgotten_changed(self.producers.forgotten.take_change());
+        self.log_queue.write_forgotten(true)?;
         let name = FileName::new(offset, FileKind::ProducerSnapshot);
         let home = self.log_queue.home();
         // If a file of an earlier history were overwritten instead, a power cut could bring its content back.
@@ -122,14 +125,14 @@ impl ProducerLoad<'_> {
     }
 }
 
-/// The content of a snapshot file, or why it is missing or damaged.
+/// The entries of a snapshot file, or why it is missing or damaged.
 pub(crate) fn read_snapshot(
     home: &LogFiles,
     offset: i64,
-) -> Result<Result<ProducerSnapshot, Malformed>, LogFault> {
+) -> Result<Result<Vec<ProducerSnapshotEntry>, Malformed>, LogFault> {
     let path = home.dir().join(FileName::new(offset, FileKind::ProducerSnapshot).to_string());
     match read_counted_file(&**home.disk(), &path, producer_snapshot::BYTES_MAX) {
-        Ok(bytes) => Ok(producer_snapshot::decode_all(&bytes.unwrap_or_default())),
+        Ok(bytes) => Ok(producer_snapshot::decode(&bytes.unwrap_or_default())),
         Err(LogFault::Malformed { why, .. }) => Ok(Err(why)),
         Err(fault) => Err(fault),
     }

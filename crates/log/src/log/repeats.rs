@@ -4,15 +4,8 @@
 //! each producer, because Kafka's snapshots have no more. For older ones, Kafka responds OUT_OF_ORDER_SEQUENCE_NUMBER, and
 //! the producer ends or writes the records twice. This log looks for them among its newest batches.
 //!
-//! A producer may also have been forgotten because of a limit. Then its batches are searched in the offsets that the
-//! state suspects:
-//!
-//! | The log has | Result |
-//! |---|---|
-//! | the same batch | the response has the original offsets |
-//! | no batch of the producer, or only earlier ones | the batch is new |
-//! | a batch of the producer that may be a later one | refused |
-//! | too many batches to search, or gaps from retention or compaction | refused, unless the timestamp shows that it is new |
+//! A producer may also have been forgotten because of a limit. Then its batch is compared with the numbers of its last
+//! batches, which the log keeps. The disk is read only if the producer has sent these sequence numbers before.
 
 use std::ops::Range;
 
@@ -23,162 +16,162 @@ use super::append::AppendError;
 use crate::disk::OpenMode;
 use crate::fault::{DiskFault, DiskOp, LogFault};
 use crate::format::file_name::FileKind;
+use crate::format::forgotten_batches::ForgottenBatch;
 use crate::producer::entry::{BATCHES_KEPT, BatchMetadata};
-use crate::producer::first_timestamp;
 use crate::segment::Segment;
-use crate::segment::scan::BatchHead;
 
 /// Maximum distance from the producer's oldest known batch. Headers are read one by one, while the partition waits.
 const OFFSETS_MAX: i64 = 5_000;
 
-/// Maximum number of headers that are read for one batch, for the same reason.
-const HEADERS_MAX: usize = 10_000;
-
-/// The search for one batch.
-struct Search<'a> {
-    wanted: &'a BatchHeader,
-    headers_left: usize,
-    found: Option<BatchMetadata>,
-    /// The first offset of the oldest batch that the producer may have sent after the wanted one.
-    later_offset: Option<i64>,
-}
-
 impl Log {
     /// The batch with the producer and the sequence numbers of `header`, if it lies before those that are remembered.
-    pub(super) fn find_repeat(&self, header: &BatchHeader) -> Result<Option<BatchMetadata>, AppendError> {
-        let Some(entry) = self.producers.get(header.producer_id) else { return Ok(None) };
-        let Some(oldest) = entry.batches().first() else { return Ok(None) };
-        let is_before =
-            header.producer_epoch == entry.epoch && header.last_sequence() < oldest.first_sequence();
-        if !is_before || entry.batches().len() == BATCHES_KEPT {
-            return Ok(None);
+    /// Faults of the disk count as absence: the batch is refused then.
+    pub(super) fn find_repeat(&self, header: &BatchHeader) -> Option<BatchMetadata> {
+        let entry = self.producers.get(header.producer_id)?;
+        let oldest = entry.batches().first().filter(|_| entry.batches().len() < BATCHES_KEPT)?;
+        if header.producer_epoch != entry.epoch || header.last_sequence() >= oldest.first_sequence() {
+            return None;
         }
-        match self.find_before(header, oldest.first_offset()) {
-            Some(found) => Ok(Some(found)),
-            // The producer may have been forgotten between two batches that it had in flight.
-            None => self.find_repeat_of_forgotten(header),
-        }
+        self.find_before(header, oldest.first_offset())
     }
 
-    /// The earlier copy of a batch whose producer was forgotten; `None` if the batch is new.
-    pub(super) fn find_repeat_of_forgotten(
+    /// Whether a producer is unknown, and the log has forgotten any.
+    pub(super) fn may_have_forgotten(&self, producer_id: i64) -> bool {
+        !self.producers.forgotten.is_empty() && !self.knows_producer(producer_id)
+    }
+
+    /// Checks a batch of a producer that is not remembered. Returns its earlier copy, or `None` if it may be appended.
+    pub(super) fn check_unknown(
         &self,
         header: &BatchHeader,
+        now_ms: i64,
     ) -> Result<Option<BatchMetadata>, AppendError> {
         let producer_id = header.producer_id;
-        let mut search = Search::new(header);
-        let mut is_in_doubt = false;
-        for suspicion in self.producers.suspicions(header) {
-            let offsets = *suspicion.offsets.start()..suspicion.offsets.end().saturating_add(1);
-            let is_written = offsets.end <= self.ends.written.offset;
-            let searched = self.search(&mut search, offsets);
-            if search.found.is_some() {
-                return Ok(search.found);
+        match self.producers.forgotten.of(producer_id).last() {
+            Some(last) if header.producer_epoch < last.epoch => Err(AppendError::InvalidProducerEpoch {
+                producer_id,
+                epoch: header.producer_epoch,
+                current_epoch: last.epoch,
+            }),
+            Some(_) => self.find_forgotten(header),
+            None if self.producers.forgotten.grows_too_fast(now_ms) => {
+                Err(AppendError::TooManyProducers { producer_id })
             }
-            match searched {
-                Ok(is_complete) if is_written => is_in_doubt |= suspicion.is_old && !is_complete,
-                // Damage does not pass, so a retry would not help.
-                Err(LogFault::Malformed { .. }) => is_in_doubt |= suspicion.is_old,
-                _ => return Err(AppendError::SearchFailed { producer_id }),
-            }
+            None => Ok(None),
         }
-        if let Some(found) = search.later_offset.and_then(|offset| self.find_before(header, offset)) {
-            return Ok(Some(found));
-        }
-        // A producer is not forgotten during a transaction, and ends it only when it has all responses. An error could also
-        // stop an application for long, because it gets the same producer id after a restart.
-        let may_be_repeated = is_in_doubt || search.later_offset.is_some();
-        if may_be_repeated && !header.attributes.is_transactional() {
-            return Err(AppendError::ProducerForgotten { producer_id });
-        }
-        Ok(None)
     }
 
-    /// Faults of the disk count as absence: the batch is refused then.
+    /// The earlier copy of a batch; `None` if the batch follows all that its producer had written when it was forgotten.
+    ///
+    /// A gap is no error here: the producer may have written more since then, and have expired.
+    pub(super) fn find_forgotten(&self, header: &BatchHeader) -> Result<Option<BatchMetadata>, AppendError> {
+        let producer_id = header.producer_id;
+        let mut later = Vec::new();
+        for forgotten in self.producers.forgotten.of(producer_id) {
+            let is_reached = forgotten.epoch == header.producer_epoch
+                && !follows(header.base_sequence, forgotten.last_sequence);
+            if !is_reached
+                || self.is_replaced(forgotten).map_err(|_| AppendError::SearchFailed { producer_id })?
+            {
+                continue;
+            }
+            let batch = forgotten.metadata();
+            if batch.first_sequence() == header.base_sequence && batch.last_sequence == header.last_sequence()
+            {
+                return Ok(Some(batch));
+            }
+            later.push(batch);
+        }
+        match later.as_slice() {
+            [] => Ok(None),
+            // No producer has that many batches in flight, so this one has lost count.
+            [.., last] if later.len() == BATCHES_KEPT => Err(AppendError::OutOfOrderSequence {
+                producer_id,
+                sequence: header.base_sequence,
+                last_sequence: last.last_sequence,
+            }),
+            // The producer was loaded from a snapshot, with only its last batch, before it was forgotten.
+            [oldest, ..] => match self.find_before(header, oldest.first_offset()) {
+                Some(batch) => Ok(Some(batch)),
+                None => Err(AppendError::ProducerForgotten { producer_id }),
+            },
+        }
+    }
+
+    /// Whether the log has another batch in the place of this one. The file of forgotten producers may be older than a
+    /// truncation: after a crash, or after a run of Kafka. To acknowledge a batch because of it would lose records.
+    fn is_replaced(&self, forgotten: &ForgottenBatch) -> Result<bool, LogFault> {
+        let offset = forgotten.last_offset;
+        let below = self.segments.partition_point(|segment| segment.base_offset() <= offset);
+        let is_written = offset < self.ends.written.offset;
+        let Some(segment) = self.segments[..below].last().filter(|_| is_written) else { return Ok(false) };
+        // Compaction leaves gaps, but does not change the offsets and sequences of a batch that it keeps.
+        let head = segment.find(offset, segment.size())?.filter(|head| head.base_offset <= offset);
+        let Some(head) = head else { return Ok(false) };
+        if head.producer_id != forgotten.producer_id || head.last_offset != offset {
+            return Ok(true);
+        }
+        let stored = read_header(segment, head.position)?;
+        Ok(stored.producer_epoch != forgotten.epoch || stored.last_sequence() != forgotten.last_sequence)
+    }
+
+    /// Searches the offsets just before `end`.
     fn find_before(&self, header: &BatchHeader, end: i64) -> Option<BatchMetadata> {
-        let mut search = Search::new(header);
-        self.search(&mut search, (end - OFFSETS_MAX).max(self.ends.log_start)..end).ok()?;
-        search.found
-    }
-
-    /// Searches until the batch is found. Returns whether all batches that the log ever had at these offsets were seen.
-    fn search(&self, search: &mut Search<'_>, offsets: Range<i64>) -> Result<bool, LogFault> {
-        let first = self.segments.partition_point(|segment| segment.base_offset() <= offsets.start);
-        let mut next_offset = offsets.start;
-        let mut has_gap = false;
-        for segment in &self.segments[first.saturating_sub(1)..] {
-            if segment.base_offset() >= offsets.end || search.is_over() {
+        let from = (end - OFFSETS_MAX).max(self.ends.log_start);
+        let later = self.segments.partition_point(|segment| segment.base_offset() < end);
+        for segment in self.segments[..later].iter().rev() {
+            if let Some(found) = find_in(segment, header, from..end).ok().flatten() {
+                return Some(found);
+            }
+            if segment.base_offset() <= from {
                 break;
             }
-            let Some(start) = segment.find(offsets.start, segment.size())? else { continue };
-            segment.walk(start.position, segment.size(), |head| {
-                if head.base_offset >= offsets.end {
-                    return Ok(false);
-                }
-                // Compaction does not change the first and the last offset of a batch that it keeps.
-                has_gap |= head.base_offset > next_offset;
-                next_offset = head.last_offset + 1;
-                search.see(segment, head)?;
-                Ok(!search.is_over())
-            })?;
         }
-        Ok(!has_gap && next_offset >= offsets.end)
+        None
     }
 }
 
-impl<'a> Search<'a> {
-    fn new(wanted: &'a BatchHeader) -> Search<'a> {
-        Search { wanted, headers_left: HEADERS_MAX, found: None, later_offset: None }
-    }
-
-    fn is_over(&self) -> bool {
-        self.found.is_some() || self.headers_left == 0
-    }
-
-    fn see(&mut self, segment: &Segment, head: &BatchHead) -> Result<(), LogFault> {
-        self.headers_left -= 1;
-        if head.producer_id != self.wanted.producer_id {
-            return Ok(());
+fn find_in(
+    segment: &Segment,
+    wanted: &BatchHeader,
+    offsets: Range<i64>,
+) -> Result<Option<BatchMetadata>, LogFault> {
+    let Some(start) = segment.find(offsets.start, segment.size())? else { return Ok(None) };
+    let mut found = None;
+    segment.walk(start.position, segment.size(), |head| {
+        if head.base_offset >= offsets.end {
+            return Ok(false);
         }
-        let stored = read_header(segment, head)?;
-        if stored.attributes.is_control() {
-            return Ok(());
+        if head.producer_id != wanted.producer_id {
+            return Ok(true);
         }
-        if is_same(&stored, self.wanted) {
-            self.found = Some(BatchMetadata {
-                last_sequence: stored.last_sequence(),
-                last_offset: stored.last_offset(),
-                offset_delta: stored.last_offset_delta,
-                timestamp: stored.max_timestamp,
-            });
-        } else if !is_earlier(&stored, self.wanted) {
-            self.later_offset = Some(self.later_offset.unwrap_or(i64::MAX).min(stored.base_offset));
-        }
-        Ok(())
-    }
-}
-
-fn read_header(segment: &Segment, head: &BatchHead) -> Result<BatchHeader, LogFault> {
-    let mut bytes = [0; BatchHeader::SIZE];
-    let read = segment.file(OpenMode::Read)?.read_exact_at(&mut bytes, u64::from(head.position));
-    read.map_err(|source| DiskFault::new(DiskOp::Read, segment.path(FileKind::Log), source))?;
-    Ok(BatchHeader::read(&bytes))
+        found = Some(read_header(segment, head.position)?).filter(|header| is_same(header, wanted));
+        Ok(found.is_none())
+    })?;
+    Ok(found.map(|header| BatchMetadata {
+        last_sequence: header.last_sequence(),
+        last_offset: header.last_offset(),
+        offset_delta: header.last_offset_delta,
+        timestamp: header.max_timestamp,
+    }))
 }
 
 fn is_same(header: &BatchHeader, wanted: &BatchHeader) -> bool {
     let numbers = |it: &BatchHeader| (it.producer_epoch, it.base_sequence, it.last_sequence());
-    numbers(header) == numbers(wanted)
+    numbers(header) == numbers(wanted) && !header.attributes.is_control()
 }
 
-/// Whether the producer has certainly sent the records of `stored` before those of `wanted`.
-fn is_earlier(stored: &BatchHeader, wanted: &BatchHeader) -> bool {
-    if stored.producer_epoch == wanted.producer_epoch {
-        // Sequences wrap to 0 after the largest int32.
-        let ahead = wanted.base_sequence.wrapping_sub(stored.last_sequence()) & i32::MAX;
-        return (1..=i32::MAX / 2).contains(&ahead);
-    }
-    // After an error, a client sends its unanswered batches again with the next epoch.
-    stored.producer_epoch < wanted.producer_epoch && stored.max_timestamp < first_timestamp(wanted)
+fn read_header(segment: &Segment, position: u32) -> Result<BatchHeader, LogFault> {
+    let mut bytes = [0; BatchHeader::SIZE];
+    let read = segment.file(OpenMode::Read)?.read_exact_at(&mut bytes, u64::from(position));
+    read.map_err(|source| DiskFault::new(DiskOp::Read, segment.path(FileKind::Log), source))?;
+    Ok(BatchHeader::read(&bytes))
+}
+
+/// Whether `sequence` comes after `earlier`. Sequences wrap to 0 after the largest int32.
+fn follows(sequence: i32, earlier: i32) -> bool {
+    let ahead = sequence.wrapping_sub(earlier) & i32::MAX;
+    (1..=i32::MAX / 2).contains(&ahead)
 }
 
 #[cfg(test)]

@@ -9,9 +9,9 @@ use crate::format::log_summaries::LogSummary;
 
 impl Log {
     /// `changed_ms` and `files` are those of the log's directory. `None` when the index files lack entries, and when
-    /// the next start has to read the file of removals.
+    /// the next start has to read the file of removals or that of forgotten producers.
     pub(crate) fn summary(&self, changed_ms: i64, files: Vec<FileName>) -> Option<LogSummary> {
-        if self.removal_state != RemovalState::default() {
+        if self.removal_state != RemovalState::default() || !self.producers.forgotten.is_empty() {
             return None;
         }
         let (end, size) = (self.ends.assigned.offset, self.active.size);

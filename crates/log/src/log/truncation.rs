@@ -142,6 +142,10 @@ impl Log {
             let snapshots = log.producers.drop_snapshots(|_| true);
             rename_snapshots(&home, &snapshots)?;
             log.log_queue.remove_stale_snapshots(0)?;
+            // The leader may have other batches at these offsets, and the log could not be asked about them any more.
+            log.producers.forgotten.truncate(0);
+            log.log_queue.forgotten_changed(log.producers.forgotten.take_change());
+            log.log_queue.write_forgotten(true)?;
             log.write_beginning(beginning)?;
             let first = new_segment(&home, offset, &log.config);
             // Its name has the log's next offset.
@@ -264,7 +268,9 @@ impl Log {
         self.epochs.truncate_from_end(end);
         // A flush that the truncation has dropped may have carried epochs that remain.
         self.epochs_changed = true;
+        self.producers.forgotten.truncate(end);
         self.reload_producers(end, now_ms)?;
+        self.producers.forgotten.ignore_growth();
         self.update_first_unstable();
         self.validate();
         Ok(())

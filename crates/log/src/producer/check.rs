@@ -49,8 +49,6 @@ pub(super) enum UpdateKind {
         batch: BatchMetadata,
         /// The batch begins a transaction, here.
         opens: Option<LogOffset>,
-        /// How far the client's first timestamp is ahead of the one that is stored.
-        clock_lead_ms: i64,
     },
     Marker {
         coordinator_epoch: i32,
@@ -128,12 +126,7 @@ impl ProducerState {
             offset_delta: header.last_offset_delta,
             timestamp: header.max_timestamp,
         };
-        // Compaction replaces the first timestamp with the delete horizon.
-        let clock_lead_ms = match header.attributes.has_delete_horizon() {
-            true => 0,
-            false => header.base_timestamp.saturating_sub(header.max_timestamp),
-        };
-        let kind = UpdateKind::Data { batch, opens, clock_lead_ms };
+        let kind = UpdateKind::Data { batch, opens };
         Ok(Checked::New(Update { producer_id: header.producer_id, epoch: header.producer_epoch, kind }))
     }
 
@@ -266,8 +259,10 @@ mod tests {
         assert_eq!(known(&log), [1]);
         log.state.keep(0);
         assert_eq!(known(&log), [1], "readers of committed records depend on it");
-        let suspicions = log.state.suspicions(&BatchHeader { producer_id: 3, ..header(0, 0, 1, 0) });
-        assert_eq!(suspicions, [crate::producer::Suspicion { offsets: 2..=2, is_old: true }]);
+        assert_eq!(log.state.forgotten.of(3).len(), 1);
+        // Unknown now, so the state takes any sequence for the first.
+        let unknown = BatchHeader { producer_id: 3, ..header(0, 77, 1, 0) };
+        assert!(matches!(log.append(&unknown), Ok(Checked::New(_))));
     }
 
     #[test]
@@ -381,11 +376,11 @@ mod tests {
         let (offset, bytes) = log.state.take_snapshot().unwrap();
         assert_eq!(offset, 2);
         assert_eq!(log.state.take_snapshot(), None);
-        let snapshot = crate::format::producer_snapshot::decode_all(&bytes).unwrap();
+        let entries = crate::format::producer_snapshot::decode(&bytes).unwrap();
         let mut loaded = ProducerState::default();
-        loaded.load(2, &snapshot, 6, 100);
+        loaded.load(2, &entries, 6, 100);
         assert_eq!(loaded.get(9), log.state.get(9));
-        loaded.load(2, &snapshot, 105, 100);
+        loaded.load(2, &entries, 105, 100);
         assert_eq!(loaded.get(9), None);
     }
 }

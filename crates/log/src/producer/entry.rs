@@ -41,8 +41,6 @@ pub struct ProducerEntry {
     batch_count: u8,
     /// The [tally](super::tally)'s mark when the producer last wrote; 0 without a tally.
     pub(super) heard: u64,
-    /// How far the client's timestamps have been ahead of those of LogAppendTime. Snapshots do not have it.
-    pub(super) clock_lead_ms: i64,
 }
 
 impl ProducerEntry {
@@ -56,7 +54,6 @@ impl ProducerEntry {
             batches: [BatchMetadata::default(); BATCHES_KEPT],
             batch_count: 0,
             heard: 0,
-            clock_lead_ms: 0,
         }
     }
 
@@ -71,12 +68,6 @@ impl ProducerEntry {
     /// The last sequence number, or `NO_SEQUENCE` without a batch.
     pub fn last_sequence(&self) -> i32 {
         self.last_batch().map_or(NO_SEQUENCE, |batch| batch.last_sequence)
-    }
-
-    /// No remembered batch begins with a later timestamp. Clients may send timestamps in any order.
-    pub(super) fn latest_timestamp(&self) -> i64 {
-        let stored = self.batches().iter().map(|batch| batch.timestamp).max();
-        stored.unwrap_or(NO_TIMESTAMP).saturating_add(self.clock_lead_ms)
     }
 
     /// The remembered batch with exactly these sequence numbers.

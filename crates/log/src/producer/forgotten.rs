@@ -1,194 +1,239 @@
-//! What a log keeps of the producers that it has forgotten because of a limit.
+//! The last batches of the producers that a log has forgotten because of a limit.
 //!
 //! A forgotten producer looks like a new one, so a batch that it sends again would be appended twice. The log therefore
-//! keeps a bounded number of [ranges](ForgottenRange) of ids, offsets and timestamps. They include every forgotten producer,
-//! and grow when they are merged. So they show either that a batch is certainly new, or where to look for it.
+//! keeps the numbers of its last batches, which need far less memory than its state. They are exact, so no other producer
+//! is taken for it, and no decision depends on a client's timestamps.
 //!
-//! Neither the epoch nor the sequence counts here. After an error, clients send their other unanswered batches again with a
-//! new epoch, from sequence 0, and only the timestamps stay the same.
+//! The list has a capacity, beyond which the oldest batches are dropped. Clients repeat a batch only for a limited time,
+//! so the leader delays new producers while the list grows so fast that a batch would not stay for [`KEPT_MS`].
 
-use std::ops::RangeInclusive;
+use std::sync::Arc;
 
-use klamm_records::{BatchHeader, TimestampType};
+use super::entry::{BATCHES_KEPT, BatchMetadata};
+use super::tally::ForgottenShare;
+use super::{ProducerEntry, ProducerTally};
+use crate::format::forgotten_batches::{self, ForgottenBatch};
 
-use super::ProducerEntry;
-use crate::format::producer_snapshot::ForgottenRange;
+/// The default delivery timeout of librdkafka. That of Java's producer is shorter.
+const KEPT_MS: i64 = 300_000;
+const KEPT_US: i64 = KEPT_MS * 1000;
+/// The permitted rate fills the capacity in this time. So two fifths may be added at once, and as much within
+/// [`KEPT_MS`]. The last fifth is a reserve, because many producers are forgotten at a time.
+const FILLING_US: i64 = KEPT_US * 5 / 2;
 
-/// A log may keep one range for this number of remembered producers, so their limits also bound the ranges.
-const PRODUCERS_PER_RANGE: usize = 4;
-/// Number of ranges that any log may keep.
-const RANGES_MIN: usize = 8;
-/// Maximum number of ranges of a log. The first batch of each producer is compared with all of them.
-const RANGES_MAX: usize = 1024;
+/// Capacity for each producer that the log may remember.
+const BATCHES_PER_PRODUCER: usize = 20;
+/// Capacity of a log whose limit of producers is low.
+const CAPACITY_MIN: usize = 100_000;
 
 #[derive(Debug, Default)]
-pub(super) struct Forgotten {
-    ranges: Vec<ForgottenRange>,
+pub(crate) struct Forgotten {
+    /// Sorted by producer and offset, with at most [`BATCHES_KEPT`] for each producer. They stay when the producer writes
+    /// again, because its new state does not have them, and a truncation may remove that state.
+    batches: Vec<ForgottenBatch>,
+    /// The log's limit of producers.
+    producers_max: usize,
+    share: Option<ForgottenShare>,
+    /// Number of batches that were added since [`Forgotten::note_growth`].
+    growth: usize,
+    /// When the batches so far would have been added at the permitted rate.
+    paced_until_us: i64,
+    /// The file has other batches.
+    is_changed: bool,
 }
 
-/// Where an earlier copy of a batch may be.
-#[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Suspicion {
-    /// The offsets that may have the last batch of the producer.
-    pub offsets: RangeInclusive<i64>,
-    /// Whether the batch is so old that it must be refused if these offsets cannot be searched.
-    pub is_old: bool,
+/// A change to the file.
+#[derive(Debug)]
+pub(crate) enum ForgottenFile {
+    Write(Vec<u8>),
+    Remove,
 }
 
-/// The timestamp with which the client has begun the batch. LogAppendTime replaces only the maximum timestamp.
-pub(crate) fn first_timestamp(header: &BatchHeader) -> i64 {
-    header.base_timestamp.min(header.max_timestamp)
+impl ForgottenBatch {
+    pub(crate) fn metadata(&self) -> BatchMetadata {
+        BatchMetadata {
+            last_sequence: self.last_sequence,
+            last_offset: self.last_offset,
+            offset_delta: self.offset_delta,
+            timestamp: self.timestamp,
+        }
+    }
 }
 
 impl Forgotten {
-    pub(super) fn new(ranges: Vec<ForgottenRange>) -> Forgotten {
-        Forgotten { ranges }
+    pub(crate) fn is_empty(&self) -> bool {
+        self.batches.is_empty()
     }
 
-    pub(super) fn ranges(&self) -> &[ForgottenRange] {
-        &self.ranges
+    /// The batches of one producer, oldest first.
+    pub(crate) fn of(&self, producer_id: i64) -> &[ForgottenBatch] {
+        let start = self.batches.partition_point(|batch| batch.producer_id < producer_id);
+        let rest = &self.batches[start..];
+        let count = rest.iter().take_while(|batch| batch.producer_id == producer_id).count();
+        &rest[..count]
     }
 
-    /// Adds a producer. Call [`Forgotten::shrink`] after the last one.
-    pub(super) fn add(&mut self, producer_id: i64, entry: &ProducerEntry) {
-        // Without a batch there is nothing to repeat.
-        let Some(last) = entry.last_batch() else { return };
-        self.ranges.push(ForgottenRange {
-            first_id: producer_id,
-            last_id: producer_id,
-            first_offset: last.first_offset(),
-            last_offset: last.last_offset,
-            timestamp: entry.latest_timestamp(),
+    pub(crate) fn set_producers_max(&mut self, max: usize) {
+        self.producers_max = max;
+    }
+
+    pub(super) fn count_in(&mut self, tally: Arc<ProducerTally>) {
+        self.share = Some(ForgottenShare::new(tally));
+        self.recount();
+    }
+
+    /// Removes the producers that `is_forgotten` selects from `entries`, and keeps their batches.
+    pub(super) fn take_from(
+        &mut self,
+        entries: &mut super::Entries,
+        mut is_forgotten: impl FnMut(i64, &ProducerEntry) -> bool,
+    ) {
+        let before = self.batches.len();
+        entries.retain(|id, entry| {
+            let is_kept = !is_forgotten(id, entry);
+            if !is_kept {
+                self.add(id, entry);
+            }
+            is_kept
         });
+        if self.batches.len() > before {
+            self.sort();
+            self.growth += self.batches.len().saturating_sub(before);
+            self.is_changed = true;
+        }
+        self.drop_surplus();
     }
 
-    /// Drops the ranges whose producers would all have expired by now.
+    fn add(&mut self, producer_id: i64, entry: &ProducerEntry) {
+        self.batches.extend(entry.batches().iter().map(|batch| ForgottenBatch {
+            producer_id,
+            epoch: entry.epoch,
+            last_sequence: batch.last_sequence,
+            last_offset: batch.last_offset,
+            offset_delta: batch.offset_delta,
+            timestamp: batch.timestamp,
+            since_s: 0,
+        }));
+    }
+
+    /// Restores the order, and keeps the last batches of each producer.
+    fn sort(&mut self) {
+        // The stable sort is fast for a list that consists of two sorted parts.
+        self.batches.sort_by_key(|batch| (batch.producer_id, batch.last_offset));
+        // A load adds batches again. The later entry is from the log, so it replaces that of the file.
+        self.batches.dedup_by(|later, earlier| {
+            let is_same =
+                later.producer_id == earlier.producer_id && later.last_offset == earlier.last_offset;
+            if is_same {
+                *earlier = *later;
+            }
+            is_same
+        });
+        let mut kept = 0;
+        for at in 0..self.batches.len() {
+            let batch = self.batches[at];
+            let successor = self.batches.get(at + BATCHES_KEPT);
+            if successor.is_none_or(|successor| successor.producer_id != batch.producer_id) {
+                self.batches[kept] = batch;
+                kept += 1;
+            }
+        }
+        self.batches.truncate(kept);
+    }
+
+    fn capacity(&self) -> usize {
+        let own = self.producers_max.saturating_mul(BATCHES_PER_PRODUCER).max(CAPACITY_MIN);
+        self.share.as_ref().map_or(own, |share| share.capacity().min(own))
+    }
+
+    /// Drops the batches with the lowest offsets until the rest fits.
+    fn drop_surplus(&mut self) {
+        let surplus = self.batches.len().saturating_sub(self.capacity());
+        if surplus > 0 {
+            let mut offsets: Vec<i64> = self.batches.iter().map(|batch| batch.last_offset).collect();
+            let last_dropped = *offsets.select_nth_unstable(surplus - 1).1;
+            self.retain(|batch| batch.last_offset > last_dropped);
+        }
+        self.batches.shrink_to_fit();
+        self.recount();
+    }
+
+    fn retain(&mut self, keeps: impl FnMut(&ForgottenBatch) -> bool) {
+        let before = self.batches.len();
+        self.batches.retain(keeps);
+        self.is_changed |= self.batches.len() < before;
+        self.recount();
+    }
+
+    fn recount(&mut self) {
+        if let Some(share) = &mut self.share {
+            share.recount(self.batches.len());
+        }
+    }
+
+    /// Counts the batches that were added since the last call against the permitted rate.
+    pub(crate) fn note_growth(&mut self, now_ms: i64) {
+        if self.growth == 0 {
+            return;
+        }
+        let capacity = self.capacity();
+        let growth = std::mem::take(&mut self.growth).min(capacity);
+        let cost_us = FILLING_US * growth as i64 / capacity as i64;
+        let now_us = now_ms.saturating_mul(1000);
+        // After KEPT_MS without new producers, nothing that was dropped is repeated any more.
+        let latest_us = now_us.saturating_add(2 * KEPT_US);
+        self.paced_until_us = self.paced_until_us.max(now_us).saturating_add(cost_us).min(latest_us);
+    }
+
+    /// For batches that a load or a follower adds: they come faster than the producers have sent them.
+    pub(crate) fn ignore_growth(&mut self) {
+        self.growth = 0;
+    }
+
+    /// Whether new producers must wait.
+    pub(crate) fn grows_too_fast(&self, now_ms: i64) -> bool {
+        let ahead_us = self.paced_until_us.saturating_sub(now_ms.saturating_mul(1000));
+        // Only a clock that was set back leads beyond this range.
+        (KEPT_US + 1..=2 * KEPT_US).contains(&ahead_us)
+    }
+
+    /// Drops the batches that have been here for `expiration_ms`, by the broker's clock.
     pub(super) fn remove_expired(&mut self, now_ms: i64, expiration_ms: i64) {
-        self.ranges.retain(|range| now_ms.saturating_sub(range.timestamp) < expiration_ms);
-    }
-
-    /// Merges ranges until they are few enough for a log that remembers this number of producers.
-    pub(super) fn shrink(&mut self, producers: usize, end_offset: i64) {
-        let max = (producers / PRODUCERS_PER_RANGE).clamp(RANGES_MIN, RANGES_MAX);
-        while self.ranges.len() > max {
-            self.ranges.sort_unstable_by_key(|range| (range.first_id, range.first_offset));
-            self.merge_cheapest(self.ranges.len() - max, end_offset);
+        self.note_growth(now_ms);
+        let now_s = u32::try_from(now_ms / 1000 + 1).unwrap_or(u32::MAX);
+        for batch in self.batches.iter_mut().filter(|batch| batch.since_s == 0) {
+            batch.since_s = now_s;
+            self.is_changed = true;
         }
-        self.ranges.shrink_to_fit();
+        self.retain(|batch| now_ms - i64::from(batch.since_s) * 1000 < expiration_ms);
+        self.drop_surplus();
     }
 
-    /// Merges at least one pair of neighbours and at most `pairs_max`.
-    fn merge_cheapest(&mut self, pairs_max: usize, end_offset: i64) {
-        let pairs = self.ranges.windows(2).enumerate();
-        let mut costs: Vec<_> =
-            pairs.map(|(at, pair)| (cost(merged(pair[0], pair[1]), end_offset), at)).collect();
-        costs.sort_unstable();
-        // The more expensive half waits for the next round, which may have better pairs.
-        costs.truncate(pairs_max.min(costs.len().div_ceil(2)));
-        let mut is_merged = vec![false; self.ranges.len()];
-        let mut is_removed = vec![false; self.ranges.len()];
-        for (_, at) in costs {
-            if !is_merged[at] && !is_merged[at + 1] {
-                self.ranges[at] = merged(self.ranges[at], self.ranges[at + 1]);
-                is_merged[at..=at + 1].fill(true);
-                is_removed[at + 1] = true;
-            }
+    /// Drops the batches that a log which ends at `end` does not have.
+    pub(crate) fn truncate(&mut self, end: i64) {
+        self.retain(|batch| batch.last_offset < end);
+    }
+
+    /// Takes the content of the file.
+    pub(crate) fn load(&mut self, batches: Vec<ForgottenBatch>) {
+        self.batches = batches;
+        self.sort();
+        self.recount();
+    }
+
+    /// Makes the next [`Forgotten::take_change`] replace the file.
+    pub(crate) fn set_changed(&mut self) {
+        self.is_changed = true;
+    }
+
+    /// What brings the file up to date; `None` if nothing has changed since the last call.
+    pub(crate) fn take_change(&mut self) -> Option<ForgottenFile> {
+        if !std::mem::take(&mut self.is_changed) {
+            return None;
         }
-        let mut is_removed = is_removed.into_iter();
-        self.ranges.retain(|_| is_removed.next() == Some(false));
-    }
-
-    /// The places to search for a batch of an unknown producer, the newest first. Without any, the batch is new.
-    pub(super) fn suspicions(&self, header: &BatchHeader) -> Vec<Suspicion> {
-        // Snapshots have only the broker's time of such batches, and the client's clock may be ahead of it.
-        let has_append_time = header.attributes.timestamp_type() == TimestampType::LogAppendTime;
-        let mut suspicions = Vec::new();
-        for range in &self.ranges {
-            let has_producer = (range.first_id..=range.last_id).contains(&header.producer_id);
-            let is_old = first_timestamp(header) <= range.timestamp;
-            if has_producer && (is_old || has_append_time) {
-                suspicions.push(Suspicion { offsets: range.first_offset..=range.last_offset, is_old });
-            }
+        match self.batches.is_empty() {
+            true => Some(ForgottenFile::Remove),
+            false => Some(ForgottenFile::Write(forgotten_batches::encode(&self.batches))),
         }
-        suspicions.sort_unstable_by_key(|suspicion| std::cmp::Reverse(*suspicion.offsets.end()));
-        suspicions
-    }
-}
-
-fn merged(one: ForgottenRange, other: ForgottenRange) -> ForgottenRange {
-    ForgottenRange {
-        first_id: one.first_id.min(other.first_id),
-        last_id: one.last_id.max(other.last_id),
-        first_offset: one.first_offset.min(other.first_offset),
-        last_offset: one.last_offset.max(other.last_offset),
-        timestamp: one.timestamp.max(other.timestamp),
-    }
-}
-
-/// More ids put more producers under suspicion, and more offsets make each search longer. Old ranges may be larger, because
-/// clients repeat batches soon, and new producers get ids close to those of recent ones.
-fn cost(range: ForgottenRange, end_offset: i64) -> u64 {
-    let ids = range.last_id.abs_diff(range.first_id) as f64 + 1.0;
-    let offsets = range.last_offset.abs_diff(range.first_offset) as f64 + 1.0;
-    let age = end_offset.abs_diff(range.last_offset) as f64 + 1.0;
-    // The bits of positive floats have the order of their values.
-    (ids * offsets / (age * age)).to_bits()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::producer::entry::BatchMetadata;
-
-    fn add(forgotten: &mut Forgotten, producer_id: i64, offset: i64) {
-        let mut entry = ProducerEntry::empty();
-        entry.add_batch(
-            0,
-            BatchMetadata { last_offset: offset, timestamp: offset, ..BatchMetadata::default() },
-        );
-        forgotten.add(producer_id, &entry);
-    }
-
-    fn suspicions(forgotten: &Forgotten, producer_id: i64, timestamp: i64) -> Vec<Suspicion> {
-        let zeros = BatchHeader::read(&[0; BatchHeader::SIZE]);
-        let header =
-            BatchHeader { producer_id, base_timestamp: timestamp, max_timestamp: timestamp, ..zeros };
-        forgotten.suspicions(&header)
-    }
-
-    /// The id of the nth producer, if three brokers take turns in giving out ids from blocks of 1,000.
-    fn id_of(n: i64) -> i64 {
-        n / 3000 * 3000 + n % 3 * 1000 + n % 3000 / 3
-    }
-
-    #[test]
-    fn few_ranges_include_all_forgotten_producers_and_hardly_any_new_one() {
-        const PRODUCERS: i64 = 100_500;
-        let mut forgotten = Forgotten::default();
-        for n in 0..PRODUCERS {
-            add(&mut forgotten, id_of(n), n);
-            if n % 500 == 499 {
-                forgotten.shrink(400, n + 400);
-                assert!(forgotten.ranges.len() <= 100);
-            }
-        }
-        for n in (0..PRODUCERS).step_by(7) {
-            let found = suspicions(&forgotten, id_of(n), n);
-            assert!(found.iter().any(|suspicion| suspicion.is_old && suspicion.offsets.contains(&n)), "{n}");
-            assert_eq!(suspicions(&forgotten, id_of(n), PRODUCERS), [], "a later batch of {n} is new");
-        }
-        for n in PRODUCERS..PRODUCERS + 3000 {
-            assert_eq!(suspicions(&forgotten, id_of(n), 0), [], "{n} is new, although its records are old");
-        }
-    }
-
-    #[test]
-    fn a_range_expires_with_its_latest_producer() {
-        let mut forgotten = Forgotten::default();
-        add(&mut forgotten, 1, 10);
-        forgotten.remove_expired(109, 100);
-        assert_eq!(forgotten.ranges.len(), 1);
-        forgotten.remove_expired(110, 100);
-        assert_eq!(forgotten.ranges, []);
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! * [`entry`] – one producer; `entries` – all of a log.
 //! * [`check`] – checks a batch before it is appended (Kafka: `ProducerAppendInfo`).
-//! * `forgotten` – what remains of producers that were forgotten because of a limit.
+//! * `forgotten` – the last batches of producers that were forgotten because of a limit.
 //! * [`tally`] – the producers of several logs, for their common limit.
 //! * [`verification`] – transactions that their coordinator has to confirm.
 //! * `marker` – the end of a transaction, read from its batch.
@@ -21,16 +21,15 @@ pub mod verification;
 use std::sync::Arc;
 
 use klamm_base::SortedMap;
-use klamm_records::BatchHeader;
 
 pub use self::check::{Checked, ProducerError, Update};
 use self::entries::Entries;
 pub use self::entry::ProducerEntry;
 use self::forgotten::Forgotten;
-pub(crate) use self::forgotten::{Suspicion, first_timestamp};
+pub(crate) use self::forgotten::ForgottenFile;
 pub use self::tally::ProducerTally;
 pub use self::verification::{Beginning, Verification};
-use crate::format::producer_snapshot::{self, ProducerSnapshot};
+use crate::format::producer_snapshot::{self, ProducerSnapshotEntry};
 use crate::format::transaction_index::AbortedTxn;
 use crate::offset::LogOffset;
 
@@ -47,7 +46,8 @@ struct TxnMetadata {
 #[derive(Debug, Default)]
 pub struct ProducerState {
     producers: Entries,
-    forgotten: Forgotten,
+    /// Not part of snapshots, so it outlasts [`ProducerState::reset`] and [`ProducerState::load`].
+    pub(crate) forgotten: Forgotten,
     /// Open transactions by first offset.
     ongoing: SortedMap<i64, TxnMetadata>,
     /// Completed ones whose marker the high watermark has not passed, by first offset.
@@ -95,8 +95,7 @@ impl ProducerState {
         let producer_id = update.producer_id;
         let entry = self.producers.entry(producer_id);
         match update.kind {
-            check::UpdateKind::Data { batch, opens, clock_lead_ms } => {
-                entry.clock_lead_ms = entry.clock_lead_ms.max(clock_lead_ms);
+            check::UpdateKind::Data { batch, opens } => {
                 entry.add_batch(update.epoch, batch);
                 if let Some(first_offset) = opens {
                     entry.current_txn_first_offset = Some(first_offset.offset);
@@ -164,12 +163,12 @@ impl ProducerState {
         self.producers.retain(|_, entry| !is_expired(entry, now_ms, expiration_ms));
         self.verifications.remove_expired(now_ms, expiration_ms);
         self.forgotten.remove_expired(now_ms, expiration_ms);
-        self.forgotten.shrink(self.producers.len(), self.end_offset);
         self.recount();
     }
 
     /// Counts these producers in `tally`, together with those of other logs.
     pub fn count_in(&mut self, tally: Arc<ProducerTally>) {
+        self.forgotten.count_in(tally.clone());
         self.share = Some(tally::Share::new(tally));
         self.recount();
     }
@@ -190,7 +189,7 @@ impl ProducerState {
     /// this mark. Returns the number of the latter.
     pub fn forget_silent(&mut self, mark: u64, at_mark: usize) -> usize {
         let mut left = at_mark;
-        self.forget(|_, entry| {
+        self.forgotten.take_from(&mut self.producers, |_, entry| {
             if entry.current_txn_first_offset.is_some() || entry.heard > mark {
                 return false;
             }
@@ -200,11 +199,12 @@ impl ProducerState {
             left -= usize::from(entry.heard == mark);
             true
         });
+        self.recount();
         at_mark - left
     }
 
     /// If there are more than `max` producers, forgets those without an open transaction that have been silent for
-    /// longest, and a tenth of `max` in addition.
+    /// longest, and a tenth of `max` in addition. Only the numbers of their last batches remain.
     pub fn keep(&mut self, max: usize) {
         if self.producers.len() <= max {
             return;
@@ -215,36 +215,16 @@ impl ProducerState {
         oldest.sort_unstable();
         let surplus = self.producers.len() - max + max / 10;
         oldest.truncate(surplus);
-        self.forget(|id, entry| oldest.binary_search(&(last_offset(entry), id)).is_ok());
-    }
-
-    /// Removes producers before their expiration. Their batches must still not be appended twice.
-    fn forget(&mut self, mut is_forgotten: impl FnMut(i64, &ProducerEntry) -> bool) {
-        self.producers.retain(|id, entry| {
-            let is_kept = !is_forgotten(id, entry);
-            if !is_kept {
-                self.forgotten.add(id, entry);
-            }
-            is_kept
+        self.forgotten.set_producers_max(max);
+        self.forgotten.take_from(&mut self.producers, |id, entry| {
+            oldest.binary_search(&(last_offset(entry), id)).is_ok()
         });
-        self.forgotten.shrink(self.producers.len(), self.end_offset);
         self.recount();
     }
 
-    /// Whether a producer is unknown, and the log has forgotten any.
-    pub(crate) fn may_have_forgotten(&self, producer_id: i64) -> bool {
-        !self.forgotten.ranges().is_empty() && self.get(producer_id).is_none()
-    }
-
-    /// Where an earlier copy of a batch may be, if its producer was forgotten after it.
-    pub(crate) fn suspicions(&self, header: &BatchHeader) -> Vec<Suspicion> {
-        self.forgotten.suspicions(header)
-    }
-
-    /// Forgets everything and starts over at `offset`, keeping the list of snapshot files.
+    /// Drops all producers and starts over at `offset`, keeping the list of snapshot files.
     pub fn reset(&mut self, offset: i64) {
         self.producers = Entries::default();
-        self.forgotten = Forgotten::default();
         self.ongoing.clear();
         self.unreplicated.clear();
         self.verifications.clear();
@@ -253,11 +233,9 @@ impl ProducerState {
     }
 
     /// Takes the state of a snapshot file that is valid before `offset`.
-    pub fn load(&mut self, offset: i64, file: &ProducerSnapshot, now_ms: i64, expiration_ms: i64) {
+    pub fn load(&mut self, offset: i64, entries: &[ProducerSnapshotEntry], now_ms: i64, expiration_ms: i64) {
         self.reset(offset);
-        self.forgotten = Forgotten::new(file.forgotten.clone());
-        self.forgotten.remove_expired(now_ms, expiration_ms);
-        for snapshot in &file.entries {
+        for snapshot in entries {
             let entry = ProducerEntry::from_snapshot(snapshot);
             if is_expired(&entry, now_ms, expiration_ms) {
                 continue;
@@ -291,11 +269,6 @@ impl ProducerState {
     }
 
     pub(crate) fn snapshot_bytes(&self) -> Vec<u8> {
-        let entries = self.producers.iter().map(|(id, entry)| entry.to_snapshot(id));
-        producer_snapshot::encode_all(entries, self.forgotten.ranges())
-    }
-
-    pub(crate) fn snapshot_bytes_without_forgotten(&self) -> Vec<u8> {
         producer_snapshot::encode(self.producers.iter().map(|(id, entry)| entry.to_snapshot(id)))
     }
 

@@ -12,9 +12,19 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 pub struct ProducerTally {
     producers: AtomicUsize,
     newcomers: AtomicU64,
+    /// Number of batches that the logs keep of forgotten producers.
+    forgotten_batches: AtomicUsize,
+    /// Number of logs that keep any.
+    forgetting_logs: AtomicUsize,
+    forgotten_batches_max: Option<usize>,
 }
 
 impl ProducerTally {
+    /// A tally whose logs share room for this number of batches of forgotten producers.
+    pub fn with_forgotten_batches_max(max: usize) -> ProducerTally {
+        ProducerTally { forgotten_batches_max: Some(max), ..ProducerTally::default() }
+    }
+
     /// Number of remembered producers; a producer counts once per log.
     pub fn count(&self) -> usize {
         self.producers.load(Ordering::Relaxed)
@@ -56,9 +66,58 @@ impl Drop for Share {
     }
 }
 
+/// A log's part of the batches of forgotten producers; it is given back with the log.
+#[derive(Debug)]
+pub(super) struct ForgottenShare {
+    tally: Arc<ProducerTally>,
+    counted: usize,
+}
+
+impl ForgottenShare {
+    pub fn new(tally: Arc<ProducerTally>) -> ForgottenShare {
+        ForgottenShare { tally, counted: 0 }
+    }
+
+    /// Sets the number of batches that the log keeps.
+    pub fn recount(&mut self, batches: usize) {
+        let logs = usize::from(batches > 0).wrapping_sub(usize::from(self.counted > 0));
+        self.tally.forgetting_logs.fetch_add(logs, Ordering::Relaxed);
+        self.tally.forgotten_batches.fetch_add(batches.wrapping_sub(self.counted), Ordering::Relaxed);
+        self.counted = batches;
+    }
+
+    /// Number of batches that the log may keep: what the other logs leave, and at least an equal part. So one log
+    /// with a flood of producers cannot take the room of the others.
+    pub fn capacity(&self) -> usize {
+        let Some(max) = self.tally.forgotten_batches_max else { return usize::MAX };
+        let of_others = self.tally.forgotten_batches.load(Ordering::Relaxed).saturating_sub(self.counted);
+        let logs = self.tally.forgetting_logs.load(Ordering::Relaxed) + usize::from(self.counted == 0);
+        let equal_part = max / logs.max(1);
+        max.saturating_sub(of_others).max(equal_part).max(1)
+    }
+}
+
+impl Drop for ForgottenShare {
+    fn drop(&mut self) {
+        self.recount(0);
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_log_gets_the_room_that_others_leave_and_at_least_an_equal_part() {
+        let tally = Arc::new(ProducerTally::with_forgotten_batches_max(100));
+        let [mut flooded, mut other] = [(); 2].map(|()| ForgottenShare::new(tally.clone()));
+        flooded.recount(100);
+        assert_eq!(other.capacity(), 50);
+        other.recount(10);
+        assert_eq!(flooded.capacity(), 90);
+        drop(flooded);
+        assert_eq!(other.capacity(), 100);
+    }
 
     #[test]
     fn logs_count_together_until_they_are_gone() {

@@ -68,7 +68,7 @@ pub struct Recovery {
     pub truncated: Option<Truncation>,
     /// Segments dropped behind the cut.
     pub dropped_segments: u32,
-    /// Producer snapshots that could not be used.
+    /// Producer snapshots that could not be used; the file of forgotten producers counts as one.
     pub bad_snapshots: u32,
     /// The leader-epoch checkpoint was malformed and has been rebuilt from the log.
     pub rebuilt_epochs: bool,
@@ -228,6 +228,7 @@ impl Loading {
             self.check_promised(promised)?;
         }
         self.load_epochs()?;
+        self.load_forgotten(&names)?;
         let end = match self.clean_end()? {
             Some(end) => end,
             None => match self.untouched_end()? {
@@ -328,6 +329,9 @@ impl Loading {
         self.remove_segments(&all, true)?;
         self.epochs.clear();
         self.producers.reset(self.open.log_start);
+        self.producers.forgotten.truncate(0);
+        self.log_queue.forgotten_changed(self.producers.forgotten.take_change());
+        self.log_queue.write_forgotten(true)?;
         let snapshots = self.producers.drop_snapshots(|_| true);
         self.log_queue.snapshots_are_stale(&snapshots);
         Ok(())

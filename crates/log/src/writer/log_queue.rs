@@ -16,6 +16,7 @@ use crate::files::log_files::{
 use crate::format::file_name::{FileKind, FileName};
 use crate::format::{leader_epoch_checkpoint, partition_metadata};
 use crate::offset::LogOffset;
+use crate::producer::ForgottenFile;
 use crate::segment::Segment;
 use crate::wal::Wal;
 use crate::writer::Progress;
@@ -53,6 +54,8 @@ struct Unsynced {
     first_base: i64,
     /// Producer snapshots that loading has no use for, still on the disk.
     stale_snapshots: Vec<i64>,
+    /// To be written before the next producer snapshot, which lacks these producers.
+    forgotten: Option<ForgottenFile>,
 }
 
 /// Number of stale snapshots that are not removed when many logs are closed at once: removing a file may take far
@@ -376,7 +379,27 @@ impl LogQueue {
         Ok(replace_file(&**self.home.disk(), &self.epochs_path(), &bytes)?)
     }
 
+    /// Takes a change for the next roll or close. It replaces one that still waits.
+    pub(crate) fn forgotten_changed(&self, change: Option<ForgottenFile>) {
+        if change.is_some() {
+            self.unsynced.lock().forgotten = change;
+        }
+    }
+
+    /// Carries out the change that waits.
+    pub(crate) fn write_forgotten(&self, sync: bool) -> Result<(), LogFault> {
+        let Some(change) = self.unsynced.lock().forgotten.take() else { return Ok(()) };
+        let written = change.apply(&self.home, sync);
+        self.names_changed();
+        if written.is_err() {
+            // The work is repeated if space or descriptors were missing.
+            self.unsynced.lock().forgotten.get_or_insert(change);
+        }
+        written
+    }
+
     fn write_snapshot(&self, snapshot: Option<&(i64, Vec<u8>)>, sync: bool) -> Result<(), LogFault> {
+        self.write_forgotten(sync)?;
         let first_base = self.unsynced.lock().first_base;
         if let Some((offset, bytes)) = snapshot.filter(|(offset, _)| *offset >= first_base) {
             let name = FileName::new(*offset, FileKind::ProducerSnapshot);

@@ -20,6 +20,7 @@
 //! After a failed write or sync the log is offline: nothing is written to its files again, its queued ops fail, and
 //! its ends do not change.
 
+mod forgotten_file;
 mod lane;
 mod log_queue;
 mod sync;

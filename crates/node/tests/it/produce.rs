@@ -267,18 +267,40 @@ fn a_forgotten_producer_gets_its_offset_or_an_error_that_names_the_limit() {
     let mut sim = SimNode::started(1, &[("klamm.max.producer.ids.per.partition", "2")]);
     let mut client = Client::new(&sim);
     create_topic(&mut sim, &mut client, "t", 1, &[]);
-    let mut write = |producer_id: i64, epoch: i16| -> ProduceResponse {
-        let records = idempotent(producer_id, epoch, 0, &["a"]);
+    let mut write = |producer_id: i64, epoch: i16, sequence: i32| -> ProduceResponse {
+        let records = idempotent(producer_id, epoch, sequence, &["a"]);
         client.call(&mut sim, ApiKey::Produce, 9, &produce("t", &[(0, records)]))
     };
     for producer_id in (0..20).chain(0..20) {
-        assert_eq!(only(&write(producer_id, 0)), (0, producer_id));
+        assert_eq!(only(&write(producer_id, 0, 1)), (0, producer_id));
     }
-    let refused = write(3, 1);
-    assert_eq!(only(&refused), (ErrorCode::InvalidProducerIdMapping.code(), -1));
+    let refused = write(3, 0, 0);
+    assert_eq!(only(&refused), (ErrorCode::InvalidRecord.code(), -1));
     let message = refused.responses[0].partition_responses[0].error_message.clone().expect("a message");
     assert!(message.contains("klamm.max.producer.ids.per.partition"), "{message}");
-    assert_eq!(only(&write(20, 0)), (0, 20));
+    assert_eq!(only(&write(3, 1, 0)), (0, 20), "the client continues with the next epoch");
+    assert_eq!(only(&write(20, 0, 0)), (0, 21));
+}
+
+#[test]
+fn a_producer_that_a_flood_has_delayed_keeps_the_order_of_its_batches() {
+    let mut sim = SimNode::started(1, &[]);
+    let mut client = Client::new(&sim);
+    create_topic(&mut sim, &mut client, "t", 1, &[]);
+    let mut write = |sim: &mut SimNode, producer_id: i64, sequence: i32| {
+        let records = idempotent(producer_id, 0, sequence, &["a"]);
+        only(&client.call(sim, ApiKey::Produce, 9, &produce("t", &[(0, records)])))
+    };
+    let delayed = (0..60_000).find(|id| write(&mut sim, *id, 0).0 != 0).expect("a producer is delayed");
+    // The list takes 40,000 at once, and at least 4,500 are remembered.
+    assert!(delayed > 44_500, "producer {delayed} is delayed");
+    assert_eq!(write(&mut sim, 0, 0), (0, 0), "a repeat is not delayed");
+    assert_eq!(write(&mut sim, 1, 1), (0, delayed), "nor is a producer that continues");
+    assert_eq!(write(&mut sim, delayed + 1, 0).0, ErrorCode::NotEnoughReplicas.code());
+    sim.advance(10_000);
+    assert_eq!(write(&mut sim, delayed, 1).0, ErrorCode::OutOfOrderSequenceNumber.code());
+    assert_eq!(write(&mut sim, delayed, 0), (0, delayed + 1));
+    assert_eq!(write(&mut sim, delayed, 1), (0, delayed + 2));
 }
 
 #[test]

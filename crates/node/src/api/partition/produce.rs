@@ -254,8 +254,8 @@ impl<'a> Appending<'a> {
                 self.slow.push(Slow { topic, partition, target, records, transaction });
             }
             landed => {
-                if let Err(AppendFailure::Code { error, .. }) = &landed {
-                    self.note_refused(topic, partition, &append.records, *error);
+                if let Some(error) = landed.as_ref().err().and_then(AppendFailure::error_of_partition) {
+                    self.note_refused(topic, partition, &append.records, error);
                 }
                 self.landed(topic, partition, target, landed);
             }

@@ -81,8 +81,8 @@ pub struct AppendResult {
 pub enum AppendFailure {
     /// The partition cannot take the batch, or the producer is out of order.
     Code { error: ErrorCode, log_start_offset: i64 },
-    /// The batch may be a repeat, and a limit has made the log forget its producer.
-    ProducerForgotten { cause: AppendError, log_start_offset: i64 },
+    /// A limit of producers keeps the log from taking the batch.
+    ProducerLimit { cause: AppendError, log_start_offset: i64 },
     /// The batch is invalid.
     Refused { refusal: Refusal, log_start_offset: i64 },
     /// The batch must be rewritten, and is larger than [`BatchLimits::rewritten_max`].
@@ -107,6 +107,7 @@ impl AppendFailure {
     pub fn error_of_partition(&self) -> Option<ErrorCode> {
         match self {
             AppendFailure::Code { error, .. } => Some(*error),
+            AppendFailure::ProducerLimit { cause, .. } => Some(cause.code()),
             AppendFailure::RegistryUnavailable { .. } => Some(REGISTRY_UNAVAILABLE),
             _ => None,
         }
@@ -286,8 +287,8 @@ impl Partition {
             sync: state.acknowledge == Acknowledge::Durable,
         };
         let appended = state.log.append(&header, batch, &context).map_err(|cause| match cause {
-            AppendError::ProducerForgotten { .. } => {
-                AppendFailure::ProducerForgotten { cause, log_start_offset }
+            AppendError::ProducerForgotten { .. } | AppendError::TooManyProducers { .. } => {
+                AppendFailure::ProducerLimit { cause, log_start_offset }
             }
             _ => failure(cause.code()),
         })?;

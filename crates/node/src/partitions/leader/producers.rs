@@ -9,6 +9,11 @@ use klamm_log::{ProducerEntry, ProducerTally};
 
 use crate::partitions::Partition;
 
+/// Room for batches of forgotten producers, 40 bytes each, for each producer that may be remembered.
+const FORGOTTEN_BATCHES_PER_PRODUCER: usize = 2;
+/// The room of a broker whose limit of producers is low.
+const FORGOTTEN_BATCHES_MIN: usize = 100_000;
+
 /// The bound on the producers of all partitions (`klamm.max.producer.ids`).
 #[derive(Debug)]
 pub struct ProducersBound {
@@ -21,8 +26,10 @@ pub struct ProducersBound {
 
 impl ProducersBound {
     pub fn new(max: usize) -> ProducersBound {
+        let forgotten_batches_max =
+            max.saturating_mul(FORGOTTEN_BATCHES_PER_PRODUCER).max(FORGOTTEN_BATCHES_MIN);
         ProducersBound {
-            tally: Arc::default(),
+            tally: Arc::new(ProducerTally::with_forgotten_batches_max(forgotten_batches_max)),
             max,
             next: AtomicUsize::new(max),
             is_forgetting: AtomicBool::new(false),

@@ -27,11 +27,10 @@ pub fn respond(
             response.error_code = error.code();
             response.log_start_offset = log_start_offset_with(error, log_start_offset);
         }
-        AppendFailure::ProducerForgotten { cause, log_start_offset } => {
+        AppendFailure::ProducerLimit { cause, log_start_offset } => {
             response.error_code = cause.code().code();
             response.log_start_offset = log_start_offset;
-            response.error_message =
-                Some(format!("{cause}; create a new producer, and raise {PRODUCERS_MAX}"));
+            response.error_message = Some(format!("{cause}; use fewer producers, or raise {PRODUCERS_MAX}"));
         }
         AppendFailure::TooLargeToRewrite { bytes, log_start_offset } => {
             let error = ErrorCode::MessageTooLarge;
@@ -77,7 +76,7 @@ pub fn respond(
 pub fn event(target: &Partition, failure: &AppendFailure) -> Option<RequestEvent> {
     let settings = match failure {
         AppendFailure::TooLargeToRewrite { .. } => REWRITTEN_MAX,
-        AppendFailure::ProducerForgotten { .. } => PRODUCERS_MAX,
+        AppendFailure::ProducerLimit { .. } => PRODUCERS_MAX,
         AppendFailure::Refused {
             refusal: Refusal::Records(RecordFault::Codec(CodecFault::TooLarge { .. })),
             ..
