@@ -145,28 +145,14 @@ impl fmt::Display for CommandFault {
             CommandFault::File { file, source } => write!(f, "{}: {source}", file.display()),
             CommandFault::Properties { file, fault } => write!(f, "{}: {fault}", file.display()),
             CommandFault::Variables(fault) => write!(f, "KAFKA_* variables: {fault}"),
-            CommandFault::Settings { origin, faults } => match &faults[..] {
-                [fault] => write!(f, "{origin}: {}", with_advice(fault, origin, "; ")),
-                _ => {
-                    write!(f, "{origin}: {} settings are refused:", faults.len())?;
-                    let lines = faults.iter().map(|fault| with_advice(fault, origin, "\n    -> "));
-                    lines.into_iter().try_for_each(|lines| write!(f, "\n  {lines}"))
-                }
-            },
+            CommandFault::Settings { origin, faults } => write_refused_settings(f, origin, faults),
             CommandFault::DevRunning { dir, port } => write!(
                 f,
                 "klamm dev is already running on {} (port {port}). To start another one: klamm dev --port {} --ephemeral",
                 dir.display(),
                 other_port(*port)
             ),
-            CommandFault::DevSecurity { dir, is_secure } => {
-                let (how, remedy) = if *is_secure { ("with", "add") } else { ("without", "remove") };
-                let dir = dir.display();
-                write!(
-                    f,
-                    "{dir} was created {how} --secure; {remedy} that option, or choose another directory with --dir DIR"
-                )
-            }
+            CommandFault::DevSecurity { dir, is_secure } => write_other_security(f, dir, *is_secure),
             CommandFault::DevTiered { dir, marker } => write!(
                 f,
                 "{} was used with --tiered; add that option, or choose another directory with --dir DIR. If no topic is \
@@ -218,6 +204,28 @@ impl fmt::Display for CommandFault {
             }
         }
     }
+}
+
+fn write_refused_settings(
+    f: &mut fmt::Formatter<'_>,
+    origin: &Origin,
+    faults: &[ConfigFault],
+) -> fmt::Result {
+    if let [fault] = faults {
+        return write!(f, "{origin}: {}", with_advice(fault, origin, "; "));
+    }
+    write!(f, "{origin}: {} settings are refused:", faults.len())?;
+    faults.iter().try_for_each(|fault| write!(f, "\n  {}", with_advice(fault, origin, "\n    -> ")))
+}
+
+/// `is_secure` is how the directory of `klamm dev` was created.
+fn write_other_security(f: &mut fmt::Formatter<'_>, dir: &Path, is_secure: bool) -> fmt::Result {
+    let (how, remedy) = if is_secure { ("with", "add") } else { ("without", "remove") };
+    let dir = dir.display();
+    write!(
+        f,
+        "{dir} was created {how} --secure; {remedy} that option, or choose another directory with --dir DIR"
+    )
 }
 
 /// The reason with what to do about it. Kafka's messages say what is valid.

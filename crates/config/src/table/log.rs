@@ -36,7 +36,7 @@ pub(super) const ROWS: &[Definition] = &[
         "When records are acknowledged: `os` from the page cache, `commit` once they are on disk.",
     ),
     long("klamm.log.cleaner.replica.wait.max.ms", 604_800_000).at_least(0).cluster().works(
-        "Maximum time after delete.retention.ms for which tombstones and transaction markers wait for an absent replica.",
+        "Maximum time after delete.retention.ms for which tombstones and markers wait for an absent replica.",
     ),
     long("klamm.log.dir.reserve.bytes", 1 << 30).at_least(0).cluster().works(
         "Free space of a log directory below which producers are refused; at most a twentieth of the file system.",

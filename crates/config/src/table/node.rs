@@ -44,7 +44,7 @@ pub(super) const ROWS: &[Definition] = &[
         .at_least(0)
         .works("Time without a response of the leader after which a voter starts an election."),
     int("klamm.quorum.founding.wait.ms", 10_000).at_least(0).works(
-        "Time for which voters with empty disks wait for the other voters before a majority of them founds a cluster.",
+        "Time for which empty voters wait for the other voters before a majority of them founds a cluster.",
     ),
     int("controller.quorum.request.timeout.ms", 2000)
         .at_least(0)

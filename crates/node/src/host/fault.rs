@@ -63,7 +63,7 @@ impl RegistrationFault {
     pub fn advice(&self) -> &'static str {
         match self {
             RegistrationFault::NoResponse { .. } => {
-                "start the controller, or correct its address; if most controllers have lost their disks, see `klamm quorum recover --help`"
+                "if most controllers have lost their disks, see `klamm quorum recover --help`; otherwise start the controller, or correct its address"
             }
             RegistrationFault::Refused { error } => match error {
                 ErrorCode::InconsistentClusterId => {

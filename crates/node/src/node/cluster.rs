@@ -5,7 +5,6 @@ use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use klamm_base::codec::Records;
-use klamm_base::rng::random_uuid;
 use klamm_base::{ErrorCode, Now};
 use klamm_log::{SnapshotId, Writes};
 use klamm_raft::{Event, OffsetAndEpoch};
@@ -16,7 +15,7 @@ use super::Node;
 use crate::api::auto_topic_creation;
 use crate::broker::MetadataManager;
 use crate::host::events::MetadataEvent;
-use crate::host::fault::{Divergence, LoadFault, NodeFault};
+use crate::host::fault::{LoadFault, NodeFault};
 use crate::host::peers::{Channel, Outgoing, Peer, PeerFault, PeerResponse, Recipient, Traffic};
 use crate::lifecycle::registration::Phase;
 use crate::metadata::fetcher::{LogRequest, Purpose};
@@ -63,7 +62,7 @@ impl Node {
                     if matches!(response, Err(PeerFault::Disconnected | PeerFault::Unreachable)) {
                         self.broker.replicas.doubt.begin(&self.broker.common.static_settings, now.mono);
                     }
-                    *self.metadata_response.lock() = Some(response);
+                    *self.metadata_response.lock() = Some((number, response));
                     self.has_metadata_response.store(true, Ordering::Release);
                 }
             }
@@ -147,7 +146,11 @@ impl Node {
             return false;
         }
         let fetcher = &self.broker.metadata.fetcher;
-        let Some(response) = self.metadata_response.lock().take() else { return false };
+        let Some((number, response)) = self.metadata_response.lock().take() else { return false };
+        // An election has ended the request since the response arrived. It must not count as that to the next one.
+        if fetcher.lock().number() != number {
+            return true;
+        }
         match response {
             Err(PeerFault::Disconnected) if fetcher.lock().reconnect(now.mono) => {
                 self.metadata_fetch_turn(now);
@@ -244,28 +247,11 @@ impl Node {
         match purpose {
             Purpose::FindLeader if !knows_leader(&self.broker.metadata) => return Ok(false),
             Purpose::FindLeader => {}
-            Purpose::Compare(record) => self.compare_log(record.offset, partition)?,
+            Purpose::Compare(record) => self.broker.metadata.compare_log(record.offset, partition)?,
             Purpose::Copy => self.continue_log(partition, now)?,
         }
-        self.copied(now)?;
+        self.broker.metadata.copied(now)?;
         Ok(true)
-    }
-
-    /// Applies the leader's response to a Fetch of the committed record at `offset`.
-    fn compare_log(&self, offset: i64, partition: PartitionData) -> Result<(), LoadFault> {
-        if partition.diverging_epoch.epoch >= 0 {
-            return Err(LoadFault::CommittedRecordsLost(Divergence::OtherRecord { offset }));
-        }
-        let raft = &self.broker.metadata.raft;
-        let records = bytes_of(partition.records);
-        if !records.is_empty() {
-            raft.compare_committed(offset, &records)?;
-        }
-        // With a snapshot id, the leader has deleted the record. Without either, the request is repeated.
-        if !records.is_empty() || partition.snapshot_id.end_offset >= 0 {
-            self.broker.metadata.fetcher.lock().compared();
-        }
-        Ok(())
     }
 
     /// Applies the leader's response to a Fetch from the log end.
@@ -307,27 +293,11 @@ impl Node {
         let bytes = bytes_of(piece.unaligned_records);
         let whole = self.broker.metadata.fetcher.lock().add_piece(id, piece.position, &bytes, piece.size);
         if let Some((id, bytes)) = whole {
-            self.install_snapshot(id, &bytes, now)?;
+            self.settle_in(&self.broker.metadata.raft.directory(), now);
+            self.broker.metadata.install_snapshot(id, &bytes, now)?;
         }
-        self.copied(now)?;
+        self.broker.metadata.copied(now)?;
         Ok(true)
-    }
-
-    fn install_snapshot(&self, id: SnapshotId, bytes: &Bytes, now: Now) -> Result<(), LoadFault> {
-        let MetadataManager { raft, loader, common, .. } = &self.broker.metadata;
-        self.settle_in(&raft.directory(), now);
-        let own = loader.with_images(|images| images.settled().clone());
-        let unique = || random_uuid(&mut common.host.rng.clone());
-        if let Some(dir) = raft.install_snapshot(id, bytes, &own, unique, now)? {
-            common.log(MetadataEvent::MetadataKept { dir });
-        }
-        Ok(())
-    }
-
-    /// The leader has responded with a part of its log.
-    fn copied(&self, now: Now) -> Result<(), LoadFault> {
-        self.broker.metadata.fetcher.lock().copied(now.mono);
-        self.broker.metadata.raft.step(Event::LeaderResponded, now)
     }
 
     /// Stores the leader of the metadata log and its address. At a new address, the next registration or heartbeat is due

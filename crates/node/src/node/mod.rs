@@ -112,7 +112,7 @@ pub struct Node {
     repeat_is_due: AtomicBool,
     fault: Mutex<Option<NodeFault>>,
     /// A response with a part of the metadata log, until the background thread applies it.
-    metadata_response: Mutex<Option<PeerResponse>>,
+    metadata_response: Mutex<Option<(u64, PeerResponse)>>,
     has_metadata_response: AtomicBool,
     /// `None` from the opening of the partitions on, and without the broker role.
     starting: Mutex<Option<Starting>>,

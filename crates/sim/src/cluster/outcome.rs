@@ -19,10 +19,7 @@ pub struct Outcome {
     /// Confirmed changes of the quorum's voters.
     pub voter_changes: u32,
     pub lost_disks: u32,
-    /// Runs of `klamm quorum recover`, clusters that empty voters have founded, and nodes that have refused a leader.
-    pub recoveries: u32,
-    pub second_histories: u32,
-    pub refused_leaders: u32,
+    pub lost_quorum: RecoveryCounts,
     pub flipped_bits: u32,
     /// Failed log directories, and requests that move replicas to other directories and to other brokers.
     pub failed_directories: u32,
@@ -71,4 +68,15 @@ pub struct TieringCounts {
     pub aborted_reads: u64,
     pub bootstraps: u64,
     pub mishaps: u64,
+}
+
+/// What has happened after the loss of the quorum.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct RecoveryCounts {
+    /// Runs of `klamm quorum recover`.
+    pub recoveries: u32,
+    /// Clusters that empty voters have founded.
+    pub second_histories: u32,
+    /// Nodes that have stopped because a leader lacked their committed records.
+    pub refused_leaders: u32,
 }

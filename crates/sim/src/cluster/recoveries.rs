@@ -162,13 +162,13 @@ impl Cluster {
                 "node {id} continues another history"
             );
         }
-        self.outcome.second_histories += 1;
+        self.outcome.lost_quorum.second_histories += 1;
     }
 
     /// Runs the command on `target`, with the copies of `offered`. The power may fail meanwhile.
     fn recover_quorum(&mut self, target: i32, offered: &[i32]) {
         self.note(&format!("recover the quorum on node {target} from {offered:?}"));
-        self.outcome.recoveries += 1;
+        self.outcome.lost_quorum.recoveries += 1;
         for _ in 0..self.rng.below(3) {
             let operations = 1 + self.rng.below(RECOVERY_OPERATIONS);
             self.machine(target).cut_power_at(operations);
@@ -228,7 +228,7 @@ impl Cluster {
         }
         self.note(&format!("node {id}: {fault}"));
         self.end_process(id);
-        self.outcome.refused_leaders += 1;
+        self.outcome.lost_quorum.refused_leaders += 1;
         if self.quorum_loss == QuorumLoss::Incomplete {
             let unique = random_uuid(&mut self.rng);
             open(&self.machines[&id]).rejoin(unique).expect("there are other voters");

@@ -83,9 +83,9 @@ fn committed_metadata_survives_stale_and_empty_voters_and_a_lost_quorum_is_recov
         all.len(),
         &[
             ("lost disks", sum(|run| run.lost_disks.into())),
-            ("second histories", sum(|run| run.second_histories.into())),
-            ("refused leaders", sum(|run| run.refused_leaders.into())),
-            ("recoveries", sum(|run| run.recoveries.into())),
+            ("second histories", sum(|run| run.lost_quorum.second_histories.into())),
+            ("refused leaders", sum(|run| run.lost_quorum.refused_leaders.into())),
+            ("recoveries", sum(|run| run.lost_quorum.recoveries.into())),
             ("power cuts", sum(|run| run.power_cuts.into())),
             ("records", sum(|run| run.replicated_records)),
         ],

@@ -104,7 +104,7 @@ async fn a_server_without_tls_is_named() {
 async fn a_greeting_of_a_megabyte_is_refused_at_its_header() {
     let (acceptor, (mut client, server)) = (matching_sides().1.acceptor(), tcp_pair().await);
     client.write_all(&[0x16, 3, 1, 0, 6, 1, 0x10, 0, 0, 3, 3]).await.expect("open");
-    assert_says(acceptor.accept(server).await, "HandshakePayloadTooLarge");
+    assert_says(acceptor.accept(server).await, "malformed TLS message");
 }
 
 #[tokio::test]

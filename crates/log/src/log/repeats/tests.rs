@@ -275,7 +275,7 @@ fn a_file_from_before_a_truncation_acknowledges_no_missing_batch() {
 }
 
 #[test]
-fn a_log_that_begins_anew_keeps_no_batches() {
+fn a_log_that_begins_again_keeps_no_batches() {
     let mut subject = crowded();
     subject.log.truncate_fully(&LogBeginning::at(100), NOW_MS).unwrap().remove().unwrap();
     assert_eq!(send(&mut subject.reopen(false).0, first_batch(0)), Ok(100));

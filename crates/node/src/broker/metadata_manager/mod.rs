@@ -1,8 +1,10 @@
 //! The metadata of the cluster on this node: the quorum, the images, and the active controller.
 //!
 //! * [`quorum_requests`], [`quorum_responses`] – what it says to the other controllers, and what they respond
+//! * `leader_responses` – compares the metadata log with the leader's, and installs its snapshots
 //! * `refused_topics` – why the controller has refused topics that this broker has requested
 
+mod leader_responses;
 mod quorum_requests;
 mod quorum_responses;
 mod refused_topics;

@@ -133,13 +133,7 @@ impl fmt::Display for MetadataEvent {
             MetadataEvent::MetadataCleaned { up_to } => {
                 write!(f, "deleted the metadata log and snapshots before {up_to}")
             }
-            MetadataEvent::UncleanElections(elections) => {
-                f.write_str("unclean elections, which may have lost acknowledged records:")?;
-                for UncleanElection { topic, partition, leader } in elections.iter().take(PARTITIONS_SHOWN) {
-                    write!(f, " {topic}-{partition} is led by broker {leader};")?;
-                }
-                write!(f, " {} in total", elections.len())
-            }
+            MetadataEvent::UncleanElections(elections) => write_unclean_elections(f, elections),
             MetadataEvent::Leaderless(partitions) => write_leaderless(f, partitions),
             MetadataEvent::BrokerDead(DeadBroker { id, address, .. }) => write!(
                 f,
@@ -216,4 +210,12 @@ fn write_voter_wait(f: &mut fmt::Formatter<'_>, wait: &VoterWait) -> fmt::Result
             "most voters have no metadata, and a broker has more of it than any voter, so no controller is elected; see `klamm quorum recover --help`",
         ),
     }
+}
+
+fn write_unclean_elections(f: &mut fmt::Formatter<'_>, elections: &[UncleanElection]) -> fmt::Result {
+    f.write_str("unclean elections, which may have lost acknowledged records:")?;
+    for UncleanElection { topic, partition, leader } in elections.iter().take(PARTITIONS_SHOWN) {
+        write!(f, " {topic}-{partition} is led by broker {leader};")?;
+    }
+    write!(f, " {} in total", elections.len())
 }

@@ -1,0 +1,58 @@
+//! Applies the responses of the metadata log's leader that are not ordinary records.
+
+use bytes::Bytes;
+use klamm_base::Now;
+use klamm_base::codec::Records;
+use klamm_base::rng::random_uuid;
+use klamm_log::SnapshotId;
+use klamm_raft::Event;
+use klamm_wire::fetch::PartitionData;
+
+use super::MetadataManager;
+use crate::host::events::MetadataEvent;
+use crate::host::fault::{Divergence, LoadFault};
+
+impl MetadataManager {
+    /// Applies the leader's response to a Fetch of the committed record at `offset`.
+    ///
+    /// # Errors
+    /// The leader does not have that record. The node must stop.
+    pub fn compare_log(&self, offset: i64, response: PartitionData) -> Result<(), LoadFault> {
+        if response.diverging_epoch.epoch >= 0 {
+            return Err(LoadFault::CommittedRecordsLost(Divergence::OtherRecord { offset }));
+        }
+        match response.records {
+            Records::Bytes(records) if !records.is_empty() => {
+                self.raft.compare_committed(offset, &records)?
+            }
+            // The leader has deleted the record, because a snapshot contains it.
+            _ if response.snapshot_id.end_offset >= 0 => {}
+            // The request is repeated.
+            _ => return Ok(()),
+        }
+        self.fetcher.lock().compared();
+        Ok(())
+    }
+
+    /// Replaces the log by a snapshot of the leader. Blocks on the disk. All appended batches must be written.
+    ///
+    /// # Errors
+    /// The disk has failed, or the snapshot lacks committed records. The node must stop.
+    pub fn install_snapshot(&self, id: SnapshotId, bytes: &Bytes, now: Now) -> Result<(), LoadFault> {
+        let own = self.loader.with_images(|images| images.settled().clone());
+        let unique = || random_uuid(&mut self.common.host.rng.clone());
+        if let Some(dir) = self.raft.install_snapshot(id, bytes, &own, unique, now)? {
+            self.common.log(MetadataEvent::MetadataKept { dir });
+        }
+        Ok(())
+    }
+
+    /// The leader has responded with a part of its log.
+    ///
+    /// # Errors
+    /// The disk has failed.
+    pub fn copied(&self, now: Now) -> Result<(), LoadFault> {
+        self.fetcher.lock().copied(now.mono);
+        self.raft.step(Event::LeaderResponded, now)
+    }
+}
