@@ -193,6 +193,7 @@ klamm.metrics.dialects: {kind: LIST, listOf: ["a", "d", "e"]}
 klamm.metrics.max.partitions: {kind: INT, min: 0}
 klamm.queued.max.decoded.bytes: {kind: LONG, min: 1048576}
 klamm.queued.max.response.bytes: {kind: LONG, min: 1048576}
+klamm.quorum.founding.wait.ms: {kind: INT, min: 0}
 klamm.remote.backup.interval.ms: {kind: LONG, min: 0}
 klamm.remote.cache.bytes: {kind: LONG, min: 16777216}
 klamm.remote.storage.endpoint: {kind: STRING}
