@@ -74,8 +74,8 @@ impl ReplicaBuilder {
     /// # Errors
     /// A record cannot be applied.
     pub fn with_snapshot(provenance: Provenance, content: SnapshotContent) -> Result<Self, ReplayFault> {
-        let mut builder = ReplicaBuilder::default();
-        builder.snapshot_end = provenance.last_contained_offset + 1;
+        let snapshot_end = provenance.last_contained_offset + 1;
+        let mut builder = ReplicaBuilder { snapshot_end, ..ReplicaBuilder::default() };
         for record in &content.control {
             builder.control.replay(provenance.last_contained_offset, record);
         }

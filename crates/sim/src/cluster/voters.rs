@@ -86,6 +86,8 @@ impl Cluster {
         let voters = VoterSet::new(cluster.machines.values().take(VOTERS_MIN).map(|it| it.as_voter()));
         for machine in cluster.machines.values_mut() {
             machine.use_bootstrap_servers(CONTROLLERS);
+            // Faults begin at once, so most of a run would be over before all voters have met.
+            machine.settings.quorum.founding_wait_ms = 0;
             let key = machine.as_voter().key;
             if machine.is_controller() {
                 let known = if voters.is_voter(&key) { voters.clone() } else { VoterSet::default() };

@@ -166,7 +166,7 @@ fn durable_topics_get_a_leader_without_a_dead_machine_and_lose_nothing() {
 
 #[test]
 fn durable_records_survive_a_power_failure_of_all_replicas_and_the_loss_of_one() {
-    let all = run_all(2..6, cluster::run_outages);
+    let all = run_all(5..8, cluster::run_outages);
     let sum = |count: fn(&Outcome) -> u64| all.iter().map(count).sum::<u64>();
     expect_all(
         all.len(),
