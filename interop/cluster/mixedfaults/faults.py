@@ -1,6 +1,7 @@
 """Rounds of one or two overlapping faults. After each round the cluster must recover without help."""
 import contextlib
 import itertools
+import pathlib
 import random
 import shutil
 import signal
@@ -15,6 +16,8 @@ from journal import shuffled_forever
 Fault = Callable[[Cluster, int, random.Random], contextlib.AbstractContextManager[object]]
 # Seconds between two steps of a round. The long ones exceed the timeouts of sessions and the life of tombstones.
 PAUSES = (0, 0.2, 1, 3, 7, 12)
+# Maximum time in which a new process opens its log directories.
+OPENING_SECONDS = 5
 
 
 def kill(cluster: Cluster, node: int, _: random.Random) -> contextlib.AbstractContextManager[None]:
@@ -53,11 +56,34 @@ def new_disk(cluster: Cluster, node: int, rng: random.Random) -> Iterator[None]:
 def failed_directory(cluster: Cluster, node: int, _: random.Random) -> Iterator[None]:
     """The directory without the metadata log disappears under the running node, which later restarts with a new one."""
     directory = cluster.directories(node)[1]
+    failed = directory.with_suffix(".failed")
     with cluster.locks[node]:
-        failed = directory.rename(directory.with_suffix(".failed"))
+        if is_past_opening(cluster, node, directory):
+            directory.rename(failed)
     yield
     with cluster.down([node], signal.SIGTERM):
-        shutil.rmtree(failed)
+        shutil.rmtree(failed, ignore_errors=True)
+
+
+def is_past_opening(cluster: Cluster, node: int, directory: pathlib.Path) -> bool:
+    """Waits for a node that has just been launched: it would rightly refuse to start without the directory.
+
+    Returns False if the node does not get that far, because another fault has paused it."""
+    deadline = time.monotonic() + OPENING_SECONDS
+    while (pid := cluster.pids().get(node)) is not None and not has_open(pid, directory / ".lock"):
+        if time.monotonic() > deadline:
+            return False
+        time.sleep(0.05)
+    # The node reads meta.properties right after it has taken the lock.
+    time.sleep(0.5)
+    return True
+
+
+def has_open(pid: int, file: pathlib.Path) -> bool:
+    try:
+        return any(link.readlink() == file for link in pathlib.Path(f"/proc/{pid}/fd").iterdir())
+    except OSError:
+        return False  # A descriptor was closed meanwhile, or the process has ended.
 
 
 @contextlib.contextmanager

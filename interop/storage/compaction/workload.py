@@ -36,9 +36,9 @@ TOPICS = {
     "never-due": {**COMPACTED, "min.cleanable.dirty.ratio": "1.0"},
     # The first segment has messages of magic 0 and 1.
     "old-format": {**COMPACTED, "delete.retention.ms": "0"},
-    # The cleaner needs several passes.
-    "many-keys": {**COMPACTED, "internal.segment.bytes": "1000000", "segment.index.bytes": "65536",
-                  "delete.retention.ms": "0"},
+    # The cleaner needs several passes. Tombstones do not expire here: Kafka counts their time from the first pass that
+    # copies them, and Klamm from the pass that removes their keys' values.
+    "many-keys": {**COMPACTED, "internal.segment.bytes": "1000000", "segment.index.bytes": "65536"},
 }
 TRANSACTIONAL = ["short-retention", "long-retention", "gzip", "stamped"]
 PLAIN = ["lagging", "overdue", "never-due", "old-format"]
