@@ -13,8 +13,8 @@ use crate::fault::{DiskFault, DiskOp, LogFault, Malformed};
 use crate::files::cache::FileCache;
 use crate::files::file_system::FileSystem;
 use crate::files::log_files::{
-    LogFiles, dir_exists, name_of, names_of, read_counted_file, read_file, remove_tree, replace_file,
-    sync_dir, write_file,
+    LogFiles, create_dir_in, dir_exists, name_of, names_of, read_counted_file, read_file, remove_tree,
+    replace_file, sync_dir, write_file,
 };
 use crate::files::segment_count::SegmentCount;
 use crate::format::log_summaries::LogSummary;
@@ -289,9 +289,7 @@ impl LogDir {
         let path = self.path.join(name);
         let is_new = !dir_exists(&*self.disk, &path)?;
         if is_new {
-            self.disk
-                .create_dir(&path)
-                .map_err(|source| DiskFault::new(DiskOp::CreateDir, &*path, source))?;
+            create_dir_in(&*self.disk, &self.path, &path)?;
         }
         let metadata = path.join(partition_metadata::FILE_NAME);
         match if is_new { None } else { self.topic_id_of(name)? } {

@@ -151,6 +151,16 @@ pub fn dir_exists(disk: &dyn Disk, dir: &Path) -> Result<bool, DiskFault> {
     }
 }
 
+/// Creates `dir` in `log_dir`. Fails if that has vanished with its disk: [`Disk::create_dir`] alone would create it again,
+/// and records would be written to another file system.
+pub fn create_dir_in(disk: &dyn Disk, log_dir: &Path, dir: &Path) -> Result<(), DiskFault> {
+    let created = match disk.stat(log_dir) {
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => Err(error),
+        _ => disk.create_dir(dir),
+    };
+    created.map_err(|source| DiskFault::new(DiskOp::CreateDir, dir, source))
+}
+
 /// Names of all entries of one kind.
 ///
 /// # Errors

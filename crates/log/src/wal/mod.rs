@@ -29,10 +29,10 @@ use klamm_base::rng::{Rng, SeededRng};
 
 use self::file::WalFile;
 use crate::disk::Disk;
-use crate::fault::{DiskFault, DiskOp, LogFault};
+use crate::fault::{DiskFault, LogFault};
 use crate::files::file_system::FileSystem;
 use crate::files::first_fault::FirstFault;
-use crate::files::log_files::sync_dir;
+use crate::files::log_files::{create_dir_in, sync_dir};
 use crate::format::write_ahead::DIR_NAME;
 use crate::segment::Segment;
 pub(crate) use commit_group::CommitGroup;
@@ -170,7 +170,7 @@ impl Wal {
             state.salts.next_u64()
         };
         let (disk, dir) = (&*self.disk, self.log_dir.join(DIR_NAME));
-        disk.create_dir(&dir).map_err(|source| DiskFault::new(DiskOp::CreateDir, &*dir, source))?;
+        create_dir_in(disk, &self.log_dir, &dir)?;
         sync_dir(disk, &self.log_dir)?;
         let file = WalFile::create(disk, &dir, salt)?;
         sync_dir(disk, &dir)?;

@@ -1,9 +1,12 @@
 //! A disk that refuses: the log goes offline, nothing is acknowledged, nothing is tried again.
 
-use klamm_log::disk::sim::Faults;
-use klamm_log::{AppendError, AppendOrigin, DiskOp, LogConfig, LogFault, ReadError};
+use std::path::Path;
+use std::sync::Arc;
 
-use crate::harness::{Subject, Wanted, batch, small_config};
+use klamm_log::disk::sim::{Faults, SimDisk};
+use klamm_log::{AppendError, AppendOrigin, Disk, DiskOp, LogConfig, LogDir, LogFault, ReadError};
+
+use crate::harness::{DIR, Subject, TOPIC_ID, Wanted, batch, open_params, small_config, tp};
 
 fn fail_next(subject: &Subject, after: u64) {
     let at = subject.disk.operations() + after;
@@ -106,4 +109,14 @@ fn reads_of_files_that_cannot_be_read_are_faults() {
     let view = subject.log.view();
     let error = view.read(0, 1000, view.written(), true).unwrap_err();
     assert!(matches!(error, ReadError::Fault(LogFault::Malformed { .. })), "{error:?}");
+}
+
+#[test]
+fn a_new_log_does_not_create_a_log_directory_that_has_vanished() {
+    let disk = SimDisk::new();
+    let log_dir = LogDir::open(Arc::new(disk.clone()), DIR).unwrap();
+    disk.rename(Path::new(DIR), Path::new("/unmounted")).unwrap();
+    let created = log_dir.create_log(tp(), TOPIC_ID, open_params(&LogConfig::default(), false));
+    assert_eq!(created.err().as_ref().map(op_of), Some(DiskOp::CreateDir));
+    assert!(disk.list(Path::new(DIR)).is_err());
 }
