@@ -90,6 +90,12 @@ pub fn encode_spill(batches: &[ForgottenBatch]) -> Vec<u8> {
 }
 
 impl Spill {
+    /// Whether the batch is within the producers and offsets of the file.
+    pub fn may_have(&self, batch: &ForgottenBatch) -> bool {
+        let producer_ids = self.lowest_producer_id..=self.highest_producer_id;
+        producer_ids.contains(&batch.producer_id) && batch.last_offset < self.end_offset
+    }
+
     pub fn block_count(&self) -> usize {
         (self.batch_count as usize).div_ceil(BLOCK_BATCHES)
     }

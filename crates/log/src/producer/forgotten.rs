@@ -150,8 +150,13 @@ impl Forgotten {
 
     /// Empties the list in memory if it is full. After a fault of the disk the batches stay, and the next call tries again.
     fn spill_if_full(&mut self) {
-        if self.batches.len() > self.capacity() && self.spills.write(&self.batches).is_ok() {
-            self.batches.clear();
+        if self.batches.len() > self.capacity() {
+            self.spills.remove_spilled(&mut self.batches);
+            // A short rest stays in memory, because the number of files is limited.
+            let is_worth_a_file = self.batches.len() > self.capacity() / 2;
+            if is_worth_a_file && self.spills.write(&self.batches).is_ok() {
+                self.batches.clear();
+            }
             self.is_changed = true;
         }
         self.batches.shrink_to_fit();

@@ -5,6 +5,7 @@
 //! does not name, and finds their batches again in the log.
 
 use std::fmt;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use crate::disk::{DiskFile, OpenMode};
@@ -58,14 +59,41 @@ impl Spills {
         self.files.len() < before
     }
 
+    /// Removes from a sorted list the batches that a file already has. Loading the producer state reads the log from the
+    /// last snapshot on, and so forgets the same producers again.
+    pub fn remove_spilled(&self, batches: &mut Vec<ForgottenBatch>) {
+        let key = |batch: &ForgottenBatch| (batch.producer_id, batch.last_offset);
+        for spill in &self.files {
+            if !batches.iter().any(|batch| spill.may_have(batch)) {
+                continue;
+            }
+            // The batches of a file that cannot be read are worth writing again.
+            let Ok(spilled) = self.read_all(spill) else { continue };
+            // The file may be older than a truncation by Kafka, and have another batch at the same offset.
+            let is_spilled = |batch: &ForgottenBatch| {
+                let found = spilled.binary_search_by_key(&key(batch), key).map(|at| &spilled[at]);
+                found.is_ok_and(|it| it.epoch == batch.epoch && it.last_sequence == batch.last_sequence)
+            };
+            batches.retain(|batch| !(spill.may_have(batch) && is_spilled(batch)));
+        }
+    }
+
+    fn read_all(&self, spill: &Spill) -> Result<Vec<ForgottenBatch>, LogFault> {
+        let mut batches = Vec::new();
+        let Some(home) = &self.home else { return Ok(batches) };
+        let (file, path) = open(home, spill)?;
+        for block in 0..spill.block_count() {
+            batches.extend(read_block(&*file, &path, spill.place_of(block))?);
+        }
+        Ok(batches)
+    }
+
     /// The batches of a producer in one file.
     pub fn read(&self, spill: &Spill, producer_id: i64) -> Result<Vec<ForgottenBatch>, LogFault> {
         // Producer ids grow, so this spares new producers the reads of all but the newest files.
         let may_have = (spill.lowest_producer_id..=spill.highest_producer_id).contains(&producer_id);
         let Some(home) = self.home.as_ref().filter(|_| may_have) else { return Ok(Vec::new()) };
-        let path = home.dir().join(spill_name(spill.number));
-        let file = home.disk().open(&path, OpenMode::Read);
-        let file = file.map_err(|source| DiskFault::new(DiskOp::Open, &*path, source))?;
+        let (file, path) = open(home, spill)?;
         let block_at = |block| read_block(&*file, &path, spill.place_of(block));
 
         // Finds the first block that does not end before the producer.
@@ -89,9 +117,16 @@ impl Spills {
     }
 }
 
+fn open(home: &LogFiles, spill: &Spill) -> Result<(Arc<dyn DiskFile>, PathBuf), DiskFault> {
+    let path = home.dir().join(spill_name(spill.number));
+    let file = home.disk().open(&path, OpenMode::Read);
+    let file = file.map_err(|source| DiskFault::new(DiskOp::Open, &*path, source))?;
+    Ok((file, path))
+}
+
 fn read_block(
     file: &dyn DiskFile,
-    path: &std::path::Path,
+    path: &Path,
     (position, length): (u64, usize),
 ) -> Result<Vec<ForgottenBatch>, LogFault> {
     let mut bytes = vec![0; length];
