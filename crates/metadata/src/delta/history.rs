@@ -108,6 +108,17 @@ impl ImageHistory {
         Ok(())
     }
 
+    /// Loads a snapshot of the leader, and commits it. It may end where the stable image does, so no new high watermark need
+    /// follow it.
+    pub fn install_snapshot(
+        &mut self,
+        provenance: Provenance,
+        records: impl IntoIterator<Item = MetadataRecord>,
+    ) -> Result<Option<Published>, ReplayFault> {
+        self.load_snapshot(provenance, records)?;
+        Ok(self.commit(self.high_watermark))
+    }
+
     /// Applies one batch on top of the latest image.
     pub fn append(&mut self, batch: &LogBatch<'_>) -> Result<(), ReplayFault> {
         self.check_offset(batch)?;

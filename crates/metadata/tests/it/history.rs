@@ -167,6 +167,17 @@ fn a_deletion_is_told_apart_from_a_snapshot_that_lacks_a_topic() {
 }
 
 #[test]
+fn a_snapshot_that_ends_with_the_stable_image_replaces_it_at_once() {
+    let mut history = ImageHistory::default();
+    append(&mut history, &[topic("a")]).expect("sound");
+    let provenance = history.commit(1).expect("a batch").image.provenance;
+    let published = history.install_snapshot(provenance, [topic("b")]).expect("sound").expect("a step");
+    assert!(published.image.topics.id("a").is_none() && published.image.topics.id("b").is_some());
+    append(&mut history, &[topic("c")]).expect("sound");
+    assert_eq!(history.next_offset(), 2);
+}
+
+#[test]
 fn control_batches_move_the_offset_only() {
     let mut history = ImageHistory::default();
     append(&mut history, &[]).expect("sound");

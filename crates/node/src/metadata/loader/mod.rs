@@ -102,8 +102,8 @@ impl State {
             }
             LogChange::Installed { provenance, records } => {
                 let base_offset = provenance.last_contained_offset + 1;
-                let loaded = self.images.load_snapshot(provenance, records);
-                loaded.map_err(|fault| LoadFault::Replay { base_offset, fault })?;
+                let installed = self.images.install_snapshot(provenance, records);
+                self.unpublished.extend(installed.map_err(|fault| LoadFault::Replay { base_offset, fault })?);
             }
             LogChange::Committed { high_watermark } => {
                 self.unpublished.extend(self.images.commit(high_watermark));
