@@ -119,6 +119,21 @@ pub fn emptied(header: &BatchHeader) -> Bytes {
     crate::builder::sealed_header(empty)
 }
 
+/// A batch that keeps only the offsets and the leader epoch of another. It belongs to no producer or transaction, and has
+/// no timestamp that could delay retention.
+pub fn epoch_placeholder(header: &BatchHeader) -> Bytes {
+    crate::builder::sealed_header(BatchHeader {
+        attributes: Attributes(0),
+        base_timestamp: NO_TIMESTAMP,
+        max_timestamp: NO_TIMESTAMP,
+        producer_id: crate::NO_PRODUCER_ID,
+        producer_epoch: crate::NO_PRODUCER_EPOCH,
+        base_sequence: crate::NO_SEQUENCE,
+        record_count: 0,
+        ..*header
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

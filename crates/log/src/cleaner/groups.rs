@@ -30,6 +30,8 @@ pub struct Groups<'a> {
     keys: DirtyKeys,
     transactions: CleanedTransactions,
     expired: Expired,
+    /// The leader epoch of the last batch that was read. It begins at 0, because no epoch ends where that one begins.
+    leader_epoch: i32,
     left: std::vec::IntoIter<Vec<Arc<Segment>>>,
 }
 
@@ -52,7 +54,8 @@ impl<'a> Groups<'a> {
         let transactions = CleanedTransactions::new(&aborted, start);
         let left = groups.into_iter();
         let expired = Expired::default();
-        Ok(Groups { cleaning, rules: *rules, now_ms, abort, keys, transactions, expired, left })
+        let rules = *rules;
+        Ok(Groups { cleaning, rules, now_ms, abort, keys, transactions, expired, leader_epoch: 0, left })
     }
 
     /// The first dirty offset after the round.
@@ -100,7 +103,7 @@ impl<'a> Groups<'a> {
             abort: &self.abort,
         };
         let removed_before = self.expired.removed_end;
-        let new = rewrite.run(&old, &mut self.transactions, &mut self.expired);
+        let new = rewrite.run(&old, &mut self.transactions, &mut self.expired, &mut self.leader_epoch);
         let new = new.or_else(|fault| {
             if fault.is_out_of_space() {
                 remove_cleaned(rewrite.home)?;

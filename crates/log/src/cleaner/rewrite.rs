@@ -2,13 +2,17 @@
 //!
 //! A batch can grow when it is compressed again, in the worst case a hundred times. When the new segment would exceed its
 //! maximum size, the rest goes into a further one; Kafka marks such a partition as uncleanable.
+//!
+//! Unlike in Kafka, the first batch of each leader epoch stays, if necessary without records. A new replica learns where the
+//! epochs begin only from the batches that it copies. If it saw an epoch begin too late and became the leader, a returning
+//! replica would keep uncommitted records of the epoch before.
 
 use std::io;
 use std::sync::Arc;
 
 use bytes::Bytes;
 use klamm_base::SortedMap;
-use klamm_records::compact::{Left, emptied, retain};
+use klamm_records::compact::{Left, emptied, epoch_placeholder, retain};
 use klamm_records::{BatchHeader, BatchView, Limits, Record, Scratch};
 
 use super::dirty_keys::DirtyKeys;
@@ -93,11 +97,14 @@ struct Target<'a> {
 impl Rewrite<'_> {
     /// Writes the new segment with its indexes, durably, under `.cleaned` names; several when one would be too large. They
     /// keep the modification time of the last old one: retention uses it where no record is left.
+    ///
+    /// `leader_epoch` is that of the last batch before the group, and afterwards that of its last batch.
     pub fn run(
         &self,
         group: &[Arc<Segment>],
         transactions: &mut CleanedTransactions,
         expired: &mut Expired,
+        leader_epoch: &mut i32,
     ) -> Result<Vec<Arc<Segment>>, LogFault> {
         let modified_ms = group[group.len() - 1].modified_ms()?;
         let mut finished = Vec::new();
@@ -110,7 +117,12 @@ impl Rewrite<'_> {
                 let mut upgraded = Bytes::new();
                 let batch = batch_in(&bytes, &mut upgraded, (old, head), self.limits, &mut scratch)?;
                 let left = self.rewrite(&batch, transactions, &mut kept, expired, &mut scratch);
-                if let Some(left) = left.map_err(|why| why.at(old, head))? {
+                let mut left = left.map_err(|why| why.at(old, head))?;
+                if head.leader_epoch > *leader_epoch {
+                    *leader_epoch = head.leader_epoch;
+                    left.get_or_insert_with(|| epoch_placeholder(batch.header()));
+                }
+                if let Some(left) = left {
                     if !target.has_room(left.len(), head, self.size_max) {
                         let next = self.target(target.next_base_offset(head))?;
                         finished.push(std::mem::replace(&mut target, next).finish(modified_ms)?);

@@ -2,6 +2,7 @@
 
 mod cleanable;
 mod crashes;
+mod epochs;
 mod expiry;
 mod faults;
 mod records;

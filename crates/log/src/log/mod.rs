@@ -248,6 +248,19 @@ impl Log {
         self.epochs.end_offset_for(epoch, self.ends.assigned.offset)
     }
 
+    /// Like [`Log::end_offset_for_epoch`], but never too late.
+    ///
+    /// A compacted log may have been copied from the middle of a gap. It then cannot tell whether its first epoch had begun
+    /// before the log start. A follower loses nothing by assuming so, because compaction has removed all in that gap.
+    pub fn end_offset_for_follower(&self, epoch: i32) -> (i32, i64) {
+        let is_before_all =
+            self.epochs.entries().first().is_some_and(|first| (0..first.epoch).contains(&epoch));
+        if is_before_all && self.config.compact && self.ends.log_start > 0 {
+            return (epoch, self.ends.log_start);
+        }
+        self.end_offset_for_epoch(epoch)
+    }
+
     /// The leader epoch under which `offset` was written, as far as the epoch cache knows.
     pub fn epoch_for_offset(&self, offset: i64) -> Option<i32> {
         self.epochs.epoch_for_offset(offset)

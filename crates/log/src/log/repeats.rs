@@ -137,6 +137,9 @@ impl Log {
         // Compaction leaves gaps, but does not change the offsets and sequences of a batch that it keeps.
         let head = segment.find(offset, segment.size())?.filter(|head| head.base_offset <= offset);
         let Some(head) = head else { return Ok(false) };
+        if head.last_offset == offset && head.is_epoch_placeholder() {
+            return Ok(false);
+        }
         if head.producer_id != forgotten.producer_id || head.last_offset != offset {
             return Ok(true);
         }

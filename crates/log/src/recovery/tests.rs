@@ -287,3 +287,26 @@ fn a_power_cut_leaves_no_hole_in_a_compacted_log() {
         }
     }
 }
+
+#[test]
+fn a_truncation_into_a_gap_is_not_taken_for_a_lost_end() {
+    let mut subject = Subject::with(LogConfig { compact: true, segment_bytes: 600, ..LogConfig::default() });
+    let copy = |subject: &mut Subject, offset: i64, value: &str| {
+        let mut bytes = subject.batch(value, None).1.to_vec();
+        // The offset is outside the checksum.
+        bytes[..8].copy_from_slice(&offset.to_be_bytes());
+        let header = klamm_records::BatchHeader::parse(&bytes).unwrap();
+        subject.submit_from(crate::AppendOrigin::Replication, (header, bytes.into()), false);
+        subject.writer.turn().iter().for_each(|done| subject.log.advance(&done.progress));
+    };
+    copy(&mut subject, 0, "first");
+    copy(&mut subject, 10, "cut");
+    subject.log.truncate_to(5, crate::testing::NOW_MS).unwrap().unwrap().remove().unwrap();
+    // The batch begins a new segment. The old one ends at offset 5, but its last batch at 1.
+    let large = "v".repeat(500);
+    copy(&mut subject, 5, &large);
+    assert_eq!(subject.log.segment_base_offsets().count(), 2);
+
+    let (restarted, _) = subject.reopen(false);
+    assert_eq!(restarted.log.ends().assigned.offset, 6);
+}

@@ -233,12 +233,12 @@ impl Segment {
         Ok(bytes)
     }
 
-    /// The largest timestamp of the first batch (Kafka: `rollingBasedTimestamp`).
+    /// The largest timestamp of the first batch that is no placeholder (Kafka: `rollingBasedTimestamp`).
     pub fn first_timestamp(&self) -> Result<Option<i64>, LogFault> {
         let mut timestamp = None;
         self.walk(0, self.size(), |head| {
             timestamp = Some(head.max_timestamp);
-            Ok(false)
+            Ok(head.is_epoch_placeholder())
         })?;
         Ok(timestamp)
     }

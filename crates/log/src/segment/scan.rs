@@ -28,6 +28,12 @@ pub struct BatchHead {
 }
 
 impl BatchHead {
+    /// Whether compaction has left only this batch's [offsets and epoch](klamm_records::compact::epoch_placeholder).
+    pub fn is_epoch_placeholder(&self) -> bool {
+        let is_empty = self.magic == 2 && self.size as usize == klamm_records::BatchHeader::SIZE;
+        is_empty && self.producer_id == klamm_records::NO_PRODUCER_ID && self.max_timestamp < 0
+    }
+
     pub fn end(&self) -> u32 {
         self.position + self.size
     }

@@ -149,6 +149,30 @@ fn a_partition_without_a_leader_keeps_its_eligible_replicas_under_a_new_minimum(
 }
 
 #[test]
+fn a_new_minimum_is_accepted_with_more_partitions_without_a_leader_than_fit_into_a_batch() {
+    let mut cluster = Cluster::working(&[]);
+    for name in ["a", "b"] {
+        let topic = CreatableTopic {
+            name: name.to_owned(),
+            num_partitions: 5_100,
+            replication_factor: 1,
+            ..CreatableTopic::default()
+        };
+        let request = CreateTopicsRequest { topics: vec![topic], ..CreateTopicsRequest::default() };
+        let decision = cluster.controller.create_topics(&TopicRights::ALL, &request, &mut cluster.rng);
+        cluster.apply(decision.expect("accepted"));
+    }
+    // All sessions end.
+    for _ in 0..100 {
+        cluster.after_ms(200);
+        cluster.advance();
+    }
+    let lines = taken(&mut cluster, BROKER, "", &[("min.insync.replicas", SET, Some("3"))]);
+    assert_eq!(lines.len(), 10_000);
+    assert!(lines.contains(&"ClearElr".to_owned()));
+}
+
+#[test]
 fn a_new_minimum_in_sync_makes_eligibility_worthless() {
     let mut cluster = with_topic();
     let minimum = |value| [("min.insync.replicas", SET, value)];

@@ -305,6 +305,20 @@ fn a_file_from_before_a_truncation_acknowledges_no_missing_batch() {
 }
 
 #[test]
+fn a_repeat_is_found_when_only_a_placeholder_is_left_of_its_batch() {
+    let mut subject = subject();
+    send(&mut subject, first_batch(0)).unwrap();
+    forget_all(&mut subject);
+    subject.log.close().unwrap();
+    let placeholder =
+        klamm_records::compact::epoch_placeholder(&BatchHeader::parse(&first_batch(0)).unwrap());
+    let segment = Path::new("/data/t-0/00000000000000000000.log");
+    subject.disk.corrupt(segment, |bytes| *bytes = placeholder.to_vec());
+    let (mut subject, _) = subject.reopen(false);
+    assert_repeats_are_found(&mut subject, 1);
+}
+
+#[test]
 fn a_log_that_begins_again_keeps_no_batches() {
     let mut subject = crowded();
     subject.log.truncate_fully(&LogBeginning::at(100), NOW_MS).unwrap().remove().unwrap();
@@ -398,6 +412,23 @@ fn spill_files_outlast_a_stop_and_a_truncation() {
     assert_repeats_are_found(&mut subject, 200);
     assert_eq!(send(&mut subject, first_batch(200)), Ok(200));
     assert_eq!(subject.log.ends().assigned.offset, 201);
+}
+
+#[test]
+fn truncations_do_not_spill_the_same_batches_again() {
+    let mut subject = with_room(150);
+    // Without a roll there is no snapshot, so each truncation reads the whole log.
+    subject.log.update_config(LogConfig { producers_max: PRODUCERS_MAX, ..LogConfig::default() });
+    for n in 0..FLOOD {
+        send(&mut subject, first_batch(n)).unwrap();
+    }
+    let files = spill_files(&subject);
+    assert_eq!(files.len(), 3);
+    for end in (FLOOD - 10..FLOOD).rev() {
+        subject.log.truncate_to(end, NOW_MS).unwrap().unwrap().remove().unwrap();
+    }
+    assert_eq!(spill_files(&subject), files);
+    assert_repeats_are_found(&mut subject, FLOOD - 10);
 }
 
 #[test]

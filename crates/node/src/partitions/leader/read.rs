@@ -367,7 +367,12 @@ fn diverging_epoch(state: &State, read: &Read) -> Result<Option<(i32, i64)>, Err
     if read.last_fetched_epoch < 0 {
         return Ok(None);
     }
-    let (epoch, end_offset) = state.log.end_offset_for_epoch(read.last_fetched_epoch);
+    let (epoch, end_offset) = match read.bound {
+        ReadBound::LogEnd => state.log.end_offset_for_follower(read.last_fetched_epoch),
+        ReadBound::HighWatermark | ReadBound::LastStableOffset => {
+            state.log.end_offset_for_epoch(read.last_fetched_epoch)
+        }
+    };
     if epoch < 0 || end_offset < 0 || read.fetch_offset < state.log.ends().log_start {
         return Err(ErrorCode::OffsetOutOfRange);
     }

@@ -135,6 +135,14 @@ fn asking_voter() -> Quorum {
 }
 
 #[test]
+fn the_only_voter_remembers_the_leader_of_its_last_epoch() {
+    assert_eq!(asking_voter().former_leader(), Some(1));
+    let mut quorum = static_quorum().asking_others(8_000);
+    quorum.tell(start(Some(election(4, None, None)), 10, 4)).expect("served");
+    assert_eq!(quorum.former_leader(), None);
+}
+
+#[test]
 fn the_only_voter_leads_when_no_other_controller_does() {
     for event in [Event::NoLeaderFound, Event::Tick] {
         let mut quorum = asking_voter();

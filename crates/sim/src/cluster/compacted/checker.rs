@@ -1,4 +1,4 @@
-//! Compares the replicas of the compacted topic with everything that was ever committed (invariants 48 and 49).
+//! Compares the replicas of the compacted topic with everything that was ever committed (invariants 13, 48 and 49).
 //!
 //! Before each turn of a cleaner, the batches that its broker has committed are added to the history. So the history has each
 //! batch as it was written.
@@ -18,6 +18,8 @@ pub struct History {
     pub entries: Entries,
     /// The offset after the last entry.
     pub end: i64,
+    /// The first offset of each leader epoch that has entries.
+    epoch_starts: SortedMap<i32, i64>,
     /// The brokers that have been replicas in all images.
     permanent: Option<SortedSet<i32>>,
     /// For each broker that does not run, an offset that its log has not passed.
@@ -72,6 +74,7 @@ impl Checker {
             for batch in batches_of(machine, index, log.log_end) {
                 if batch.0.base_offset == history.end && batch.0.next_offset() <= log.high_watermark {
                     history.entries.insert(history.end, Entry::of(&batch));
+                    history.epoch_starts.entry(batch.0.partition_leader_epoch).or_insert(history.end);
                     history.end = batch.0.next_offset();
                 }
             }
@@ -89,6 +92,7 @@ impl Checker {
             let Some(log) = log_of(machine, index).filter(is_complete) else { continue };
             let batches = batches_of(machine, index, log.log_end);
             let known = batches.iter().filter(|(header, _)| header.base_offset < history.end);
+            history.check_epochs(known.clone(), machine.id, index);
             let entries: Entries = known.map(|batch| (batch.0.base_offset, Entry::of(batch))).collect();
             history.check_table(&Table::of(&entries), machine.id, index);
             if let Some(needed_from) = history.needed_from(machine.id, self.waits_for_ever) {
@@ -109,6 +113,17 @@ impl History {
         let mut differences = table.differences(&expected);
         differences.retain(|key, _| !unstable.contains(key));
         assert!(differences.is_empty(), "{TOPIC}-{index} on node {node} has wrong values: {differences:?}");
+    }
+
+    /// A copy of these batches must learn the same beginnings of epochs. Nothing ends where epoch 0 begins.
+    fn check_epochs<'a>(&self, batches: impl Iterator<Item = &'a Batch>, node: i32, index: i32) {
+        let mut starts = SortedMap::new();
+        for (header, _) in batches {
+            starts.entry(header.partition_leader_epoch).or_insert(header.base_offset);
+        }
+        let later =
+            |starts: &SortedMap<i32, i64>| Vec::from_iter(starts.range(1..).map(|(epoch, at)| (*epoch, *at)));
+        assert_eq!(later(&starts), later(&self.epoch_starts), "the epochs of {TOPIC}-{index} on node {node}");
     }
 
     /// The offset from which some copy of a broker's log certainly needs all tombstones and markers.
