@@ -8,8 +8,8 @@ use klamm_connect_api::{
     Connector, Context, Failure, FailureKind, Problem, Setting, Settings, Sink, SinkOffsets, SinkRecord,
     TopicPartition,
 };
-use klamm_remote::store::{StoreFault, StoreFaultKind, StoreRequest};
 use klamm_store::{Environment, Store};
+use klamm_store_requests::{StoreFault, StoreFaultKind, StoreRequest};
 
 use crate::existing::{Existing, Packed, conflict};
 use crate::object::Object;

@@ -23,7 +23,6 @@ pub mod objects;
 pub mod reader;
 pub mod restore;
 pub mod segment;
-pub mod store;
 #[cfg(test)]
 mod testing;
 
@@ -31,6 +30,7 @@ pub use catalogue::{Catalogue, RemoteSegments};
 pub use event::{Event, METADATA_TOPIC, metadata_partition};
 pub use history::History;
 pub use klamm_log::Retention;
+pub use klamm_store_requests as store;
 pub use objects::Layout;
 pub use segment::{RemotePartition, RemoteSegment, SegmentState};
 pub use store::{StoreFault, StoreFaultKind, StoreRequest, StoreResponse};

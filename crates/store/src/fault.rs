@@ -3,7 +3,7 @@
 use std::fmt;
 
 use klamm_http::client::FetchFault;
-use klamm_remote::store::{StoreFault, StoreFaultKind};
+use klamm_store_requests::{StoreFault, StoreFaultKind};
 
 /// `Display` is one line with the cause and the remedy, and without secrets.
 #[derive(Clone, Debug, PartialEq, Eq)]

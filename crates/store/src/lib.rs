@@ -1,5 +1,5 @@
-//! The object stores of tiered storage: an S3 bucket or a directory. A [`Store`] carries out the requests of
-//! `klamm_remote::store`, many at once.
+//! The object stores of tiered storage and of Connect: an S3 bucket or a directory. A [`Store`] carries out the requests of
+//! `klamm_store_requests`, many at once.
 //!
 //! * `store` – the interface; `environment` – what it takes from the process; `fault` – why it cannot be set up
 //! * `object` – what all objects have; `directory` – objects as files; `s3` – objects in a bucket

@@ -4,7 +4,7 @@ use std::pin::Pin;
 
 use bytes::Bytes;
 use klamm_config::settings::remote::Backend;
-use klamm_remote::store::{StoreFault, StoreRequest, StoreResponse};
+use klamm_store_requests::{StoreFault, StoreRequest, StoreResponse};
 
 use crate::directory::Directory;
 use crate::environment::Environment;

@@ -104,7 +104,8 @@ pub fn print(text: &str) {
 }
 
 fn now_ms() -> u64 {
-    klamm_client_core::runtime::now_ms().unsigned_abs()
+    let since_1970 = std::time::UNIX_EPOCH.elapsed().unwrap_or_default();
+    u64::try_from(since_1970.as_millis()).unwrap_or(u64::MAX)
 }
 
 /// Limits the number of similar lines per second, for when clients can connect.

@@ -108,7 +108,7 @@ fn only_an_uncompressed_upload_is_a_file_and_each_can_be_cancelled() {
     for (layout, is_file) in [(plain(), true), (compressed(4096), false)] {
         let request = Upload::new(&layout, &of, &segment, &local).batches(Box::new(|| false));
         let StoreRequest::Put { mut content, .. } = request else { panic!("no upload") };
-        assert_eq!((content.as_file().is_some(), content.next_part(10).is_err()), (is_file, true));
+        assert_eq!((content.open_file().unwrap().is_some(), content.next_part(10).is_err()), (is_file, true));
     }
 }
 

@@ -15,7 +15,7 @@ use klamm_records::crc::crc32c;
 use super::manifest::{IndexKind, Manifest, ends_of};
 use super::{INDEXES, LOG, Layout, MANIFEST, chunks};
 use crate::segment::{RemotePartition, RemoteSegment, SegmentState};
-use crate::store::{Content, StoreRequest};
+use crate::store::{Content, FilePart, SourceFile, StoreRequest};
 
 /// The record about a new copy of a segment.
 pub fn new_segment(local: &ExportedSegment, id: Uuid, (broker_id, now_ms): (i32, i64)) -> RemoteSegment {
@@ -153,8 +153,25 @@ impl Content for Batches {
         Ok(std::mem::replace(&mut self.compressed, later).into())
     }
 
-    fn as_file(&self) -> Option<FileSlice> {
-        (self.frames.is_none() && self.rest.len > 0).then(|| self.rest.clone())
+    fn open_file(&self) -> io::Result<Option<FilePart>> {
+        if self.frames.is_some() || self.rest.len == 0 {
+            return Ok(None);
+        }
+        let file = self.rest.source.open().map_err(io::Error::other)?;
+        let range = self.rest.position..self.rest.position + u64::from(self.rest.len);
+        Ok(Some(FilePart { file: Box::new(SegmentFile(file)), range }))
+    }
+}
+
+struct SegmentFile(Arc<dyn klamm_log::DiskFile>);
+
+impl SourceFile for SegmentFile {
+    fn read_exact_at(&self, buffer: &mut [u8], position: u64) -> io::Result<()> {
+        self.0.read_exact_at(buffer, position)
+    }
+
+    fn fd(&self) -> Option<std::os::fd::BorrowedFd<'_>> {
+        self.0.fd()
     }
 }
 

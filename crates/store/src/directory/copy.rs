@@ -5,8 +5,7 @@ use std::fs::File;
 use std::io::Write;
 use std::os::fd::BorrowedFd;
 
-use klamm_log::{DiskFile, FileSlice};
-use klamm_remote::store::Content;
+use klamm_store_requests::{Content, FilePart, SourceFile};
 use rustix::fs::{OFlags, fcntl_getfl, fcntl_setfl, sendfile};
 use rustix::io::Errno;
 use rustix::pipe::{PipeFlags, SpliceFlags, fcntl_setpipe_size, pipe_with, splice};
@@ -54,8 +53,8 @@ struct Output<'a> {
 
 pub fn copy(mut content: Box<dyn Content>, file: &File, watch: &Watch) -> Result<Direct, Failure> {
     let mut output = Output::new(file, watch);
-    if let Some(slice) = content.as_file() {
-        return output.copy_slice(&slice, Way::Direct).map(|()| output.direct);
+    if let Some(part) = content.open_file().map_err(Failure::of_content)? {
+        return output.copy_part(&part, Way::Direct).map(|()| output.direct);
     }
     loop {
         let part = content.next_part(MEMORY_STEP_BYTES).map_err(Failure::of_content)?;
@@ -72,11 +71,11 @@ impl<'a> Output<'a> {
         Output { file, watch, unsynced_bytes: 0, direct: Direct::default() }
     }
 
-    fn copy_slice(&mut self, slice: &FileSlice, mut way: Way) -> Result<(), Failure> {
-        let source = slice.source.open().map_err(Failure::of_content)?;
-        let (mut position, end) = (slice.position, slice.position + u64::from(slice.len));
+    fn copy_part(&mut self, part: &FilePart, mut way: Way) -> Result<(), Failure> {
+        let mut position = part.range.start;
+        let end = part.range.end;
         while position < end {
-            match self.copy_step(&*source, position, (end - position) as usize, way)? {
+            match self.copy_step(&*part.file, position, (end - position) as usize, way)? {
                 0 if way == Way::Direct => way = Way::Sendfile,
                 0 => way = Way::Memory,
                 count => {
@@ -89,7 +88,13 @@ impl<'a> Output<'a> {
     }
 
     /// Copies some of `len` bytes and returns their number; 0 if the kernel cannot do it in this way.
-    fn copy_step(&mut self, source: &dyn DiskFile, at: u64, len: usize, way: Way) -> Result<usize, Failure> {
+    fn copy_step(
+        &mut self,
+        source: &dyn SourceFile,
+        at: u64,
+        len: usize,
+        way: Way,
+    ) -> Result<usize, Failure> {
         let (mut position, step) = (at, len.min(KERNEL_STEP_BYTES));
         let copied = match (way, source.fd()) {
             (Way::Direct, Some(fd)) => return self.write_directly(fd, at, len),
@@ -142,7 +147,7 @@ impl<'a> Output<'a> {
 }
 
 /// Reads the first step of `len` bytes.
-fn read(source: &dyn DiskFile, position: u64, len: usize) -> Result<Vec<u8>, Failure> {
+fn read(source: &dyn SourceFile, position: u64, len: usize) -> Result<Vec<u8>, Failure> {
     let mut bytes = vec![0; len.min(MEMORY_STEP_BYTES)];
     source.read_exact_at(&mut bytes, position).map_err(Failure::of_content)?;
     Ok(bytes)
@@ -154,17 +159,17 @@ mod tests {
 
     use super::*;
     use crate::blocking::Threads;
-    use crate::tests::{file_slice, pattern};
+    use crate::tests::{file_part, pattern};
 
     #[tokio::test]
     async fn all_ways_copy_the_same_bytes() {
         let (folder, bytes) = (tempfile::tempdir().expect("a folder"), pattern(KERNEL_STEP_BYTES + 100));
         // Direct writes need whole blocks, so they cannot begin at 7.
         for (way, start) in [(Way::Direct, 0), (Way::Direct, 7), (Way::Sendfile, 7), (Way::Memory, 7)] {
-            let slice = file_slice(folder.path(), &bytes, start..bytes.len() - 9);
+            let part = file_part(folder.path(), &bytes, start..bytes.len() - 9);
             let path = folder.path().join("copy");
             let file = File::create(&path).expect("a file");
-            let copy = move |watch: &Watch| Output::new(&file, watch).copy_slice(&slice, way);
+            let copy = move |watch: &Watch| Output::new(&file, watch).copy_part(&part, way);
             Threads::new(1, Duration::from_secs(60)).run(copy).await.expect("copied");
             assert!(std::fs::read(path).expect("readable") == bytes[start..bytes.len() - 9]);
         }
@@ -173,7 +178,7 @@ mod tests {
     #[tokio::test]
     async fn whole_blocks_are_written_directly_if_the_file_system_allows_it() {
         let (folder, whole) = (tempfile::tempdir().expect("a folder"), 2 * DIRECT_STEP_BYTES + BLOCK_BYTES);
-        let slice = file_slice(folder.path(), &pattern(whole + 100), 0..whole + 100);
+        let part = file_part(folder.path(), &pattern(whole + 100), 0..whole + 100);
         let [probe, file] =
             ["probe", "copy"].map(|name| File::create(folder.path().join(name)).expect("a file"));
         let expected = match fcntl_setfl(&probe, OFlags::DIRECT) {
@@ -182,7 +187,7 @@ mod tests {
         };
         let copy = move |watch: &Watch| {
             let mut output = Output::new(&file, watch);
-            output.copy_slice(&slice, Way::Direct).map(|()| output.direct)
+            output.copy_part(&part, Way::Direct).map(|()| output.direct)
         };
         assert_eq!(Threads::new(1, Duration::from_secs(60)).run(copy).await.expect("copied"), expected);
     }

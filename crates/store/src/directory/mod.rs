@@ -16,7 +16,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use klamm_remote::store::StoreRequest;
+use klamm_store_requests::StoreRequest;
 
 use crate::blocking::Threads;
 use crate::environment::Environment;

@@ -6,7 +6,7 @@ use std::ops::Range;
 use std::path::Path;
 
 use bytes::Bytes;
-use klamm_remote::store::StoreFaultKind;
+use klamm_store_requests::StoreFaultKind;
 use rustix::buffer::spare_capacity;
 use rustix::io::{pread, retry_on_intr};
 

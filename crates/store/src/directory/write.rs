@@ -8,7 +8,7 @@ use std::io::{self, ErrorKind};
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 
-use klamm_remote::store::Content;
+use klamm_store_requests::Content;
 
 use super::copy::copy;
 use super::root::{Root, UPLOAD_PREFIX, failure, is_missing, sync_folder};

@@ -22,7 +22,7 @@ use std::ops::Range;
 use bytes::Bytes;
 use klamm_config::settings::remote::S3Settings;
 use klamm_http::Method;
-use klamm_remote::store::{StoreFaultKind, StoreRequest};
+use klamm_store_requests::{StoreFaultKind, StoreRequest};
 
 use crate::credentials::ProfileFiles;
 use crate::environment::Environment;

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use bytes::Bytes;
 use klamm_config::settings::remote::S3Settings;
 use klamm_http::Method;
-use klamm_remote::store::{Content, StoreFaultKind};
+use klamm_store_requests::{Content, StoreFaultKind};
 use tracing::warn;
 
 use super::client::Client;

@@ -1,5 +1,6 @@
 //! A store in a temporary directory.
 
+use std::cell::Cell;
 use std::fs;
 use std::sync::mpsc;
 
@@ -24,15 +25,20 @@ fn entry_count(store: &Store, key: &str) -> usize {
     fs::read_dir(store.location(key)).expect("a directory").count()
 }
 
-struct OfFile(FileSlice);
+/// Can be opened once.
+struct OfFile(Cell<Option<FilePart>>);
+
+fn of_file(part: FilePart) -> OfFile {
+    OfFile(Cell::new(Some(part)))
+}
 
 impl Content for OfFile {
     fn next_part(&mut self, _: usize) -> io::Result<Bytes> {
         Err(io::Error::other("the kernel copies this content"))
     }
 
-    fn as_file(&self) -> Option<FileSlice> {
-        Some(self.0.clone())
+    fn open_file(&self) -> io::Result<Option<FilePart>> {
+        Ok(self.0.take())
     }
 }
 
@@ -57,7 +63,7 @@ async fn all_requests_work_and_leave_an_empty_directory() {
 async fn large_contents_and_parts_of_files_are_copied() {
     let ((store, folder), bytes) = (prepared().await, pattern(2 << 20));
     put(&store, "a", bytes.clone()).await.expect("written");
-    put(&store, "b", OfFile(file_slice(folder.path(), &bytes, 5..900))).await.expect("copied");
+    put(&store, "b", of_file(file_part(folder.path(), &bytes, 5..900))).await.expect("copied");
     assert!(get(&store, "a", None).await == Ok(bytes.clone()));
     assert_eq!(get(&store, "b", None).await, Ok(bytes.slice(5..900)));
 }
@@ -67,7 +73,7 @@ async fn a_failed_upload_leaves_nothing_and_keeps_the_old_object() {
     let (store, folder) = prepared().await;
     put(&store, "old", pattern(3)).await.expect("written");
     assert_fault(put(&store, "old", Failing(pattern(1 << 20))).await, StoreFaultKind::Content, "bad sector");
-    let too_short = OfFile(file_slice(folder.path(), b"abc", 0..4));
+    let too_short = of_file(file_part(folder.path(), b"abc", 0..4));
     assert_fault(put(&store, "a/b/c", too_short).await, StoreFaultKind::Content, "end of file");
     assert_eq!((get(&store, "old", None).await, entry_count(&store, "")), (Ok(pattern(3)), 1));
 }

@@ -7,18 +7,17 @@ mod real_server;
 mod requests;
 mod uploads;
 
+use std::fs::File;
 use std::io;
 use std::ops::Range;
+use std::os::fd::{AsFd, BorrowedFd};
+use std::os::unix::fs::FileExt;
 use std::path::Path;
-use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use klamm_config::settings::remote::{Backend, CredentialSource, S3Settings};
-use klamm_log::FileSlice;
-use klamm_log::disk::OpenMode;
-use klamm_log::disk::real::RealDisk;
-use klamm_remote::store::{Content, StoreFaultKind, StoreRequest, StoreResponse};
+use klamm_store_requests::{Content, FilePart, SourceFile, StoreFaultKind, StoreRequest, StoreResponse};
 
 use crate::{Environment, Store};
 
@@ -47,11 +46,23 @@ pub fn pattern(len: usize) -> Bytes {
 }
 
 /// Writes `bytes` to a file in `folder`, and returns a range of it.
-pub fn file_slice(folder: &Path, bytes: &[u8], range: Range<usize>) -> FileSlice {
+pub fn file_part(folder: &Path, bytes: &[u8], range: Range<usize>) -> FilePart {
     let path = folder.join("segment");
     std::fs::write(&path, bytes).expect("room on the disk");
-    let file = RealDisk::shared().open(&path, OpenMode::Read).expect("written");
-    FileSlice { source: Arc::new(file), position: range.start as u64, len: range.len() as u32 }
+    let file = Box::new(RealFile(File::open(path).expect("written")));
+    FilePart { file, range: range.start as u64..range.end as u64 }
+}
+
+struct RealFile(File);
+
+impl SourceFile for RealFile {
+    fn read_exact_at(&self, buffer: &mut [u8], position: u64) -> io::Result<()> {
+        self.0.read_exact_at(buffer, position)
+    }
+
+    fn fd(&self) -> Option<BorrowedFd<'_>> {
+        Some(self.0.as_fd())
+    }
 }
 
 /// Fails after its bytes.

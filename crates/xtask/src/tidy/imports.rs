@@ -41,7 +41,7 @@ const CRATES: &[Entry] = &[
     pure("coordinator", &["base", "java", "wire-derive", "wire", "config"]),
     pure("log", &["base", "java", "records"]),
     // The controller's crate has the records of `__remote_log_metadata`, and `log` the formats of indexes.
-    pure("remote", &["base", "records", "config", "metadata", "log"]),
+    pure("remote", &["base", "records", "config", "metadata", "log", "store-requests"]),
     pure(
         "node",
         &[
@@ -65,8 +65,8 @@ const CRATES: &[Entry] = &[
     with_io("gssapi", &["base", "config", "security"]),
     with_io("transport", &["base", "java", "config"]),
     with_io("http", &["config", "transport"]),
-    // It carries out the requests of `remote`. The content of an upload may be a slice of a file of `log`.
-    with_io("store", &["base", "config", "log", "remote", "transport", "http"]),
+    pure("store-requests", &[]),
+    with_io("store", &["base", "config", "store-requests", "transport", "http"]),
     with_io(
         "client-core",
         &["base", "wire", "records", "config", "security", "gssapi", "java", "transport", "http", "schema"],
@@ -74,7 +74,7 @@ const CRATES: &[Entry] = &[
     // Its API has no types of other crates (ADR 0008).
     with_io("client", &["client-core"]),
     // The programs `klamm` and `klamm-connect` share these two (ADR 0019).
-    with_io("process", &["base", "config", "security", "transport", "client-core"]),
+    with_io("process", &["base", "config", "security", "transport"]),
     with_io("access", &["base", "java", "security", "http", "client-core"]),
     // It uses a cluster only as a client (ADR 0009).
     with_io(
@@ -215,7 +215,15 @@ const CRATES: &[Entry] = &[
     with_io("connect-mirror", &["base", "java", "connect-api", "client-core"]),
     with_io(
         "connect-s3",
-        &["config", "connect-api", "connect-converters", "connect-transforms", "remote", "store", "base"],
+        &[
+            "config",
+            "connect-api",
+            "connect-converters",
+            "connect-transforms",
+            "store-requests",
+            "store",
+            "base",
+        ],
     ),
     with_io("connect-runtime", &["base", "java", "connect-api", "client-core"]),
     with_io(

@@ -1,10 +1,14 @@
-//! Requests to an object store, as values. The crate `store` carries them out, and so does the simulator.
+//! Requests to an object store, as values. `klamm-store` carries them out, and so does the simulator.
+//!
+//! They have a crate of their own because the broker's decisions, which make them, must not depend on any I/O.
+
+#![forbid(unsafe_code)]
 
 use std::ops::Range;
+use std::os::fd::BorrowedFd;
 use std::{fmt, io};
 
 use bytes::Bytes;
-use klamm_log::FileSlice;
 
 /// A request to the store. Keys are complete: the store adds no prefix.
 pub enum StoreRequest {
@@ -36,10 +40,31 @@ pub trait Content: Send {
     /// The upload must be given up.
     fn next_part(&mut self, len: usize) -> io::Result<Bytes>;
 
-    /// The whole content, if it is an unchanged part of a file, which the kernel can copy.
-    fn as_file(&self) -> Option<FileSlice> {
-        None
+    /// Opens the whole content, if it is an unchanged part of a file, which the kernel can copy.
+    ///
+    /// # Errors
+    /// The upload must be given up.
+    fn open_file(&self) -> io::Result<Option<FilePart>> {
+        Ok(None)
     }
+}
+
+/// A range of an open file.
+pub struct FilePart {
+    pub file: Box<dyn SourceFile>,
+    pub range: Range<u64>,
+}
+
+/// An open file from which an upload is copied.
+pub trait SourceFile: Send {
+    /// Fills `buffer` with the bytes from `position` on.
+    ///
+    /// # Errors
+    /// The file cannot be read, or is shorter.
+    fn read_exact_at(&self, buffer: &mut [u8], position: u64) -> io::Result<()>;
+
+    /// The descriptor, unless the file is only in memory.
+    fn fd(&self) -> Option<BorrowedFd<'_>>;
 }
 
 impl Content for Bytes {
