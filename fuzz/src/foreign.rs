@@ -1,21 +1,21 @@
 //! Files of other crates: parsers that are private, or whose crates are too large to be built for them.
 #![allow(dead_code, reason = "of these files only the readers are of interest here")]
 
-#[path = "../../crates/tools/src/commands/consumer_groups/csv.rs"]
+#[path = "../../crates/admin/kafka-tools/src/commands/consumer_groups/csv.rs"]
 pub mod csv;
-#[path = "../../crates/tools/src/commands/consumer_groups/datetime.rs"]
+#[path = "../../crates/admin/kafka-tools/src/commands/consumer_groups/datetime.rs"]
 pub mod datetime;
-#[path = "../../crates/http/src/head.rs"]
+#[path = "../../crates/io/http/src/head.rs"]
 pub mod head;
 
-#[path = "../../crates/http/src/client"]
+#[path = "../../crates/io/http/src/client"]
 pub mod http_client {
     pub mod fault;
     pub mod response;
     pub mod url;
 }
 
-#[path = "../../crates/transport/src/stores"]
+#[path = "../../crates/io/transport/src/stores"]
 pub mod stores {
     pub mod contents;
     mod encryption;
@@ -35,7 +35,7 @@ pub mod stores {
     }
 }
 
-#[path = "../../crates/transport/src/x509"]
+#[path = "../../crates/io/transport/src/x509"]
 pub mod x509 {
     mod address;
     pub mod certificate;

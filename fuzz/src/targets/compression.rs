@@ -110,7 +110,7 @@ fn there_and_back(codec: CompressionType, plain: &[u8]) {
 
 pub fn seeds() -> Vec<Vec<u8>> {
     let mut seeds = Vec::new();
-    let golden = files::folder("crates/records/tests/data/golden");
+    let golden = files::folder("crates/common/records/tests/data/golden");
     for (_, batch) in golden.iter().filter(|(name, batch)| name.ends_with(".bin") && batch.len() < 40_000) {
         let Ok(view) = BatchView::parse(batch) else { continue };
         let codec = CODECS.iter().position(|codec| Some(*codec) == view.header().codec());

@@ -120,7 +120,7 @@ fn write_ahead_log(bytes: &[u8]) {
 }
 
 pub fn seeds() -> Vec<Vec<u8>> {
-    const FOLDER: &str = "crates/log/tests/data/kafka-4.4.0";
+    const FOLDER: &str = "crates/broker/log/tests/data/kafka-4.4.0";
     let mut seeds = Vec::new();
     let mut add = |kind: u8, bytes: &[u8]| seeds.push([&[kind], bytes].concat());
     add(10, b"\x03t-0\0\0\0\0\0\0\0\x07\0\0\x01\x02\0\0\0\x02ab");

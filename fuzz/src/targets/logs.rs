@@ -42,7 +42,7 @@ type Files = SortedMap<String, Vec<u8>>;
 
 static FILES: LazyLock<[Files; 2]> = LazyLock::new(|| {
     PARTITIONS
-        .map(|name| files::folder(&format!("crates/log/tests/data/kafka-4.4.0/{name}")).into_iter().collect())
+        .map(|name| files::folder(&format!("crates/broker/log/tests/data/kafka-4.4.0/{name}")).into_iter().collect())
 });
 
 /// What the directory is opened with.

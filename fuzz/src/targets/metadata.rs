@@ -241,7 +241,7 @@ const SNAPSHOTS: [&str; 4] = [
 ];
 
 fn data(name: &str) -> Vec<u8> {
-    files::read(&format!("crates/metadata/tests/data/{name}"))
+    files::read(&format!("crates/broker/metadata/tests/data/{name}"))
 }
 
 pub fn file_seeds() -> Vec<Vec<u8>> {

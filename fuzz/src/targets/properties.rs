@@ -137,7 +137,7 @@ fn variables(properties: Properties) {
 
 /// Lines that Kafka was asked about, alone and together.
 pub fn seeds() -> Vec<Vec<u8>> {
-    let rules = files::read("crates/config/tests/data/rules.txt");
+    let rules = files::read("crates/common/config/tests/data/rules.txt");
     let rules = String::from_utf8(rules).expect("the rules are text");
     let mut seeds = Vec::new();
     for (number, line) in rules.lines().enumerate() {

@@ -50,7 +50,7 @@ fn run(input: &[u8]) {
 }
 
 fn seeds() -> Vec<Vec<u8>> {
-    let all = include_str!("../../../crates/schema/src/protobuf/tests/all.proto");
+    let all = include_str!("../../../crates/common/schema/src/protobuf/tests/all.proto");
     let well_known = "syntax = 'proto3'; import 'google/protobuf/any.proto'; import 'google/protobuf/struct.proto';
         import 'google/protobuf/duration.proto';
         message A { google.protobuf.Any a = 1; google.protobuf.Value v = 2; optional google.protobuf.Duration d = 3; }";

@@ -229,7 +229,7 @@ fn batch(codec: CompressionType, choice: u8, count: u16, payload: &[u8]) -> Vec<
 }
 
 fn golden() -> impl Iterator<Item = Vec<u8>> {
-    let files = files::folder("crates/records/tests/data/golden").into_iter();
+    let files = files::folder("crates/common/records/tests/data/golden").into_iter();
     files.filter(|(name, batch)| name.ends_with(".bin") && batch.len() < 16_000).map(|(_, batch)| batch)
 }
 

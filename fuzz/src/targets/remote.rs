@@ -148,7 +148,7 @@ impl Objects {
 
 /// The sample of Aiven's plug-in, plain and compressed, with each of its records.
 fn seeds() -> Vec<Vec<u8>> {
-    let sample = |name: &str| files::read(&format!("crates/remote/tests/data/{name}"));
+    let sample = |name: &str| files::read(&format!("crates/broker/tiered/tests/data/{name}"));
     let (indexes, mut seeds) = (sample("plain/segment.indexes"), Vec::new());
     for (layout, variant) in [(0, "plain"), (0, "zstd"), (1, "plain")] {
         let manifest = sample(&format!("{variant}/segment.rsm-manifest"));

@@ -43,7 +43,7 @@ pub const JAAS_TARGET: Target = Target {
 };
 
 /// Public keys, and tokens for `alice` that are valid at [`NOW_MS`].
-const SIGNED: &str = include_str!("../../../crates/security/src/sasl/oauth/signed_by_openssl.json");
+const SIGNED: &str = include_str!("../../../crates/common/security/src/sasl/oauth/signed_by_openssl.json");
 const NOW_MS: i64 = 1_800_000_000_000;
 const PLAIN: &str = "org.apache.kafka.common.security.plain.PlainLoginModule required";
 const OAUTH: &str = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required";

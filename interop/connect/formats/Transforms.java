@@ -1,5 +1,5 @@
 // Generates cases for transforms, predicates and date patterns, and prints them with Java's results: Transforms SEED ROUNDS.
-// The tests of crates/connect-transforms replay them. Lines, whose words have %XX for special bytes:
+// The tests of crates/connect/transforms replay them. Lines, whose words have %XX for special bytes:
 //
 //   valid|invalid CLASS NAME=VALUE...      a new instance, or settings that are refused
 //   in OFFSET TOPIC PARTITION TIME KEY VALUE (HEADER DATA)...      - is null; a record with an offset is a sink's

@@ -20,7 +20,7 @@ generate() {
 }
 
 if [[ ${1:-} == --record ]]; then
-  generate 1 500 "$repo/crates/connect-converters/src/tests/kafka-4.4.0.jsonl"
+  generate 1 500 "$repo/crates/connect/converters/src/tests/kafka-4.4.0.jsonl"
   exit
 fi
 

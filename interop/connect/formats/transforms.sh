@@ -16,7 +16,7 @@ generate() {
 }
 
 if [[ ${1:-} == --record ]]; then
-  generate 1 6 >"$repo/crates/connect-transforms/src/tests/recorded.txt"
+  generate 1 6 >"$repo/crates/connect/transforms/src/tests/recorded.txt"
   exit
 fi
 

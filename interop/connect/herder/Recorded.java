@@ -23,7 +23,7 @@ import org.apache.kafka.connect.storage.KafkaConfigBackingStore;
 import org.apache.kafka.connect.storage.KafkaStatusBackingStore;
 import org.apache.kafka.connect.util.ConnectorTaskId;
 
-/** Prints what Connect's classes write to their group and their topics: crates/connect-worker/src/tests/java.txt. */
+/** Prints what Connect's classes write to their group and their topics: crates/connect/worker/src/tests/java.txt. */
 public class Recorded {
     static final JsonConverter JSON = new JsonConverter();
     static final ConnectorTaskId TASK = new ConnectorTaskId("a-1", 2);

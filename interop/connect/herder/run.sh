@@ -5,7 +5,7 @@
 #   run.sh --record  writes the recorded bytes again
 source "$(dirname "$0")/../../lib/env.sh"
 
-recorded=$repo/crates/connect-worker/src/tests/java.txt
+recorded=$repo/crates/connect/worker/src/tests/java.txt
 
 java_bytes() {
   java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dfile.encoding=UTF-8 -cp "$INTEROP_WORK/connect/*" "$interop/connect/herder/Recorded.java"

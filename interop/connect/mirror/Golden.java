@@ -1,4 +1,4 @@
-// Writes the files in crates/connect-mirror/src/tests/golden with the classes of Kafka's MirrorMaker. It is in their
+// Writes the files in crates/connect/connectors/mirror/src/tests/golden with the classes of Kafka's MirrorMaker. It is in their
 // package, because most of them are not public.
 package org.apache.kafka.connect.mirror;
 

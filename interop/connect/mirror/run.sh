@@ -16,7 +16,7 @@ record() {
   need_jars "$suite/pom.xml" "$MIRROR_MAKER"
   javac -encoding UTF-8 -cp "$MIRROR_MAKER/*" -d "$classes" "$suite/Golden.java"
   java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dorg.slf4j.simpleLogger.defaultLogLevel=error -cp "$classes:$MIRROR_MAKER/*" \
-    org.apache.kafka.connect.mirror.Golden "$repo/crates/connect-mirror/src/tests/golden"
+    org.apache.kafka.connect.mirror.Golden "$repo/crates/connect/connectors/mirror/src/tests/golden"
 }
 
 connectors() {

@@ -1,6 +1,6 @@
-// Writes the golden files of crates/connect-runtime with Kafka Connect's own classes:
+// Writes the golden files of crates/connect/runtime with Kafka Connect's own classes:
 //
-//     java -cp 'JARS/*' Golden.java crates/connect-runtime/src/tests/data
+//     java -cp 'JARS/*' Golden.java crates/connect/runtime/src/tests/data
 //
 // JARS has connect-runtime, connect-json, connect-transforms and Debezium's PostgreSQL connector, with their dependencies.
 

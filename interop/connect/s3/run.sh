@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The S3 sink against MinIO on loopback: crates/connect-s3/src/tests/real_server.rs writes objects, and objects.py reads them.
+# The S3 sink against MinIO on loopback: crates/connect/connectors/s3/src/tests/real_server.rs writes objects, and objects.py reads them.
 # shellcheck source=../../lib/env.sh
 source "$(dirname "$0")/../../lib/env.sh"
 

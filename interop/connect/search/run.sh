@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The search sinks against a real OpenSearch on loopback: the tests of crates/connect-basic/src/search/tests/real_server.rs.
+# The search sinks against a real OpenSearch on loopback: the tests of crates/connect/connectors/basic/src/search/tests/real_server.rs.
 source "$(dirname "$0")/../../lib/env.sh"
 prefix=$INTEROP_WORK/opensearch
 opensearch=$repo/examples/wikimedia/opensearch.sh

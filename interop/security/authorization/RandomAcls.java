@@ -35,7 +35,7 @@ import org.apache.kafka.server.authorizer.internals.CidrUtils;
 
 /**
  * Writes random sets of ACLs with questions, and the answers of Kafka's StandardAuthorizer: RandomAcls SETS FILE.
- * crates/security/tests/standard_authorizer.rs describes the lines and compares them with Klamm's answers.
+ * crates/common/security/tests/standard_authorizer.rs describes the lines and compares them with Klamm's answers.
  */
 public class RandomAcls {
     static final Random RANDOM = new Random(1);

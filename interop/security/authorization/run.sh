@@ -4,7 +4,7 @@
 #   run.sh                 both parts
 #   run.sh matrix          every API with each right missing in turn, compared with the responses in data/
 #   run.sh random [SETS]   random sets of ACLs, 20,000 by default, compared with Kafka's StandardAuthorizer
-#   run.sh --record        replaces data/ and the sample in crates/security/tests/data by what Kafka answers
+#   run.sh --record        replaces data/ and the sample in crates/common/security/tests/data by what Kafka answers
 source "$(dirname "$0")/../../lib/env.sh"
 here=$interop/security/authorization
 need_kafka_broker
@@ -29,7 +29,7 @@ random() {
 
 case ${1:-} in
   --record)
-    decide 120 "$repo/crates/security/tests/data/kafka-4.4.0-acl-decisions.tsv"
+    decide 120 "$repo/crates/common/security/tests/data/kafka-4.4.0-acl-decisions.tsv"
     matrix --record
     ;;
   matrix) need_klamm && matrix ;;

@@ -9,7 +9,7 @@ import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.data.SchemaAndValue;
 import org.apache.kafka.connect.data.Struct;
 
-/** Schemas and values as JSON that keeps their types. crates/connect-converters/src/tests/notation.rs reads it. */
+/** Schemas and values as JSON that keeps their types. crates/connect/converters/src/tests/notation.rs reads it. */
 final class Notation {
     /** The result depends on the addresses of objects, or Rust's strings cannot hold it. The case is left out. */
     static final class NotComparable extends RuntimeException {}

@@ -1,0 +1,297 @@
+//! The benchmark: compares Klamm with a minimal broker and, on request, with Kafka, in interleaved rounds.
+//!
+//! * [`floor`] – the minimal broker: frames, checksums, one file for each partition, sendfile
+//! * [`kafka`] – the command that starts Kafka
+//! * [`certificate`] – the servers' certificate for TLS
+//! * [`load`] – the clients; they send the same bytes to all servers
+//! * [`server`] – a server of one or several nodes: start, processor time, memory, failures; [`kind`] – its commands
+//! * [`cases`] – the measurements; [`rounds`] – their order; [`report`] – tables, ratios, limits; [`chart`]
+//! * [`counts`] – instructions, system calls and allocations for each request
+//! * [`words`] – the protocol's primitive types
+//!
+//! The README.md of this crate explains the figures.
+
+mod cases;
+mod certificate;
+mod chart;
+mod counts;
+mod floor;
+mod kafka;
+mod kind;
+mod load;
+mod report;
+mod rounds;
+mod server;
+mod words;
+
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+use cases::effort::Effort;
+use cases::{BEYOND_FLOOR, CASES, Case, DIRECTORY_CASES, DURABLE_CASES, TLS_CASES};
+use certificate::Certificate;
+use kind::Kind;
+use report::Report;
+use rounds::Contest;
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use server::Server;
+
+const USAGE: &str = "usage: cargo xtask bench [OPTION ...]
+
+  --klamm FILE      binary to measure (default: this checkout's, built with the profile dist)
+  --before FILE     another binary of Klamm, which takes the place of the minimal broker
+  --nodes N         number of nodes of each server; topics have a replica on each. The minimal broker has one node:
+                    give --kafka or --before too
+  --kafka           also measure Kafka 4.4.0, and print the table of docs/reference/performance.md; needs Java and Maven
+  --tls             clients use TLS 1.3. The minimal broker has no TLS: give --kafka or --before too. Not with
+                    --nodes or --ci
+  --durable         Klamm's topics have klamm.durability=commit. With --kafka, it is compared with Kafka's defaults
+                    and with flush.messages=1, which the topics of --before have too. Not with --tls or --ci
+  --two-dirs        compare Klamm with two log directories to Klamm with one. Not with other servers, --tls, --durable or --ci
+  --cases A,B,...   cases to run (default: all)
+  --rounds N        number of rounds (default: 5, with --ci or --tls 3)
+  --write FILE      replace a table of a page, between the lines <!-- table, nodes: N --> and <!-- end of table -->;
+                    with --tls the first line is <!-- table, TLS -->, with --durable <!-- table, durable, nodes: N -->,
+                    with --two-dirs <!-- table, two directories -->
+  --chart FILE      with --kafka, also write a chart of the ratios of processor time, as SVG
+  --json            print one JSON object per line instead of the table
+  --short           less data in each round
+  --ci              short rounds; fail when a ratio of CPU is above its limit in crates/dev/bench/limits.txt
+  --counts          count instructions, system calls and allocations of single requests instead, with Valgrind; fail when
+                    one is above its limit in crates/dev/bench/counts.txt. Only with --klamm and --dir
+  --dir DIR         directory for the servers' data (default: the directory for temporary files)";
+
+struct Options {
+    klamm: PathBuf,
+    before: Option<PathBuf>,
+    nodes: usize,
+    /// The directory with the jars of Kafka's broker.
+    kafka: Option<PathBuf>,
+    tls: bool,
+    durable: bool,
+    two_dirs: bool,
+    counts: bool,
+    cases: Vec<&'static Case>,
+    rounds: usize,
+    write: Option<PathBuf>,
+    chart: Option<PathBuf>,
+    json: bool,
+    short: bool,
+    ci: bool,
+    dir: PathBuf,
+}
+
+fn main() -> ExitCode {
+    let arguments: Vec<String> = std::env::args().skip(1).collect();
+    if let [first, port, dir] = &arguments[..]
+        && first == floor::COMMAND
+    {
+        return done(floor::run(port, PathBuf::from(dir)));
+    }
+    if arguments.iter().any(|argument| argument == "--help" || argument == "-h") {
+        // A reader such as `head` may close the pipe early.
+        let _ = writeln!(io::stdout(), "{}", usage());
+        return ExitCode::SUCCESS;
+    }
+    match options(&arguments) {
+        Some(options) => done(run(&options)),
+        None => {
+            eprintln!("{}", usage());
+            ExitCode::from(2)
+        }
+    }
+}
+
+fn usage() -> String {
+    let names = |nodes| -> String {
+        let cases = CASES.iter().filter(|case| case.on.fits(nodes, false));
+        cases.map(|case| case.name).collect::<Vec<_>>().join(", ")
+    };
+    let (one, several, tls, durable) = (names(1), names(3), TLS_CASES.join(", "), DURABLE_CASES.join(", "));
+    format!(
+        "{USAGE}\n\ncases with one node: {one}\nwith several: {several}\nwith --tls: {tls}\nwith --durable: {durable}\n\
+         with these two, --cases may name the others too\n\
+         the minimal broker cannot run these, which need --kafka or --before: {}",
+        BEYOND_FLOOR.join(", ")
+    )
+}
+
+fn done(result: io::Result<bool>) -> ExitCode {
+    match result {
+        Ok(passed) => ExitCode::from(u8::from(!passed)),
+        Err(error) => {
+            eprintln!("bench: {error}");
+            ExitCode::FAILURE
+        }
+    }
+}
+
+fn options(arguments: &[String]) -> Option<Options> {
+    let mut options = Options {
+        klamm: PathBuf::from("target/dist/klamm"),
+        before: None,
+        nodes: 1,
+        kafka: None,
+        tls: false,
+        durable: false,
+        two_dirs: false,
+        counts: false,
+        cases: Vec::new(),
+        rounds: 0,
+        write: None,
+        chart: None,
+        json: false,
+        short: false,
+        ci: false,
+        dir: std::env::temp_dir(),
+    };
+    let has = |wanted: &dyn Fn(&str) -> bool| arguments.iter().any(|argument| wanted(argument));
+    if has(&|it| it == "--counts")
+        && has(&|it| it.starts_with("--") && !["--counts", "--klamm", "--dir"].contains(&it))
+    {
+        return None;
+    }
+    let mut arguments = arguments.iter();
+    while let Some(argument) = arguments.next() {
+        match argument.as_str() {
+            "--klamm" => options.klamm = arguments.next()?.into(),
+            "--before" => options.before = Some(arguments.next()?.into()),
+            // `cargo xtask bench` adds the directory.
+            "--kafka" => options.kafka = Some(arguments.next()?.into()),
+            "--dir" => options.dir = arguments.next()?.into(),
+            "--nodes" => options.nodes = arguments.next()?.parse().ok().filter(|nodes| *nodes > 0)?,
+            "--rounds" => options.rounds = arguments.next()?.parse().ok().filter(|rounds| *rounds > 0)?,
+            "--tls" => options.tls = true,
+            "--durable" => options.durable = true,
+            "--two-dirs" => options.two_dirs = true,
+            "--counts" => options.counts = true,
+            "--json" => options.json = true,
+            "--write" => options.write = Some(arguments.next()?.into()),
+            "--chart" => options.chart = Some(arguments.next()?.into()),
+            "--short" => options.short = true,
+            "--ci" => (options.ci, options.short) = (true, true),
+            "--cases" => {
+                let find = |name: &str| CASES.iter().find(|case| case.name == name);
+                options.cases = arguments.next()?.split(',').map(find).collect::<Option<_>>()?;
+            }
+            _ => return None,
+        }
+    }
+    complete(options)
+}
+
+/// Adds the defaults that depend on other options. None if the options contradict each other.
+fn complete(mut options: Options) -> Option<Options> {
+    let has_only_floor = options.before.is_none() && options.kafka.is_none() && !options.two_dirs;
+    let has_java = options.kafka.is_some();
+    let (nodes, tls) = (options.nodes, options.tls);
+    let fits = |case: &&Case| {
+        case.on.fits(nodes, tls)
+            && !(has_only_floor && BEYOND_FLOOR.contains(&case.name))
+            && (has_java || case.name != "java-lz4")
+    };
+    if options.cases.is_empty() {
+        let is_default = |case: &&Case| match options {
+            Options { tls: true, .. } => TLS_CASES.contains(&case.name),
+            Options { durable: true, .. } if !DURABLE_CASES.contains(&case.name) => false,
+            Options { two_dirs: true, .. } => DIRECTORY_CASES.contains(&case.name),
+            Options { ci: true, .. } if !report::has_limit(case.name) => false,
+            _ => fits(case),
+        };
+        options.cases = CASES.iter().filter(is_default).collect();
+    }
+    if options.rounds == 0 {
+        options.rounds = if options.ci || options.tls { 3 } else { 5 };
+    }
+    let fits = options.cases.iter().all(fits);
+    let conflicts =
+        options.tls && (options.nodes > 1 || options.ci) || options.durable && (options.tls || options.ci);
+    let has_other = options.kafka.is_some() || options.before.is_some() || options.nodes > 1;
+    let conflicts =
+        conflicts || options.two_dirs && (has_other || options.tls || options.durable || options.ci);
+    let lacks_kafka = options.chart.is_some() && options.kafka.is_none();
+    (fits && !conflicts && !lacks_kafka).then_some(options)
+}
+
+/// Runs all servers at the same time, with their data in one directory that is deleted at the end. True if no ratio is
+/// above its limit.
+fn run(options: &Options) -> io::Result<bool> {
+    let home = options.dir.join(format!("klamm-bench-{}", std::process::id()));
+    std::fs::create_dir_all(&home)?;
+    let passed = match options.counts {
+        true => counts::run(&options.klamm, &home),
+        false => measure(options, &home).and_then(|report| show(options, &report)),
+    };
+    std::fs::remove_dir_all(&home)?;
+    passed
+}
+
+fn show(options: &Options, report: &Report) -> io::Result<bool> {
+    match options {
+        Options { json: true, .. } => report.print_json(),
+        Options { write: Some(file), .. } => write_table(file, options, &report.markdown())?,
+        Options { kafka: Some(_), .. } => print!("{}", report.markdown()),
+        _ => report.print_table(),
+    }
+    if let Some(file) = &options.chart {
+        std::fs::write(file, chart::svg(&report.shares_of_kafka()))?;
+    }
+    let failures = if options.ci { report.above_limits() } else { Vec::new() };
+    failures.iter().for_each(|line| eprintln!("bench: {line}"));
+    Ok(failures.is_empty())
+}
+
+fn write_table(file: &Path, options: &Options, table: &str) -> io::Result<()> {
+    let page = std::fs::read_to_string(file)?;
+    let name = match options {
+        Options { tls: true, .. } => "TLS".to_owned(),
+        Options { two_dirs: true, .. } => "two directories".to_owned(),
+        Options { durable: true, nodes, .. } => format!("durable, nodes: {nodes}"),
+        Options { nodes, .. } => format!("nodes: {nodes}"),
+    };
+    let (begin, end) = (&*format!("<!-- table, {name} -->\n"), "<!-- end of table -->\n");
+    let parts = page.split_once(begin).and_then(|(before, rest)| Some((before, rest.split_once(end)?.1)));
+    let (before, after) = parts.ok_or_else(|| io::Error::other(format!("{}: no table", file.display())))?;
+    std::fs::write(file, [before, begin, table, end, after].concat())
+}
+
+/// The servers to measure. The others are compared with the first one.
+fn kinds(options: &Options) -> io::Result<Vec<Kind>> {
+    let klamm = Kind::Klamm(options.klamm.clone());
+    if options.two_dirs {
+        return Ok(vec![klamm, Kind::TwoDirectories(options.klamm.clone())]);
+    }
+    let kafka = options.kafka.clone().map(Kind::Kafka);
+    let (first, last) = match (options.before.clone().map(Kind::Before), kafka) {
+        (Some(before), kafka) => (before, kafka),
+        (None, Some(kafka)) if options.durable => (kafka, None),
+        (None, kafka) if options.nodes == 1 && !options.tls => (Kind::Floor, kafka),
+        (None, Some(kafka)) => (kafka, None),
+        (None, None) => return Err(io::Error::other("--nodes and --tls need --kafka or --before")),
+    };
+    Ok([first, klamm].into_iter().chain(last).collect())
+}
+
+/// Generates the servers' certificate, and makes the clients use TLS.
+fn enable_tls(klamm: &Path, home: &Path) -> io::Result<Certificate> {
+    let certificate = Certificate::generate(klamm, &home.join("certificate"))?;
+    load::tls::enable(&certificate.authority)?;
+    Ok(certificate)
+}
+
+fn measure(options: &Options, home: &Path) -> io::Result<Report> {
+    let effort = match options {
+        Options { short: true, .. } => Effort::SHORT,
+        Options { tls: true, .. } => Effort::TLS,
+        _ => Effort::FULL,
+    };
+    // For `idle-10000`. Servers inherit the limit.
+    let files = getrlimit(Resource::Nofile);
+    setrlimit(Resource::Nofile, Rlimit { current: files.maximum, ..files })?;
+    let kinds = kinds(options)?;
+    let certificate = options.tls.then(|| enable_tls(&options.klamm, home)).transpose()?;
+    let servers = kinds.into_iter().map(|kind| Server::start(kind, home, options.nodes, certificate.clone()));
+    Contest::new(servers.collect::<io::Result<_>>()?, options.durable, effort)
+        .run(&options.cases, options.rounds)
+}

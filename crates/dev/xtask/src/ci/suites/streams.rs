@@ -1,0 +1,36 @@
+//! The steps for the suites in `interop/streams`.
+
+use super::variables::UNOPTIMISED;
+use crate::ci::needs::Need;
+use crate::ci::steps::{Run, Step};
+
+pub const STEPS: &[Step] = &[
+    Step {
+        name: "streams-results",
+        meaning: "klamm-streams has the results of Kafka Streams in generated scenarios",
+        needs: &[Need::Java, Need::Maven],
+        seconds: 60,
+        covers: &["crates/streams/src", "crates/streams/task"],
+        run: Run::Suite { folder: "streams/differential", arguments: &["--quick"], variables: &[] },
+    },
+    Step {
+        name: "streams-handover",
+        meaning: "an application passes between Java and Rust, and its instances are killed",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        seconds: 130,
+        covers: &["crates/streams/src", "crates/streams/state"],
+        run: Run::Suite {
+            folder: "streams/handover",
+            arguments: &["handover", "kills", "tail", "start", "bad-record", "queries"],
+            variables: UNOPTIMISED,
+        },
+    },
+    Step {
+        name: "streams-bench",
+        meaning: "the benchmark of klamm-streams runs, and its results equal Java's",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        seconds: 260,
+        covers: &[],
+        run: Run::Suite { folder: "streams/bench", arguments: &["--quick"], variables: UNOPTIMISED },
+    },
+];

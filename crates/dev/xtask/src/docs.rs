@@ -1,0 +1,65 @@
+//! Pages that are written from tables in the code, so that they cannot say something else.
+
+use crate::Findings;
+use crate::repo::Repo;
+use klamm_config::definition::{Bounds, Status};
+
+/// Each file with its text.
+fn pages() -> [(&'static str, String); 2] {
+    [("docs/reference/settings.md", settings()), ("packaging/helm/klamm/settings.yaml", chart_settings())]
+}
+
+/// Writes the pages.
+pub fn write(repo: &Repo) -> Findings {
+    let write = |(file, text)| Some(format!("{file}: {}", std::fs::write(repo.root.join(file), text).err()?));
+    pages().into_iter().filter_map(write).collect()
+}
+
+/// Finds pages that no longer say what the tables say.
+pub fn check(repo: &Repo) -> Findings {
+    let check = |(file, wanted)| match std::fs::read_to_string(repo.root.join(file)) {
+        Ok(text) if text == wanted => None,
+        Ok(_) => Some(format!("{file} differs from the table of settings; run cargo xtask docs")),
+        Err(error) => Some(format!("{file}: {error}")),
+    };
+    pages().into_iter().filter_map(check).collect()
+}
+
+/// What the Helm chart needs to refuse a wrong name or value.
+fn chart_settings() -> String {
+    let mut text = "# Written by `cargo xtask docs` from the table of settings. The chart checks the value `config` with it.\n".to_owned();
+    for row in klamm_config::table::broker().values() {
+        let mut rules = vec![format!("kind: {}", row.kind.java_name())];
+        match row.bounds {
+            Bounds::Range { min, max } => {
+                rules.push(format!("min: {min}"));
+                rules.extend(max.is_finite().then(|| format!("max: {max}")));
+            }
+            Bounds::OneOf(allowed) => rules.push(format!("oneOf: {allowed:?}")),
+            Bounds::Elements { allowed, .. } if !allowed.is_empty() => {
+                rules.push(format!("listOf: {allowed:?}"))
+            }
+            _ => {}
+        }
+        if let Status::Refused(refusal) = row.status {
+            rules.push(format!(
+                "refused: {:?}, default: {:?}",
+                refusal.reason,
+                row.default_text().unwrap_or_default()
+            ));
+        }
+        text += &format!("{}: {{{}}}\n", row.name, rules.join(", "));
+    }
+    text
+}
+
+fn settings() -> String {
+    format!(
+        "# Settings\n\n\
+         Written by `cargo xtask docs` from the table in `crates/common/config`. A setting works, or is refused at the \
+         start with the reason, or is in a list \"No effect yet\": then it is checked, and logged once at the start.\n\n\
+         ## What has an effect\n\n{}\n## What works\n\n{}",
+        klamm_config::docs::settings_by_status(),
+        klamm_config::docs::working_settings(),
+    )
+}

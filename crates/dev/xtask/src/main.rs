@@ -1,0 +1,93 @@
+//! `cargo xtask`: the repository's own checks, and what continuous integration runs.
+//!
+//! - `tidy`: rules about imports, I/O, words, file headers, unused files
+//! - `shape`: sizes, import cycles, panics and machine code, each with a limit
+//! - `docs`: pages that are generated from tables in the code
+//! - `fuzz`: the targets of `fuzz/`, built and run
+//! - `planted`: bugs put into a copy, which the tests must find
+//! - `schemas`: our message definitions against those inside Kafka's jars
+//! - `bench`: the benchmark of `crates/dev/bench`, with the builds that it needs
+//! - `package`: a release archive and a Debian package
+//! - `ci`: all of these, the tests, and the suites under `interop/`
+
+mod bench;
+mod child;
+mod ci;
+mod docs;
+mod fuzz;
+mod manifest;
+mod modules;
+mod package;
+mod planted;
+mod repo;
+mod rust_text;
+mod schemas;
+mod shape;
+mod tidy;
+
+pub use repo::Findings;
+use std::io::Write;
+use std::process::ExitCode;
+
+const USAGE: &str = "usage: cargo xtask COMMAND
+
+  ci                       run the basic checks, what recent commits can affect, and other steps in turn, in 45 minutes
+  ci --plan                print the steps that this would run
+  ci --all | --list | STEP ...
+                           run all steps, print them, or run the steps named
+  tidy                     rules about imports, I/O, words, file headers, unused files, generated pages
+  docs                     write the pages under docs/ that are generated from tables in the code
+  shape                    sizes, import cycles, panics, packages and machine code; fails when one exceeds its limit
+  shape --sources          the same without what needs the release build
+  shape --write            set the limits to the present values, but raise none of code or packages
+  shape --cycles           print the imports inside each cycle of modules and files
+  fuzz [TARGET ...] [--seconds N | --runs N] [--seed N]
+                           run every parser on generated input, for a minute in all or as given
+  planted [NAME ...]       put bugs into a copy; each must be found by the test that it names
+  schemas [--self-test]    compare the message definitions with those of Kafka 4.4.0
+  bench [OPTION ...]       compare Klamm with a minimal broker and with Kafka; --help lists the options
+  package [PROFILE]        write a release archive and a Debian package to target/package (profile: dist)";
+
+/// Whether this is continuous integration, where every step must run.
+fn is_strict() -> bool {
+    std::env::var("CI").is_ok_and(|value| !matches!(value.as_str(), "" | "0" | "false"))
+}
+
+fn main() -> ExitCode {
+    let arguments: Vec<String> = std::env::args().skip(1).collect();
+    let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
+    let repo = repo::Repo::open();
+    let findings = match arguments[..] {
+        ["tidy"] => tidy::run(&repo),
+        ["docs"] => docs::write(&repo),
+        ["shape"] => shape::run(&repo),
+        ["shape", "--sources"] => shape::run_on_sources(&repo),
+        ["shape", "--write"] => shape::write(&repo),
+        ["shape", "--cycles"] => shape::cycles(&repo),
+        ["fuzz", ref arguments @ ..] => fuzz::run(&repo, arguments),
+        ["planted", ref names @ ..] => planted::run(&repo, names),
+        ["schemas"] => schemas::run(&repo),
+        ["schemas", "--self-test"] => schemas::self_test(),
+        ["bench", ref options @ ..] => bench::run(&repo, options),
+        ["package"] => package::run(&repo, "dist"),
+        ["package", profile] if !profile.starts_with('-') => package::run(&repo, profile),
+        ["ci"] => ci::run_chosen(&repo),
+        ["ci", "--all"] => ci::run_all(&repo),
+        ["ci", "--plan"] => ci::print_chosen(&repo),
+        ["ci", "--list"] => ci::list(),
+        ["ci", ref steps @ ..] => ci::run_named(&repo, steps),
+        ["--help" | "-h" | "help"] => {
+            // A reader such as `head` may close the pipe early.
+            let _ = writeln!(std::io::stdout(), "{USAGE}");
+            return ExitCode::SUCCESS;
+        }
+        _ => {
+            eprintln!("{USAGE}");
+            return ExitCode::from(2);
+        }
+    };
+    for finding in &findings {
+        eprintln!("{finding}");
+    }
+    ExitCode::from(u8::from(!findings.is_empty()))
+}
