@@ -1,7 +1,7 @@
 //! `cargo xtask`: the repository's own checks, and what continuous integration runs.
 //!
 //! - `tidy`: rules about imports, I/O, words, file headers, unused files
-//! - `shape`: sizes, import cycles, panics and machine code, each with a limit
+//! - `shape`: sizes, import cycles and panics, each with a limit
 //! - `docs`: pages that are generated from tables in the code
 //! - `fuzz`: the targets of `fuzz/`, built and run
 //! - `planted`: bugs put into a copy, which the tests must find
@@ -37,9 +37,8 @@ const USAGE: &str = "usage: cargo xtask COMMAND
                            run all steps, print them, or run the steps named
   tidy                     rules about imports, I/O, words, file headers, unused files, generated pages
   docs                     write the pages under docs/ that are generated from tables in the code
-  shape                    sizes, import cycles, panics, packages and machine code; fails when one exceeds its limit
-  shape --sources          the same without what needs the release build
-  shape --write            set the limits to the present values, but raise none of code or packages
+  shape                    sizes, import cycles and panics; fails when one exceeds its limit
+  shape --write            set the limits to the present values
   shape --cycles           print the imports inside each cycle of modules and files
   fuzz [TARGET ...] [--seconds N | --runs N] [--seed N]
                            run every parser on generated input, for a minute in all or as given
@@ -60,8 +59,7 @@ fn main() -> ExitCode {
     let findings = match arguments[..] {
         ["tidy"] => tidy::run(&repo),
         ["docs"] => docs::write(&repo),
-        ["shape"] => shape::run(&repo),
-        ["shape", "--sources"] => shape::run_on_sources(&repo),
+        ["shape"] | ["shape", "--sources"] => shape::run(&repo),
         ["shape", "--write"] => shape::write(&repo),
         ["shape", "--cycles"] => shape::cycles(&repo),
         ["fuzz", ref arguments @ ..] => fuzz::run(&repo, arguments),

@@ -18,7 +18,7 @@ pub struct Repo {
 
 /// One package of the workspace.
 pub struct Crate {
-    /// The folder's name under `crates/`, or `klamm` for the binary at the root.
+    /// The name of the package without `klamm-`.
     pub name: String,
     /// Relative to the root of the repository.
     pub folder: PathBuf,
@@ -61,25 +61,33 @@ impl Repo {
         let mut crates = Vec::new();
         for file in self.files.iter().filter(|file| file.file_name().is_some_and(|n| n == "Cargo.toml")) {
             let folder = file.parent().expect("a file is in a directory").to_owned();
-            match folder.strip_prefix("crates") {
-                Ok(name) => crates.push(Crate { name: name.display().to_string(), folder }),
-                Err(_) if folder == Path::new("") => crates.push(Crate { name: "klamm".into(), folder }),
-                Err(_) => {}
+            if folder.starts_with("crates") || folder == Path::new("") {
+                let package = self.package_name(&folder);
+                let name = package.strip_prefix("klamm-").unwrap_or(&package).to_owned();
+                crates.push(Crate { name, folder });
             }
         }
         crates
     }
 
-    /// The Rust files of a package, relative to the root.
+    /// The name of the package in a folder.
+    pub fn package_name(&self, folder: &Path) -> String {
+        let manifest = self.text(&folder.join("Cargo.toml")).expect("manifests are UTF-8");
+        crate::manifest::package_name(&manifest).expect("each manifest has a package")
+    }
+
+    /// The Rust files of a package, relative to the root. Other folders may contain other packages.
     pub fn rust_files(&self, package: &Crate) -> Vec<PathBuf> {
-        let own = |file: &&PathBuf| {
-            let inside = match package.name.as_str() {
-                "klamm" => file.starts_with("src") || file.starts_with("tests"),
-                _ => file.starts_with(&package.folder),
-            };
-            inside && file.extension().is_some_and(|extension| extension == "rs")
+        let parts: &[&str] = match package.name.as_str() {
+            "klamm" => &["src", "tests"],
+            _ => &["build.rs", "src", "tests", "benches", "examples"],
         };
-        self.files.iter().filter(own).cloned().collect()
+        let places: Vec<PathBuf> = parts.iter().map(|part| package.folder.join(part)).collect();
+        let is_own = |file: &&PathBuf| {
+            let is_rust = file.extension().is_some_and(|extension| extension == "rs");
+            is_rust && places.iter().any(|place| file.starts_with(place))
+        };
+        self.files.iter().filter(is_own).cloned().collect()
     }
 }
 

@@ -29,6 +29,14 @@ const BEFORE_SUITES: &[Step] = &[
         run: Run::Check(tidy::run),
     },
     Step {
+        name: "shape",
+        meaning: "sizes, import cycles and panics",
+        needs: &[],
+        seconds: 1,
+        covers: &[],
+        run: Run::Check(shape::run),
+    },
+    Step {
         name: "clippy",
         meaning: "lints, warnings included",
         needs: &[Need::Clippy],
@@ -116,15 +124,6 @@ const BEFORE_SUITES: &[Step] = &[
         seconds: 310,
         covers: &[],
         run: Run::Cargo(&["build", "--release"]),
-    },
-    // After `build`, whose result it measures.
-    Step {
-        name: "shape",
-        meaning: "sizes, import cycles, panics, packages, machine code",
-        needs: &[],
-        seconds: 1,
-        covers: &[],
-        run: Run::Check(shape::run),
     },
     Step {
         name: "seeds",

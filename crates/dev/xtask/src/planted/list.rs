@@ -57,9 +57,9 @@ impl Plant {
 pub fn all(repo: &Repo) -> Result<Vec<Plant>, Findings> {
     let (mut plants, mut findings) = (Vec::new(), Findings::new());
     for file in repo.files.iter().filter(|file| file.ends_with("tests/planted.md")) {
-        let package = file.iter().nth(1).map(|name| format!("klamm-{}", name.display())).unwrap_or_default();
         let text = repo.text(file).unwrap_or_default();
         let folder = file.ancestors().nth(2).unwrap_or(file);
+        let package = repo.package_name(folder);
         let [unit_tests, tests] = ["src", "tests"].map(|part| source_of(repo, &folder.join(part)));
         for section in text.split("\n## ").skip(1) {
             let name = section.lines().next().unwrap_or_default();

@@ -1,6 +1,6 @@
 //! `cargo xtask planted`: puts bugs into a copy of the code, which the tests must find.
 //!
-//! `crates/<name>/tests/planted.md` lists the bugs that the crate's tests must find ([`list`]). All named tests must pass
+//! A crate's `tests/planted.md` lists the bugs that its tests must find ([`list`]). All named tests must pass
 //! without a bug. Then each bug is put into a copy of the workspace under `target/planted`, which has a target folder of its
 //! own ([`copy`]): the copy must compile, and the named test must fail.
 //!

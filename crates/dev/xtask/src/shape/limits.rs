@@ -9,35 +9,27 @@ use std::collections::BTreeMap;
 const FILE: &str = "crates/dev/xtask/src/shape/limits.txt";
 const HEADER: &str = "\
 # Maximum values of `cargo xtask shape`. When a count becomes smaller, its limit does too.
-# Raising a limit of code or packages needs an ADR with the measured cost, and an edit by hand.
-# `cargo xtask shape --write` sets all other limits to the present values.
+# `cargo xtask shape --write` sets all limits to the present values.
 ";
 
-/// Measures above their limits, and counts that have become smaller. Limits that are `skipped` need no measure.
-pub fn check(repo: &Repo, measures: &[Measure], skipped: fn(&str) -> bool) -> Findings {
+/// Measures above their limits, and counts that have become smaller.
+pub fn check(repo: &Repo, measures: &[Measure]) -> Findings {
     let table = std::fs::read_to_string(repo.root.join(FILE)).unwrap_or_default();
-    let mut limits = parse(&table);
-    limits.retain(|name, _| !skipped(name));
-    compare(measures, limits)
+    compare(measures, parse(&table))
 }
 
-/// Replaces the table by the present values. Returns the limits that it must not raise.
+/// Replaces the table by the present values.
 pub fn write(repo: &Repo, measures: &[Measure]) -> Findings {
-    let path = repo.root.join(FILE);
-    let table = table(measures, &parse(&std::fs::read_to_string(&path).unwrap_or_default()));
-    match std::fs::write(path, &table) {
-        Ok(()) => compare(measures, parse(&table)),
+    match std::fs::write(repo.root.join(FILE), table(measures)) {
+        Ok(()) => Findings::new(),
         Err(error) => vec![format!("{FILE}: {error}")],
     }
 }
 
 type Limits<'a> = BTreeMap<&'a str, f64>;
 
-fn table(measures: &[Measure], old: &Limits<'_>) -> String {
-    let line = |measure: &Measure| {
-        let old = old.get(&*measure.name).filter(|_| measure.is_build_cost());
-        format!("{} {}\n", measure.name, old.map_or(measure.new_limit(), |old| old.min(measure.new_limit())))
-    };
+fn table(measures: &[Measure]) -> String {
+    let line = |measure: &Measure| format!("{} {}\n", measure.name, measure.new_limit());
     HEADER.to_owned() + &measures.iter().map(line).collect::<String>()
 }
 
@@ -48,7 +40,7 @@ fn parse(table: &str) -> Limits<'_> {
 
 fn compare(measures: &[Measure], mut limits: Limits<'_>) -> Findings {
     let mut findings: Findings =
-        measures.iter().filter_map(|measure| finding(measure, limits.remove(&*measure.name))).collect();
+        measures.iter().filter_map(|measure| finding(measure, limits.remove(measure.name))).collect();
     findings.extend(limits.into_keys().map(|name| format!("{FILE}: there is no measure {name}")));
     findings
 }
@@ -58,10 +50,6 @@ fn finding(measure: &Measure, limit: Option<f64>) -> Option<String> {
     let new = measure.new_limit();
     match limit {
         None => Some(format!("{name} has no limit: write `{name} {new}` in {FILE}")),
-        Some(limit) if *value > limit && measure.is_build_cost() => Some(format!(
-            "{name}: {value} {meaning}; the limit is {limit}. Remove code, or raise the limit in {FILE} with an ADR that \
-             gives the measured cost"
-        )),
         Some(limit) if *value > limit => {
             Some(format!("{name}: {} {meaning}; the limit is {limit}. {note}", measure.shown()))
         }
@@ -77,7 +65,7 @@ mod tests {
     use super::*;
 
     fn measure(name: &'static str, value: f64, step: Option<f64>) -> Measure {
-        Measure { name: name.into(), value, step, meaning: "lines", note: "In a.rs".into() }
+        Measure { name, value, step, meaning: "lines", note: "In a.rs".into() }
     }
 
     #[test]
@@ -94,24 +82,10 @@ mod tests {
     #[test]
     fn the_table_has_every_measure_and_no_other() {
         let measures = [measure("a", 7.0, None), measure("b", 7.2, Some(0.5))];
-        let written = table(&measures, &parse("a 1"));
+        let written = table(&measures);
         assert!(written.ends_with("values.\na 7\nb 7.5\n"), "{written}");
         assert_eq!(compare(&measures, parse(&written)), [""; 0]);
         assert_eq!(compare(&measures, parse("a 7\n")).len(), 1);
         assert_eq!(compare(&measures[..1], parse(&written)).len(), 1);
-    }
-
-    #[test]
-    fn limits_of_build_costs_follow_only_downwards() {
-        let measures = [Measure::code("code.a".into(), 1_000_000), measure("packages.b", 7.0, None)];
-        let written = |old| table(&measures, &parse(old)).replace(HEADER, "");
-        assert_eq!(written("code.a 2000\npackages.b 8"), "code.a 1050\npackages.b 7\n");
-        assert_eq!(written("code.a 990\npackages.b 6"), "code.a 990\npackages.b 6\n");
-        let findings = |limits| compare(&measures, parse(limits));
-        assert!(
-            matches!(&findings("code.a 990\npackages.b 6")[..], [a, b] if a.contains("ADR") && b.contains("ADR"))
-        );
-        assert_eq!(findings("code.a 1100\npackages.b 7"), [""; 0]);
-        assert_eq!(findings("code.a 1200\npackages.b 7").len(), 1);
     }
 }

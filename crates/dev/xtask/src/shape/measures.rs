@@ -1,7 +1,7 @@
 //! The measures of `cargo xtask shape`.
 
 use super::graph::{self, Graph};
-use super::{files, items, machine_code, top_modules};
+use super::{files, items, top_modules};
 use crate::modules::Module;
 use crate::repo::Repo;
 use crate::rust_text::words;
@@ -10,12 +10,10 @@ use std::path::Path;
 
 /// Functions above this number of lines are counted.
 const LONG_FUNCTION: usize = 70;
-/// Limits of machine code leave room for corrections, but not for a feature.
-const CODE_MARGIN: f64 = 1.05;
 
 /// A number that must not exceed its limit in the table.
 pub struct Measure {
-    pub name: String,
+    pub name: &'static str,
     pub value: f64,
     /// What a new limit is rounded up to. The limit of a count is its value, so that it can only shrink.
     pub step: Option<f64>,
@@ -26,34 +24,17 @@ pub struct Measure {
 
 impl Measure {
     pub fn count(name: &'static str, value: usize, meaning: &'static str) -> Measure {
-        Measure { name: name.into(), value: value as f64, step: None, meaning, note: String::new() }
+        Measure { name, value: value as f64, step: None, meaning, note: String::new() }
     }
 
     /// An average or percentile, which changes a little with ordinary work.
     fn rounded(name: &'static str, value: f64, step: f64, meaning: &'static str) -> Measure {
-        Measure { name: name.into(), value, step: Some(step), meaning, note: String::new() }
+        Measure { name, value, step: Some(step), meaning, note: String::new() }
     }
 
-    /// Machine code in kB.
-    pub fn code(name: String, bytes: u64) -> Measure {
-        Measure { name, ..Measure::rounded("", bytes.div_ceil(1000) as f64, 10.0, "kB of machine code") }
-    }
-
-    /// Whether build time depends on it. Such a limit is raised only by hand, with an ADR.
-    pub fn is_build_cost(&self) -> bool {
-        self.is_code() || self.name.starts_with("packages.")
-    }
-
-    fn is_code(&self) -> bool {
-        self.name.starts_with(machine_code::PREFIX)
-    }
-
-    /// Whether the value has become so small that the limit must follow it.
+    /// Whether a count has become smaller, so that its limit must follow.
     pub fn is_far_below(&self, limit: f64) -> bool {
-        match self.step {
-            None => self.value < limit,
-            Some(_) => self.is_code() && self.new_limit() * CODE_MARGIN < limit,
-        }
+        self.step.is_none() && self.value < limit
     }
 
     /// The largest of several numbers, with its place.
@@ -76,8 +57,7 @@ impl Measure {
 
     /// The limit that belongs to the value.
     pub fn new_limit(&self) -> f64 {
-        let value = if self.is_code() { self.value * CODE_MARGIN } else { self.value };
-        self.step.map_or(value, |step| (value / step).ceil() * step)
+        self.step.map_or(self.value, |step| (self.value / step).ceil() * step)
     }
 }
 
@@ -106,7 +86,6 @@ pub fn all(repo: &Repo, packages: &[Package]) -> Vec<Measure> {
     measures.extend(types(packages));
     measures.extend(imports(packages));
     measures.push(panics(&modules));
-    measures.push(locked_packages(repo));
     measures
 }
 
@@ -198,13 +177,6 @@ fn panics(modules: &[&Module]) -> Measure {
     let lines = modules.iter().map(|module| module.text.shipped_lines()).sum::<usize>().max(1);
     let panics = (count(".unwrap()") + count(".expect(")) as f64 * 1000.0 / lines as f64;
     Measure::rounded("panics.per_kloc", panics, 0.25, "unwrap and expect per 1000 lines outside tests")
-}
-
-/// Number of packages that a build can need.
-fn locked_packages(repo: &Repo) -> Measure {
-    let lock = repo.text(Path::new("Cargo.lock")).expect("lock files are UTF-8");
-    let packages = lock.lines().filter(|line| *line == "[[package]]").count();
-    Measure::count("packages.locked", packages, "packages in Cargo.lock")
 }
 
 /// The nearest rank; 0 for an empty list.

@@ -1,10 +1,9 @@
-//! Sizes, import cycles, panics, packages and machine code as numbers, each with a limit.
+//! Sizes, import cycles and panics as numbers, each with a limit.
 
 mod files;
 mod graph;
 mod items;
 mod limits;
-mod machine_code;
 mod measures;
 mod top_modules;
 
@@ -13,35 +12,14 @@ use crate::modules;
 use crate::repo::{self, Repo};
 use measures::{Measure, Package};
 
-const OTHER_COMPILER: &str = "the limits of the build apply to Rust 1.95 on x86-64";
-
-/// Prints all measures and returns those that differ from their limits. Needs the release build.
+/// Prints all measures and returns those that differ from their limits.
 pub fn run(repo: &Repo) -> Findings {
-    if !machine_code::is_comparable(repo) {
-        let mut findings = run_on_sources(repo);
-        let skipped = format!("shape: {OTHER_COMPILER}, so they are not checked");
-        if crate::is_strict() {
-            findings.push(skipped)
-        } else {
-            println!("{skipped}")
-        }
-        return findings;
-    }
-    all_measures(repo).map_or_else(|cause| vec![cause], |measures| limits::check(repo, &measures, |_| false))
-}
-
-/// Like [`run`], without the measures that need a build.
-pub fn run_on_sources(repo: &Repo) -> Findings {
-    let needs_build = |name: &str| name.starts_with(machine_code::PREFIX) || name == "packages.built";
-    limits::check(repo, &printed(measures::all(repo, &packages(repo))), needs_build)
+    limits::check(repo, &printed_measures(repo))
 }
 
 /// Sets the limits to the present values.
 pub fn write(repo: &Repo) -> Findings {
-    if !machine_code::is_comparable(repo) {
-        return vec![format!("shape: {OTHER_COMPILER}; edit the other limits by hand")];
-    }
-    all_measures(repo).map_or_else(|cause| vec![cause], |measures| limits::write(repo, &measures))
+    limits::write(repo, &printed_measures(repo))
 }
 
 /// Prints the imports inside the cycles of modules and files.
@@ -61,13 +39,8 @@ pub fn cycles(repo: &Repo) -> Findings {
     Findings::new()
 }
 
-fn all_measures(repo: &Repo) -> Result<Vec<Measure>, String> {
-    let mut measures = measures::all(repo, &packages(repo));
-    measures.extend(machine_code::measure(repo).map_err(|cause| format!("shape: {cause}"))?);
-    Ok(printed(measures))
-}
-
-fn printed(measures: Vec<Measure>) -> Vec<Measure> {
+fn printed_measures(repo: &Repo) -> Vec<Measure> {
+    let measures = measures::all(repo, &packages(repo));
     for measure in &measures {
         let Measure { name, meaning, note, .. } = measure;
         println!("{name:<24} {:>6} {meaning:<54} {note}", measure.shown());

@@ -86,7 +86,7 @@ mod tests {
         let (repo, root) = small_repo(
             "dead",
             &[
-                ("crates/room/Cargo.toml", ""),
+                ("crates/room/Cargo.toml", "package.name = 'room'"),
                 ("crates/room/src/lib.rs", "//! A room.\nmod a;\nmod b;"),
                 ("crates/room/src/a.rs", "fn a() {}"),
                 ("crates/room/src/b/mod.rs", "//! B.\nmod c;"),

@@ -288,6 +288,13 @@ const CRATES: &[Entry] = &[
     with_io("xtask", &["base", "wire", "config", "metadata", "coordinator", "raft"]),
 ];
 
+/// The folders in `crates`. Each imports only itself and those before it.
+const FOLDERS: [&str; 9] =
+    ["common", "io", "client", "broker", "admin", "services", "connect", "streams", "dev"];
+
+/// The crates that users build without a broker.
+const WITHOUT_BROKER: [&str; 3] = ["client", "connect", "streams"];
+
 /// Packages that a pure crate must not depend on.
 const IO_PACKAGES: [&str; 8] =
     ["tokio", "mio", "socket2", "rand", "getrandom", "fastrand", "async-std", "smol"];
@@ -310,13 +317,62 @@ pub fn check(repo: &Repo) -> Findings {
             findings.push(format!("{}: does not use the lints of the workspace", package.name));
         }
     }
+    findings.extend(check_folders(&repo.crates()));
     findings
 }
 
-fn check_imports(entry: &Entry, dependencies: &[Dependency<'_>]) -> Findings {
+/// The table agrees with the order of the folders, and only the broker's products contain its crates.
+fn check_folders(crates: &[Crate]) -> Findings {
+    let folder_of = |name: &str| {
+        let package = crates.iter().find(|package| package.name == name)?;
+        package.folder.iter().nth(1)?.to_str()
+    };
+    let rank = |folder: &str| FOLDERS.iter().position(|known| *known == folder);
+    let mut findings = Findings::new();
+    for entry in CRATES {
+        let Some(own) = folder_of(entry.name) else { continue };
+        if rank(own).is_none() {
+            findings.push(format!("{}: crates/{own} is not in the list of folders", entry.name));
+        }
+        for (name, folder) in entry.may_import.iter().filter_map(|name| Some((name, folder_of(name)?))) {
+            if rank(folder) > rank(own) {
+                findings.push(format!(
+                    "{}: crates/{own} must not import {name} from crates/{folder}",
+                    entry.name
+                ));
+            }
+        }
+    }
+    for product in WITHOUT_BROKER {
+        let of_broker = reachable(product).into_iter().filter(|name| folder_of(name) == Some("broker"));
+        findings.extend(
+            of_broker.map(|name| format!("{product}: must not compile {name}, a part of the broker")),
+        );
+    }
+    findings
+}
+
+/// The crates that a crate may import, directly or through others.
+fn reachable(name: &str) -> Vec<&'static str> {
+    let imports =
+        |name: &str| CRATES.iter().find(|known| known.name == name).expect("a known crate").may_import;
+    let mut reached = imports(name).to_vec();
+    let mut at = 0;
+    while at < reached.len() {
+        for next in imports(reached[at]) {
+            if !reached.contains(next) {
+                reached.push(next);
+            }
+        }
+        at += 1;
+    }
+    reached
+}
+
+fn check_imports(entry: &Entry, dependencies: &[Dependency]) -> Findings {
     let mut findings = Findings::new();
     for dependency in dependencies.iter().filter(|dependency| dependency.table != Table::Workspace) {
-        let name = dependency.name;
+        let name = dependency.name.as_str();
         let imported =
             CRATES.iter().find(|known| name == format!("klamm-{}", known.name) || name == known.name);
         match imported {
@@ -388,16 +444,23 @@ mod tests {
     #[test]
     fn the_table_has_no_cycle() {
         for entry in CRATES {
-            let mut reached = vec![entry.name];
-            let mut at = 0;
-            while at < reached.len() {
-                let next =
-                    CRATES.iter().find(|known| known.name == reached[at]).expect("a crate of the table");
-                assert!(!next.may_import.contains(&entry.name), "{} imports itself", entry.name);
-                let unseen: Vec<_> = next.may_import.iter().filter(|name| !reached.contains(name)).collect();
-                reached.extend(unseen);
-                at += 1;
-            }
+            assert!(!reachable(entry.name).contains(&entry.name), "{} imports itself", entry.name);
         }
+    }
+
+    #[test]
+    fn a_crate_in_the_wrong_folder_is_found() {
+        let moved = |name: &str, folder: &str| {
+            let mut crates = Repo::open().crates();
+            crates.iter_mut().find(|package| package.name == name).unwrap().folder = folder.into();
+            check_folders(&crates)
+        };
+        assert_eq!(moved("log", "crates/broker/log"), [""; 0]);
+        assert!(moved("log", "crates/admin/log").iter().any(|it| it.contains("must not import log")));
+        assert!(
+            moved("store", "crates/broker/store")
+                .iter()
+                .any(|it| it.contains("connect: must not compile store"))
+        );
     }
 }
