@@ -14,7 +14,7 @@ from verdicts import CANNOT_RUN, FAILED, LISTED, PASSED, Results
 
 HERE = pathlib.Path(__file__).resolve().parent
 WORK = pathlib.Path(os.environ["KAFKA_TESTS"]).resolve()
-# Number of parts. It is odd, so that every part is reached when the suite runs for every eighth commit.
+# Number of parts of the tests.
 PARTS = 7
 # Number of times that a test with an unexpected result runs again, alone, before the result counts.
 REPETITIONS = 2
@@ -32,7 +32,7 @@ def parse() -> argparse.Namespace:
     parser.add_argument("filter", nargs="?", default="", help="a regular expression that is searched in package.Class#method")
     part = parser.add_mutually_exclusive_group()
     part.add_argument("--part", type=int, choices=range(1, PARTS + 1), help="run only this part of the tests")
-    part.add_argument("--ci", action="store_true", help="run the part that the number of commits selects")
+    part.add_argument("--ci", action="store_true", help="run the part that the day of the commit selects")
     parser.add_argument("--list", action="store_true", help="print the tests instead of running them")
     parser.add_argument("--kafka", action="store_true", help="run the tests against Kafka; no failure is expected")
     parser.add_argument("--gssapi", action="store_true", help="also run the tests with Kerberos; KLAMM_BIN must have that feature")
@@ -51,9 +51,10 @@ def parse() -> argparse.Namespace:
 
 
 def part_of_commit() -> int:
-    """Consecutive commits get consecutive parts. Without git, it is the first part."""
-    count = subprocess.run(["git", "rev-list", "--count", "--first-parent", "HEAD"], cwd=HERE, capture_output=True, text=True)
-    return int(count.stdout or 0) % PARTS + 1
+    """Consecutive days get consecutive parts. Without git, it is the first part."""
+    committed = subprocess.run(["git", "log", "-1", "--format=%ct"], cwd=HERE, capture_output=True, text=True)
+    day = int(committed.stdout or 0) // (24 * 60 * 60)
+    return day % PARTS + 1
 
 
 def run_adapter(options: argparse.Namespace, out: pathlib.Path, only: list[str] | None = None) -> Results:

@@ -31,7 +31,7 @@ use std::process::ExitCode;
 
 const USAGE: &str = "usage: cargo xtask COMMAND
 
-  ci                       run the basic checks, what recent commits can affect, and other steps in turn, in 45 minutes
+  ci                       run the basic checks, what recent commits can affect, and other steps, in 60 minutes
   ci --plan                print the steps that this would run
   ci --all | --list | STEP ...
                            run all steps, print them, or run the steps named

@@ -1,12 +1,10 @@
-//! What `git` knows about a commit: the files that recent commits have changed, and its place in the history.
+//! What `git` knows about a commit: the files that recent commits have changed.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 /// Names of the main branch. The first that exists counts.
 const MAIN: [&str; 3] = ["origin/HEAD", "origin/main", "main"];
-/// Minimum number of recent commits.
-const RECENT_COMMITS_MIN: usize = 8;
 /// A clone of the main branch does not show which commits were pushed together, so all commits count as recent that are at
 /// most this number of seconds older than the last one.
 const RECENT_SECONDS: u64 = 12 * 60 * 60;
@@ -44,7 +42,7 @@ fn base(root: &Path) -> Option<String> {
     // A rebase can leave older commits between newer ones.
     let recent =
         ahead.unwrap_or_else(|| commits.iter().rposition(|(_, time)| *time >= since).unwrap_or(0) + 1);
-    let base = recent.max(RECENT_COMMITS_MIN).min(commits.len() - 1);
+    let base = recent.min(commits.len() - 1);
     (base > 0).then(|| commits[base].0.to_owned())
 }
 
@@ -63,19 +61,13 @@ fn parse_numstat(output: &str) -> Option<Vec<Change>> {
     Some(changes)
 }
 
-/// The number of the last commit, which is one more than that of its first parent. `None` without the whole history.
-pub fn commit_number(root: &Path) -> Option<usize> {
-    git(root, &["rev-parse", "--is-shallow-repository"]).filter(|answer| answer.trim() == "false")?;
-    count(root, "HEAD")
-}
-
 /// Number of commits in a range, without those of merged branches.
 fn count(root: &Path, range: &str) -> Option<usize> {
     git(root, &["rev-list", "--count", "--first-parent", range, "--"])?.trim().parse().ok()
 }
 
 /// What `git` prints, if it succeeds.
-fn git(root: &Path, arguments: &[&str]) -> Option<String> {
+pub fn git(root: &Path, arguments: &[&str]) -> Option<String> {
     let mut git = Command::new("git");
     let output = git.args(arguments).current_dir(root).stdin(Stdio::null()).output().ok()?;
     output.status.success().then(|| String::from_utf8_lossy(&output.stdout).into_owned())
@@ -127,14 +119,13 @@ mod tests {
     }
 
     #[test]
-    fn a_fresh_clone_sees_all_commits_of_the_last_hours_and_at_least_eight() {
+    fn a_fresh_clone_sees_all_commits_of_the_last_hours() {
         let home = tempfile::tempdir().unwrap();
         let origin = origin(home.path());
-        assert_recent(&origin, 2..10);
+        assert_recent(&origin, 9..10);
         commit(&origin, 10..22, |number| (1000 + number) * HOUR);
         let fresh = clone(home.path(), "fresh", &[]);
         assert_recent(&fresh, 10..22);
-        assert_eq!(commit_number(&fresh), Some(22));
         fs::write(fresh.join("22"), "not committed").unwrap();
         assert_recent(&fresh, 10..23);
     }
@@ -151,10 +142,10 @@ mod tests {
     #[test]
     fn a_shallow_clone_sees_what_it_has() {
         let home = tempfile::tempdir().unwrap();
-        origin(home.path());
-        assert_recent(&clone(home.path(), "three", &["--depth", "3"]), 8..10);
+        commit(&origin(home.path()), 10..15, |_| 1000 * HOUR);
+        assert_recent(&clone(home.path(), "three", &["--depth", "3"]), 13..15);
         let one = clone(home.path(), "one", &["--depth", "1"]);
-        assert_eq!((recent(&one), commit_number(&one)), (None, None));
+        assert_eq!(recent(&one), None);
     }
 
     #[test]

@@ -1,13 +1,13 @@
 //! Selects the steps for a commit, so that continuous integration ends in time and tests what has changed.
 //!
-//! The steps of [`turns`] run whatever has changed. The time that is left goes to the steps that recent changes affect most,
-//! and then to the steps of other turns.
+//! The fixed steps and the suites for the safety of data run whatever has changed. The time that is left goes to the steps
+//! that recent changes affect most, and then to others, in an order that depends on the [day](super::day).
 
 use super::changes::Change;
 use super::deadline::RUN_SECONDS_MAX;
 use super::queue::LANES;
 use super::steps::{Reason, Step};
-use super::turns::{self, ALWAYS, TURNS};
+use super::table::{DATA_SAFETY, FIXED, NEVER_SPARE};
 use std::cmp::Reverse;
 use std::path::Path;
 
@@ -17,33 +17,43 @@ const BUDGET: u32 = RUN_SECONDS_MAX - 5 * 60;
 const LINES_MAX: u32 = 200;
 /// Factor for a change of a suite's own files, which no other step tests.
 const OWN_FILE_FACTOR: f64 = 10.0;
+/// Number of spare steps that certainly fit into a run without changes.
+const SPARE_STEPS_PER_DAY: u64 = 7;
 /// The folder that all suites use.
 const SHARED: &str = "interop/lib";
 
-/// For each step the reason why it runs for the commit with this number, or `None`.
-pub fn choose(steps: &[Step], changes: &[Change], commit: usize) -> Vec<Option<Reason>> {
+/// For each step the reason why it is part of the run on this day, or `None`.
+pub fn choose(steps: &[Step], changes: &[Change], day: u64) -> Vec<Option<Reason>> {
     let mut choice = Choice::new(steps, changes);
-    for (names, reason) in [(&ALWAYS[..], Reason::Always), (turns::of_commit(commit), Reason::Turn)] {
-        for index in indexes(steps, names) {
-            choice.add(index, reason);
+    for (index, step) in steps.iter().enumerate() {
+        if FIXED.contains(&step.name) || DATA_SAFETY.contains(&step.name) {
+            choice.add(index, Reason::Always);
         }
     }
     while let Some(index) = choice.most_affected() {
         choice.add(index, Reason::Changed);
     }
-    // The first turn is the one in the middle between its last and its next run.
-    for offset in 0..TURNS.len() {
-        for index in indexes(steps, turns::of_commit(commit + TURNS.len() / 2 + offset)) {
-            if choice.can_add(index) {
-                choice.add(index, Reason::Spare);
-            }
+    for index in spare_order(steps, day) {
+        if choice.can_add(index) {
+            choice.add(index, Reason::Spare);
+        }
+    }
+    for (reason, covered) in choice.reasons.iter_mut().zip(&choice.covered) {
+        if reason.is_none() && !covered.is_empty() {
+            *reason = Some(Reason::DoesNotFit);
         }
     }
     choice.reasons
 }
 
-fn indexes(steps: &[Step], names: &[&str]) -> Vec<usize> {
-    (0..steps.len()).filter(|index| names.contains(&steps[*index].name)).collect()
+/// The indexes of the steps that may fill spare time. Each day begins where the day before has usually run out of time.
+fn spare_order(steps: &[Step], day: u64) -> Vec<usize> {
+    let is_always = |step: &Step| FIXED.contains(&step.name) || DATA_SAFETY.contains(&step.name);
+    let is_spare = |index: &usize| !is_always(&steps[*index]) && !NEVER_SPARE.contains(&steps[*index].name);
+    let mut order: Vec<usize> = (0..steps.len()).filter(is_spare).collect();
+    let first = (day * SPARE_STEPS_PER_DAY).checked_rem(order.len() as u64).unwrap_or(0);
+    order.rotate_left(first as usize);
+    order
 }
 
 /// A selection in progress.
@@ -154,35 +164,48 @@ mod tests {
         ]
     }
 
-    /// The selection depends only on the commit's number modulo the number of turns, and the turns on nothing else.
+    /// Days from 2027 on.
+    const DAYS: std::ops::Range<u64> = 20_819..20_919;
+
     #[test]
-    fn any_eight_consecutive_commits_run_every_step_whatever_has_changed() {
-        let (steps, examples) = (table::all(), examples());
-        for first in 0..TURNS.len() {
-            let mut run = Vec::new();
-            for commit in first..first + 8 {
-                let reasons = choose(&steps, &examples[(first + commit) % examples.len()], commit);
-                run.extend(names(&steps, &reasons, |reason| reason <= Reason::Turn));
+    fn two_weeks_without_changes_run_every_step_that_may_fill_spare_time() {
+        let steps = table::all();
+        for first in DAYS {
+            let mut run = NEVER_SPARE.to_vec();
+            for day in first..first + 14 {
+                run.extend(names(&steps, &choose(&steps, &[], day), |_| true));
             }
             let missing = steps.iter().find(|step| !run.contains(&step.name));
-            assert_eq!(missing.map(|step| step.name), None, "commits from {first} on");
+            assert_eq!(missing.map(|step| step.name), None, "days from {first} on");
         }
     }
 
     #[test]
-    fn the_basic_steps_always_run_and_the_time_is_used_but_not_exceeded() {
+    fn the_safety_of_data_is_always_tested_and_the_time_is_used_but_not_exceeded() {
         let steps = table::all();
         for (example, changes) in examples().iter().enumerate() {
-            for commit in 0..TURNS.len() {
-                let reasons = choose(&steps, changes, commit);
-                assert_eq!(names(&steps, &reasons, |reason| reason == Reason::Always).len(), ALWAYS.len());
-                let run = names(&steps, &reasons, |_| true);
+            for day in DAYS.take(3) {
+                let reasons = choose(&steps, changes, day);
+                let always = names(&steps, &reasons, |reason| reason == Reason::Always);
+                assert_eq!(always.len(), FIXED.len() + DATA_SAFETY.len());
+                let run = names(&steps, &reasons, |reason| reason != Reason::DoesNotFit);
                 let time = duration(steps.iter().filter(|step| run.contains(&step.name)));
-                assert!(time <= BUDGET, "example {example}, turn {commit}: {time} s; shorten the turn");
-                let fits = steps.iter().find(|step| !run.contains(&step.name) && time + cost(step) <= BUDGET);
-                assert_eq!(fits.map(|step| step.name), None, "example {example}, turn {commit}");
+                assert!(time <= BUDGET, "example {example}, day {day}: {time} s");
+                let is_left = |step: &&Step| !run.contains(&step.name) && !NEVER_SPARE.contains(&step.name);
+                let fits = steps.iter().filter(is_left).find(|step| time + cost(step) <= BUDGET);
+                assert_eq!(fits.map(|step| step.name), None, "example {example}, day {day}");
             }
         }
+    }
+
+    #[test]
+    fn an_affected_step_without_time_is_reported() {
+        let steps = table::all();
+        let reasons = choose(&steps, &changes(&[("interop/lib/env.sh", 1)]), DAYS.start);
+        assert!(reasons.contains(&Some(Reason::DoesNotFit)));
+        let is_unmentioned =
+            |(step, reason): &(&Step, &Option<Reason>)| step.suite().is_some() && reason.is_none();
+        assert_eq!(steps.iter().zip(&reasons).find(is_unmentioned).map(|(step, _)| step.name), None);
     }
 
     /// The steps that the changes select from a table in which exactly `room` steps fit.
@@ -198,7 +221,7 @@ mod tests {
         let mut steps = Vec::new();
         for (name, covers) in covers {
             let step = table::all().into_iter().find(|step| step.name == name).unwrap();
-            // Under another name, the step has no turn.
+            // Under another name, no step runs always.
             steps.push(Step { name: &name[1..], covers, seconds: BUDGET / room * LANES as u32, ..step });
         }
         let reasons = choose(&steps, &changes(files), 0);
@@ -236,9 +259,7 @@ mod tests {
     fn steps_that_cover_a_change_come_before_others() {
         let steps = table::all();
         let changes = changes(&[("packaging/klamm.service", 1), ("examples/three_brokers/run.sh", 1)]);
-        for commit in 0..TURNS.len() {
-            let run = names(&steps, &choose(&steps, &changes, commit), |reason| reason < Reason::Spare);
-            assert!(run.contains(&"package") && run.contains(&"example"), "turn {commit}: {run:?}");
-        }
+        let run = names(&steps, &choose(&steps, &changes, DAYS.start), |reason| reason < Reason::Spare);
+        assert!(run.contains(&"package") && run.contains(&"example"), "{run:?}");
     }
 }

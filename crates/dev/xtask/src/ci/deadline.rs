@@ -3,9 +3,9 @@
 use std::time::{Duration, Instant, SystemTime};
 
 /// Maximum duration of a run of the selected steps, in seconds.
-pub const RUN_SECONDS_MAX: u32 = 45 * 60;
-/// Time for the downloads of a step, which its usual duration does not include.
-const MARGIN: Duration = Duration::from_secs(60);
+pub const RUN_SECONDS_MAX: u32 = 60 * 60;
+/// Time for the downloads and builds of a step, which its usual duration does not include.
+const MARGIN: Duration = Duration::from_secs(180);
 /// `.ci/run` sets this variable to its start in seconds since 1970, so that the build of this program counts.
 const START: &str = "KLAMM_CI_START";
 

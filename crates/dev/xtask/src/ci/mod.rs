@@ -10,6 +10,7 @@
 
 mod changes;
 mod choice;
+mod day;
 mod deadline;
 mod excerpt;
 mod needs;
@@ -19,7 +20,6 @@ mod seeds;
 mod steps;
 mod suites;
 mod table;
-mod turns;
 
 use crate::repo::Repo;
 use crate::{Findings, is_strict};
@@ -30,18 +30,11 @@ use std::io::{self, Read, Seek};
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 use steps::{Outcome, Output, Planned, Reason, Step};
-use turns::TURNS;
 
-/// Prints all steps in their order, and the turns.
+/// Prints all steps in their order.
 pub fn list() -> Findings {
-    let steps = table::all();
-    for step in &steps {
+    for step in table::all() {
         println!("{:<20}{:>4} s  {}", step.name, step.seconds, step.meaning);
-    }
-    println!();
-    for (number, turn) in TURNS.iter().enumerate() {
-        let seconds = choice::duration(steps.iter().filter(|step| turn.contains(&step.name)));
-        println!("turn {number:<15}{seconds:>4} s  {}", turn.join(" "));
     }
     Findings::new()
 }
@@ -86,18 +79,14 @@ fn plan(repo: &Repo) -> Vec<Planned> {
     let changes = changes::recent(&repo.root);
     match &changes {
         Some(changes) => println!("== files changed by recent commits: {}", changes.len()),
-        None => println!("== git does not know which files have changed, so the steps take turns"),
+        None => println!("== git does not know which files have changed"),
     }
-    let commit = changes::commit_number(&repo.root).unwrap_or_else(|| {
-        println!("   git does not have the whole history, so the content of the commit selects the turn");
-        (seeds::seed_of_tree(repo) % TURNS.len() as u64) as usize
-    });
-    let reasons = choice::choose(&steps, &changes.unwrap_or_default(), commit);
+    let reasons = choice::choose(&steps, &changes.unwrap_or_default(), day::of_commit(&repo.root));
     for (reason, title) in [
         (Some(Reason::Always), "run always"),
-        (Some(Reason::Turn), "have their turn"),
         (Some(Reason::Changed), "cover changed files"),
         (Some(Reason::Spare), "fill the remaining time"),
+        (Some(Reason::DoesNotFit), "cover changed files, but DO NOT FIT"),
         (None, "do not run, unless named or with --all"),
     ] {
         let these = steps.iter().zip(&reasons).filter(|(_, its)| **its == reason);
@@ -107,7 +96,8 @@ fn plan(repo: &Repo) -> Vec<Planned> {
     let planned =
         steps.into_iter().zip(reasons).filter_map(|(step, reason)| Some(Planned { step, reason: reason? }));
     let planned: Vec<Planned> = planned.collect();
-    let seconds = choice::duration(planned.iter().map(|planned| &planned.step));
+    let fitting = planned.iter().filter(|planned| planned.reason != Reason::DoesNotFit);
+    let seconds = choice::duration(fitting.map(|planned| &planned.step));
     println!("   usual duration on two cores: {} minutes", seconds.div_ceil(60));
     planned
 }
@@ -118,6 +108,10 @@ fn run(repo: &Repo, planned: Vec<Planned>) -> Findings {
         Ok(deadline) => deadline,
         Err(fault) => return vec![fault],
     };
+    let (left_out, planned): (Vec<_>, Vec<_>) =
+        planned.into_iter().partition(|planned| planned.reason == Reason::DoesNotFit);
+    let affected = planned.iter().filter(|planned| planned.reason == Reason::Changed);
+    let affected: Vec<&str> = affected.map(|planned| planned.step.name).collect();
     let (suites, alone): (Vec<_>, Vec<_>) =
         planned.into_iter().partition(|planned| planned.step.suite().is_some());
     let with_reason = |reason| alone.iter().filter(move |planned| planned.reason == reason);
@@ -128,7 +122,6 @@ fn run(repo: &Repo, planned: Vec<Planned>) -> Findings {
     let mut results: Vec<_> = run_alone(Reason::Always, deadline).collect();
     let usual = choice::duration(with_reason(Reason::Always).map(|planned| &planned.step));
     deadline.calibrate(usual, results.iter().map(|result| result.took).sum());
-    results.extend(run_alone(Reason::Turn, deadline));
     let (spare, needed): (Vec<_>, Vec<_>) =
         suites.into_iter().partition(|suite| suite.reason == Reason::Spare);
     for (suites, reason) in [(needed, Reason::Changed), (spare, Reason::Spare)] {
@@ -138,7 +131,19 @@ fn run(repo: &Repo, planned: Vec<Planned>) -> Findings {
         });
         results.extend(run_alone(reason, deadline));
     }
-    summarize(&results, deadline.elapsed())
+    let findings = summarize(&results, deadline.elapsed());
+    let late = results.iter().filter(|result| matches!(result.outcome, Outcome::NoTime));
+    let late = late.map(|result| result.name).filter(|name| affected.contains(name));
+    warn_of_untested(late.chain(left_out.iter().map(|planned| planned.step.name)).collect());
+    findings
+}
+
+/// Ends the output with the steps that cover changed files and did not run.
+fn warn_of_untested(names: Vec<&str>) {
+    if !names.is_empty() {
+        println!("== WARNING: {} steps cover changed files, but had no time. Run them with", names.len());
+        println!("   .ci/run {}", names.join(" "));
+    }
 }
 
 struct StepResult {
@@ -151,7 +156,7 @@ struct StepResult {
 
 /// The result of an optional step that would end too late, or `None` if the step can begin.
 fn too_late(Planned { step, reason }: &Planned, deadline: Deadline) -> Option<StepResult> {
-    let can_begin = *reason <= Reason::Turn || deadline.allows(step.seconds, deadline.elapsed());
+    let can_begin = *reason == Reason::Always || deadline.allows(step.seconds, deadline.elapsed());
     let result = StepResult {
         name: step.name,
         outcome: Outcome::NoTime,

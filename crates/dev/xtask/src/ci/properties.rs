@@ -1,6 +1,6 @@
-//! Runs the property tests with more cases, and with a seed that the content of the commit chooses.
+//! Runs the property tests with more cases, and with the seed of the commit's [day].
 
-use super::seeds::seed_of_tree;
+use super::day;
 use crate::Findings;
 use crate::repo::Repo;
 use std::process::Stdio;
@@ -12,7 +12,8 @@ const FACTOR: u32 = 5;
 const TEST: [&str; 5] = ["test", "--workspace", "--quiet", "--tests", "_randomized"];
 
 pub fn run(repo: &Repo) -> Findings {
-    let variables = [("KLAMM_PROPERTY_SEED", seed_of_tree(repo)), ("KLAMM_PROPERTY_FACTOR", FACTOR.into())];
+    let variables =
+        [("KLAMM_PROPERTY_SEED", day::seed(&repo.root)), ("KLAMM_PROPERTY_FACTOR", FACTOR.into())];
     let assignments = variables.map(|(name, value)| format!("{name}={value}")).join(" ");
     let command = format!("{assignments} cargo {}", TEST.join(" "));
     println!("{command}");

@@ -68,7 +68,7 @@ mod tests {
     }
 
     #[test]
-    fn a_suite_whose_turn_it_is_begins_before_longer_ones() {
-        assert_eq!(name(Queue::new(&suites(Reason::Turn)).next(None)), Some("golden"));
+    fn a_suite_that_always_runs_begins_before_longer_ones() {
+        assert_eq!(name(Queue::new(&suites(Reason::Always)).next(None)), Some("golden"));
     }
 }

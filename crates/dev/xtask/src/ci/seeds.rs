@@ -1,21 +1,18 @@
-//! Runs the simulator on seeds that the content of the commit chooses: other ones for each change, and the same ones when
-//! the commit is tested again.
+//! Runs the simulator on the seeds of the commit's [day](super::day).
 
 use crate::Findings;
 use crate::repo::Repo;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 /// Time after which no further seeds begin, including that of the build.
 const DURATION: Duration = Duration::from_secs(150);
-/// Number of hexadecimal digits of the hash that the first seed is made of.
-const SEED_DIGITS: usize = 10;
 /// Number of seeds that each test gets at a time.
 const BATCH: u64 = 20;
 
 /// Runs the tests of the simulator on one batch of seeds after the other, until one fails or the time is over.
 pub fn run(repo: &Repo) -> Findings {
-    let first = seed_of_tree(repo);
+    let first = super::day::seed(&repo.root);
     let (mut next, start) = (first, Instant::now());
     println!("seeds from {first} on");
     while start.elapsed() < DURATION {
@@ -30,14 +27,6 @@ pub fn run(repo: &Repo) -> Findings {
     }
     println!("{} seeds in each test", next - first);
     Findings::new()
-}
-
-/// From the hash of the committed tree; 1 in a folder without git.
-pub fn seed_of_tree(repo: &Repo) -> u64 {
-    let mut git = Command::new("git");
-    let output = git.args(["rev-parse", "HEAD^{tree}"]).current_dir(&repo.root).output();
-    let hash = output.map(|output| String::from_utf8_lossy(&output.stdout).into_owned()).unwrap_or_default();
-    hash.get(..SEED_DIGITS).and_then(|digits| u64::from_str_radix(digits, 16).ok()).unwrap_or(1)
 }
 
 /// Arguments of cargo.

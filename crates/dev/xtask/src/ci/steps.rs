@@ -31,12 +31,12 @@ pub struct Planned {
 pub enum Reason {
     /// It runs for every commit, or was asked for.
     Always,
-    /// It is its turn.
-    Turn,
     /// It covers a changed file.
     Changed,
     /// Time was left.
     Spare,
+    /// It covers a changed file, but there is no time for it. It is only reported.
+    DoesNotFit,
 }
 
 /// What a step runs.

@@ -3,8 +3,19 @@
 use super::needs::Need;
 use super::steps::{Run, Step};
 use super::suites::GROUPS;
-use super::{properties, seeds};
+use super::{day, properties, seeds};
 use crate::{bench, fuzz, package, planted, schemas, shape, tidy};
+
+/// The steps that every run begins with.
+pub const FIXED: [&str; 8] = ["fmt", "tidy", "shape", "clippy", "lint", "test", "build", "counts"];
+
+/// The suites that every run has too, because they show that no data is lost and that responses are Kafka's.
+pub const DATA_SAFETY: [&str; 8] =
+    ["kill9", "power", "faults", "logdirs", "history", "exactlyonce", "golden", "answers"];
+
+/// Steps that never fill spare time, because they take long or their figures are not judged.
+pub const NEVER_SPARE: [&str; 6] =
+    ["planted", "fuzz", "bench", "clientbench", "connect-bench", "streams-bench"];
 
 /// All steps in their order.
 pub fn all() -> Vec<Step> {
@@ -16,7 +27,7 @@ const BEFORE_SUITES: &[Step] = &[
         name: "fmt",
         meaning: "formatting",
         needs: &[Need::Rustfmt],
-        seconds: 2,
+        seconds: 12,
         covers: &[],
         run: Run::Cargo(&["fmt", "--all", "--check"]),
     },
@@ -24,7 +35,7 @@ const BEFORE_SUITES: &[Step] = &[
         name: "tidy",
         meaning: "rules about imports, files and words",
         needs: &[],
-        seconds: 1,
+        seconds: 10,
         covers: &[],
         run: Run::Check(tidy::run),
     },
@@ -32,7 +43,7 @@ const BEFORE_SUITES: &[Step] = &[
         name: "shape",
         meaning: "sizes, import cycles and panics",
         needs: &[],
-        seconds: 1,
+        seconds: 15,
         covers: &[],
         run: Run::Check(shape::run),
     },
@@ -65,13 +76,13 @@ const BEFORE_SUITES: &[Step] = &[
         name: "test",
         meaning: "every test of the workspace",
         needs: &[],
-        seconds: 570,
+        seconds: 900,
         covers: &[],
         run: Run::Cargo(&["test", "--workspace", "--quiet"]),
     },
     Step {
         name: "properties",
-        meaning: "property tests with more cases and a seed of this commit",
+        meaning: "property tests with more cases and the seed of the commit's day",
         needs: &[],
         seconds: 300,
         covers: &[
@@ -97,7 +108,7 @@ const BEFORE_SUITES: &[Step] = &[
         needs: &[],
         seconds: 480,
         covers: &["crates/dev/xtask/src/planted"],
-        run: Run::Check(|repo| planted::run_some(repo, seeds::seed_of_tree(repo))),
+        run: Run::Check(|repo| planted::run_some(repo, day::of_commit(&repo.root))),
     },
     Step {
         name: "fuzz",
@@ -121,13 +132,13 @@ const BEFORE_SUITES: &[Step] = &[
         name: "build",
         meaning: "the release build for the suites",
         needs: &[],
-        seconds: 310,
+        seconds: 420,
         covers: &[],
         run: Run::Cargo(&["build", "--release"]),
     },
     Step {
         name: "seeds",
-        meaning: "simulated nodes and clusters on seeds of this commit",
+        meaning: "simulated nodes and clusters on the seeds of the commit's day",
         needs: &[],
         seconds: 150,
         covers: &[
@@ -151,7 +162,7 @@ const BEFORE_SUITES: &[Step] = &[
         name: "counts",
         meaning: "instructions, system calls and allocations for each request",
         needs: &[Need::Klamm, Need::Valgrind],
-        seconds: 40,
+        seconds: 60,
         covers: &["crates/dev/bench"],
         run: Run::Check(|repo| bench::run(repo, &["--counts"])),
     },
@@ -228,6 +239,14 @@ mod tests {
                 let mut folders = steps.iter().flat_map(|step| step.covers);
                 assert!(folders.any(|folder| file.starts_with(folder)), "no step covers {}", file.display());
             }
+        }
+    }
+
+    #[test]
+    fn the_lists_name_steps_that_exist() {
+        let steps = all();
+        for name in [&FIXED[..], &DATA_SAFETY, &NEVER_SPARE].concat() {
+            assert!(steps.iter().any(|step| step.name == name), "{name}");
         }
     }
 

@@ -41,7 +41,7 @@ pub const STEPS: &[Step] = &[
     },
     Step {
         name: "kafkatests",
-        meaning: "Kafka's own integration tests, of which the commit selects a part",
+        meaning: "Kafka's own integration tests, of which the commit's day selects a part",
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Iproute, Need::Klamm],
         seconds: 220,
         covers: &[
