@@ -1,80 +1,52 @@
-//! Base64 (RFC 4648) with the standard alphabet and padding, and with the alphabet for URLs and no padding.
+//! The variants of Base64 (RFC 4648) that Kafka's formats use, on the crate `base64`.
 
-const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+use ::base64::Engine;
+use ::base64::alphabet::STANDARD;
+use ::base64::engine::DecodePaddingMode;
+use ::base64::engine::general_purpose::{self, GeneralPurpose, GeneralPurposeConfig};
+
 /// The alphabet for URLs.
 pub(crate) const URL_ALPHABET: &[u8; 64] =
     b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
+/// Java ignores the unused bits of the last character, so its decoders do too.
+const LENIENT: GeneralPurposeConfig = GeneralPurposeConfig::new().with_decode_allow_trailing_bits(true);
+static PADDED: GeneralPurpose = GeneralPurpose::new(&STANDARD, LENIENT);
+static UNPADDED: GeneralPurpose =
+    GeneralPurpose::new(&STANDARD, LENIENT.with_decode_padding_mode(DecodePaddingMode::RequireNone));
+
 /// Encodes with the standard alphabet and padding.
 pub fn encode(bytes: &[u8]) -> String {
-    let mut text = encode_digits(bytes, ALPHABET);
-    text.extend(std::iter::repeat_n('=', text.len().next_multiple_of(4) - text.len()));
-    text
+    PADDED.encode(bytes)
 }
 
 /// Encodes with the alphabet for URLs, without padding.
 pub fn encode_url(bytes: &[u8]) -> String {
-    encode_digits(bytes, URL_ALPHABET)
-}
-
-fn encode_digits(bytes: &[u8], alphabet: &[u8; 64]) -> String {
-    let mut text = String::with_capacity(bytes.len().div_ceil(3) * 4);
-    for group in bytes.chunks(3) {
-        let byte = |at: usize| u32::from(group.get(at).copied().unwrap_or(0));
-        let bits = byte(0) << 16 | byte(1) << 8 | byte(2);
-        for place in 0..=group.len() {
-            text.push(char::from(alphabet[(bits >> (18 - 6 * place) & 63) as usize]));
-        }
-    }
-    text
+    general_purpose::URL_SAFE_NO_PAD.encode(bytes)
 }
 
 /// Decodes the standard alphabet with padding; `None` for any other text.
 pub fn decode(text: &str) -> Option<Vec<u8>> {
-    if text.len().is_multiple_of(4) { decode_as_java(text) } else { None }
+    PADDED.decode(text).ok()
 }
 
 /// Decodes the standard alphabet as Java does: the padding is complete or missing.
 pub fn decode_as_java(text: &str) -> Option<Vec<u8>> {
-    let digits = text.trim_end_matches('=');
-    let padding = text.len() - digits.len();
-    let is_complete = padding <= 2 && text.len().is_multiple_of(4);
-    if (padding > 0 && !is_complete) || digits.contains(['-', '_']) {
-        return None;
-    }
-    decode_any(digits)
+    if text.ends_with('=') { decode(text) } else { UNPADDED.decode(text).ok() }
 }
 
 /// Decodes exactly the texts that [`encode_url`] returns.
 pub fn decode_url(text: &str) -> Option<Vec<u8>> {
-    decode_any(text).filter(|bytes| encode_url(bytes) == text)
+    general_purpose::URL_SAFE_NO_PAD.decode(text).ok()
 }
 
 /// Decodes both alphabets, with any padding.
 pub fn decode_any(text: &str) -> Option<Vec<u8>> {
-    let digits = text.trim_end_matches('=');
-    if digits.len() % 4 == 1 {
-        return None;
-    }
-    let mut bytes = Vec::with_capacity(digits.len() * 3 / 4);
-    let (mut bits, mut count) = (0u32, 0u32);
-    for digit in digits.bytes() {
-        let six = match digit {
-            b'+' => 62,
-            b'/' => 63,
-            _ => url_digit(digit)?,
-        };
-        bits = bits << 6 | u32::from(six);
-        count += 6;
-        if count >= 8 {
-            count -= 8;
-            bytes.push((bits >> count) as u8);
-        }
-    }
-    Some(bytes)
+    let standard = text.trim_end_matches('=').replace('-', "+").replace('_', "/");
+    UNPADDED.decode(&*standard).ok()
 }
 
-/// The six bits of a character of the alphabet for URLs.
+/// The six bits of a character of the alphabet for URLs. Parsers of ids need it to name the wrong character, as Kafka does.
 pub fn url_digit(character: u8) -> Option<u8> {
     match character {
         b'A'..=b'Z' => Some(character - b'A'),

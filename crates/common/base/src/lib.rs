@@ -1,5 +1,5 @@
 //! Types that several crates share: ids, error codes, time and randomness as plain values, the codec, locks, sorted maps, sorting,
-//! values in messages.
+//! values in messages, and the escaping of text for URLs and JSON.
 //!
 //! Not here: I/O, threads, clocks, anything that only one crate uses.
 
@@ -8,9 +8,11 @@ pub mod base64;
 pub mod calendar;
 pub mod codec;
 mod error_code;
+pub mod json_string;
 pub mod lock;
 mod murmur;
 pub mod owned;
+pub mod percent;
 pub mod rng;
 pub mod sorted;
 pub mod sorting;

@@ -3,9 +3,11 @@
 //! - [`hash`]: hashes of strings; [`hash_map`]: the order of `HashMap` and `HashSet`
 //! - [`text`]: numbers, lists, sets, bytes and dates as text; [`uuid`]: ids from text
 //! - [`properties`]: files of `java.util.Properties`
+//! - [`duration`]: durations such as `PT5M`
 //! - [`pattern`]: the syntax of regular expressions
 //! - [`splittable_random`]: random numbers
 
+pub mod duration;
 pub mod hash;
 pub mod hash_map;
 pub mod pattern;

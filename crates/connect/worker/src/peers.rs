@@ -58,12 +58,3 @@ pub async fn call(worker: &str, call: Call, tls: Option<&TlsConnector>) -> Resul
         None => Err(unanswered(false, &format!("it has responded with status {}", fetched.status))),
     }
 }
-
-/// A segment of a path, with all characters but the unreserved ones percent-encoded.
-pub fn encode_segment(text: &str) -> String {
-    let encode = |byte: u8| match byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
-        true => char::from(byte).to_string(),
-        false => format!("%{byte:02X}"),
-    };
-    text.bytes().map(encode).collect()
-}

@@ -150,15 +150,7 @@ fn size(digits: &[u8]) -> Option<u64> {
 
 /// Decodes `%2F` and the like in a segment of a path or a parameter. `None`: invalid, or not UTF-8.
 pub fn decode(text: &str) -> Option<String> {
-    let mut bytes = Vec::with_capacity(text.len());
-    let mut parts = text.split('%');
-    bytes.extend_from_slice(parts.next()?.as_bytes());
-    for part in parts {
-        let digits = part.get(..2).filter(|digits| digits.bytes().all(|digit| digit.is_ascii_hexdigit()))?;
-        bytes.push(u8::from_str_radix(digits, 16).ok()?);
-        bytes.extend_from_slice(&part.as_bytes()[2..]);
-    }
-    String::from_utf8(bytes).ok()
+    klamm_base::percent::decode(text)
 }
 
 #[cfg(test)]

@@ -2,6 +2,8 @@
 
 use std::hash::{BuildHasher, RandomState};
 
+// Signature Version 4 requires exactly this encoding.
+pub use klamm_base::percent::encode;
 use ring::digest::{SHA256, digest};
 
 /// Maximum number of characters that a message quotes from a response.
@@ -25,18 +27,6 @@ pub fn sha256_hex(bytes: &[u8]) -> String {
 /// A number that differs between calls and processes. It is not fit for secrets.
 pub fn random() -> u64 {
     RandomState::new().hash_one(0)
-}
-
-/// Percent-encodes all but the unreserved characters of RFC 3986, as Signature Version 4 requires.
-pub fn encode(text: &str) -> String {
-    let mut encoded = String::with_capacity(text.len());
-    for byte in text.bytes() {
-        match byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
-            true => encoded.push(byte.into()),
-            false => encoded.extend(["%", &hex(&[byte]).to_ascii_uppercase()]),
-        }
-    }
-    encoded
 }
 
 /// Like [`encode`], but keeps slashes.

@@ -11,6 +11,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
+use klamm_base::percent::encode_segment;
 use klamm_client_core::security::TlsConnector;
 use klamm_config::{Properties, nearest};
 use klamm_http::Method;
@@ -18,7 +19,7 @@ use klamm_http::client::{Fetch, FetchFault, Url};
 use serde_json::Value;
 
 use super::trace::shortened;
-use super::workers::{self, TOKEN, USER_INFO, Worker, segment};
+use super::workers::{self, TOKEN, USER_INFO, Worker};
 use crate::{Fault, FaultKind, LocalBoxFuture, Result};
 
 const RESPONSE_BYTES_MAX: usize = 64 << 20;
@@ -103,7 +104,7 @@ impl Connect {
             if name.is_empty() {
                 return Err(Fault::invalid("the name of the connector is empty"));
             }
-            let path = format!("/connectors/{}", segment(name));
+            let path = format!("/connectors/{}", encode_segment(name));
             match self.get(&path).await {
                 Ok(info) if info["config"].is_object() => Ok((path, info)),
                 Ok(_) => Err(self.unexpected()),

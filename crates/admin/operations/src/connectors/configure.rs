@@ -1,5 +1,6 @@
 //! Creates connectors and changes their settings. A worker validates each configuration first.
 
+use klamm_base::percent::encode_segment;
 use klamm_config::Properties;
 use klamm_http::Method;
 use schemars::JsonSchema;
@@ -11,7 +12,6 @@ use super::client::{Connect, similar};
 use super::declared::Declarations;
 use super::secrets::{HIDDEN, Secrets};
 use super::status::{CLASS, ConnectorState, Status, config, items, text};
-use super::workers::segment;
 use super::{file, plugins};
 use crate::words::Word;
 use crate::{CommandLine, Fault, FaultKind, LocalBoxFuture, Mode, Result};
@@ -84,7 +84,7 @@ impl ConnectorChange for CreateConnector {
                 return Err(fault.with_remedy("Change it with `klamm connector set`."));
             }
             // A connector whose path the worker refuses could never be deleted.
-            if segment(name) != name
+            if encode_segment(name) != name
                 && let Err(fault) = connect.find(name).await
                 && fault.kind != FaultKind::NotFound
             {

@@ -1,5 +1,6 @@
 //! The classes that the workers have, and their settings.
 
+use klamm_base::percent::encode_segment;
 use klamm_base::sorting::sort_by;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -7,7 +8,6 @@ use serde_json::Value;
 
 use super::client::{Connect, similar};
 use super::status::{items, text};
-use super::workers::segment;
 use crate::{Fault, FaultKind, LocalBoxFuture, Result};
 
 #[derive(Clone, Debug, Serialize, JsonSchema)]
@@ -69,7 +69,7 @@ pub fn path(class: &str) -> Result<String> {
     match class.trim() {
         "" => Err(Fault::invalid("connector.class is not set")
             .with_remedy("`klamm connector plugins` shows the classes.")),
-        class => Ok(format!("/connector-plugins/{}", segment(class))),
+        class => Ok(format!("/connector-plugins/{}", encode_segment(class))),
     }
 }
 

@@ -91,20 +91,6 @@ fn connector(properties: &Properties) -> Result<TlsConnector> {
     klamm_http::client::connector(&options).map_err(Fault::invalid)
 }
 
-/// A name as one segment of a path.
-pub fn segment(name: &str) -> String {
-    // `.` and `..` would be steps in the path.
-    let keeps_dots = name.bytes().any(|byte| byte != b'.');
-    let mut encoded = String::new();
-    for byte in name.bytes() {
-        match byte.is_ascii_alphanumeric() || b"-_~".contains(&byte) || (keeps_dots && byte == b'.') {
-            true => encoded.push(char::from(byte)),
-            false => encoded += &format!("%{byte:02X}"),
-        }
-    }
-    encoded
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -119,11 +105,5 @@ mod tests {
         {
             assert!(parse(text).is_err_and(|fault| !fault.message.contains("secret")), "{text}");
         }
-    }
-
-    #[test]
-    fn a_name_stays_one_segment() {
-        assert_eq!(segment("a.b/c d?é+%;\n"), "a.b%2Fc%20d%3F%C3%A9%2B%25%3B%0A");
-        assert_eq!(segment(".."), "%2E%2E");
     }
 }

@@ -4,14 +4,13 @@
 //! Names begin with a lower-case letter, in the order of the schema. A field is printed if its version has it and,
 //! when tagged, if it was written; bytes are base64.
 
-use std::fmt::Write;
-
 use bytes::Bytes;
 use klamm_base::base64;
 use klamm_base::codec::schema::struct_of;
 use klamm_base::codec::{
     DecodeError, DecodeFault, FieldSchema, Form, MessageSchema, Nullable, Reader, Type, Value,
 };
+pub use klamm_base::json_string::quoted;
 use klamm_java::JavaDouble;
 
 /// Replaces the text of one field, e.g. a number by its name; given its name and its JSON.
@@ -165,30 +164,6 @@ fn present<T>(value: Option<T>, reader: &Reader, nullable: bool) -> Result<Optio
         None if !nullable => Err(reader.error(DecodeFault::UnexpectedNull)),
         value => Ok(value),
     }
-}
-
-/// A JSON string with the escapes that Jackson uses.
-pub fn quoted(text: &str) -> String {
-    let mut json = String::with_capacity(text.len() + 2);
-    json.push('"');
-    for character in text.chars() {
-        match character {
-            '"' => json.push_str("\\\""),
-            '\\' => json.push_str("\\\\"),
-            '\u{8}' => json.push_str("\\b"),
-            '\t' => json.push_str("\\t"),
-            '\n' => json.push_str("\\n"),
-            '\u{c}' => json.push_str("\\f"),
-            '\r' => json.push_str("\\r"),
-            control if control < ' ' => {
-                // Writing to a string cannot fail.
-                let _ = write!(json, "\\u{:04X}", u32::from(control));
-            }
-            plain => json.push(plain),
-        }
-    }
-    json.push('"');
-    json
 }
 
 #[cfg(test)]

@@ -11,7 +11,6 @@
 //! - `security`: the settings of TLS and SASL; `share`: those of share consumers
 //! - [`fault`]: refused properties, and warnings
 
-pub mod duration;
 mod fault;
 mod providers;
 mod security;
@@ -24,6 +23,7 @@ mod values;
 use std::time::Duration;
 
 use klamm_config::definition::Definition;
+pub use klamm_java::duration;
 use klamm_records::{Compression, CompressionType};
 
 pub use fault::{PropertiesFault, PropertiesNote};

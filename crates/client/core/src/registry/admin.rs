@@ -1,11 +1,11 @@
 //! The resources that only administration needs: lists, compatibility levels, modes and deletes.
 
+use klamm_base::percent::encode_segment;
 use klamm_http::Method;
 use serde_json::{Value, json};
 
 use super::client::{Registry, Result, path_of, texts, while_doing};
 use super::fault::{CONFIG_NOT_FOUND, SUBJECT_NOT_FOUND};
-use super::location::segment;
 use super::rest::Request;
 use super::text::{SubjectVersion, int};
 
@@ -127,7 +127,7 @@ impl Registry {
 }
 
 fn setting(kind: &str, subject: Option<&str>) -> String {
-    subject.map_or_else(|| format!("/{kind}"), |subject| format!("/{kind}/{}", segment(subject)))
+    subject.map_or_else(|| format!("/{kind}"), |subject| format!("/{kind}/{}", encode_segment(subject)))
 }
 
 fn level_in(config: &Value) -> Option<String> {

@@ -3,13 +3,13 @@
 use std::fmt;
 use std::sync::Arc;
 
+use klamm_base::percent::encode_segment;
 use klamm_config::Properties;
 use klamm_http::Method;
 use serde_json::Value;
 
 use super::fault::{Cause, RegistryFault, SCHEMA_NOT_FOUND, SUBJECT_NOT_FOUND};
 use super::framing::SchemaId;
-use super::location::segment;
 use super::rest::{Request, Rest};
 use super::settings::Settings;
 use super::text::{SchemaText, SubjectVersion, int};
@@ -158,7 +158,7 @@ impl Registry {
 pub(super) fn path_of(subject: &str) -> Result<String> {
     match subject {
         "" => Err(RegistryFault::new(Cause::Settings, "the name of the subject is empty")),
-        _ => Ok(format!("/subjects/{}", segment(subject))),
+        _ => Ok(format!("/subjects/{}", encode_segment(subject))),
     }
 }
 

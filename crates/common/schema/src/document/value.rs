@@ -2,6 +2,8 @@
 
 use std::fmt::{self, Write};
 
+use klamm_base::json_string::{self, Target};
+
 use crate::sorting::sort_by;
 
 /// A JSON value. `Display` writes it without spaces.
@@ -101,22 +103,8 @@ pub(crate) struct Quoted<'a>(pub &'a str);
 
 impl fmt::Display for Quoted<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_char('"')?;
-        let mut rest = self.0;
-        while let Some(at) = rest.bytes().position(|byte| matches!(byte, 0..0x20 | b'"' | b'\\')) {
-            f.write_str(&rest[..at])?;
-            match rest.as_bytes()[at] {
-                0x08 => f.write_str("\\b")?,
-                0x0c => f.write_str("\\f")?,
-                b'\n' => f.write_str("\\n")?,
-                b'\r' => f.write_str("\\r")?,
-                b'\t' => f.write_str("\\t")?,
-                byte @ 0..0x20 => write!(f, "\\u{byte:04X}")?,
-                byte => write!(f, "\\{}", char::from(byte))?,
-            }
-            rest = &rest[at + 1..];
-        }
-        f.write_str(rest)?;
-        f.write_char('"')
+        let mut result = Ok(());
+        json_string::write(self.0, Target::Text, |part| result = result.and_then(|()| f.write_str(part)));
+        result
     }
 }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use klamm_base::percent::{self, AsciiSet, CONTROLS};
 use referencing::{Draft, Error as ReferencingError, Registry, Retrieve, Uri};
 use serde_json::Value;
 
@@ -95,11 +96,20 @@ fn escape_uris(value: &mut Value) {
 }
 
 fn escaped(uri: &str) -> String {
-    let escape = |byte: u8| {
-        let is_allowed = byte.is_ascii_graphic() && !b"\"<>[\\]^`{|}".contains(&byte);
-        if is_allowed { char::from(byte).into() } else { format!("%{byte:02X}") }
-    };
-    uri.bytes().map(escape).collect()
+    const NOT_IN_URIS: &AsciiSet = &CONTROLS
+        .add(b' ')
+        .add(b'"')
+        .add(b'<')
+        .add(b'>')
+        .add(b'[')
+        .add(b'\\')
+        .add(b']')
+        .add(b'^')
+        .add(b'`')
+        .add(b'{')
+        .add(b'|')
+        .add(b'}');
+    percent::encode_set(uri, NOT_IN_URIS)
 }
 
 /// `text` is valid JSON, but may be nested too deeply or have a number beyond the range of doubles.

@@ -1,8 +1,7 @@
 //! Keys and values of offsets, byte for byte as Java's `JsonConverter` writes them without schemas.
 
-use std::fmt::Write;
-
 use bytes::Bytes;
+use klamm_base::json_string::{self, Target};
 use klamm_connect_api::data::{write_f32, write_f64};
 use klamm_connect_api::{Failure, Fields, Value};
 use serde_json::Value as Json;
@@ -104,25 +103,6 @@ fn push_float(text: &mut String, is_finite: bool, write: &dyn Fn(&mut Vec<u8>)) 
     if is_finite { text.push_str(&number) } else { push_string(text, &number) }
 }
 
-/// Unlike serde_json, Jackson writes escapes in upper case, and escapes the characters that need two units of UTF-16.
 fn push_string(text: &mut String, string: &str) {
-    text.push('"');
-    for character in string.chars() {
-        match character {
-            '"' | '\\' => text.extend(['\\', character]),
-            '\u{8}' => text.push_str("\\b"),
-            '\t' => text.push_str("\\t"),
-            '\n' => text.push_str("\\n"),
-            '\u{c}' => text.push_str("\\f"),
-            '\r' => text.push_str("\\r"),
-            ' '..='\u{ffff}' => text.push(character),
-            _ => {
-                for unit in character.encode_utf16(&mut [0; 2]) {
-                    // Writing to a string cannot fail.
-                    let _ = write!(text, "\\u{unit:04X}");
-                }
-            }
-        }
-    }
-    text.push('"');
+    json_string::push(text, string, Target::Bytes);
 }

@@ -3,6 +3,7 @@
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
+use klamm_base::percent::encode_segment;
 use klamm_base::{Mono, SortedMap};
 use klamm_connect_api::{Properties, Settings};
 use klamm_connect_runtime::{ConnectorType, Mode, Worker, connector_type};
@@ -197,7 +198,7 @@ impl Herder {
             (SIGNATURE_FIELD, algorithm.sign(&session.key, body.as_bytes())),
             (ALGORITHM_FIELD, algorithm.name().to_owned()),
         ];
-        let target = format!("connectors/{}/{resource}", peers::encode_segment(connector));
+        let target = format!("connectors/{}/{resource}", encode_segment(connector));
         let call = Call { method, target, fields, body: body.into() };
         // A frozen leader never responds, and these requests can be repeated with its successor.
         let called = self

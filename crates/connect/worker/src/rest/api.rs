@@ -4,6 +4,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::Duration;
 
+use klamm_base::percent::encode_segment;
 use klamm_connect_api::Settings;
 use klamm_http::{Method, Request, Response, Status};
 use tokio::time::{Instant, sleep, timeout};
@@ -16,7 +17,7 @@ use super::{connectors, internal, plugins, server};
 use crate::brokers::Brokers;
 use crate::herder::Herder;
 use crate::options::{Access, LocalApi, Rights};
-use crate::peers::{self, Call, REQUEST_TIME_MAX, encode_segment};
+use crate::peers::{self, Call, REQUEST_TIME_MAX};
 use crate::refusal::Refusal;
 use crate::settings::{HEARTBEAT_INTERVAL, SESSION_TIMEOUT, SYNC_TIMEOUT};
 use crate::signature::{ALGORITHM_FIELD, SIGNATURE_FIELD};

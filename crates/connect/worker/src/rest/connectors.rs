@@ -1,6 +1,7 @@
 //! The resources under `/connectors` (Kafka: `ConnectorsResource`).
 
 use klamm_base::SortedSet;
+use klamm_base::percent::encode_segment;
 use klamm_connect_api::Properties;
 use klamm_connect_runtime::Target;
 use klamm_http::{Request, Response, Status};
@@ -12,7 +13,6 @@ use super::views::{Views, empty, respond};
 use crate::configs::Restart;
 use crate::herder::{Herder, Put};
 use crate::job::Job;
-use crate::peers::encode_segment;
 use crate::refusal::Refusal;
 use crate::settings::{RESETS_TOPICS, TRACKS_TOPICS};
 

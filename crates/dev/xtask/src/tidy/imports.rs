@@ -60,11 +60,10 @@ const CRATES: &[Entry] = &[
             "log",
         ],
     ),
-    // Only its tests use `base`, for random numbers.
     pure("schema", &["base"]),
     with_io("gssapi", &["base", "config", "security"]),
     with_io("transport", &["base", "java", "config"]),
-    with_io("http", &["config", "transport"]),
+    with_io("http", &["base", "config", "transport"]),
     pure("store-requests", &[]),
     with_io("store", &["base", "config", "store-requests", "transport", "http"]),
     with_io(

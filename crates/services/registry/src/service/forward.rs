@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use klamm_base::percent::{self, AsciiSet, CONTROLS};
 use klamm_http::client::{Fetch, Fetched, Url};
 use klamm_http::head::decode;
 use klamm_http::{Method, Request, Response, Status};
@@ -101,11 +102,8 @@ fn literal_path(path: &str) -> Result<String, String> {
 
 /// Percent-encodes the characters that clients may send unencoded but a URL cannot contain.
 fn escaped(target: &str) -> String {
-    let escape = |byte: u8| match byte.is_ascii_graphic() && byte != b'#' {
-        true => char::from(byte).to_string(),
-        false => format!("%{byte:02X}"),
-    };
-    target.bytes().map(escape).collect()
+    const NOT_IN_TARGETS: &AsciiSet = &CONTROLS.add(b' ').add(b'#');
+    percent::encode_set(target, NOT_IN_TARGETS)
 }
 
 fn response_of(fetched: Fetched) -> Result<Response, Failure> {

@@ -1,7 +1,6 @@
 //! Writes JSON as Jackson does, with fields in a given order, and reads the fields of objects.
 
-use std::fmt::Write;
-
+use klamm_base::json_string::{self, Target};
 use klamm_base::{SortedMap, SortedSet};
 use klamm_schema::Document;
 use serde_json::{Map, Value};
@@ -19,25 +18,7 @@ pub trait ToJson {
 /// Compaction compares the bytes of keys, so the escapes are those of Jackson.
 impl ToJson for str {
     fn write(&self, out: &mut String) {
-        out.push('"');
-        for character in self.chars() {
-            match character {
-                '"' => out.push_str("\\\""),
-                '\\' => out.push_str("\\\\"),
-                '\n' => out.push_str("\\n"),
-                '\r' => out.push_str("\\r"),
-                '\t' => out.push_str("\\t"),
-                '\u{8}' => out.push_str("\\b"),
-                '\u{c}' => out.push_str("\\f"),
-                ' '..='\u{ffff}' => out.push(character),
-                _ => {
-                    for unit in character.encode_utf16(&mut [0; 2]) {
-                        let _ = write!(out, "\\u{unit:04X}");
-                    }
-                }
-            }
-        }
-        out.push('"');
+        json_string::push(out, self, Target::Bytes);
     }
 }
 

@@ -5,6 +5,7 @@
 use std::fmt;
 
 use klamm_base::calendar::{date_of_days, days_of_date};
+use klamm_java::duration::{DurationFault, parse_nanos};
 
 /// Java's error for an invalid time. It is printed like a `java.text.ParseException`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -131,8 +132,7 @@ fn epoch_day(year: i64, month: i64, day: i64) -> Option<i64> {
 /// Why a text is not a duration, or the time is out of range. It prints as Java's messages do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NoDuration {
-    Unparseable,
-    TooLarge { part: &'static str },
+    Text(DurationFault),
     BeyondTime,
     BeyondMillis,
 }
@@ -140,8 +140,7 @@ pub enum NoDuration {
 impl fmt::Display for NoDuration {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            NoDuration::Unparseable => f.write_str("Text cannot be parsed to a Duration"),
-            NoDuration::TooLarge { part } => write!(f, "Text cannot be parsed to a Duration: {part}"),
+            NoDuration::Text(fault) => fault.fmt(f),
             NoDuration::BeyondTime => f.write_str("Instant exceeds minimum or maximum instant"),
             NoDuration::BeyondMillis => f.write_str("long overflow"),
         }
@@ -157,84 +156,12 @@ const SECOND_NANOS: i128 = 1_000_000_000;
 /// # Errors
 /// [`NoDuration`]
 pub fn before(now_ms: i64, duration: &str) -> Result<i64, NoDuration> {
-    let nanos = duration_nanos(duration)?;
+    let nanos = parse_nanos(duration).map_err(NoDuration::Text)?;
     let then = i128::from(now_ms) * 1_000_000 - nanos;
     if !INSTANT_SECONDS.contains(&then.div_euclid(SECOND_NANOS)) {
         return Err(NoDuration::BeyondTime);
     }
     i64::try_from(then.div_euclid(1_000_000)).map_err(|_| NoDuration::BeyondMillis)
-}
-
-/// `PnDTnHnMn.nS`, each part once at most, a sign before any of them.
-fn duration_nanos(text: &str) -> Result<i128, NoDuration> {
-    let upper = text.to_ascii_uppercase();
-    let (is_negative, rest) = match upper.strip_prefix('-') {
-        Some(rest) => (true, rest),
-        None => (false, upper.strip_prefix('+').unwrap_or(&upper)),
-    };
-    let rest = rest.strip_prefix('P').ok_or(NoDuration::Unparseable)?;
-    let (date, time) = rest.split_once('T').map_or((rest, None), |(date, time)| (date, Some(time)));
-    if rest.is_empty() || time == Some("") {
-        return Err(NoDuration::Unparseable);
-    }
-    let mut date = Parts { rest: date };
-    let mut time = Parts { rest: time.unwrap_or_default() };
-    let (days, hours, minutes) = (date.take('D'), time.take('H'), time.take('M'));
-    let seconds = time.take_seconds()?;
-    if !date.rest.is_empty() || !time.rest.is_empty() {
-        return Err(NoDuration::Unparseable);
-    }
-    let part = |digits: Option<&str>, name, seconds: i64| {
-        let value = digits.map_or(Ok(0), str::parse::<i64>).ok();
-        let value = value.and_then(|value| value.checked_mul(seconds));
-        value.map(i128::from).ok_or(NoDuration::TooLarge { part: name })
-    };
-    let (whole, fraction) = seconds;
-    let sum = part(days, "days", 86_400)?
-        + part(hours, "hours", 3600)?
-        + part(minutes, "minutes", 60)?
-        + part(whole, "seconds", 1)?;
-    // A fraction has the sign of its second, also of `-0`.
-    let fraction_sign = if whole.is_some_and(|whole| whole.starts_with('-')) { -1 } else { 1 };
-    let nanos = sum * SECOND_NANOS + fraction_sign * i128::from(fraction);
-    if i64::try_from(sum).is_err() {
-        return Err(NoDuration::TooLarge { part: "overflow" });
-    }
-    Ok(if is_negative { -nanos } else { nanos })
-}
-
-/// Numbers that are followed by letters.
-struct Parts<'a> {
-    rest: &'a str,
-}
-
-impl<'a> Parts<'a> {
-    /// The number before `letter`, if that comes next.
-    fn take(&mut self, letter: char) -> Option<&'a str> {
-        let (number, rest) = self.rest.split_once(letter)?;
-        is_number(number).then(|| {
-            self.rest = rest;
-            number
-        })
-    }
-
-    /// Seconds and nanoseconds.
-    fn take_seconds(&mut self) -> Result<(Option<&'a str>, u32), NoDuration> {
-        let Some((number, rest)) = self.rest.split_once('S') else { return Ok((None, 0)) };
-        let (whole, fraction) = number.split_once(['.', ',']).unwrap_or((number, ""));
-        let is_fraction = fraction.len() <= 9 && fraction.bytes().all(|b| b.is_ascii_digit());
-        if !is_number(whole) || !is_fraction {
-            return Err(NoDuration::Unparseable);
-        }
-        self.rest = rest;
-        let nanos = format!("{fraction:0<9}").parse().map_err(|_| NoDuration::Unparseable)?;
-        Ok((Some(whole), nanos))
-    }
-}
-
-fn is_number(text: &str) -> bool {
-    let digits = text.strip_prefix(['-', '+']).unwrap_or(text);
-    !digits.is_empty() && digits.bytes().all(|b| b.is_ascii_digit())
 }
 
 #[cfg(test)]

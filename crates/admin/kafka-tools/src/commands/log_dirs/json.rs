@@ -1,7 +1,6 @@
 //! The JSON that Kafka's tool prints: objects and lists in the order of Java's hash maps, no blanks.
 
-use std::fmt::Write;
-
+use klamm_base::json_string::quoted;
 use klamm_base::{SortedSet, TopicPartition};
 use klamm_client_core::admin::log_dirs::{LogDirDescription, ReplicaInfo};
 use klamm_java::JavaHashMap;
@@ -27,14 +26,14 @@ fn directory_text(directory: &LogDirDescription, topics: &SortedSet<&str>) -> St
     let partitions = list(shown.iter().map(|(partition, info)| partition_text(partition, info)));
     let error = match directory.error.is_none() {
         true => "null".to_owned(),
-        false => string(exception::class(directory.error)),
+        false => quoted(exception::class(directory.error)),
     };
-    let path = string(&directory.path);
+    let path = quoted(&directory.path);
     format!("{{\"partitions\":{partitions},\"error\":{error},\"logDir\":{path}}}")
 }
 
 fn partition_text(partition: &TopicPartition, info: &ReplicaInfo) -> String {
-    let partition = string(&partition.to_string());
+    let partition = quoted(&partition.to_string());
     let ReplicaInfo { size, offset_lag, is_future } = info;
     format!(
         "{{\"partition\":{partition},\"size\":{size},\"offsetLag\":{offset_lag},\"isFuture\":{is_future}}}"
@@ -43,27 +42,6 @@ fn partition_text(partition: &TopicPartition, info: &ReplicaInfo) -> String {
 
 fn list(items: impl Iterator<Item = String>) -> String {
     format!("[{}]", items.collect::<Vec<_>>().join(","))
-}
-
-/// Quoted, with what JSON does not allow escaped as Jackson does it.
-fn string(text: &str) -> String {
-    let mut quoted = String::from("\"");
-    for c in text.chars() {
-        match c {
-            '"' => quoted.push_str("\\\""),
-            '\\' => quoted.push_str("\\\\"),
-            '\u{8}' => quoted.push_str("\\b"),
-            '\u{c}' => quoted.push_str("\\f"),
-            '\n' => quoted.push_str("\\n"),
-            '\r' => quoted.push_str("\\r"),
-            '\t' => quoted.push_str("\\t"),
-            // Writing into a string does not fail.
-            c if c < ' ' => drop(write!(quoted, "\\u{:04X}", u32::from(c))),
-            c => quoted.push(c),
-        }
-    }
-    quoted.push('"');
-    quoted
 }
 
 #[cfg(test)]

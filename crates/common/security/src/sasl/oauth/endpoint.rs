@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use klamm_base::SortedMap;
 use klamm_base::base64;
+use klamm_base::percent::encode_form;
 use klamm_config::Properties;
 use klamm_config::settings::security::sasl::{Secret, TokenRequestSettings};
 
@@ -76,7 +77,7 @@ impl TokenEndpoint {
             let missing =
                 || SetupFault::new(setting, "it is not set", "set it to what the token issuer has assigned");
             let value = set.or(option(older)).ok_or_else(missing)?;
-            Ok::<_, SetupFault>(if settings.is_url_encoded { url_encoded(value) } else { value.to_owned() })
+            Ok::<_, SetupFault>(if settings.is_url_encoded { encode_form(value) } else { value.to_owned() })
         };
         let id = credential(settings.client_id.as_deref(), "id", "clientId")?;
         let secret =
@@ -93,7 +94,7 @@ impl TokenEndpoint {
             )),
             // Kafka sends the scope as it is, so users may have encoded it themselves.
             scope: (settings.scope.as_deref().or(option("scope")))
-                .map(|scope| if settings.is_url_encoded { url_encoded(scope) } else { scope.to_owned() }),
+                .map(|scope| if settings.is_url_encoded { encode_form(scope) } else { scope.to_owned() }),
             tls: TlsOptions::of(entry),
         })
     }
@@ -113,14 +114,4 @@ impl TokenEndpoint {
     pub fn tls_properties(&self) -> Properties {
         self.tls.properties()
     }
-}
-
-/// Java's `URLEncoder`.
-fn url_encoded(text: &str) -> String {
-    let encode = |byte: u8| match byte {
-        b' ' => "+".to_owned(),
-        _ if byte.is_ascii_alphanumeric() || b".-*_".contains(&byte) => char::from(byte).to_string(),
-        _ => format!("%{byte:02X}"),
-    };
-    text.bytes().map(encode).collect()
 }

@@ -124,12 +124,3 @@ pub async fn pause_after(failure: Failure, retries: &mut Retries) -> Result<(), 
     sleep(pause).await;
     Ok(())
 }
-
-/// A name as a segment of a path.
-pub fn segment(name: &str) -> String {
-    let encode = |byte: u8| match byte.is_ascii_alphanumeric() || b"-._".contains(&byte) {
-        true => char::from(byte).to_string(),
-        false => format!("%{byte:02X}"),
-    };
-    name.bytes().map(encode).collect()
-}

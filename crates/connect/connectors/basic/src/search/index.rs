@@ -1,11 +1,12 @@
 //! The index or data stream of a topic: its name, its creation and its mapping.
 
+use klamm_base::percent::encode_segment;
 use klamm_connect_api::{Failure, Schema};
 use klamm_http::Method::{Get, Put};
 use serde_json::{Value as Json, json};
 use tracing::info;
 
-use super::cluster::{Cluster, segment};
+use super::cluster::Cluster;
 use super::mapping::mapping;
 use super::options::{DataStream, Destination, Options};
 use super::outcome::ServerError;
@@ -132,7 +133,7 @@ impl Index<'_> {
     async fn create_stream(&self, stream: &DataStream) -> Result<State, Failure> {
         let own_template = format!("{}-connector-data-stream-template", self.name);
         let template =
-            format!("/_index_template/{}", segment(stream.template.as_ref().unwrap_or(&own_template)));
+            format!("/_index_template/{}", encode_segment(stream.template.as_ref().unwrap_or(&own_template)));
         let exists = match self.cluster.call(Get, &template, None).await? {
             Err(error) if error.status != 404 => return Err(error.failure()),
             response => response.is_ok(),
@@ -142,7 +143,8 @@ impl Index<'_> {
             let body = json!({ "index_patterns": [self.name], "priority": TEMPLATE_PRIORITY, "data_stream": data_stream });
             self.put_unless_exists(&template, &body).await?;
         }
-        let created = self.cluster.call(Put, &format!("/_data_stream/{}", segment(self.name)), None).await?;
+        let created =
+            self.cluster.call(Put, &format!("/_data_stream/{}", encode_segment(self.name)), None).await?;
         match created {
             Ok(_) => Ok(State::Unmapped),
             Err(error) if exists_already(&error) => Ok(State::Mapped),
@@ -174,7 +176,7 @@ impl Index<'_> {
     }
 
     fn path(&self, rest: &str) -> String {
-        format!("/{}{rest}", segment(self.name))
+        format!("/{}{rest}", encode_segment(self.name))
     }
 }
 

@@ -58,16 +58,7 @@ pub fn json_object(entries: &[(Value, Value)]) -> String {
 }
 
 fn json(value: &Value) -> String {
-    let Some(text) = value.as_str() else { return "null".to_owned() };
-    let mut quoted = String::from('"');
-    for character in text.chars() {
-        match "\"\\\u{8}\t\n\u{c}\r".find(character) {
-            Some(index) => quoted.extend(['\\', char::from(b"\"\\btnfr"[index])]),
-            None if character < ' ' => quoted += &format!("\\u{:04X}", u32::from(character)),
-            None => quoted.push(character),
-        }
-    }
-    quoted + "\""
+    value.as_str().map_or_else(|| "null".to_owned(), klamm_base::json_string::quoted)
 }
 
 /// The bytes of pairs of hexadecimal digits.

@@ -75,14 +75,7 @@ fn parse_query(query: &str) -> Option<Vec<(String, String)>> {
 
 /// Decodes `%41` and `+`.
 fn decode(text: &str) -> Option<String> {
-    let text = text.replace('+', " ");
-    let mut parts = text.split('%');
-    let mut bytes = parts.next()?.as_bytes().to_vec();
-    for part in parts {
-        bytes.push(u8::from_str_radix(part.get(..2)?, 16).ok()?);
-        bytes.extend(&part.as_bytes()[2..]);
-    }
-    String::from_utf8(bytes).ok()
+    klamm_base::percent::decode(&text.replace('+', " "))
 }
 
 fn apply(options: &mut Options, name: &str, value: &str) -> Result<(), &'static str> {
