@@ -82,7 +82,8 @@ impl Segment {
     /// first batch if it is in this segment and compaction has kept it.
     fn is_of_the_log(&self, txn: &AbortedTxn) -> Result<bool, LogFault> {
         let found = |offset| -> Result<Option<BatchHeader>, LogFault> {
-            let Some(head) = self.find(offset, self.size())? else { return Ok(None) };
+            let head = self.find(offset, self.size())?.filter(|head| !head.is_epoch_placeholder());
+            let Some(head) = head else { return Ok(None) };
             let bytes = self.read_batch(&head)?;
             let header = BatchHeader::parse(&bytes)
                 .map_err(|why| LogFault::corrupt(self.path(FileKind::Log), head.position, why))?;

@@ -70,6 +70,12 @@ fn the_batch_that_is_left_of_a_transaction_has_no_producer_and_no_timestamp() {
     assert_eq!((first.base_offset, first.partition_leader_epoch, first.record_count), (0, 1, 0));
     assert!(!first.has_producer_id() && !first.attributes.is_transactional());
     assert_eq!(first.max_timestamp, -1);
+
+    // The index of aborted transactions still names that batch, and a start compares the two.
+    subject.log.close().unwrap();
+    let (subject, _) = subject.reopen(true);
+    let aborted = subject.log.view().segments()[0].with_aborted(<[_]>::to_vec).unwrap();
+    assert_eq!(Vec::from_iter(aborted.iter().map(|txn| txn.first_offset)), [0]);
 }
 
 #[test]
