@@ -39,6 +39,8 @@ impl Cleaned {
             segment.with_index(|_| ())?;
             segment.with_aborted(|_| ())?;
         }
+        // Recovery would take a gap of the new segments for a lost end, if it found the mark of an old one.
+        self.log_queue.settle_end_marks()?;
         // Before the segments change, so that the log never lacks more than the file says.
         if let Some(state) = self.removal_state {
             state.write(home)?;

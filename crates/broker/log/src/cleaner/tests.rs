@@ -125,7 +125,7 @@ fn round(
     size_max: u32,
 ) -> Option<(i64, Vec<DeletedSegments>)> {
     let end = subject.log.ends().written;
-    let last_stable = subject.log.cleanable_end(subject.log.last_stable_offset(end).offset);
+    let last_stable = subject.log.last_stable_offset(end).offset;
     let cleanable = subject.log.view().cleanable(rules, checkpoint, last_stable, now_ms).unwrap()?;
     let cleaning = Cleaning { size_max, ..subject.log.cleaning(cleanable, end.offset) };
     let is_over = AtomicBool::new(false);

@@ -349,14 +349,6 @@ impl Log {
         self.producers.forget_silent(mark, at_mark)
     }
 
-    /// The offset from which nothing may be compacted yet. A segment must be finished first, because recovery would take
-    /// a gap before its [mark](crate::format::end_mark) for a loss.
-    pub fn cleanable_end(&self, last_stable_offset: i64) -> i64 {
-        self.unfinished_rolls
-            .front()
-            .map_or(last_stable_offset, |next_base| last_stable_offset.min(next_base - 1))
-    }
-
     /// A snapshot for reading, which needs no lock.
     pub fn view(&self) -> LogView {
         LogView::new(self.segments.clone(), self.ends.local_log_start, self.ends.written)

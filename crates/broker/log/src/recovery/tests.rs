@@ -272,9 +272,7 @@ fn a_power_cut_leaves_no_hole_in_a_compacted_log() {
         // No roll is finished, so all segments stay unsynced.
         subject.writer.turn().iter().for_each(|done| subject.log.advance(&done.progress));
     }
-    assert!(subject.log.cleanable_end(14) < subject.log.segment_base_offsets().nth(1).unwrap());
     subject.work().unwrap();
-    assert_eq!(subject.log.cleanable_end(14), 14);
     let has_marks =
         |subject: &Subject| subject.file_names().iter().any(|name| end_mark::parse(name).is_some());
     assert!(!has_marks(&subject));

@@ -252,13 +252,12 @@ impl LogQueue {
         self.unsynced.lock().end_marks.extend(offsets);
     }
 
-    /// Syncs the segments and removes all marks, for a log whose rolls will not be finished. No flush may be running.
+    /// Syncs the segments and removes their marks, without waiting for the rolls to be finished. No flush may be running.
     pub fn settle_end_marks(&self) -> Result<(), LogFault> {
-        if self.unsynced.lock().end_marks.is_empty() {
-            return Ok(());
-        }
+        // The writer may add a mark meanwhile, for records that this sync does not include.
+        let Some(last_mark) = self.unsynced.lock().end_marks.iter().copied().max() else { return Ok(()) };
         self.sync_written_segments()?;
-        self.remove_end_marks(i64::MAX)?;
+        self.remove_end_marks(last_mark)?;
         self.sync_file_names()
     }
 

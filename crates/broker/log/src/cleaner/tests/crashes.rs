@@ -131,3 +131,25 @@ fn the_write_ahead_log_is_not_replayed_over_compacted_segments() {
     assert!(after.dir.replayed().is_some());
     assert_eq!(read(&after.log.view()), read(&subject.log.view()));
 }
+
+#[test]
+fn segments_that_are_not_synced_yet_can_be_compacted() {
+    let mut subject = compacted();
+    subject.log.log_queue().sync_names().unwrap();
+    for _ in 0..14 {
+        let mut builder = BatchBuilder::new(BatchOptions::default());
+        builder.append(NOW_MS, Some(b"key"), Some(&[b'v'; 40]), &[]).unwrap();
+        let bytes = builder.build(&mut Scratch::default());
+        subject.submit_from(AppendOrigin::Client, (BatchHeader::parse(&bytes).unwrap(), bytes), false);
+        // No roll is finished, so each closed segment keeps its mark.
+        subject.writer.turn().iter().for_each(|done| subject.log.advance(&done.progress));
+    }
+    subject.log.on_high_watermark(14);
+    clean(&mut subject, &rules(), None, NOW_MS).unwrap();
+    let compacted = read(&subject.log.view());
+    assert!(compacted.len() < 7, "{compacted:?}");
+    for seed in 0..10 {
+        let restarted = Subject::after_cut(&subject.disk, &subject.config, seed);
+        assert_eq!(read(&restarted.log.view()), compacted, "seed {seed}");
+    }
+}

@@ -55,7 +55,7 @@ impl Partition {
             }
             let high_watermark = log_offset(state.replica.high_watermark());
             let last_stable = state.log.last_stable_offset(high_watermark).offset;
-            (state.log.view(), state.log.cleanable_end(last_stable))
+            (state.log.view(), last_stable)
         };
         let rules = rules(self, round);
         let released_end = self.check_postponed(round);
