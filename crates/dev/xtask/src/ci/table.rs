@@ -7,7 +7,7 @@ use super::{day, properties, seeds};
 use crate::{bench, fuzz, package, planted, schemas, shape, tidy};
 
 /// The steps that every run begins with.
-pub const FIXED: [&str; 8] = ["fmt", "tidy", "shape", "clippy", "lint", "test", "build", "counts"];
+pub const FIXED: [&str; 9] = ["fmt", "tidy", "shape", "deny", "clippy", "lint", "test", "build", "counts"];
 
 /// The suites that every run has too, because they show that no data is lost and that responses are Kafka's.
 pub const DATA_SAFETY: [&str; 8] =
@@ -46,6 +46,14 @@ const BEFORE_SUITES: &[Step] = &[
         seconds: 15,
         covers: &[],
         run: Run::Check(shape::run),
+    },
+    Step {
+        name: "deny",
+        meaning: "licences, duplicate versions and advisories of the dependencies",
+        needs: &[],
+        seconds: 20,
+        covers: &[],
+        run: Run::Script(".ci/deny"),
     },
     Step {
         name: "clippy",
