@@ -6,8 +6,8 @@
 //!                         Node::write_turn(dir, now), sync_turn    the disk work, on the caller's thread
 //! ```
 //! Requests are futures without a runtime (ADR 0001). A waiting request is registered in the partition or log that
-//! wakes it. No lock is held across an await, and two owners' locks are taken only in the order that ARCHITECTURE.md
-//! names.
+//! wakes it. No lock is held across an await, and two owners' locks are taken only in the order that the README of
+//! `crates/broker` names.
 //!
 //! Not here: tokio, sockets, threads, clocks, randomness (all of it comes as arguments), file access (crate `log`),
 //! formats of messages (crate `wire`).

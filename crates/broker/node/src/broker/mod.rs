@@ -27,7 +27,7 @@ pub use coordinators::Coordinators;
 pub use metadata_manager::MetadataManager;
 pub use replicas::ReplicaManager;
 
-/// Each owner has its own short locks; ARCHITECTURE.md names the order in which two may be taken.
+/// Each owner has its own short locks; `crates/broker/README.md` names the order in which two may be taken.
 pub struct Broker {
     pub common: Arc<Common>,
     pub telemetry: telemetry::Telemetry,
