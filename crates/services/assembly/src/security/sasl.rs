@@ -1,8 +1,5 @@
 //! Prepares SASL at the start: reads the JAAS file, fetches the keys of OAuth issuers, and makes the mechanisms of the
 //! listeners and the logins of this node.
-//!
-//! * `keys` – the keys of an OAuth issuer, and their refresh
-//! * `failures` – log lines about failed authentications
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
