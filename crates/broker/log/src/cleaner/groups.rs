@@ -115,7 +115,8 @@ impl<'a> Groups<'a> {
         }
         let has_removed = self.expired.removed_end > removed_before;
         let removal_state = has_removed.then(|| self.note_removal(new_id()));
-        Ok(Some(Cleaned { log_queue: self.cleaning.log_queue.clone(), old, new, removal_state }))
+        let log_queue = self.cleaning.log_queue.clone();
+        Ok(Some(Cleaned { log_queue, old, new, keys_end: self.keys.end(), removal_state }))
     }
 
     fn note_removal(&mut self, id: i64) -> RemovalState {

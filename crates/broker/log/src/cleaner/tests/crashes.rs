@@ -132,24 +132,48 @@ fn the_write_ahead_log_is_not_replayed_over_compacted_segments() {
     assert_eq!(read(&after.log.view()), read(&subject.log.view()));
 }
 
-#[test]
-fn segments_that_are_not_synced_yet_can_be_compacted() {
-    let mut subject = compacted();
+/// Overwrites one key in several segments, and finishes none of their rolls.
+fn overwrite_without_syncs(subject: &mut Subject) {
     subject.log.log_queue().sync_names().unwrap();
     for _ in 0..14 {
         let mut builder = BatchBuilder::new(BatchOptions::default());
         builder.append(NOW_MS, Some(b"key"), Some(&[b'v'; 40]), &[]).unwrap();
         let bytes = builder.build(&mut Scratch::default());
         subject.submit_from(AppendOrigin::Client, (BatchHeader::parse(&bytes).unwrap(), bytes), false);
-        // No roll is finished, so each closed segment keeps its mark.
         subject.writer.turn().iter().for_each(|done| subject.log.advance(&done.progress));
     }
     subject.log.on_high_watermark(14);
+}
+
+#[test]
+fn segments_that_are_not_synced_yet_can_be_compacted() {
+    let mut subject = compacted();
+    overwrite_without_syncs(&mut subject);
     clean(&mut subject, &rules(), None, NOW_MS).unwrap();
     let compacted = read(&subject.log.view());
     assert!(compacted.len() < 7, "{compacted:?}");
     for seed in 0..10 {
         let restarted = Subject::after_cut(&subject.disk, &subject.config, seed);
         assert_eq!(read(&restarted.log.view()), compacted, "seed {seed}");
+    }
+}
+
+#[test]
+fn a_value_is_removed_only_when_the_one_that_replaces_it_is_synced() {
+    // Segments that are closed before the topic is compacted get no marks.
+    let mut subject = compacted();
+    subject.log.update_config(LogConfig { compact: false, ..subject.config.clone() });
+    overwrite_without_syncs(&mut subject);
+    subject.log.update_config(subject.config.clone());
+
+    let cleanable = subject.log.view().cleanable(&rules(), None, 14, NOW_MS).unwrap().unwrap();
+    let is_over = AtomicBool::new(false);
+    let mut groups = subject.log.cleaning(cleanable, 14).start(&rules(), NOW_MS, &is_over).unwrap();
+    write_next(&mut groups).unwrap().unwrap().rename().unwrap();
+    assert!(!groups.is_done());
+    let newest = format!("{}:key={}", groups.end() - 1, "v".repeat(40));
+    for seed in 0..10 {
+        let restarted = Subject::after_cut(&subject.disk, &subject.config, seed);
+        assert!(read(&restarted.log.view()).contains(&newest), "seed {seed}");
     }
 }
