@@ -74,7 +74,11 @@ async fn a_failed_upload_leaves_nothing_and_keeps_the_old_object() {
     put(&store, "old", pattern(3)).await.expect("written");
     assert_fault(put(&store, "old", Failing(pattern(1 << 20))).await, StoreFaultKind::Content, "bad sector");
     let too_short = of_file(file_part(folder.path(), b"abc", 0..4));
-    assert_fault(put(&store, "a/b/c", too_short).await, StoreFaultKind::Content, "end of file");
+    assert_fault(
+        put(&store, "a/b/c", too_short).await,
+        StoreFaultKind::Content,
+        "cannot read the local data",
+    );
     assert_eq!((get(&store, "old", None).await, entry_count(&store, "")), (Ok(pattern(3)), 1));
 }
 
