@@ -38,6 +38,10 @@ pub enum VoterChangeFault {
         voter: ReplicaKey,
         voters: Vec<ReplicaKey>,
     },
+    /// After a removal, the majority would need one of these voters, which have not caught up with this leader.
+    NoMajorityLeft {
+        behind: Vec<i32>,
+    },
     /// The voter does not support the finalized kraft.version.
     UnsupportedVersion {
         voter: ReplicaKey,
@@ -54,7 +58,9 @@ impl VoterChangeFault {
     pub fn error(&self) -> ErrorCode {
         match self {
             VoterChangeFault::NotLeader => ErrorCode::NotLeaderOrFollower,
-            VoterChangeFault::NewLeader | VoterChangeFault::Pending { .. } => ErrorCode::RequestTimedOut,
+            VoterChangeFault::NewLeader
+            | VoterChangeFault::Pending { .. }
+            | VoterChangeFault::NoMajorityLeft { .. } => ErrorCode::RequestTimedOut,
             VoterChangeFault::StaticVoters { .. } => ErrorCode::UnsupportedVersion,
             VoterChangeFault::Duplicate { .. } => ErrorCode::DuplicateVoter,
             VoterChangeFault::NotFound { .. } => ErrorCode::VoterNotFound,
@@ -64,7 +70,7 @@ impl VoterChangeFault {
     }
 }
 
-/// Kafka's messages, except for the order of the voters.
+/// Kafka's messages, except for the order of the voters and for [`VoterChangeFault::NoMajorityLeft`].
 impl fmt::Display for VoterChangeFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let list =
@@ -91,6 +97,15 @@ impl fmt::Display for VoterChangeFault {
             }
             VoterChangeFault::NotFound { voter, voters } => {
                 write!(f, "Cannot remove voter {voter} from the set of voters [{}]", list(voters))
+            }
+            VoterChangeFault::NoMajorityLeft { behind } => {
+                let ids: Vec<String> = behind.iter().map(ToString::to_string).collect();
+                write!(
+                    f,
+                    "The voter is not removed, because the others would have no majority until the voters [{}] have \
+                     caught up with the leader. Start them, and try again",
+                    ids.join(", ")
+                )
             }
             VoterChangeFault::UnsupportedVersion { voter, supported: (min, max), version } => write!(
                 f,

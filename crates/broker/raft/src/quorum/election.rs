@@ -357,7 +357,7 @@ impl Quorum {
         if self.followers.has_lost_majority(now) {
             return self.resign(now);
         }
-        self.followers.fetched(replica.id, end_offset, now);
+        self.followers.fetched(replica.id, end_offset, self.log_end, now);
         self.commit(now)
     }
 

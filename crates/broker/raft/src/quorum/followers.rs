@@ -26,6 +26,8 @@ struct Follower {
     /// Everything below is on its disk; 0 before its first fetch.
     end: i64,
     fetched_at: Option<Mono>,
+    /// The end of the leader's log at its first fetch.
+    first_goal: Option<i64>,
 }
 
 impl Followers {
@@ -43,16 +45,24 @@ impl Followers {
         self.extend_deadline(now);
     }
 
-    /// A voter has everything below `end` on its disk.
-    pub fn fetched(&mut self, voter_id: i32, end: i64, now: Mono) {
+    /// A voter has everything below `end` on its disk. The leader's log ends at `log_end`.
+    pub fn fetched(&mut self, voter_id: i32, end: i64, log_end: i64, now: Mono) {
         let Some(follower) = self.voters.get_mut(&voter_id) else { return };
-        *follower = Follower { end, fetched_at: Some(now) };
+        *follower =
+            Follower { end, fetched_at: Some(now), first_goal: follower.first_goal.or(Some(log_end)) };
         self.fetched.insert(voter_id);
         // The leader itself belongs to every majority while it has a vote.
         if self.fetched.len() + usize::from(self.leader_votes) >= self.majority() {
             self.fetched.clear();
             self.extend_deadline(now);
         }
+    }
+
+    /// Whether a voter has caught up with this leader at some time.
+    pub fn has_caught_up(&self, voter_id: i32) -> bool {
+        let has_reached_goal =
+            |follower: &Follower| follower.first_goal.is_some_and(|goal| goal <= follower.end);
+        self.voters.get(&voter_id).is_some_and(has_reached_goal)
     }
 
     fn extend_deadline(&mut self, now: Mono) {

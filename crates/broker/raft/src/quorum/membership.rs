@@ -51,9 +51,22 @@ impl Quorum {
                 Err(VoterChangeFault::UnsupportedVersion { voter: node.key, supported, version })
             }
             VoterChange::Add(node) => Ok(voters.with(node)),
-            VoterChange::Remove(replica) => voters.without(replica).ok_or_else(|| self.not_found(*replica)),
+            VoterChange::Remove(replica) => {
+                let remaining = voters.without(replica).ok_or_else(|| self.not_found(*replica))?;
+                self.check_majority_remains(&remaining)?;
+                Ok(remaining)
+            }
             VoterChange::Update(node) => voters.updated(node).ok_or_else(|| self.not_found(node.key)),
         }
+    }
+
+    /// A removal takes effect before it is committed. If it made the quorum depend on a voter that has never had the log,
+    /// no leader could be elected again: with [amnesia](super::amnesia), that voter would wait for the removed one.
+    fn check_majority_remains(&self, remaining: &VoterSet) -> Result<(), VoterChangeFault> {
+        let is_behind = |id: &i32| *id != self.local.key.id && !self.followers.has_caught_up(*id);
+        let behind: Vec<i32> = remaining.voter_ids().filter(is_behind).collect();
+        let has_majority = remaining.len() - behind.len() > remaining.len() / 2;
+        if has_majority { Ok(()) } else { Err(VoterChangeFault::NoMajorityLeft { behind }) }
     }
 
     /// Changes the voters. The new set is in force at once, and the change is done when it is committed.

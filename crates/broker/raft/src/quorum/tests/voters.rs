@@ -70,6 +70,26 @@ fn a_leader_that_is_removed_resigns_after_the_commit() {
 }
 
 #[test]
+fn a_removal_waits_until_a_majority_of_the_others_has_caught_up() {
+    let mut quorum = only_leader();
+    for (id, end) in [(2, 32), (3, 33)] {
+        quorum.change_voters(&VoterChange::Add(other(id)), Mono::ZERO).expect("a new voter");
+        commit(&mut quorum, end);
+        fetched(&mut quorum, 2, end);
+    }
+    let own = VoterChange::Remove(quorum.local().key);
+    let refused = Err(VoterChangeFault::NoMajorityLeft { behind: vec![3] });
+    assert_eq!(quorum.check_change(&own), refused);
+    assert_eq!(quorum.check_change(&VoterChange::Remove(other(2).key)), refused);
+    assert!(quorum.check_change(&VoterChange::Remove(other(3).key)).is_ok());
+
+    fetched(&mut quorum, 3, 10);
+    assert_eq!(quorum.check_change(&own), refused);
+    fetched(&mut quorum, 3, 33);
+    assert!(quorum.check_change(&own).is_ok());
+}
+
+#[test]
 fn the_last_voter_cannot_be_removed() {
     let mut quorum = only_leader();
     let own = quorum.local().key;
