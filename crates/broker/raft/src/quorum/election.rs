@@ -357,7 +357,8 @@ impl Quorum {
         if self.followers.has_lost_majority(now) {
             return self.resign(now);
         }
-        self.followers.fetched(replica.id, end_offset, self.log_end, now);
+        let has_high_watermark = matches!(self.role, Role::Leader { high_watermark: Some(_), .. });
+        self.followers.fetched(replica.id, end_offset, has_high_watermark.then_some(self.log_end), now);
         self.commit(now)
     }
 

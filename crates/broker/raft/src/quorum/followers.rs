@@ -26,8 +26,8 @@ struct Follower {
     /// Everything below is on its disk; 0 before its first fetch.
     end: i64,
     fetched_at: Option<Mono>,
-    /// The end of the leader's log at its first fetch.
-    first_goal: Option<i64>,
+    /// The offset at which it counts as caught up: the end of the leader's log at its first fetch after a silence.
+    goal: Option<i64>,
 }
 
 impl Followers {
@@ -45,11 +45,11 @@ impl Followers {
         self.extend_deadline(now);
     }
 
-    /// A voter has everything below `end` on its disk. The leader's log ends at `log_end`.
-    pub fn fetched(&mut self, voter_id: i32, end: i64, log_end: i64, now: Mono) {
+    /// A voter has everything below `end` on its disk. `goal` is the end of the leader's log, once the leader has a
+    /// high watermark to send.
+    pub fn fetched(&mut self, voter_id: i32, end: i64, goal: Option<i64>, now: Mono) {
         let Some(follower) = self.voters.get_mut(&voter_id) else { return };
-        *follower =
-            Follower { end, fetched_at: Some(now), first_goal: follower.first_goal.or(Some(log_end)) };
+        *follower = Follower { end, fetched_at: Some(now), goal: follower.goal.or(goal) };
         self.fetched.insert(voter_id);
         // The leader itself belongs to every majority while it has a vote.
         if self.fetched.len() + usize::from(self.leader_votes) >= self.majority() {
@@ -58,10 +58,9 @@ impl Followers {
         }
     }
 
-    /// Whether a voter has caught up with this leader at some time.
+    /// Whether a voter has caught up with this leader, and has not been silent since.
     pub fn has_caught_up(&self, voter_id: i32) -> bool {
-        let has_reached_goal =
-            |follower: &Follower| follower.first_goal.is_some_and(|goal| goal <= follower.end);
+        let has_reached_goal = |follower: &Follower| follower.goal.is_some_and(|goal| goal <= follower.end);
         self.voters.get(&voter_id).is_some_and(has_reached_goal)
     }
 
@@ -102,6 +101,11 @@ impl Followers {
     pub fn take_silent(&mut self, now: Mono) -> Vec<i32> {
         if now < self.announce_at || self.voters.is_empty() {
             return Vec::new();
+        }
+        for follower in self.voters.values_mut() {
+            let is_gone =
+                follower.fetched_at.is_some_and(|fetched_at| now.ms_since(fetched_at) >= self.fetch_ms);
+            follower.goal.take_if(|_| is_gone);
         }
         let period_ms = self.fetch_ms / 2;
         self.announce_at = now.plus_ms(period_ms);

@@ -87,6 +87,14 @@ fn a_removal_waits_until_a_majority_of_the_others_has_caught_up() {
     assert_eq!(quorum.check_change(&own), refused);
     fetched(&mut quorum, 3, 33);
     assert!(quorum.check_change(&own).is_ok());
+
+    // Only voter 2 continues to fetch.
+    for seconds in 1..=4 {
+        let now = Mono::ZERO.plus_ms(1_000 * seconds);
+        quorum.step(Event::Fetched { replica: other(2).key, end_offset: 33 }, now).expect("a leader");
+        quorum.step(Event::Tick, now).expect("a leader");
+    }
+    assert_eq!(quorum.check_change(&own), refused);
 }
 
 #[test]
