@@ -17,8 +17,6 @@ pub struct Cleaned {
     pub(super) old: Vec<Arc<Segment>>,
     /// Several when one would be too large.
     pub(super) new: Vec<Arc<Segment>>,
-    /// The round has read the keys of the records below this offset.
-    pub(super) keys_end: i64,
     /// Set if the new segments lack tombstones or markers that have expired.
     pub(super) removal_state: Option<RemovalState>,
 }
@@ -41,8 +39,6 @@ impl Cleaned {
             segment.with_index(|_| ())?;
             segment.with_aborted(|_| ())?;
         }
-        // The new segments lack the values that later ones replace, so a crash must not take those.
-        self.log_queue.sync_segments_below(self.keys_end)?;
         // Recovery would take a gap of the new segments for a lost end, if it found the mark of an old one.
         self.log_queue.settle_end_marks()?;
         // Before the segments change, so that the log never lacks more than the file says.

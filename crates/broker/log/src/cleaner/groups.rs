@@ -115,8 +115,7 @@ impl<'a> Groups<'a> {
         }
         let has_removed = self.expired.removed_end > removed_before;
         let removal_state = has_removed.then(|| self.note_removal(new_id()));
-        let log_queue = self.cleaning.log_queue.clone();
-        Ok(Some(Cleaned { log_queue, old, new, keys_end: self.keys.end(), removal_state }))
+        Ok(Some(Cleaned { log_queue: self.cleaning.log_queue.clone(), old, new, removal_state }))
     }
 
     fn note_removal(&mut self, id: i64) -> RemovalState {

@@ -232,17 +232,9 @@ impl LogQueue {
     }
 
     fn sync_written_segments(&self) -> Result<(), LogFault> {
-        self.sync_segments_below(i64::MAX)
-    }
-
-    /// Syncs the written segments that begin below an offset. No flush may be running.
-    pub fn sync_segments_below(&self, end: i64) -> Result<(), LogFault> {
         let segments: Vec<Arc<Segment>> = {
             let unsynced = self.unsynced.lock();
-            let written = unsynced
-                .segments
-                .iter()
-                .filter(|touched| touched.data && touched.segment.base_offset() < end);
+            let written = unsynced.segments.iter().filter(|touched| touched.data);
             written.map(|touched| touched.segment.clone()).collect()
         };
         segments.iter().try_for_each(|segment| self.sync_segment(segment, Segment::sync))
