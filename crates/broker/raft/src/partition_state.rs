@@ -55,6 +55,11 @@ impl PartitionState {
         before(&self.voters, end_offset).unwrap_or(&self.static_voters)
     }
 
+    /// The voters that the last record has replaced; `None` if log and snapshots contain no earlier ones.
+    pub fn previous_voters(&self) -> Option<&VoterSet> {
+        self.voters.iter().rev().nth(1).map(|(_, voters)| voters)
+    }
+
     /// Offset of the record with the voter set; -1 in the bootstrap snapshot.
     pub fn voters_offset(&self) -> Option<i64> {
         self.voters.last().map(|&(offset, _)| offset)

@@ -23,7 +23,8 @@
 //! any of them without a leader   LeaderSeen: same epoch        Follower
 //! the only voter becomes Leader at once, in an epoch of its own; see `Quorum::asking_others` for an exception
 //!
-//! A controller that is not among the voters, or no longer, is an observer until the log names it.
+//! A controller that is not among the voters, or no longer, is an observer until the log names it. A removed
+//! voter still stands for elections until it knows that its removal is committed.
 //!
 //! observer     on                                              to
 //! Loading      Start                                           Unattached, or Follower of the leader in quorum-state
@@ -120,7 +121,7 @@ pub struct Quorum {
     joins: bool,
     /// As the only voter, this controller looks for another leader for at most this time before it leads.
     asks_others_ms: Option<i64>,
-    /// The leader in `quorum-state` at the start.
+    /// The leader in `quorum-state` at the start, or the controller that this one had voted for.
     former_leader: Option<i32>,
     partition: PartitionState,
     role: Role,
@@ -223,7 +224,7 @@ impl Quorum {
 
     /// Applies one event, and returns the actions for the caller, in order.
     pub fn step(&mut self, event: Event, now: Mono) -> Result<Vec<Action>, QuorumFault> {
-        let was_voter = self.is_voter();
+        let has_stood = self.stands_for_election();
         let mut actions = match event {
             Event::Loaded { offset, record } => {
                 assert!(
@@ -283,7 +284,7 @@ impl Quorum {
             }
         };
         actions.extend(self.end_amnesia_if_caught_up());
-        if self.is_voter() != was_voter && !self.is_leader() {
+        if self.stands_for_election() != has_stood && !self.is_leader() {
             self.deadline = self.role_deadline(now);
         }
         self.validate();
@@ -386,7 +387,7 @@ impl Quorum {
     /// When the role ends without an event, if it begins now.
     fn role_deadline(&mut self, now: Mono) -> Mono {
         match self.role {
-            Role::Follower { .. } | Role::Unattached { .. } if !self.is_voter() => Mono::NEVER,
+            Role::Follower { .. } | Role::Unattached { .. } if !self.stands_for_election() => Mono::NEVER,
             Role::Follower { .. } => now.plus_ms(self.timeouts.fetch_ms),
             _ => self.election_deadline(now),
         }
@@ -451,7 +452,7 @@ impl Quorum {
         self.role = follower_role(epoch, leader_id);
         (self.fetched_at, self.has_reported, self.is_unreachable) = (None, false, false);
         self.report_at = now.plus_ms(self.timeouts.fetch_ms);
-        if !keeps_deadline || leader_id.is_some() || !self.is_voter() {
+        if !keeps_deadline || leader_id.is_some() || !self.stands_for_election() {
             self.deadline = self.role_deadline(now);
         }
         actions.extend(self.persist());

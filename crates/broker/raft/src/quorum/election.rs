@@ -140,7 +140,7 @@ impl Quorum {
                 self.deadline = Mono::NEVER;
                 Vec::new()
             }
-            Role::Candidate { epoch } if !self.is_voter() => {
+            Role::Candidate { epoch } if !self.stands_for_election() => {
                 self.role = Role::Unattached { epoch };
                 self.deadline = Mono::NEVER;
                 Vec::new()
@@ -230,7 +230,7 @@ impl Quorum {
     fn count_votes(&mut self, now: Mono) -> Option<Vec<Action>> {
         let majority = self.voters().len() / 2 + 1;
         let granted = self.count(true);
-        let has_won = self.is_voter() && granted >= majority && self.may_stand(granted);
+        let has_won = self.stands_for_election() && granted >= majority && self.may_stand(granted);
         let has_lost = self.count(false) > self.voters().len() - majority;
         match self.role {
             // The others may have lost the leader for the same reason. Its own response decides.

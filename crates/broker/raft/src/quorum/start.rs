@@ -82,7 +82,9 @@ impl Quorum {
             // A new epoch, because this voter may have led the old one.
             self.role = Role::Unattached { epoch: self.epoch() + 1 };
             self.voted = None;
-            self.former_leader = election.leader_id;
+            // A removed controller that this one has voted for may lead until its removal is committed.
+            let elected = election.voted.map(|voted| voted.id).filter(|id| *id != self.local.key.id);
+            self.former_leader = election.leader_id.or(elected);
             self.deadline = now.plus_ms(wait_ms);
             return Ok(Vec::new());
         }

@@ -5,8 +5,8 @@
 //!   ─► RemoveRaftVoter with the old directory id ─► AddRaftVoter with the new one
 //! ```
 //! The budget is M3 with lost disks: at any time, few enough voters lack their disks that the others can elect a leader,
-//! whether the change that is under way is committed or not. A voter that is being removed does not count: as in Kafka,
-//! it stops being a candidate with the record that removes it, but refuses its vote to nodes without this record.
+//! whether the change that is under way is committed or not. A voter that is being removed does not count.
+//! Neither does one that has never had the log: it cannot tell that from the loss of a disk with acknowledged records.
 
 use klamm_base::rng::{Rng, SeededRng, random_uuid};
 use klamm_base::{ErrorCode, Mono};
@@ -202,7 +202,9 @@ impl Cluster {
         let can_elect = |voters: &VoterSet| {
             let remains = |voter: &&VoterNode| {
                 let is_being_removed = administrator.change == Some(VoterChange::Remove(voter.key));
-                voter.key.id != id && !is_being_removed && self.has_disk(voter)
+                let node = self.machines[&voter.key.id].node();
+                let has_log = node.is_some_and(|node| !node.quorum().has_amnesia);
+                voter.key.id != id && !is_being_removed && self.has_disk(voter) && has_log
             };
             voters.voters().filter(remains).count() > voters.len() / 2
         };

@@ -69,6 +69,50 @@ fn a_leader_that_is_removed_resigns_after_the_commit() {
     assert_eq!((quorum.role(), quorum.next_deadline()), (Role::Unattached { epoch: 3 }, Mono::NEVER));
 }
 
+/// Controller 1 after a restart. Its last record has removed it from the voters 1 and 2.
+fn removed_before_the_restart() -> Quorum {
+    let local = node(DIRECTORY, 9093);
+    let mut quorum = dynamic_quorum(local.clone(), VoterSet::new([local, other(2)]), 2);
+    let record = ControlRecord::KRaftVoters(VoterSet::new([other(2)]).to_record());
+    quorum.tell(Event::Loaded { offset: 29, record }).expect("loaded");
+    quorum.tell(start(Some(election(2, None, None)), 30, 2)).expect("served");
+    quorum
+}
+
+#[test]
+fn a_removed_voter_leads_until_its_removal_is_committed() {
+    let mut quorum = removed_before_the_restart();
+    let now = quorum.next_deadline();
+    assert_ne!(now, Mono::NEVER, "voter 2 may lack the record, and then needs the vote of this one");
+    let ask = ToControllers::AskForVotes { epoch: 2, is_pre_vote: true, voters: vec![2] };
+    assert_eq!(quorum.step(Event::Tick, now), Ok(vec![Action::Send(ask)]));
+    assert_eq!(quorum.role(), Role::Prospective { epoch: 2 }, "its own vote does not count");
+    for (epoch, is_pre_vote) in [(2, true), (3, false)] {
+        quorum.step(Event::Voted { voter_id: 2, epoch, is_pre_vote, is_granted: true }, now).expect("served");
+    }
+    assert!(quorum.is_leader());
+    assert_eq!(quorum.voters(), &VoterSet::new([other(2)]));
+
+    commit(&mut quorum, 31);
+    assert_eq!(quorum.high_watermark(), None);
+    quorum.step(Event::Fetched { replica: other(2).key, end_offset: 31 }, now).expect("a leader");
+    assert_eq!(quorum.high_watermark(), Some(31));
+    quorum.step(Event::Tick, now.plus_ms(100)).expect("a leader");
+    quorum.step(Event::Tick, quorum.next_deadline()).expect("served");
+    assert_eq!((quorum.role(), quorum.next_deadline()), (Role::Unattached { epoch: 4 }, Mono::NEVER));
+}
+
+#[test]
+fn a_removed_voter_stops_standing_when_it_learns_of_the_commit() {
+    let mut quorum = removed_before_the_restart();
+    quorum.tell(Event::LeaderSeen { epoch: 3, leader_id: Some(2) }).expect("served");
+    quorum.tell(Event::CommittedByLeader { offset: 29 }).expect("served");
+    assert!(quorum.stands_for_election());
+    quorum.tell(Event::CommittedByLeader { offset: 30 }).expect("served");
+    quorum.step(Event::Tick, Mono::ZERO.plus_ms(60_000)).expect("served");
+    assert_eq!(quorum.role(), Role::Follower { epoch: 3, leader_id: 2 });
+}
+
 #[test]
 fn a_removal_waits_until_a_majority_of_the_others_has_caught_up() {
     let mut quorum = only_leader();
