@@ -123,7 +123,8 @@ impl SecureBanner<'_> {
     pub fn text(&self) -> String {
         let SecureBanner { program, addresses, urls, dir, ephemeral } = self;
         let file = |name: &str| quoted(&dir.join(name).to_string_lossy());
-        let (all, first) = (addresses.join(","), addresses.first().map_or("", String::as_str));
+        let all = addresses.join(",");
+        let first = addresses.first().map_or("", String::as_str);
         let client = file("client.properties");
         format!(
             "

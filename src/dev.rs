@@ -100,7 +100,8 @@ fn serve(
 ) -> Result<(), CommandFault> {
     // While this socket is open, the system gives its port to no other listener. The controller can still bind it.
     let controller = bind("localhost", 0).map_err(CommandFault::NoFreePort)?;
-    let (mut registry_port, mut console_port) = (registry::port(arguments, 0), console::port(arguments, 0));
+    let mut registry_port = registry::port(arguments, 0);
+    let mut console_port = console::port(arguments, 0);
     let may_change = |given: Option<_>, port| given.is_none() && port != Some(0);
     loop {
         let settings =
@@ -168,7 +169,8 @@ pub fn format(
     secure: Option<&Secure>,
 ) -> Result<(), CommandFault> {
     let now_ms = Clock::start().now().wall_ms;
-    let (out, err) = (&mut std::io::sink(), &mut std::io::sink());
+    let out = &mut std::io::sink();
+    let err = &mut std::io::sink();
     let mut rng = OsRng;
     let mut env = Environment::new(out, err, RealDisk::shared(), &mut rng, now_ms);
     let users = secure.map(Secure::users).unwrap_or_default();
@@ -204,7 +206,9 @@ fn settings(
 
 fn show(settings: &Settings, ephemeral: bool, secure: Option<&Secure>, tiered: Option<&Tiered>) {
     let Some(endpoint) = settings.listeners.advertised.first() else { return };
-    let (host, port, dirs) = (&*endpoint.host, endpoint.port, &*settings.log.dirs);
+    let host = &*endpoint.host;
+    let port = endpoint.port;
+    let dirs = &*settings.log.dirs;
     let urls = &urls([settings]);
     let mut text = match secure {
         Some(secure) => announce(secure, &[format!("{host}:{port}")], urls, ephemeral),

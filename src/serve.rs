@@ -132,7 +132,8 @@ pub fn check(arguments: &ServeArguments) -> Result<ExitCode, CommandFault> {
     };
     let now_ms = Clock::start().now().wall_ms;
     let mut out = Vec::new();
-    let (err, rng) = (&mut io::sink(), &mut OsRng);
+    let err = &mut io::sink();
+    let rng = &mut OsRng;
     let mut env = Environment::new(&mut out, err, RealDisk::shared(), rng, now_ms);
     let code = start_check::run(&configuration, &mut env).map_err(CommandFault::System)?;
     print(origin.hidden.hide(&String::from_utf8_lossy(&out)));
@@ -216,7 +217,9 @@ pub fn read_file(file: &Path) -> Result<Properties, CommandFault> {
 /// Formats the log directories unless one of them is formatted. Returns the id of the cluster if it did.
 fn format(settings: &Settings, first_start: FirstStart<'_>) -> Result<Option<String>, StorageFault> {
     let now_ms = Clock::start().now().wall_ms;
-    let (out, err, rng) = (&mut io::sink(), &mut io::sink(), &mut OsRng);
+    let out = &mut io::sink();
+    let err = &mut io::sink();
+    let rng = &mut OsRng;
     first_start.format(settings, &[], &mut Environment::new(out, err, RealDisk::shared(), rng, now_ms))
 }
 

@@ -70,7 +70,8 @@ async fn run(config: Config) -> Outcome<()> {
     }
     producer.close().await?;
 
-    let ((reports, attempts), (stop, stopping)) = (mpsc::unbounded_channel(), watch::channel(()));
+    let (reports, attempts) = mpsc::unbounded_channel();
+    let (stop, stopping) = watch::channel(());
     let mut workers = tokio::task::JoinSet::new();
     for number in 1..=WORKERS {
         workers.spawn(worker::work(number, config.clone(), reports.clone(), stopping.clone()));
@@ -104,7 +105,8 @@ async fn create_queue(config: &Config) -> Outcome<()> {
 
 /// Prints the attempts until each mail has had its last one, and checks the pauses between them.
 async fn follow(mut attempts: mpsc::UnboundedReceiver<Attempt>) -> Outcome<()> {
-    let (mut previous, mut left) = (BTreeMap::<String, Instant>::new(), MAILS.len());
+    let mut previous = BTreeMap::<String, Instant>::new();
+    let mut left = MAILS.len();
     println!("{:<20}{:>8}{:>8}{:>10}  result", "mail", "worker", "attempt", "waited");
     while left > 0 {
         let Attempt { address, worker, number, time, result } =

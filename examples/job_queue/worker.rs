@@ -36,8 +36,9 @@ pub async fn work(
             mail = consumer.recv() => mail?,
             _ = stopping.changed() => return Ok(consumer.close().await?),
         };
-        let (address, number, time) =
-            (mail.value.clone().unwrap_or_default(), mail.delivery_count.unwrap_or(1), Instant::now());
+        let address = mail.value.clone().unwrap_or_default();
+        let number = mail.delivery_count.unwrap_or(1);
+        let time = Instant::now();
         let result = send(&address, number).await;
         consumer.acknowledge(&mail, result)?;
         consumer.commit().await?;

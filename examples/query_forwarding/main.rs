@@ -93,7 +93,8 @@ async fn main() -> ExitCode {
 }
 
 async fn run() -> Outcome<()> {
-    let (broker, state) = (Broker::of_arguments("query_forwarding")?, tempfile::tempdir()?);
+    let broker = Broker::of_arguments("query_forwarding")?;
+    let state = tempfile::tempdir()?;
     let cluster = Config::new(broker.address());
     click(&cluster).await?;
     let config = cluster.set("application.id", APPLICATION).set("processing.guarantee", "exactly_once_v2");

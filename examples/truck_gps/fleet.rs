@@ -23,7 +23,8 @@ pub struct Sent {
 pub async fn drive(clients: &Clients, time: Duration) -> Outcome<Vec<Sent>> {
     let producer = clients.producer()?;
     let mut trucks: Vec<Truck> = (1..=TRUCKS).map(Truck::new).collect();
-    let (mut ticks, end) = (tokio::time::interval(PACE), Instant::now() + time);
+    let mut ticks = tokio::time::interval(PACE);
+    let end = Instant::now() + time;
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut on_their_way = Vec::new();
     while Instant::now() < end {

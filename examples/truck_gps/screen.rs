@@ -29,7 +29,9 @@ pub async fn show(updates: UnboundedReceiver<Update>, started: Instant) {
 }
 
 async fn show_table(mut updates: UnboundedReceiver<Update>, started: Instant) {
-    let (mut table, mut notifications, mut height) = (Vec::new(), Vec::new(), 0);
+    let mut table = Vec::new();
+    let mut notifications = Vec::new();
+    let mut height = 0;
     while let Some(update) = updates.recv().await {
         let at = started.elapsed().as_secs_f64();
         match update {

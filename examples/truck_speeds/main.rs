@@ -47,7 +47,8 @@ async fn main() -> ExitCode {
 }
 
 async fn run() -> Outcome<()> {
-    let (broker, state) = (Broker::of_arguments("truck_speeds")?, tempfile::tempdir()?);
+    let broker = Broker::of_arguments("truck_speeds")?;
+    let state = tempfile::tempdir()?;
     let clients =
         Clients { config: Config::new(broker.address()), registry: broker.registry().map(str::to_owned) };
     let admin = Admin::new(&clients.config)?;
@@ -73,7 +74,8 @@ async fn run() -> Outcome<()> {
 async fn drive_and_print(clients: &Clients, streams: &Streams) -> Outcome<()> {
     streams.running().await;
     println!("{} trucks are driving; the limit is {LIMIT_KMH} km/h.\n", fleet::TRUCKS);
-    let (mut consumer, mut printed) = (consumer(&clients.config)?, Printed::default());
+    let mut consumer = consumer(&clients.config)?;
+    let mut printed = Printed::default();
     let printing = async {
         loop {
             printed.next(&mut consumer).await?;

@@ -70,7 +70,8 @@ pub fn build(clients: &Clients) -> Outcome<Topology> {
         .aggregate("speeds", Speeds::default, Speeds::add)
         .updates()
         .map_entry(|window, Speeds { positions, sum_kmh, max_kmh }| {
-            let (truck, start_ms) = (window.key.clone(), window.start_ms);
+            let truck = window.key.clone();
+            let start_ms = window.start_ms;
             (window.key, Report { truck, start_ms, positions, average_kmh: sum_kmh / positions, max_kmh })
         });
     reports.clone().to(&SPEEDS);

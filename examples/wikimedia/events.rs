@@ -101,7 +101,8 @@ struct Fields {
 impl Fields {
     /// `None` at the end of the stream. An event that is cut off there does not count, nor does its id.
     fn read(body: &mut impl BufRead) -> io::Result<Option<Fields>> {
-        let (mut fields, mut bytes) = (Fields::default(), 0);
+        let mut fields = Fields::default();
+        let mut bytes = 0;
         while let Some(line) = read_line(body)? {
             bytes += line.len();
             fields.is_too_large = bytes > EVENT_BYTES_MAX;

@@ -68,7 +68,8 @@ async fn run(arguments: &[String]) -> Outcome {
         }
         "replay" => {
             let options = options(&["--port", "--rate", "--events"])?;
-            let (rate, events) = (options.number("--rate", 100)?, options.number("--events", u64::MAX)?);
+            let rate = options.number("--rate", 100)?;
+            let events = options.number("--events", u64::MAX)?;
             replay::serve(options.number("--port", 0)?, rate, events)
         }
         _ => Err(USAGE.into()),

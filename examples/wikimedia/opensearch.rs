@@ -97,8 +97,8 @@ impl OpenSearch {
 
     async fn send(&self, method: &str, path: &str, body: String) -> Outcome<(StatusCode, Value)> {
         let request = Request::builder().method(method).uri(format!("{}/{INDEX}{path}", self.url));
-        let (request, agent) =
-            (request.header("Content-Type", "application/json").body(body)?, self.agent.clone());
+        let request = request.header("Content-Type", "application/json").body(body)?;
+        let agent = self.agent.clone();
         // On another thread, because the consumer sends heartbeats on this one.
         let exchange = tokio::task::spawn_blocking(move || {
             let mut response = agent.run(request)?;

@@ -89,7 +89,8 @@ fn event(number: u64) -> Value {
         let mixed = (number ^ prime).wrapping_mul(0x9e37_79b9_7f4a_7c15).wrapping_mul(prime) >> 40;
         choices[mixed as usize % choices.len()]
     };
-    let (language, user) = (pick(&WIKIS, 101), pick(&USERS, 211));
+    let language = pick(&WIKIS, 101);
+    let user = pick(&USERS, 211);
     json!({
         "meta": { "id": format!("00000000-0000-4000-8000-{number:012}"), "domain": format!("{language}.wiki.example") },
         "type": pick(&["edit", "edit", "edit", "new"], 307),

@@ -49,7 +49,8 @@ async fn main() -> ExitCode {
 
 async fn run() -> Outcome<()> {
     let broker = Broker::of_arguments("word_count")?;
-    let (cluster, state) = (Config::new(broker.address()), tempfile::tempdir()?);
+    let cluster = Config::new(broker.address());
+    let state = tempfile::tempdir()?;
     let admin = Admin::new(&cluster)?;
     admin.create_topic(NewTopic::new(LINES.name()).partitions(PARTITIONS)).await?;
     admin.create_topic(NewTopic::new(COUNTS.name()).partitions(PARTITIONS)).await?;

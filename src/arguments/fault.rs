@@ -115,7 +115,8 @@ impl UsageFault {
             return fault.clone();
         }
         let context = |kind| error.get(kind).map(ToString::to_string);
-        let (command, word) = (command.to_owned(), context(ContextKind::InvalidArg).unwrap_or_default());
+        let command = command.to_owned();
+        let word = context(ContextKind::InvalidArg).unwrap_or_default();
         let option = word.split(' ').next().unwrap_or_default().to_owned();
         match error.kind() {
             ErrorKind::UnknownArgument if word.starts_with('-') || command == "dev" => {

@@ -140,7 +140,8 @@ fn help(words: &[OsString]) -> Result<Command, UsageFault> {
 
 fn unknown_command(word: &str) -> UsageFault {
     let tool = klamm_tools::names().find(|name| name.strip_prefix("kafka-") == Some(word));
-    let (own, nouns) = (commands(), klamm_cli::nouns());
+    let own = commands();
+    let nouns = klamm_cli::nouns();
     let commands = own.iter().map(clap::Command::get_name).chain(nouns.iter().map(|(noun, _)| noun.as_str()));
     let meant = match word {
         // Options without a command are those of `dev`.
@@ -182,7 +183,8 @@ fn tool(name: String, program: OsString, words: &[OsString]) -> Result<Command, 
 
 /// `[-daemon] [-name NAME] [-loggc] CLASS ARGUMENTS`
 fn run_class(program: OsString, mut words: &[OsString]) -> Result<Command, UsageFault> {
-    let (mut daemon, mut daemon_name) = (false, OsString::from(DAEMON_NAME));
+    let mut daemon = false;
+    let mut daemon_name = OsString::from(DAEMON_NAME);
     while let Some((word, rest)) = words.split_first() {
         words = match word.to_string_lossy().as_ref() {
             "-daemon" => {

@@ -54,8 +54,8 @@ impl Tiered {
     /// has given stay.
     pub fn apply(&self, properties: &mut Properties) {
         let like = |name: &str| properties.get(name).cloned().unwrap_or_else(|| "1".to_owned());
-        let (replicas, in_sync) =
-            (like("offsets.topic.replication.factor"), like("transaction.state.log.min.isr"));
+        let replicas = like("offsets.topic.replication.factor");
+        let in_sync = like("transaction.state.log.min.isr");
         let mut set = |name: &str, value: &str| {
             properties.entry(name.to_owned()).or_insert_with(|| value.to_owned());
         };

@@ -30,7 +30,8 @@ async fn main() -> Result<(), BoxError> {
         // a clean end.
         _ => config.set("group.instance.id", name),
     };
-    let (mut producer, mut consumer) = (KafkaProducer::new(&config)?, KafkaConsumer::new(&config)?);
+    let mut producer = KafkaProducer::new(&config)?;
+    let mut consumer = KafkaConsumer::new(&config)?;
     producer.init_transactions().await?;
     consumer.subscribe([input])?;
     loop {

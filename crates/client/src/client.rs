@@ -40,7 +40,8 @@ impl Client {
         let source =
             Arc::new(Source { role, cluster, producer: OnceLock::new(), consumed: Mutex::default() });
         let telemetry = settings.pushes_metrics.then(|| {
-            let (cluster, source) = (source.cluster.clone(), source.clone());
+            let cluster = source.cluster.clone();
+            let source = source.clone();
             runtime.spawn(telemetry::run(cluster, move || source.telemetry())).abort_handle()
         });
         Ok(Client { source, runtime, telemetry })
@@ -87,7 +88,8 @@ impl Source {
     }
 
     fn statistics(&self) -> Statistics {
-        let ((total, each), producer) = (self.cluster.traffic(), self.producer.get());
+        let (total, each) = self.cluster.traffic();
+        let producer = self.producer.get();
         let brokers = each.into_iter().map(|(address, id, traffic)| BrokerStatistics {
             address: address.to_string(),
             id,

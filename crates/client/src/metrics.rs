@@ -43,7 +43,8 @@ impl Statistics {
         let mut all = Vec::new();
         let mut add = |group: &str, labels: Labels, values: &[(&str, Option<f64>)]| {
             all.extend(values.iter().filter_map(|(name, value)| {
-                let (name, is_counter) = (format!("{}.{group}{name}", self.role), name.ends_with(".total"));
+                let is_counter = name.ends_with(".total");
+                let name = format!("{}.{group}{name}", self.role);
                 Some(Metric { name, labels: labels.clone(), value: (*value)?, is_counter })
             }));
         };
@@ -103,7 +104,8 @@ impl Statistics {
                 writeln!(text, "# TYPE {name} {}", if family[0].is_counter { "counter" } else { "gauge" });
             for Metric { labels, value, .. } in family {
                 let labels = labels.iter().map(|(key, value)| format!(",{key}=\"{}\"", escaped(value)));
-                let (client_id, labels) = (escaped(&self.client_id), labels.collect::<String>());
+                let client_id = escaped(&self.client_id);
+                let labels = labels.collect::<String>();
                 let _ = writeln!(text, "{name}{{client_id=\"{client_id}\"{labels}}} {value}");
             }
         }

@@ -38,7 +38,8 @@ pub fn run(arguments: &WorkerArguments, plugins: &Plugins) -> Result<Report, Str
 }
 
 fn report(config: &WorkerConfig, plugins: &Plugins, connectors: &[StoredConnector]) -> Report {
-    let (mut lines, mut movable) = (Vec::new(), 0);
+    let mut lines = Vec::new();
+    let mut movable = 0;
     for connector in connectors {
         let (obstacles, notes) = match runtime::check(config, plugins, &connector.config) {
             Ok(validation) => (obstacles(&validation), validation.remarks),

@@ -119,7 +119,8 @@ fn options(worker: Planned, plugins: &Plugins, loggers: &Loggers) -> Result<Opti
     };
     let config = WorkerConfig::new(&properties, kind, Vec::new()).map_err(|failure| failure.message)?;
     let access = access::start(&config).map_err(|line| config.hide(&line))?;
-    let (plugins, log_levels) = (plugins.clone(), Rc::new(loggers.clone()));
+    let plugins = plugins.clone();
+    let log_levels = Rc::new(loggers.clone());
     let on_ready = Box::new(|url: Option<String>| {
         url.inspect(|url| info!("the REST API is at {url}"));
         // Scripts wait for this line of Java's worker.
@@ -130,7 +131,8 @@ fn options(worker: Planned, plugins: &Plugins, loggers: &Loggers) -> Result<Opti
 
 /// Stops all workers when a signal comes, or one of them cannot go on.
 async fn run_all(workers: Vec<Options>, mut signals: StopSignals) -> Result<ExitCode, String> {
-    let (stop, mut running) = (watch::Sender::new(()), JoinSet::new());
+    let stop = watch::Sender::new(());
+    let mut running = JoinSet::new();
     for options in workers {
         let mut stopped = stop.subscribe();
         running.spawn_local(klamm_connect_worker::run(

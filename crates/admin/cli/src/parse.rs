@@ -24,7 +24,8 @@ pub fn pair(text: &str) -> Result<(String, String), String> {
 /// Milliseconds since 1970, from a number, `now`, a duration before now (`2h`, `-2h`, `2h ago`), RFC 3339, or a local
 /// date, time of today, or both.
 pub fn time(text: &str) -> Result<i64, String> {
-    let (text, now) = (text.trim(), Utc::now().timestamp_millis());
+    let text = text.trim();
+    let now = Utc::now().timestamp_millis();
     // kcat and rpk write `s@` and `@` before a time.
     let text = ["s@", "@"].iter().find_map(|start| text.strip_prefix(start)).unwrap_or(text);
     if let Ok(number @ 0..) = text.parse() {

@@ -93,7 +93,8 @@ pub fn run(words: &[OsString], program: Program) -> ExitCode {
 /// Moves each `-X` from before the noun to the flags after the verb. The parser would keep only one of the two lists.
 fn with_properties_together(mut words: &[OsString]) -> Vec<OsString> {
     let is_flag = |word: &OsString| word.as_encoded_bytes().starts_with(b"-");
-    let (mut kept, mut moved) = (Vec::new(), Vec::new());
+    let mut kept = Vec::new();
+    let mut moved = Vec::new();
     while let [flag, _, ..] = words
         && is_flag(flag)
     {

@@ -92,7 +92,8 @@ fn run_with(name: &str, args: &[String], mut err: PrintStream<impl Write>, rng: 
     let _ = interrupt::survive_quit();
     let now_ms = environment::wall_clock_ms();
     let mut out = PrintStream::new(io::stdout());
-    let (out_error, checks_output) = (out.first_error(), out.checks_errors());
+    let out_error = out.first_error();
+    let checks_output = out.checks_errors();
     let mut env = Environment::new(&mut out, &mut err, RealDisk::shared(), rng, now_ms);
     env.checks_output = checks_output;
     env.is_interactive = io::stdin().is_terminal() && io::stdout().is_terminal();

@@ -48,7 +48,8 @@ pub fn time_text(ms: i64) -> String {
 fn sum(text: &str, factor: impl Fn(&str) -> Option<u64>) -> Option<u64> {
     let is_numeric = |c: char| c.is_ascii_digit() || c == '.';
     let text = text.trim().to_ascii_lowercase();
-    let (mut rest, mut sum) = (text.as_str(), 0_u64);
+    let mut rest = text.as_str();
+    let mut sum = 0_u64;
     loop {
         let (number, after) = rest.split_at(rest.find(|c| !is_numeric(c)).unwrap_or(rest.len()));
         let (unit, after) = after.split_at(after.find(is_numeric).unwrap_or(after.len()));

@@ -92,7 +92,8 @@ impl Selection {
 
 fn range_of(text: &str) -> Option<(i32, i32)> {
     let (first, last) = text.split_once('-').unwrap_or((text, text));
-    let (first, last) = (first.trim().parse().ok()?, last.trim().parse().ok()?);
+    let first = first.trim().parse().ok()?;
+    let last = last.trim().parse().ok()?;
     (first <= last).then_some((first, last))
 }
 

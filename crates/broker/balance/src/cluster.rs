@@ -158,7 +158,8 @@ impl Broker {
 impl Disk {
     /// `None` if the file system does not tell its size.
     pub fn new(total_bytes: i64, usable_bytes: i64) -> Option<Disk> {
-        let (total_bytes, usable_bytes) = (total_bytes.min(BYTES_MAX), usable_bytes.min(BYTES_MAX));
+        let total_bytes = total_bytes.min(BYTES_MAX);
+        let usable_bytes = usable_bytes.min(BYTES_MAX);
         (total_bytes > 0 && usable_bytes >= 0).then_some(Disk { total_bytes, usable_bytes })
     }
 

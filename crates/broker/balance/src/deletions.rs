@@ -15,7 +15,8 @@ pub struct Deletions(SortedMap<i32, (i64, Mono)>);
 impl Deletions {
     /// Takes the present capacities, and returns the bytes by which each has fallen recently.
     pub fn observe(&mut self, capacities: Vec<(i32, i64)>, now: Mono) -> SortedMap<i32, i64> {
-        let (before, mut pending) = (std::mem::take(&mut self.0), SortedMap::new());
+        let before = std::mem::take(&mut self.0);
+        let mut pending = SortedMap::new();
         for (id, capacity) in capacities {
             let higher =
                 before.get(&id).filter(|(most, at)| *most > capacity && now.ms_since(*at) < MEMORY_MS);

@@ -99,7 +99,8 @@ fn improve(targets: &mut [Target], replica: &Replica, is_uneven: bool) -> Option
     let from = targets.iter().position(|target| target.directory == replica.directory)?;
     let with_room = (0..targets.len()).filter(|to| *to != from && replica.bytes <= targets[*to].room);
     let to = with_room.min_by_key(|to| targets[*to].surplus)?;
-    let (source, target) = (&targets[from], &targets[to]);
+    let source = &targets[from];
+    let target = &targets[to];
     let is_outside = source.surplus > source.tolerance / 2 || -target.surplus > target.tolerance / 2;
     let evens_out = is_uneven && is_outside && replica.bytes <= (source.surplus - target.surplus) / 4 * 3;
     if source.room + source.deleting >= 0 && !evens_out {
@@ -112,7 +113,8 @@ fn improve(targets: &mut [Target], replica: &Replica, is_uneven: bool) -> Option
 
 /// The open directories. The capacity of one is what its replicas and its free space add up to.
 fn targets(directories: &[Directory], replicas: &[Replica], settings: &BalanceSettings) -> Vec<Target> {
-    let (mut targets, mut capacities) = (Vec::new(), Vec::new());
+    let mut targets = Vec::new();
+    let mut capacities = Vec::new();
     for (directory, found) in directories.iter().enumerate().filter(|(_, it)| it.role == Role::Open) {
         let own = || replicas.iter().filter(|replica| replica.directory == directory);
         let deleting = found.deleting;

@@ -52,7 +52,8 @@ pub struct RunningMove {
 impl State {
     /// Also returns the entries that cannot be read.
     pub fn read(settings: &Properties) -> (State, Vec<Obstacle>) {
-        let (mut state, mut ignored) = (State::default(), Vec::new());
+        let mut state = State::default();
+        let mut ignored = Vec::new();
         for setting in [RUN, PAUSED, DECOMMISSION, MOVES, RATES, BROKERS] {
             let entries = settings.get(setting).into_iter().flat_map(|text| text.split(',')).map(str::trim);
             for entry in entries.filter(|entry| !entry.is_empty()) {

@@ -53,7 +53,8 @@ impl Subject {
 
     /// The log as a disk holds it after the power was cut.
     pub fn after_cut(disk: &SimDisk, config: &LogConfig, seed: u64) -> Subject {
-        let (disk, config) = (disk.fork(), config.clone());
+        let disk = disk.fork();
+        let config = config.clone();
         disk.power_cut(seed);
         Subject::opened(disk, config, false).0
     }

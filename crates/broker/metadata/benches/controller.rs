@@ -111,7 +111,8 @@ fn measure<R>(cluster: &mut Cluster, name: &str, decide: impl FnOnce(&mut Cluste
 fn report<R>(cluster: &mut Cluster, name: &str, decision: &Decision<R>, decided: Duration) {
     let start = Instant::now();
     apply(cluster, decision);
-    let (records, applied) = (decision.records.len(), ms(start.elapsed()));
+    let records = decision.records.len();
+    let applied = ms(start.elapsed());
     println!("{name:<44} {records:>8} {:>10.1} {applied:>10.1} {:>7}", ms(decided), memory_mb());
 }
 

@@ -143,7 +143,8 @@ fn check_offsets(header: &BatchHeader) -> Result<i64, MetadataBatchFault> {
     match end {
         Some(end) if record_count - 1 == last_offset_delta => Ok(end - 1),
         _ => {
-            let (last_offset, count) = (header.last_offset(), record_count as usize);
+            let last_offset = header.last_offset();
+            let count = record_count as usize;
             Err(MetadataBatchFault::Offsets { base_offset, last_offset, count })
         }
     }

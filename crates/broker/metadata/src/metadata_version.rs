@@ -92,7 +92,8 @@ impl MetadataVersion {
 
     /// True if a move between the two levels crosses a change of the records.
     pub fn metadata_changed_between(self, other: MetadataVersion) -> bool {
-        let (low, high) = (self.min(other), self.max(other));
+        let low = self.min(other);
+        let high = self.max(other);
         TABLE.iter().any(|row| row.2 && row.0 > low.0 && row.0 <= high.0)
     }
 

@@ -37,7 +37,9 @@ pub enum NotApplied {
 
 /// Examines an image. Reads only settings, quotas and numbers, so that it does not delay a start.
 pub fn not_applied(image: &MetadataImage, settings: &Settings) -> Vec<NotApplied> {
-    let (acls, users, tokens) = (image.acls.len(), image.scram.len(), image.delegation_tokens.len());
+    let acls = image.acls.len();
+    let users = image.scram.len();
+    let tokens = image.delegation_tokens.len();
     let has_sasl = settings.listeners.bound().any(|endpoint| endpoint.protocol.uses_sasl());
     let security = [
         (acls > 0 && !settings.security.authorization.is_enabled, NotApplied::Acls { count: acls }),

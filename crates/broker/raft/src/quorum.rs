@@ -396,7 +396,8 @@ impl Quorum {
     fn become_leader(&mut self, now: Mono) -> Vec<Action> {
         let Role::Candidate { epoch } = self.role else { panic!("leader from {:?}", self.role) };
         self.role = Role::Leader { epoch, epoch_start_offset: self.log_end, high_watermark: None };
-        (self.voted, self.resign_at) = (None, Mono::NEVER);
+        self.voted = None;
+        self.resign_at = Mono::NEVER;
         self.followers = Followers::new(self.timeouts.fetch_ms, now);
         self.count_voters(now);
         self.reported = self.voters().with(&self.local);
@@ -450,7 +451,9 @@ impl Quorum {
             self.voted = None;
         }
         self.role = follower_role(epoch, leader_id);
-        (self.fetched_at, self.has_reported, self.is_unreachable) = (None, false, false);
+        self.fetched_at = None;
+        self.has_reported = false;
+        self.is_unreachable = false;
         self.report_at = now.plus_ms(self.timeouts.fetch_ms);
         if !keeps_deadline || leader_id.is_some() || !self.stands_for_election() {
             self.deadline = self.role_deadline(now);

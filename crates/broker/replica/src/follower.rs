@@ -221,7 +221,8 @@ impl Follower {
                 LeaderResponse::Fetched { records, high_watermark, log_start: leader_start },
             ) => {
                 let action = self.append(records, log.log_end(), log_start)?;
-                (self.leader_high_watermark, self.leader_log_start) = (Some(high_watermark), leader_start);
+                self.leader_high_watermark = Some(high_watermark);
+                self.leader_log_start = leader_start;
                 action
             }
             (Phase::Fetching, LeaderResponse::Diverging { epoch, end_offset }) => {

@@ -126,7 +126,8 @@ impl Isr {
                 if decision.leader_epoch == proposal.leader_epoch
                     && decision.partition_epoch >= self.partition_epoch =>
             {
-                (self.partition_epoch, self.committed) = (decision.partition_epoch, decision.isr);
+                self.partition_epoch = decision.partition_epoch;
+                self.committed = decision.isr;
                 self.has_elr = false;
                 None
             }

@@ -117,7 +117,8 @@ impl Leader {
         self.isr = Isr::new(term.partition_epoch, term.isr, term.has_elr);
         self.assign_followers(None);
         if is_new_epoch {
-            (self.leader_epoch, self.epoch_start_offset) = (term.leader_epoch, log_end);
+            self.leader_epoch = term.leader_epoch;
+            self.epoch_start_offset = log_end;
             for (id, follower) in &mut self.followers {
                 follower.reelected(log_end, self.isr.committed().contains(id).then_some(now));
             }
@@ -226,7 +227,8 @@ impl Leader {
     }
 
     fn propose(&mut self, joining: Option<i32>, leaving: &[i32], context: &IsrContext<'_>) -> IsrProposal {
-        let (local_id, followers) = (self.local_id, &self.followers);
+        let local_id = self.local_id;
+        let followers = &self.followers;
         let epoch_of = |id| {
             let epoch = match id == local_id {
                 true => context.brokers.alive_epoch(id),

@@ -60,7 +60,8 @@ impl ReplicaState {
     /// The leader stays the same in a new epoch that begins at `epoch_start`. The offsets stay valid.
     pub(crate) fn reelected(&mut self, epoch_start: i64, in_sync_at: Option<Mono>) {
         self.leader_end_at_fetch = epoch_start;
-        (self.fetched_at, self.caught_up_at) = (in_sync_at, in_sync_at);
+        self.fetched_at = in_sync_at;
+        self.caught_up_at = in_sync_at;
         self.may_join = false;
     }
 
@@ -68,7 +69,8 @@ impl ReplicaState {
     /// again. Kafka waits when it was caught up within `replica.lag.time.max.ms`: producers then wait while a broker that
     /// was restarted copies what it has missed.
     pub(crate) fn was_away(&mut self) {
-        (self.fetched_at, self.caught_up_at) = (None, None);
+        self.fetched_at = None;
+        self.caught_up_at = None;
         self.may_join = false;
     }
 
@@ -89,7 +91,8 @@ impl ReplicaState {
         self.leader_end_at_fetch = self.leader_end_at_fetch.max(fetch.leader_end);
         self.fetched_at = Some(now);
         self.broker_epoch = Some(fetch.broker_epoch);
-        (self.log_start, self.end) = (fetch.log_start, fetch.fetch_offset);
+        self.log_start = fetch.log_start;
+        self.end = fetch.fetch_offset;
     }
 
     pub(crate) fn is_caught_up(&self, leader_end: i64, now: Mono, lag_max_ms: i64) -> bool {

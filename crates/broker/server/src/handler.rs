@@ -36,7 +36,8 @@ impl RequestKind {
     /// Like [`RequestKind::of`], but a SASL token without a header, which may begin with a password, counts as
     /// SaslAuthenticate.
     pub fn on(connection: &Connection, frame: &[u8]) -> Self {
-        let (kind, api_key) = (RequestKind::of(frame), ApiKey::SaslAuthenticate.key());
+        let kind = RequestKind::of(frame);
+        let api_key = ApiKey::SaslAuthenticate.key();
         match connection.is_exchanging_tokens() && kind.api_key != api_key {
             true => RequestKind { api_key, api_version: 0 },
             false => kind,

@@ -182,7 +182,8 @@ async fn serve<S: Service>(
     while let Some(arrival) = arrivals.recv().await {
         tokio::task::spawn_local(run(arrival, state.clone()));
     }
-    let (bulk, shared) = (state.partner.borrow_mut().stop(), &state.shared);
+    let bulk = state.partner.borrow_mut().stop();
+    let shared = &state.shared;
     let stop = async { tokio::join!(shared.clients.stop(), shared.nodes.stop()) };
     let _ = tokio::time::timeout(DRAIN_MAX, stop).await;
     bulk
@@ -227,7 +228,8 @@ impl<S: Service> State<S> {
         match arrival {
             Arrival::Accepted(accepted) => self.accept(*accepted).await,
             Arrival::Moved(moved) => {
-                let ((moving, client), here) = (*moved, (self.service.clone(), self.kind));
+                let (moving, client) = *moved;
+                let here = (self.service.clone(), self.kind);
                 Some((
                     Connection::arrive(moving, client.peer.clone(), here, &self.shared, client.limits),
                     client,

@@ -28,8 +28,10 @@ impl NodeService {
 
 impl Service for NodeService {
     fn answer(&self, peer: &Peer, frame: Bytes) -> Answering {
-        let (clock, meter) = (self.work.clock, self.meter.clone());
-        let (kind, now) = (RequestKind::on(&peer.connection, &frame), clock.now());
+        let clock = self.work.clock;
+        let meter = self.meter.clone();
+        let kind = RequestKind::on(&peer.connection, &frame);
+        let now = clock.now();
         let class = self.work.node.classify(&peer.connection, &frame);
         // The classification has noted whether the connection belongs to a follower.
         let is_of_node = peer.connection.is_of_node();

@@ -59,7 +59,8 @@ impl Serving {
         let admissions = [admission(&work.node), admission(&work.node)];
         let observed =
             Observed::new(work.clone(), requests, admissions.clone().into(), pools.clients.clone());
-        let (tasks, network_threads) = (JoinSet::new(), Rc::new(network_threads));
+        let tasks = JoinSet::new();
+        let network_threads = Rc::new(network_threads);
         Ok((Serving { tasks, network_threads, request_threads, admissions, pools }, observed))
     }
 
@@ -124,8 +125,8 @@ impl ServingThreads {
 /// means no limit.
 fn pools(sockets: &SocketSettings, network_threads: usize) -> BySender<Arc<Pools>> {
     let limit = |bytes: i64| usize::try_from(bytes).ok().filter(|bytes| *bytes > 0).unwrap_or(usize::MAX / 2);
-    let (requests, responses) =
-        (limit(sockets.queued_max_request_bytes), limit(sockets.queued_max_response_bytes));
+    let requests = limit(sockets.queued_max_request_bytes);
+    let responses = limit(sockets.queued_max_response_bytes);
     BySender {
         clients: Pools::new(requests, responses, network_threads),
         nodes: Pools::new(requests, responses, network_threads),
@@ -141,8 +142,9 @@ fn start_network_threads(
 ) -> io::Result<(Vec<NetworkThread>, Vec<Arc<RequestMetrics>>)> {
     let metrics: Vec<[Arc<RequestMetrics>; 2]> = (0..cores).map(|_| Default::default()).collect();
     let start = |(number, metrics): (usize, &[Arc<RequestMetrics>; 2])| {
-        let (work, threads, meters) =
-            (work.clone(), request_threads.clone(), metrics.clone().map(Meter::new));
+        let work = work.clone();
+        let threads = request_threads.clone();
+        let meters = metrics.clone().map(Meter::new);
         let service =
             move |kind| NodeService::new(work.clone(), kind, meters[kind as usize].clone(), threads.clone());
         NetworkThread::start(number, pools.clone(), service)

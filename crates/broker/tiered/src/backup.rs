@@ -247,7 +247,8 @@ impl SavedOffsets {
             for (id, rows) in topics.as_object()? {
                 let id = id.parse().ok()?;
                 for row in rows.as_array()? {
-                    let (partition, offset) = (number(&row[0])?, row[1].as_i64()?);
+                    let partition = number(&row[0])?;
+                    let offset = row[1].as_i64()?;
                     saved.add(group, id, SavedOffset { partition, offset, metadata: text(&row[2])? });
                 }
             }

@@ -73,7 +73,8 @@ pub enum Lookup {
 
 impl Cache {
     pub fn set_limits(&mut self, bytes_max: usize, loads_max: usize) {
-        (self.bytes_max, self.loads_max) = (bytes_max, loads_max);
+        self.bytes_max = bytes_max;
+        self.loads_max = loads_max;
         self.evict();
     }
 
@@ -145,8 +146,10 @@ impl Cache {
         self.used_until = Mono(self.used_until.max(now).0.saturating_add(micros));
         let entry =
             Entry { value: None, bytes, rank: (true, 0), loaded_at: now, used_at: now, window: Some(window) };
-        (self.loads, self.loading_bytes) = (self.loads + 1, self.loading_bytes + bytes);
-        (self.bytes, self.ahead_bytes) = (self.bytes + bytes, self.ahead_bytes + entry.ahead_bytes());
+        self.loads = self.loads + 1;
+        self.loading_bytes = self.loading_bytes + bytes;
+        self.bytes = self.bytes + bytes;
+        self.ahead_bytes = self.ahead_bytes + entry.ahead_bytes();
         self.entries.insert(key, entry);
         self.evict();
         true
@@ -161,11 +164,16 @@ impl Cache {
             self.remove(manifest);
         }
         let Some(entry) = self.entries.get_mut(&key).filter(|entry| entry.value.is_none()) else { return };
-        (self.loads, self.loading_bytes) = (self.loads - 1, self.loading_bytes - entry.bytes);
-        (self.bytes, self.ahead_bytes) = (self.bytes - entry.bytes, self.ahead_bytes - entry.ahead_bytes());
+        self.loads = self.loads - 1;
+        self.loading_bytes = self.loading_bytes - entry.bytes;
+        self.bytes = self.bytes - entry.bytes;
+        self.ahead_bytes = self.ahead_bytes - entry.ahead_bytes();
         entry.bytes = ENTRY_BYTES + value.as_ref().map_or(0, Loaded::size);
-        (self.bytes, self.ahead_bytes) = (self.bytes + entry.bytes, self.ahead_bytes + entry.ahead_bytes());
-        (entry.value, entry.loaded_at, entry.used_at) = (Some(value), now, now);
+        self.bytes = self.bytes + entry.bytes;
+        self.ahead_bytes = self.ahead_bytes + entry.ahead_bytes();
+        entry.value = Some(value);
+        entry.loaded_at = now;
+        entry.used_at = now;
         self.rank(key, true);
         self.evict();
     }
@@ -213,8 +221,8 @@ impl Cache {
     fn remove(&mut self, key: PartKey) {
         if let Some(entry) = self.entries.remove(&key) {
             self.order.remove(&entry.rank);
-            (self.bytes, self.ahead_bytes) =
-                (self.bytes - entry.bytes, self.ahead_bytes - entry.ahead_bytes());
+            self.bytes = self.bytes - entry.bytes;
+            self.ahead_bytes = self.ahead_bytes - entry.ahead_bytes();
         }
     }
 }

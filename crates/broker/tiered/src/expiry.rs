@@ -126,7 +126,8 @@ pub fn is_settled(segment: &RemoteSegment, now_ms: i64) -> bool {
 
 /// The share of a segment's bytes, by the number of offsets, so that overlaps do not count twice.
 fn size_of(extent: &Extent<'_>) -> u64 {
-    let (segment, count) = (extent.segment, extent.offsets.end - extent.offsets.start);
+    let segment = extent.segment;
+    let count = extent.offsets.end - extent.offsets.start;
     if count == segment.end - segment.start {
         return segment.size.into();
     }

@@ -86,7 +86,8 @@ impl History {
     /// the newer epoch.
     pub fn missing_epochs(&self, segments: &RemoteSegments, log_start: i64) -> Vec<EpochEntry> {
         let none = EpochEntry { epoch: i32::MAX, start_offset: self.log_end };
-        let (mut first, mut found) = (self.epochs.first().copied().unwrap_or(none), Vec::new());
+        let mut first = self.epochs.first().copied().unwrap_or(none);
+        let mut found = Vec::new();
         while first.start_offset > log_start {
             let Some(earlier) = epoch_before(segments, first) else { break };
             first = earlier;
@@ -119,7 +120,8 @@ impl History {
 
 /// The epoch of the offset before `next`, from where one segment has it.
 fn epoch_before(segments: &RemoteSegments, next: EpochEntry) -> Option<EpochEntry> {
-    let (offset, mut newest) = (next.start_offset - 1, None::<EpochEntry>);
+    let offset = next.start_offset - 1;
+    let mut newest = None::<EpochEntry>;
     for segment in segments.readable_after(offset).filter(|segment| segment.start <= offset) {
         let has_offset =
             |(epoch, offsets): &(i32, Range<i64>)| *epoch <= next.epoch && offsets.contains(&offset);

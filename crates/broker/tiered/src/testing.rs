@@ -76,7 +76,8 @@ pub fn segment(number: usize, offsets: Range<i64>, entries: &[(i32, i64)]) -> Re
 
 /// The result of the records that lead to the state of each segment.
 pub fn catalogue(all: &[RemoteSegment]) -> RemoteSegments {
-    let (mut catalogue, of) = (Catalogue::default(), partition());
+    let mut catalogue = Catalogue::default();
+    let of = partition();
     for segment in all {
         catalogue.replay(Event::Added(
             of.clone(),
@@ -104,7 +105,8 @@ pub struct Leaders {
 
 impl Leaders {
     pub fn random(rng: &mut SeededRng) -> Leaders {
-        let (mut logs, mut segments) = (Vec::<Vec<i32>>::new(), Vec::new());
+        let mut logs = Vec::<Vec<i32>>::new();
+        let mut segments = Vec::new();
         for epoch in 0..within(rng, 1..6) as usize {
             let mut log = logs.last().cloned().unwrap_or_default();
             if epoch > 0 && rng.below(2) == 0 {

@@ -149,8 +149,10 @@ struct Member {
 
 impl Member {
     fn start(mut consumer: GroupConsumer) -> Member {
-        let (state, stop) = (Rc::new(Cell::new(State::default())), Rc::new(tokio::sync::Notify::new()));
-        let (told, stopped) = (state.clone(), stop.clone());
+        let state = Rc::new(Cell::new(State::default()));
+        let stop = Rc::new(tokio::sync::Notify::new());
+        let told = state.clone();
+        let stopped = stop.clone();
         let task = tokio::task::spawn_local(async move {
             loop {
                 let records = tokio::select! {

@@ -100,7 +100,8 @@ impl<R: Fn() -> Vec<Metric>> Pusher<R> {
         let is_wanted = |metric: &Metric| {
             wanted.requested_metrics.iter().any(|prefix| prefix == "*" || metric.name.starts_with(prefix))
         };
-        let (now_ms, mut scope) = (now_ms(), Vec::new());
+        let now_ms = now_ms();
+        let mut scope = Vec::new();
         for mut metric in (self.read)().into_iter().filter(is_wanted) {
             if metric.is_counter && wanted.delta_temporality {
                 let before = self.totals.insert((metric.name.clone(), metric.labels.clone()), metric.value);
@@ -132,7 +133,8 @@ fn encode(metric: &Metric, is_delta: bool, times_ms: [i64; 2]) -> Vec<u8> {
             &[nested(1, key.as_bytes()), nested(2, &nested(1, value.as_bytes()))].concat(),
         ));
     }
-    let (temporality, is_monotonic) = ([2 << 3, if is_delta { 1 } else { 2 }], [3 << 3, 1]);
+    let temporality = [2 << 3, if is_delta { 1 } else { 2 }];
+    let is_monotonic = [3 << 3, 1];
     let data = match metric.is_counter {
         true => nested(7, &[&nested(1, &point)[..], &temporality, &is_monotonic].concat()),
         false => nested(5, &nested(1, &point)),
@@ -143,7 +145,8 @@ fn encode(metric: &Metric, is_delta: bool, times_ms: [i64; 2]) -> Vec<u8> {
 /// A field with a length: a string or a message.
 fn nested(field: u8, bytes: &[u8]) -> Vec<u8> {
     const WITH_LENGTH: u8 = 2;
-    let (mut out, mut length) = (vec![field << 3 | WITH_LENGTH], bytes.len());
+    let mut out = vec![field << 3 | WITH_LENGTH];
+    let mut length = bytes.len();
     while length >= 0x80 {
         out.push(length as u8 | 0x80);
         length >>= 7;

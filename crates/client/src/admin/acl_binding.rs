@@ -105,7 +105,8 @@ impl Acl {
     /// let acl = Acl::allow("User:alice", AclOperation::Read, AclResource::group("billing"));
     /// ```
     pub fn allow(principal: impl Into<String>, operation: AclOperation, resource: AclResource) -> Acl {
-        let (principal, host) = (principal.into(), "*".to_owned());
+        let principal = principal.into();
+        let host = "*".to_owned();
         Acl { resource, principal, host, operation, permission: AclPermission::Allow }
     }
 

@@ -184,7 +184,8 @@ impl Admin {
     /// # Ok(()) }
     /// ```
     pub async fn create_topic(&self, topic: NewTopic) -> Result<CreatedTopic> {
-        let (name, validate_only) = (topic.name.clone(), topic.validate_only);
+        let name = topic.name.clone();
+        let validate_only = topic.validate_only;
         let results = topics::create_topics(self.cluster(), vec![topic.into_engine()], validate_only).await;
         let created = results.and_then(only).map_err(|fault| at_topic("create", &name, fault))?;
         Ok(CreatedTopic {

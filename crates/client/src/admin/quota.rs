@@ -254,7 +254,8 @@ impl Admin {
             value: value.unwrap_or(0.0),
             remove: value.is_none(),
         });
-        let (parts, ops) = (parts.collect(), ops.collect());
+        let parts = parts.collect();
+        let ops = ops.collect();
         let result = quotas::alter_quotas(self.cluster(), parts, ops, changes.validate_only).await;
         result.map_err(|fault| cannot(format_args!("alter the quotas of {entity}"), fault))
     }

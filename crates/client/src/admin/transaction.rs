@@ -171,8 +171,8 @@ impl Admin {
         {
             let failure = |fault| cannot(format_args!("list the transactions of broker {}", node.id), fault);
             for listed in listed.map_err(failure)? {
-                let (producer_id, state) =
-                    (listed.producer_id, TransactionState::of(&listed.transaction_state));
+                let producer_id = listed.producer_id;
+                let state = TransactionState::of(&listed.transaction_state);
                 let transactional_id = listed.transactional_id;
                 by_id.insert(
                     transactional_id.clone(),

@@ -80,7 +80,8 @@ fn credentials(properties: &mut Properties) -> Result<()> {
     let quoted = |text: String| {
         text.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n").replace('\r', "\\r")
     };
-    let (user, password) = (quoted(user), quoted(password));
+    let user = quoted(user);
+    let password = quoted(password);
     let entry = format!(
         r#"org.apache.kafka.common.security.{module} required username="{user}" password="{password}";"#
     );

@@ -184,7 +184,8 @@ impl Config {
             .get("enable.metrics.push")
             .is_none_or(|value| !value.trim().eq_ignore_ascii_case("false"));
         let security = Security::take(&mut properties).map_err(Error::config)?;
-        let (connector, partitioner) = (self.connector.clone(), self.partitioner.clone().or(named));
+        let connector = self.connector.clone();
+        let partitioner = self.partitioner.clone().or(named);
         Ok(Settings { properties, security, connector, partitioner, pushes_metrics })
     }
 

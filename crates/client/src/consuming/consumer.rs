@@ -112,7 +112,8 @@ impl<K: 'static, V: 'static> KafkaConsumer<K, V> {
     /// # Ok(()) }
     /// ```
     pub async fn recv(&mut self) -> Result<ConsumerRecord<K, V>> {
-        let (mut found, mut must_wait) = (None, self.reader.is_due());
+        let mut found = None;
+        let mut must_wait = self.reader.is_due();
         loop {
             if must_wait {
                 self.reader.wait(Duration::MAX).await?;
@@ -147,7 +148,9 @@ impl<K: 'static, V: 'static> KafkaConsumer<K, V> {
     /// # Ok(()) }
     /// ```
     pub async fn poll(&mut self, timeout: Duration) -> Result<Vec<ConsumerRecord<K, V>>> {
-        let (mut records, started, mut left) = (Vec::new(), Instant::now(), timeout);
+        let mut records = Vec::new();
+        let started = Instant::now();
+        let mut left = timeout;
         while self.reader.wait(left).await? {
             let taken = self.take(self.reader.max_poll_records(), |record| records.push(record));
             // After other records, the next poll returns the error.
@@ -163,7 +166,8 @@ impl<K: 'static, V: 'static> KafkaConsumer<K, V> {
 
     /// Passes on up to `max` records that have arrived, until one cannot be deserialized.
     fn take(&mut self, max: usize, mut accept: impl FnMut(ConsumerRecord<K, V>)) -> Result<()> {
-        let (Reader { engine, interceptors, .. }, mut result) = (&mut self.reader, Ok(()));
+        let Reader { engine, interceptors, .. } = &mut self.reader;
+        let mut result = Ok(());
         engine.take(max, |raw| {
             let converted = match interceptors.is_empty() {
                 true => convert(raw, &*self.keys, &*self.values),
@@ -261,7 +265,8 @@ impl<K, V> KafkaConsumer<K, V> {
     /// # Ok(()) }
     /// ```
     pub async fn partitions_for(&self, topic: &str) -> Result<Vec<TopicPartition>> {
-        let (cluster, names) = (self.reader.client.cluster(), [topic.to_owned()].into());
+        let cluster = self.reader.client.cluster();
+        let names = [topic.to_owned()].into();
         let failed = |fault| Error::of_request(fault).at_topic(topic);
         let mut partitions = Vec::new();
         for found in cluster.retry(|| cluster.topics(&names, false)).await.map_err(failed)?.into_values() {

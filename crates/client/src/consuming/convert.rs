@@ -80,8 +80,10 @@ pub fn convert_intercepted<K: 'static, V: 'static>(
 
 /// The record after the changes of the interceptors.
 fn intercept(mut raw: ConsumedRecord, interceptors: &[Arc<dyn Interceptor>]) -> ConsumedRecord {
-    let (key, value, timestamp_type, leader_epoch) =
-        (raw.key.take(), raw.value.take(), raw.timestamp_type, raw.leader_epoch);
+    let key = raw.key.take();
+    let value = raw.value.take();
+    let timestamp_type = raw.timestamp_type;
+    let leader_epoch = raw.leader_epoch;
     let mut record = with(raw, key, value);
     interceptors.iter().for_each(|interceptor| interceptor.on_consume(&mut record));
     let ConsumerRecord { partition, offset, timestamp_ms, key, value, headers, .. } = record;

@@ -78,7 +78,8 @@ impl Reader {
         let read = properties::consumer(&settings.properties).map_err(Error::config)?;
         config::log(&read.notes);
         let plan = Plan::of(config, read.consumer, read.group)?;
-        let (client, now) = (Client::new("consumer", read.cluster, settings)?, Instant::now());
+        let client = Client::new("consumer", read.cluster, settings)?;
+        let now = Instant::now();
         Ok(Reader {
             engine: plan.idle(&client),
             is_subscribed: false,

@@ -203,7 +203,8 @@ impl Error {
 /// Errors from the faults of the engine. `From` would make these types part of the API.
 impl Error {
     pub(crate) fn new(kind: ErrorKind, message: impl fmt::Display) -> Error {
-        let (message, remedy) = (message.to_string(), Remedy::None);
+        let message = message.to_string();
+        let remedy = Remedy::None;
         Error(Box::new(Details {
             kind,
             message,
@@ -313,8 +314,8 @@ impl Error {
 
     /// Names a partition; only its topic if the index is negative.
     pub(crate) fn at(mut self, TopicPartition { topic, partition }: &TopicPartition) -> Error {
-        (self.0.topic, self.0.partition) =
-            (Some(topic.clone()), Some(*partition).filter(|index| *index >= 0));
+        self.0.topic = Some(topic.clone());
+        self.0.partition = Some(*partition).filter(|index| *index >= 0);
         self
     }
 

@@ -26,9 +26,11 @@ impl Error {
 
     /// A serializer or deserializer has failed. An error of the registry keeps its kind, also inside a wrapper's error.
     pub(crate) fn of_serializer(kind: ErrorKind, doing: impl fmt::Display, cause: BoxError) -> Error {
-        let (inner, mut error) = (Error::of_registry_in(&cause).cloned(), Error::caused(kind, &doing, cause));
+        let inner = Error::of_registry_in(&cause).cloned();
+        let mut error = Error::caused(kind, &doing, cause);
         if let Some(Error(inner)) = inner {
-            (error.0.kind, error.0.remedy) = (inner.kind, inner.remedy);
+            error.0.kind = inner.kind;
+            error.0.remedy = inner.remedy;
             error.0.registry = inner.registry.map(|it| OfRegistry { doing: doing.to_string(), ..it });
         }
         error
@@ -66,7 +68,9 @@ impl Error {
         let Some(OfRegistry { lookup: Some(lookup), doing, .. }) = &self.0.registry else { return Err(self) };
         let Ok(Err(failed)) = tokio::time::timeout(timeout, lookup()).await else { return Ok(()) };
         let mut error = Error::of_serializer(failed.kind(), doing, failed.into());
-        (error.0.topic, error.0.partition, error.0.offset) = (self.0.topic, self.0.partition, self.0.offset);
+        error.0.topic = self.0.topic;
+        error.0.partition = self.0.partition;
+        error.0.offset = self.0.offset;
         Err(error)
     }
 
@@ -81,7 +85,8 @@ impl Error {
             };
             if started.elapsed() >= timeout {
                 // A caller that keeps a lookup counts as waiting for it, and the next call would not get its fault.
-                (self.0.registry, self.0.source) = (Some(OfRegistry::default()), None);
+                self.0.registry = Some(OfRegistry::default());
+                self.0.source = None;
                 self.0.message += &format!(" after {} ms (max.block.ms)", timeout.as_millis());
                 return Err(self);
             }

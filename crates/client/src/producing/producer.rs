@@ -151,13 +151,15 @@ impl<K: ?Sized + 'static, V: ?Sized + 'static> KafkaProducer<K, V> {
             None => None,
         };
         if self.engine.interceptors.is_empty() {
-            let (key, value, shared_value) =
-                (key.as_deref(), shared.as_deref().or(value.as_deref()), shared.as_ref());
+            let key = key.as_deref();
+            let value = shared.as_deref().or(value.as_deref());
+            let shared_value = shared.as_ref();
             let record = RecordRef { partition, timestamp_ms, key, value, shared_value, headers: &[] };
             return self.engine.enqueue(topic, record, &headers).await;
         }
         let owned = |bytes: Cow<'_, [u8]>| Bytes::from(bytes.into_owned());
-        let (key, value) = (key.map(owned), shared.or_else(|| value.map(owned)));
+        let key = key.map(owned);
+        let value = shared.or_else(|| value.map(owned));
         let record = OutgoingRecord { topic: topic.to_owned(), partition, timestamp_ms, key, value, headers };
         Box::pin(self.engine.intercept(record)).await
     }
@@ -238,12 +240,14 @@ impl Engine {
         let mut settings = config.settings()?;
         let read = properties::producer(&settings.properties).map_err(Error::config)?;
         config::log(&read.notes);
-        let (partitioner, interceptors) = (settings.partitioner.take(), config.interceptors.clone());
+        let partitioner = settings.partitioner.take();
+        let interceptors = config.interceptors.clone();
         let client = Client::new("producer", read.cluster, settings)?;
         let mut options = read.producer;
         // A record for which the partitioner names no partition may go to any.
         options.ignore_keys |= partitioner.is_some();
-        let (is_transactional, block_timeout) = (options.transactional_id.is_some(), options.block_timeout);
+        let is_transactional = options.transactional_id.is_some();
+        let block_timeout = options.block_timeout;
         let close_timeout = options.delivery_timeout + client.cluster().options().connection.request_timeout;
         let producer = Producer::observed(client.cluster().clone(), options, on_delivery(&interceptors));
         client.count_produced(producer.counters());
@@ -269,8 +273,11 @@ impl Engine {
     async fn intercept(&self, mut record: OutgoingRecord) -> Result<Delivery> {
         self.interceptors.iter().for_each(|interceptor| interceptor.on_send(&mut record));
         let OutgoingRecord { topic, partition, timestamp_ms, key, value, headers } = &record;
-        let (partition, timestamp_ms, shared_value) = (*partition, *timestamp_ms, value.as_ref());
-        let (key, value) = (key.as_deref(), value.as_deref());
+        let partition = *partition;
+        let timestamp_ms = *timestamp_ms;
+        let shared_value = value.as_ref();
+        let key = key.as_deref();
+        let value = value.as_deref();
         self.enqueue(
             topic,
             RecordRef { partition, timestamp_ms, key, value, shared_value, headers: &[] },

@@ -59,7 +59,8 @@ impl Reading {
     ) -> Result<T, BoxError> {
         let read = || -> Result<T, Miss> {
             let framed = Framed::read(bytes, origin.and_then(|it| it.header(header_name(it.is_key))))?;
-            let (written, own) = (self.0.written(framed.id)?, self.0.own()?);
+            let written = self.0.written(framed.id)?;
+            let own = self.0.own()?;
             Ok(convert(&written, own.as_ref(), &framed.payload).map_err(|cause| framed.mismatch(cause))?)
         };
         read().map_err(|miss| Error::of_miss(miss, ErrorKind::Deserialization))

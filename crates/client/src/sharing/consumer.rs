@@ -141,7 +141,9 @@ impl<K: 'static, V: 'static> ShareConsumer<K, V> {
     }
 
     async fn receive(&mut self, max: usize, timeout: Duration) -> Result<Vec<ConsumerRecord<K, V>>> {
-        let (mut records, started, mut left) = (Vec::new(), Instant::now(), timeout);
+        let mut records = Vec::new();
+        let started = Instant::now();
+        let mut left = timeout;
         while self.member.wait(left).await? {
             // After other records, the next poll returns the error.
             let Some(error) = self.take(max, &mut records).filter(|_| records.is_empty()) else { break };
@@ -164,13 +166,15 @@ impl<K: 'static, V: 'static> ShareConsumer<K, V> {
 
     /// Converts records until one fails, which stays the next one.
     fn take(&mut self, max: usize, records: &mut Vec<ConsumerRecord<K, V>>) -> Option<Error> {
-        let (ShareMember { engine, interceptors, .. }, mut failure) = (&mut self.member, None);
+        let ShareMember { engine, interceptors, .. } = &mut self.member;
+        let mut failure = None;
         engine.take(max, &mut |AcquiredRecord { record, delivery_count }| {
             let converted = match interceptors.is_empty() {
                 true => convert(record, &*self.keys, &*self.values),
                 false => {
                     // Acknowledgements name a record by its position, so interceptors cannot change that.
-                    let (partition, offset) = (record.partition.clone(), record.offset);
+                    let partition = record.partition.clone();
+                    let offset = record.offset;
                     convert_intercepted(record, (&*self.keys, &*self.values), interceptors, &mut self.waiting)
                         .map(|converted| ConsumerRecord { partition, offset, ..converted })
                 }

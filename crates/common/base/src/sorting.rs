@@ -50,7 +50,8 @@ fn swaps(count: usize, compare: &dyn Fn(usize, usize) -> Ordering) -> Vec<usize>
 
 /// The order of names that people expect: `a2`, `A3`, `a10`.
 pub fn natural(a: &str, b: &str) -> Ordering {
-    let (a, b) = (a.as_bytes(), b.as_bytes());
+    let a = a.as_bytes();
+    let b = b.as_bytes();
     // Names often begin alike. That part is skipped, except for a number at its end.
     let common = a.iter().zip(b).take_while(|(a, b)| a == b).count();
     let start = a[..common].iter().rposition(|byte| !byte.is_ascii_digit()).map_or(0, |at| at + 1);

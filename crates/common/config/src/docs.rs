@@ -26,7 +26,8 @@ pub fn settings_by_status() -> String {
         let partly = of(|row| matches!(row.status, Status::Partly(_)));
         let refused = of(|row| matches!(row.status, Status::Refused(_)));
         let idle = of(|row| row.status == Status::NoEffectYet);
-        let (works, total) = (works.len(), works.len() + refused.len() + idle.len());
+        let total = works.len() + refused.len() + idle.len();
+        let works = works.len();
         let _ = writeln!(text, "### {resource}: {works} of {total} properties work\n");
         write_reasons(&mut text, "Works in part:", &partly);
         write_refused(&mut text, &refused);

@@ -28,13 +28,13 @@ pub struct Principal {
 
 impl Principal {
     fn first_token(&self, host: &str) -> Result<Exchange, String> {
-        let (name, target) =
-            (self.name.as_deref().map(Name::principal).transpose()?, Name::service(&self.service, host)?);
+        let name = self.name.as_deref().map(Name::principal).transpose()?;
+        let target = Name::service(&self.service, host)?;
         let stores = self.stores.lock();
         // The credential of a cache with an expired ticket fails only when it is used.
         let begin = |store| {
-            let (credential, mut context) =
-                (Credential::acquire(name.as_ref(), Usage::Initiate, store)?, Context::new());
+            let credential = Credential::acquire(name.as_ref(), Usage::Initiate, store)?;
+            let mut context = Context::new();
             let (ticket, _) = context.initiate(&credential, &target, &[])?;
             Ok((credential, context, ticket))
         };

@@ -138,7 +138,8 @@ impl Name {
 
     /// The principal with its realm.
     pub fn text(&self) -> Result<String, String> {
-        let (mut full, mut text) = (Name(null_mut()), Output::new());
+        let mut full = Name(null_mut());
+        let mut text = Output::new();
         // SAFETY: `self` is a valid name or null, which is an error; the library copies the OID.
         call(|minor| unsafe { gss_canonicalize_name(minor, self.0, &KERBEROS, &mut full.0) })?;
         // SAFETY: `full` is a valid name, and the kind may be null.
@@ -175,9 +176,12 @@ impl Credential {
         store: &[(&CStr, CString)],
     ) -> Result<Credential, String> {
         let pairs = Vec::from_iter(store.iter().map(|(key, value)| [key.as_ptr(), value.as_ptr()]));
-        let (store, mechanism) = (Slice(pairs.len() as u32, pairs.as_ptr()), KERBEROS);
-        let (name, mechanisms) = (name.map_or(null_mut(), |name| name.0), Slice(1, &raw const mechanism));
-        let (mut result, usage) = (Credential(null_mut()), usage as c_int);
+        let store = Slice(pairs.len() as u32, pairs.as_ptr());
+        let mechanism = KERBEROS;
+        let name = name.map_or(null_mut(), |name| name.0);
+        let mechanisms = Slice(1, &raw const mechanism);
+        let mut result = Credential(null_mut());
+        let usage = usage as c_int;
         // SAFETY: the texts, `pairs` and `mechanism` outlive the call; the name and the last two results may be null.
         call(|minor| unsafe {
             gss_acquire_cred_from(
@@ -224,7 +228,9 @@ impl Context {
         let mut output = Output::new();
         // SAFETY: the handles are valid, the context is null in the first step; bindings and unused results may be null.
         let is_established = call(|minor| unsafe {
-            let (context, token, output) = (&mut self.0, &input(token), &mut output.0);
+            let context = &mut self.0;
+            let token = &input(token);
+            let output = &mut output.0;
             gss_init_sec_context(
                 minor,
                 own.0,
@@ -246,10 +252,13 @@ impl Context {
 
     /// A step of the server. Returns its token, and the client once the context is established.
     pub fn accept(&mut self, own: &Credential, token: &[u8]) -> Result<(Vec<u8>, Option<Name>), String> {
-        let (mut client, mut output) = (Name(null_mut()), Output::new());
+        let mut client = Name(null_mut());
+        let mut output = Output::new();
         // SAFETY: as in `initiate`.
         let is_established = call(|minor| unsafe {
-            let (context, token, output) = (&mut self.0, &input(token), &mut output.0);
+            let context = &mut self.0;
+            let token = &input(token);
+            let output = &mut output.0;
             gss_accept_sec_context(
                 minor,
                 context,

@@ -16,7 +16,8 @@ pub fn is_java_pattern(text: &str) -> bool {
 /// Java's expression in the syntax of Rust's engines, which lack `\Q` and `\E`, and whose `\w`, `\d`, `\s` and `\p{Alpha}` also match
 /// characters outside ASCII, and whose `.` matches more line terminators.
 pub fn in_rust_syntax(text: &str) -> String {
-    let (mut translated, mut rest) = (String::with_capacity(text.len()), text);
+    let mut translated = String::with_capacity(text.len());
+    let mut rest = text;
     let mut dots = Dots { has_flags: has_flags_for_dots(text), classes: 0 };
     while let Some((before, escape)) = rest.split_once('\\') {
         dots.translate(before, &mut translated);
@@ -47,7 +48,8 @@ pub fn in_rust_syntax(text: &str) -> String {
 
 /// Whether an expression has the flag `s` or `d`, with which `.` is the same in Rust's engines.
 fn has_flags_for_dots(text: &str) -> bool {
-    let (mut previous, mut is_in_flags) = (0, false);
+    let mut previous = 0;
+    let mut is_in_flags = false;
     text.bytes().any(|byte| {
         is_in_flags = (previous, byte) == (b'(', b'?') || (is_in_flags && byte.is_ascii_alphabetic());
         previous = byte;

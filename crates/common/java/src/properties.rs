@@ -67,7 +67,8 @@ impl<'a> Lines<'a> {
     /// The next line that is neither blank nor a comment, with its continuations joined, and the number of its first line;
     /// None at the end.
     fn logical(&mut self) -> Option<(Vec<u8>, u32)> {
-        let (mut line, mut first) = (Vec::new(), 0);
+        let mut line = Vec::new();
+        let mut first = 0;
         let mut continued = false;
         while !self.rest.is_empty() {
             let natural = self.natural();

@@ -18,7 +18,8 @@ impl SplittableRandom {
 
     /// A number from 0 to `bound` - 1. Precondition: `bound` is positive.
     pub fn below(&mut self, bound: i32) -> i32 {
-        let (max, random) = (bound - 1, self.next());
+        let max = bound - 1;
+        let random = self.next();
         if bound & max == 0 {
             return random & max;
         }

@@ -37,7 +37,8 @@ fn measure(codec: CompressionType, value_bytes: usize, batch_bytes: usize) {
         let value = json_like(value_bytes, &mut state);
         builder.append(NOW_MS, Some(b"carrier"), Some(&value), &[]).expect("a batch of 1 MiB");
     }
-    let (records, plain_bytes) = (builder.count(), builder.uncompressed_size());
+    let records = builder.count();
+    let plain_bytes = builder.uncompressed_size();
     let batch = builder.build(&mut scratch);
     let rules = rules();
 

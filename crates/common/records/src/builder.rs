@@ -129,7 +129,8 @@ struct Summed {
 
 impl Summed {
     fn add(&mut self, bytes: &[u8]) {
-        (self.size, self.crc) = (self.size + bytes.len(), crc::crc32c_append(self.crc, bytes));
+        self.size = self.size + bytes.len();
+        self.crc = crc::crc32c_append(self.crc, bytes);
     }
 
     /// Position of the first byte in the batch's buffer that is not summed.
@@ -245,7 +246,8 @@ impl BatchBuilder {
             return Err(BuildFault::TooLarge);
         }
 
-        let (deltas, value) = ((timestamp_delta, offset_delta), (value, shared.is_none()));
+        let deltas = (timestamp_delta, offset_delta);
+        let value = (value, shared.is_none());
         let position = put_record(&mut self.batch, body_size, deltas, key, value, headers);
         if let Some(value) = shared {
             self.summed.add(&self.batch[self.summed.end()..position]);

@@ -33,7 +33,8 @@ pub fn retain(
     mut keep: impl FnMut(&Record<'_>) -> bool,
 ) -> Result<Left, RecordFault> {
     let header = batch.header();
-    let (mut kept, mut has_tombstones) = (Vec::with_capacity(header.record_count.max(0) as usize), false);
+    let mut kept = Vec::with_capacity(header.record_count.max(0) as usize);
+    let mut has_tombstones = false;
     {
         let mut records = batch.records(scratch, limits)?;
         while let Some(record) = records.next() {
@@ -82,7 +83,8 @@ pub fn select(
 ) -> Result<(Option<Bytes>, Vec<i64>), RecordFault> {
     let mut builder =
         BatchBuilder::new(BatchOptions::of(batch.header(), Compression::of(CompressionType::None)));
-    let (mut wanted, mut missing) = (offsets.iter().copied().peekable(), Vec::new());
+    let mut wanted = offsets.iter().copied().peekable();
+    let mut missing = Vec::new();
     {
         let mut records = batch.records(scratch, limits)?;
         while wanted.peek().is_some()

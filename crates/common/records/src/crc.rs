@@ -23,12 +23,15 @@ pub fn crc32c_append(crc: u32, bytes: &[u8]) -> u32 {
 /// The CRC-32C of two byte strings after each other, from the CRCs of both and the size of the second.
 pub(crate) fn crc32c_join(first: u32, second: u32, second_size: usize) -> u32 {
     // Each following byte multiplies a CRC by x⁸. crc-fast does this with matrices, which is much slower.
-    let (mut shifted, mut power, mut size) = (first, 1 << (31 - 8), second_size);
+    let mut shifted = first;
+    let mut power = 1 << (31 - 8);
+    let mut size = second_size;
     while size > 0 {
         if size & 1 == 1 {
             shifted = multiply(shifted, power);
         }
-        (power, size) = (multiply(power, power), size >> 1);
+        power = multiply(power, power);
+        size = size >> 1;
     }
     shifted ^ second
 }

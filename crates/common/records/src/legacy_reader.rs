@@ -72,7 +72,8 @@ impl<'a> LegacyBatch<'a> {
     /// # Errors
     /// [`RecordFault`]: an inner message is truncated, compressed, or of another magic.
     pub fn inner_records<'p>(&self, plain: &'p [u8]) -> Result<Vec<LegacyRecord<'p>>, RecordFault> {
-        let (mut records, mut rest) = (Vec::new(), plain);
+        let mut records = Vec::new();
+        let mut rest = plain;
         while !rest.is_empty() {
             let index = i32::try_from(records.len()).unwrap_or(i32::MAX);
             let malformed = RecordFault::Malformed { index };

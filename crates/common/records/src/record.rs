@@ -215,7 +215,8 @@ pub(crate) fn put_record(
     put_varint(out, offset_delta);
     put_nullable(out, key);
     put_varint(out, value.map_or(-1, |value| value.len() as i32));
-    let (value, position) = (value.unwrap_or_default(), out.len());
+    let value = value.unwrap_or_default();
+    let position = out.len();
     let (copied, left_out) = if copies_value { (value, 0) } else { (&[][..], value.len()) };
     out.put_slice(copied);
     put_varint(out, headers.count());

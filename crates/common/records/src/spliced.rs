@@ -21,7 +21,8 @@ impl SplicedBatch {
 
     /// The bytes in their order.
     pub fn pieces(&self) -> Vec<Bytes> {
-        let (mut pieces, mut from) = (Vec::with_capacity(2 * self.values.len() + 1), 0);
+        let mut pieces = Vec::with_capacity(2 * self.values.len() + 1);
+        let mut from = 0;
         for (at, value) in &self.values {
             pieces.extend([self.bytes.slice(from..*at), value.clone()]);
             from = *at;

@@ -39,21 +39,24 @@ fn date(days: i64) -> Option<String> {
     let mut year = 0;
     for (years, length, most) in [(400, 146_097, 24), (100, 36_524, 3), (4, 1461, 24), (1, 365, 3)] {
         let count = (rest / length).min(most);
-        (year, rest) = (year + count * years, rest - count * length);
+        year = year + count * years;
+        rest = rest - count * length;
     }
     let mut month = 3;
     for length in [31, 30, 31, 30, 31, 31, 30, 31, 30, 31, 31] {
         if rest < length {
             break;
         }
-        (month, rest) = (month + 1, rest - length);
+        month = month + 1;
+        rest = rest - length;
     }
     Some(format!("{:04}-{:02}-{:02}", year + month / 13, (month - 1) % 12 + 1, rest + 1))
 }
 
 fn time_of_day(number: i64, digits: usize) -> Option<String> {
     let unit = 10_i64.pow(digits as u32);
-    let (seconds, fraction) = (number / unit, number % unit);
+    let seconds = number / unit;
+    let fraction = number % unit;
     (number >= 0 && seconds < DAY_S).then(|| {
         format!("{:02}:{:02}:{:02}.{fraction:0digits$}", seconds / 3600, seconds / 60 % 60, seconds % 60)
     })
@@ -96,7 +99,8 @@ fn multiply_and_add(digits: &mut Vec<u8>, factor: u32, summand: u8) {
     let mut carry = u32::from(summand);
     for digit in digits.iter_mut() {
         carry += u32::from(*digit) * factor;
-        (*digit, carry) = ((carry % 10) as u8, carry / 10);
+        *digit = (carry % 10) as u8;
+        carry = carry / 10;
     }
     while carry > 0 {
         digits.push((carry % 10) as u8);

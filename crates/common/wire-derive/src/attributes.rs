@@ -60,8 +60,11 @@ impl MessageAttributes {
         let Some(attribute) = attributes.iter().find(|a| a.path().is_ident("kafka")) else {
             return Ok(None);
         };
-        let (mut purpose, mut versions, mut flexible) = (None, None, None);
-        let (mut listeners, mut latest_version_unstable) = (Vec::new(), false);
+        let mut purpose = None;
+        let mut versions = None;
+        let mut flexible = None;
+        let mut listeners = Vec::new();
+        let mut latest_version_unstable = false;
         attribute.parse_nested_meta(|meta| {
             match key(&meta)?.as_str() {
                 "request" => purpose = Some(Purpose::Request(number(&meta)?)),

@@ -32,7 +32,9 @@ pub fn size_min(fields: &[Field]) -> TokenStream {
 }
 
 fn field_size_min(field: &Field) -> TokenStream {
-    let (ty, form, nullable) = (&field.ty, field.form(), field.may_be_null());
+    let ty = &field.ty;
+    let form = field.form();
+    let nullable = field.may_be_null();
     match &field.shape {
         Shape::Plain => quote!(<#ty as codec::Value>::size_min(#form)),
         Shape::Records => quote!(codec::Records::size_min(#form)),
@@ -86,7 +88,9 @@ pub fn read(fields: &[Field]) -> TokenStream {
 }
 
 fn field_read(field: &Field) -> TokenStream {
-    let (ty, form, nullable) = (&field.ty, field.form(), field.may_be_null());
+    let ty = &field.ty;
+    let form = field.form();
+    let nullable = field.may_be_null();
     match &field.shape {
         Shape::Plain => quote!(<#ty as codec::Value>::read(r, #form)?),
         Shape::Records => quote!(codec::Records::read(r, #form, #nullable)?),
@@ -96,7 +100,8 @@ fn field_read(field: &Field) -> TokenStream {
 
 fn tag_read(field: &Field) -> Option<TokenStream> {
     let (_, tag) = field.tagged?;
-    let (ident, ty) = (&field.ident, &field.ty);
+    let ident = &field.ident;
+    let ty = &field.ty;
     let read = match &field.shape {
         Shape::Optional(_) => quote!(codec::Nullable::read_tagged(r, form)?),
         Shape::Plain | Shape::Records => quote!(<#ty as codec::Value>::read(r, form)?),
@@ -154,8 +159,10 @@ pub fn write(fields: &[Field]) -> TokenStream {
 }
 
 fn field_write(field: &Field) -> TokenStream {
-    let (ident, name) = (&field.ident, &field.name);
-    let (form, nullable) = (field.form(), field.may_be_null());
+    let ident = &field.ident;
+    let name = &field.name;
+    let form = field.form();
+    let nullable = field.may_be_null();
     let write = match &field.shape {
         Shape::Plain if name == ERROR_CODE => quote!(s.error_code(self.#ident);),
         Shape::Plain => quote!(self.#ident.write(s, #form)?;),
@@ -176,7 +183,8 @@ fn field_write(field: &Field) -> TokenStream {
 
 /// Refuses a value that this version cannot carry and that may not be dropped.
 fn refusal(field: &Field) -> TokenStream {
-    let (is_set, name) = (field.is_set(), &field.name);
+    let is_set = field.is_set();
+    let name = &field.name;
     quote! {
         if #is_set {
             return Err(codec::EncodeError::FieldNotInVersion { field: #name, version: form.version });

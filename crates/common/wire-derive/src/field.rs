@@ -83,7 +83,8 @@ impl Field {
 
     /// The condition that the field holds something else than its default.
     pub fn is_set(&self) -> TokenStream {
-        let (ident, ty) = (&self.ident, &self.ty);
+        let ident = &self.ident;
+        let ty = &self.ty;
         match (&self.default, &self.shape) {
             (Some(DefaultValue::Null), _) => quote!(self.#ident.is_some()),
             (Some(DefaultValue::True), _) => quote!(!self.#ident),
@@ -146,7 +147,8 @@ impl Shape {
 
 /// The condition that the version is in `range`, given that it is in `known`; `None` if that is always true.
 fn condition(range: Range, known: Range) -> Option<TokenStream> {
-    let (min, max) = (range.min, range.max);
+    let min = range.min;
+    let max = range.max;
     if range.covers(known) {
         None
     } else if min > max {

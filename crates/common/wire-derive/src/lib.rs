@@ -63,7 +63,8 @@ fn expand(input: &DeriveInput) -> syn::Result<proc_macro2::TokenStream> {
     let message = MessageAttributes::parse(&input.attrs)?;
 
     let defaults = fields.iter().map(|field| {
-        let (ident, default) = (&field.ident, field.default_value());
+        let ident = &field.ident;
+        let default = field.default_value();
         quote!(#ident: #default)
     });
     let idents = fields.iter().map(|field| &field.ident);

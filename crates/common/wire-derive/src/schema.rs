@@ -16,13 +16,15 @@ pub fn struct_type(name: &Ident, fields: &[Field]) -> TokenStream {
 }
 
 fn field_schema(field: &Field) -> TokenStream {
-    let (name, ty) = (&field.name, &field.ty);
+    let name = &field.name;
+    let ty = &field.ty;
     let ty = match &field.shape {
         Shape::Plain => quote!(<#ty as codec::Value>::TYPE),
         Shape::Records => quote!(&codec::Type::Records),
         Shape::Optional(inner) => quote!(<#inner as codec::Value>::TYPE),
     };
-    let (versions, nullable) = (range(field.versions), range(field.nullable));
+    let versions = range(field.versions);
+    let nullable = range(field.nullable);
     let (tagged, tag) = match field.tagged {
         Some((versions, tag)) => (range(versions), quote!(Some(#tag))),
         None => (range(Range::NONE), quote!(None)),
@@ -40,7 +42,8 @@ fn field_schema(field: &Field) -> TokenStream {
         }
         None => quote!(None),
     };
-    let (ignorable, map_key) = (field.ignorable, field.key);
+    let ignorable = field.ignorable;
+    let map_key = field.key;
     quote! {
         codec::FieldSchema {
             name: #name,
@@ -59,7 +62,8 @@ fn field_schema(field: &Field) -> TokenStream {
 
 /// The implementation of `Message`.
 pub fn message_impl(name: &Ident, attributes: &MessageAttributes, is_throttled: bool) -> TokenStream {
-    let (versions, flexible) = (range(attributes.versions), range(attributes.flexible));
+    let versions = range(attributes.versions);
+    let flexible = range(attributes.flexible);
     let listeners = &attributes.listeners;
     let unstable = attributes.latest_version_unstable;
     let kind = match attributes.purpose {
@@ -97,6 +101,7 @@ pub fn message_impl(name: &Ident, attributes: &MessageAttributes, is_throttled: 
 }
 
 fn range(range: Range) -> TokenStream {
-    let (min, max) = (range.min, range.max);
+    let min = range.min;
+    let max = range.max;
     quote!(codec::Versions::new(#min, #max))
 }

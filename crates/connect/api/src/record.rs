@@ -23,7 +23,8 @@ pub struct Record {
 impl Record {
     /// A record without key, partition, timestamp and headers.
     pub fn new(topic: impl Into<Arc<str>>, value: SchemaAndValue) -> Record {
-        let (topic, key) = (topic.into(), SchemaAndValue::NULL);
+        let topic = topic.into();
+        let key = SchemaAndValue::NULL;
         Record { topic, partition: None, timestamp_ms: None, key, value, headers: Vec::new() }
     }
 }

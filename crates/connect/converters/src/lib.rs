@@ -22,8 +22,8 @@ const ALL_ROLES: &[Role] = &[Role::Key, Role::Value, Role::Header];
 
 /// Adds all converters under the names of their Java classes.
 pub fn register(plugins: Plugins) -> Plugins {
-    let (json, string) =
-        ("org.apache.kafka.connect.json.JsonConverter", "org.apache.kafka.connect.storage.StringConverter");
+    let json = "org.apache.kafka.connect.json.JsonConverter";
+    let string = "org.apache.kafka.connect.storage.StringConverter";
     let header = "org.apache.kafka.connect.storage.SimpleHeaderConverter";
     let avro = "io.confluent.connect.avro.AvroConverter";
     let plugins = plugins

@@ -76,7 +76,8 @@ pub fn text(instances: &[Arc<Instance>]) -> String {
 fn published(instances: &[Arc<Instance>]) -> String {
     let mut families: SortedMap<String, String> = SortedMap::default();
     for instance in instances {
-        let (metrics, own) = (&instance.counters.published, labels(instance));
+        let metrics = &instance.counters.published;
+        let own = labels(instance);
         metrics.compact();
         for sample in metrics.samples() {
             let name =

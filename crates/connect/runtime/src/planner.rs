@@ -34,7 +34,8 @@ impl Job for Planner {
 
 impl Planner {
     async fn plan(&self) -> Result<(), Failure> {
-        let (Setup { environment, instance, .. }, (config, remarks)) = (&self.0, self.0.configure()?);
+        let Setup { environment, instance, .. } = &self.0;
+        let (config, remarks) = self.0.configure()?;
         // After a failure, only the result shows that the cause is gone.
         if instance.state() != State::Restarting {
             remarks.iter().for_each(|remark| instance.warn(&remark.message));

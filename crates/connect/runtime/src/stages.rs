@@ -35,7 +35,8 @@ pub fn find_converter(
     choice: &ConverterChoice,
     role: Role,
 ) -> Result<FoundConverter, Failure> {
-    let (setting, name) = (choice.setting, &choice.class);
+    let setting = choice.setting;
+    let name = &choice.class;
     let owner = if choice.is_default { "the worker's " } else { "" };
     let invalid =
         |why: &str| Failure::fatal(format!("Invalid value {name} for {owner}configuration {setting}: {why}"));
@@ -88,7 +89,8 @@ impl Conversion {
         out: &mut Vec<u8>,
         policy: &Policy,
     ) -> Result<bool, Fault> {
-        let (start, mut attempts) = (out.len(), Attempts::default());
+        let start = out.len();
+        let mut attempts = Attempts::default();
         loop {
             match self.converter.encode(topic, data, out) {
                 Ok(has_bytes) => return Ok(has_bytes),

@@ -74,8 +74,8 @@ impl Worker {
                 Mode::Distributed => Store::in_topic(Access::new(&config, InternalTopic::Offsets)).await,
             };
             let offsets = Arc::new(store.map_err(|failure| secrets.hide_in(failure))?);
-            let (environment, runtime) =
-                (Arc::new(Environment { config, plugins, offsets }), Handle::current());
+            let environment = Arc::new(Environment { config, plugins, offsets });
+            let runtime = Handle::current();
             Ok(Worker(Arc::new(Shared {
                 environment,
                 events,
@@ -176,8 +176,9 @@ impl Worker {
     }
 
     fn stop(&self, is_wanted: &dyn Fn(&Instance) -> bool) -> BoxFuture<'static, ()> {
-        let (shared, stopping, grace) =
-            (self.0.clone(), self.select(is_wanted), self.config().duration(&GRACEFUL_TIMEOUT));
+        let shared = self.0.clone();
+        let stopping = self.select(is_wanted);
+        let grace = self.config().duration(&GRACEFUL_TIMEOUT);
         let deadline = tokio::time::Instant::now() + grace;
         stopping.iter().for_each(|instance| instance.stop(grace));
         let stopped = self.0.runtime.spawn(async move {

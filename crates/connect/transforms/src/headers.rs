@@ -75,13 +75,15 @@ pub fn from_fields(settings: &Settings, part: Part) -> Made {
     let names = |setting: &Setting| {
         lists::entries(settings.text(setting)).into_iter().map(Arc::from).collect::<Vec<Arc<str>>>()
     };
-    let (fields, headers) = (names(&FIELDS), names(&HEADERS));
+    let fields = names(&FIELDS);
+    let headers = names(&HEADERS);
     if fields.len() != headers.len() {
         return Err(Failure::fatal(
             "'fields' config must have the same number of elements as 'headers' config.",
         ));
     }
-    let (moves, uses_defaults) = (settings.is(&OPERATION, "move"), settings.flag(&USES_DEFAULTS));
+    let moves = settings.is(&OPERATION, "move");
+    let uses_defaults = settings.flag(&USES_DEFAULTS);
     Ok(Box::new(HeaderFrom {
         part,
         fields,
@@ -115,7 +117,8 @@ impl HeaderFrom {
         let source = structs::take(value, old, PURPOSE)?;
         for (name, header) in self.fields.iter().zip(&self.headers) {
             let at = structs::index_of(old, name)?;
-            let (field, mut value) = (&old.fields()[at], source.values()[at].clone());
+            let field = &old.fields()[at];
+            let mut value = source.values()[at].clone();
             structs::fill(field, &mut value, self.uses_defaults);
             if value.is_null() {
                 structs::check(field, &value)?;

@@ -57,8 +57,8 @@ struct TimestampRouter {
 }
 
 pub fn by_timestamp(settings: &Settings) -> Made {
-    let (template, pattern) =
-        (settings.text(&TOPIC_FORMAT).to_owned(), DatePattern::new(settings.text(&TIMESTAMP_FORMAT))?);
+    let template = settings.text(&TOPIC_FORMAT).to_owned();
+    let pattern = DatePattern::new(settings.text(&TIMESTAMP_FORMAT))?;
     Ok(Box::new(TimestampRouter { template, pattern, time: String::new(), last: TopicCache::default() }))
 }
 

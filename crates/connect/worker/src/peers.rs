@@ -48,8 +48,11 @@ pub async fn call(worker: &str, call: Call, tls: Option<&TlsConnector>) -> Resul
         .with_body("application/json", call.body);
     fetch.fields.extend(call.fields);
     fetch.fields.push(("Accept", "application/json".to_owned()));
-    (fetch.tls, fetch.proxy, fetch.body_bytes_max) = (tls.cloned(), None, BODY_BYTES_MAX);
-    (fetch.connect_timeout, fetch.timeout) = (CONNECT_TIME_MAX, REQUEST_TIME_MAX);
+    fetch.tls = tls.cloned();
+    fetch.proxy = None;
+    fetch.body_bytes_max = BODY_BYTES_MAX;
+    fetch.connect_timeout = CONNECT_TIME_MAX;
+    fetch.timeout = REQUEST_TIME_MAX;
     let stream = fetch.connect().await.map_err(|fault| unanswered(true, &fault))?;
     let fetched = fetch.send_on(stream).await.map_err(|fault| unanswered(false, &fault))?;
     match Status::of_code(fetched.status) {

@@ -48,13 +48,15 @@ pub async fn run(options: Options, mut stop: LocalFuture<'static, ()>) -> Result
     let worker_id = listeners.as_ref().map_or_else(unique_id, |bound| bound.worker_id.clone());
     let _serving = listeners.map(|bound| bound.serve(&api));
 
-    let (changes, (sender, events)) = (Changes::default(), unbounded_channel());
+    let changes = Changes::default();
+    let (sender, events) = unbounded_channel();
     let may_lack = settings.flag(&JOINS_WITH_UNSUPPORTED);
     let (cluster_id, worker, configs, statuses) = tokio::select! {
         opened = open(&config, &brokers, &plugins, (&changes, sender), (&dedicated, may_lack)) => opened?,
         () = &mut stop => return Ok(()),
     };
-    let (with_path, tls) = (url.as_ref().map(|url| format!("{url}/")), tls.flatten());
+    let with_path = url.as_ref().map(|url| format!("{url}/"));
+    let tls = tls.flatten();
     let herder = Rc::new(Herder::new(Parts {
         settings,
         worker,

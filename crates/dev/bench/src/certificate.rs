@@ -27,7 +27,8 @@ impl Certificate {
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped());
         let mut process = command.spawn().map_err(|error| failed(&error.to_string()))?;
         // Written after the certificates.
-        let (last, began) = (dir.join("client.properties"), Instant::now());
+        let last = dir.join("client.properties");
+        let began = Instant::now();
         while !last.exists() && began.elapsed() < GENERATE_MAX && matches!(process.try_wait(), Ok(None)) {
             thread::sleep(Duration::from_millis(5));
         }

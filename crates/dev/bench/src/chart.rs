@@ -16,8 +16,11 @@ pub fn svg(shares: &[(&str, f64)]) -> String {
          <text x='{LEFT}' y='22' font-weight='bold'>Processor time of Klamm for the same load; Kafka is 100 %</text>\n"
     );
     for (row, (case, share)) in shares.iter().enumerate() {
-        let (top, length) = (TOP + ROW * row as f64, FULL * share.min(1.0));
-        let (line, name_end, number_start) = (top + 12.0, LEFT - 8.0, LEFT + length + 6.0);
+        let top = TOP + ROW * row as f64;
+        let length = FULL * share.min(1.0);
+        let line = top + 12.0;
+        let name_end = LEFT - 8.0;
+        let number_start = LEFT + length + 6.0;
         text += &format!(
             "<text x='{name_end}' y='{line}' text-anchor='end'>{case}</text>\
              <rect x='{LEFT}' y='{top}' width='{FULL}' height='15' fill='#e4e7eb'/>\

@@ -48,7 +48,8 @@ fn cases() -> Vec<(&'static str, usize, usize, Request)> {
 /// Prints the counts of a binary. True if none is above its limit.
 pub fn run(klamm: &Path, home: &Path) -> io::Result<bool> {
     let server = Server::start(Kind::Counted(klamm.to_owned()), home, 1, None)?;
-    let (mut connection, mut passed) = (Connection::open(server.port())?, true);
+    let mut connection = Connection::open(server.port())?;
+    let mut passed = true;
     println!("{:<18} {:>13} {:>13} {:>13}", "", FIGURES[0], FIGURES[1], FIGURES[2]);
     for (dump, (name, partitions, times, request)) in (1..).zip(cases()) {
         connection.create(name, partitions, 1, &[])?;

@@ -108,7 +108,10 @@ fn usage() -> String {
         let cases = CASES.iter().filter(|case| case.on.fits(nodes, false));
         cases.map(|case| case.name).collect::<Vec<_>>().join(", ")
     };
-    let (one, several, tls, durable) = (names(1), names(3), TLS_CASES.join(", "), DURABLE_CASES.join(", "));
+    let one = names(1);
+    let several = names(3);
+    let tls = TLS_CASES.join(", ");
+    let durable = DURABLE_CASES.join(", ");
     format!(
         "{USAGE}\n\ncases with one node: {one}\nwith several: {several}\nwith --tls: {tls}\nwith --durable: {durable}\n\
          with these two, --cases may name the others too\n\
@@ -185,7 +188,8 @@ fn options(arguments: &[String]) -> Option<Options> {
 fn complete(mut options: Options) -> Option<Options> {
     let has_only_floor = options.before.is_none() && options.kafka.is_none() && !options.two_dirs;
     let has_java = options.kafka.is_some();
-    let (nodes, tls) = (options.nodes, options.tls);
+    let nodes = options.nodes;
+    let tls = options.tls;
     let fits = |case: &&Case| {
         case.on.fits(nodes, tls)
             && !(has_only_floor && BEYOND_FLOOR.contains(&case.name))
@@ -250,7 +254,8 @@ fn write_table(file: &Path, options: &Options, table: &str) -> io::Result<()> {
         Options { durable: true, nodes, .. } => format!("durable, nodes: {nodes}"),
         Options { nodes, .. } => format!("nodes: {nodes}"),
     };
-    let (begin, end) = (&*format!("<!-- table, {name} -->\n"), "<!-- end of table -->\n");
+    let begin = &*format!("<!-- table, {name} -->\n");
+    let end = "<!-- end of table -->\n";
     let parts = page.split_once(begin).and_then(|(before, rest)| Some((before, rest.split_once(end)?.1)));
     let (before, after) = parts.ok_or_else(|| io::Error::other(format!("{}: no table", file.display())))?;
     std::fs::write(file, [before, begin, table, end, after].concat())

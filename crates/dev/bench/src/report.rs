@@ -42,15 +42,20 @@ impl Report {
     }
 
     pub fn print_table(&self) {
-        let (first, klamm) = (self.servers[FIRST], self.servers[KLAMM]);
+        let first = self.servers[FIRST];
+        let klamm = self.servers[KLAMM];
         println!("{:<17} {:<15} {first:>10} {klamm:>10} {:>7}   of the rounds", "", "", "ratio");
         for row in &self.rows {
-            let (floor, klamm) = (median(&row.values[FIRST]), median(&row.values[KLAMM]));
+            let floor = median(&row.values[FIRST]);
+            let klamm = median(&row.values[KLAMM]);
             let ratios = row.ratios(FIRST);
-            let (least, most) = (ratios.first(), ratios.last());
+            let least = ratios.first();
+            let most = ratios.last();
             let range =
                 least.zip(most).map_or(String::new(), |(least, most)| format!("{least:.2}-{most:.2}"));
-            let (case, figure, ratio) = (row.case, row.figure, median(&ratios));
+            let case = row.case;
+            let figure = row.figure;
+            let ratio = median(&ratios);
             println!("{case:<17} {figure:<15} {floor:>10.3} {klamm:>10.3} {ratio:>6.2}x   {range}");
         }
         println!(
@@ -101,11 +106,11 @@ impl Report {
                 let values: Vec<_> = values.iter().map(|value| format!("{value:.4}")).collect();
                 format!(",\"{server}\":[{}]", values.join(","))
             });
-            let (case, figure, ratio) = (row.case, row.figure, median(&row.ratios(FIRST)));
-            let (lists, ratio) = (
-                lists.collect::<String>(),
-                if ratio.is_nan() { "null".to_owned() } else { format!("{ratio:.4}") },
-            );
+            let case = row.case;
+            let figure = row.figure;
+            let ratio = median(&row.ratios(FIRST));
+            let lists = lists.collect::<String>();
+            let ratio = if ratio.is_nan() { "null".to_owned() } else { format!("{ratio:.4}") };
             println!("{{\"case\":\"{case}\",\"figure\":\"{figure}\"{lists},\"ratio\":{ratio}}}");
         }
         let memory =
@@ -166,7 +171,8 @@ fn limits(text: &str) -> impl Iterator<Item = (&str, String, f64)> {
     let lines = text.lines().filter(|line| !line.starts_with('#'));
     lines.filter_map(|line| {
         let words: Vec<&str> = line.split_whitespace().collect();
-        let (case, limit) = (words.first()?, words.last()?.parse().ok()?);
+        let case = words.first()?;
+        let limit = words.last()?.parse().ok()?;
         Some((*case, words[1..words.len() - 1].join(" "), limit))
     })
 }

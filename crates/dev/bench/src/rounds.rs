@@ -82,11 +82,13 @@ impl Contest {
             order.reverse();
         }
         for at in order {
-            let (Column { name, server, setting }, topic) = (self.columns[at], self.next_topic(case.name));
+            let Column { name, server, setting } = self.columns[at];
+            let topic = self.next_topic(case.name);
             if name == "floor" && BEYOND_FLOOR.contains(&case.name) {
                 continue;
             }
-            let (effort, jars) = (self.effort, self.jars.as_deref());
+            let effort = self.effort;
+            let jars = self.jars.as_deref();
             let turn = &mut Turn { server: &mut self.servers[server], topic: &topic, setting, effort, jars };
             let failed = |error| io::Error::other(format!("{} on {name}: {error}", case.name));
             let figures = (case.run)(turn).map_err(failed)?;
@@ -101,7 +103,8 @@ impl Contest {
         let Some(kafka) = self.servers.iter().position(Server::is_kafka) else { return Ok(()) };
         let enough = WARM_CPU_SECONDS * self.servers[kafka].ports().len() as f64;
         while self.servers[kafka].cpu_seconds()? < enough {
-            let (topic, effort) = (&self.next_topic("warm-up"), self.effort);
+            let topic = &self.next_topic("warm-up");
+            let effort = self.effort;
             WARM_UP(&mut Turn {
                 server: &mut self.servers[kafka],
                 topic,

@@ -143,7 +143,8 @@ impl Server {
 
     /// Waits until a node responds.
     fn wait_for(&mut self, index: usize) -> io::Result<()> {
-        let (name, began) = (self.name(), Instant::now());
+        let name = self.name();
+        let began = Instant::now();
         let Node { process, port, dir } = &mut self.nodes[index];
         while Connection::open(*port).and_then(|mut connection| connection.ask(&ping()).map(drop)).is_err() {
             if began.elapsed() > START_MAX || process.try_wait()?.is_some() {
@@ -168,7 +169,8 @@ impl Server {
 
     /// Starts the node again that listened on `port`.
     pub fn bring_back(&mut self, port: u16) -> io::Result<()> {
-        let (ports, index) = (self.ports(), self.nodes.iter().position(|node| node.port == port));
+        let ports = self.ports();
+        let index = self.nodes.iter().position(|node| node.port == port);
         let index = index.expect("a node of this server");
         let dir = self.nodes[index].dir.clone();
         self.nodes[index].process = self.spawn(&self.place(&ports, index, &dir))?;

@@ -117,7 +117,8 @@ impl Run {
         }
         let records = self.topics.iter().flat_map(|topic| &topic.partitions);
         self.outcome.records = records.map(|partition| partition.values.len()).sum();
-        (self.outcome.trace, self.outcome.events) = (self.trace.hash(), self.trace.events());
+        self.outcome.trace = self.trace.hash();
+        self.outcome.events = self.trace.events();
         self.outcome
     }
 
@@ -200,7 +201,8 @@ impl Run {
     fn delete_records(&mut self) {
         let (topic, partition) = self.pick();
         let known = &self.topics[topic].partitions[partition];
-        let (start, end) = (known.start, known.acked);
+        let start = known.start;
+        let end = known.acked;
         let to = start + self.sim.rng.below((end - start) as u64 + 1) as usize;
         let name = self.topics[topic].name;
         let low = calls::delete_records(&mut self.sim, &mut self.client, name, partition as i32, to as i64)
@@ -272,7 +274,8 @@ impl Run {
 
     fn compare(&mut self, topic: usize, partition: usize, end: End) {
         let known = &self.topics[topic].partitions[partition];
-        let (acked, settled) = (known.acked, known.settled);
+        let acked = known.acked;
+        let settled = known.settled;
         // If a log was never synced, its directory may be missing.
         if end == End::PowerCut && settled == 0 {
             let start = self.start_of(topic, partition);

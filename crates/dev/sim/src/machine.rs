@@ -260,7 +260,8 @@ impl Machine {
 
     /// Does one piece of work; false if there was none.
     pub fn turn(&mut self, turn: Turn, now: Now) -> bool {
-        let (now, is_cut_planned) = (self.read_clocks(now), self.is_cut_planned);
+        let now = self.read_clocks(now);
+        let is_cut_planned = self.is_cut_planned;
         let Some(Process { node, executor, .. }) = &mut self.process else { return false };
         match turn {
             Turn::Timers => node.advance(now),

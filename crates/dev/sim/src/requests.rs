@@ -94,7 +94,8 @@ pub fn records(records: &Records) -> Vec<(i64, String)> {
 /// Offset and value of every record in the whole batches of a response, which must all be valid.
 pub fn values(records: &Records) -> Vec<(i64, Vec<u8>)> {
     let Records::Bytes(bytes) = records else { return Vec::new() };
-    let (mut scratch, limits) = (Scratch::new(), Limits::default());
+    let mut scratch = Scratch::new();
+    let limits = Limits::default();
     let mut all = Vec::new();
     for batch in Batches::new(bytes) {
         // The last one may be cut.

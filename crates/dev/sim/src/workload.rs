@@ -435,7 +435,9 @@ fn batch(options: BatchOptions, ids: std::ops::Range<RecordId>, size: usize, now
 /// Ids of the whole batches in a response, and the offset of the first record.
 fn record_ids(records: &Records, from: i64) -> (i64, Vec<RecordId>) {
     let Records::Bytes(bytes) = records else { return (from, Vec::new()) };
-    let (mut rest, mut first, mut ids) = (&bytes[..], None, Vec::new());
+    let mut rest = &bytes[..];
+    let mut first = None;
+    let mut ids = Vec::new();
     while let Ok(batch) = BatchView::parse(rest) {
         batch.check_crc().expect("served batches are whole");
         let mut scratch = Scratch::new();

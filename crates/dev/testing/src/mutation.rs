@@ -47,7 +47,8 @@ impl Mutator {
 
     /// How many bytes at the beginning of `rest` are replaced, and by what.
     fn change(&mut self, rest: &[u8], other: &[u8]) -> (usize, Vec<u8>) {
-        let (length, extreme) = (1 + self.up_to(15), *self.pick(&EXTREMES));
+        let length = 1 + self.up_to(15);
+        let extreme = *self.pick(&EXTREMES);
         let part = |bytes: &[u8]| bytes[..length.min(bytes.len())].to_vec();
         match self.up_to(8) {
             0 => (1, vec![self.up_to(255) as u8]),

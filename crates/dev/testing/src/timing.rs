@@ -29,7 +29,8 @@ fn grow(shortest: Duration, test: &dyn Fn(Duration)) {
 /// step does not wait for a timer of at least `limit`. A panic of an attempt fails the test.
 #[track_caller]
 pub fn assert_can_take_less_than(limit: Duration, mut attempt: impl FnMut() -> Duration) {
-    let (start, mut shortest) = (Instant::now(), attempt());
+    let start = Instant::now();
+    let mut shortest = attempt();
     while shortest >= limit {
         assert!(
             start.elapsed() < ATTEMPTS_TIME_MAX,

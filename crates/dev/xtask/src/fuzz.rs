@@ -58,7 +58,8 @@ pub fn run(repo: &Repo, arguments: &[&str]) -> Findings {
         runs => runs,
     };
     let place = Place { repo, home: &home, programs: &programs };
-    let (queue, findings) = (Mutex::new(names.iter()), Mutex::new(Findings::new()));
+    let queue = Mutex::new(names.iter());
+    let findings = Mutex::new(Findings::new());
     std::thread::scope(|scope| {
         for _ in 0..LANES.min(names.len()) {
             scope.spawn(|| {
@@ -83,7 +84,9 @@ fn targets(repo: &Repo) -> Vec<String> {
 }
 
 fn parse(arguments: &[&str], all: &[String]) -> Result<Asked, String> {
-    let (mut names, mut until, mut seed) = (Vec::new(), Until::Seconds(SECONDS), None);
+    let mut names = Vec::new();
+    let mut until = Until::Seconds(SECONDS);
+    let mut seed = None;
     let mut rest = arguments.iter();
     while let Some(argument) = rest.next() {
         let mut number = || {
@@ -163,7 +166,8 @@ impl Place<'_> {
 
 fn run_target(place: &Place<'_>, name: &str, until: Until, seed: Option<u32>) -> Result<(), String> {
     let program = place.programs.join(name);
-    let (seeds, findings) = (place.folder("seeds", name)?, place.folder("findings", name)?);
+    let seeds = place.folder("seeds", name)?;
+    let findings = place.folder("findings", name)?;
     let made = Command::new(&program).env("KLAMM_FUZZ_SEEDS", &seeds).stderr(Stdio::null()).status();
     if !made.is_ok_and(|status| status.success()) {
         return Err(format!("fuzz: {name} has no seeds"));

@@ -101,7 +101,9 @@ fn expand_tree(tree: &str, prefix: &[String], paths: &mut Vec<Vec<String>>) {
 
 /// Splits at commas that are in no inner group.
 fn split_top_level(group: &str) -> Vec<&str> {
-    let (mut parts, mut depth, mut start) = (Vec::new(), 0usize, 0);
+    let mut parts = Vec::new();
+    let mut depth = 0usize;
+    let mut start = 0;
     for (at, byte) in group.bytes().enumerate() {
         match byte {
             b'{' => depth += 1,
@@ -228,7 +230,8 @@ fn literal_or_comment(text: &str, at: usize) -> Option<usize> {
 
 fn block_comment_end(text: &str, at: usize) -> usize {
     let bytes = text.as_bytes();
-    let (mut depth, mut end) = (0usize, at);
+    let mut depth = 0usize;
+    let mut end = at;
     while end + 1 < bytes.len() {
         match &bytes[end..end + 2] {
             b"/*" => (depth, end) = (depth + 1, end + 2),

@@ -109,7 +109,8 @@ impl Head {
                 if has_size || !is_chunked || request.version != Some(1) {
                     return Err(HeadFault::BodySize);
                 }
-                (head.is_chunked, has_size) = (true, true);
+                head.is_chunked = true;
+                has_size = true;
             }
             let value = String::from_utf8_lossy(field.value).trim().to_owned();
             head.fields.push((field.name.to_owned(), value));

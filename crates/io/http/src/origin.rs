@@ -4,7 +4,8 @@ use crate::head::{Head, Method};
 
 /// Whether a browser says that a page of another origin has sent the request. Other clients send neither field.
 pub fn is_cross_site(head: &Head) -> bool {
-    let (site, origin) = (head.field("sec-fetch-site"), head.field("origin"));
+    let site = head.field("sec-fetch-site");
+    let origin = head.field("origin");
     if !site.is_empty() {
         return !matches!(site.as_str(), "same-origin" | "none");
     }

@@ -67,7 +67,9 @@ where
             open.remove(least_active.unwrap_or(0)).inspect(|one| one.task.abort());
         }
         let activity = Rc::new(Cell::new(Activity::Busy));
-        let (options, handler, own) = (options.clone(), handler.clone(), activity.clone());
+        let options = options.clone();
+        let handler = handler.clone();
+        let own = activity.clone();
         let memory = memory.clone();
         let task = spawn_local(async move {
             // An error only affects this client.
@@ -123,7 +125,8 @@ async fn exchange<R: Into<Reply>>(
         }
         Err(Fault::Io(error)) => return Err(error),
     };
-    let (method, framing) = (head.method, Framing::of(&head));
+    let method = head.method;
+    let framing = Framing::of(&head);
     let idle_time_max = options.idle_time_max.filter(|_| head.keeps_alive);
     let mut response = match handler(Request { head, body, peer: peer.clone() }).await.into() {
         Reply::Whole(response) => response,

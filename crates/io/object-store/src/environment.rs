@@ -77,7 +77,8 @@ pub struct Route {
 impl Route {
     pub fn fetch(&self, method: Method, url: Url) -> Fetch {
         let mut fetch = Fetch::new(method, url);
-        (fetch.tls, fetch.proxy) = (self.tls.clone(), self.proxy.clone());
+        fetch.tls = self.tls.clone();
+        fetch.proxy = self.proxy.clone();
         fetch
     }
 }

@@ -12,7 +12,8 @@ pub fn now() -> i64 {
 
 /// The form of `x-amz-date`: `20130524T000000Z`.
 pub fn stamp(seconds: i64) -> String {
-    let ((year, month, day), time) = (date_of_days(seconds.div_euclid(DAY)), seconds.rem_euclid(DAY));
+    let (year, month, day) = date_of_days(seconds.div_euclid(DAY));
+    let time = seconds.rem_euclid(DAY);
     format!("{year:04}{month:02}{day:02}T{:02}{:02}{:02}Z", time / 3600, time / 60 % 60, time % 60)
 }
 

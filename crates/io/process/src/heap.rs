@@ -11,14 +11,16 @@ const IDLE_MAX: Duration = Duration::from_millis(10);
 
 /// Calls [`trim`] whenever the process has become idle. It never returns.
 pub async fn trim_after_work() {
-    let (mut before, mut was_idle) = (Duration::ZERO, false);
+    let mut before = Duration::ZERO;
+    let mut was_idle = false;
     loop {
         tokio::time::sleep(PERIOD).await;
         let is_idle = processor_time().saturating_sub(before) <= IDLE_MAX;
         if is_idle && !was_idle {
             trim();
         }
-        (before, was_idle) = (processor_time(), is_idle);
+        before = processor_time();
+        was_idle = is_idle;
     }
 }
 

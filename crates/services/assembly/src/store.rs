@@ -44,7 +44,8 @@ impl StoreThread {
             .enable_all()
             .thread_name("klamm-store-io")
             .build()?;
-        let (queue, (stop, stopped)) = (Services(node).store().clone(), oneshot::channel());
+        let queue = Services(node).store().clone();
+        let (stop, stopped) = oneshot::channel();
         let run = move || {
             // The runtime's blocking threads inherit it.
             lower_priority();

@@ -24,7 +24,8 @@ impl Context {
     pub fn new(options: Options) -> Context {
         // Streams must leave connections for requests.
         let streams = Arc::new(Semaphore::new(STREAMS_MAX.min(options.connections_max / 2)));
-        let (options, requests) = (Rc::new(options), Arc::new(Semaphore::new(REQUESTS_MAX)));
+        let options = Rc::new(options);
+        let requests = Arc::new(Semaphore::new(REQUESTS_MAX));
         Context { access: Access::new(options.clone()), options, requests, streams }
     }
 }

@@ -85,7 +85,8 @@ async fn serve(
     let service = Rc::new(Service::new(options));
     let limits = Rc::new(service.http_options());
     for socket in sockets {
-        let (socket, service) = (tokio::net::TcpListener::from_std(socket)?, service.clone());
+        let socket = tokio::net::TcpListener::from_std(socket)?;
+        let service = service.clone();
         let handler = async move |request: Request| service.respond(request).await;
         spawn_local(klamm_http::serve(socket, limits.clone(), Rc::new(handler)));
     }

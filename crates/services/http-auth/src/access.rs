@@ -86,7 +86,8 @@ impl Access {
     async fn user(&self, request: &Request) -> Result<String, Response> {
         let field = request.head.field("authorization");
         let refused = |cause: &str| {
-            let (address, title) = (request.peer.address.ip(), self.service.title);
+            let address = request.peer.address.ip();
+            let title = self.service.title;
             warn!("Failed authentication with {address} at the {title} ({cause})");
             self.unauthorized("Invalid credentials")
         };

@@ -87,8 +87,10 @@ async fn read(cluster: &Cluster) -> Result<Option<Arc<AclIndex>>, ClientFault> {
             pattern_type: pattern.pattern_type,
             name: &pattern.name,
         };
-        let (principal, host, operation, permission) =
-            (&*entry.principal, &*entry.host, entry.operation, entry.permission);
+        let principal = &*entry.principal;
+        let host = &*entry.host;
+        let operation = entry.operation;
+        let permission = entry.permission;
         index.insert(Uuid::from_halves(0, number), Acl { pattern, principal, host, operation, permission });
     }
     Ok(Some(Arc::new(index)))

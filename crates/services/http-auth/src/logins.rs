@@ -92,7 +92,8 @@ impl Logins {
     }
 
     fn remember(&self, credentials: Credentials, identity: Identity) -> String {
-        let (mut remembered, now_ms) = (self.remembered.borrow_mut(), now_ms());
+        let mut remembered = self.remembered.borrow_mut();
+        let now_ms = now_ms();
         remembered.retain(|_, (_, validity)| validity.contains(&now_ms));
         if remembered.len() < REMEMBERED_MAX {
             let end_ms = identity.expires_ms.unwrap_or(i64::MAX).min(now_ms + REMEMBERED_MS);

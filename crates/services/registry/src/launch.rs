@@ -37,7 +37,8 @@ impl Registry {
         let sockets = std::mem::take(&mut options.sockets).into_iter();
         let sockets = sockets.map(|(listener, socket)| Ok((listener, LazyListener::new(socket)?)));
         let sockets = sockets.collect::<io::Result<Sockets>>()?;
-        let ((handle, questions), (stop, stopped)) = (Handle::new(), oneshot::channel());
+        let (handle, questions) = Handle::new();
+        let (stop, stopped) = oneshot::channel();
         let (alive, end) = mpsc::channel(1);
         tokio::spawn(launch(Job { options, first: None, questions, stopped, end }, sockets));
         Ok(Registry { handle, stop, alive })

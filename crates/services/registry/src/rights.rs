@@ -37,7 +37,8 @@ pub fn check(rights: &Rights, operation: api::Operation, subject: Option<&str>) 
         (O::Write | O::Delete, None) => Operation::Alter,
         (O::AlterConfig, _) => Operation::AlterConfigs,
     };
-    let (user, name) = (&rights.user, needed.name());
+    let user = &rights.user;
+    let name = needed.name();
     match subject.map(topic_of) {
         Some(topic) if !rights.allows(needed, (ResourceType::Topic, topic)) => {
             Err(format!("User:{user} needs the right {name} to topic {}", Quoted(topic)))

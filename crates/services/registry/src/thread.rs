@@ -62,9 +62,11 @@ pub fn spawn() -> io::Result<oneshot::Sender<Job>> {
 }
 
 async fn run(mut options: Options, questions: Questions, stopped: oneshot::Receiver<()>) {
-    let (settings, connections_max) = (options.settings.clone(), options.connections_max);
+    let settings = options.settings.clone();
+    let connections_max = options.connections_max;
     let acceptor = options.tls.as_ref().map(|(acceptor, _)| acceptor.clone());
-    let (sockets, node) = (std::mem::take(&mut options.sockets), Rc::new(node(options)));
+    let sockets = std::mem::take(&mut options.sockets);
+    let node = Rc::new(node(options));
     let mut listeners = JoinSet::new();
     for (listener, socket) in sockets {
         let Ok(socket) =
@@ -72,7 +74,8 @@ async fn run(mut options: Options, questions: Questions, stopped: oneshot::Recei
         else {
             continue;
         };
-        let (node, options) = (node.clone(), http_options(&listener, &settings, acceptor.as_ref()));
+        let node = node.clone();
+        let options = http_options(&listener, &settings, acceptor.as_ref());
         let options = klamm_http::Options { connections_max, ..options };
         let handler = async move |request: Request| node.respond(request).await;
         listeners.spawn_local(klamm_http::serve(socket, Rc::new(options), Rc::new(handler)));
@@ -95,7 +98,8 @@ fn node(Options { settings, host_name, tls, access, cluster, .. }: Options) -> N
         settings.advertised().map_or((false, 0), |listener| (listener.is_https, listener.port));
     let identity = Identity { is_https, host: host_name, port, is_eligible: settings.is_eligible };
     // The writer may wait for the topic as long as this node, before and after its decision.
-    let (tls, timeout) = (tls.map(|(_, connector)| connector), settings.timeout * 2);
+    let tls = tls.map(|(_, connector)| connector);
+    let timeout = settings.timeout * 2;
     let forwarder = Forwarder { tls, body_bytes_max: body_bytes_max(&settings), timeout };
     Node::new(settings, identity, (cluster, access), forwarder)
 }

@@ -26,7 +26,8 @@ async fn main() -> Result<(), BoxError> {
             argument.split_once('=').ok_or_else(|| format!("{argument} is not SETTING=VALUE"))?;
         config = config.set(name, value);
     }
-    let (mut terminate, mut questions) = (signal(SignalKind::terminate())?, questions());
+    let mut terminate = signal(SignalKind::terminate())?;
+    let mut questions = questions();
     let streams = Streams::start(topology, &config).await?;
     loop {
         tokio::select! {

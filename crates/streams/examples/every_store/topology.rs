@@ -47,7 +47,8 @@ fn visits(app: &Builder) {
 }
 
 fn orders(app: &Builder) {
-    let (orders, payments) = (app.stream(&text("orders")), app.stream(&text("payments")));
+    let orders = app.stream(&text("orders"));
+    let payments = app.stream(&text("payments"));
     orders
         .left_join("paid", payments, JoinWindow::after(Duration::from_secs(20)).grace(Duration::from_mins(3)))
         .map(|(order, payment)| format!("{order}/{}", payment.as_deref().unwrap_or("unpaid")))

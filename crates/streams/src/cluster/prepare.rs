@@ -95,7 +95,8 @@ async fn create_missing(
     survey: &Survey,
 ) -> Result<Vec<(String, usize)>> {
     let wanted = survey.missing_internal(application).filter_map(|topic| {
-        let (name, kind) = (application.topic(topic), application.plan.topics[topic.0].kind);
+        let name = application.topic(topic);
+        let kind = application.plan.topics[topic.0].kind;
         Some(topics::creatable(name, kind, survey.counts[topic.0]?, &settings.internal_topics))
     });
     let wanted: Vec<_> = wanted.collect();

@@ -26,7 +26,8 @@ pub async fn read(
     let Ok(ranges) = tokio::time::timeout(timeout, ranges(cluster, topics)).await else {
         return Err(ClientFault::TimedOut { api: None });
     };
-    let (mut left, mut records) = (ranges?, Vec::new());
+    let mut left = ranges?;
+    let mut records = Vec::new();
     let options = ConsumerOptions {
         isolation_level: IsolationLevel::ReadCommitted,
         offset_reset: OffsetReset::To(OffsetSpec::Earliest),
@@ -68,7 +69,8 @@ async fn ranges(
     for (partition, end) in
         list_offsets(cluster, &all(OffsetSpec::Latest), IsolationLevel::ReadCommitted).await
     {
-        let (start, end) = (starts.remove(&partition).transpose()?.map_or(0, |it| it.offset), end?.offset);
+        let start = starts.remove(&partition).transpose()?.map_or(0, |it| it.offset);
+        let end = end?.offset;
         if start < end {
             ranges.push((partition, start.max(end - OFFSETS), end));
         }

@@ -134,7 +134,8 @@ impl Survey {
             if let StoreLog::Changelog(topic) = store.log
                 && self.facts[topic.0].is_none()
             {
-                let (store, topic) = (&store.name, application.topic(topic));
+                let store = &store.name;
+                let topic = application.topic(topic);
                 self.warnings.push(format!(
                     "{topic} does not exist, so store {store} begins empty at the committed offsets"
                 ));
@@ -156,7 +157,8 @@ impl Survey {
                 }
                 _ => "set its cleanup.policy to compact".to_owned(),
             };
-            let (store, topic) = (&store.name, application.topic(topic));
+            let store = &store.name;
+            let topic = application.topic(topic);
             self.warnings.push(format!(
                 "{topic} deletes records after {kept_ms} ms, so a restore can lose entries of store {store}; {remedy}"
             ));

@@ -121,7 +121,8 @@ pub async fn create(
     validate_only: bool,
 ) -> Result<Vec<(String, usize)>> {
     let results = topics::create_topics(cluster, wanted, validate_only).await;
-    let (mut limits, mut problems) = (Vec::new(), Vec::new());
+    let mut limits = Vec::new();
+    let mut problems = Vec::new();
     for (name, result) in results.map_err(|fault| failure("create the internal topics", &fault))? {
         match result {
             Ok(created) => {

@@ -147,7 +147,8 @@ async fn is_deleted(cluster: &Cluster, partition: &TopicPartition) -> Result<boo
 /// After a crash, the file is missing or complete.
 fn save(file: &Path, group: &str, offsets: &Offsets) -> io::Result<()> {
     let entry = |(partition, it): (&TopicPartition, &Committed)| {
-        let (topic, partition) = (&*partition.topic, partition.partition);
+        let topic = &*partition.topic;
+        let partition = partition.partition;
         json!({"topic": topic, "partition": partition, "offset": it.offset, "leader_epoch": it.leader_epoch, "metadata": it.metadata})
     };
     let text =
@@ -168,7 +169,8 @@ fn load(file: &Path, group: &str) -> io::Result<Option<Offsets>> {
     };
     let entry = |it: &Value| {
         let int = |name: &str| i32::try_from(it[name].as_i64()?).ok();
-        let (offset, metadata) = (it["offset"].as_i64()?, it["metadata"].as_str()?.to_owned());
+        let offset = it["offset"].as_i64()?;
+        let metadata = it["metadata"].as_str()?.to_owned();
         let partition = TopicPartition::new(it["topic"].as_str()?, int("partition")?);
         Some((partition, Committed { offset, leader_epoch: int("leader_epoch")?, metadata }))
     };

@@ -15,7 +15,8 @@ pub fn keys<K: 'static>(codec: Codec<K>, allows_null: bool) -> Probe {
         if allows_null && record.key.is_none() {
             return Ok(());
         }
-        let (field, mut written) = (Field::key(topic), Vec::new());
+        let field = Field::key(topic);
+        let mut written = Vec::new();
         let key = codec.decode(field, record.key.as_ref(), &record.headers)?;
         let is_written = codec.encode(field, &key, &mut written)?;
         compare(record.key.as_deref().filter(|_| is_written), &written)

@@ -37,8 +37,8 @@ impl<T, S: Serializer<T>, D: Deserializer<T>> Coding<T> for Serializers<S, D> {
     }
 
     fn decode(&self, field: Field<'_>, bytes: Option<&Bytes>, headers: &Headers) -> Result<T, DataFault> {
-        let (origin, bytes) =
-            (Origin::new(field.topic, field.is_key, headers.as_slice()), field.required::<T>(bytes)?);
+        let origin = Origin::new(field.topic, field.is_key, headers.as_slice());
+        let bytes = field.required::<T>(bytes)?;
         loop {
             match self.1.deserialize_from(&origin, bytes) {
                 Ok(data) => return Ok(data),
@@ -91,7 +91,8 @@ fn block_on<T>(future: impl Future<Output = T>, limit: Duration) -> Option<T> {
         }
     }
 
-    let (waker, start) = (Waker::from(Arc::new(Unpark(thread::current()))), Instant::now());
+    let waker = Waker::from(Arc::new(Unpark(thread::current())));
+    let start = Instant::now();
     // A task whose budget is used up is woken only after it has returned to its runtime.
     let mut future = pin!(tokio::task::unconstrained(future));
     loop {

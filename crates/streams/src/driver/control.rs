@@ -203,7 +203,9 @@ impl TestDriver {
     /// # Ok::<(), BoxError>(())
     /// ```
     pub fn crash_and_restore(&mut self) -> Result<()> {
-        (self.failure, self.uncommitted, self.quiet) = (None, 0, None);
+        self.failure = None;
+        self.uncommitted = 0;
+        self.quiet = None;
         self.attempt(Instance::lose_local_state)?;
         self.attempt(Instance::restart)?;
         self.run_unless_held()

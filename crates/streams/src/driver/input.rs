@@ -152,7 +152,8 @@ impl TestDriver {
     }
 
     pub(super) fn codecs<K: Data, V: Data>(&self, topic: &Topic<K, V>) -> Result<(Codec<K>, Codec<V>)> {
-        let (formats, missing) = (&self.topology.formats, |problem| Error::new(ErrorKind::Usage, problem));
+        let formats = &self.topology.formats;
+        let missing = |problem| Error::new(ErrorKind::Usage, problem);
         Ok((topic.key_codec(formats).map_err(missing)?, topic.value_codec(formats).map_err(missing)?))
     }
 }

@@ -18,7 +18,8 @@ pub struct Sent {
 impl Sent {
     pub fn take_all(application: &Application, outbox: &mut Outbox) -> Vec<Sent> {
         let sent = outbox.iter().map(|it| {
-            let (key, value) = (it.key.map(Bytes::copy_from_slice), it.value.map(Bytes::copy_from_slice));
+            let key = it.key.map(Bytes::copy_from_slice);
+            let value = it.value.map(Bytes::copy_from_slice);
             let record = InputRecord {
                 offset: 0,
                 timestamp_ms: it.timestamp_ms,

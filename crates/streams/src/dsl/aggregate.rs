@@ -89,7 +89,8 @@ impl<K: Data, V: Data> Stream<K, V> {
         fold: impl Fn(Option<Box<A>>, V) -> Box<A> + Send + Sync + 'static,
     ) -> Table<K, A> {
         let input = self.partitioned(store.name());
-        let (graph, values) = (&input.graph, input.graph.codec::<V>());
+        let graph = &input.graph;
+        let values = input.graph.codec::<V>();
         let (stored, table) =
             StoredTable::add(input.successor(label), graph.plain_store(&store), graph.codec(), graph.codec());
         input.feed(move |context, record| {

@@ -108,7 +108,8 @@ impl Builder {
         let log = std::mem::take(&mut store.without_changelog)
             .then(|| StoreLog::Source(self.external(topic.name())));
         let (keys, values) = self.graph.codecs_of(topic);
-        let (input, mut store) = (self.updates(topic), NewStore { log, ..self.graph.plain_store(&store) });
+        let input = self.updates(topic);
+        let mut store = NewStore { log, ..self.graph.plain_store(&store) };
         if log.is_some() {
             store.layout = Arc::new(Reread { keys: keys.clone(), values: values.clone(), time: topic.time });
         }

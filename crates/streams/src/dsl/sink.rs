@@ -49,8 +49,8 @@ impl<K: Clone + 'static, V: Clone + 'static> Writing<K, V> {
         let mut draft = flow.graph.draft();
         let topic = draft.add_topic(&name, TopicKind::Repartition { partitions });
         self.keys = draft.placements.whole_keys(topic, self.keys);
-        let (reading, keeps_null_keys) =
-            (Reading::new(self.keys.clone(), self.values.clone()), Arc::new(AtomicBool::new(false)));
+        let reading = Reading::new(self.keys.clone(), self.values.clone());
+        let keeps_null_keys = Arc::new(AtomicBool::new(false));
         draft.add_node("sink", NodeKind::Sink(Some(topic)), &[flow.node]);
         draft.keeps_null_keys.push((topic, keeps_null_keys.clone()));
         drop(draft);

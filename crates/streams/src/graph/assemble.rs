@@ -50,6 +50,7 @@ fn subtopology(draft: &Draft, nodes: Vec<NodeId>) -> Subtopology {
     }
     let is_global =
         found.stores.iter().any(|store| matches!(draft.plan.stores[store.0].log, StoreLog::Global(_)));
-    let (stores, sinks) = (distinct(found.stores), distinct(found.sinks));
+    let stores = distinct(found.stores);
+    let sinks = distinct(found.sinks);
     Subtopology { nodes, stores, sinks, copartitioned: distinct(copartitioned), is_global, ..found }
 }

@@ -85,7 +85,8 @@ impl<K: Clone + 'static, V: Clone + 'static> Flow<K, V> {
     ) -> Flow<L, W> {
         assert!(self.graph.is_same(&other.graph), "the inputs of {label} are from different builders");
         let node = self.graph.draft().add_node(label, NodeKind::Operator, &[self.node, other.node]);
-        let (is_rekeyed, delay_ms) = (self.is_rekeyed || other.is_rekeyed, self.delay_ms.max(other.delay_ms));
+        let is_rekeyed = self.is_rekeyed || other.is_rekeyed;
+        let delay_ms = self.delay_ms.max(other.delay_ms);
         Flow { is_rekeyed, delay_ms, ..Flow::new(&self.graph, node) }
     }
 

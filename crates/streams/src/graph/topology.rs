@@ -56,7 +56,8 @@ impl Topology {
             ));
         }
         draft.plan.subtopologies = assemble::subtopologies(&draft);
-        let (plan, formats) = (Arc::new(draft.plan), Arc::new(draft.formats));
+        let plan = Arc::new(draft.plan);
+        let formats = Arc::new(draft.formats);
         let operators = Operators(draft.operators.into());
         Ok(Topology {
             plan,

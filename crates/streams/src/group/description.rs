@@ -22,7 +22,8 @@ pub fn of(application: &Application) -> TopologyDescription {
                 .subtopologies
                 .push(TopologyDescriptionSubtopology { subtopology_id: number.to_string(), nodes });
         } else if let [source, .., processor] = &nodes[..] {
-            let (source, processor) = (source.clone(), processor.clone());
+            let source = source.clone();
+            let processor = processor.clone();
             description.global_stores.push(TopologyDescriptionGlobalStore { source, processor });
         }
     }

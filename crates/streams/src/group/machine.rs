@@ -167,7 +167,9 @@ impl Machine {
 
     pub fn rejoin(&mut self, now: Duration) {
         if matches!(self.stage, Stage::Joining | Stage::Member | Stage::Lost) {
-            (self.stage, self.assignment, self.endpoints.0) = (Stage::Joining, Assignment::default(), -1);
+            self.stage = Stage::Joining;
+            self.assignment = Assignment::default();
+            self.endpoints.0 = -1;
             self.pace = Pace { polled: now, has_sent: self.pace.has_sent, ..Pace::default() };
         }
     }
@@ -206,7 +208,8 @@ impl Machine {
         self.due().filter(|due| *due <= now)?;
         if now >= self.idle_until() {
             tracing::warn!("A thread has made no progress within max.poll.interval.ms, and leaves the group");
-            (self.stage, self.pace.is_awaited) = (Stage::Lost, false);
+            self.stage = Stage::Lost;
+            self.pace.is_awaited = false;
             return self.last_request();
         }
         let mut request = match self.stage {
@@ -223,10 +226,13 @@ impl Machine {
         if self.pace.sent_offsets.as_ref().is_none_or(|sent| is_time && *sent != self.offsets) {
             request.task_offsets = Some(tasks::offsets_to_wire(&self.offsets.positions));
             request.task_end_offsets = Some(tasks::offsets_to_wire(&self.offsets.ends));
-            (self.pace.sent_offsets, self.pace.next_offsets) = (Some(self.offsets.clone()), Duration::MAX);
+            self.pace.sent_offsets = Some(self.offsets.clone());
+            self.pace.next_offsets = Duration::MAX;
         }
         self.assignment.reported = claimed;
-        (self.pace.sent, self.pace.is_awaited, self.pace.has_sent) = (now, true, true);
+        self.pace.sent = now;
+        self.pace.is_awaited = true;
+        self.pace.has_sent = true;
         Some(request)
     }
 
@@ -287,9 +293,11 @@ impl Machine {
         }
         let pause = if self.statuses.is_starting() { interval.min(STARTING_INTERVAL) } else { interval };
         let pace = &mut self.pace;
-        (pace.next, pace.failures) = (pace.sent + pause, 0);
+        pace.next = pace.sent + pause;
+        pace.failures = 0;
         pace.next_offsets = pace.next_offsets.min(pace.sent + millis(response.task_offset_interval_ms));
-        (self.stage, self.epoch) = (Stage::Member, response.member_epoch);
+        self.stage = Stage::Member;
+        self.epoch = response.member_epoch;
         Ok(())
     }
 
@@ -305,7 +313,8 @@ impl Machine {
             self.assignment.is_in_doubt |= !fault.is_unsent();
             let (first, longest) = self.options.backoff;
             self.pace.next = now + first.saturating_mul(1 << self.pace.failures.min(16)).min(longest);
-            (self.pace.failures, self.pace.sent_offsets) = (self.pace.failures.saturating_add(1), None);
+            self.pace.failures = self.pace.failures.saturating_add(1);
+            self.pace.sent_offsets = None;
         } else {
             return Err(explain(&self.options.join.group_id, fault));
         }

@@ -51,7 +51,8 @@ impl Member {
     /// One of the threads of a process that runs all tasks. `thread` counts from 0.
     pub fn alone(seat: &Seat, prepared: &Prepared, thread: usize, threads: usize) -> Member {
         let active = prepared.tasks().skip(thread).step_by(threads).collect_by_inserting();
-        let (seat, tasks) = (seat.status.subscribe(), Tasks { active, ..Tasks::default() });
+        let seat = seat.status.subscribe();
+        let tasks = Tasks { active, ..Tasks::default() };
         let joined = RefCell::new(seat.borrow().member.clone());
         Member(Kind::Alone { seat, joined, tasks, has_change: Cell::new(true) })
     }
@@ -83,7 +84,8 @@ impl Member {
         });
         machine.set_offsets(offsets);
         let role = format!("StreamThread-{}-consumer", thread + 1);
-        let (shared, runtime) = (Arc::new(Shared::new(machine)), background::runtime());
+        let shared = Arc::new(Shared::new(machine));
+        let runtime = background::runtime();
         let heartbeats = runtime.spawn(heartbeats::run(client.cluster(&role), shared.clone(), description));
         let cluster = settings.clients.main.cluster(&role);
         Member(Kind::Group { shared, cluster, heartbeats: heartbeats.abort_handle() })
@@ -225,7 +227,8 @@ fn join_request(
     process_id: &str,
     thread: usize,
 ) -> StreamsGroupHeartbeatRequest {
-    let (member, clients) = (&settings.member, &settings.clients);
+    let member = &settings.member;
+    let clients = &settings.clients;
     let seed = RandomState::new().hash_one((process_id, thread));
     StreamsGroupHeartbeatRequest {
         group_id: settings.application_id.clone(),

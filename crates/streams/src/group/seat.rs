@@ -65,7 +65,8 @@ impl Seat {
     pub async fn take(settings: &Settings, prepared: &Prepared) -> Result<Seat> {
         let claim = Claim::of(settings, prepared);
         let status = Status { member: claim.member.clone(), has_replaced: false, failure: None };
-        let (cluster, (status, mut changes)) = (claim.cluster.clone(), watch::channel(status));
+        let cluster = claim.cluster.clone();
+        let (status, mut changes) = watch::channel(status);
         let heartbeats = background::runtime().spawn(claim.hold(status.clone())).abort_handle();
         let seat = Seat { cluster, status, heartbeats };
         // The seat has a sender, so the wait cannot fail.
@@ -123,7 +124,8 @@ impl Claim {
 
     /// Returns when it has reported a failure.
     async fn hold(mut self, status: watch::Sender<Status>) {
-        let (mut is_member, mut log) = (false, RepeatedFaultLog::default());
+        let mut is_member = false;
+        let mut log = RepeatedFaultLog::default();
         let fault = loop {
             let result = if is_member { self.beat().await } else { self.join(&status).await };
             match result.map_err(|fault| (fault.error_code(), fault)) {
@@ -163,7 +165,8 @@ impl Claim {
             }],
             ..JoinGroupRequest::default()
         };
-        let (cluster, kind) = (&self.cluster, CoordinatorType::Group);
+        let cluster = &self.cluster;
+        let kind = CoordinatorType::Group;
         let joined = cluster.send_to_coordinator(kind, &group_id, &join, |it| it.error_code).await?;
         ClientFault::check(joined.error_code, None)?;
         // A group of KIP-848 accepts classic members beside its own, and has no leader.
@@ -172,8 +175,10 @@ impl Claim {
             return Err(ClientFault::refused(ErrorCode::InconsistentGroupProtocol));
         }
         let has_replaced = joined.skip_assignment || joined.leader != joined.member_id;
-        let (generation_id, member_id) = (joined.generation_id, joined.member_id);
-        (self.member.generation_id, self.member.member_id) = (generation_id, member_id.clone());
+        let generation_id = joined.generation_id;
+        let member_id = joined.member_id;
+        self.member.generation_id = generation_id;
+        self.member.member_id = member_id.clone();
         let assignment = self.assignment.clone();
         let sync = SyncGroupRequest {
             group_id: group_id.clone(),

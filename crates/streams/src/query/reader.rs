@@ -126,12 +126,14 @@ impl<K: Data, V: Data> Reader<K, V> {
             Bound::Excluded(key) => self.encode(&self.store.keys, key).map(Bound::Excluded),
             Bound::Unbounded => Ok(Bound::Unbounded),
         };
-        let (start, end) = (bound(keys.start_bound())?, bound(keys.end_bound())?);
+        let start = bound(keys.start_bound())?;
+        let end = bound(keys.end_bound())?;
         self.in_all_partitions((start.as_ref().map(Vec::as_slice), end.as_ref().map(Vec::as_slice)), limit)
     }
 
     pub(crate) fn encode(&self, codec: &Codec<K>, key: &K) -> Result<Vec<u8>, QueryError> {
-        let (field, mut bytes) = (Field::key(self.application.topic_of_store(self.store.id)), Vec::new());
+        let field = Field::key(self.application.topic_of_store(self.store.id));
+        let mut bytes = Vec::new();
         match codec.encode(field, key, &mut bytes) {
             Ok(true) => Ok(bytes),
             Ok(false) => Err(self.unencoded(DataFault::bad("the key of a query is null"))),
@@ -170,7 +172,8 @@ impl<K: Data, V: Data> Reader<K, V> {
         key: &K,
         select: Select<'_>,
     ) -> Result<Answer<Local<V>>, QueryError> {
-        let (hash, partitions) = (klamm_base::murmur2(&self.hashed(key)?), self.partitions.of(self.store.id));
+        let hash = klamm_base::murmur2(&self.hashed(key)?);
+        let partitions = self.partitions.of(self.store.id);
         let index = Placement::Hash(hash).among(partitions.len().max(1) as i32);
         match partitions.get(index.unwrap_or(0) as usize) {
             Some(Partition::Local(storage)) => {
@@ -219,7 +222,9 @@ fn read_all(
     if partitions.is_empty() {
         return Err(QueryError::Restoring);
     }
-    let (mut value, mut offsets, mut elsewhere) = (Vec::new(), Vec::new(), Vec::new());
+    let mut value = Vec::new();
+    let mut offsets = Vec::new();
+    let mut elsewhere = Vec::new();
     for partition in partitions {
         match partition {
             Partition::Local(storage) => {
@@ -243,7 +248,8 @@ fn read(
     storage: &dyn Storage,
     select: Select<'_>,
 ) -> Result<Answer<Vec<Stored>>, QueryError> {
-    let (plan, mut result) = (application.store(store), Ok(None));
+    let plan = application.store(store);
+    let mut result = Ok(None);
     let answer = |view: &dyn View| -> io::Result<_> {
         let Some(Checkpoint { inputs, expired_before, .. }) = view.checkpoint()? else { return Ok(None) };
         let value = select(&Snapshot { view, layout: &*plan.layout, expired_before })?;
@@ -259,7 +265,8 @@ fn read(
 impl<K, V> Clone for Reader<K, V> {
     fn clone(&self) -> Reader<K, V> {
         let Reader { application, store, placed, partitions } = self;
-        let (application, partitions) = (application.clone(), partitions.clone());
+        let application = application.clone();
+        let partitions = partitions.clone();
         Reader { application, store: store.clone(), placed: placed.clone(), partitions }
     }
 }

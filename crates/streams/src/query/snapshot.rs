@@ -28,7 +28,8 @@ impl Snapshot<'_> {
 
     /// The first entries in a range, without expired ones and those of an index.
     pub fn scan(&self, range: KeyRange<'_>, limit: usize) -> io::Result<Vec<Stored>> {
-        let (mut found, mut logged) = (Vec::new(), Vec::new());
+        let mut found = Vec::new();
+        let mut logged = Vec::new();
         self.view.scan(range, Direction::Ascending, &mut |key, value| {
             logged.clear();
             if found.len() < limit && self.is_live(value) && self.layout.logged_key(key, &mut logged) {

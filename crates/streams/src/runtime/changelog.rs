@@ -35,7 +35,8 @@ impl Changelog {
         delete_retention_ms: Option<i64>,
         found: &Found,
     ) -> Result<Changelog, Fault> {
-        let (log, extent) = (application.store(store).log, extent_of(found, store));
+        let log = application.store(store).log;
+        let extent = extent_of(found, store);
         let topic_id = found.topics[&log.topic()].id;
         let mut restorer = Restorer::open(application.clone(), store, storage.clone(), topic_id)?;
         let unused_ms = found.at_ms.saturating_sub(restorer.checkpoint().current_at_ms);
@@ -67,12 +68,14 @@ impl Changelog {
     pub fn aim(&mut self, found: &Found) {
         found.inputs.iter().for_each(|input| self.restorer.learn_committed(&input.metadata));
         self.restorer.learn_time(found.at_ms);
-        (self.end, self.end_at_ms) = (extent_of(found, self.store).end, Some(found.at_ms));
+        self.end = extent_of(found, self.store).end;
+        self.end_at_ms = Some(found.at_ms);
     }
 
     /// Whether a standby task may continue after a later survey. It can have read beyond the end that the survey has.
     pub fn may_continue(&self, found: &Found) -> bool {
-        let (checkpoint, extent) = (self.restorer.checkpoint(), extent_of(found, self.store));
+        let checkpoint = self.restorer.checkpoint();
+        let extent = extent_of(found, self.store);
         let end = if self.is_source { extent.end } else { extent.end.max(self.position) };
         let unused_ms = found.at_ms.saturating_sub(checkpoint.current_at_ms);
         Extent { end, ..extent }.objection(self.position, unused_ms, self.delete_retention_ms).is_none()

@@ -69,8 +69,8 @@ pub async fn shapes(
     let found = cluster.topics(&names, false).await;
     let found = found.map_err(|fault| Interruption::of_request("cannot describe topics", &fault))?;
     let shape = |&topic: &TopicId| {
-        let (name, known) =
-            (application.topic(topic), prepared.topics[topic.0].map_or(1, |it| it.partitions));
+        let name = application.topic(topic);
+        let known = prepared.topics[topic.0].map_or(1, |it| it.partitions);
         match found.get(&**name) {
             Some(Ok(found)) if Shape::of(found).partitions >= known => Ok((topic, Shape::of(found))),
             Some(Err(fault)) => {

@@ -100,7 +100,8 @@ impl<T> Fed<T> {
 
 impl<T> Feed<T> {
     pub fn new(consumer: Consumer) -> Feed<T> {
-        let (routes, earlier) = (SortedMap::new(), RecordCounts::default());
+        let routes = SortedMap::new();
+        let earlier = RecordCounts::default();
         Feed { consumer, tasks: Vec::new(), routes, earlier }
     }
 
@@ -145,8 +146,8 @@ impl<T> Feed<T> {
                 let Some((Some(position), progress)) = self.consumer.progress(&input.partition) else {
                     continue;
                 };
-                (input.position, input.lag) =
-                    (position, progress.ends.map(|ends| (ends.readable - position).max(0)));
+                input.position = position;
+                input.lag = progress.ends.map(|ends| (ends.readable - position).max(0));
                 fed.task.set_position(index, Some(position), input.lag);
             }
         }

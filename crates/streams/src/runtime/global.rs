@@ -89,7 +89,8 @@ impl Globals {
 
     async fn follow(&mut self) -> Outcome<Infallible> {
         // The outbox stays empty: global tables have no results and no dead letters.
-        let (process, mut outbox) = (self.process.clone(), Outbox::default());
+        let process = self.process.clone();
+        let mut outbox = Outbox::default();
         let subtopologies = process.application.plan.subtopologies.iter().enumerate();
         for (subtopology, _) in subtopologies.filter(|(_, it)| it.is_global) {
             let mut fed = self.open(subtopology).await?;
@@ -122,13 +123,15 @@ impl Globals {
         self.is_loaded |= self.feed.tasks.iter().all(is_at_ends);
         let (records, tasks) = self.feed.statistics(TaskPhase::Global);
         self.process.board.send_modify(|board| {
-            (board.global.records, board.global.tasks, board.are_globals_loaded) =
-                (records, tasks, self.is_loaded);
+            board.global.records = records;
+            board.global.tasks = tasks;
+            board.are_globals_loaded = self.is_loaded;
         });
     }
 
     async fn open(&self, subtopology: usize) -> Outcome<Fed<Beginning>> {
-        let (process, application) = (&self.process, &self.process.application);
+        let process = &self.process;
+        let application = &self.process.application;
         let plan = &application.plan.subtopologies[subtopology];
         let topics: Vec<TopicId> = plan.sources.iter().map(|(_, topic)| *topic).collect();
         let shapes = extent::shapes(&self.cluster, &process.prepared, &topics).await?;
@@ -155,7 +158,8 @@ impl Globals {
                 metadata: Metadata::default(),
             }
         });
-        let (assigned, id) = (assigned.collect::<Vec<_>>(), TaskId { subtopology, partition: 0 });
+        let assigned = assigned.collect::<Vec<_>>();
+        let id = TaskId { subtopology, partition: 0 };
         let task =
             Task::new(application.clone(), process.operators.clone(), id, &assigned, &process.globals)?;
         let current_at_ms = checkpoints.iter().map(|it| it.current_at_ms).min().unwrap_or(0);
@@ -173,7 +177,8 @@ impl Globals {
         let application = &self.process.application;
         let topic = application.store(store).log.topic();
         let mut restorer = Restorer::open(application.clone(), store, storage.clone(), shapes[&topic].id)?;
-        let (checkpoint, retention_ms) = (restorer.checkpoint(), self.process.delete_retention_ms(topic));
+        let checkpoint = restorer.checkpoint();
+        let retention_ms = self.process.delete_retention_ms(topic);
         let unused_ms = if self.is_loaded { 0 } else { now_ms().saturating_sub(checkpoint.current_at_ms) };
         let objection = extents.iter().find_map(|(partition, extent)| {
             let reason = extent.objection(offset_in(checkpoint, partition), unused_ms, retention_ms)?;

@@ -64,7 +64,8 @@ impl Observed {
 
 impl Idleness {
     pub fn new(plan: &Plan, after_ms: i64) -> Idleness {
-        let (all, order) = (&plan.subtopologies, plan.upstream_first());
+        let all = &plan.subtopologies;
+        let order = plan.upstream_first();
         let sources = |number: usize| all[number].sources.iter().map(|(_, topic)| *topic);
         let feeds = |from: usize, to: usize| sources(to).any(|topic| all[from].sinks.contains(&topic));
         let stage = |(place, &subtopology): (usize, &usize)| {

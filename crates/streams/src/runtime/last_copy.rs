@@ -18,7 +18,8 @@ fn has_lost_its_log(checkpoint: &Checkpoint, current: Option<Uuid>) -> bool {
 
 /// The group creates a deleted changelog again, so only local state shows that its records are gone.
 pub async fn check(cluster: &Cluster, process: &Process) -> Result<()> {
-    let (application, settings) = (&process.application, &process.settings);
+    let application = &process.application;
+    let settings = &process.settings;
     let mut deleted = SortedSet::new();
     for (name, _, checkpoint) in process.state.local().map_err(|cause| state_failure(&cause))? {
         let log = application.plan.store_named(&name).map(|store| application.store(store).log);

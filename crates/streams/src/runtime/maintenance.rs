@@ -49,7 +49,8 @@ impl Streams {
     /// # Ok(()) }
     /// ```
     pub async fn upgrade(topology: &Topology, config: &Config, file: impl Into<PathBuf>) -> Result<()> {
-        let (settings, file) = (Settings::of(config, topology)?, file.into());
+        let settings = Settings::of(config, topology)?;
+        let file = file.into();
         cluster::upgrade(&settings.clients.admin.cluster("admin"), &settings.application_id, &file).await
     }
 }

@@ -145,7 +145,8 @@ impl Output {
     }
 
     async fn partitions(&self, destination: &Destination) -> Outcome<i32> {
-        let (name, started) = (destination.name(&self.application), Instant::now());
+        let name = destination.name(&self.application);
+        let started = Instant::now();
         let mut found = self.cluster.known_topic(name);
         loop {
             if let Some(topic) = found.take().filter(|topic| !topic.partitions.is_empty()) {

@@ -73,7 +73,8 @@ impl Pace {
     }
 
     pub fn rolled_back(&mut self) {
-        (self.records, self.careful_commits) = (1, CAREFUL_COMMITS);
+        self.records = 1;
+        self.careful_commits = CAREFUL_COMMITS;
         if self.longest >= self.transaction_timeout / 2 {
             self.hurried_commits = HURRIED_COMMITS;
         }

@@ -116,7 +116,8 @@ impl Process {
 
     /// Fails if an input or a changelog has changed since the start, so that offsets and state no longer fit it.
     pub fn check_topic(&self, topic: TopicId, shape: Shape) -> Result<()> {
-        let (name, before) = (self.application.topic(topic), self.prepared.partitions[topic.0]);
+        let name = self.application.topic(topic);
+        let before = self.prepared.partitions[topic.0];
         let is_changelog = matches!(self.application.plan.topics[topic.0].kind, TopicKind::Changelog { .. });
         let problem = if shape.id.is_some_and(|id| id != *self.topic_ids[topic.0].get_or_init(|| id)) {
             "was deleted and created again while the application ran".to_owned()
@@ -168,7 +169,8 @@ impl Process {
         if let Some(storage) = self.leases.storage(task, store) {
             return Partition::Local(storage);
         }
-        let (board, own) = (self.board.borrow(), self.settings.member.endpoint.as_ref());
+        let board = self.board.borrow();
+        let own = self.settings.member.endpoint.as_ref();
         let mut sources = self.application.plan.subtopologies[task.subtopology].sources.iter();
         match sources
             .find_map(|(_, topic)| board.endpoints.active(self.application.topic(*topic), task.partition))

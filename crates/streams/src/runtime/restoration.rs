@@ -114,7 +114,8 @@ impl Restoration {
     /// Must follow each removal of a changelog, or its successor would inherit the consumer's position.
     fn assign_consumer(&mut self) {
         for (lane, is_source) in self.lanes.iter_mut().zip([false, true]) {
-            let (mut routes, mut starts) = (SortedMap::new(), Vec::new());
+            let mut routes = SortedMap::new();
+            let mut starts = Vec::new();
             for (id, pending) in &self.tasks {
                 let logs = pending.changelogs.iter().enumerate();
                 for (index, log) in
@@ -204,8 +205,8 @@ impl Restoration {
         if pending.found.is_none() {
             upkeep::make_room(process, id).map_err(|cause| upkeep::state_failure(&cause))?;
             for &(store, _) in &found.logs {
-                let (storage, retention_ms) =
-                    (process.storage(store, id.partition)?, process.delete_retention_ms(topic_of(store)));
+                let storage = process.storage(store, id.partition)?;
+                let retention_ms = process.delete_retention_ms(topic_of(store));
                 let place = (store, id.partition);
                 pending.changelogs.push(Changelog::open(
                     &process.application,
@@ -222,13 +223,16 @@ impl Restoration {
         if pending.changelogs.iter().all(|it| it.lag() == 0) {
             pending.refusals.end();
         }
-        (pending.asked, pending.found) = (None, Some(found));
+        pending.asked = None;
+        pending.found = Some(found);
         Ok(())
     }
 
     fn begin_again(&mut self, id: TaskId, at: Instant) {
         if let Some(pending) = self.tasks.get_mut(&id) {
-            (pending.due, pending.asked, pending.found) = (Some(at), None, None);
+            pending.due = Some(at);
+            pending.asked = None;
+            pending.found = None;
             pending.changelogs.clear();
         }
         self.assign_consumer();
@@ -254,7 +258,8 @@ impl Restoration {
                     self.lanes[usize::from(changelog.is_source)].consumer.progress(&changelog.partition);
                 let position = progress.and_then(|(position, _)| position);
                 let count = changelog.apply(position)?;
-                (pending.restored, self.restored) = (pending.restored + count, self.restored + count);
+                pending.restored = pending.restored + count;
+                self.restored = self.restored + count;
                 has_ended |= position.is_some() && !changelog.is_read(pending.role);
                 if count > 0 {
                     pending.refusals.end();
@@ -268,7 +273,8 @@ impl Restoration {
     }
 
     fn receive(&mut self, lane: usize) -> Result<bool, ReadFault> {
-        let (Lane { consumer, routes }, tasks) = (&mut self.lanes[lane], &mut self.tasks);
+        let Lane { consumer, routes } = &mut self.lanes[lane];
+        let tasks = &mut self.tasks;
         if routes.is_empty() {
             return Ok(false);
         }

@@ -60,8 +60,10 @@ pub struct Running {
 }
 
 fn output(process: &Process, thread: usize, gate: &Gate) -> Output {
-    let (settings, number) = (&process.settings, thread + 1);
-    let (mut client, id) = (settings.clients.producer.clone(), &settings.application_id);
+    let settings = &process.settings;
+    let number = thread + 1;
+    let mut client = settings.clients.producer.clone();
+    let id = &settings.application_id;
     if settings.is_exactly_once {
         client.options.transactional_id = Some(format!("{id}-{}-{number}", process.state.process_id()));
     } else {
@@ -85,7 +87,8 @@ fn one_offset(feed: &Feed<Lease>) -> Offsets {
 
 impl Running {
     pub fn new(process: Arc<Process>, thread: usize, cluster: Cluster) -> Running {
-        let (settings, now) = (&process.settings, Instant::now());
+        let settings = &process.settings;
+        let now = Instant::now();
         let main = &settings.clients.main;
         // A survey resets offsets, and reports it.
         let options = ConsumerOptions { offset_reset: OffsetReset::Fail, ..main.options.clone() };
@@ -117,7 +120,8 @@ impl Running {
     }
 
     pub fn start(&mut self, restored: Vec<Restored>) -> Outcome {
-        let (process, mut started) = (&self.process, Vec::new());
+        let process = &self.process;
+        let mut started = Vec::new();
         for Restored { id, lease, found, storages } in restored {
             let all = [&storages[..], &process.globals[..]].concat();
             let mut task =
@@ -141,9 +145,11 @@ impl Running {
 
     /// Call it before a rollback. Fails if a task has lost its work too often.
     pub fn check_progress(&mut self, cause: &str) -> Result<()> {
-        let (now, limit) = (Instant::now(), self.process.settings.task_timeout);
+        let now = Instant::now();
+        let limit = self.process.settings.task_timeout;
         for (fed, statistics) in self.feed.tasks.iter().zip(self.feed.statistics(TaskPhase::Running).1) {
-            let (id, has_work) = (fed.task.id(), fed.task.needs_commit() || statistics.lag != Some(0));
+            let id = fed.task.id();
+            let has_work = fed.task.needs_commit() || statistics.lag != Some(0);
             if self.stalls.is_stuck(id, has_work, now, limit) {
                 return Err(stall::endless(&format!("task {id}"), limit, cause));
             }
@@ -177,15 +183,18 @@ impl Running {
     }
 
     fn process(&mut self) -> Outcome<bool> {
-        let (began, now_ms, count) = (Instant::now(), now_ms(), self.feed.tasks.len());
-        let (first, mut last) = (self.next_task, began);
+        let began = Instant::now();
+        let now_ms = now_ms();
+        let count = self.feed.tasks.len();
+        let first = self.next_task;
+        let mut last = began;
         let mut has_processed = false;
         for index in (first..first + count).map(|index| index % count) {
             let task = &mut self.feed.tasks[index].task;
             let mut is_finished = false;
             while !is_finished {
-                let (limit, is_due) =
-                    (self.pace.records(), task.next_due_ms().is_some_and(|due| due <= now_ms));
+                let limit = self.pace.records();
+                let is_due = task.next_due_ms().is_some_and(|due| due <= now_ms);
                 if is_due {
                     task.punctuate(now_ms, &mut self.outbox)?;
                 }
@@ -195,10 +204,12 @@ impl Running {
                 }
                 let before = std::mem::replace(&mut last, Instant::now());
                 self.pace.called(last - before);
-                (has_processed, is_finished) = (has_processed || processed > 0, processed < limit);
+                has_processed = has_processed || processed > 0;
+                is_finished = processed < limit;
                 if last - began >= ROUND || self.outbox.size() >= OUTBOX_BYTES {
                     // Timers alone must not keep the thread from receiving.
-                    (self.next_task, self.has_backlog) = (index + 1, has_processed);
+                    self.next_task = index + 1;
+                    self.has_backlog = has_processed;
                     return Ok(true);
                 }
             }
@@ -249,7 +260,8 @@ impl Running {
     }
 
     pub async fn commit(&mut self, member: &Member) -> Outcome {
-        let (renews, mut prepared) = (self.renewed_at.elapsed() >= RENEWAL, Vec::new());
+        let renews = self.renewed_at.elapsed() >= RENEWAL;
+        let mut prepared = Vec::new();
         for index in 0..self.feed.tasks.len() {
             let task = &mut self.feed.tasks[index].task;
             if renews || task.needs_commit() {
@@ -260,7 +272,8 @@ impl Running {
             return Ok(());
         }
         let ends = self.write(member, true).await?;
-        let (offsets, sent_at) = (self.named(&prepared), Instant::now());
+        let offsets = self.named(&prepared);
+        let sent_at = Instant::now();
         match self.output.is_transactional() {
             true => self.output.commit(offsets, member.metadata()).await?,
             false => offsets::commit(&self.cluster, member, &offsets).await?,
@@ -273,11 +286,13 @@ impl Running {
             for (input, offset) in inputs.iter_mut().zip(offsets) {
                 has_moved |= input.assigned.committed != Some(offset.offset)
                     || input.assigned.metadata.partition_time != offset.metadata.partition_time;
-                (input.assigned.committed, input.assigned.metadata) = (Some(offset.offset), offset.metadata);
+                input.assigned.committed = Some(offset.offset);
+                input.assigned.metadata = offset.metadata;
             }
             self.stalls.committed(task.id(), has_moved);
         }
-        (self.committed_at, self.commits) = (Instant::now(), self.commits + 1);
+        self.committed_at = Instant::now();
+        self.commits = self.commits + 1;
         self.proof.sent_at = Some(sent_at);
         self.renewed_at = if renews { sent_at } else { self.renewed_at };
         self.pace.committed();

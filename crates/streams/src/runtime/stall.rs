@@ -21,7 +21,8 @@ impl Series {
     pub fn is_endless(&mut self, now: Instant, limit: Duration) -> bool {
         self.0.take_if(|(_, last, _)| now - *last > GAP_MAX);
         let (first, last, count) = self.0.get_or_insert((now, now, 0));
-        (*last, *count) = (now, *count + 1);
+        *last = now;
+        *count = *count + 1;
         *count >= FAULTS_MIN && now - *first >= limit
     }
 

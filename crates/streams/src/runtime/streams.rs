@@ -63,7 +63,8 @@ impl Streams {
     }
 
     async fn start_with(topology: Topology, settings: Settings) -> Result<Streams> {
-        let (directory, memory_bytes) = (settings.state.directory.clone(), settings.state.memory_bytes);
+        let directory = settings.state.directory.clone();
+        let memory_bytes = settings.state.memory_bytes;
         let opened =
             tokio::task::spawn_blocking(move || State::open(&StateOptions { directory, memory_bytes })).await;
         let state = opened.unwrap_or_else(|ended| Err(ended.into())).map_err(|cause| {

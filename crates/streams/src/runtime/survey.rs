@@ -99,7 +99,8 @@ impl Surveys {
     }
 
     pub fn cancel(&mut self) {
-        (self.running, self.answers) = (JoinSet::new(), Vec::new());
+        self.running = JoinSet::new();
+        self.answers = Vec::new();
     }
 
     fn spawn(&mut self, question: Question) {
@@ -158,7 +159,8 @@ impl Surveyor {
     async fn survey(self, tasks: Vec<TaskId>, role: Role) -> Outcome<Vec<(TaskId, Found)>> {
         let topics: Vec<TopicId> = tasks.iter().flat_map(|task| self.topics(*task)).collect();
         let shapes = extent::shapes(&self.cluster, &self.prepared, &topics).await?;
-        let (mut inputs, mut all) = (BTreeSet::new(), BTreeSet::new());
+        let mut inputs = BTreeSet::new();
+        let mut all = BTreeSet::new();
         for &task in &tasks {
             inputs.extend(self.inputs(task, &shapes).map(|topic| self.partition(topic, task)));
             all.extend(self.changelogs(task).map(|topic| self.partition(topic, task)));
@@ -203,7 +205,8 @@ impl Surveyor {
     }
 
     async fn of_task(&self, task: TaskId, role: Role, facts: &Facts) -> Outcome<Found> {
-        let (mut inputs, mut resets) = (Vec::new(), 0);
+        let mut inputs = Vec::new();
+        let mut resets = 0;
         for topic in self.inputs(task, &facts.shapes).collect::<Vec<_>>() {
             let partition = self.partition(topic, task);
             let stored = facts.committed.get(&partition);

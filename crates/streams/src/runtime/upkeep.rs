@@ -55,7 +55,8 @@ fn task_of(process: &Process, store: &str, partition: i32) -> Option<TaskId> {
 
 /// Returns only with a fault.
 pub async fn tend_state(process: &Process) -> Result<()> {
-    let (started, delay) = (Instant::now(), process.settings.state.cleanup_delay);
+    let started = Instant::now();
+    let delay = process.settings.state.cleanup_delay;
     loop {
         tokio::time::sleep(INTERVAL.min(delay.max(Duration::from_secs(1)))).await;
         // Before that, the tasks of this process are not known.
@@ -112,7 +113,8 @@ pub fn make_room(process: &Process, task: TaskId) -> std::io::Result<()> {
 
 /// Returns when a topic was deleted, or an input or a changelog has changed.
 pub async fn watch_topics(process: &Process, cluster: &Cluster) -> Result<()> {
-    let (application, plan) = (&process.application, &process.application.plan);
+    let application = &process.application;
+    let plan = &process.application.plan;
     let sources = plan.subtopologies.iter().flat_map(|it| &it.sources).map(|(_, topic)| *topic);
     let read: Vec<TopicId> = sources.chain(plan.stores.iter().map(|store| store.log.topic())).collect();
     let mut absences: SortedMap<TopicId, u32> = (0..plan.topics.len()).map(|it| (TopicId(it), 0)).collect();
@@ -151,7 +153,8 @@ pub async fn watch_topics(process: &Process, cluster: &Cluster) -> Result<()> {
 pub async fn watch_inputs(process: &Process, cluster: &Cluster, after: Duration) -> Result<()> {
     let millis = |duration: Duration| i64::try_from(duration.as_millis()).unwrap_or(i64::MAX);
     let mut idleness = Idleness::new(&process.application.plan, millis(after));
-    let (started, mut log) = (Instant::now(), RepeatedFaultLog::default());
+    let started = Instant::now();
+    let mut log = RepeatedFaultLog::default();
     loop {
         tokio::time::sleep((after / 4).clamp(Duration::from_millis(100), Duration::from_secs(1))).await;
         match observe(process, cluster).await {

@@ -98,7 +98,8 @@ fn unfinished(cause: String) -> Error {
 
 impl Worker {
     fn new(process: Arc<Process>, thread: usize) -> Worker {
-        let (settings, now) = (&process.settings, Instant::now());
+        let settings = &process.settings;
+        let now = Instant::now();
         let main = &settings.clients.main;
         let cluster = main.cluster(&format!("StreamThread-{}-consumer", thread + 1));
         let surveyor = Surveyor {
@@ -108,8 +109,8 @@ impl Worker {
             isolation: main.options.isolation_level,
             first_offsets: process.first_offsets.clone(),
         };
-        let (process_id, task_offsets) =
-            (process.state.process_id().to_string(), process.offsets.subscribe());
+        let process_id = process.state.process_id().to_string();
+        let task_offsets = process.offsets.subscribe();
         let local = task_offsets.borrow().clone();
         let member = match &process.seat {
             Some(seat) => Member::alone(seat, &process.prepared, thread, settings.threads),
@@ -227,7 +228,8 @@ impl Worker {
             Change::Assigned(tasks) => {
                 let names =
                     |tasks: &SortedSet<TaskId>| tasks.iter().map(ToString::to_string).collect::<Vec<_>>();
-                let (active, standby) = (names(&tasks.active).join(" "), names(&tasks.standby).join(" "));
+                let active = names(&tasks.active).join(" ");
+                let standby = names(&tasks.standby).join(" ");
                 tracing::info!(
                     "Thread {} has the active tasks [{active}] and the standby tasks [{standby}]",
                     self.thread + 1
@@ -269,7 +271,8 @@ impl Worker {
         tracing::warn!("Thread {} returns to its last commit: {cause}", self.thread + 1);
         let (count, last) = self.failures;
         let count = if last.elapsed() < CALM { count } else { 0 };
-        (self.failures, self.rollbacks) = ((count + 1, Instant::now()), self.rollbacks + 1);
+        self.failures = (count + 1, Instant::now());
+        self.rollbacks = self.rollbacks + 1;
         self.drop_tasks().await;
         // Revoked tasks must not wait for the next producer.
         self.assigned.iter().for_each(|tasks| self.member.own(tasks.clone()));
@@ -296,8 +299,10 @@ impl Worker {
         }
         let (records, mut tasks) = self.running.feed.statistics(TaskPhase::Running);
         tasks.extend(self.restoration.statistics());
-        let (restored, commits) = (self.restoration.restored, self.running.commits);
-        let (rollbacks, offset_resets) = (self.rollbacks, self.offset_resets);
+        let restored = self.restoration.restored;
+        let commits = self.running.commits;
+        let rollbacks = self.rollbacks;
+        let offset_resets = self.offset_resets;
         let statistics = Statistics { records, restored, commits, rollbacks, offset_resets, tasks };
         let assigned =
             self.assigned.as_ref().filter(|it| !it.active.is_empty() || !self.member.is_starting());

@@ -80,7 +80,8 @@ impl Clients {
         let (mut restore, _) = layers.consumer("restore.consumer.", transaction.is_some())?;
         let (mut global, _) = layers.consumer("global.consumer.", transaction.is_some())?;
         restore.options.isolation_level = IsolationLevel::ReadCommitted;
-        (restore.options.offset_reset, global.options.offset_reset) = (OffsetReset::Fail, OffsetReset::Fail);
+        restore.options.offset_reset = OffsetReset::Fail;
+        global.options.offset_reset = OffsetReset::Fail;
         for consumer in [&mut main, &mut restore, &mut global] {
             consumer.options.create_topics = false;
         }

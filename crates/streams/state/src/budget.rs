@@ -54,7 +54,8 @@ impl Budget {
     pub fn charge(&self, bytes: usize) -> io::Result<()> {
         let used = self.used.fetch_add(bytes, Relaxed) + bytes;
         let disk = if self.has_disk.load(Relaxed) { self.memtables() + self.cache() } else { 0 };
-        let (limit, share) = (self.limit, self.limit - self.buffers() - disk);
+        let limit = self.limit;
+        let share = self.limit - self.buffers() - disk;
         if used <= share {
             return Ok(());
         }

@@ -83,7 +83,8 @@ impl Application {
             TopicKind::External => topic.name.as_str().into(),
             _ => format!("{id}-{}", topic.name).into(),
         });
-        let (topics, record_bytes_max) = (names.collect(), vec![options.record_bytes_max; plan.topics.len()]);
+        let topics = names.collect();
+        let record_bytes_max = vec![options.record_bytes_max; plan.topics.len()];
         let memos = Memo(Arc::new(options.memo_bytes_max));
         Application { id: id.to_owned(), plan, options, topics, record_bytes_max, memos }
     }

@@ -62,7 +62,8 @@ pub(crate) struct Entry {
 
 impl Entry {
     pub fn check_size(&self, application: &Application) -> Result<(), String> {
-        let (size, of_producer) = (self.size(), application.options.record_bytes_max);
+        let size = self.size();
+        let of_producer = application.options.record_bytes_max;
         let max = match self.destination {
             Destination::Planned(topic) => application.record_bytes_max[topic.0],
             Destination::Named(_) => of_producer,

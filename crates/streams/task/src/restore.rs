@@ -55,7 +55,8 @@ impl Restorer {
     pub fn clear(&mut self, reason: &str) -> Result<(), Fault> {
         let name = &self.application.store(self.store).name;
         tracing::warn!("Discarding the local state of store {name}, because {reason}");
-        let (layout, topic_id) = (self.checkpoint.layout.clone(), self.checkpoint.topic_id);
+        let layout = self.checkpoint.layout.clone();
+        let topic_id = self.checkpoint.topic_id;
         self.checkpoint = Checkpoint { layout, topic_id, ..Checkpoint::default() };
         self.storage.clear().map_err(|cause| Fault::of_store(name, cause))
     }
@@ -82,7 +83,8 @@ impl Restorer {
         current_at_ms: Option<i64>,
     ) -> Result<(), Fault> {
         let name = &self.application.store(self.store).name.clone();
-        let (mut batch, mut keys) = (Batch::default(), Restored::default());
+        let mut batch = Batch::default();
+        let mut keys = Restored::default();
         batch.reserve(
             records.len(),
             records.iter().map(|record| record.size() + stored::PREFIX_BYTES_MAX).sum(),
@@ -94,7 +96,8 @@ impl Restorer {
             };
             added.map_err(|fault| match fault.into_bad() {
                 Ok(cause) => {
-                    let (offset, topic) = (record.offset, self.application.topic_of_store(self.store));
+                    let offset = record.offset;
+                    let topic = self.application.topic_of_store(self.store);
                     Fault::of_store(name, format!("cannot restore offset {offset} of topic {topic}: {cause}"))
                 }
                 Err(fault) => fault,
@@ -130,9 +133,11 @@ impl Restorer {
         });
         let Err(DataFault::Bad(cause)) = added else { return added };
         self.skipped += 1;
-        let (count, name) = (self.skipped, &application.store(self.store).name);
+        let count = self.skipped;
+        let name = &application.store(self.store).name;
         if count == 10_u64.pow(count.ilog10()) {
-            let (offset, topic) = (input.offset, application.topic_of_store(self.store));
+            let offset = input.offset;
+            let topic = application.topic_of_store(self.store);
             tracing::warn!(
                 "Store {name} is restored without offset {offset} of topic {topic}, {count} so far: {cause}"
             );

@@ -36,7 +36,8 @@ pub struct Target {
 
 impl Target {
     pub fn of(flags: &TargetFlags) -> Result<Target> {
-        let (given, variables) = (flags.properties()?, variables());
+        let given = flags.properties()?;
+        let variables = variables();
         let named = flags.profile.clone().or_else(|| variable("KLAMM_PROFILE"));
         let has_brokers = given.contains_key(BOOTSTRAP) || variables.contains_key(BOOTSTRAP);
         let (profile, stored) =

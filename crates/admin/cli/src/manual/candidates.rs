@@ -25,7 +25,8 @@ pub async fn of(root: &Command, line: &str) -> String {
     let mut prefix = String::new();
     if let Some((flag, value)) = typed.clone().split_once('=').filter(|_| typed.starts_with("--")) {
         words.push(flag.to_owned());
-        (prefix, typed) = (format!("{flag}="), value.to_owned());
+        prefix = format!("{flag}=");
+        typed = value.to_owned();
     }
     let Position { command, value_of, is_after_flag } =
         position::after(root, words.get(1..).unwrap_or_default());

@@ -12,7 +12,9 @@ pub struct Position<'a> {
 
 /// Splits as a shell does, but expands only `~/`. The last word is the one being typed, and may be empty.
 pub fn words(line: &str) -> Vec<String> {
-    let (mut words, mut word, mut quote) = (Vec::new(), None::<String>, None);
+    let mut words = Vec::new();
+    let mut word = None::<String>;
+    let mut quote = None;
     let mut characters = line.chars();
     while let Some(c) = characters.next() {
         match (c, quote) {
@@ -32,7 +34,9 @@ pub fn words(line: &str) -> Vec<String> {
 
 /// The position after these complete words, which follow the program's name.
 pub fn after<'a>(root: &'a Command, words: &[String]) -> Position<'a> {
-    let (mut command, mut operands, mut flag) = (root, 0, None);
+    let mut command = root;
+    let mut operands = 0;
+    let mut flag = None;
     for word in words {
         if flag.take().is_some() || word == "help" && command.has_subcommands() {
             continue;

@@ -33,7 +33,8 @@ impl Progress {
         let bar = total.map(|total| bar(done, total)).unwrap_or_default();
         // A line that wraps could not be cleared, so wrapping is turned off for it.
         print_error(&format!("{CLEAR_LINE}\x1b[?7l{bar}{}\x1b[?7h", escaped(&text.to_string())));
-        (self.next_drawing, self.is_drawn) = (Some(Instant::now() + INTERVAL), true);
+        self.next_drawing = Some(Instant::now() + INTERVAL);
+        self.is_drawn = true;
     }
 
     /// Removes the bar until the next update, so that a line can be printed.

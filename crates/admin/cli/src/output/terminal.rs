@@ -84,7 +84,8 @@ pub fn without_login(text: &str) -> String {
 
 fn replace(text: &str, is_replaced: fn(char) -> bool, escape: fn(char) -> String) -> Cow<'_, str> {
     // An indexed loop over the usual characters is quick even without optimisation.
-    let (bytes, mut plain) = (text.as_bytes(), 0);
+    let bytes = text.as_bytes();
+    let mut plain = 0;
     while plain < bytes.len()
         && (matches!(bytes[plain], b' '..=b'~') || (bytes[plain] == b'\n' && !is_replaced('\n')))
     {

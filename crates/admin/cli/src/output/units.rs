@@ -12,7 +12,8 @@ pub fn bytes(size: impl TryInto<u64>) -> Cell {
     const UNITS: [&str; 7] = ["B", "kB", "MB", "GB", "TB", "PB", "EB"];
     let Ok(size) = size.try_into() else { return Cell::absent() };
     let power = size.checked_ilog(1000).unwrap_or(0);
-    let (value, unit) = (size as f64 / 1000_f64.powi(power as i32), UNITS[power as usize]);
+    let value = size as f64 / 1000_f64.powi(power as i32);
+    let unit = UNITS[power as usize];
     let decimals = usize::from(power > 0 && value < 100.0);
     Cell::number(format_args!("{value:.decimals$} {unit}"))
 }

@@ -92,7 +92,8 @@ impl Decommission {
         controller: &Controller,
         mode: Mode,
     ) -> Result<BalancePlan> {
-        let (settings, survey) = (controller.settings(&self.settings)?, Survey::load(cluster).await?);
+        let settings = controller.settings(&self.settings)?;
+        let survey = Survey::load(cluster).await?;
         let mut state = controller.state.clone();
         state.decommission.extend(self.leaving());
         let goal = Goal { leaving: state.decommission.clone(), ..Goal::default() };
@@ -238,7 +239,8 @@ impl Change for Recommission {
 
     fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<Recommissioned>> {
         Box::pin(async move {
-            let (id, controller) = (self.broker, controller_for(cluster, true).await?);
+            let id = self.broker;
+            let controller = controller_for(cluster, true).await?;
             if let Some(path) = &self.log_dir {
                 directories::take_back(cluster, id, path, mode).await?;
                 return Ok(Recommissioned { warnings: Vec::new() });

@@ -29,7 +29,8 @@ pub(super) async fn empty(
     overrides: &Overrides,
     mode: Mode,
 ) -> Result<BalancePlan> {
-    let (settings, mut lists) = (controller.settings(overrides)?, lists(cluster, broker).await?);
+    let settings = controller.settings(overrides)?;
+    let mut lists = lists(cluster, broker).await?;
     let found = directories::describe(cluster, broker).await?;
     let path = &find(&found, broker, path)?.path;
     let conflict = |message: String| Err(Fault::new(FaultKind::Conflict, message));

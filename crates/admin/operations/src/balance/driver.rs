@@ -93,7 +93,8 @@ impl Driver {
     }
 
     async fn write_settings(&mut self, cluster: &Cluster) -> Result<()> {
-        let (up, mut place) = (cluster.nodes().await?, 0);
+        let up = cluster.nodes().await?;
+        let mut place = 0;
         while let Some(change) = self.pending.get(place) {
             let resource = match &change.resource {
                 Resource::Broker(id) if !up.iter().any(|node| node.id == *id) => {

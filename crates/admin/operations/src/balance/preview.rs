@@ -81,7 +81,8 @@ pub struct Share {
 /// The cluster does not respond, the user lacks Describe on it, or a setting is invalid.
 pub async fn preview(cluster: &Cluster, overrides: &Overrides) -> Result<BalancePlan> {
     let controller = Controller::load(cluster).await?;
-    let (settings, survey) = (controller.settings(overrides)?, Survey::load(cluster).await?);
+    let settings = controller.settings(overrides)?;
+    let survey = Survey::load(cluster).await?;
     Ok(BalancePlan::of(&survey, &controller, &settings, &controller.goal(true)).0)
 }
 
@@ -92,7 +93,8 @@ impl BalancePlan {
         settings: &BalanceSettings,
         goal: &Goal,
     ) -> (BalancePlan, Vec<Obstacle>) {
-        let (planned, model) = (plan(&survey.model, settings, goal), &survey.model);
+        let planned = plan(&survey.model, settings, goal);
+        let model = &survey.model;
         let partitions = planned.moves.iter().map(|change| PlannedMove {
             topic: change.partition.topic.to_string(),
             partition: change.partition.partition,
@@ -172,7 +174,8 @@ pub(super) fn directory_moves(
         };
         Directory { disk: Disk::new(it.total_bytes, it.usable_bytes), deleting: 0, role }
     };
-    let (mut ids, mut replicas) = (Vec::new(), Vec::new());
+    let mut ids = Vec::new();
+    let mut replicas = Vec::new();
     for (directory, described) in found.iter().enumerate() {
         for (id, replica) in described.replicas.iter().filter(|(_, replica)| !replica.is_future) {
             let is_excluded = settings.excludes(&id.topic);

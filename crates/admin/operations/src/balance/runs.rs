@@ -67,7 +67,8 @@ impl Change for StartBalance {
     fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<BalancePlan>> {
         Box::pin(async move {
             let controller = controller_for(cluster, self.can_drive).await?;
-            let (settings, survey) = (controller.settings(&self.settings)?, Survey::load(cluster).await?);
+            let settings = controller.settings(&self.settings)?;
+            let survey = Survey::load(cluster).await?;
             let (plan, _) = BalancePlan::of(&survey, &controller, &settings, &controller.goal(true));
             if plan.controller_balances {
                 let state = State { run: Some(Run::Running), ..controller.state.clone() };
@@ -92,7 +93,8 @@ impl Change for ControlBalance {
     fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<Controlled>> {
         Box::pin(async move {
             let controller = controller_for(cluster, false).await?;
-            let (mut state, mut warnings) = (controller.state.clone(), Vec::new());
+            let mut state = controller.state.clone();
+            let mut warnings = Vec::new();
             let remedy = "`klamm broker recommission` ends the decommissioning of a broker.";
             match self.action {
                 Control::Pause | Control::Resume => state.is_paused = self.action == Control::Pause,

@@ -75,7 +75,8 @@ pub async fn status(cluster: &Cluster) -> Result<BalanceStatus> {
     status.was_cancelled = reported.was_cancelled;
     status.queued_moves = reported.queued_moves as usize;
     status.remaining_bytes += reported.queued_bytes;
-    (status.waiting, status.obstacles) = (reported.waiting, reported.obstacles);
+    status.waiting = reported.waiting;
+    status.obstacles = reported.obstacles;
     Ok(BalanceStatus { obstacle_count: reported.obstacle_count as usize, ..status })
 }
 

@@ -44,7 +44,8 @@ pub struct Controller {
 
 impl Survey {
     pub async fn load(cluster: &Cluster) -> Result<Survey> {
-        let (registered, moving) = (nodes::registered(cluster).await?.nodes, moving::load(cluster).await?);
+        let registered = nodes::registered(cluster).await?.nodes;
+        let moving = moving::load(cluster).await?;
         let layout = Layout::all(cluster).await?;
         let count = layout.topics.values().map(|topic| topic.partitions.len()).sum();
         let up = registered.iter().filter(|node| !node.is_fenced).map(|node| node.id);
@@ -93,10 +94,13 @@ fn broker(id: i32, rack: Option<String>, directories: Option<&Vec<LogDirDescript
 fn topic(topic: &TopicLayout, moving: &Moving) -> Topic {
     let mut partitions = Vec::new();
     for (_, found) in (0..).zip(&topic.partitions).take_while(|(number, found)| *number == found.index) {
-        let (replicas, isr, leader) = (found.replicas.clone(), found.isr.clone(), found.leader);
+        let replicas = found.replicas.clone();
+        let isr = found.isr.clone();
+        let leader = found.leader;
         let mut partition = Partition { replicas, isr, leader, ..Partition::default() };
         if let Some(reassignment) = moving.get(&topic.id_of(found)).cloned() {
-            (partition.replicas, partition.adding) = (reassignment.replicas, reassignment.adding);
+            partition.replicas = reassignment.replicas;
+            partition.adding = reassignment.adding;
             partition.removing = reassignment.removing;
         }
         partitions.push(partition);
@@ -136,7 +140,8 @@ impl Controller {
         let reported = ask::within(ask::TIME_LIMIT * 2, asked).await.map_err(refusal)?;
         let mut properties: Properties =
             reported.settings.iter().map(|it| (it.name.clone(), it.value.clone())).collect();
-        let (state, mut hidden) = (State::read(&properties).0, Vec::new());
+        let state = State::read(&properties).0;
+        let mut hidden = Vec::new();
         let mut has_dormant_request = false;
         if !reported.is_supported {
             let resource = Resource { kind: ResourceType::Broker, name: String::new() };

@@ -75,11 +75,12 @@ pub async fn each_within<T, E: Into<Fault>, F: Future<Output = std::result::Resu
     brokers: impl IntoIterator<Item = i32>,
     ask: impl Fn(i32) -> F,
 ) -> BTreeMap<i32, Result<T>> {
-    let (limit, results) =
-        (limit + Duration::from_secs(partitions as u64 / 2000), RefCell::new(BTreeMap::new()));
+    let limit = limit + Duration::from_secs(partitions as u64 / 2000);
+    let results = RefCell::new(BTreeMap::new());
     let mut asked: Vec<LocalBoxFuture<'_, ()>> = Vec::new();
     for id in brokers {
-        let (ask, results) = (&ask, &results);
+        let ask = &ask;
+        let results = &results;
         asked.push(Box::pin(async move {
             let result = within(limit, ask(id)).await;
             results.borrow_mut().insert(id, result);

@@ -96,7 +96,8 @@ impl Layout {
         let mut partitions: Vec<_> = topic.partitions.into_iter().map(PartitionLayout::from).collect();
         sort_by_key(&mut partitions, |partition| partition.index);
         let is_internal = topic.is_internal || name == REMOTE_METADATA_TOPIC;
-        let (name, id) = (Arc::<str>::from(name), topic.topic_id);
+        let name = Arc::<str>::from(name);
+        let id = topic.topic_id;
         self.topics.insert(name.clone(), TopicLayout { name, id, is_internal, partitions });
     }
 

@@ -64,7 +64,8 @@ pub fn find_within<'a>(
     limit: Duration,
 ) -> LocalBoxFuture<'a, ByPartition<i64>> {
     Box::pin(async move {
-        let (mut found, mut led) = (ByPartition::new(), SortedMap::<i32, Vec<&TopicPartition>>::new());
+        let mut found = ByPartition::new();
+        let mut led = SortedMap::<i32, Vec<&TopicPartition>>::new();
         for id in partitions {
             match layout.partition(id).and_then(|partition| partition.leader.ok_or_else(no_leader)) {
                 Ok(leader) => led.entry(leader).or_default().push(id),
@@ -111,7 +112,8 @@ fn request(
 ) -> ListOffsetsRequest {
     let mut topics = SortedMap::<&str, Vec<ListOffsetsPartition>>::new();
     for id in partitions {
-        let (partition_index, timestamp) = (id.partition, spec.timestamp());
+        let partition_index = id.partition;
+        let timestamp = spec.timestamp();
         let asked = ListOffsetsPartition { partition_index, timestamp, ..Default::default() };
         topics.entry(&id.topic).or_default().push(asked);
     }

@@ -58,7 +58,8 @@ pub fn forecast(samples: &[DiskSample], free_bytes: u64) -> Forecast {
 }
 
 fn growth(samples: &[DiskSample], window_ms: i64, free_bytes: u64) -> Option<Forecast> {
-    let (start_ms, part_ms) = (samples.last()?.time_ms - window_ms, window_ms / PARTS as i64);
+    let start_ms = samples.last()?.time_ms - window_ms;
+    let part_ms = window_ms / PARTS as i64;
     let border = |part: usize| samples.partition_point(|it| it.time_ms <= start_ms + part as i64 * part_ms);
     let part = |part| samples[border(part)..border(part + 1)].iter();
     let trough = |number| part(number).map(|sample| sample.used_bytes).min();

@@ -72,7 +72,8 @@ impl Throughput {
             };
             times_ms.iter().map(rate).map(|rate: f64| (rate * 10.0).round() / 10.0).collect()
         };
-        let (bytes_in, bytes_out) = (rates(|it| it.bytes_in), rates(|it| it.bytes_out));
+        let bytes_in = rates(|it| it.bytes_in);
+        let bytes_out = rates(|it| it.bytes_out);
         let records_in = rates(|it| it.records_in);
         Throughput { times_ms, bytes_in, bytes_out, records_in }
     }

@@ -95,7 +95,8 @@ fn replica(replica: &ReplicaState, quorum: &QuorumDescription) -> QuorumReplica 
         () if is_old(replica.last_caught_up_timestamp) && lag != Some(0) => QuorumReplicaState::Lagging,
         () => QuorumReplicaState::InSync,
     };
-    let (id, last_fetch_age_ms) = (replica.replica_id, age(replica.last_fetch_timestamp));
+    let id = replica.replica_id;
+    let last_fetch_age_ms = age(replica.last_fetch_timestamp);
     QuorumReplica { id, address: address(id, quorum), state, lag, last_fetch_age_ms }
 }
 

@@ -59,7 +59,8 @@ impl ClusterState {
         for voter in &quorum.voters {
             let is_silent = voter.state == QuorumReplicaState::Silent;
             let state = if is_silent { NodeState::Unreachable } else { NodeState::Running };
-            let (id, address) = (voter.id, voter.address.clone());
+            let id = voter.id;
+            let address = voter.address.clone();
             match self.nodes.binary_search_by_key(&id, |node| node.id) {
                 Ok(at) => self.nodes[at].is_controller = true,
                 Err(at) => self.nodes.insert(

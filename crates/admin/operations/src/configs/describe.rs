@@ -39,7 +39,8 @@ impl ConfigQuery {
             let mut settings = describe(cluster, self.kind, &self.name).await?;
             let search = Search::new(&self.search);
             settings.items.retain(|setting| {
-                let (value, description) = (setting.text(), setting.description.as_deref());
+                let value = setting.text();
+                let description = setting.description.as_deref();
                 search.matches(&[&setting.name, value.unwrap_or_default(), description.unwrap_or_default()])
                     && !(self.changed && setting.origin == ConfigOrigin::Default)
             });

@@ -72,7 +72,8 @@ fn limit(text: &str) -> Option<u64> {
 }
 
 fn effect(change: &ChangedSetting) -> Option<&'static str> {
-    let (old, new) = (change.before.as_ref().map_or("", |value| &value.text), after(change));
+    let old = change.before.as_ref().map_or("", |value| &value.text);
+    let new = after(change);
     let is_lower = limit(new).is_some_and(|new| limit(old).is_none_or(|old| new < old));
     let gains = |word| new.contains(word) && !old.contains(word);
     match change.name.strip_prefix("log.").unwrap_or(&change.name) {
@@ -108,7 +109,8 @@ async fn count_older(cluster: &Cluster, topic: &str, age_ms: u64) -> Option<i64>
         offsets::find(cluster, &layout, &ids, spec, IsolationLevel::ReadUncommitted)
     );
     let older = ranges.into_values().zip(kept.into_values()).map(|(range, kept)| {
-        let (range, kept) = (range.ok()?, kept.ok()?);
+        let range = range.ok()?;
+        let kept = kept.ok()?;
         Some((if kept < 0 { range.end } else { kept } - range.start).max(0))
     });
     older.sum()

@@ -130,7 +130,8 @@ impl Connect {
 
     fn request<'a>(&'a self, request: Request<'a>) -> LocalBoxFuture<'a, Result<Value>> {
         Box::pin(async move {
-            let (began, mut index) = (Instant::now(), self.current.load(Ordering::Relaxed));
+            let began = Instant::now();
+            let mut index = self.current.load(Ordering::Relaxed);
             let mut failed: Vec<Fault> = Vec::new();
             loop {
                 let left = self.timeout.saturating_sub(began.elapsed()).max(REBALANCE_PAUSE * 4);
@@ -182,7 +183,8 @@ impl Connect {
         fetch.fields.push(("Accept", "application/json".to_owned()));
         fetch.fields.extend(worker.authorization.clone().map(|value| ("Authorization", value)));
         fetch.tls.clone_from(&self.tls);
-        (fetch.connect_timeout, fetch.timeout) = (connect_timeout.min(CONNECTION_TIME_MAX), timeout);
+        fetch.connect_timeout = connect_timeout.min(CONNECTION_TIME_MAX);
+        fetch.timeout = timeout;
         fetch.body_bytes_max = RESPONSE_BYTES_MAX;
         let stream = fetch.connect().await.map_err(|fault| Failure::Worker(unreachable(fault)))?;
         let result = match fetch.send_on(stream).await {

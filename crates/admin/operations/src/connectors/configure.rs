@@ -78,7 +78,8 @@ impl ConnectorChange for CreateConnector {
 
     fn run<'a>(&'a self, connect: &'a Connect, mode: Mode) -> LocalBoxFuture<'a, Result<ChangedConnector>> {
         Box::pin(async move {
-            let (name, config) = (self.name.trim(), self.checked()?);
+            let name = self.name.trim();
+            let config = self.checked()?;
             if items(&connect.get("/connectors").await?).iter().any(|other| text(other) == name) {
                 let fault = Fault::new(FaultKind::Conflict, format_args!("connector {name} already exists"));
                 return Err(fault.with_remedy("Change it with `klamm connector set`."));
@@ -160,17 +161,20 @@ impl ConnectorChange for SetConnector {
     fn run<'a>(&'a self, connect: &'a Connect, mode: Mode) -> LocalBoxFuture<'a, Result<ChangedConnector>> {
         Box::pin(async move {
             let (path, info) = connect.find(&self.name).await?;
-            let (old, mut warnings) = (config(&info), Vec::new());
+            let old = config(&info);
+            let mut warnings = Vec::new();
             let new = self.applied_to(&old, &mut warnings)?;
             let mut outcome = validate(connect, &self.name, &old, &new).await?;
             let status =
                 Status::of(&self.name, &info, &Status::fetch(connect, &path).await?, &outcome.secrets);
-            (outcome.previous_state, outcome.warnings) = (Some(status.summary.state), warnings);
+            outcome.previous_state = Some(status.summary.state);
+            outcome.warnings = warnings;
             if mode.is_dry_run() || outcome.settings.is_empty() {
                 return Ok(outcome);
             }
             // A PATCH keeps concurrent changes of other settings. Workers before Kafka 3.8 lack it.
-            let (path, patch) = (format!("{path}/config"), patch(&outcome.settings, &new));
+            let path = format!("{path}/config");
+            let patch = patch(&outcome.settings, &new);
             let stored = match connect.change(Method::Patch, &path, Some(&patch)).await {
                 Err(fault) if fault.kind == FaultKind::Unsupported => {
                     connect.change(Method::Put, &path, Some(&object(&new))).await
@@ -207,7 +211,8 @@ fn validate<'a>(
         let definitions = items(&response["configs"]).iter().map(|row| &row["definition"]);
         let declared =
             definitions.filter(|it| it["type"] == "PASSWORD").map(|it| text(&it["name"]).to_owned());
-        let (mut declared, mut declarations) = (Vec::from_iter(declared), Declarations::default());
+        let mut declared = Vec::from_iter(declared);
+        let mut declarations = Declarations::default();
         // The response lacks the classes that are replaced or removed, and may lack converters.
         for config in [old, new] {
             declared.extend(declarations.passwords(connect, config).await);

@@ -125,7 +125,8 @@ fn look_up<'a>(
 impl RestartConnector {
     /// The tasks to restart, and the requests as paths below that of the connector.
     fn plan(&self, status: &Status) -> Result<(Vec<i32>, Vec<String>)> {
-        let (name, state) = (&self.name, status.summary.state);
+        let name = &self.name;
+        let state = status.summary.state;
         if state == ConnectorState::Stopped {
             let fault = Fault::new(FaultKind::Conflict, format_args!("connector {name} is stopped"));
             return Err(fault.with_remedy("Resume it."));
@@ -135,7 +136,8 @@ impl RestartConnector {
             None => self.all || task.state == ConnectorState::Failed,
         });
         let tasks = Vec::from_iter(tasks.map(|task| task.id));
-        let (only_connector, only_failed) = ("restart", "restart?includeTasks=true&onlyFailed=true");
+        let only_connector = "restart";
+        let only_failed = "restart?includeTasks=true&onlyFailed=true";
         let requests = match self.task {
             Some(_) if self.all => return Err(Fault::invalid("restart one task or all, not both")),
             Some(id) if tasks.is_empty() => {

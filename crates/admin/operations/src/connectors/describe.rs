@@ -57,8 +57,10 @@ pub fn describe<'a>(
 ) -> LocalBoxFuture<'a, Result<Connector>> {
     Box::pin(async move {
         let (path, info) = connect.find(name).await?;
-        let (config, status) = (config(&info), Status::fetch(connect, &path).await?);
-        let (mut declarations, mut missing) = (Declarations::default(), Vec::new());
+        let config = config(&info);
+        let status = Status::fetch(connect, &path).await?;
+        let mut declarations = Declarations::default();
+        let mut missing = Vec::new();
         let secrets = Secrets::new(declarations.passwords(connect, &config).await, &[&config]);
         optional(declarations.fault.map_or(Ok(()), Err), "which settings are passwords", &mut missing);
         let topics = optional(connect.get(&format!("{path}/topics")).await, "the topics", &mut missing);

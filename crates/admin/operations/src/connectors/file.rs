@@ -104,7 +104,8 @@ fn settings(json: &Value) -> Result<Properties> {
 
 /// Removes comments and trailing commas, and quotes numbers so that they keep their digits. The lines stay.
 fn strict_json(text: &str) -> String {
-    let (mut strict, mut rest) = (String::new(), text);
+    let mut strict = String::new();
+    let mut rest = text;
     while let Some(first) = rest.chars().next() {
         let until = |end: Option<usize>| end.unwrap_or(rest.len());
         let length = match first {

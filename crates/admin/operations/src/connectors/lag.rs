@@ -116,7 +116,8 @@ impl Lagging {
             Some(missing) => format!("cannot read {}: {}", missing.what, missing.fault),
             None => "the sink has not committed an offset".to_owned(),
         });
-        (summary.group, self.positions) = (Some(group.id), group.topics);
+        summary.group = Some(group.id);
+        self.positions = group.topics;
     }
 }
 

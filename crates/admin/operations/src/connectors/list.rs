@@ -46,9 +46,11 @@ pub fn all<'a>(
         // With both in one request, Java's worker leaves out the connectors that have no status yet.
         let infos = connect.get("/connectors?expand=info").await?;
         let statuses = connect.get("/connectors?expand=status").await?;
-        let (mut connectors, mut declarations) = (Vec::new(), Declarations::default());
+        let mut connectors = Vec::new();
+        let mut declarations = Declarations::default();
         for (name, expanded) in infos.as_object().ok_or_else(|| connect.unexpected())? {
-            let (info, config) = (&expanded["info"], config(&expanded["info"]));
+            let info = &expanded["info"];
+            let config = config(info);
             let summary =
                 |secrets: &Secrets| Status::of(name, info, &statuses[name]["status"], secrets).summary;
             // Only an error can quote a secret.

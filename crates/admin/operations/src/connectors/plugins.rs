@@ -86,7 +86,8 @@ fn setting(definition: &Value) -> PluginSetting {
 /// The fault for a class that the worker lacks, with the name of a similar one.
 pub fn absent<'a>(connect: &'a Connect, class: &'a str, all_types: bool) -> LocalBoxFuture<'a, Fault> {
     Box::pin(async move {
-        let (known, mut names) = (plugins(connect, all_types).await.unwrap_or_default(), Vec::new());
+        let known = plugins(connect, all_types).await.unwrap_or_default();
+        let mut names = Vec::new();
         for plugin in &known {
             let simple = plugin.class.rsplit('.').next().unwrap_or_default();
             names.extend([plugin.class.as_str(), simple, simple.trim_end_matches("Connector")]);

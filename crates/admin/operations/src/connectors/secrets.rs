@@ -118,9 +118,11 @@ fn quotable<'a>(name: &str, value: &'a str) -> Vec<&'a str> {
 
 /// Leaves the parts of words and of class names: `org.[hidden]ql.Driver` would reveal the password.
 fn replaced(text: &str, secret: &str) -> String {
-    let (mut shown, mut copied) = (String::new(), 0);
+    let mut shown = String::new();
+    let mut copied = 0;
     for (start, _) in text.match_indices(secret) {
-        let (before, after) = (&text[..start], &text[start + secret.len()..]);
+        let before = &text[..start];
+        let after = &text[start + secret.len()..];
         let is_in_word = before.ends_with(char::is_alphabetic) || after.starts_with(char::is_alphabetic);
         let is_in_class = before.ends_with('.') && after.starts_with('.');
         if !((is_in_word || is_in_class) && secret.chars().all(char::is_alphabetic)) {

@@ -6,7 +6,8 @@ const CAUSE: &str = "Caused by: ";
 
 /// The deepest cause, without the package of its class. A cause without a message follows the one above it.
 pub fn last_error(trace: &str) -> Option<String> {
-    let (mut causes, mut is_in_message) = (vec![String::new()], true);
+    let mut causes = vec![String::new()];
+    let mut is_in_message = true;
     for line in trace.lines() {
         // The causes of suppressed exceptions are indented, as frames are.
         if let Some(cause) = line.strip_prefix(CAUSE) {

@@ -164,7 +164,8 @@ fn spacing_ms(age_ms: i64) -> i64 {
 fn thin(points: &mut Vec<Point>, now_ms: i64) {
     let mut kept = i64::MIN;
     points.retain(|point| {
-        let (time, spacing) = (point.sample.time_ms, spacing_ms(now_ms - point.sample.time_ms));
+        let time = point.sample.time_ms;
+        let spacing = spacing_ms(now_ms - point.sample.time_ms);
         if time / spacing != kept / spacing {
             kept = time;
         }

@@ -90,7 +90,8 @@ impl Summaries {
     }
 
     pub fn list(&self, query: &GroupQuery) -> GroupList {
-        let (search, topic) = (Search::new(&query.search), query.topic.as_deref());
+        let search = Search::new(&query.search);
+        let topic = query.topic.as_deref();
         let groups = self.groups.iter().filter(|group| group.passes(query) && group.matches(&search));
         let page = query.window().page(groups, |a, b| a.compare(b, query.sort, topic));
         GroupList { page: page.map(|group| group.limited_to(topic)), missing: self.missing.clone() }

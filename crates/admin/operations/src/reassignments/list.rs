@@ -102,7 +102,8 @@ fn progress(change: Move, layout: &Layout, sizes: &Sizes) -> RunningMove {
 }
 
 async fn throttles(cluster: &Cluster, layout: &Layout) -> (Vec<BrokerThrottle>, Vec<Missing>) {
-    let (mut throttles, mut missing) = (Vec::new(), Vec::new());
+    let mut throttles = Vec::new();
+    let mut missing = Vec::new();
     for (broker, rate) in throttle::rates(cluster, layout).await {
         let rate = optional(rate, format!("the throttle of broker {broker}"), &mut missing).flatten();
         throttles.extend(rate.map(|bytes_per_second| BrokerThrottle { broker, bytes_per_second }));

@@ -97,7 +97,8 @@ impl Planner<'_> {
 
     /// Gives a partition the replication factor, without the brokers that leave.
     fn fit(&mut self, Assignment { replicas, isr }: &mut Assignment) -> Result<(), usize> {
-        let (factor, old) = (self.goal.factor.unwrap_or(replicas.len()), replicas.clone());
+        let factor = self.goal.factor.unwrap_or(replicas.len());
+        let old = replicas.clone();
         let leaving: Vec<i32> =
             replicas.extract_if(.., |broker| self.goal.leaving.contains(broker)).collect();
         leaving.iter().for_each(|broker| self.count(*broker, -1));

@@ -92,7 +92,8 @@ pub fn running(moving: &Moving) -> Vec<Move> {
 
 /// `copies` are those of all reassignments that run or are about to, since the lists of their topics are replaced.
 pub async fn set(cluster: &Cluster, copies: &Copies, rate: NonZeroU64, mode: Mode) -> Result<Throttled> {
-    let (alive, mut brokers) = (cluster.nodes().await?, Vec::from_iter(copies.brokers()));
+    let alive = cluster.nodes().await?;
+    let mut brokers = Vec::from_iter(copies.brokers());
     brokers.retain(|id| alive.iter().any(|node| node.id == *id));
     alter(cluster, brokers, Some(rate.get()), copies.topic_changes(), mode).await
 }

@@ -55,7 +55,8 @@ pub async fn read(cluster: &Cluster, topic: &TopicLayout, progress: Progress<'_>
 
 /// Applies the records from `offset` on, and returns the offset after them. Like brokers, it skips malformed values.
 fn replay(catalogue: &mut Catalogue, batches: &[u8], offset: i64) -> Option<i64> {
-    let (mut scratch, mut next) = (Scratch::default(), None);
+    let mut scratch = Scratch::default();
+    let mut next = None;
     // The last batch may be cut off.
     for batch in Batches::new(batches).map_while(|batch| batch.ok()) {
         batch.check_crc().ok()?;
@@ -82,8 +83,10 @@ pub async fn write(
 ) -> Result<()> {
     let count =
         cluster.retry(|| cluster.topic(METADATA_TOPIC, true)).await.map_err(not_created)?.partitions.len();
-    let (mut open, mut batches) = (SortedMap::new(), Vec::new());
-    let (now_ms, mut scratch) = (crate::now_ms(), Scratch::default());
+    let mut open = SortedMap::new();
+    let mut batches = Vec::new();
+    let now_ms = crate::now_ms();
+    let mut scratch = Scratch::default();
     for events in segments {
         let (Event::Added(of, _) | Event::Changed(of, _)) = &events[0];
         let index = metadata_partition(of.id, count as i32);

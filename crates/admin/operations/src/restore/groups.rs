@@ -107,9 +107,11 @@ fn count(group: &Group, committed: &BTreeMap<TopicPartition, Committed>, outcome
     outcome.offsets += committed.len();
     outcome.existing_offsets += group.offsets.len() - committed.len();
     for (id, to) in committed {
-        let (from, to) = (group.offsets[id].offset, to.offset);
+        let from = group.offsets[id].offset;
+        let to = to.offset;
         if from > to {
-            let (group, topic) = (group.name.clone(), id.topic.to_string());
+            let group = group.name.clone();
+            let topic = id.topic.to_string();
             outcome.lowered_offsets.push(LoweredOffset { group, topic, partition: id.partition, from, to });
             if let Some(partition) = outcome.partition_mut(id) {
                 partition.lost_offsets = partition.lost_offsets.max(from - to);

@@ -26,8 +26,10 @@ pub async fn wait(
     mut pending: Ends,
     progress: Progress<'_>,
 ) -> Result<ByPartition<OffsetRange>> {
-    let (total, timeout) = (pending.len(), cluster.options().api_timeout);
-    let (mut found, mut deadline) = (ByPartition::new(), Instant::now() + timeout);
+    let total = pending.len();
+    let timeout = cluster.options().api_timeout;
+    let mut found = ByPartition::new();
+    let mut deadline = Instant::now() + timeout;
     while !pending.is_empty() {
         let layout = Layout::of(cluster, SortedSet::from_iter(pending.keys().map(|id| &id.topic))).await?;
         let ids = Vec::from_iter(pending.keys().cloned());

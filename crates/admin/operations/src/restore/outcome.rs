@@ -119,7 +119,8 @@ pub struct LoweredOffset {
 impl Restored {
     pub(super) fn of(plan: &Plan, backup: Option<&Backup>) -> Restored {
         let found = |it: &Backup| {
-            let (id, cluster_id) = (it.id.to_string(), it.cluster.cluster_id.clone());
+            let id = it.id.to_string();
+            let cluster_id = it.cluster.cluster_id.clone();
             FoundBackup { id, cluster_id, time_ms: it.time_ms, offsets_time_ms: None }
         };
         let left_out = plan.left_out.iter().map(|(key, reason)| LeftOutTopic {

@@ -31,7 +31,9 @@ pub struct Backup {
 impl Backup {
     fn summary(&self) -> String {
         let Backup { id, cluster: SavedCluster { cluster_id, topics, acls, .. }, time_ms } = self;
-        let (time, topics, acls) = (time_text(time_ms / 1000 * 1000), topics.len(), acls.len());
+        let time = time_text(time_ms / 1000 * 1000);
+        let topics = topics.len();
+        let acls = acls.len();
         format!("{id} of cluster {cluster_id} at {time} (topics: {topics}, ACLs: {acls})")
     }
 }
@@ -46,7 +48,8 @@ impl Reader {
     /// Lists the store.
     pub async fn open(settings: &StoreSettings, progress: Progress<'_>) -> Result<Reader> {
         let store = Store::new(&settings.backend, Environment::of_process()).map_err(Fault::invalid)?;
-        let (layout, mut inventory) = (Layout::new(settings), Inventory::default());
+        let layout = Layout::new(settings);
+        let mut inventory = Inventory::default();
         for prefix in Inventory::prefixes(&layout) {
             let mut listing = store.list(&prefix);
             let listed = loop {
@@ -137,7 +140,8 @@ impl Reader {
         let parts = workers::map(&objects, (progress, "reading group offsets"), async |name| {
             self.read(id, name, SavedOffsets::decode).await
         });
-        let (mut all, mut newest_ms) = (SavedOffsets::default(), None);
+        let mut all = SavedOffsets::default();
+        let mut newest_ms = None;
         for (part, time_ms) in parts.await? {
             all.0.extend(part.0);
             newest_ms = newest_ms.max(Some(time_ms));

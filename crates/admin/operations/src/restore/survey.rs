@@ -68,7 +68,9 @@ impl Restore {
             let other_objects = store.inventory.other_objects;
             let mut expected =
                 Restored { store: store.location(), other_objects, ..Restored::of(&plan, backup.as_ref()) };
-            let (mut groups, mut acls, mut backup_ms) = (Vec::new(), Vec::new(), None);
+            let mut groups = Vec::new();
+            let mut acls = Vec::new();
+            let mut backup_ms = None;
             if let (Some(backup), Some(found)) = (&backup, &mut expected.backup) {
                 let offsets;
                 (offsets, found.offsets_time_ms) = store.offsets(backup.id, progress).await?;
@@ -80,7 +82,9 @@ impl Restore {
             expected.acls = acls.len();
             expected.warnings.extend(warnings::of(&plan, &self.selection, backup_ms, crate::now_ms()));
             expected.warnings.extend(brokers.other_store(&store.layout));
-            let (store, inventory, catalogue) = (self.store.clone(), store.inventory, target.catalogue);
+            let inventory = store.inventory;
+            let store = self.store.clone();
+            let catalogue = target.catalogue;
             Ok(Survey { store, inventory, plan, catalogue, groups, acls, expected })
         })
     }
@@ -92,7 +96,8 @@ impl Restore {
         backup: Option<&Backup>,
         progress: Progress<'_>,
     ) -> Result<Plan> {
-        let (selection, inventory) = (&self.selection, &store.inventory);
+        let selection = &self.selection;
+        let inventory = &store.inventory;
         if inventory.topics.is_empty() && backup.is_none() {
             return Err(Fault::not_found(format!("{} has no segments and no backup", store.location()))
                 .with_remedy("Name the store as the old brokers did, with its prefix."));
@@ -149,8 +154,8 @@ impl Survey {
 
     /// Fails if the segments of a topic have changed since the plan, which would leave out the new ones.
     async fn check_store(&self, progress: Progress<'_>) -> Result<()> {
-        let (before, now) =
-            (&self.inventory.topics, Reader::open(&self.store, progress).await?.inventory.topics);
+        let before = &self.inventory.topics;
+        let now = Reader::open(&self.store, progress).await?.inventory.topics;
         let mut new =
             self.plan.topics.iter().filter(|topic| topic.action != Action::Resume).map(|it| &it.key);
         let Some(key) = new.find(|key| before.get(key) != now.get(key)) else { return Ok(()) };

@@ -20,7 +20,8 @@ pub struct Brokers(SortedMap<i32, SortedMap<String, String>>);
 impl Brokers {
     /// Fails if a broker is fenced, because it could get replicas without being checked.
     pub async fn read(cluster: &Cluster) -> Result<Brokers> {
-        let (mut all, registered) = (SortedMap::new(), nodes::registered(cluster).await?.nodes);
+        let mut all = SortedMap::new();
+        let registered = nodes::registered(cluster).await?.nodes;
         for id in registered.iter().map(|node| node.id) {
             nodes::unfenced(&registered, id)
                 .map_err(|fault| fault.with_remedy("Start it, or unregister it."))?;

@@ -17,7 +17,8 @@ const RECORDS_MAX: usize = 5_000;
 pub async fn create(cluster: &Cluster, plan: &Plan, mode: Mode, progress: Progress<'_>) -> Result<()> {
     let new =
         plan.topics.iter().filter(|topic| matches!(topic.action, Action::Restore | Action::CreateEmpty));
-    let (new, mut done) = (Vec::from_iter(new), 0);
+    let new = Vec::from_iter(new);
+    let mut done = 0;
     while done < new.len() {
         let mut records = 0;
         let fits = |topic: &&&PlannedTopic| {
@@ -40,8 +41,8 @@ async fn send(cluster: &Cluster, topics: &[&PlannedTopic], next_producer_id: i64
     let requested = topics.iter().map(|topic| request(topic, next_producer_id)).collect();
     let mut results = SortedMap::from_iter(create_topics(cluster, requested, mode.is_dry_run()).await?);
     for topic in topics {
-        let (name, missing) =
-            (&topic.key.name, || Fault::new(FaultKind::Unavailable, "the response lacks it"));
+        let name = &topic.key.name;
+        let missing = || Fault::new(FaultKind::Unavailable, "the response lacks it");
         let result = results.remove(name).ok_or_else(missing).and_then(|result| Ok(result?));
         let created = result.map_err(|fault| refused(fault, name))?;
         if topic.action == Action::Restore && created.topic_id != topic.key.id {

@@ -18,7 +18,8 @@ pub async fn map<'a, I, T>(
     (progress, step): (Progress<'_>, &str),
     work: impl AsyncFn(&'a I) -> Result<T>,
 ) -> Result<Vec<T>> {
-    let (next, done) = (Cell::new(0), Cell::new(0));
+    let next = Cell::new(0);
+    let done = Cell::new(0);
     let results = RefCell::new(Vec::from_iter(items.iter().map(|_| None)));
     let worker = async || {
         while let Some(item) = items.get(next.get()) {

@@ -28,7 +28,8 @@ type Line<'a> = (DiffKind, &'a str);
 
 /// Empty if the texts are equal.
 pub fn diff(old: &str, new: &str) -> Vec<DiffLine> {
-    let (old, new): (Vec<&str>, Vec<&str>) = (old.lines().collect(), new.lines().collect());
+    let old: Vec<&str> = old.lines().collect();
+    let new: Vec<&str> = new.lines().collect();
     let head = old.iter().zip(&new).take_while(|(a, b)| is_same(a, b)).count();
     let tail =
         old[head..].iter().rev().zip(new[head..].iter().rev()).take_while(|(a, b)| is_same(a, b)).count();
@@ -51,7 +52,9 @@ fn marked<'a>(kind: DiffKind, lines: &[&'a str]) -> Vec<Line<'a>> {
 
 /// Keeps the longest common subsequence.
 fn changes<'a>(old: &[&'a str], new: &[&'a str]) -> Vec<Line<'a>> {
-    let (mut lines, mut i, mut j) = (Vec::new(), 0, 0);
+    let mut lines = Vec::new();
+    let mut i = 0;
+    let mut j = 0;
     if (old.len() + 1).saturating_mul(new.len() + 1) <= PAIRS_MAX {
         let common = common_lengths(old, new);
         while i < old.len() && j < new.len() {

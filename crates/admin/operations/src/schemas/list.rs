@@ -100,7 +100,8 @@ pub async fn list(registry: &Registry, all: &[SubjectSummary], query: &SubjectQu
 }
 
 fn page(all: &[SubjectSummary], query: &SubjectQuery) -> Page<SubjectSummary> {
-    let (search, id) = (Search::new(&query.search), query.search.trim().parse::<i32>().ok());
+    let search = Search::new(&query.search);
+    let id = query.search.trim().parse::<i32>().ok();
     let found = all.iter().filter(|it| query.deleted || !it.deleted).filter(|it| {
         search.matches(&[&it.name, it.format.map_or("", Word::word)]) || (id.is_some() && it.id == id)
     });

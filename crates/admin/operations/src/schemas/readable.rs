@@ -13,7 +13,9 @@ pub fn readable(schema: &SchemaText) -> String {
 }
 
 fn indented(json: &str) -> String {
-    let (mut text, mut depth, mut rest) = (String::new(), 0_usize, &tokens(json)[..]);
+    let mut text = String::new();
+    let mut depth = 0_usize;
+    let mut rest = &tokens(json)[..];
     let line = |depth: usize| format!("\n{}", "  ".repeat(depth.min(DEPTH_MAX)));
     while let Some(&token) = rest.first() {
         let inline = inline_length(rest).filter(|_| depth > 0 || rest.len() <= 2);
@@ -46,7 +48,8 @@ fn spaced(token: &str) -> &str {
 /// Number of tokens of the object or array at the start, if it is short and contains no object. So each field of a record
 /// has its own line.
 fn inline_length(tokens: &[&str]) -> Option<usize> {
-    let (mut depth, mut bytes) = (0, 0);
+    let mut depth = 0;
+    let mut bytes = 0;
     for (place, token) in tokens.iter().enumerate() {
         bytes += token.len();
         match *token {
@@ -64,7 +67,8 @@ fn inline_length(tokens: &[&str]) -> Option<usize> {
 
 fn tokens(json: &str) -> Vec<&str> {
     let is_mark = |letter: char| "{}[],:".contains(letter);
-    let (mut tokens, mut rest) = (Vec::new(), json.trim_start());
+    let mut tokens = Vec::new();
+    let mut rest = json.trim_start();
     while let Some(first) = rest.chars().next() {
         let length = match first {
             '"' => string_length(rest),

@@ -45,7 +45,8 @@ impl Change for AddPartitions {
         Box::pin(async move {
             let layout = Layout::of(cluster, [&self.name]).await?;
             let topic = layout.topic(&self.name)?;
-            let (before, after) = (topic.partitions.len(), usize::try_from(self.total).unwrap_or(0));
+            let before = topic.partitions.len();
+            let after = usize::try_from(self.total).unwrap_or(0);
             if after <= before {
                 return Err(Fault::invalid(format!(
                     "the partition count of topic {} is {before} already",

@@ -72,7 +72,8 @@ impl Change for ElectLeaders {
 
 impl ElectLeaders {
     fn plan(&self, layout: &Layout) -> Result<Elections> {
-        let (mut elections, mut impossible) = (Vec::new(), 0);
+        let mut elections = Vec::new();
+        let mut impossible = 0;
         for id in select(layout, &self.partitions)? {
             let partition = layout.partition(&id)?;
             let old_leader = partition.leader;

@@ -44,7 +44,8 @@ pub async fn find(cluster: &Cluster, query: &HangingQuery) -> Result<Producers> 
         None => Layout::all(cluster).await?,
     };
     query.topic.as_ref().map(|name| layout.topic(name)).transpose()?;
-    let (now_ms, age_ms) = (crate::now_ms(), query.min_age_ms.unwrap_or(DEFAULT_AGE_MS));
+    let now_ms = crate::now_ms();
+    let age_ms = query.min_age_ms.unwrap_or(DEFAULT_AGE_MS);
     let is_old = |producer: &ProducerState| is_suspect(producer, now_ms, age_ms);
     let mut found = Producers::from(
         producers::describe(cluster, &layout, layout.partition_ids().collect(), &is_old).await,

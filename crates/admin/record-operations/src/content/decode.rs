@@ -149,7 +149,8 @@ impl Decoder {
         part: Part,
         choice: FormatChoice,
     ) -> Option<Decoded<'a>> {
-        let (bytes, is_auto) = (part.of(record)?, choice == FormatChoice::Auto);
+        let bytes = part.of(record)?;
+        let is_auto = choice == FormatChoice::Auto;
         if is_auto && let Some(json) = internal::to_json(record, part).or_else(|| of_connect(bytes)) {
             return Some(Decoded::new(bytes, Format::Json, json));
         }
@@ -180,7 +181,8 @@ fn of_connect(bytes: &[u8]) -> Option<String> {
 
 /// The id and payload, if the bytes or a header may have the registry's wire format.
 fn frame(record: &ConsumedRecord, part: Part) -> Option<Framed<'_>> {
-    let (bytes, name) = (part.of(record)?, header_name(part == Part::Key));
+    let bytes = part.of(record)?;
+    let name = header_name(part == Part::Key);
     let header = record.headers.iter().rfind(|(key, _)| key == name).and_then(|(_, value)| value.as_deref());
     // Most records fail this test, which is cheaper than the message of a fault.
     if header.is_none() && !matches!(bytes.first(), Some(0 | 1)) {

@@ -63,7 +63,9 @@ pub enum Test {
 
 /// Alternatives, each with terms that must all match.
 pub fn parse(text: &str) -> Result<Vec<Vec<Term>>> {
-    let (mut rest, mut alternatives, mut terms) = (text.trim(), Vec::new(), Vec::new());
+    let mut rest = text.trim();
+    let mut alternatives = Vec::new();
+    let mut terms = Vec::new();
     for _ in 0..TERMS_MAX {
         if rest.is_empty() {
             break;
@@ -205,7 +207,8 @@ fn operand(rest: &mut &str, follows_target: bool) -> Result<String> {
 
 /// The text between straight or typographic quotes, and what follows them.
 fn phrase(text: &str) -> Option<(String, &str)> {
-    let (mut characters, mut phrase) = (text.chars(), String::new());
+    let mut characters = text.chars();
+    let mut phrase = String::new();
     let closing = match characters.next()? {
         quote @ ('"' | '\'') => quote,
         '“' => '”',

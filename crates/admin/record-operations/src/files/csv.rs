@@ -89,9 +89,12 @@ fn is_formula(text: &str) -> bool {
 
 /// At most `limit` rows. Spaces around a cell are dropped unless they are inside its quotes.
 pub(super) fn rows(text: &str, separator: char, limit: usize) -> Result<Vec<Row>> {
-    let (mut rest, mut line, mut rows) = (text, 1, Vec::new());
+    let mut rest = text;
+    let mut line = 1;
+    let mut rows = Vec::new();
     while !rest.is_empty() && rows.len() < limit {
-        let (start, mut cells) = (rest, Vec::new());
+        let start = rest;
+        let mut cells = Vec::new();
         loop {
             let cell = take_cell(&mut rest, separator)
                 .map_err(|cause| Fault::invalid(format!("line {line}: {cause}")))?;

@@ -33,7 +33,8 @@ impl Entries {
     /// # Errors
     /// The input cannot be read, or it is not clear what it is.
     pub fn open(input: Box<dyn Read + Send>, options: &Options) -> Result<Entries> {
-        let (reader, ready) = (BufReader::with_capacity(BUFFER_BYTES, input), Vec::new().into_iter());
+        let reader = BufReader::with_capacity(BUFFER_BYTES, input);
+        let ready = Vec::new().into_iter();
         let mut entries = Entries {
             remarks: Vec::new(),
             reader,
@@ -147,9 +148,12 @@ impl Entries {
     /// JSON values that may have several lines each, and the items of arrays.
     fn documents(&mut self, start: Vec<u8>, is_chosen: bool) -> Result<Vec<Entry>> {
         let text = self.text(start)?;
-        let (mut entries, mut line, mut counted) = (Vec::new(), 1, 0);
+        let mut entries = Vec::new();
+        let mut line = 1;
+        let mut counted = 0;
         for object in objects(&text)? {
-            (line, counted) = (line + text[counted..object.start].matches('\n').count() as u64, object.start);
+            line = line + text[counted..object.start].matches('\n').count() as u64;
+            counted = object.start;
             let position = object.end as u64;
             entries.push(Entry { line, position, content: record(&text[object]) });
         }
@@ -165,7 +169,8 @@ impl Entries {
     fn next_line(&mut self) -> Result<Option<Vec<u8>>> {
         let mut line = Vec::new();
         let length = self.reader.read_until(b'\n', &mut line).map_err(unreadable)?;
-        (self.line, self.position) = (self.line + 1, self.position + length as u64);
+        self.line = self.line + 1;
+        self.position = self.position + length as u64;
         Ok((length > 0).then_some(line))
     }
 
@@ -225,8 +230,11 @@ fn is_exported(json: &Document) -> bool {
 
 /// The outermost objects. Between them may be only commas and the brackets of arrays.
 fn objects(text: &str) -> Result<Vec<std::ops::Range<usize>>> {
-    let (mut objects, mut start, mut depth, mut is_in_string, mut is_escaped) =
-        (Vec::new(), 0, 0, false, false);
+    let mut objects = Vec::new();
+    let mut start = 0;
+    let mut depth = 0;
+    let mut is_in_string = false;
+    let mut is_escaped = false;
     for (at, byte) in text.bytes().enumerate() {
         match byte {
             _ if is_escaped => is_escaped = false,
@@ -240,7 +248,8 @@ fn objects(text: &str) -> Result<Vec<std::ops::Range<usize>>> {
             }
             _ if depth > 0 || byte.is_ascii_whitespace() || b"[],".contains(&byte) => {}
             _ => {
-                (start, depth) = (at, 1);
+                start = at;
+                depth = 1;
                 break;
             }
         }

@@ -61,10 +61,12 @@ pub(super) async fn to_json(record: &ConsumedRecord, decoder: &Decoder) -> Docum
         add_bytes(&mut members, part.name(), part.of(record).map(|bytes| &**bytes));
         let shown = decoder.decoded(record, part).await;
         let may_differ = shown.as_ref().is_some_and(|it| it.format == Format::Avro);
-        let (mut decoded, mut readable) = (as_json(shown), None);
+        let mut decoded = as_json(shown);
+        let mut readable = None;
         if may_differ {
             let stored = as_json(decoder.decoded_as(record, part, FormatChoice::Stored).await);
-            (readable, decoded) = (decoded.filter(|shown| Some(shown) != stored.as_ref()), stored);
+            readable = decoded.filter(|shown| Some(shown) != stored.as_ref());
+            decoded = stored;
         }
         members.extend(decoded.map(|json| (format!("{}_decoded", part.name()), json)));
         members.extend(readable.map(|json| (format!("{}_readable", part.name()), json)));

@@ -67,7 +67,8 @@ pub fn read(text: &str, options: &Options, remarks: &mut Vec<Remark>) -> Result<
         "CSV with the separator {}; each row is {meaning} with {names}{ignored}",
         QuotedChar(separator)
     )));
-    let (count, size) = (rows.len() as u64, text.len() as u64);
+    let count = rows.len() as u64;
+    let size = text.len() as u64;
     let entry = |(index, (line, cells)): (u64, Row)| {
         let record = table.record(cells).map_err(|fault| fault.context(format!("line {line}")))?;
         Ok(Entry { line, position: size * index / count, content: Ok(Content::Record(record)) })
@@ -205,8 +206,8 @@ fn number(text: &str) -> Option<Document> {
 /// An empty value is no tombstone, unless its encoding is `null`.
 fn of_fields(cells: Vec<(String, String)>) -> Result<Document> {
     let has = |wanted: &str, text: &str| cells.iter().any(|(name, cell)| name == wanted && cell == text);
-    let (is_tombstone, has_key) =
-        (has("value_encoding", "null") && has("value", ""), has("key_encoding", "text"));
+    let is_tombstone = has("value_encoding", "null") && has("value", "");
+    let has_key = has("key_encoding", "text");
     let mut members = Vec::new();
     for (name, cell) in cells {
         let json = match name.as_str() {

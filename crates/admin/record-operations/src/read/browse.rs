@@ -56,7 +56,9 @@ pub fn page<'a>(
         let limit = selection.limit.unwrap_or(LIMIT_DEFAULT).clamp(1, LIMIT_MAX);
         let mut scan =
             Scan::open(Source::open(cluster, selection, TIME_LIMIT).await?, schemas, limit).await?;
-        let (order, mut records, began) = (scan.order(), Vec::new(), Instant::now());
+        let order = scan.order();
+        let mut records = Vec::new();
+        let began = Instant::now();
         let behind =
             Continuation { cursor: scan.cursor_behind(), remaining: scan.offsets_towards(order.reversed()) };
         let offsets = scan.offsets_towards(order);

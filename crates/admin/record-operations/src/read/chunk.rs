@@ -63,7 +63,8 @@ impl Chunk {
         matcher: &Matcher,
     ) -> Result<Option<FilteredRecords>> {
         let Some(first) = self.first_batch() else { return Ok(None) };
-        let (mut scratch, mut sifted) = (Scratch::default(), FilteredRecords::default());
+        let mut scratch = Scratch::default();
+        let mut sifted = FilteredRecords::default();
         let read = Read::new(self.partition, first.start, self.fetched, true, &mut scratch);
         let mut read = read.map_err(|_| unreadable(self.offset))?;
         let end = loop {

@@ -46,7 +46,8 @@ impl Cursor {
 
     /// Each number is stored as its difference from that of the previous partition.
     pub fn to_text(&self) -> String {
-        let (mut bytes, mut last) = (BytesMut::new(), Mark::at(0));
+        let mut bytes = BytesMut::new();
+        let mut last = Mark::at(0);
         put_varlong(&mut bytes, i64::from(self.order == Order::Newest));
         put_varlong(&mut bytes, self.topic.into());
         for mark in self.marks.iter().map(|mark| mark.unwrap_or(Mark::at(-1))) {

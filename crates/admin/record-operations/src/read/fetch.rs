@@ -84,7 +84,8 @@ impl Fetch {
             partition_max_bytes: want.bytes as i32,
             ..FetchPartition::default()
         });
-        let (topic, topic_id) = (self.topic.to_string(), self.topic_id);
+        let topic = self.topic.to_string();
+        let topic_id = self.topic_id;
         FetchRequest {
             max_wait_ms: bounds.wait.as_millis() as i32,
             min_bytes: 1,

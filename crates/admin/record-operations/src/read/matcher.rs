@@ -77,7 +77,8 @@ impl Matcher {
             }
             false => None,
         };
-        let (key, value) = (field(Part::Key).await, field(Part::Value).await);
+        let key = field(Part::Key).await;
+        let value = field(Part::Value).await;
         filter.matches(&Candidate { key, value, headers: &record.headers })
     }
 

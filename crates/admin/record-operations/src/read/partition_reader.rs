@@ -47,7 +47,9 @@ impl PartitionReader {
         (range, mark): (Range<i64>, Mark),
         step: FirstStep,
     ) -> PartitionReader {
-        let (matches, window, bytes) = (VecDeque::new(), step.offsets as i64, step.bytes);
+        let matches = VecDeque::new();
+        let window = step.offsets as i64;
+        let bytes = step.bytes;
         PartitionReader {
             partition,
             order,
@@ -146,7 +148,8 @@ impl PartitionReader {
         }
         self.time = self.mark().time;
         self.read = Mark { offset, time: time.map_or(self.time, |time| self.order.rank(time)) };
-        (self.matches, self.held) = (matches, cost);
+        self.matches = matches;
+        self.held = cost;
     }
 }
 

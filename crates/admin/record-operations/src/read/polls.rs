@@ -32,7 +32,8 @@ impl Polls {
     pub fn start(&mut self, fetches: Vec<Fetch>, bytes: usize) {
         self.round += 1;
         for mut fetch in fetches.into_iter().filter(|fetch| self.leaders.insert(fetch.leader)) {
-            let (leader, first) = (fetch.leader, self.round % fetch.wants.len());
+            let leader = fetch.leader;
+            let first = self.round % fetch.wants.len();
             fetch.wants.rotate_left(first);
             let response = fetch.run(self.cluster.clone(), Bounds { bytes, wait: WAIT });
             self.running.spawn(async move { (leader, response.await) });

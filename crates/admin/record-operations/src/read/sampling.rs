@@ -54,7 +54,8 @@ pub(super) struct Limits {
 
 impl Limits {
     pub fn new(shared: Rc<Pace>) -> Limits {
-        let (own, pause) = (Pace::new(TAIL_RATE), Duration::ZERO);
+        let own = Pace::new(TAIL_RATE);
+        let pause = Duration::ZERO;
         Limits { own, shared, pause, cost_per_offset: ITEM_COST, is_sampling: false, samples: 0 }
     }
 
@@ -73,7 +74,8 @@ impl Limits {
             return 0;
         }
         self.samples += 1;
-        let (chosen, mut sampled) = (self.samples % behind.len(), 0);
+        let chosen = self.samples % behind.len();
+        let mut sampled = 0;
         for (place, position) in behind.into_iter().enumerate() {
             let sample = if place == chosen { self.offsets_for(SAMPLE_COST) } else { 0 };
             position.next = position.next.max(position.end - sample);
@@ -92,7 +94,8 @@ impl Limits {
         arrivals.records.drain(..excess);
         arrivals.skipped += excess as i64;
         let cost = arrivals.cost + ROUND_COST + ITEM_COST * partitions + MATCH_COST * arrivals.records.len();
-        let (now, least) = (Instant::now(), if self.is_sampling { SAMPLING_PAUSE } else { PAUSE });
+        let now = Instant::now();
+        let least = if self.is_sampling { SAMPLING_PAUSE } else { PAUSE };
         self.pause = self.own.spend(cost, now).max(self.shared.spend(cost, now)).max(least);
     }
 }

@@ -77,9 +77,11 @@ impl Scan {
 
     pub(super) async fn open(source: Source, schemas: Schemas, step: usize) -> Result<Scan> {
         let matcher = Matcher::new(&source.selection, schemas)?;
-        let (given, selected) = (source.given_cursor()?, source.selected()?);
+        let given = source.given_cursor()?;
+        let selected = source.selected()?;
         let first = FirstStep { offsets: step, bytes: ((1 << 20) / selected.len().max(8)).max(4096) };
-        let (mut lanes, mut failed) = (SortedMap::new(), SortedMap::new());
+        let mut lanes = SortedMap::new();
+        let mut failed = SortedMap::new();
         for (partition, start) in source.starts(&selected, &given).await {
             match start {
                 Ok(start) => {
@@ -215,7 +217,8 @@ impl Scan {
         let unread = self.readable().filter(|(_, lane)| !lane.has_match() && !lane.is_done());
         let ranked: SortedMap<Rank, Want> =
             unread.map(|(index, lane)| (self.rank(index, lane), lane.want())).collect_by_inserting();
-        let (likelihood, mut bytes) = (ranked.keys().next().map(|rank| rank.0), 0);
+        let likelihood = ranked.keys().next().map(|rank| rank.0);
+        let mut bytes = 0;
         let fits = |(rank, want): &(Rank, Want)| {
             bytes += want.bytes;
             Some(rank.0) == likelihood && bytes <= ROUND_BYTES
@@ -224,12 +227,14 @@ impl Scan {
     }
 
     async fn read(&mut self) -> Result<()> {
-        let (wants, bounds) = (self.wants(), Bounds { bytes: ROUND_BYTES, wait: Duration::ZERO });
+        let wants = self.wants();
+        let bounds = Bounds { bytes: ROUND_BYTES, wait: Duration::ZERO };
         let urgent = wants.first().map(|want| want.partition);
         let fetches = self.source.fetches(wants).into_iter();
         let responses =
             join_all(fetches.map(|it| it.run(self.source.cluster.clone(), bounds)).collect()).await;
-        let (mut faults, mut loading) = (SortedMap::new(), SortedSet::new());
+        let mut faults = SortedMap::new();
+        let mut loading = SortedSet::new();
         // If any partition has a batch, the others may merely have had no room.
         let is_empty = responses.iter().flatten().flat_map(|it| &it.1).all(|it| it.first_batch().is_none());
         for (partition, chunk) in responses.into_iter().flatten() {
@@ -253,7 +258,8 @@ impl Scan {
 
     /// Returns whether the partition has advanced.
     async fn accept(&mut self, chunk: Chunk) -> bool {
-        let (partition, size) = (chunk.partition.partition, chunk.fetched.bytes.len());
+        let partition = chunk.partition.partition;
+        let size = chunk.fetched.bytes.len();
         let Some(lane) = self.lanes.get_mut(&partition) else { return false };
         self.failing_since.remove(&partition);
         match chunk.sift(lane.unread(), lane.keep(self.step), &self.matcher).await {

@@ -51,7 +51,8 @@ impl Source {
         }
         // A broker that has just started may not know the newest partitions yet.
         if topic.partitions.len() >= self.topic.partitions.len() {
-            (self.layout, self.topic) = (layout, topic);
+            self.layout = layout;
+            self.topic = topic;
         }
         Ok(())
     }
@@ -175,7 +176,9 @@ impl Source {
             let leader = self.topic.partitions.get(want.partition as usize).and_then(|it| it.leader);
             led.entry(leader).or_default().push(want);
         }
-        let (topic_id, committed, patience) = (self.topic.id, self.selection.committed, self.patience);
+        let topic_id = self.topic.id;
+        let committed = self.selection.committed;
+        let patience = self.patience;
         let fetch = |(leader, wants)| Fetch {
             topic: self.topic.name.clone(),
             topic_id,

@@ -79,9 +79,13 @@ impl Tail {
             }
             let patience = if shared.is_some() { TIME_LIMIT } else { TIME_LIMIT * 5 };
             let source = Source::open(cluster, selection, patience).await?;
-            let (matcher, origin) = (Matcher::new(selection, schemas)?, source.given_cursor()?);
-            let (positions, failed, polls) = (SortedMap::new(), SortedMap::new(), Polls::new(cluster));
-            let (refreshed, limits) = (Instant::now(), shared.map(Limits::new));
+            let matcher = Matcher::new(selection, schemas)?;
+            let origin = source.given_cursor()?;
+            let positions = SortedMap::new();
+            let failed = SortedMap::new();
+            let polls = Polls::new(cluster);
+            let refreshed = Instant::now();
+            let limits = shared.map(Limits::new);
             let mut tail = Tail { source, matcher, origin, positions, failed, polls, refreshed, limits };
             tail.locate().await?;
             Ok(tail)
@@ -164,7 +168,8 @@ impl Tail {
     /// Tries the failed partitions again, and adds new ones. Returns the number of unread offsets that were deleted.
     async fn refresh(&mut self) -> Result<i64> {
         self.source.refresh().await?;
-        let (failed, mut deleted) = (std::mem::take(&mut self.failed), 0);
+        let failed = std::mem::take(&mut self.failed);
+        let mut deleted = 0;
         let known =
             failed.keys().copied().filter(|index| self.positions.contains_key(index)).collect_by_inserting();
         for (partition, range) in self.source.ranges(&known).await {
@@ -212,7 +217,8 @@ impl Tail {
     }
 
     async fn accept(&mut self, chunk: Chunk, arrivals: &mut Arrivals) {
-        let (partition, size) = (chunk.partition.partition, chunk.fetched.bytes.len());
+        let partition = chunk.partition.partition;
+        let size = chunk.fetched.bytes.len();
         let Some(position) = self.positions.get_mut(&partition).filter(|it| it.next == chunk.offset) else {
             return;
         };
@@ -235,7 +241,8 @@ impl Tail {
 
 /// Merges two lists by time, without changing the order within either list.
 fn merged(left: Vec<ConsumedRecord>, right: impl IntoIterator<Item = ConsumedRecord>) -> Vec<ConsumedRecord> {
-    let (mut all, mut right) = (Vec::with_capacity(left.len()), right.into_iter().peekable());
+    let mut all = Vec::with_capacity(left.len());
+    let mut right = right.into_iter().peekable();
     for record in left {
         all.extend(std::iter::from_fn(|| right.next_if(|other| other.timestamp_ms < record.timestamp_ms)));
         all.push(record);

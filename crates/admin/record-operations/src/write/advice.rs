@@ -106,7 +106,8 @@ async fn search(cluster: &Cluster, topic: &str, key: &[u8], count: i32, found: &
             committed: true,
             ..Selection::default()
         };
-        let (mut scan, mut newest) = (Scan::stream(cluster, Schemas::default(), &selection).await?, None);
+        let mut scan = Scan::stream(cluster, Schemas::default(), &selection).await?;
+        let mut newest = None;
         while newest.is_none()
             && let Some(mut records) = scan.next(1).await?
         {

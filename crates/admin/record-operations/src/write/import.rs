@@ -136,15 +136,16 @@ impl Import {
             numbers: numbers.clone(),
             keep_totals: self.request.keep_totals,
         };
-        let (mut entries, mut drafts) =
-            (Entries::open(Box::new(std::io::Cursor::new(bytes)), &options)?, Vec::new());
+        let mut entries = Entries::open(Box::new(std::io::Cursor::new(bytes)), &options)?;
+        let mut drafts = Vec::new();
         let read = |content: Result<Content>| {
             let mut draft = match content? {
                 Content::Value(text) => Draft { value: Some(value.encode_bytes(text)?), ..Draft::default() },
                 Content::Record(json) => lines::read(&json, &Encoder::Plain(Encoding::Text), &value)?,
             };
             if *ignore_places {
-                (draft.partition, draft.timestamp) = (None, None);
+                draft.partition = None;
+                draft.timestamp = None;
             }
             writer.check(&draft).map(|()| draft)
         };

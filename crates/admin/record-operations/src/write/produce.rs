@@ -101,8 +101,8 @@ impl Change for Produce {
                 draft.partition = Some(partition);
                 warnings.extend(warning);
             }
-            let (key_size, value_size) =
-                (draft.key.as_ref().map(Vec::len), draft.value.as_ref().map(Vec::len));
+            let key_size = draft.key.as_ref().map(Vec::len);
+            let value_size = draft.value.as_ref().map(Vec::len);
             if mode.is_dry_run() {
                 let by_key = draft.key.map(|key| partition_for_key(&key, writer.partition_count));
                 return Ok(Produced {
@@ -168,7 +168,8 @@ fn unless_text(encoding: Encoding) -> Option<&'static str> {
 impl NewHeader {
     /// Reads `NAME=VALUE`, or `NAME` for a null value. In the name, `\` escapes the next character.
     pub fn from_argument(text: &str) -> NewHeader {
-        let (mut characters, mut name) = (text.chars(), String::new());
+        let mut characters = text.chars();
+        let mut name = String::new();
         while let Some(character) = characters.next() {
             match character {
                 '=' => return NewHeader { name, value: Some(characters.as_str().to_owned()) },

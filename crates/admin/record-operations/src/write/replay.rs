@@ -108,7 +108,8 @@ impl Replay {
     fn selection(&self) -> Selection {
         let ReplayRequest { name, partitions, offset, time, until, key, key_encoding, filter, limit, .. } =
             self.request.clone();
-        let (order, committed) = (Order::Oldest, true);
+        let order = Order::Oldest;
+        let committed = true;
         Selection {
             name,
             partitions,
@@ -126,7 +127,8 @@ impl Replay {
     }
 
     async fn copy(&self, scan: &mut Scan, writer: &Writer, mode: Mode, done: &mut Replayed) -> Result<()> {
-        let (limit, began) = (self.request.limit.unwrap_or(usize::MAX), Instant::now());
+        let limit = self.request.limit.unwrap_or(usize::MAX);
+        let began = Instant::now();
         let mut subjects = Subjects::of(&self.request.to, self.schemas.registry.as_ref()).await;
         while done.records < limit
             && let Some(records) = scan.next(STEP.min(limit - done.records)).await?

@@ -204,7 +204,8 @@ fn check_required(options: &Options) -> Result<Option<i32>, Exit> {
 pub fn newest(options: &Options, new: Opt, old: Opt) -> Result<Opt, Exit> {
     match (options.has(&old), options.has(&new)) {
         (true, true) => {
-            let (old, new) = (old.name, new.name);
+            let old = old.name;
+            let new = new.name;
             Err(Exit::Usage(format!("Options --{old} and --{new} cannot be specified together.")))
         }
         (true, false) => Ok(old),
@@ -214,7 +215,8 @@ pub fn newest(options: &Options, new: Opt, old: Opt) -> Result<Opt, Exit> {
 
 pub fn say_deprecated(options: &Options, new: Opt, old: Opt, env: &mut Environment<'_>) -> Result<(), Exit> {
     if options.has(&old) {
-        let (old, new) = (old.name, new.name);
+        let old = old.name;
+        let new = new.name;
         writeln!(
             env.out,
             "Option --{old} is deprecated and will be removed in a future version. Use --{new} instead."

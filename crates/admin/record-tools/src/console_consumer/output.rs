@@ -35,7 +35,8 @@ pub struct Written {
 pub fn run<T>(env: &mut Environment<'_>, work: impl FnOnce(Output, &mut Environment<'_>) -> T) -> T {
     env.checks_output.store(true, Ordering::Relaxed);
     let result = std::thread::scope(|scope| {
-        let (output, mut nothing) = (Output::start(scope, &mut *env.out), io::sink());
+        let output = Output::start(scope, &mut *env.out);
+        let mut nothing = io::sink();
         work(
             output,
             &mut Environment::new(&mut nothing, &mut *env.err, env.disk.clone(), &mut *env.rng, env.now_ms),

@@ -65,7 +65,8 @@ pub fn of_transaction(fault: TransactionFault, topic: &str, max_block_ms: u128) 
 /// The text that Kafka logs before the exception (Kafka: `ErrorLoggingCallback`).
 pub fn headline(topic: &str, (key_len, value_len): (Option<usize>, Option<usize>)) -> String {
     let bytes = |len: Option<usize>| len.map_or("null".to_owned(), |len| format!("{len} bytes"));
-    let (key, value) = (bytes(key_len), bytes(value_len));
+    let key = bytes(key_len);
+    let value = bytes(value_len);
     format!("Error when sending message to topic {topic} with key: {key}, value: {value} with error:")
 }
 

@@ -222,7 +222,8 @@ impl ProducerCommand {
         if self.format.is_some() && old.name == PROPERTY.name {
             return Ok(old);
         }
-        let (old_name, new_name) = (old.name, new.name);
+        let old_name = old.name;
+        let new_name = new.name;
         writeln!(
             env.out,
             "Warning: --{old_name} is deprecated and will be removed in a future version. Use --{new_name} instead."

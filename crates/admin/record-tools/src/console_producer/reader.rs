@@ -157,7 +157,9 @@ impl LineMessageReader {
     /// [`ReaderFault`]: a separator is missing, unless `ignore.error` is set.
     pub fn read<'a>(&mut self, line: &'a [u8]) -> Result<ReadRecord<'a>, ReaderFault> {
         self.line_number += 1;
-        let (mut rest, mut headers, mut key) = (line, None, None);
+        let mut rest = line;
+        let mut headers = None;
+        let mut key = None;
         if self.parse_headers {
             (headers, rest) = self.take(rest, &self.headers_delimiter, "headers delimiter", line)?;
         }

@@ -171,7 +171,8 @@ impl Serializer {
             }
             Serializer::Text => Ok(text.into()),
             Serializer::Integer(size) => {
-                let (bits, number) = (size * 8, text.trim().parse::<i64>().ok());
+                let bits = size * 8;
+                let number = text.trim().parse::<i64>().ok();
                 let number = number.filter(|number| matches!(number >> (bits - 1), 0 | -1));
                 let refused = || {
                     RegistryFault::new(Cause::Data, format_args!("'{text}' is not an integer of {bits} bits"))

@@ -134,7 +134,8 @@ impl ProducerSession {
 
     /// Sends the records of a piece of lines. Records before an invalid line are sent too.
     async fn send_piece(&mut self, piece: &[u8], env: &mut Environment<'_>) -> Result<(), Exit> {
-        let (mut records, mut encoded) = (Vec::new(), Vec::new());
+        let mut records = Vec::new();
+        let mut encoded = Vec::new();
         let outcome = match &self.encoder {
             Some(encoder) => tokio::select! {
                 read = encoder.read(&mut self.reader, piece, &mut encoded) => read,

@@ -42,7 +42,8 @@ pub fn run(arguments: &[String], env: &mut Environment<'_>) -> io::Result<u8> {
 
 async fn consume(command: &ShareCommand, output: Output, env: &mut Environment<'_>) -> Result<u8, Exit> {
     let (mut settings, security) = connect::share_consumer_settings(&command.properties, env)?;
-    let (client_id, group_id) = (&settings.cluster.connection.client_id, &settings.share.group_id);
+    let client_id = &settings.cluster.connection.client_id;
+    let group_id = &settings.share.group_id;
     let client = format!("ShareConsumer clientId={client_id}, groupId={group_id}");
     warnings::log_unreachable_servers(&mut settings.cluster, client);
     let mut consumer = ShareConsumer::new(Cluster::with_security(settings.cluster, security), settings.share);

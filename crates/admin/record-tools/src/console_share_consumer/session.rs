@@ -90,7 +90,9 @@ impl<'a> ShareSession<'a> {
         env: &mut Environment<'_>,
     ) -> io::Result<Option<End>> {
         let left = self.command.max_messages.map_or(u64::MAX, |max| max - self.count);
-        let (mut text, mut ends, mut failure) = (Vec::new(), Vec::new(), None);
+        let mut text = Vec::new();
+        let mut ends = Vec::new();
+        let mut failure = None;
         for acquired in records.iter().take(usize::try_from(left).unwrap_or(usize::MAX)) {
             let printing =
                 self.command.printer.print(&acquired.record, Some(acquired.delivery_count), &mut text);

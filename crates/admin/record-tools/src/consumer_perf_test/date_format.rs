@@ -21,7 +21,8 @@ impl DateFormat {
     /// # Errors
     /// Java's exception for an invalid pattern.
     pub fn new(pattern: &str) -> Result<DateFormat, Exception> {
-        let (mut parts, mut rest) = (Vec::new(), pattern);
+        let mut parts = Vec::new();
+        let mut rest = pattern;
         while let Some(first) = rest.chars().next() {
             let length = if first == '\'' {
                 let quoted = &rest[1..];

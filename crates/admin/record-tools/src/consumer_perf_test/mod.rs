@@ -61,7 +61,8 @@ async fn measure(
     let thrown = |fault: ClientFault| Exception::of_fault(fault, "poll");
     let mut progress = Progress::new(test);
     progress.print_header(env.out)?;
-    let (mut is_assigned, mut last_record_ms) = (false, wall_clock_ms());
+    let mut is_assigned = false;
+    let mut last_record_ms = wall_clock_ms();
     while progress.records() < test.records {
         let timeout = if is_assigned { POLL } else { POLL_UNASSIGNED };
         let records = consumer.poll(timeout).await.map_err(thrown)?;

@@ -117,8 +117,8 @@ impl Progress<'_> {
 
     fn print_interval(&self, now_ms: i64, out: &mut dyn Write) -> io::Result<()> {
         let elapsed_ms = now_ms - self.reported_ms;
-        let (mib, records) =
-            (self.total.mib() - self.reported.mib(), (self.total.records - self.reported.records) as f64);
+        let mib = self.total.mib() - self.reported.mib();
+        let records = (self.total.records - self.reported.records) as f64;
         let fetch_ms = elapsed_ms - self.interval_join_time_ms;
         let fetched = |count| if fetch_ms <= 0 { Fixed(0.0) } else { per_second(count, fetch_ms) };
         writeln!(
@@ -143,7 +143,8 @@ impl Progress<'_> {
         let ended_ms = wall_clock_ms();
         let elapsed_ms = ended_ms - self.started_ms;
         let fetch_ms = elapsed_ms - self.join_time_ms;
-        let (mib, records) = (self.total.mib(), self.total.records as f64);
+        let mib = self.total.mib();
+        let records = self.total.records as f64;
         writeln!(
             out,
             "{}, {}, {}, {}, {}, {}, {}, {fetch_ms}, {}, {}",

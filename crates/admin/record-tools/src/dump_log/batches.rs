@@ -39,7 +39,8 @@ pub fn dump(
     writeln!(out, "{}", title(path)?)?;
     let mut segment = Segment::open(disk, path)?;
     let end = segment.slice_end(0, detail.max_bytes)?;
-    let (mut position, mut last_offset) = (0, -1);
+    let mut position = 0;
+    let mut last_offset = -1;
     let mut scratch = Scratch::new();
     while let Some(head) = segment.head(position, end)? {
         let bytes = segment.load(&head)?;
@@ -115,8 +116,12 @@ fn print_batch(head: &Head, bytes: &[u8], out: &mut dyn Write) -> Result<&'stati
         let id = header.attributes.codec_id();
         return Err(Exception::illegal_argument(format!("Unknown compression type id: {id}")).into());
     };
-    let (position, size, magic, codec) = (head.position, head.size, head.magic, CompressionType::name(codec));
-    let (time, crc) = (header.max_timestamp, header.crc);
+    let position = head.position;
+    let size = head.size;
+    let magic = head.magic;
+    let codec = CompressionType::name(codec);
+    let time = header.max_timestamp;
+    let crc = header.crc;
     writeln!(
         out,
         " position: {position} {timestamp_type}: {time} size: {size} magic: {magic} compresscodec: {codec} crc: {crc} \
@@ -147,8 +152,10 @@ fn print_record(
     let mut prefix = if detail.skips_metadata { "| " } else { " " };
     if !detail.skips_metadata {
         let size = |field: Option<&[u8]>| field.map_or(-1, |field| field.len() as i64);
-        let (key, value) = (size(record.key), size(record.value));
-        let (offset, time) = (record.offset, record.timestamp);
+        let key = size(record.key);
+        let value = size(record.value);
+        let offset = record.offset;
+        let time = record.timestamp;
         write!(out, "| offset: {offset} {timestamp_type}: {time} keySize: {key} valueSize: {value}")?;
         match record.checksum {
             Some(checksum) => write!(out, " isValid: {} crc: {}", checksum.is_valid, checksum.crc)?,

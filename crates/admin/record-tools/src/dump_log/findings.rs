@@ -65,7 +65,8 @@ pub struct Findings([JavaHashMap<String, Vec<(i64, i64)>>; Finding::ALL.len()]);
 
 impl Findings {
     pub fn add(&mut self, finding: Finding, file: &FilePath, first: i64, second: i64) {
-        let (files, path) = (&mut self.0[finding as usize], file.absolute());
+        let files = &mut self.0[finding as usize];
+        let path = file.absolute();
         match files.get_mut(&path) {
             Some(pairs) => pairs.push((first, second)),
             None => files.insert(path, vec![(first, second)]),

@@ -103,7 +103,9 @@ impl OffsetIndex {
     /// The check of a broker at its start.
     fn check(&mut self, path: &FilePath) -> Result<(), Exception> {
         let last = self.stored(self.entries() - 1)?.map_or(self.base_offset, |entry| entry.offset);
-        let (file, base_offset, len) = (path.absolute(), self.base_offset, self.source.len());
+        let file = path.absolute();
+        let base_offset = self.base_offset;
+        let len = self.source.len();
         if last < base_offset {
             return Err(corrupt(format!(
                 "Corrupt index found, index file {file} has non-zero size but the last offset is {last} which is less than \

@@ -32,7 +32,8 @@ fn text(value: Bytes) -> Result<String, String> {
     if frame != FRAME_VERSION {
         return Err(unknown_frame(frame));
     }
-    let (id, version) = (number("type")?, number("version")?);
+    let id = number("type")?;
+    let version = number("version")?;
     let version = i16::try_from(version).map_err(|_| "Value for version was too large.")?;
     let text = match id {
         0 => segment(&Message::decode(&mut reader, version).map_err(explain)?)?,
@@ -71,7 +72,8 @@ fn segment(record: &RemoteLogSegmentMetadataRecord) -> Result<String, String> {
 fn update(record: &RemoteLogSegmentMetadataUpdateRecord) -> Result<String, String> {
     let id = &record.remote_log_segment_id;
     let topic = &id.topic_id_partition;
-    let (time, broker) = (record.event_timestamp_ms, record.broker_id);
+    let time = record.event_timestamp_ms;
+    let broker = record.broker_id;
     Ok(format!(
         "RemoteLogSegmentMetadataUpdate{{remoteLogSegmentId={}, customMetadata={}, state={}, eventTimestampMs={time}, \
          brokerId={broker}}}",
@@ -83,7 +85,8 @@ fn update(record: &RemoteLogSegmentMetadataUpdateRecord) -> Result<String, Strin
 
 fn deletion(record: &RemotePartitionDeleteMetadataRecord) -> Result<String, String> {
     let topic = &record.topic_id_partition;
-    let (time, broker) = (record.event_timestamp_ms, record.broker_id);
+    let time = record.event_timestamp_ms;
+    let broker = record.broker_id;
     Ok(format!(
         "RemotePartitionDeleteMetadata{{topicPartition={}, state={}, eventTimestampMs={time}, brokerId={broker}}}",
         partition(topic.id, &topic.name, topic.partition),

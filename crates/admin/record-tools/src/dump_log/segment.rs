@@ -49,7 +49,8 @@ impl Segment {
     /// The file cannot be opened, or is too large for a segment.
     pub fn open(disk: &dyn Disk, path: &FilePath) -> Result<Segment, Exception> {
         let source = Source::open(disk, path)?;
-        let (path, len) = (path.as_str().to_owned(), source.len());
+        let path = path.as_str().to_owned();
+        let len = source.len();
         if len > i32::MAX as u64 {
             let large =
                 format!("The size of segment {path} ({len}) is larger than the maximum allowed segment size");

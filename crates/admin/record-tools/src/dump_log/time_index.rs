@@ -34,7 +34,9 @@ impl TimeIndex {
 
     /// The check of a broker at its start.
     fn check(&mut self, path: &FilePath) -> Result<(), Exception> {
-        let (file, base_offset, len) = (path.absolute(), self.base_offset, self.source.len());
+        let file = path.absolute();
+        let base_offset = self.base_offset;
+        let len = self.source.len();
         let last = (len / ENTRY_BYTES as u64).checked_sub(1);
         if let Some(last) = last
             && let (Some((first_time, _)), Some((last_time, last_offset))) =
@@ -73,7 +75,8 @@ pub fn dump(
         index.check(path)?;
         return Ok(writeln!(out, "{} passed sanity check.", path.as_str())?);
     }
-    let (mut place, mut previous) = (0, NO_TIMESTAMP);
+    let mut place = 0;
+    let mut previous = NO_TIMESTAMP;
     let mut scratch = Scratch::new();
     while let Some((timestamp, offset)) = index.entry(place)? {
         // A broker may have filled the file with zeros behind the last entry.

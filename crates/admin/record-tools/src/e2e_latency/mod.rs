@@ -55,7 +55,8 @@ fn perform(arguments: &[String], env: &mut Environment<'_>) -> Result<(), Exit> 
     let of_producer =
         with(&[("linger.ms", "0"), ("max.block.ms", &i64::MAX.to_string()), ("acks", &test.acks)]);
     let admin = connect::cluster(&test.properties, env)?;
-    let (consumer, producer) = (consumer(&of_consumer, env)?, of_producer);
+    let consumer = consumer(&of_consumer, env)?;
+    let producer = of_producer;
     connect::block_on(async {
         create_missing_topic(&admin, &test.topic, env).await?;
         let (producer, max_block_ms) = self::producer(&producer, env)?;
@@ -213,7 +214,8 @@ fn check(sent: &NewRecord, read: Option<&ConsumedRecord>, count: usize) -> Resul
     };
     for (what, read, sent) in [("value", &read.value, &sent.value), ("key", &read.key, &sent.key)] {
         if read != sent {
-            let (read, sent) = (text(read), text(sent));
+            let read = text(read);
+            let sent = text(sent);
             return Err(format!(
                 "The message {what} read [{read}] did not match the message {what} sent [{sent}]"
             ));
@@ -224,7 +226,8 @@ fn check(sent: &NewRecord, read: Option<&ConsumedRecord>, count: usize) -> Resul
     }
     for ((read_key, read_value), (sent_key, sent_value)) in read.headers.iter().zip(&sent.headers) {
         if *read_key != *sent_key.as_bytes() || read_value != sent_value {
-            let (read_key, read_value) = (String::from_utf8_lossy(read_key), text(read_value));
+            let read_key = String::from_utf8_lossy(read_key);
+            let read_value = text(read_value);
             return Err(format!(
                 "The message header read [{read_key}:{read_value}] did not match the message header sent \
                  [{sent_key}:{}]",

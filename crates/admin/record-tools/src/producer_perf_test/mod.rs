@@ -78,7 +78,8 @@ impl Measured {
         mut test: ProducerTest,
         env: &mut Environment<'_>,
     ) -> Result<(), Exit> {
-        let (topic, max_block_ms) = (self.topic.clone(), self.max_block_ms);
+        let topic = self.topic.clone();
+        let max_block_ms = self.max_block_ms;
         let thrown = |fault| failure::of_transaction(fault, &topic, max_block_ms);
         if test.transaction_duration.is_some() {
             producer.init_transactions().await.map_err(thrown)?;
@@ -90,7 +91,8 @@ impl Measured {
                 test.warmup_records
             )?;
         }
-        let (mut throttle, mut turn) = (Throttle::new(test.throughput), 0);
+        let mut throttle = Throttle::new(test.throughput);
+        let mut turn = 0;
         let mut transaction: Option<Instant> = None;
         for number in 0..test.records {
             let (key, value) = test.payloads.next(number);
@@ -132,6 +134,11 @@ impl Measured {
             producer.commit_transaction().await.map_err(thrown)?;
         }
         producer.flush().await;
+        self.finish(env).await
+    }
+
+    /// Waits for the remaining deliveries, and prints the summaries.
+    async fn finish(mut self, env: &mut Environment<'_>) -> Result<(), Exit> {
         while let Some(arrived) = self.deliveries.next().await {
             self.add(arrived, env)?;
         }

@@ -143,7 +143,8 @@ fn compare_partition(
         .map(|(replica, fetched)| (*replica, fetched.high_watermark, Batches::new(&fetched.records)))
         .collect();
     loop {
-        let (mut first, mut is_in_all): (Option<First>, bool) = (None, true);
+        let mut first: Option<First> = None;
+        let mut is_in_all: bool = true;
         for (replica, high_watermark, batches) in &mut sources {
             let (last_offset, checksum) = match batches.next() {
                 // The last batch of a response may be incomplete.
@@ -152,7 +153,9 @@ fn compare_partition(
                     continue;
                 }
                 Some(Err(fault)) => {
-                    let (partition, replica, offset) = (partition.clone(), *replica, *offset);
+                    let partition = partition.clone();
+                    let replica = *replica;
+                    let offset = *offset;
                     return Err(Difference::Corrupt { partition, replica, offset, fault });
                 }
                 Some(Ok(batch)) => (batch.last_offset(), batch.header().crc),

@@ -52,7 +52,9 @@ impl Fetcher {
         let mut requests = JoinSet::new();
         let mut round = Round::new();
         for (place, broker) in self.brokers.iter().enumerate() {
-            let (cluster, id, wait_ms) = (self.cluster.clone(), broker.id, self.limits.wait_ms);
+            let cluster = self.cluster.clone();
+            let id = broker.id;
+            let wait_ms = self.limits.wait_ms;
             let topics = self.topics(&broker.partitions, offsets);
             requests.spawn(async move { (place, ask(&cluster, id, topics, wait_ms).await) });
             for partition in &broker.partitions {

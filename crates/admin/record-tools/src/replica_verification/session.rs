@@ -37,7 +37,8 @@ impl Verification {
         let mut missing_before = SortedSet::new();
         say(env, "verification process is started")?;
         loop {
-            let (begin, offsets) = (Instant::now(), self.comparison.offsets());
+            let begin = Instant::now();
+            let offsets = self.comparison.offsets();
             let (round, missing) = tokio::select! {
                 fetched = self.fetcher.round(&offsets) => fetched,
                 code = interrupts.next() => return Ok(code),

@@ -62,11 +62,13 @@ fn perform(arguments: &[String], env: &mut Environment<'_>) -> Result<(), Exit> 
         consumer.subscribe([test.topic.clone()].into());
         consumer
     });
-    let (consumers, started_ms) = (consumers.collect(), wall_clock_ms());
+    let consumers = consumers.collect();
+    let started_ms = wall_clock_ms();
     let (counts, ended_ms) = measure(consumers, &test, env)?;
     let line = |count| line(&test.measurement, (started_ms, Count::default()), (ended_ms, count));
     for (index, count) in counts.iter().enumerate().filter(|_| test.has_consumer_stats) {
-        let (number, client_id) = (index + 1, client_id(index));
+        let number = index + 1;
+        let client_id = client_id(index);
         writeln!(
             env.out,
             "Share consumer {number} having client id {client_id} consumption metrics- {}",
@@ -86,11 +88,12 @@ fn measure(
     env: &mut Environment<'_>,
 ) -> Result<(Vec<Count>, i64), Exit> {
     let Measurement { records, timeout_ms, interval_ms, .. } = test.measurement;
-    let (read, has_failed) = (AtomicU64::new(0), AtomicBool::new(false));
+    let read = AtomicU64::new(0);
+    let has_failed = AtomicBool::new(false);
     let goal = Arc::new(Goal { records, timeout_ms, interval_ms, read, has_failed });
     let threads = std::thread::available_parallelism().map_or(1, usize::from).min(consumers.len());
-    let (mut by_thread, (sender, reports)) =
-        (Vec::from_iter((0..threads).map(|_| Vec::new())), mpsc::channel());
+    let mut by_thread = Vec::from_iter((0..threads).map(|_| Vec::new()));
+    let (sender, reports) = mpsc::channel();
     for (index, consumer) in consumers.into_iter().enumerate() {
         let task: BoxFuture<'static, ()> =
             Box::pin(reader::run(index, consumer, goal.clone(), Sender::clone(&sender)));
@@ -120,7 +123,9 @@ fn print_reports(
     test: &ShareTest,
     env: &mut Environment<'_>,
 ) -> Result<(Vec<Count>, i64), Exit> {
-    let (mut counts, mut last_ms, mut failure) = (vec![Count::default(); test.consumers], 0, None);
+    let mut counts = vec![Count::default(); test.consumers];
+    let mut last_ms = 0;
+    let mut failure = None;
     for report in reports {
         match report {
             Report::Interval { index, from, to } if test.measurement.is_detailed => {
@@ -142,9 +147,10 @@ fn print_reports(
 
 /// The totals at the end of a period, and the rates in it.
 fn line(measurement: &Measurement, (from_ms, from): (i64, Count), (to_ms, to): (i64, Count)) -> String {
-    let (format, ms) = (&measurement.date_format, to_ms - from_ms);
-    let (mib_rate, rate) =
-        (per_second(to.mib() - from.mib(), ms), per_second((to.records - from.records) as f64, ms));
+    let format = &measurement.date_format;
+    let ms = to_ms - from_ms;
+    let mib_rate = per_second(to.mib() - from.mib(), ms);
+    let rate = per_second((to.records - from.records) as f64, ms);
     let times = format!("{}, {}", format.format(from_ms), format.format(to_ms));
     format!("{times}, {}, {mib_rate}, {rate}, {}, {ms}", Fixed(to.mib()), to.records)
 }

@@ -59,11 +59,14 @@ async fn read(
     goal: &Goal,
     tell: &(dyn Fn(Report) + Sync),
 ) -> Result<Count, ClientFault> {
-    let (mut count, mut last_record_ms) = (Count::default(), wall_clock_ms());
+    let mut count = Count::default();
+    let mut last_record_ms = wall_clock_ms();
     let mut reported = (last_record_ms, count);
     while goal.read.load(Ordering::Relaxed) < goal.records && !goal.has_failed.load(Ordering::Relaxed) {
         let has_records = consumer.wait(POLL).await?;
-        let (failed, now_ms, before) = (consumer.take_results(), wall_clock_ms(), count.records);
+        let failed = consumer.take_results();
+        let now_ms = wall_clock_ms();
+        let before = count.records;
         if !failed.is_empty() {
             tell(Report::Unacknowledged(failed));
         }

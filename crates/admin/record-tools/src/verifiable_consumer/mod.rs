@@ -134,15 +134,16 @@ impl Session {
         records: VecDeque<ConsumedRecord>,
         env: &mut Environment<'_>,
     ) -> io::Result<BTreeMap<TopicPartition, Committed>> {
-        let (count, mut by_partition) =
-            (records.len(), JavaHashMap::<TopicPartition, Vec<ConsumedRecord>>::default());
+        let count = records.len();
+        let mut by_partition = JavaHashMap::<TopicPartition, Vec<ConsumedRecord>>::default();
         for record in records {
             match by_partition.get_mut(&record.partition) {
                 Some(others) => others.push(record),
                 None => by_partition.insert(record.partition.clone(), vec![record]),
             }
         }
-        let (mut summaries, mut offsets) = (Vec::new(), BTreeMap::new());
+        let mut summaries = Vec::new();
+        let mut offsets = BTreeMap::new();
         for (partition, records) in by_partition.iter() {
             let left = self.reading.max.map_or(usize::MAX, |max| max - self.consumed);
             let records = &records[..records.len().min(left)];

@@ -52,7 +52,8 @@ type Sent = (Option<String>, String);
 
 impl Session {
     async fn run(mut self, producer: Producer, env: &mut Environment<'_>) -> Result<u8, Exit> {
-        let (mut interrupts, started_ms) = (Interrupts::watch()?, wall_clock_ms());
+        let mut interrupts = Interrupts::watch()?;
+        let started_ms = wall_clock_ms();
         print(Object::event("startup_complete"), env)?;
         let code = tokio::select! {
             biased;

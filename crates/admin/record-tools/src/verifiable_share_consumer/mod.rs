@@ -151,7 +151,8 @@ async fn set_offset_reset(cluster: &Cluster, group_id: &str, strategy: &str) -> 
         return Err(Exception::illegal_argument(format!("Unknown auto offset reset strategy: {strategy}")));
     }
     let group = Resource { kind: ResourceType::Group, name: group_id.to_owned() };
-    let (name, value) = ("share.auto.offset.reset".to_owned(), Some(strategy.to_owned()));
+    let name = "share.auto.offset.reset".to_owned();
+    let value = Some(strategy.to_owned());
     let changes = [(group, vec![Change { name, operation: Operation::Set, value }])].into();
     let thrown = |fault: ClientFault| Exception::of_fault(fault, "incrementalAlterConfigs").in_future();
     alter_configs(cluster, changes, false)

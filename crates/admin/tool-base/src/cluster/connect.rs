@@ -168,7 +168,8 @@ pub fn is_resolvable(bootstrap: &[Address], env: &mut Environment<'_>) -> io::Re
 /// Like [`is_resolvable`]; hosts without an address go to the end of the list. Kafka's clients leave them out, but a host
 /// that restarts has one later.
 fn resolve(bootstrap: &mut Vec<Address>, env: &mut Environment<'_>) -> io::Result<bool> {
-    let (mut resolved, mut others) = (Vec::new(), Vec::new());
+    let mut resolved = Vec::new();
+    let mut others = Vec::new();
     for address in bootstrap.drain(..) {
         let Address { host, port } = &address;
         let found = (host.as_str(), *port).to_socket_addrs();

@@ -38,7 +38,9 @@ impl Secrets {
                 }
             }
             MetadataRecord::UserScramCredential(user) => {
-                (user.salt, user.stored_key, user.server_key) = (Bytes::new(), Bytes::new(), Bytes::new());
+                user.salt = Bytes::new();
+                user.stored_key = Bytes::new();
+                user.server_key = Bytes::new();
             }
             _ => {}
         }

@@ -191,7 +191,8 @@ impl Executor {
         self.obstacles.retain(|obstacle| !obstacle.is_required);
         if turn.goal.balances || !turn.goal.leaving.is_empty() {
             let planned = plan(turn.cluster, turn.settings, &turn.goal);
-            (self.queue, self.obstacles) = (planned.moves, planned.obstacles);
+            self.queue = planned.moves;
+            self.obstacles = planned.obstacles;
         }
     }
 }

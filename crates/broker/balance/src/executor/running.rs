@@ -35,7 +35,8 @@ impl Progress {
 
 impl Executor {
     pub(super) fn follow_running(&mut self, turn: &mut Turn<'_>) {
-        let (cluster, before) = (turn.cluster, std::mem::take(&mut self.progress));
+        let cluster = turn.cluster;
+        let before = std::mem::take(&mut self.progress);
         let is_cancelled = turn.step.state.run == Some(Run::Cancelled);
         let mut has_optional = false;
         for mut running in std::mem::take(&mut turn.step.state.moves) {

@@ -13,7 +13,8 @@ pub(super) fn start(queue: &[Move], turn: &mut Turn<'_>) {
     if queue.is_empty() {
         return;
     }
-    let (cluster, settings) = (turn.cluster, turn.settings);
+    let cluster = turn.cluster;
+    let settings = turn.settings;
     let mut arriving = cluster.arriving();
     // Number of copies that each broker sends or receives.
     let mut copies = SortedMap::<i32, usize>::new();

@@ -74,7 +74,8 @@ fn even_out(
 
 /// The replica of a topic whose size is closest to what the target lacks for each replica that it lacks.
 fn of_topic(placement: &Placement<'_>, topic: usize, from: usize, to: usize) -> Option<usize> {
-    let (source, target) = (&placement.hosts[from], &placement.hosts[to]);
+    let source = &placement.hosts[from];
+    let target = &placement.hosts[to];
     let lacking = source.parts.len().saturating_sub(target.parts.len()).max(1);
     let wanted = (-target.surplus() - target.tolerance / 2).max(0) / lacking as i64;
     let parts = placement.held[topic].get(&from)?.iter().copied();
@@ -85,9 +86,11 @@ fn of_topic(placement: &Placement<'_>, topic: usize, from: usize, to: usize) -> 
 
 /// The cheapest replica whose move makes neither its topic nor the disks less even.
 fn of_any_topic(placement: &Placement<'_>, from: usize, to: usize) -> Option<usize> {
-    let (source, target) = (&placement.hosts[from], &placement.hosts[to]);
+    let source = &placement.hosts[from];
+    let target = &placement.hosts[to];
     let is_harmless = |part: &usize| {
-        let (topic, bytes) = (placement.parts[*part].topic, placement.parts[*part].bytes);
+        let topic = placement.parts[*part].topic;
+        let bytes = placement.parts[*part].bytes;
         source.imbalance(-bytes) + target.imbalance(bytes) <= source.imbalance(0) + target.imbalance(0)
             && fits(placement, *part, from, to)
             && placement.count(topic, from) > placement.count(topic, to)

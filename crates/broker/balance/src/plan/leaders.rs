@@ -22,7 +22,8 @@ struct Leaders<'a, 'b> {
 type Scope = Option<usize>;
 
 pub fn even_out(placement: &mut Placement<'_>) {
-    let (totals, of_topics) = (vec![0; placement.hosts.len()], vec![SortedMap::new(); placement.held.len()]);
+    let totals = vec![0; placement.hosts.len()];
+    let of_topics = vec![SortedMap::new(); placement.held.len()];
     let mut leaders = Leaders { placement, totals, of_topics };
     for part in &leaders.placement.parts {
         if let Some(&first) = part.hosts.first() {
@@ -45,8 +46,10 @@ impl Leaders<'_, '_> {
 
     /// The hosts that may become the preferred leader of a part. For the totals, its topic must not become less even.
     fn successors(&self, scope: Scope, part: usize) -> impl Iterator<Item = usize> {
-        let (part, hosts) = (&self.placement.parts[part], &self.placement.hosts);
-        let (topic, first) = (Some(part.topic), part.hosts.first().copied());
+        let part = &self.placement.parts[part];
+        let hosts = &self.placement.hosts;
+        let topic = Some(part.topic);
+        let first = part.hosts.first().copied();
         let leader = first.filter(|first| part.is_movable && hosts[*first].is_target);
         part.hosts.iter().copied().skip(1).filter(move |host| {
             let keeps_topic =
@@ -117,8 +120,8 @@ impl Leaders<'_, '_> {
     /// Makes a replica the preferred leader, and returns the one before.
     fn promote(&mut self, part: usize, host: usize) -> usize {
         let part = &mut self.placement.parts[part];
-        let (before, place) =
-            (part.hosts[0], part.hosts.iter().position(|other| *other == host).unwrap_or(0));
+        let before = part.hosts[0];
+        let place = part.hosts.iter().position(|other| *other == host).unwrap_or(0);
         part.hosts.swap(0, place);
         self.totals[before] -= 1;
         self.totals[host] += 1;

@@ -78,7 +78,8 @@ impl<'a> Placement<'a> {
         };
         let hosts: Vec<_> = cluster.brokers.iter().zip(cluster.arriving()).map(host).collect();
         let targets = (0..hosts.len()).filter(|place| hosts[*place].is_target).collect();
-        let (parts, held) = (Vec::new(), Vec::new());
+        let parts = Vec::new();
+        let held = Vec::new();
         let racks = hosts.iter().enumerate().filter(|(place, host)| host.rack == *place).count();
         let mut placement = Placement { cluster, settings, hosts, targets, parts, held, steps: 0, racks };
         (0..cluster.topics.len()).for_each(|topic| placement.add_topic(topic));
@@ -87,8 +88,10 @@ impl<'a> Placement<'a> {
     }
 
     fn add_topic(&mut self, topic: usize) {
-        let (cluster, found) = (self.cluster, &self.cluster.topics[topic]);
-        let (mean_bytes, is_excluded) = (found.mean_bytes(), self.settings.excludes(&found.name));
+        let cluster = self.cluster;
+        let found = &self.cluster.topics[topic];
+        let mean_bytes = found.mean_bytes();
+        let is_excluded = self.settings.excludes(&found.name);
         let mut held = SortedMap::<usize, Vec<usize>>::new();
         for (number, partition) in found.partitions.iter().enumerate() {
             let bytes = partition.bytes.unwrap_or(mean_bytes);
@@ -196,8 +199,8 @@ impl<'a> Placement<'a> {
         for Part { partition, topic, number, bytes, hosts, .. } in &self.parts {
             let to = || hosts.iter().map(|host| self.hosts[*host].broker.id);
             if !to().eq(partition.target()) {
-                let (from, partition) =
-                    (partition.replicas.clone(), self.cluster.topics[*topic].id_of(*number));
+                let from = partition.replicas.clone();
+                let partition = self.cluster.topics[*topic].id_of(*number);
                 let is_required = from.iter().any(is_leaving);
                 moves.push(Move { partition, from, to: to().collect(), bytes: *bytes, is_required });
             }

@@ -32,7 +32,8 @@ pub fn empty_leaving(placement: &mut Placement<'_>) -> Vec<Obstacle> {
 
 /// Replaces all hosts of a part that leave or are cordoned, or none.
 fn replace(placement: &mut Placement<'_>, part: usize) -> Result<(), Cause> {
-    let (partition, before) = (placement.parts[part].partition, placement.parts[part].hosts.clone());
+    let partition = placement.parts[part].partition;
+    let before = placement.parts[part].hosts.clone();
     let old = Vec::from_iter(before.iter().copied().filter(|host| placement.hosts[*host].must_be_replaced()));
     let free = placement.targets.iter().filter(|host| !before.contains(host)).count();
     if free < old.len() {

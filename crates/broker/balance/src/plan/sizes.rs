@@ -28,7 +28,8 @@ struct Exchange {
 }
 
 pub fn even_out(placement: &mut Placement<'_>) {
-    let (targets, mut failed) = (placement.targets.clone(), Failed::new());
+    let targets = placement.targets.clone();
+    let mut failed = Failed::new();
     if !targets.iter().any(|host| improve(placement, *host, 1, &mut failed).is_some()) {
         return;
     }
@@ -47,7 +48,8 @@ pub fn even_out(placement: &mut Placement<'_>) {
 /// A step for a host that differs from its share, and from a partner, by more than the tolerance divided by `divisor`.
 fn improve(placement: &Placement<'_>, place: usize, divisor: i64, failed: &mut Failed) -> Option<Exchange> {
     let host = &placement.hosts[place];
-    let (limit, sign) = (host.tolerance / divisor, host.surplus().signum());
+    let limit = host.tolerance / divisor;
+    let sign = host.surplus().signum();
     if host.surplus().abs() <= limit {
         return None;
     }
@@ -87,12 +89,14 @@ struct Pair<'a> {
 
 impl<'a> Pair<'a> {
     fn new(placement: &'a Placement<'a>, from: usize, to: usize) -> Pair<'a> {
-        let (surplus, lack) = (placement.hosts[from].surplus(), -placement.hosts[to].surplus());
+        let surplus = placement.hosts[from].surplus();
+        let lack = -placement.hosts[to].surplus();
         Pair { placement, from, to, wanted: (surplus + lack) / 2 }
     }
 
     fn helps(&self, bytes: i64) -> bool {
-        let (source, target) = (&self.placement.hosts[self.from], &self.placement.hosts[self.to]);
+        let source = &self.placement.hosts[self.from];
+        let target = &self.placement.hosts[self.to];
         bytes > source.bytes / source.parts.len() as i64 / STEP_MIN_DIVISOR
             && bytes <= self.wanted + self.wanted / 2
             && source.imbalance(-bytes) + target.imbalance(bytes) < source.imbalance(0) + target.imbalance(0)
@@ -101,7 +105,8 @@ impl<'a> Pair<'a> {
     fn single(&self) -> Option<Exchange> {
         let Pair { placement, from, to, wanted } = *self;
         let is_possible = |part: &usize| {
-            let (topic, bytes) = (placement.parts[*part].topic, placement.parts[*part].bytes);
+            let topic = placement.parts[*part].topic;
+            let bytes = placement.parts[*part].bytes;
             self.helps(bytes)
                 && placement.may_shift(*part, from, to)
                 && placement.count(topic, from) > placement.count(topic, to)

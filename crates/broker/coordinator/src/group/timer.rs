@@ -20,7 +20,8 @@ pub enum TimerKey {
 impl TimerKey {
     /// All timers of a member of a consumer group.
     pub fn of_member(group_id: &str, member_id: &str) -> [TimerKey; 2] {
-        let (group_id, member_id) = (group_id.to_owned(), member_id.to_owned());
+        let group_id = group_id.to_owned();
+        let member_id = member_id.to_owned();
         [
             TimerKey::Session { group_id: group_id.clone(), member_id: member_id.clone() },
             TimerKey::Step { group_id, member_id },

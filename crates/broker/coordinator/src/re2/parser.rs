@@ -84,7 +84,9 @@ pub fn check_syntax(expression: &str) -> Result<()> {
 
 impl<'a> Parser<'a> {
     fn new(expression: &'a str, alphabet: Option<Alphabet>) -> Parser<'a> {
-        let (rest, flags, names) = (expression.chars(), Flags::default(), SortedSet::new());
+        let rest = expression.chars();
+        let flags = Flags::default();
+        let names = SortedSet::new();
         Parser { rest, flags, alphabet, names, ranges_left: RANGES_MAX, has_no_names: false }
     }
 
@@ -110,9 +112,11 @@ impl<'a> Parser<'a> {
     fn expression(&mut self) -> Result<Hir> {
         // The groups around the current one, each with the flags that apply after the inner group.
         let mut enclosing: Vec<(Alternation, Flags)> = Vec::new();
-        let (mut current, mut was_repetition) = (Alternation::default(), false);
+        let mut current = Alternation::default();
+        let mut was_repetition = false;
         while let Some(next) = self.peek() {
-            let (repetition, flags) = (self.repetition()?, self.flags);
+            let repetition = self.repetition()?;
+            let flags = self.flags;
             if let Some(repetition) = &repetition {
                 require(!was_repetition, SyntaxFault::RepeatOp)?;
                 let repeated = current.items.pop().ok_or(SyntaxFault::MissingRepeatArgument)?;
@@ -184,7 +188,8 @@ impl<'a> Parser<'a> {
 
     /// Applies flags such as `i` or `s-i`; returns the character that ends them.
     fn change_flags(&mut self) -> Option<char> {
-        let (mut is_on, mut has_flag) = (true, false);
+        let mut is_on = true;
+        let mut has_flag = false;
         loop {
             let next = self.rest.next()?;
             match next {
@@ -194,7 +199,8 @@ impl<'a> Parser<'a> {
                 // Prefers fewer repetitions, which makes no difference for a whole text.
                 'U' => {}
                 '-' if is_on => {
-                    (is_on, has_flag) = (false, false);
+                    is_on = false;
+                    has_flag = false;
                     continue;
                 }
                 ':' | ')' if is_on || has_flag => return Some(next),
@@ -409,7 +415,8 @@ fn require(holds: bool, fault: SyntaxFault) -> Result<()> {
 /// The numbers in braces, and what follows the closing one; `None` if something else is there.
 fn counts(text: &str) -> Option<(u32, Option<u32>, &str)> {
     let end = text.find(|c: char| !c.is_ascii_digit() && c != ',')?;
-    let (inside, rest) = (&text[..end], text[end..].strip_prefix('}')?);
+    let inside = &text[..end];
+    let rest = text[end..].strip_prefix('}')?;
     let number = |digits: &str| {
         let is_number = !digits.is_empty() && !digits.contains(',');
         let has_leading_zero = digits.len() > 1 && digits.starts_with('0');

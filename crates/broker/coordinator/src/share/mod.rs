@@ -39,7 +39,8 @@ impl SharePartitionKey {
     /// Reads `group:topic id:partition`. The group may contain colons, and Java ignores colons at the end.
     pub fn parse(text: &str) -> Option<SharePartitionKey> {
         let mut parts = text.trim_end_matches(':').rsplitn(3, ':');
-        let (partition, topic_id) = (parts.next()?.parse().ok()?, parts.next()?.parse().ok()?);
+        let partition = parts.next()?.parse().ok()?;
+        let topic_id = parts.next()?.parse().ok()?;
         let group_id = parts.next().filter(|group_id| !group_id.trim().is_empty())?;
         Some(SharePartitionKey { topic_id, partition, group_id: group_id.into() })
     }

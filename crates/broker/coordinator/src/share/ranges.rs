@@ -130,7 +130,8 @@ impl StateRanges {
         for neighbour in [range.first - 1, range.last + 1] {
             if let Some(other) = self.at(neighbour).copied().filter(|it| it.priority() == range.priority()) {
                 self.remove(other);
-                (range.first, range.last) = (range.first.min(other.first), range.last.max(other.last));
+                range.first = range.first.min(other.first);
+                range.last = range.last.max(other.last);
             }
         }
         self.insert(range);
@@ -179,7 +180,8 @@ macro_rules! state_batches {
 
         impl From<$batch> for StateRange {
             fn from(batch: $batch) -> StateRange {
-                let (first, last) = (batch.first_offset, batch.last_offset);
+                let first = batch.first_offset;
+                let last = batch.last_offset;
                 StateRange { first, last, state: batch.delivery_state, count: batch.delivery_count }
             }
         }

@@ -70,7 +70,8 @@ impl LogView {
         };
         // A segment that is clean up to the first dirty offset counts as both.
         let clean = closed.partition_point(|segment| segment.base_offset() < first_dirty);
-        let (clean_bytes, dirty_bytes) = (size(&closed[..clean]), size(&closed[from..to]));
+        let clean_bytes = size(&closed[..clean]);
+        let dirty_bytes = size(&closed[from..to]);
         if dirty_bytes == 0 {
             return Ok(None);
         }

@@ -48,7 +48,8 @@ impl<'a> Groups<'a> {
         let keys = read_keys(&cleaning, rules, &mut transactions, &abort)?;
         let below_end = cleaning.segments.iter().filter(|segment| segment.base_offset() < keys.end());
         let below_end: Vec<Arc<Segment>> = below_end.cloned().collect();
-        let (segment_bytes, index_bytes) = (cleaning.segment_bytes, cleaning.segment_index_bytes);
+        let segment_bytes = cleaning.segment_bytes;
+        let index_bytes = cleaning.segment_index_bytes;
         let groups = groups(&below_end, segment_bytes, index_bytes, keys.end())?;
         let start = below_end.first().map_or(first_dirty, |segment| segment.base_offset());
         let transactions = CleanedTransactions::new(&aborted, start);

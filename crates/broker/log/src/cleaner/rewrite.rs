@@ -38,12 +38,15 @@ pub fn groups(
     end: i64,
 ) -> Result<Vec<Vec<Arc<Segment>>>, LogFault> {
     let mut groups: Vec<Vec<Arc<Segment>>> = Vec::new();
-    let (mut bytes, mut offset_bytes, mut time_bytes) = (0_u64, 0_u64, 0_u64);
+    let mut bytes = 0_u64;
+    let mut offset_bytes = 0_u64;
+    let mut time_bytes = 0_u64;
     for (index, segment) in segments.iter().enumerate() {
         let counts = segment.with_index(|state| state.counts())?;
         let last = segments.get(index + 1).map_or(end, |next| next.base_offset()) - 1;
-        let (size, offset, time) =
-            (u64::from(segment.size()), u64::from(counts.offset) * 8, u64::from(counts.time) * 12);
+        let size = u64::from(segment.size());
+        let offset = u64::from(counts.offset) * 8;
+        let time = u64::from(counts.time) * 12;
         let fits = groups.last().is_some_and(|group| {
             bytes + size <= segment_bytes.into()
                 && offset_bytes + offset <= index_bytes.into()
@@ -58,7 +61,9 @@ pub fn groups(
             time_bytes += time;
         } else {
             groups.push(vec![segment.clone()]);
-            (bytes, offset_bytes, time_bytes) = (size, offset, time);
+            bytes = size;
+            offset_bytes = offset;
+            time_bytes = time;
         }
     }
     Ok(groups)

@@ -80,7 +80,8 @@ impl Segments {
         let first =
             self.by_offset.range(..=offset).next_back().map_or(offset, |(base_offset, _)| *base_offset);
         for file in self.by_offset.range(first..).map(|(_, file)| file) {
-            let (mut position, mut size) = (0, CHUNK_BYTES);
+            let mut position = 0;
+            let mut size = CHUNK_BYTES;
             loop {
                 let bytes = self.read(&**file, position, size)?;
                 let mut rest = &bytes[..];

@@ -68,7 +68,8 @@ impl LogDir {
         if dir.topic_id.is_some() {
             return Ok(());
         }
-        let (disk, dir) = (&**self.disk(), self.path().join(&dir.name));
+        let disk = &**self.disk();
+        let dir = self.path().join(&dir.name);
         let path = dir.join(partition_metadata::FILE_NAME);
         let found = read_file(disk, &path, partition_metadata::BYTES_MAX)?;
         let Some(found) = found.filter(|found| partition_metadata::decode(found).is_err()) else {

@@ -215,7 +215,8 @@ pub fn remove_tree(disk: &dyn Disk, dir: &Path, left: &mut usize) -> Result<bool
         if *left == 0 && segment != begun {
             return Ok(false);
         }
-        (*left, begun) = (left.saturating_sub(1), segment);
+        *left = left.saturating_sub(1);
+        begun = segment;
         match disk.remove_file(&path) {
             Err(error) if !gone(&error) => return Err(DiskFault::new(DiskOp::Remove, path, error)),
             _ => {}

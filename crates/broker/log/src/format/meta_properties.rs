@@ -36,7 +36,8 @@ pub struct MetaProperties {
 
 pub fn decode(bytes: &[u8]) -> Result<MetaProperties, Malformed> {
     let mut properties = MetaProperties { version: 0, cluster_id: None, node_id: None, directory_id: None };
-    let (mut broker_id, mut node_id) = (None, None);
+    let mut broker_id = None;
+    let mut node_id = None;
     let pairs = properties::parse(bytes).map_err(|fault| Malformed::BadLine { line: fault.line })?;
     for (key, value) in &pairs {
         match key.as_str() {

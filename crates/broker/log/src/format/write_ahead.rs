@@ -81,7 +81,8 @@ pub fn group_header(salt: u64, entries: &[u8]) -> [u8; GROUP_HEADER_BYTES] {
 /// # Errors
 /// [`Malformed::BadGroup`] for damage that no crash explains.
 pub fn decode(salt: u64, file: &[u8]) -> Result<Vec<Entry<'_>>, Malformed> {
-    let (mut entries, mut position) = (Vec::new(), 0);
+    let mut entries = Vec::new();
+    let mut position = 0;
     while let Some(mut rest) = group_at(salt, &file[position..]) {
         let next = position + GROUP_HEADER_BYTES + rest.len();
         while !rest.is_empty() {
@@ -90,7 +91,8 @@ pub fn decode(salt: u64, file: &[u8]) -> Result<Vec<Entry<'_>>, Malformed> {
         position = next;
     }
     // Comparing one byte first rules out nearly all positions cheaply.
-    let (first_byte, mut later) = (salt.to_be_bytes()[0], position + 1);
+    let first_byte = salt.to_be_bytes()[0];
+    let mut later = position + 1;
     while later < file.len() {
         if file[later] == first_byte && group_at(salt, &file[later..]).is_some() {
             return Err(Malformed::BadGroup { position: position as u32 });
@@ -114,8 +116,8 @@ fn take_entry<'a>(rest: &mut &'a [u8]) -> Option<Entry<'a>> {
     let dir_len = usize::from(*rest.split_off_first()?);
     let dir = str::from_utf8(rest.split_off(..dir_len)?).ok()?;
     let numbers = rest.split_off(..16)?;
-    let (base_offset, position) =
-        (i64::from_be_bytes(field(numbers, 0)), u32::from_be_bytes(field(numbers, 8)));
+    let base_offset = i64::from_be_bytes(field(numbers, 0));
+    let position = u32::from_be_bytes(field(numbers, 8));
     let bytes = rest.split_off(..u32::from_be_bytes(field(numbers, 12)) as usize)?;
     let is_partition = !dir.contains('/') && partition_dir_name::parse(dir)?.1 == DirKind::Live;
     let fits = base_offset >= 0 && u64::from(position) + bytes.len() as u64 <= i32::MAX as u64;

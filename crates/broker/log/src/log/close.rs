@@ -94,7 +94,8 @@ impl Log {
         if let Some(fault) = self.log_queue.home().fault() {
             return Err(fault.clone());
         }
-        let (assigned, written) = (self.ends.assigned.offset, self.ends.written.offset);
+        let assigned = self.ends.assigned.offset;
+        let written = self.ends.written.offset;
         assert_eq!(assigned, written, "{} is closed with writes on their way", self.topic_partition);
         let saved = self.finish_active().and_then(|()| {
             for segment in self.segments.iter().filter(|segment| segment.has_index_tail()) {

@@ -77,7 +77,8 @@ impl Log {
     /// # Errors
     /// The disk.
     pub fn beginning(&self) -> Result<LogBeginning, LogFault> {
-        let (offset, log_start) = (self.ends.local_log_start, self.ends.log_start);
+        let offset = self.ends.local_log_start;
+        let log_start = self.ends.log_start;
         if offset == log_start {
             return Ok(LogBeginning::at(offset));
         }
@@ -94,7 +95,8 @@ impl ClosedSegment {
     /// The disk, a batch that was written before the last start is damaged, or a deletion has just taken the snapshot
     /// with which the producers begin.
     pub fn export(self) -> Result<ExportedSegment, LogFault> {
-        let (first, segment) = (&self.segments[0], &self.segments[self.segments.len() - 1]);
+        let first = &self.segments[0];
+        let segment = &self.segments[self.segments.len() - 1];
         if !segment.is_verified(0, segment.size())
             && let (_, Some(fault)) = segment.verify(0..segment.size(), segment.size(), self.end)
         {
@@ -160,13 +162,15 @@ impl ClosedSegment {
     /// The newest valid snapshot, with the batches from it to `end`; and whether it includes the producers before the
     /// first segment.
     fn snapshot(&self, end: i64) -> Result<(Vec<u8>, bool), LogFault> {
-        let (mut producers, mut from) = (ProducerState::default(), self.segments[0].base_offset());
+        let mut producers = ProducerState::default();
+        let mut from = self.segments[0].base_offset();
         let mut has_base = from == 0;
         for offset in self.snapshots.iter().rev().filter(|offset| **offset <= end) {
             if let Ok(entries) = read_snapshot(self.segments[0].home(), *offset)? {
                 // No producer expires here.
                 producers.load(*offset, &entries, 0, i64::MAX);
-                (from, has_base) = (*offset, true);
+                from = *offset;
+                has_base = true;
                 break;
             }
         }

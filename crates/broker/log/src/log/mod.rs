@@ -200,7 +200,8 @@ impl Log {
         if let Some(durable) = progress.durable
             && durable.offset > self.ends.durable
         {
-            (self.ends.durable, self.syncs.durable) = (durable.offset, durable);
+            self.ends.durable = durable.offset;
+            self.syncs.durable = durable;
         }
         self.ends.recovery_point = self.ends.recovery_point.max(progress.recovery_point.unwrap_or(0));
         while self.unfinished_rolls.pop_front_if(|begin| *begin <= self.ends.recovery_point).is_some() {}

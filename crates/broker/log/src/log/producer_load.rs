@@ -44,7 +44,8 @@ impl ProducerLoad<'_> {
 
     /// `at_end` is the content of the snapshot at `end`, which is not read then.
     pub fn load_with(&mut self, end: i64, at_end: Option<&[u8]>) -> Result<u32, LogFault> {
-        let (log_start, mut bad_snapshots) = (self.log_start, 0);
+        let log_start = self.log_start;
+        let mut bad_snapshots = 0;
         let out_of_range = self.producers.drop_snapshots(|offset| offset > end || offset <= log_start);
         self.log_queue.snapshots_are_stale(&out_of_range);
         self.drop_stray_snapshots();

@@ -14,7 +14,8 @@ impl Log {
         if self.removal_state != RemovalState::default() || !self.producers.forgotten.is_empty() {
             return None;
         }
-        let (end, size) = (self.ends.assigned.offset, self.active.size);
+        let end = self.ends.assigned.offset;
+        let size = self.active.size;
         let indexes = self.split_segments().0.with_index(|state| {
             let is_written = size == 0 || (state.is_exact() && !state.has_tail());
             is_written.then(|| (state.counts(), state.last_entries()))

@@ -36,6 +36,7 @@ impl SyncState {
 
     /// Notes a sync of everything that was appended.
     pub fn asked(&mut self) {
-        (self.unflushed_records, self.is_covered) = (0, true);
+        self.unflushed_records = 0;
+        self.is_covered = true;
     }
 }

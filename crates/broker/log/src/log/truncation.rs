@@ -157,7 +157,8 @@ impl Log {
             log.segments = Arc::new(vec![first]);
             log.ends.log_start = log_start;
             log.ends.local_log_start = offset;
-            (log.ends.durable, log.ends.recovery_point) = (offset, offset);
+            log.ends.durable = offset;
+            log.ends.recovery_point = offset;
             log.end_at(offset, now_ms)?;
             Ok(log.deleted(removed, snapshots, true))
         })
@@ -182,7 +183,8 @@ impl Log {
         &mut self,
         work: impl FnOnce(&mut Log) -> Result<T, LogFault>,
     ) -> Result<T, LogFault> {
-        let (assigned, written) = (self.ends.assigned.offset, self.ends.written.offset);
+        let assigned = self.ends.assigned.offset;
+        let written = self.ends.written.offset;
         assert_eq!(assigned, written, "{} is truncated with writes on their way", self.topic_partition);
         let old = self.log_queue.clone();
         let _io = old.exclusive();
@@ -247,7 +249,8 @@ impl Log {
         let place =
             LogOffset { offset: end, segment_base_offset: active.base_offset(), position: active.size() };
         let ends = &mut self.ends;
-        (ends.assigned, ends.written) = (place, place);
+        ends.assigned = place;
+        ends.written = place;
         ends.log_start = ends.log_start.min(end);
         ends.local_log_start = ends.local_log_start.min(end);
         ends.durable = ends.durable.min(end);

@@ -104,7 +104,8 @@ impl ProducerState {
         strictness: Strictness,
     ) -> Result<Checked, ProducerError> {
         let known = self.get(header.producer_id);
-        let (first_sequence, last_sequence) = (header.base_sequence, header.last_sequence());
+        let first_sequence = header.base_sequence;
+        let last_sequence = header.last_sequence();
         let repeated = known
             .and_then(|entry| entry.find_duplicate(header.producer_epoch, first_sequence, last_sequence));
         if let (Strictness::Client, Some(batch)) = (strictness, repeated) {

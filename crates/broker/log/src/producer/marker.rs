@@ -14,7 +14,8 @@ pub(crate) fn read_marker(batch: &[u8]) -> Result<Option<Marker>, NoMarker> {
     if view.header().record_count == 0 {
         return Ok(None);
     }
-    let (mut scratch, limits) = (Scratch::default(), Limits::default());
+    let mut scratch = Scratch::default();
+    let limits = Limits::default();
     let mut records = view.records(&mut scratch, &limits).map_err(|_| NoMarker)?;
     let Some(Ok(record)) = records.next() else { return Err(NoMarker) };
     let commit = match ControlRecordType::from_key(record.key) {

@@ -69,7 +69,8 @@ impl Verifications {
         let Beginning { producer_id, epoch, sequence, has_new_epoch } = first;
         if let Some(known) = self.pending.get_mut(&producer_id) {
             if epoch > known.epoch || (epoch == known.epoch && sequence < known.lowest_sequence) {
-                (known.epoch, known.lowest_sequence) = (epoch, sequence);
+                known.epoch = epoch;
+                known.lowest_sequence = sequence;
             }
             return known.verification;
         }

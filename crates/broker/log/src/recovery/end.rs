@@ -76,7 +76,8 @@ impl Loading {
     fn end_of(&mut self, segment: &Segment) -> Result<i64, LogFault> {
         let (end, last) = self.walk_end(segment)?;
         if let Some(last) = last.filter(|_| end != self.open.recovery_point) {
-            let (position, offset) = (last.position, last.base_offset);
+            let position = last.position;
+            let offset = last.base_offset;
             let may_follow_gap = self.checkpointed > 0 && last.magic == 2 && offset > segment.base_offset();
             if may_follow_gap && segment.find(offset - 1, segment.size())? == Some(last) {
                 let why = Malformed::BadOffset { position, offset, expected: segment.base_offset() };
@@ -92,7 +93,8 @@ impl Loading {
     /// Walks from the last index entry to the segment's end; returns the offset behind it, and the last batch.
     fn walk_end(&mut self, segment: &Segment) -> Result<(i64, Option<BatchHead>), LogFault> {
         let position = if segment.size() <= WALKED_WHOLE { 0 } else { segment.last_indexed_position()? };
-        let (mut end, mut last) = (segment.base_offset(), None);
+        let mut end = segment.base_offset();
+        let mut last = None;
         let mut first_timestamp = None;
         segment.walk(position, segment.size(), |head| {
             if head.position == 0 {

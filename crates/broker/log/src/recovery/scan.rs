@@ -171,7 +171,8 @@ impl Loading {
     /// The epoch file has no checksum, and an epoch that is too large would make every batch look bad. The first
     /// scanned batch decides whether the file is used.
     fn doubt_epochs(&mut self, first: usize, start: i64) -> Result<(), LogFault> {
-        let (segment, mut epoch) = (&self.segments[first], -1);
+        let segment = &self.segments[first];
+        let mut epoch = -1;
         let walked = segment.walk(0, segment.size(), |head| {
             epoch = head.leader_epoch;
             Ok(false)
@@ -334,7 +335,8 @@ impl Loading {
     fn check_epoch(&self, head: &BatchHead) -> Result<(), Malformed> {
         match self.epochs.latest() {
             Some(latest) if (0..latest.epoch).contains(&head.leader_epoch) => {
-                let (position, epoch) = (head.position, head.leader_epoch);
+                let position = head.position;
+                let epoch = head.leader_epoch;
                 Err(Malformed::BadEpoch { position, epoch, latest: latest.epoch })
             }
             _ => Ok(()),

@@ -41,7 +41,8 @@ impl Loading {
         self.producers.set_snapshots(snapshots);
         let lacks_index = |base_offset| !has(base_offset, FileKind::OffsetIndex);
         for index in 0..self.segments.len() {
-            let (segment, is_last) = (&self.segments[index], index + 1 == self.segments.len());
+            let segment = &self.segments[index];
+            let is_last = index + 1 == self.segments.len();
             if lacks_index(segment.base_offset()) || !segment.has_sound_aborts(is_last)? {
                 self.scan_from(segment.base_offset());
                 break;

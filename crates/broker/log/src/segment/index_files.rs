@@ -101,7 +101,8 @@ impl Segment {
             Lookup::InFile(count) => {
                 // Not below the base offset, else it would have been answered.
                 let relative = u32::try_from(offset - self.base_offset).unwrap_or(u32::MAX);
-                let (file, near) = (self.index_file()?, self.last_looked_up.load(Ordering::Relaxed));
+                let file = self.index_file()?;
+                let near = self.last_looked_up.load(Ordering::Relaxed);
                 let found = search_offset(&*file, count, near, relative)
                     .map_err(|source| self.index_fault(FileKind::OffsetIndex, source))?;
                 self.last_looked_up.store(found.count.saturating_sub(1), Ordering::Relaxed);
@@ -240,7 +241,8 @@ impl Segment {
         self.walk(0, self.size(), |head| {
             let relative = head.last_offset.checked_sub(self.base_offset);
             if !relative.is_some_and(|relative| (0..=i64::from(i32::MAX)).contains(&relative)) {
-                let (position, offset) = (head.position, head.last_offset);
+                let position = head.position;
+                let offset = head.last_offset;
                 let why = Malformed::BadOffset { position, offset, expected: self.base_offset };
                 return Err(LogFault::malformed(self.path(FileKind::Log), why));
             }

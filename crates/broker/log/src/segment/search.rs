@@ -60,7 +60,8 @@ fn search<E: Copy, const N: usize>(
     let mut block = [0; BLOCK_BYTES];
     let mut near = near.filter(|near| *near < count);
     let mut left = 0..count;
-    let (mut before, mut behind) = (None, None);
+    let mut before = None;
+    let mut behind = None;
     while !left.is_empty() {
         let range = next_range(&left, near.take(), (BLOCK_BYTES / N) as u32);
         let bytes = &mut block[..range.len() * N];

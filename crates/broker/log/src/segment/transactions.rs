@@ -137,7 +137,8 @@ impl Segment {
             replace_file(&**self.home.disk(), &self.path(FileKind::TransactionIndex), &bytes)?;
         }
         let mut transactions = self.transactions.lock();
-        (transactions.in_file, transactions.has_file) = (list.len(), true);
+        transactions.in_file = list.len();
+        transactions.has_file = true;
         Ok(())
     }
 

@@ -101,7 +101,8 @@ impl Segment {
 
     /// Checks batches until one reaches the range's end; returns the end of the good ones, and the fault of the next one.
     pub(crate) fn verify(&self, range: Range<u32>, limit: u32, below: i64) -> (u32, Option<LogFault>) {
-        let (mut good, mut last) = (range.start, None::<BatchHead>);
+        let mut good = range.start;
+        let mut last = None::<BatchHead>;
         let mut bad = None;
         // One batch more than requested: its offset shows whether that of the last one is correct.
         let walked = self.walk(range.start, limit, |head| {
@@ -127,7 +128,8 @@ impl Segment {
 
     fn check_batch(&self, head: &BatchHead, below: i64) -> Result<(), LogFault> {
         if head.last_offset >= below {
-            let (position, offset) = (head.position, head.last_offset);
+            let position = head.position;
+            let offset = head.last_offset;
             let why = Malformed::BadOffset { position, offset, expected: below };
             return Err(LogFault::malformed(self.path(FileKind::Log), why));
         }
@@ -158,7 +160,8 @@ pub(crate) fn check_order(segment_base_offset: i64, head: &BatchHead, end: i64) 
     let relative = head.last_offset.checked_sub(segment_base_offset);
     let in_segment = relative.is_some_and(|relative| (0..=i64::from(i32::MAX)).contains(&relative));
     if head.base_offset < end || head.last_offset < head.base_offset || !in_segment {
-        let (position, offset) = (head.position, head.base_offset);
+        let position = head.position;
+        let offset = head.base_offset;
         return Err(Malformed::BadOffset { position, offset, expected: end });
     }
     Ok(())

@@ -138,7 +138,8 @@ impl LogView {
         }
         let index =
             self.segments.binary_search_by_key(&start.segment_base_offset, |segment| segment.base_offset());
-        let (segment, len) = (&self.segments[index.ok()?], max_bytes.min(len as u32));
+        let segment = &self.segments[index.ok()?];
+        let len = max_bytes.min(len as u32);
         let slice =
             segment.is_verified(start.position, len).then(|| slice(segment, start.position, len))?.ok()?;
         Some(LogRead { start, slice: Some(slice), first_batch_incomplete: false })

@@ -89,7 +89,8 @@ impl LogView {
         let limit = self.limit(segment, self.written);
         let file = segment.file(OpenMode::Read).map_err(LogFault::from)?;
         let position = segment.position_near(self.log_start.max(segment.base_offset()), &*file, limit)?;
-        let (mut max, mut scratch) = (klamm_records::NO_TIMESTAMP, Scratch::default());
+        let mut max = klamm_records::NO_TIMESTAMP;
+        let mut scratch = Scratch::default();
         segment.walk(position, limit, |head| {
             if head.base_offset >= self.log_start {
                 max = max.max(head.max_timestamp);

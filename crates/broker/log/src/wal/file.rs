@@ -45,7 +45,8 @@ impl WalFile {
         let written = self.file.write_vectored_at(&slices, self.position as u64);
         written.map_err(|source| DiskFault::new(DiskOp::Write, &*self.path, source))?;
         self.file.sync_data().map_err(|source| DiskFault::new(DiskOp::Sync, &*self.path, source))?;
-        (self.position, self.len) = (end, self.len.max(end + zeros.len()));
+        self.position = end;
+        self.len = self.len.max(end + zeros.len());
         Ok(())
     }
 
@@ -54,7 +55,9 @@ impl WalFile {
         let path = self.path.with_file_name(write_ahead::file_name(salt));
         disk.rename(&self.path, &path)
             .map_err(|source| DiskFault::new(DiskOp::Rename, &*self.path, source))?;
-        (self.path, self.salt, self.position) = (path, salt, 0);
+        self.path = path;
+        self.salt = salt;
+        self.position = 0;
         Ok(())
     }
 }

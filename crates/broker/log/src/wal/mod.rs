@@ -169,7 +169,8 @@ impl Wal {
             }
             state.salts.next_u64()
         };
-        let (disk, dir) = (&*self.disk, self.log_dir.join(DIR_NAME));
+        let disk = &*self.disk;
+        let dir = self.log_dir.join(DIR_NAME);
         create_dir_in(disk, &self.log_dir, &dir)?;
         sync_dir(disk, &self.log_dir)?;
         let file = WalFile::create(disk, &dir, salt)?;

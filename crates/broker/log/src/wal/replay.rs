@@ -84,7 +84,8 @@ struct Replay<'a> {
 
 impl Replay<'_> {
     fn files(&mut self, dir: &Path) -> Result<(), LogFault> {
-        (self.missing, self.bytes) = (SortedSet::new(), 0);
+        self.missing = SortedSet::new();
+        self.bytes = 0;
         for name in names_of(self.disk, dir, EntryKind::File, |_| true)? {
             self.file(&dir.join(&name), write_ahead::salt_of(&name))?;
         }

@@ -332,7 +332,8 @@ impl LogQueue {
     /// Writes the epochs in place if a power cut can only leave the old ones, the new ones, or a malformed file,
     /// which is rebuilt from the log. Otherwise writes a temporary file and returns true.
     fn write_out_epochs(&self, epochs: &[EpochEntry]) -> Result<bool, LogFault> {
-        let (disk, path) = (&**self.home.disk(), self.epochs_path());
+        let disk = &**self.home.disk();
+        let path = self.epochs_path();
         let bytes = leader_epoch_checkpoint::encode(epochs);
         let file = disk
             .open(&path, OpenMode::CreateOrOpen)

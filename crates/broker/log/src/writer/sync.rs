@@ -92,7 +92,8 @@ impl<T: Clone> Writer<T> {
 
     /// Everything below the end of `sync` was written. `last` is given if earlier syncs cover all that precedes it.
     pub(super) fn queue_sync(&self, sync: Sync<T>, last: Option<Written<'_>>) {
-        let (key, mut syncs) = (sync.log_queue.key(), self.syncs.lock());
+        let key = sync.log_queue.key();
+        let mut syncs = self.syncs.lock();
         // The next group may be committed before a sync that still waits.
         if let (Some(wal), Some(Written { segment, position, slices })) = (sync.log_queue.wal(), last)
             && !syncs.own.contains_key(&key)
@@ -152,7 +153,8 @@ impl<T: Clone> Writer<T> {
         if progress.fault.is_none() && !log_queue.is_gone() {
             // The turn that wrote the end may not have been reported yet. The recovery point stays at the segment's start:
             // the segment's indexes are in memory only, and a segment that begins at this very offset may follow.
-            (progress.written, progress.durable) = (Some(end), Some(end));
+            progress.written = Some(end);
+            progress.durable = Some(end);
         }
         Done { owner, progress }
     }

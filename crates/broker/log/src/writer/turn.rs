@@ -39,7 +39,9 @@ impl<T: Clone> Writer<T> {
     ) -> Vec<Done<T>> {
         // A stable sort: the order inside a log does not change.
         write_queue.ops.sort_by_key(|(op, _)| op.log_queue.key());
-        let (mut done, mut left, mut start) = (Vec::new(), Vec::new(), 0);
+        let mut done = Vec::new();
+        let mut left = Vec::new();
+        let mut start = 0;
         for ops in write_queue.ops.chunk_by_mut(|(a, _), (b, _)| a.log_queue.key() == b.log_queue.key()) {
             let outcome = self.write_log(ops, waits);
             if outcome.done < ops.len() {
@@ -59,7 +61,8 @@ impl<T: Clone> Writer<T> {
     /// Writes the ops of one log, up to one that must wait for a sync.
     fn write_log(&self, ops: &mut [(WriteOp, T)], mut waits: u32) -> Outcome<T> {
         let (last, owner) = &ops[ops.len() - 1];
-        let (log_queue, owner) = (last.log_queue.clone(), owner.clone());
+        let log_queue = last.log_queue.clone();
+        let owner = owner.clone();
         let progress = log_queue.no_progress();
         let mut outcome = Outcome { log_queue, owner, progress, done: ops.len() };
         if outcome.log_queue.is_gone() {
@@ -133,9 +136,11 @@ impl<T: Clone> Writer<T> {
         if let Some(roll) = first.rolled.take() {
             self.queue_flush(outcome, roll);
         }
-        let (segment, position) = (first.segment.clone(), first.position);
+        let segment = first.segment.clone();
+        let position = first.position;
         let mut slices = Vec::with_capacity(2 * run.len());
-        let (mut end, mut sync) = (first.end, first.sync);
+        let mut end = first.end;
+        let mut sync = first.sync;
         for append in std::iter::once(&first).chain(run[1..].iter().filter_map(|(op, _)| as_append(op))) {
             slices.push(IoSlice::new(&append.head));
             slices.push(IoSlice::new(&append.batch[STAMPED_BYTES..]));

@@ -127,8 +127,11 @@ impl Watched {
 
     /// Begins a new series of probes.
     pub(super) fn begin(&mut self, contact: Contact, now: Mono) {
-        (self.contact, self.since, self.next) = (contact, now, now);
-        (self.has_refused, self.is_outdated) = (false, true);
+        self.contact = contact;
+        self.since = now;
+        self.next = now;
+        self.has_refused = false;
+        self.is_outdated = true;
     }
 
     pub(super) fn heard(&mut self, heartbeat: u64) {
@@ -142,7 +145,8 @@ impl Watched {
 
     /// Begins the probe that is due, and returns its address.
     pub(super) fn probe(&mut self, number: u64, now: Mono) -> Endpoint {
-        (self.in_flight, self.is_outdated) = (Some(InFlight { number, began: now }), false);
+        self.in_flight = Some(InFlight { number, began: now });
+        self.is_outdated = false;
         self.addresses[self.address].clone()
     }
 

@@ -45,7 +45,8 @@ impl ElectionsOutsideIsr {
         if partition.elr.contains(&change.leader) {
             self.from_elr += 1;
         } else if is_unclean(partition, change) {
-            let (partition, leader) = (change.partition_id, change.leader);
+            let partition = change.partition_id;
+            let leader = change.leader;
             self.unclean.push(UncleanElection { topic: topic.name.clone(), partition, leader });
         }
     }

@@ -234,7 +234,8 @@ impl Update<'_> {
                     "Refusing to perform the requested downgrade because it might delete metadata information."
                 }
             };
-            let (from, to) = (current.level(), new.level());
+            let from = current.level();
+            let to = new.level();
             let message = format!("Unsupported metadata.version downgrade from {from} to {to}. {why}");
             return Err(ApiError::new(ErrorCode::InvalidUpdateVersion, message));
         }
@@ -264,7 +265,8 @@ impl Update<'_> {
     }
 
     fn record(&self) -> VersionedRecord {
-        let (name, feature_level) = (self.name.to_owned(), self.level);
+        let name = self.name.to_owned();
+        let feature_level = self.level;
         VersionedRecord::new(FeatureLevelRecord { name, feature_level }, 0)
     }
 }

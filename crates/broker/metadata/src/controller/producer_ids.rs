@@ -16,7 +16,8 @@ pub(super) fn decide(
     view: &View<'_>,
     request: &AllocateProducerIdsRequest,
 ) -> Result<Decision<AllocateProducerIdsResponse>, ApiError> {
-    let (broker_id, broker_epoch) = (request.broker_id, request.broker_epoch);
+    let broker_id = request.broker_id;
+    let broker_epoch = request.broker_epoch;
     heartbeat::check_broker_epoch(view, broker_id, broker_epoch)?;
     let start = view.image.producer_ids.next_producer_id();
     let Some(next_producer_id) = start.checked_add(i64::from(BLOCK_SIZE)) else {

@@ -134,7 +134,8 @@ pub(super) fn start(
         let left: SortedSet<i32> = list.iter().copied().filter(|id| !others.contains(id)).collect();
         left.into_iter().collect()
     };
-    let (removing, adding) = (without(current, asked), without(asked, current));
+    let removing = without(current, asked);
+    let adding = without(asked, current);
     // Without new ones, those of the reassignment that this one replaces remain, as far as they are still correct. Kafka
     // keeps all of them, so a replica can be both added and removed, and the reassignment never ends.
     let or_before = |new: Vec<i32>, before: &[i32], is_asked: bool| match new.is_empty() {
@@ -200,7 +201,8 @@ pub(super) fn cancel(
     let stays = |list: &[i32]| -> Vec<i32> {
         list.iter().copied().filter(|id| !partition.adding_replicas.contains(id)).collect()
     };
-    let (replicas, mut isr) = (stays(&partition.replicas), stays(&partition.isr));
+    let replicas = stays(&partition.replicas);
+    let mut isr = stays(&partition.isr);
     let refused = |message: String| Err(ApiError::new(ErrorCode::InvalidReplicaAssignment, message));
     let unclean = view.topic_config(&topic.name).unclean_leader_election_enable;
     if isr.is_empty() {

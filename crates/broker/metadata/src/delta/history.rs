@@ -141,7 +141,8 @@ impl ImageHistory {
 
     /// Like [`ImageHistory::load`], for a decoded batch.
     pub fn load_decoded(&mut self, batch: MetadataBatch) -> Result<(), ReplayFault> {
-        let (stamp, last_offset) = (batch.stamp, batch.last_offset);
+        let stamp = batch.stamp;
+        let last_offset = batch.last_offset;
         let records: Vec<MetadataRecord> =
             batch.into_records().into_iter().map(|versioned| versioned.record).collect();
         self.load(&LogBatch {
@@ -154,7 +155,8 @@ impl ImageHistory {
     }
 
     fn check_offset(&self, batch: &LogBatch<'_>) -> Result<(), ReplayFault> {
-        let (expected, base_offset) = (self.next_offset(), batch.base_offset);
+        let expected = self.next_offset();
+        let base_offset = batch.base_offset;
         match base_offset == expected {
             true => Ok(()),
             false => Err(ReplayFault::OffsetGap { expected, base_offset }),
@@ -179,7 +181,8 @@ impl ImageHistory {
         let visible = self.appended.iter().take_while(committed).collect::<Vec<_>>();
         let count = visible.iter().rposition(|entry| entry.transaction.is_none())? + 1;
         let before = self.stable.clone();
-        let (mut changes, mut passed) = (Changes::default(), Vec::with_capacity(count));
+        let mut changes = Changes::default();
+        let mut passed = Vec::with_capacity(count);
         for entry in self.appended.drain(..count) {
             changes.merge(entry.changes);
             passed.push(std::mem::replace(&mut self.stable, entry.image));

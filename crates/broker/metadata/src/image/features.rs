@@ -41,7 +41,8 @@ impl FeaturesImage {
 
     /// An unknown level stops the node, because it could not interpret the records.
     pub(crate) fn replay(&mut self, record: &FeatureLevelRecord) -> Result<(), ReplayFault> {
-        let (name, level) = (record.name.as_str(), record.feature_level);
+        let name = record.name.as_str();
+        let level = record.feature_level;
         let fault = || ReplayFault::FeatureLevel { name: name.to_owned(), level };
         if name == MetadataVersion::FEATURE_NAME {
             self.metadata_version = Some(MetadataVersion::from_level(level).ok_or_else(fault)?);

@@ -16,7 +16,8 @@ impl ProducerIdsImage {
     }
 
     pub(crate) fn replay(&mut self, record: &ProducerIdsRecord) -> Result<(), ReplayFault> {
-        let (current, next) = (self.next_producer_id(), record.next_producer_id);
+        let current = self.next_producer_id();
+        let next = record.next_producer_id;
         if self.next.is_some() && next <= current {
             return Err(ReplayFault::ProducerIdsBackwards { current, next });
         }

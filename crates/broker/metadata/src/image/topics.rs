@@ -141,7 +141,9 @@ impl TopicsImage {
         }
         // Kafka would know the topic by both names from now on, and write one of them into its snapshots.
         if let Some(existing) = self.name(record.topic_id) {
-            let (topic_id, existing, new) = (record.topic_id, existing.to_string(), record.name.clone());
+            let topic_id = record.topic_id;
+            let existing = existing.to_string();
+            let new = record.name.clone();
             return Err(ReplayFault::DuplicateTopicId { topic_id, existing, new });
         }
         let name: Arc<str> = record.name.as_str().into();

@@ -57,7 +57,8 @@ struct RackList {
 impl RackList {
     fn new(brokers: impl IntoIterator<Item = UsableBroker>, rng: &mut dyn Rng) -> RackList {
         let mut racks: SortedMap<Option<String>, Rack> = SortedMap::new();
-        let (mut total, mut unfenced_brokers) = (0, 0);
+        let mut total = 0;
+        let mut unfenced_brokers = 0;
         for broker in brokers {
             let rack = racks.entry(broker.rack).or_default();
             if broker.fenced {

@@ -79,12 +79,14 @@ pub fn request(
     let request = CreateTopicsRequest { topics, timeout_ms, ..CreateTopicsRequest::default() };
     let recipient = Recipient::CreatedTopics(RequestedTopics { names, is_forwarded, remember_until });
     let Some(controller) = forwarded_to else {
-        let (channel, now) = (Channel::Forwarding, context.now);
+        let channel = Channel::Forwarding;
+        let now = context.now;
         return metadata.common.controller_channel.send(channel, REQUEST_TIMEOUT_MS, request, recipient, now);
     };
     let frame = forward::encode(context, version(), &request);
     let frame = frame.unwrap_or_else(|error| panic!("CreateTopics v{}: {error}", version()));
-    let (to, envelope) = ((controller, Channel::Forwarding), forward::envelope(context, frame));
+    let to = (controller, Channel::Forwarding);
+    let envelope = forward::envelope(context, frame);
     metadata.common.host.peers.send(to, REQUEST_TIMEOUT_MS, envelope, recipient);
 }
 

@@ -153,7 +153,8 @@ impl<'a> Call<'a> {
     /// Encodes the response, with the throttle time of the client's quotas unless it has a longer one.
     pub fn answer<M: Message>(&self, response: impl Into<Response<M>>) -> RequestOutcome {
         let RequestContext { api_version, correlation_id, .. } = *self.context;
-        let (key, max) = (self.api.key, self.broker.common.access.response_max);
+        let key = self.api.key;
+        let max = self.broker.common.access.response_max;
         let mut response = response.into();
         let throttle_ms = self.usage.map_or(0, Usage::throttle_ms);
         if throttle_ms > 0
@@ -208,7 +209,8 @@ pub fn encode<M: Message>(
     match encoded {
         Ok(()) => {}
         Err(EncodeError::TooLong { len }) => {
-            let (api_key, api_version) = (key.key(), version);
+            let api_key = key.key();
+            let api_version = version;
             return RequestOutcome::Close(CloseReason::TextTooLong { api_key, api_version, len });
         }
         Err(error) => panic!("the response of {key} v{version} cannot be encoded: {error}"),

@@ -67,7 +67,8 @@ async fn handle(mut call: Call<'_>) -> Result<RequestOutcome, Undecoded> {
             })
         }
         Handler::Fetch => {
-            let (owners, request) = ((&*broker.replicas, &broker.metadata), call.decode_charged()?);
+            let owners = (&*broker.replicas, &broker.metadata);
+            let request = call.decode_charged()?;
             let (message, records) = partition::fetch::handle(owners, context, usage, request).await;
             Ok(call.answer(Response { message, records }))
         }
@@ -92,7 +93,8 @@ fn throttle_forwarded(
         match i32::from_be_bytes(*field) {
             theirs_ms if theirs_ms >= own_ms => reply.throttle_ms = theirs_ms.unsigned_abs(),
             _ => {
-                let (before, after) = (&reply.bytes[..at], &reply.bytes[at + size_of::<i32>()..]);
+                let before = &reply.bytes[..at];
+                let after = &reply.bytes[at + size_of::<i32>()..];
                 reply.bytes = [before, &own_ms.to_be_bytes(), after].concat().into();
             }
         }

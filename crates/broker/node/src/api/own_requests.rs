@@ -101,7 +101,8 @@ fn own_context(common: &Common) -> RequestContext {
     let mut connection =
         Connection::new(Principal::anonymous(), listener, ListenerRole::Broker, Ipv4Addr::LOCALHOST.into());
     connection.is_own = true;
-    let (api_key, api_version) = (ApiKey::Produce, *produce::API.versions.end());
+    let api_key = ApiKey::Produce;
+    let api_version = *produce::API.versions.end();
     RequestContext {
         connection: Arc::new(connection),
         api_key,

@@ -58,7 +58,8 @@ fn open(
     let Some(&[a, b, c, d]) = frame.first_chunk::<KEY_AND_VERSION>() else {
         return Err(Refused::Close(CloseReason::CutOff { len: frame.len() }));
     };
-    let (api_key, api_version) = (i16::from_be_bytes([a, b]), i16::from_be_bytes([c, d]));
+    let api_key = i16::from_be_bytes([a, b]);
+    let api_version = i16::from_be_bytes([c, d]);
     let api = ApiKey::from_key(api_key).and_then(|key| find(key, connection.role));
     let Some(api) = api else {
         return Err(Refused::Close(CloseReason::UnknownApi { api_key, api_version }));

@@ -66,7 +66,8 @@ impl Coordinators {
                 }
                 producer_ids::Next::Allocate(allocation) => allocation,
             };
-            let (broker_id, broker_epoch) = (self.common.node_id, self.common.epoch());
+            let broker_id = self.common.node_id;
+            let broker_epoch = self.common.epoch();
             let request = AllocateProducerIdsRequest { broker_id, broker_epoch };
             let response =
                 self.common.controller_channel.call(Channel::ProducerIds, request, context.now).await;

@@ -80,7 +80,8 @@ impl ReplicaManager {
         fetch: &FollowerFetch,
         now: Now,
     ) -> Result<(), ErrorCode> {
-        let (image, mut wakes) = (self.common.image.get(), Wakes::default());
+        let image = self.common.image.get();
+        let mut wakes = Wakes::default();
         let change = partition.follower_fetched(fetch, &self.isr_context(&image, now.mono), &mut wakes)?;
         self.leader_changed(partition, change, now, &mut wakes);
         wakes.wake_all();
@@ -167,7 +168,8 @@ impl ReplicaManager {
         }
         let request = self.isr_changes.next_request(self.common.node_id, self.common.epoch(), now.mono);
         if let Some(request) = request {
-            let (channel, recipient) = (Channel::IsrChanges, Recipient::IsrChanges);
+            let channel = Channel::IsrChanges;
+            let recipient = Recipient::IsrChanges;
             self.common.controller_channel.send(channel, REQUEST_TIMEOUT_MS, request, recipient, now);
         }
     }

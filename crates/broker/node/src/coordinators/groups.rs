@@ -114,7 +114,8 @@ impl GroupCoordinators {
         visit: &mut dyn FnMut(OffsetKeyRef<'_>, &StoredOffset),
     ) -> Result<(), ErrorCode> {
         const AT_A_TIME: usize = 500;
-        let (hosted, mut next) = (self.runtime.shard(partition)?, Some(OffsetKey::first_of("")));
+        let hosted = self.runtime.shard(partition)?;
+        let mut next = Some(OffsetKey::first_of(""));
         while let Some(from) = next {
             next = hosted.read(|shard| {
                 let mut offsets = shard.offsets_from(&from);
@@ -243,8 +244,8 @@ impl GroupCoordinators {
     /// Does one piece of slow work; false when there was none. Blocks on the disk.
     pub fn turn(&self, settings: &Settings, events: &EventLog, now: Now) -> bool {
         if self.has_refused.swap(false, Ordering::AcqRel) {
-            let (refused, settings) =
-                ("members or offsets of groups".to_owned(), "klamm.group.memory.max.bytes");
+            let refused = "members or offsets of groups".to_owned();
+            let settings = "klamm.group.memory.max.bytes";
             events.add(RequestEvent::LimitReached { refused, settings });
         }
         let mut wakes = Wakes::default();
@@ -269,7 +270,8 @@ impl GroupCoordinators {
     /// Logs the records that were left out at once, and the totals after the last log.
     fn report_loaded(&self, partition: &Partition, tally: &LoadProgress, is_last: bool, events: &EventLog) {
         if let Some(first_offset) = tally.first_left_out {
-            let (partition, count) = (partition.name(), tally.left_out);
+            let partition = partition.name();
+            let count = tally.left_out;
             events.add(CoordinatorEvent::GroupRecordsLeftOut { partition, count, first_offset });
         }
         let mut loaded = self.loaded.lock();

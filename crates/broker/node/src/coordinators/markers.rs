@@ -242,7 +242,8 @@ impl Owners<'_> {
             false => TransactionCheck::Nothing,
         };
         let end = if topic == GROUP_METADATA_TOPIC {
-            let (producer_id, is_commit) = (marker.producer.id, marker.is_commit);
+            let producer_id = marker.producer.id;
+            let is_commit = marker.is_commit;
             let ended = self.groups.end_transaction(
                 index,
                 (batch, check),
@@ -316,7 +317,8 @@ impl WrittenMarker {
             // Another leader may have replaced the marker, also if this replica is gone: it may have been reassigned. The
             // next attempt skips a deleted topic.
             Err(error) => {
-                let (topic, partition) = (marker.partition.topic.to_string(), marker.partition.id.partition);
+                let topic = marker.partition.topic.to_string();
+                let partition = marker.partition.id.partition;
                 refused.push(RefusedMarker { topic, partition, error });
                 false
             }

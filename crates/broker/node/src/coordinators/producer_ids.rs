@@ -46,14 +46,16 @@ impl ProducerIds {
             state.waiting.push(gather.clone());
             return Next::Wait(gather);
         }
-        (state.is_allocating, state.is_outdated) = (true, false);
+        state.is_allocating = true;
+        state.is_outdated = false;
         Next::Allocate(Allocation(self))
     }
 
     /// Gives up the ids that the controller has allocated so far, because restored partitions may know them.
     pub fn discard(&self) {
         let mut state = self.0.lock();
-        (state.ids, state.is_outdated) = (0..0, true);
+        state.ids = 0..0;
+        state.is_outdated = true;
     }
 }
 

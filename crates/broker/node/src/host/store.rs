@@ -53,8 +53,9 @@ impl StoreQueue {
 
     /// Adds a request at once. The future waits for the response, which the host must give within a limited time.
     pub(crate) fn call(&self, request: StoreRequest) -> impl Future<Output = StoreResponse> + Send + use<> {
-        let (response, done, location) =
-            (Arc::new(Mutex::default()), Gather::new(1), request.key().to_owned());
+        let response = Arc::new(Mutex::default());
+        let done = Gather::new(1);
+        let location = request.key().to_owned();
         let responder = StoreResponder { response: response.clone(), done: done.clone() };
         self.calls.lock().push(StoreCall { request, responder });
         self.wake.get().into_iter().for_each(|wake| wake());

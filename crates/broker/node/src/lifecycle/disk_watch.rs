@@ -60,7 +60,8 @@ impl DiskWatch {
         if now < self.last.plus_ms(CHECK_MS) {
             return reports;
         }
-        (self.last, self.next) = (now, Mono::NEVER);
+        self.last = now;
+        self.next = Mono::NEVER;
         for (directory, seen) in self.directories.iter_mut().filter(|(it, _)| !it.is_offline()) {
             let check = Check { broker, directory, now };
             self.next =
@@ -91,7 +92,8 @@ struct Check<'a> {
 impl Check<'_> {
     /// Returns when the next check is due at the latest.
     fn space(&self, seen: &mut Seen, reports: &mut Vec<Misplaced>) -> Mono {
-        let (space, dir) = (&self.directory.space, || self.directory.path().to_owned());
+        let space = &self.directory.space;
+        let dir = || self.directory.path().to_owned();
         let is_full = space.check(self.broker.common.settings().log.reserve_bytes);
         if std::mem::replace(&mut seen.is_full, is_full) != is_full {
             self.broker.common.log(match is_full {
@@ -107,7 +109,8 @@ impl Check<'_> {
     }
 
     fn leave_isrs(&self, reports: &mut Vec<Misplaced>) {
-        let (image, partitions) = (self.broker.common.image.get(), self.broker.replicas.partitions.all());
+        let image = self.broker.common.image.get();
+        let partitions = self.broker.replicas.partitions.all();
         if !image.record_options().metadata_version.is_directory_assignment_supported() {
             return;
         }
@@ -150,7 +153,8 @@ impl Check<'_> {
     }
 
     fn report(&self, partition: &Partition) -> Option<Misplaced> {
-        let (image, node_id) = (self.broker.common.image.get(), self.broker.common.node_id);
+        let image = self.broker.common.image.get();
+        let node_id = self.broker.common.node_id;
         let registration = image.topics.partition(partition.topic_id(), partition.id.partition)?;
         let directory = Replica { node_id, partition, registration }.to_report(None)?;
         let is_supported = image.record_options().metadata_version.is_directory_assignment_supported();

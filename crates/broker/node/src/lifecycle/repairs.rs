@@ -59,13 +59,15 @@ impl Repairs {
             let dir = directory.path().to_owned();
             broker.common.log(DiskEvent::Unreadable { dir, partition: partition.name(), fault });
             let damaged = self.damaged.entry(id).or_default();
-            (damaged.partition, damaged.has_new_fault) = (Arc::downgrade(&partition), true);
+            damaged.partition = Arc::downgrade(&partition);
+            damaged.has_new_fault = true;
         }
     }
 
     /// Begins and continues attempts. Returns when the next call is due at the latest.
     pub fn advance(&mut self, broker: &Broker, now: Mono, reports: &mut Vec<Misplaced>) -> Mono {
-        let (image, mut next) = (broker.common.image.get(), Mono::NEVER);
+        let image = broker.common.image.get();
+        let mut next = Mono::NEVER;
         if !image.record_options().metadata_version.is_directory_assignment_supported() {
             self.damaged.clear();
         }
@@ -94,7 +96,8 @@ impl Repairs {
 impl Damaged {
     /// Returns whether the replica must be reported as LOST.
     fn advance(&mut self, broker: &Broker, replica: Replica<'_>, may_replace: bool, now: Mono) -> bool {
-        let (partition, fetchers) = (replica.partition, &broker.replicas.fetchers);
+        let partition = replica.partition;
+        let fetchers = &broker.replicas.fetchers;
         let has_passed = |ms| self.attempted.is_none_or(|at| at.plus_ms(ms) <= now);
         let must_hand_over = self.has_new_fault && replica.registration.leader == replica.node_id;
         let timeout_ms = i64::from(broker.common.settings().replication.socket_timeout_ms);
@@ -111,7 +114,8 @@ impl Damaged {
             && (must_hand_over || (may_replace && replica.is_replaceable()))
             && broker.common.controller_channel.is_known()
         {
-            (self.attempted, self.has_new_fault) = (Some(now), false);
+            self.attempted = Some(now);
+            self.has_new_fault = false;
             partition.set_repair(Repair::Paused);
             fetchers.begin_draining(partition.id);
         }

@@ -92,7 +92,8 @@ impl<'a> ImageApplier<'a> {
         before: Option<&'a MetadataImage>,
         now: Now,
     ) -> ImageApplier<'a> {
-        let (deleted_in, pending_actions) = (Vec::new(), PendingActions::default());
+        let deleted_in = Vec::new();
+        let pending_actions = PendingActions::default();
         let configs = TopicConfigs::new(&broker.common, image);
         ImageApplier {
             deletion_queue,
@@ -237,7 +238,8 @@ impl<'a> ImageApplier<'a> {
     /// Opens the log of a partition again that failed for lack of descriptors or space, as after a crash. `None`
     /// when that is not possible yet.
     fn open_again(&mut self, starved: &Arc<Partition>, partition_epoch: i32) -> Option<Arc<Partition>> {
-        let (broker, directory) = (self.broker, &starved.directory);
+        let broker = self.broker;
+        let directory = &starved.directory;
         if starved.keeps_segments() || starved.has_isr_beyond(partition_epoch) {
             self.pending_actions.must_repeat = true;
             return None;
@@ -260,7 +262,8 @@ impl<'a> ImageApplier<'a> {
         });
         match opened {
             Ok((log, _recovery)) => {
-                let (topic, directory) = (starved.topic.clone(), directory.clone());
+                let topic = starved.topic.clone();
+                let directory = directory.clone();
                 let high_watermark = known.high_watermark;
                 let mut partition = Partition::new(
                     topic,
@@ -284,7 +287,8 @@ impl<'a> ImageApplier<'a> {
     }
 
     fn note_place(&mut self, partition: &Partition, registration: &PartitionRegistration) {
-        let (id, node_id) = (partition.id, self.broker.common.node_id);
+        let id = partition.id;
+        let node_id = self.broker.common.node_id;
         let before = self.before.and_then(|before| before.topics.partition(id.topic_id, id.partition));
         if let Some(directory) =
             (Replica { node_id, partition, registration }).to_report(before.map(|it| &**it))
@@ -305,7 +309,8 @@ impl<'a> ImageApplier<'a> {
         index: i32,
         registration: &PartitionRegistration,
     ) -> Option<Arc<Partition>> {
-        let (broker, node_id) = (self.broker, self.broker.common.node_id);
+        let broker = self.broker;
+        let node_id = self.broker.common.node_id;
         let id = TopicIdPartition { topic_id: topic.id, partition: index };
         let name = TopicPartition { topic: topic.name.clone(), partition: index };
         let before = self.before.and_then(|before| before.topics.partition(topic.id, index));
@@ -390,7 +395,8 @@ impl<'a> ImageApplier<'a> {
     /// replicas are reassigned. Removes the partitions from the table and renames their directories. Directories in a failed
     /// directory are set aside when a later start can read it. A replica that no record has removed is set aside at once.
     pub fn delete_replicas(&mut self, topic_id: Uuid, wakes: &mut Wakes) {
-        let (topics, node_id) = (&self.image.topics, self.broker.common.node_id);
+        let topics = &self.image.topics;
+        let node_id = self.broker.common.node_id;
         let is_removed = |index| {
             let registration = topics.partition(topic_id, index);
             registration.is_none_or(|registration| !registration.replicas.contains(&node_id))
@@ -423,7 +429,9 @@ impl<'a> ImageApplier<'a> {
 
     /// Renames a damaged log to `-stray`, and plans an empty one in its directory.
     fn set_aside(&mut self, partition: &Partition, wakes: &mut Wakes) {
-        let (broker, id, directory) = (self.broker, partition.id, partition.directory.clone());
+        let broker = self.broker;
+        let id = partition.id;
+        let directory = partition.directory.clone();
         broker.replicas.partitions.remove(id.topic_id, |index| index == id.partition);
         broker.replicas.fetchers.forget(id);
         let Some(stray) = self.make_stray(partition, wakes) else { return };

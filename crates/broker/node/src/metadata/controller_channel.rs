@@ -138,7 +138,8 @@ impl ControllerChannel {
         // Reset before the checks, because a response may become complete during them.
         self.has_woken.0.store(false, Ordering::Release);
         let waker = Waker::from(self.has_woken.clone());
-        let (mut waiting, mut responses) = (Vec::new(), Vec::new());
+        let mut waiting = Vec::new();
+        let mut responses = Vec::new();
         for mut request in std::mem::take(&mut *own) {
             match request.response.as_mut().poll(&mut Context::from_waker(&waker)) {
                 Poll::Ready(response) => responses.push((request.recipient, response)),

@@ -230,7 +230,9 @@ impl MetadataFetcher {
         self.is_compared = false;
         self.snapshot = None;
         self.number += 1;
-        (self.has_reconnected, self.is_in_flight, self.next) = (false, false, now);
+        self.has_reconnected = false;
+        self.is_in_flight = false;
+        self.next = now;
         self.leader.is_some()
     }
 
@@ -240,7 +242,9 @@ impl MetadataFetcher {
     pub fn reconnect(&mut self, now: Mono) -> bool {
         let is_possible = self.leader.is_some() && !self.has_reconnected;
         if is_possible {
-            (self.has_reconnected, self.is_in_flight, self.next) = (true, false, now);
+            self.has_reconnected = true;
+            self.is_in_flight = false;
+            self.next = now;
             self.leader_high_watermark = None;
             self.is_compared = false;
         }
@@ -249,7 +253,8 @@ impl MetadataFetcher {
 
     /// The response was applied, or names the leader: the next request is due now.
     pub fn answered(&mut self, now: Mono) {
-        (self.is_in_flight, self.next) = (false, now);
+        self.is_in_flight = false;
+        self.next = now;
     }
 
     /// The leader has responded with a part of its log.
@@ -310,8 +315,10 @@ impl MetadataFetcher {
 
     /// The request has no response, or an error: the next one goes to another controller after the backoff.
     pub fn failed(&mut self, now: Mono) {
-        (self.has_reconnected, self.is_in_flight) = (false, false);
-        (self.leader, self.leader_high_watermark) = (None, None);
+        self.has_reconnected = false;
+        self.is_in_flight = false;
+        self.leader = None;
+        self.leader_high_watermark = None;
         self.snapshot = None;
         self.is_compared = false;
         self.next_controller = (self.next_controller + 1) % self.controllers.len().max(1);

@@ -90,8 +90,10 @@ fn cluster_turn(node: &Node, now: Now) -> bool {
 
 /// Does the work of share coordinators and share partitions; false when there is none.
 fn shares_turn(node: &Node, now: Now) -> bool {
-    let (coordinators, replicas) = (&node.broker.coordinators, &node.broker.replicas);
-    let (has_logs, has_partitions) = (coordinators.shares.has_work(), replicas.shares.has_work());
+    let coordinators = &node.broker.coordinators;
+    let replicas = &node.broker.replicas;
+    let has_logs = coordinators.shares.has_work();
+    let has_partitions = replicas.shares.has_work();
     if has_logs {
         coordinators.shares.turn(&coordinators.share_context(now), &node.broker.common.host.events);
     }
@@ -137,7 +139,8 @@ fn remote_starts_turn(node: &Node, now: Now) -> bool {
 
 /// Does the part of the controller and that of the broker in balancing; false when neither is due.
 fn balance_turn(node: &Node, now: Now) -> bool {
-    let (replicas, common) = (&node.broker.replicas, &node.broker.common);
+    let replicas = &node.broker.replicas;
+    let common = &node.broker.common;
     let is_due = replicas.balancer.take_work();
     if is_due {
         let local = Local {

@@ -93,7 +93,8 @@ impl Node {
 
     /// Whether the visible image has this broker as fenced; `None` when the image does not contain its registration.
     pub(super) fn is_fenced_in_image(&self) -> Option<bool> {
-        let (image, epoch) = (self.broker.common.image.get(), self.broker.common.epoch());
+        let image = self.broker.common.image.get();
+        let epoch = self.broker.common.epoch();
         let own = image.cluster.broker(self.broker.common.node_id).filter(|own| own.epoch == epoch)?;
         Some(own.fenced)
     }

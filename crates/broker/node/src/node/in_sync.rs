@@ -64,7 +64,8 @@ impl Standing {
     /// Costs as much as there are partitions in the cluster.
     pub fn of(node: &Node, now: Now) -> Standing {
         let common = &node.broker.common;
-        let (image, quorum) = (common.image.get(), node.broker.metadata.raft.quorum());
+        let image = common.image.get();
+        let quorum = node.broker.metadata.raft.quorum();
         let voters = Vec::from_iter(quorum.voters.iter().map(|voter| voter.key.id));
         let behind = voters_behind(&quorum, now);
         let leaving = Vec::from_iter(State::read(image.configs.cluster()).0.decommission.into_keys());

@@ -225,7 +225,8 @@ impl TopicMetrics {
 
 pub(super) fn session_metrics(broker: &Broker) -> SessionMetrics {
     let sessions = broker.replicas.fetch_sessions.lock();
-    let (count, evictions) = (sessions.len(), sessions.evictions());
+    let count = sessions.len();
+    let evictions = sessions.evictions();
     SessionMetrics { sessions: count, partitions: sessions.partitions(), evictions }
 }
 

@@ -138,7 +138,8 @@ impl Node {
         frame: Bytes,
         now: Now,
     ) -> impl Future<Output = RequestOutcome> + Send + 'static {
-        let (broker, connection) = (self.broker.clone(), connection.clone());
+        let broker = self.broker.clone();
+        let connection = connection.clone();
         async move { pipeline::serve(&broker, connection, frame, now).await }
     }
 

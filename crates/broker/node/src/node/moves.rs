@@ -44,7 +44,8 @@ impl Node {
             if let Some(why) = wait
                 && moves.pause(id, why, now.mono)
             {
-                let (partition, target) = (source.name(), target.path().to_owned());
+                let partition = source.name();
+                let target = target.path().to_owned();
                 self.broker.common.log(StorageEvent::MoveWaits { partition, target, why });
             }
         }
@@ -85,7 +86,9 @@ impl Node {
         now: Now,
         wakes: &mut Wakes,
     ) -> Result<(), Failed> {
-        let (broker, settings, id) = (&self.broker, self.broker.common.settings(), source.id);
+        let broker = &self.broker;
+        let settings = self.broker.common.settings();
+        let id = source.id;
         let copy = broker.replicas.moves.copies.lock().remove(&id);
         let copy = match copy {
             // The log was opened again.
@@ -111,7 +114,8 @@ impl Node {
             Ok(Copied::All) => return self.swap(copy, now, wakes),
             Ok(Copied::Diverged) => return self.discard(copy, now),
             Ok(Copied::Refused) => {
-                let (partition, offset) = (source.name(), copy.progress().0);
+                let partition = source.name();
+                let offset = copy.progress().0;
                 broker.common.log(StorageEvent::NotMoved { partition, offset });
                 broker.replicas.moves.done(id, target);
                 return self.discard(copy, now);
@@ -124,7 +128,9 @@ impl Node {
 
     /// The copy takes the place of the log. No image is applied meanwhile.
     fn swap(&self, copy: Copy, now: Now, wakes: &mut Wakes) -> Result<(), Failed> {
-        let (broker, source, target) = (&self.broker, copy.source.clone(), copy.target.clone());
+        let broker = &self.broker;
+        let source = copy.source.clone();
+        let target = copy.target.clone();
         let replicas = &broker.replicas;
         replicas.moves.begin_swap();
         source.hold_appends();
@@ -161,13 +167,17 @@ impl Node {
     }
 
     fn replace(&self, mut copy: Copy, now: Now, wakes: &mut Wakes) -> Result<PendingActions, Failed> {
-        let (broker, source, target) = (&self.broker, copy.source.clone(), copy.target.clone());
+        let broker = &self.broker;
+        let source = copy.source.clone();
+        let target = copy.target.clone();
         let high_watermark = source.checkpointed().map_or(0, |known| known.high_watermark);
         copy.configure(&broker.common.settings());
         if let Err(fault) = copy.make_live() {
             return Err(abandon(self, copy, (target, fault), now));
         }
-        let (topic, config, log) = (source.topic.clone(), source.config(), copy.into_log());
+        let topic = source.topic.clone();
+        let config = source.config();
+        let log = copy.into_log();
         let moved =
             Partition::new(topic, source.id, target, broker.common.node_id, config, log, high_watermark);
         let moved = Arc::new(moved);
@@ -289,7 +299,8 @@ fn partition_epoch(broker: &Broker, id: TopicIdPartition) -> i32 {
 
 /// Copies the last records of a partition that has no role, and replaces it.
 fn copy_rest(node: &Node, mut copy: Copy, now: Now, wakes: &mut Wakes) -> Result<PendingActions, Failed> {
-    let (replicas, source) = (&node.broker.replicas, copy.source.clone());
+    let replicas = &node.broker.replicas;
+    let source = copy.source.clone();
     replicas.fetchers.forget(source.id);
     for _ in 0..LAST_STEPS {
         match copy.step(now) {

@@ -70,7 +70,8 @@ impl Node {
     /// Publishes the committed steps of the image.
     fn publish_steps(&self, now: Now) {
         let MetadataManager { raft, loader, controller, .. } = &self.broker.metadata;
-        let (mut pending_actions, mut wakes) = (PendingActions::default(), Wakes::default());
+        let mut pending_actions = PendingActions::default();
+        let mut wakes = Wakes::default();
         while loader.publish_next(|step| {
             pending_actions.add(self.publisher.publish(&self.broker, step, now, &mut wakes));
             raft.image_published(&step.image, now.mono);

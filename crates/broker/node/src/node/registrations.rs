@@ -49,7 +49,8 @@ impl Node {
                 {
                     Ok(response) => {
                         lifecycle.apply_heartbeat(&response, now.mono);
-                        let (balancer, common) = (&self.broker.replicas.balancer, &self.broker.common);
+                        let balancer = &self.broker.replicas.balancer;
+                        let common = &self.broker.common;
                         if lifecycle.phase() == Phase::Running
                             && balancer.responded(response.klamm_balance, &common.settings())
                         {
@@ -73,10 +74,12 @@ impl Node {
     pub(super) fn lifecycle_turn(&self, now: Now) {
         let mut lifecycle = self.lifecycle.lock();
         let Some(request) = lifecycle.next_request(now.mono) else { return };
-        let (broker, incarnation) = (&self.broker, lifecycle.incarnation);
+        let broker = &self.broker;
+        let incarnation = lifecycle.incarnation;
         let settings = &self.broker.common.static_settings;
         let interval_ms = settings.lifecycle.heartbeat_interval_ms.unsigned_abs();
-        let (channel, recipient) = (&broker.common.controller_channel, Recipient::Lifecycle);
+        let channel = &broker.common.controller_channel;
+        let recipient = Recipient::Lifecycle;
         match request {
             LifecycleRequest::Registration { previous_epoch } => {
                 let mut request =
@@ -101,7 +104,8 @@ impl Node {
     /// Registers the broker again after an upgrade of metadata.version that adds the directories of brokers (Kafka:
     /// `BrokerRegistrationTracker`).
     pub(super) fn refresh_registration(&self, now: Now) {
-        let (image, mut lifecycle) = (self.broker.common.image.get(), self.lifecycle.lock());
+        let image = self.broker.common.image.get();
+        let mut lifecycle = self.lifecycle.lock();
         let incarnation = lifecycle.incarnation;
         let own = image.cluster.broker(incarnation.node_id);
         let own = own.filter(|registered| registered.incarnation_id == incarnation.id);
@@ -117,7 +121,8 @@ impl Node {
         if !self.broker.common.static_settings.identity.is_controller {
             return;
         }
-        let (image, incarnation) = (self.broker.common.image.get(), self.lifecycle.lock().incarnation);
+        let image = self.broker.common.image.get();
+        let incarnation = self.lifecycle.lock().incarnation;
         let own = image.cluster.controller(incarnation.node_id);
         let is_registered = own.is_some_and(|registered| registered.incarnation_id == incarnation.id);
         let metadata_version = image.record_options().metadata_version;
@@ -127,7 +132,8 @@ impl Node {
 
     /// Registers the controller of this node if that is due. One atomic read when it is not.
     pub(super) fn controller_registration_turn(&self, now: Now) {
-        let (registration, channel) = (&self.controller_registration, &self.broker.common.controller_channel);
+        let registration = &self.controller_registration;
+        let channel = &self.broker.common.controller_channel;
         if registration.next_due() > now.mono {
             return;
         }
@@ -176,7 +182,8 @@ impl Node {
             self.assignments.next_request(broker.common.node_id, broker.common.epoch(), is_current, now.mono);
         if let Some(request) = request {
             let recipient = Recipient::Assignments;
-            let (channel, timeout_ms) = (Channel::Lifecycle, REQUEST_TIMEOUT_MS);
+            let channel = Channel::Lifecycle;
+            let timeout_ms = REQUEST_TIMEOUT_MS;
             broker.common.controller_channel.send(channel, timeout_ms, request, recipient, now);
         }
     }

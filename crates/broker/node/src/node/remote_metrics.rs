@@ -99,7 +99,8 @@ fn retention_use(partition: &Partition, remote_bytes: u64) -> Option<RetentionUs
     let percent = |bytes: u64, limit: i64| {
         u64::try_from(limit).ok().and_then(|limit| bytes.saturating_mul(100).checked_div(limit)).unwrap_or(0)
     };
-    let (view, retention) = (&replica.view, replica.config.retention());
+    let view = &replica.view;
+    let retention = replica.config.retention();
     Some(RetentionUse {
         percent: percent(remote_bytes + view.bytes_from(replica.copied_end), retention.bytes),
         local_percent: percent(

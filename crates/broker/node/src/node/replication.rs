@@ -24,7 +24,8 @@ impl Node {
         let broker = &self.broker;
         let backoff_ms = i64::from(broker.common.settings().replication.fetch_backoff_ms);
         let retry_at = now.mono.plus_ms(backoff_ms);
-        let (fetchers, events) = (&broker.replicas.fetchers, &broker.common.host.events);
+        let fetchers = &broker.replicas.fetchers;
+        let events = &broker.common.host.events;
         let parts = match is_fetch {
             true => fetchers.fetched(id, events.read::<FetchRequest>(response, |it| it.error_code), retry_at),
             false => {
@@ -34,7 +35,8 @@ impl Node {
         let ids: Vec<_> = parts.iter().map(|part| part.partition.id).collect();
         let origin = if id.catches_up { AppendOrigin::CatchUp } else { AppendOrigin::Replication };
         let copying = Copying { origin, backoff_ms, now };
-        let (mut wakes, mut truncations) = (Wakes::default(), Vec::new());
+        let mut wakes = Wakes::default();
+        let mut truncations = Vec::new();
         let settings = &broker.common.settings().replication;
         for Part { partition, step, answer } in parts {
             if let FromLeader::Records { records, .. } = &answer {

@@ -84,7 +84,8 @@ impl<'a> Services<'a> {
         now: Now,
     ) -> Result<Progress, AuthenticationFailure> {
         let metadata = &self.0.broker.metadata;
-        let (rng, accounts) = (&mut metadata.common.host.rng.clone(), &ClusterAccounts::new(metadata));
+        let rng = &mut metadata.common.host.rng.clone();
+        let accounts = &ClusterAccounts::new(metadata);
         session.token(token, now.mono, &mut SaslContext { now_ms: now.wall_ms, rng, accounts })
     }
 

@@ -47,6 +47,7 @@ use crate::metadata::fetcher::{MetadataFetcher, Replica};
 use crate::metadata::image::ImageCell;
 use crate::metadata::loader::MetadataLoader;
 use crate::metadata::loader::load::Loaded;
+use crate::metadata::raft_client::RaftClient;
 use crate::metadata::raft_client::metadata_log::metadata_partition;
 use crate::partitions::directory::balancer::Balancer;
 use crate::partitions::directory::deletion_queue::DeletionQueue;
@@ -86,7 +87,8 @@ impl Node {
         let mut rng = SharedRng::new(rng);
         let directories = directories::open(&disk, &settings, &mut rng, now)?;
         let mut loaded = boot::load_metadata(&directories, &settings, &mut rng, now)?;
-        let (cut, start) = (loaded.cut.take(), loaded.start.clone());
+        let cut = loaded.cut.take();
+        let start = loaded.start.clone();
         let not_applied = not_applied(loaded.images.latest(), &settings);
         let node = Node::assemble(&directories, settings.clone(), loaded, clock, rng, now);
         for Unusable { dir, fault } in &directories.unusable {
@@ -102,8 +104,8 @@ impl Node {
         started.map_err(|fault| boot::metadata_fault(&directories.metadata, fault))?;
         node.settle(now);
         if !node.broker.metadata.raft.has_vote() {
-            let (own, voters) =
-                (node.broker.metadata.raft.replica(), node.broker.metadata.raft.quorum().voters);
+            let own = node.broker.metadata.raft.replica();
+            let voters = node.broker.metadata.raft.quorum().voters;
             node.broker.common.log(match node.broker.metadata.raft.kraft_version() {
                 klamm_raft::KRAFT_VERSION_0 => MetadataEvent::WithoutVoters { own },
                 _ => MetadataEvent::WithoutVote { own, voters: voters.iter().map(|it| it.key).collect() },
@@ -131,7 +133,8 @@ impl Node {
         now: Now,
     ) -> Node {
         let incarnation_id = marked_incarnation_id(random_uuid(&mut rng));
-        let (raft, loader) = (Arc::new(loaded.raft), Arc::new(MetadataLoader::new(loaded.images)));
+        let raft = Arc::new(loaded.raft);
+        let loader = Arc::new(MetadataLoader::new(loaded.images));
         let options = ControllerOptions {
             cluster_id: directories.cluster_id.clone(),
             settings: settings.clone(),
@@ -140,14 +143,9 @@ impl Node {
         let events = Arc::new(EventLog::default());
         let controller =
             QuorumController::new(raft.clone(), loader.clone(), options, rng.clone(), events.clone());
-        let (controller, peers) = (Arc::new(controller), Arc::new(Peers::default()));
-        let replica = Replica {
-            cluster_id: directories.cluster_id.clone(),
-            node_id: settings.identity.node_id,
-            directory_id: directories.metadata.id,
-        };
-        let voters = addresses(&settings, &raft.other_voters());
-        let fetcher = Arc::new(Mutex::new(MetadataFetcher::new(&settings, replica, voters)));
+        let controller = Arc::new(controller);
+        let peers = Arc::new(Peers::default());
+        let fetcher = Arc::new(Mutex::new(metadata_fetcher(directories, &settings, &raft)));
         let controller_channel =
             Arc::new(ControllerChannel::new(controller.clone(), fetcher.clone(), peers.clone()));
         let common = Arc::new(Common {
@@ -358,6 +356,15 @@ fn replica_manager(
             rewritten_max: settings.limits.rewritten_batch,
         },
     }
+}
+
+fn metadata_fetcher(directories: &Directories, settings: &Settings, raft: &RaftClient) -> MetadataFetcher {
+    let replica = Replica {
+        cluster_id: directories.cluster_id.clone(),
+        node_id: settings.identity.node_id,
+        directory_id: directories.metadata.id,
+    };
+    MetadataFetcher::new(settings, replica, addresses(settings, &raft.other_voters()))
 }
 
 fn host(peers: Arc<Peers>, clock: Box<dyn WallClock>, rng: SharedRng, events: Arc<EventLog>) -> Host {

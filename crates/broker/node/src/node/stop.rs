@@ -88,7 +88,8 @@ impl Node {
             .step(Event::Shutdown, now)
             .map_err(|fault| NodeFault::Metadata(fault.into()))?;
         self.follow_metadata_log(now)?;
-        let (raft, common) = (&self.broker.metadata.raft, &self.broker.common);
+        let raft = &self.broker.metadata.raft;
+        let common = &self.broker.common;
         let snapshot = raft.snapshot_at_stop(common.image.get().into_inner(), now, &common.host.events);
         snapshot.and_then(|()| raft.close()).map_err(NodeFault::MetadataLog)?;
         if let Err(fault) =

@@ -158,7 +158,8 @@ impl Node {
     }
 
     fn advance_transactions(&self, now: Now) {
-        let (transactions, common) = (&self.broker.coordinators.transactions, &self.broker.common);
+        let transactions = &self.broker.coordinators.transactions;
+        let common = &self.broker.common;
         if transactions.next_due() <= now.mono {
             transactions.advance(&common.settings(), &common.image, now);
         }
@@ -182,7 +183,8 @@ fn watch_disks(node: &Node, now: Now) {
 
 /// The only voter measures its disk before it writes the records of its timers. If that hangs, so does its metadata log.
 fn advance_controller(node: &Node, now: Now) {
-    let (controller, raft) = (&node.broker.metadata.controller, &node.broker.metadata.raft);
+    let controller = &node.broker.metadata.controller;
+    let raft = &node.broker.metadata.raft;
     if controller.next_deadline() <= now.mono && raft.other_voters().is_empty() {
         raft.directory().measure();
     }

@@ -128,7 +128,8 @@ impl Partition {
     pub fn next_step(&self, now: Mono) -> NextStep {
         let state = self.lock();
         let Role::Follower(follower) = state.replica.role() else { return NextStep::None };
-        let (ends, is_tiered) = (state.log.ends(), state.log.config().is_tiered);
+        let ends = state.log.ends();
+        let is_tiered = state.log.config().is_tiered;
         // The leader refers consumers to a follower that reports their offset.
         let log_start = if is_tiered { ends.log_start } else { ends.local_log_start };
         let log_end = ends.assigned.offset;
@@ -324,9 +325,11 @@ impl Truncation {
         {
             return Ok(Truncated::default());
         }
-        let (high_watermark, end) = (state.replica.high_watermark().offset, state.log.ends().assigned.offset);
+        let high_watermark = state.replica.high_watermark().offset;
+        let end = state.log.ends().assigned.offset;
         let committed = if keeps_all { end } else { high_watermark };
-        let (mut warning, is_remote) = (None, matches!(cut, Cut::Remote(_)));
+        let mut warning = None;
+        let is_remote = matches!(cut, Cut::Remote(_));
         let (deleted, batches) = match cut {
             Cut::End(offset) if offset < committed && state.log.ends().log_start < end => {
                 let (deleted, are_kept) = state.log.truncate_keeping(offset, now.wall_ms)?;
@@ -356,12 +359,14 @@ impl Truncation {
                 return Ok(Truncated::default());
             }
         };
-        let (log_start, end) = (state.log.ends().log_start, acknowledged_end(&state.log, state.acknowledge));
+        let log_start = state.log.ends().log_start;
+        let end = acknowledged_end(&state.log, state.acknowledge);
         match is_remote {
             true => state.replica.bootstrapped(log_start, end, |released| tell(released, wakes)),
             false => state.replica.truncated(log_start, end, |released| tell(released, wakes)),
         }
-        (state.tiering.copied_end, state.tiering.remote_end) = (0, 0);
+        state.tiering.copied_end = 0;
+        state.tiering.remote_end = 0;
         state.lead_if_held(partition.local_id, now.mono, wakes);
         let starts_at_remote_end =
             |log: &Arc<RemoteLog>| log.storage.settings().follower_starts_at_remote_end;

@@ -331,7 +331,8 @@ impl Partition {
         *self.config.write() = config.clone();
         let mut state = self.lock();
         if !log_config.is_tiered {
-            (state.tiering.copied_end, state.tiering.remote_end) = (0, 0);
+            state.tiering.copied_end = 0;
+            state.tiering.remote_end = 0;
         }
         state.log.update_config(log_config);
         self.give_up_remote(&mut state);
@@ -416,7 +417,8 @@ impl State {
 
     /// Returns whether a leader epoch begins.
     pub(super) fn lead(&mut self, local_id: i32, term: LeaderTerm, now: Mono, wakes: &mut Wakes) -> bool {
-        let (epoch, log_end) = (term.leader_epoch, metadata(self.log.ends().assigned));
+        let epoch = term.leader_epoch;
+        let log_end = metadata(self.log.ends().assigned);
         let new_epoch = self.replica.lead(local_id, term, log_end, now, |released| tell(released, wakes));
         if new_epoch {
             self.log.begin_leader_epoch(epoch);

@@ -80,7 +80,8 @@ impl Partition {
         let remote_end = history.remote_end(segments, ends.log_start);
         let mut state = self.lock();
         if state.log.truncations() == truncations && state.log.config().is_tiered {
-            (state.tiering.copied_end, state.tiering.remote_end) = (copied_end, remote_end);
+            state.tiering.copied_end = copied_end;
+            state.tiering.remote_end = remote_end;
         }
     }
 
@@ -123,7 +124,8 @@ impl Partition {
         if state.replica.leader(-1).is_err() || state.log.config().local_retention.is_none() {
             return (0, 0);
         }
-        let (view, local_start) = (state.log.view(), state.log.ends().local_log_start);
+        let view = state.log.view();
+        let local_start = state.log.ends().local_log_start;
         let pending = view.closed_segments().filter(|it| it.end > state.tiering.copied_end.max(local_start));
         pending.fold((0, 0), |(count, bytes), it| (count + 1, bytes + u64::from(it.size)))
     }

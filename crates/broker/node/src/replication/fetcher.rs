@@ -149,7 +149,8 @@ impl Fetcher {
             self.paused.remove(&resumed);
             self.changed.insert(resumed.1);
         }
-        let (mut offsets, mut unwritten) = (Vec::new(), SortedSet::new());
+        let mut offsets = Vec::new();
+        let mut unwritten = SortedSet::new();
         for id in std::mem::take(&mut self.changed) {
             let Some(partition) = self.followed.get(&id) else { continue };
             match partition.next_step(now) {
@@ -225,7 +226,8 @@ impl Fetcher {
 
     /// The parts of a response are applied to their partitions.
     pub fn applied(&mut self, ids: impl IntoIterator<Item = TopicIdPartition>) {
-        (self.is_in_flight, self.is_draining) = (false, false);
+        self.is_in_flight = false;
+        self.is_draining = false;
         self.changed.extend(ids);
     }
 
@@ -234,8 +236,10 @@ impl Fetcher {
         self.session.failed();
         let offsets = self.take_offsets();
         self.changed.extend(offsets.iter().map(|(partition, _)| partition.id));
-        (self.is_in_flight, self.is_draining) = (false, false);
-        (self.next, self.last_failure) = (next, Some(next));
+        self.is_in_flight = false;
+        self.is_draining = false;
+        self.next = next;
+        self.last_failure = Some(next);
     }
 }
 

@@ -104,14 +104,16 @@ fn from_leader(data: PartitionData) -> FromLeader {
         return FromLeader::Response(LeaderResponse::Failed(error));
     }
     if data.diverging_epoch.epoch >= 0 {
-        let (epoch, end_offset) = (data.diverging_epoch.epoch, data.diverging_epoch.end_offset);
+        let epoch = data.diverging_epoch.epoch;
+        let end_offset = data.diverging_epoch.end_offset;
         return FromLeader::Response(LeaderResponse::Diverging { epoch, end_offset });
     }
     let records = match data.records {
         Records::Bytes(bytes) => bytes,
         _ => Bytes::new(),
     };
-    let (high_watermark, log_start) = (data.high_watermark, data.log_start_offset);
+    let high_watermark = data.high_watermark;
+    let log_start = data.log_start_offset;
     FromLeader::Records { records, high_watermark, log_start, compaction: data.klamm_compaction }
 }
 

@@ -36,7 +36,8 @@ pub async fn run(
     coordinators: Arc<Coordinators>,
     storage: Arc<RemoteStorage>,
 ) {
-    let (common, interval_ms) = (replicas.common.clone(), storage.settings().backup_interval_ms);
+    let common = replicas.common.clone();
+    let interval_ms = storage.settings().backup_interval_ms;
     let mut backup = Backup { replicas, coordinators, storage, written: SortedMap::new() };
     loop {
         common.sleep(interval_ms).await;
@@ -47,10 +48,12 @@ pub async fn run(
 impl Backup {
     async fn round(&mut self) {
         let common = self.replicas.common.clone();
-        let (image, settings) = (common.image.get().into_inner(), common.settings());
+        let image = common.image.get().into_inner();
+        let settings = common.settings();
         let Some(id) = image.topics.id(METADATA_TOPIC) else { return };
         let Some(any) = self.led(METADATA_TOPIC).chain(self.led(GROUP_METADATA_TOPIC)).next() else { return };
-        let (all, own) = (image.clone(), settings.clone());
+        let all = image.clone();
+        let own = settings.clone();
         let tiered = Arc::new(any.directory.reads.run_own(move || tiered_topics(&all, &own)).await);
         if let Some(first) = self.led(METADATA_TOPIC).find(|it| it.id.partition == 0) {
             let cluster_id = common.cluster_id.clone();
@@ -58,8 +61,9 @@ impl Backup {
             self.save(&first, backup::key(&self.storage.layout, id, backup::CLUSTER_OBJECT), content).await;
         }
         for partition in self.led(GROUP_METADATA_TOPIC) {
-            let (index, coordinators, tiered) =
-                (partition.id.partition, self.coordinators.clone(), tiered.clone());
+            let index = partition.id.partition;
+            let coordinators = self.coordinators.clone();
+            let tiered = tiered.clone();
             let content =
                 Box::new(move || Some(offsets(&coordinators.groups, index, &tiered).ok()?.encode()));
             let key = backup::key(&self.storage.layout, id, &backup::offsets_object(index));
@@ -73,8 +77,10 @@ impl Backup {
 
     /// Writes the object that the leader of a partition is responsible for, unless the store has it.
     async fn save(&mut self, partition: &Partition, key: String, content: Content) {
-        let (common, Some(led_since)) = (&self.replicas.common, partition.led_since()) else { return };
-        let (now, time_ms) = (common.host.clock.mono(), common.host.clock.wall_ms());
+        let Some(led_since) = partition.led_since() else { return };
+        let common = &self.replicas.common;
+        let now = common.host.clock.mono();
+        let time_ms = common.host.clock.wall_ms();
         let stored =
             self.written.get(&key).filter(|it| it.0 == led_since && now < it.2.plus_ms(backup::REFRESH_MS));
         let stored = stored.map(|(_, checksum, _)| *checksum);

@@ -35,7 +35,8 @@ const BOOTSTRAPS_PER_THREAD: usize = 16;
 
 /// Ends the state of a held leader or a bootstrapping follower.
 pub async fn run(context: &Context, partition: &Arc<Partition>, replica: &Tiered) -> Result<(), RemoteFault> {
-    let (replicas, is_leader) = (&context.replicas, replica.role == TieredRole::HeldLeader);
+    let replicas = &context.replicas;
+    let is_leader = replica.role == TieredRole::HeldLeader;
     let beginning = match is_leader {
         _ if !replica.config.is_tiered => None,
         true => Box::pin(for_leader(context, replica)).await?,
@@ -47,7 +48,8 @@ pub async fn run(context: &Context, partition: &Arc<Partition>, replica: &Tiered
             partition.continue_locally(replica.leader_epoch, replicas.common.host.clock.mono(), &mut wakes)
         }
         Some(beginning) => {
-            let (offsets, done) = (beginning.log_start..beginning.offset, Gather::new(1));
+            let offsets = beginning.log_start..beginning.offset;
+            let done = Gather::new(1);
             let truncation =
                 partition.begin_after_remote(beginning, replica.leader_epoch).ok_or(RemoteFault::Outdated)?;
             replicas.remote_starts.lock().push((truncation, done.clone()));
@@ -135,7 +137,8 @@ async fn read_state(context: &Context, segment: &RemoteSegment) -> Result<LogBeg
     let storage = context.storage();
     let _permit = storage.bootstraps.acquire(storage.settings().bootstraps_max * BOOTSTRAPS_PER_THREAD).await;
     context.log.counts.lock().bootstrap_requests += 1;
-    let (layout, of) = (&storage.layout, (&context.log.partition, segment));
+    let layout = &storage.layout;
+    let of = (&context.log.partition, segment);
     let manifest = match layout.implied_manifest(segment) {
         Some(manifest) => manifest,
         None => match load(context, Some(layout.manifest_load(of.0, segment))).await? {
@@ -170,7 +173,8 @@ struct PartitionLeader<'a> {
 
 impl PartitionLeader<'_> {
     async fn offset(&self, timestamp: i64) -> Result<i64, RemoteFault> {
-        let (common, name) = (&self.context.replicas.common, &self.context.log.partition);
+        let common = &self.context.replicas.common;
+        let name = &self.context.log.partition;
         let asked = ListOffsetsPartition {
             partition_index: name.id.partition,
             current_leader_epoch: self.epoch,
@@ -183,7 +187,8 @@ impl PartitionLeader<'_> {
 
     /// Where an epoch ends in the leader's log; -1 if that lacks it.
     async fn end_of(&self, leader_epoch: i32) -> Result<i64, RemoteFault> {
-        let (common, name) = (&self.context.replicas.common, &self.context.log.partition);
+        let common = &self.context.replicas.common;
+        let name = &self.context.log.partition;
         let asked = OffsetForLeaderPartition {
             partition: name.id.partition,
             current_leader_epoch: self.epoch,

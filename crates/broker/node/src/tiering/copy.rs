@@ -58,7 +58,8 @@ pub async fn next(
     partition: &Arc<Partition>,
     attempt: &mut Option<Attempt>,
 ) -> Result<bool, RemoteFault> {
-    let (storage, common) = (context.storage(), &context.replicas.common);
+    let storage = context.storage();
+    let common = &context.replicas.common;
     if due_segment(partition, common.host.clock.wall_ms()).await.is_none() {
         return Ok(false);
     }
@@ -85,7 +86,8 @@ pub async fn next(
     match copied {
         Ok(()) => {
             context.log.counts.lock().copy_bytes += u64::from(range.size);
-            let (partition, offsets) = (context.log.partition.clone(), range.start..range.end);
+            let partition = context.log.partition.clone();
+            let offsets = range.start..range.end;
             common.log(RemoteEvent::Copied { partition, offsets, bytes: range.size });
             Ok(true)
         }
@@ -100,7 +102,8 @@ pub async fn next(
 
 /// The segment to copy, and the epoch in which the leadership began.
 async fn due_segment(partition: &Partition, now_ms: i64) -> Option<(SegmentRange, i32)> {
-    let (replica, tiering) = (partition.tiered()?, partition.config().tiering);
+    let replica = partition.tiered()?;
+    let tiering = partition.config().tiering;
     let TieredRole::Leader(led_since) = replica.role else { return None };
     let range = replica.view.closed_segments().find(|it| it.end > replica.copied_end)?;
     // A transaction that is still open could be aborted after the segment with its first records was copied.
@@ -130,7 +133,8 @@ async fn copy(
     led_since: i32,
     attempt: &mut Option<Attempt>,
 ) -> Result<(), RemoteFault> {
-    let (common, name) = (&context.replicas.common, &context.log.partition);
+    let common = &context.replicas.common;
+    let name = &context.log.partition;
     let is_same = |it: &Attempt| {
         (it.led_since, it.segment.start, it.segment.end) == (Some(led_since), local.start, local.end)
     };

@@ -82,7 +82,8 @@ pub async fn expired(
         return Ok(false);
     };
     let Tiered { leader_epoch, log_start, high_watermark, .. } = replica;
-    let (local_start, now_ms) = (replica.view.log_start(), context.replicas.common.host.clock.wall_ms());
+    let local_start = replica.view.log_start();
+    let now_ms = context.replicas.common.host.clock.wall_ms();
     let retention = replica.config.retention();
     let expiry = Expiry {
         segments: &all,
@@ -133,12 +134,11 @@ fn count(context: &Context, all: &RemoteSegments, deletable: &[&RemoteSegment], 
         (count + 1, bytes + if it.state == SegmentState::Copying { 0 } else { u64::from(it.size) })
     };
     let exists = |it: &&RemoteSegment| !unsettled.contains(&it.id);
-    let (all, lag) = (
-        all.iter().filter(exists).fold((0, 0), sum),
-        deletable.iter().copied().filter(exists).fold((0, 0), sum),
-    );
+    let all = all.iter().filter(exists).fold((0, 0), sum);
+    let lag = deletable.iter().copied().filter(exists).fold((0, 0), sum);
     let counts = &mut *context.log.counts.lock();
-    ((counts.segments, counts.bytes), (counts.delete_lag_segments, counts.delete_lag_bytes)) = (all, lag);
+    (counts.segments, counts.bytes) = all;
+    (counts.delete_lag_segments, counts.delete_lag_bytes) = lag;
 }
 
 /// The segments for one round, without those that wait for their second deletion.
@@ -174,10 +174,13 @@ pub async fn segments(
     deletions.confirm(context).await?;
     let now_ms = context.replicas.common.host.clock.wall_ms();
     let (deleted, fault) = delete_objects(context, &segments).await;
-    let (mut ended, mut count, mut bytes) = (Vec::new(), 0, 0);
+    let mut ended = Vec::new();
+    let mut count = 0;
+    let mut bytes = 0;
     for segment in deleted {
         if deletions.unsettled.insert(segment.id) {
-            (count, bytes) = (count + 1, bytes + u64::from(segment.size));
+            count = count + 1;
+            bytes = bytes + u64::from(segment.size);
         }
         if segment.state != SegmentState::Copying && is_settled(segment, now_ms) {
             deletions.unsettled.remove(&segment.id);
@@ -197,7 +200,8 @@ async fn delete_objects<'a>(
     context: &Context,
     segments: &'a [RemoteSegment],
 ) -> (Vec<&'a RemoteSegment>, Option<StoreFault>) {
-    let (mut deleted, mut fault) = (Vec::new(), None);
+    let mut deleted = Vec::new();
+    let mut fault = None;
     for some in segments.chunks(CONCURRENT_MAX) {
         let delete =
             |it| Box::pin(context.call_all(context.storage().layout.deletions(&context.log.partition, it)));

@@ -75,8 +75,8 @@ pub async fn append(
     id: TopicIdPartition,
     events: &[Event],
 ) -> Result<(), ErrorCode> {
-    let (mut batch, now_ms) =
-        (BatchBuilder::new(BatchOptions::default()), replicas.common.host.clock.wall_ms());
+    let mut batch = BatchBuilder::new(BatchOptions::default());
+    let now_ms = replicas.common.host.clock.wall_ms();
     for event in events {
         batch.append(now_ms, None, Some(&event.encode()), &[]).map_err(|_| ErrorCode::MessageTooLarge)?;
     }
@@ -113,7 +113,8 @@ pub async fn catch_up(replicas: &ReplicaManager, feed: &Feed) -> Result<(), Erro
 }
 
 async fn read_to_end(replicas: &ReplicaManager, feed: &Feed) -> Result<(), ErrorCode> {
-    let (common, id) = (&*replicas.common, feed.id);
+    let common = &*replicas.common;
+    let id = feed.id;
     let source = match leader_of(common, id) {
         Leader::Here => replicas.partitions.by_id(id.topic_id, id.partition).map(Source::Here),
         Leader::Elsewhere(peer) => Some(Source::Elsewhere(peer)),
@@ -176,7 +177,9 @@ fn has_new_leader(common: &Common, id: TopicIdPartition, last_epoch: i32) -> boo
 
 /// Applies the records from `position` on, and returns the offset after them.
 fn replay(common: &Common, feed: &Feed, bytes: &Bytes, mut position: i64) -> Result<i64, ErrorCode> {
-    let (mut scratch, mut events, mut last_epoch) = (Scratch::default(), Vec::new(), None);
+    let mut scratch = Scratch::default();
+    let mut events = Vec::new();
+    let mut last_epoch = None;
     // The last batch may be cut off.
     for batch in Batches::new(bytes).map_while(Result::ok) {
         batch.check_crc().map_err(|_| ErrorCode::CorruptMessage)?;
@@ -187,7 +190,8 @@ fn replay(common: &Common, feed: &Feed, bytes: &Bytes, mut position: i64) -> Res
                 view.records(&mut scratch, &Limits::default()).map_err(|_| ErrorCode::CorruptMessage)?;
             while let Some(record) = records.next() {
                 let record = record.map_err(|_| ErrorCode::CorruptMessage)?;
-                let (metadata_partition, offset) = (feed.id.partition, record.offset);
+                let metadata_partition = feed.id.partition;
+                let offset = record.offset;
                 match record.value.filter(|_| offset >= position).map(|it| Event::decode(shared(bytes, it))) {
                     Some(Ok(event)) => events.extend(event),
                     Some(Err(fault)) => {
@@ -202,7 +206,8 @@ fn replay(common: &Common, feed: &Feed, bytes: &Bytes, mut position: i64) -> Res
     }
     let mut state = feed.state.lock();
     events.into_iter().for_each(|event| state.catalogue.replay(event));
-    (state.position, state.last_epoch) = (position, last_epoch.or(state.last_epoch));
+    state.position = position;
+    state.last_epoch = last_epoch.or(state.last_epoch);
     Ok(position)
 }
 
@@ -282,7 +287,8 @@ impl Source {
 /// Blocks on the disk.
 fn read_here(partition: &Partition, asked: &FetchPartition) -> Result<Fetched, ErrorCode> {
     let FetchPartition { fetch_offset, current_leader_epoch, last_fetched_epoch, .. } = *asked;
-    let (bound, max_bytes) = (ReadBound::HighWatermark, READ_BYTES.unsigned_abs());
+    let bound = ReadBound::HighWatermark;
+    let max_bytes = READ_BYTES.unsigned_abs();
     let read = Read {
         fetch_offset,
         current_leader_epoch,

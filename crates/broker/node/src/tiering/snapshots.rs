@@ -30,11 +30,12 @@ const READ_MS_MAX: i64 = 10_000;
 pub async fn load(replicas: &ReplicaManager, feed: &Feed, leader_epoch: i32) {
     feed.state.lock().snapshot_due = RECORDS_MIN;
     let Some((directory, path)) = place(replicas, feed) else { return };
-    let (disk, own_path) = (directory.log_dir.disk().clone(), path.clone());
+    let disk = directory.log_dir.disk().clone();
+    let own_path = path.clone();
     let read =
         move || read_file(&*disk, &own_path, FILE_BYTES_MAX).map(|it| it.map(|file| Snapshot::decode(&file)));
-    let (mut reading, mut limit) =
-        (pin!(directory.reads.run_own(read)), pin!(replicas.common.sleep(READ_MS_MAX)));
+    let mut reading = pin!(directory.reads.run_own(read));
+    let mut limit = pin!(replicas.common.sleep(READ_MS_MAX));
     let found = poll_fn(|context| match reading.as_mut().poll(context) {
         Poll::Pending => limit.as_mut().poll(context).map(|()| None),
         ready => ready.map(Some),
@@ -54,7 +55,9 @@ pub async fn load(replicas: &ReplicaManager, feed: &Feed, leader_epoch: i32) {
         Some(Ok(Some(Some(Snapshot { position, last_epoch, catalogue, .. })))) => {
             let mut state = feed.state.lock();
             state.snapshot_due = position.saturating_add(interval(&catalogue));
-            (state.catalogue, state.position, state.last_epoch) = (catalogue, position, Some(last_epoch));
+            state.catalogue = catalogue;
+            state.position = position;
+            state.last_epoch = Some(last_epoch);
             state.is_from_snapshot = true;
             return;
         }
@@ -106,7 +109,8 @@ pub fn reset(replicas: &ReplicaManager, feed: &Feed, position: i64) {
 /// Begins to write or remove the file. It is not synced, because it has a checksum.
 fn replace(replicas: &ReplicaManager, feed: &Feed, snapshot: Option<Snapshot>) {
     let Some((directory, path)) = place(replicas, feed) else { return };
-    let (common, disk) = (replicas.common.clone(), directory.log_dir.disk().clone());
+    let common = replicas.common.clone();
+    let disk = directory.log_dir.disk().clone();
     let work = move || match snapshot {
         Some(snapshot) => write_temporary(&*disk, &path, &snapshot.encode(), false)
             .and_then(|()| rename_temporary(&*disk, &path)),

@@ -20,7 +20,8 @@ const PATIENCE: u32 = 5;
 
 /// Also frees the parts of the cache that are not used.
 pub async fn run(replicas: Arc<ReplicaManager>, storage: Arc<RemoteStorage>) {
-    let (common, mut intervals) = (&replicas.common, SortedMap::<TopicIdPartition, u32>::new());
+    let common = &replicas.common;
+    let mut intervals = SortedMap::<TopicIdPartition, u32>::new();
     loop {
         common.sleep(INTERVAL_MS).await;
         storage.cache.lock().expire(common.host.clock.mono());
@@ -49,7 +50,8 @@ async fn of_unknown_topics(replicas: &ReplicaManager, storage: &RemoteStorage) -
         let feed = storage.feed(led.id);
         // The tasks of the partitions log why a catalogue cannot be read.
         if metadata_topic::catch_up(replicas, &feed).await.is_ok() {
-            let (image, state) = (replicas.common.image.get(), feed.state.lock());
+            let image = replicas.common.image.get();
+            let state = feed.state.lock();
             let is_unknown =
                 |it: &&Arc<RemoteSegments>| image.topics.by_id(it.partition.id.topic_id).is_none();
             unknown.extend(state.catalogue.partitions().filter(is_unknown).cloned());

@@ -67,15 +67,20 @@ pub fn start(
 
 impl Task {
     async fn run(mut self) {
-        let (common, log) = (self.context.replicas.common.clone(), self.context.log.clone());
-        let (mut failing_since, mut failures, mut has_reported) = (None, 0u32, false);
+        let common = self.context.replicas.common.clone();
+        let log = self.context.log.clone();
+        let mut failing_since = None;
+        let mut failures = 0u32;
+        let mut has_reported = false;
         loop {
             let changes = log.changed.count();
             let result = Box::pin(self.round()).await;
-            let (now, settings) = (common.host.clock.mono(), log.storage.settings());
+            let now = common.host.clock.mono();
+            let settings = log.storage.settings();
             let due = match result {
                 Ok(next) => {
-                    (failing_since, failures) = (None, 0);
+                    failing_since = None;
+                    failures = 0;
                     if std::mem::take(&mut has_reported) {
                         log.storage.report(RemoteEvent::Recovered { partition: log.partition.clone() });
                     }
@@ -129,7 +134,8 @@ impl Task {
         self.deletions.resume(&self.context, led_since).await.map_err(|fault| (RemoteWork::Delete, fault))?;
         let Some(partition) = self.partition() else { return self.without_replica().await };
         let Some(replica) = partition.tiered() else { return Ok(Next::Interval) };
-        let (context, tiering) = (&self.context, partition.config().tiering);
+        let context = &self.context;
+        let tiering = partition.config().tiering;
         let is_leader = matches!(replica.role, TieredRole::Leader(_) | TieredRole::HeldLeader);
         self.give_up_delay_ms = Some(if is_leader { 0 } else { FOLLOWER_DELAY_MS });
         if is_leader && tiering.ignores_compaction {
@@ -178,7 +184,8 @@ impl Task {
             Ok(has_deleted) => Ok(if has_copied || has_deleted { Next::AtOnce } else { Next::Interval }),
             // The copy may have replaced the upload that was not deleted, so the fault would not come again.
             Err(fault) if has_copied => {
-                let (partition, work) = (context.log.partition.clone(), RemoteWork::Delete);
+                let partition = context.log.partition.clone();
+                let work = RemoteWork::Delete;
                 if !fault.is_usual() {
                     context.log.storage.report(RemoteEvent::Failed { partition, work, fault });
                 }
@@ -189,8 +196,8 @@ impl Task {
     }
 
     async fn without_replica(&mut self) -> Result<Next, Failure> {
-        let (common, topic_id) =
-            (self.context.replicas.common.clone(), self.context.log.partition.id.topic_id);
+        let common = self.context.replicas.common.clone();
+        let topic_id = self.context.log.partition.id.topic_id;
         let is_gone = || common.image.get().topics.by_id(topic_id).is_none();
         if self.attempt.is_some() {
             let context = &self.context;
@@ -212,7 +219,8 @@ impl Task {
 
     /// Takes the next step in deleting all segments, while `is_wanted`. `None` when none is left.
     async fn delete_all(&mut self, is_wanted: &(dyn Fn() -> bool + Sync)) -> Result<Option<Next>, Failure> {
-        let (context, failed) = (&self.context, |fault| (RemoteWork::Delete, fault));
+        let context = &self.context;
+        let failed = |fault| (RemoteWork::Delete, fault);
         if metadata_topic::topic(&context.replicas.common).is_none() {
             return Ok(None);
         }

@@ -58,7 +58,8 @@ impl Permits {
     }
 
     fn admit(&self, change: &dyn Fn(&mut Queue)) {
-        let (mut queue, mut wakes) = (self.0.lock(), Wakes::default());
+        let mut queue = self.0.lock();
+        let mut wakes = Wakes::default();
         change(&mut queue);
         while queue.used < queue.limit
             && let Some(next) = queue.waiting.pop_front()

@@ -155,7 +155,8 @@ impl Quorum {
             }
             Role::Resigned { epoch } => {
                 // A new epoch, because responses in the old one name this node as the leader.
-                (self.role, self.voted) = (Role::Unattached { epoch: epoch + 1 }, None);
+                self.role = Role::Unattached { epoch: epoch + 1 };
+                self.voted = None;
                 self.deadline = self.role_deadline(now);
                 Vec::from_iter(self.persist())
             }
@@ -165,7 +166,8 @@ impl Quorum {
 
     fn become_prospective(&mut self, epoch: i32, lost_leader: Option<i32>, now: Mono) -> Vec<Action> {
         self.role = Role::Prospective { epoch };
-        (self.lost_leader, self.is_unreachable) = (lost_leader, self.is_unreachable && lost_leader.is_some());
+        self.lost_leader = lost_leader;
+        self.is_unreachable = self.is_unreachable && lost_leader.is_some();
         self.stand(now);
         if self.is_unreachable && lost_leader.is_some_and(|id| self.voters().get(id).is_some()) {
             self.votes.confirmation = Confirmation::AwaitsMajority;
@@ -280,7 +282,8 @@ impl Quorum {
     fn lose_pre_vote(&mut self, now: Mono) -> Vec<Action> {
         let leader_id = self.lost_leader.take();
         self.role = follower_role(self.epoch(), leader_id);
-        (self.fetched_at, self.is_unreachable) = (None, false);
+        self.fetched_at = None;
+        self.is_unreachable = false;
         self.deadline = self.role_deadline(now);
         Vec::new()
     }
@@ -292,7 +295,8 @@ impl Quorum {
             Role::Follower { leader_id, .. }
                 if leader_id == voter_id && self.is_voter() && !self.is_unreachable =>
             {
-                (self.fetched_at, self.is_unreachable) = (None, true);
+                self.fetched_at = None;
+                self.is_unreachable = true;
                 let soon = now.plus_ms(self.rng.below(UNREACHABLE_MS) as i64);
                 self.deadline = self.deadline.min(soon);
                 Vec::new()
@@ -322,7 +326,8 @@ impl Quorum {
             self.lose_pre_vote(now);
         }
         if let Role::Follower { .. } = self.role {
-            (self.fetched_at, self.is_unreachable) = (Some(now), false);
+            self.fetched_at = Some(now);
+            self.is_unreachable = false;
             self.deadline = self.role_deadline(now);
         }
     }

@@ -44,7 +44,8 @@ impl Quorum {
         for record in control {
             self.partition.replay(end_offset - 1, record);
         }
-        (self.log_end, self.durable_end) = (end_offset, end_offset);
+        self.log_end = end_offset;
+        self.durable_end = end_offset;
         self.committed_by_leader(end_offset)
     }
 

@@ -161,7 +161,8 @@ impl Quorum {
     /// What this controller asks the leader for: a vote of its own (`controller.quorum.auto.join.enable`), or to note its
     /// addresses and versions.
     pub(super) fn next_change(&self) -> Option<VoterChange> {
-        let (voters, local) = (self.voters(), &self.local);
+        let voters = self.voters();
+        let local = &self.local;
         let update = || VoterChange::Update(local.clone());
         match voters.get(local.key.id) {
             Some(own) if own.is_voter(&local.key) => match self.kraft_version() {

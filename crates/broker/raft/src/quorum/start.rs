@@ -62,7 +62,8 @@ impl Quorum {
         let is_superseded = election.as_ref().is_some_and(|it| is_recovery_between(log_end.epoch, it.epoch));
         let remembers = election.is_some() && !is_superseded;
         let election = election.unwrap_or_default();
-        (self.log_end, self.durable_end) = (log_end.offset, log_end.offset);
+        self.log_end = log_end.offset;
+        self.durable_end = log_end.offset;
         if !self.is_controller {
             let epoch = election.epoch.max(log_end.epoch);
             let leader_id = election.leader_id.filter(|_| election.epoch == epoch);
@@ -131,7 +132,8 @@ impl Quorum {
         if !(0..=KRAFT_VERSION_1).contains(&version) {
             return Err(QuorumFault::UnsupportedKRaftVersion { version });
         }
-        let (voters, local) = (self.voters(), self.local.key);
+        let voters = self.voters();
+        let local = self.local.key;
         if !self.is_controller || voters.is_voter(&local) {
             Ok(())
         } else if version == KRAFT_VERSION_0 && !voters.is_empty() {

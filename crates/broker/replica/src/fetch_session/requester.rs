@@ -76,7 +76,8 @@ impl<K: Copy + Ord> SessionRequester<K> {
 
     /// The next request. The caller must report its response, or that there is none.
     pub fn next_fetch(&mut self) -> NextFetch<K> {
-        let (changed, forgotten) = (std::mem::take(&mut self.changed), std::mem::take(&mut self.forgotten));
+        let changed = std::mem::take(&mut self.changed);
+        let forgotten = std::mem::take(&mut self.forgotten);
         let is_full = self.epoch == INITIAL_EPOCH;
         let partitions = match is_full {
             true => self.partitions.iter().map(|(key, fetch)| (*key, *fetch)).collect(),
@@ -106,7 +107,8 @@ impl<K: Copy + Ord> SessionRequester<K> {
 
     /// The next request names all partitions, and closes `session_id`.
     fn start_new(&mut self, session_id: i32) {
-        (self.session_id, self.epoch) = (session_id, INITIAL_EPOCH);
+        self.session_id = session_id;
+        self.epoch = INITIAL_EPOCH;
     }
 }
 

@@ -65,7 +65,8 @@ impl<T> PartitionState<T> {
         end: LogOffsetMetadata,
         mut released: impl FnMut(Released<'_, T>),
     ) {
-        (self.log_start, self.local_end) = (log_start, end);
+        self.log_start = log_start;
+        self.local_end = end;
         let high_watermark = self.high_watermark.offset.max(log_start).min(end.offset);
         if high_watermark != self.high_watermark.offset {
             self.high_watermark = LogOffsetMetadata::offset_only(high_watermark);

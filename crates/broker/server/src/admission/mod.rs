@@ -214,7 +214,8 @@ impl Gate {
     /// Time to wait before the next check; `None` when a connection may be accepted now.
     fn wait(&self, now: Instant) -> Option<Duration> {
         let bounds = &self.admission.bounds;
-        let (of_all, of_listener) = (bounds.of_all(), bounds.of_listener(&self.listener));
+        let of_all = bounds.of_all();
+        let of_listener = bounds.of_listener(&self.listener);
         let counts = self.admission.counts.lock();
         let here = counts.by_listener.get(&self.listener);
         let mut levels =
@@ -231,7 +232,8 @@ impl Gate {
 
     fn full(&self) -> Option<Full> {
         let bounds = &self.admission.bounds;
-        let (of_all, of_listener) = (bounds.of_all(), bounds.of_listener(&self.listener));
+        let of_all = bounds.of_all();
+        let of_listener = bounds.of_listener(&self.listener);
         let counts = self.admission.counts.lock();
         let here = counts.by_listener.get(&self.listener).map_or(0, |here| here.connections);
         if here >= of_listener.connections {
@@ -258,10 +260,12 @@ impl Gate {
 
     /// Counts an accepted connection; `None` when its address has reached `max.connections.per.ip`.
     pub fn ticket(&self, address: IpAddr) -> Option<Ticket> {
-        let (admission, now) = (&self.admission, Instant::now());
+        let admission = &self.admission;
+        let now = Instant::now();
         let bounds = &admission.bounds;
-        let (of_all, of_listener, most) =
-            (bounds.of_all(), bounds.of_listener(&self.listener), bounds.of_address(address));
+        let of_all = bounds.of_all();
+        let of_listener = bounds.of_listener(&self.listener);
+        let most = bounds.of_address(address);
         let mut counts = admission.counts.lock();
         let counts = &mut *counts;
         let here = counts.by_listener.entry(self.listener.clone()).or_default();

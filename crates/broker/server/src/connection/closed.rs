@@ -69,7 +69,8 @@ pub fn report(peer: &Peer, ticket: &Ticket, end: &End) {
 
 /// What the client does, and how to correct it.
 fn wrong_frame(peer: &Peer, fault: &FrameFault) -> String {
-    let (address, listener) = (peer.address, &*peer.connection.listener);
+    let address = peer.address;
+    let listener = &*peer.connection.listener;
     let has_sasl = peer.connection.must_authenticate();
     match (fault.other_protocol(), fault) {
         (Some(Protocol::Tls), _) => format!(
@@ -90,7 +91,8 @@ fn wrong_frame(peer: &Peer, fault: &FrameFault) -> String {
 
 fn warn_of(peer: &Peer, why: &str) {
     if let Some(suppressed) = LINES.admit() {
-        let (address, listener) = (peer.address, &*peer.connection.listener);
+        let address = peer.address;
+        let listener = &*peer.connection.listener;
         warn!(target: LOGGER, %address, listener, suppressed, "closed a connection: {why}");
     }
 }

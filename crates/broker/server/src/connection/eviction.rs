@@ -62,7 +62,8 @@ fn discount_delay(shared: &Shared, looked: Instant, now: Instant) {
 
 /// Closes some connections of `scope`, those that have been idle for longest.
 fn close_idle(shared: &Shared, scope: &LimitScope, now: Instant) {
-    let (memory_uses, idle_min) = (shared.memory_uses(), 2 * shared.pools.stall_max);
+    let memory_uses = shared.memory_uses();
+    let idle_min = 2 * shared.pools.stall_max;
     let idle = memory_uses.iter().filter_map(|one| Some((one.idle_in(scope, idle_min, now)?, one)));
     let mut idle: Vec<_> = idle.collect();
     sort_by_key(&mut idle, |(time, _)| std::cmp::Reverse(*time));
@@ -70,7 +71,8 @@ fn close_idle(shared: &Shared, scope: &LimitScope, now: Instant) {
 }
 
 fn relieve(shared: &Shared, now: Instant) {
-    let (memory_uses, pools) = (shared.memory_uses(), &*shared.pools);
+    let memory_uses = shared.memory_uses();
+    let pools = &*shared.pools;
     let weight = |one: &MemoryUse, is_full| {
         let weight = one.weight_of_requests(is_full, pools.stall_max, now);
         weight.filter(|_| !is_full || !pools.has_turn(one.id))
@@ -126,7 +128,8 @@ fn close_some(
 }
 
 fn resume_waiting(memory_uses: &[Rc<MemoryUse>], pools: &Pools) {
-    let (mut used, mut responses) = (pools.requests.used(), pools.responses.used());
+    let mut used = pools.requests.used();
+    let mut responses = pools.responses.used();
     let mut is_turn_free = pools.is_turn_free();
     let mut waiting: Vec<_> = memory_uses.iter().filter(|one| one.wants.get().is_some()).collect();
     sort_by_key(&mut waiting, |one| match one.wants.get() {

@@ -20,7 +20,8 @@ pub fn report(peer: &Peer, ticket: &Ticket, failure: &AuthenticationFailure) {
         false => Unauthenticated::Failed,
     });
     let Some(suppressed) = LINES.admit() else { return };
-    let (address, listener) = (peer.address, &*peer.connection.listener);
+    let address = peer.address;
+    let listener = &*peer.connection.listener;
     match failure.is_expired_session() {
         true => info!(target: LOGGER, %address, listener, suppressed, "{failure}"),
         false => warn!(target: LOGGER, %address, listener, suppressed, "{failure}"),

@@ -108,7 +108,8 @@ impl TlsListener {
 fn warn_of(peer: &Peer, ticket: &Ticket, why: impl Display) {
     ticket.count(Unauthenticated::Failed);
     if let Some(suppressed) = LINES.admit() {
-        let (address, listener) = (peer.address, &*peer.connection.listener);
+        let address = peer.address;
+        let listener = &*peer.connection.listener;
         warn!(target: LOGGER, %address, listener, suppressed, "Failed authentication with {} (SSL handshake failed: {why})", address.ip());
     }
 }

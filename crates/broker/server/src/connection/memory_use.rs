@@ -119,7 +119,8 @@ impl MemoryUse {
     /// after progress within `stall_max`. `is_full`: no connection can read, so one with unanswered requests may be
     /// closed without a stall.
     pub fn weight_of_requests(&self, is_full: bool, stall_max: Duration, now: Instant) -> Option<u128> {
-        let (held, age) = (self.held.get(), now.saturating_duration_since(self.moved.get()));
+        let held = self.held.get();
+        let age = now.saturating_duration_since(self.moved.get());
         let stalled = match self.arrived.get() {
             Arrived::Unfinished => is_full || (!self.is_kept_waiting() && age >= stall_max),
             Arrived::Queued => is_full || age >= ANSWERING_MAX,
@@ -130,7 +131,8 @@ impl MemoryUse {
 
     /// Priority for closing the connection to release response memory.
     pub fn weight_of_responses(&self, is_full: bool, stall_max: Duration, now: Instant) -> Option<u128> {
-        let (unsent, age) = (self.unsent.get(), now.saturating_duration_since(self.took.get()));
+        let unsent = self.unsent.get();
+        let age = now.saturating_duration_since(self.took.get());
         let stalled = is_full || (!self.entry.is_waiting() && age >= stall_max);
         (unsent > 0 && stalled).then(|| weight(unsent, age))
     }

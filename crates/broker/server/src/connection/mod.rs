@@ -133,7 +133,8 @@ impl<S: Service> Connection<S> {
         shared: &BySender<Rc<Shared>>,
         limits: ConnectionLimits,
     ) -> Self {
-        let (wakeup, now) = (Wakeup::new(), Instant::now());
+        let wakeup = Wakeup::new();
+        let now = Instant::now();
         let shared_by_nodes = shared.nodes.clone();
         let shared = shared.of(peer.connection.is_of_node()).clone();
         let responses_waker = Waker::from(wakeup.clone());

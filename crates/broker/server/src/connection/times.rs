@@ -145,7 +145,8 @@ impl Times {
     ) -> Result<bool, End> {
         let mut unmuted = false;
         while let Poll::Ready(()) = self.timer.as_mut().poll(cx) {
-            let (now, moment) = (Instant::now(), moment());
+            let now = Instant::now();
+            let moment = moment();
             let was_muted = self.is_muted();
             if self.muted_until.is_some_and(|until| until <= now) {
                 self.muted_until = None;

@@ -48,9 +48,11 @@ impl Readers {
             threads.is_called = true;
             idle.unpark();
         } else if threads.started < THREADS_MAX {
-            let (readers, name) = (self.clone(), format!("klamm-reader-{}", self.dir));
+            let readers = self.clone();
+            let name = format!("klamm-reader-{}", self.dir);
             if thread::Builder::new().name(name).spawn(move || readers.run()).is_ok() {
-                (threads.started, threads.is_called) = (threads.started + 1, true);
+                threads.started = threads.started + 1;
+                threads.is_called = true;
             } else if threads.started == 0 {
                 // The system has no more threads.
                 drop(threads);

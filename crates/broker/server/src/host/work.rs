@@ -125,7 +125,9 @@ impl Work {
     }
 
     fn spawn_all(self: &Arc<Work>, joins: &mut Vec<JoinHandle<()>>) -> io::Result<Threads> {
-        let (mut writers, mut appenders, mut background) = (Vec::new(), Vec::new(), Vec::new());
+        let mut writers = Vec::new();
+        let mut appenders = Vec::new();
+        let mut background = Vec::new();
         for dir in 0..self.node.directories() {
             writers.push(self.spawn(&format!("writer-{dir}"), joins, move |work| work.writer_turn(dir))?);
             if self.node.settings().log.dirs.len() > 1 {
@@ -246,7 +248,8 @@ impl Work {
     /// Writes appended records of a log directory. Logs that other threads are writing are left to them, and after
     /// `micros_max` all that are urgent to the directory's writer thread.
     fn write(&self, dir: usize, writes: Writes, micros_max: u64) -> bool {
-        let (mut since, mut wrote) = (None, false);
+        let mut since = None;
+        let mut wrote = false;
         while self.node.write_work(dir, writes) {
             let now = self.clock.now();
             let is_over = now.mono.micros_since(*since.get_or_insert(now.mono)) > micros_max;

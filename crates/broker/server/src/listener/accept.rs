@@ -90,7 +90,8 @@ impl Acceptor {
             return;
         };
         if let Ok(socket) = prepare(stream, &self.limits) {
-            let (peer, tls) = (self.listener.peer(address), self.listener.tls.clone());
+            let peer = self.listener.peer(address);
+            let tls = self.listener.tls.clone();
             hand_over(Accepted { socket, peer, tls, ticket, limits: self.limits }, network_threads);
         }
     }
@@ -98,7 +99,8 @@ impl Acceptor {
 
 impl Listener {
     fn peer(&self, address: SocketAddr) -> Peer {
-        let (name, ip) = (self.name.clone(), address.ip().to_canonical());
+        let name = self.name.clone();
+        let ip = address.ip().to_canonical();
         let mut connection = match (&self.sasl, &self.tls) {
             (Some(sasl), _) => Connection::with_sasl(sasl.clone(), name, self.role, ip),
             // The handshake provides the principal.

@@ -330,7 +330,8 @@ impl Beans {
     /// Adds all samples to the text, with the rates of counters.
     pub fn finish(mut self, text: &mut Text, meters: &mut Meters, now: Mono) {
         for (bean, labels, value) in std::mem::take(&mut self.counts) {
-            let (family, name) = (bean.family, format!("{}{labels}", bean.family));
+            let family = bean.family;
+            let name = format!("{}{labels}", bean.family);
             let MeterRates { mean, recent } = match bean.kind {
                 Kind::Level => meters.of_level(name, value, now),
                 _ => {

@@ -210,7 +210,8 @@ fn write_waiting(text: &mut Text, metrics: &NodeMetrics) {
         family.add(&[("delayedOperation", "Produce")], produces);
         family.add(&[("delayedOperation", "Fetch")], fetches);
     }
-    let (name, sessions) = ("kafka_server_fetchsessioncache", &metrics.sessions);
+    let name = "kafka_server_fetchsessioncache";
+    let sessions = &metrics.sessions;
     text.number(&format!("{name}_numincrementalfetchsessions"), "Fetch sessions.", sessions.sessions);
     let help = "Partitions in all fetch sessions.";
     text.number(&format!("{name}_numincrementalfetchpartitionscached"), help, sessions.partitions);

@@ -12,8 +12,8 @@ use super::text::Text;
 /// Kafka's `client-metrics`, without those for single clients.
 pub fn write_of_kafka(text: &mut Text, telemetry: &TelemetryMetrics, rates: &mut Rates, now: Mono) {
     const RATE: &str = "kafka_server_client_metrics_unknown_subscription_request_rate";
-    let (help, count) =
-        ("Pushes for a subscription that has changed.", telemetry.counts.unknown_subscriptions);
+    let help = "Pushes for a subscription that has changed.";
+    let count = telemetry.counts.unknown_subscriptions;
     text.number(
         "kafka_server_client_metrics_instance_count",
         "Clients that have asked or pushed lately.",

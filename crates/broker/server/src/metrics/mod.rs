@@ -126,7 +126,8 @@ impl Observed {
             false => Ends::default(),
         };
         let services = klamm_node::Services(node);
-        let (mut text, telemetry) = (Text::new(format), services.telemetry(now));
+        let mut text = Text::new(format);
+        let telemetry = services.telemetry(now);
         let memory = &mut *self.memory.lock();
         let process = memory.process.look(now.mono);
         if dialects.jmx || dialects.beans {
@@ -154,7 +155,8 @@ impl Observed {
             }
         }
         if dialects.exporter {
-            let (cluster, topics) = (&metrics.cluster, &metrics.topics);
+            let cluster = &metrics.cluster;
+            let topics = &metrics.topics;
             partitions::write_for_exporter(&mut text, metrics.node_id, cluster, topics, max);
             groups::write_for_exporter(&mut text, &metrics.groups, &ends);
         }

@@ -135,7 +135,8 @@ pub fn write_requests(text: &mut Text, requests: &[Arc<RequestMetrics>], windows
     for (what, help, unit, of) in DISTRIBUTIONS {
         let mut counted = Vec::with_capacity(names.len());
         for named in &names {
-            let (mut counts, mut responses) = (Counts::default(), 0);
+            let mut counts = Counts::default();
+            let mut responses = 0;
             for api in named.metrics(requests) {
                 responses += api.responses.iter().map(|responses| responses.get()).sum::<u64>();
                 if let Some(of) = of {

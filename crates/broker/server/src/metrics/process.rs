@@ -79,7 +79,8 @@ impl Process {
             (1.0 - ran.saturating_sub(before) as f64 / passed.max(1.0)).clamp(0.0, 1.0)
         };
         self.network_threads_idle = ran.iter().map(idle).collect();
-        (self.looked, self.network_threads_ran) = (now, ran);
+        self.looked = now;
+        self.network_threads_ran = ran;
     }
 }
 

@@ -211,7 +211,8 @@ impl Meter {
         })
         .await;
         let first_step = first_step.unwrap_or(answered);
-        let (local, remote) = (first_step.micros_since(begun.at), answered.micros_since(first_step));
+        let local = first_step.micros_since(begun.at);
+        let remote = answered.micros_since(first_step);
         let times = |throttle_ms: u32| Times { local, remote, throttle: u64::from(throttle_ms) * 1_000 };
         let metrics = &in_flight.meter.0;
         match &response {

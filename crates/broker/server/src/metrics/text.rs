@@ -168,7 +168,9 @@ impl Family<'_> {
     fn name_it(&mut self, suffix: &str) {
         let suffix = if self.text.format == Format::OpenMetrics { "" } else { suffix };
         let kind = if self.is_counter { "counter" } else { "gauge" };
-        let (name, help, out) = (self.name, self.help, &mut self.text.out);
+        let name = self.name;
+        let help = self.help;
+        let out = &mut self.text.out;
         let _ = writeln!(out, "# HELP {name}{suffix} {help}");
         let _ = writeln!(out, "# TYPE {name}{suffix} {kind}");
     }

@@ -264,7 +264,8 @@ impl Account {
         }
         let held = self.held.get() - before + now;
         self.held.set(held);
-        let (taken, pool) = (self.taken.get(), (self.of)(&self.pools));
+        let taken = self.taken.get();
+        let pool = (self.of)(&self.pools);
         if held > taken {
             let more = (held - taken).next_multiple_of(pool.piece);
             pool.taken.fetch_add(more, Ordering::Relaxed);

@@ -91,7 +91,8 @@ impl RequestThreads {
         let (nodes, join_nodes) = start("klamm-long-node", || {}, &pools.nodes)?;
         let listings = Arc::new(Listings::default());
         clients.runtime.spawn(run_listings(listings.clone()));
-        let (threads, look_after) = (BySender { clients, nodes }, Arc::new(look_after));
+        let threads = BySender { clients, nodes };
+        let look_after = Arc::new(look_after);
         Ok((RequestThreads { threads, listings, look_after }, [join_clients, join_nodes]))
     }
 
@@ -110,7 +111,8 @@ impl RequestThreads {
         F: Future<Output = RequestOutcome> + Send + 'static,
     {
         let is_of_node = class == RequestClass::LongOfNode;
-        let (thread, look_after) = (self.threads.of(is_of_node).clone(), self.look_after.clone());
+        let thread = self.threads.of(is_of_node).clone();
+        let look_after = self.look_after.clone();
         let listings = (class == RequestClass::Listing).then(|| self.listings.clone());
         async move {
             let place: Place = Arc::new(Mutex::new(Some(Box::pin(answering))));

@@ -248,7 +248,8 @@ impl RunQueue {
 
     /// Begins a lap. Returns whether connections were called for it.
     fn begin_lap(&self) -> bool {
-        let (last, lead) = (self.lap.take().as_secs_f64(), self.lead.get());
+        let last = self.lap.take().as_secs_f64();
+        let lead = self.lead.get();
         let lead = if lead > 0.0 { lead - last } else { lead + last };
         // A long lap by rank must not be followed by many by arrival.
         self.lead.set(if self.is_busy() { lead.min(LAP_MAX.as_secs_f64()) } else { 0.0 });
@@ -266,7 +267,8 @@ impl RunQueue {
     }
 
     fn take_next(&self) -> Option<Rc<Entry>> {
-        let (mut queue, mut arrivals) = (self.queue.borrow_mut(), self.arrivals.borrow_mut());
+        let mut queue = self.queue.borrow_mut();
+        let mut arrivals = self.arrivals.borrow_mut();
         let oldest = arrivals.first_key_value().map(|(number, rank)| (*rank, *number))?;
         let lightest = *queue.first_key_value()?.0;
         let overtakes = self.lead.get() <= 0.0 && lightest.0 + OVERTAKING < oldest.0;

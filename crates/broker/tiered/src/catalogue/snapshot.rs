@@ -58,8 +58,9 @@ impl Snapshot {
         let (content, checksum) = file.split_last_chunk::<4>()?;
         let input =
             &mut content.strip_prefix(&[VERSION]).filter(|_| crc32c(content).to_be_bytes() == *checksum)?;
-        let (of, position, last_epoch) =
-            (get_id(input)?, input.try_get_i64().ok()?, input.try_get_i32().ok()?);
+        let of = get_id(input)?;
+        let position = input.try_get_i64().ok()?;
+        let last_epoch = input.try_get_i32().ok()?;
         let mut catalogue = Catalogue::default();
         while !input.is_empty() {
             let segments = get_partition(input)?;
@@ -112,7 +113,8 @@ fn get_bytes<'a>(input: &mut &'a [u8]) -> Option<&'a [u8]> {
 fn get_partition(input: &mut &[u8]) -> Option<RemoteSegments> {
     let partition =
         RemotePartition { topic: str::from_utf8(get_bytes(input)?).ok()?.into(), id: get_id(input)? };
-    let (deleted_end, is_claimed) = (input.try_get_i64().ok()?, input.try_get_u8().ok()? != 0);
+    let deleted_end = input.try_get_i64().ok()?;
+    let is_claimed = input.try_get_u8().ok()? != 0;
     let count = input.try_get_u32().ok()? as usize;
     let mut all = VecDeque::<RemoteSegment>::with_capacity(count.min(input.len() / SEGMENT_BYTES_MIN));
     for _ in 0..count {

@@ -82,8 +82,8 @@ impl Layout {
             return (kind != IndexKind::Transactions || !segment.has_no_aborts).then(|| whole(kind.suffix()));
         }
         let range = Some(manifest.indexes[kind as usize].clone()).filter(|range| !range.is_empty())?;
-        let (len, checksum) =
-            (Some((range.end - range.start) as usize), manifest.checksums.map(|all| all[kind as usize]));
+        let len = Some((range.end - range.start) as usize);
+        let checksum = manifest.checksums.map(|all| all[kind as usize]);
         Some(Load { range: Some(range), len, checksum, ..whole(INDEXES) })
     }
 
@@ -103,7 +103,8 @@ impl Layout {
     }
 
     fn whole(&self, key: String, part: Part, segment: &RemoteSegment) -> Load {
-        let (location, segment) = (format!("{}{key}", self.root), (segment.start, segment.size));
+        let location = format!("{}{key}", self.root);
+        let segment = (segment.start, segment.size);
         Load {
             key,
             location,

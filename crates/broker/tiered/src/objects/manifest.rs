@@ -80,7 +80,8 @@ impl Manifest {
 
     fn from_json(json: &Value) -> Option<Manifest> {
         let index = &json["chunkIndex"];
-        let (size, chunk_bytes) = (number(&index["originalFileSize"])?, number(&index["originalChunkSize"])?);
+        let size = number(&index["originalFileSize"])?;
+        let chunk_bytes = number(&index["originalChunkSize"])?;
         if json["version"] != "1" || chunk_bytes == 0 {
             return None;
         }
@@ -151,7 +152,8 @@ impl Manifest {
             // Writing to a String cannot fail.
             let _ = write!(metadata, r#","klammIndexChecksums":{}"#, Value::from(checksums.to_vec()));
         }
-        let (indexes, is_compressed) = (indexes.join(","), self.chunk_ends.is_some());
+        let indexes = indexes.join(",");
+        let is_compressed = self.chunk_ends.is_some();
         Ok(format!(
             r#"{{"version":"1","chunkIndex":{{{chunk_index}}},"segmentIndexes":{{{indexes}}},"compression":{is_compressed},"remoteLogSegmentMetadata":{{{metadata}}}}}"#
         ))
@@ -193,12 +195,14 @@ fn number(value: &Value) -> Option<u32> {
 
 /// The members of `remoteLogSegmentMetadata`.
 fn describe(partition: &RemotePartition, segment: &RemoteSegment) -> String {
-    let (topic, topic_id, index) =
-        (Value::from(&*partition.topic), partition.id.topic_id, partition.id.partition);
+    let topic = Value::from(&*partition.topic);
+    let topic_id = partition.id.topic_id;
+    let index = partition.id.partition;
     let RemoteSegment { id, start, max_timestamp, broker_id, upload_ms, has_no_aborts, .. } = segment;
     let epochs: Vec<_> =
         segment.epochs.iter().map(|it| format!(r#""{}":{}"#, it.epoch, it.start_offset)).collect();
-    let (last, epochs) = (segment.end - 1, epochs.join(","));
+    let last = segment.end - 1;
+    let epochs = epochs.join(",");
     let of =
         format!(r#"{{"topicId":"{topic_id}","topicPartition":{{"topic":{topic},"partition":{index}}}}}"#);
     let offsets = format!(r#""startOffset":{start},"endOffset":{last},"maxTimestampMs":{max_timestamp}"#);
@@ -211,8 +215,8 @@ fn describe(partition: &RemotePartition, segment: &RemoteSegment) -> String {
 pub fn described_segment(bytes: &[u8]) -> Option<(RemotePartition, RemoteSegment)> {
     let json: Value = serde_json::from_slice(bytes).ok()?;
     let metadata = &json["remoteLogSegmentMetadata"];
-    let (id, of) =
-        (&metadata["remoteLogSegmentId"]["id"], &metadata["remoteLogSegmentId"]["topicIdPartition"]);
+    let id = &metadata["remoteLogSegmentId"]["id"];
+    let of = &metadata["remoteLogSegmentId"]["topicIdPartition"];
     let entry = |(epoch, start): (&String, &Value)| {
         Some(EpochEntry { epoch: epoch.parse().ok()?, start_offset: start.as_i64()? })
     };

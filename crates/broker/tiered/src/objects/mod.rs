@@ -49,7 +49,9 @@ impl Layout {
 
     /// The key of the object with this suffix.
     pub fn key(&self, partition: &RemotePartition, segment: &RemoteSegment, suffix: &str) -> String {
-        let (topic, topic_id, index) = (&partition.topic, partition.id.topic_id, partition.id.partition);
+        let topic = &partition.topic;
+        let topic_id = partition.id.topic_id;
+        let index = partition.id.partition;
         let name = format!("{:020}-{}", segment.start, segment.id);
         let LayoutSettings::Aiven { key_prefix, .. } = &self.settings else {
             return format!("{LOCAL_PREFIX}{topic}-{index}-{topic_id}/{name}.{suffix}");
@@ -79,9 +81,11 @@ impl Layout {
 
 /// The prefix and the path in the custom metadata of Aiven's plug-in: the tagged fields 1 and 2.
 fn stored_names(custom_metadata: &[u8]) -> Result<[Option<String>; 2], DecodeError> {
-    let (mut reader, mut names) = (Reader::new(Bytes::copy_from_slice(custom_metadata)), [None, None]);
+    let mut reader = Reader::new(Bytes::copy_from_slice(custom_metadata));
+    let mut names = [None, None];
     for _ in 0..reader.unsigned_varint()? {
-        let (tag, len) = (reader.unsigned_varint()?, reader.unsigned_varint()?);
+        let tag = reader.unsigned_varint()?;
+        let len = reader.unsigned_varint()?;
         let mut field = Reader::new(reader.slice(len as usize)?);
         if let (1 | 2, Ok(Some(len))) = (tag, field.compact_length()) {
             names[tag as usize - 1] = Some(String::from_utf8_lossy(field.take(len)?).into_owned());

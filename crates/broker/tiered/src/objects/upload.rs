@@ -100,9 +100,11 @@ impl<'a> Upload<'a> {
         let chunk_ends = self.frames.as_ref().map(|frames| ends_of(&frames.sizes.lock()));
         let mut manifest =
             Manifest { size: self.segment.size, chunk_bytes, chunk_ends, ..Manifest::default() };
-        let (mut indexes, checksums) = (Vec::new(), manifest.checksums.insert([0; 5]));
+        let mut indexes = Vec::new();
+        let checksums = manifest.checksums.insert([0; 5]);
         for kind in IndexKind::ALL {
-            let (start, index) = (indexes.len() as u64, self.index(kind));
+            let start = indexes.len() as u64;
+            let index = self.index(kind);
             checksums[kind as usize] = crc32c(&index);
             indexes.extend(index);
             manifest.indexes[kind as usize] = start..indexes.len() as u64;
@@ -179,6 +181,7 @@ impl SourceFile for SegmentFile {
 fn take(rest: &mut FileSlice, len: usize) -> io::Result<Vec<u8>> {
     let len = len.min(rest.len as usize) as u32;
     let bytes = FileSlice { len, ..rest.clone() }.to_vec()?;
-    (rest.position, rest.len) = (rest.position + u64::from(len), rest.len - len);
+    rest.position = rest.position + u64::from(len);
+    rest.len = rest.len - len;
     Ok(bytes)
 }

@@ -46,7 +46,8 @@ impl Reader<'_> {
         window: u32,
         left: &mut u32,
     ) {
-        let (layout, of) = (self.layout, (&self.segments.partition, segment));
+        let layout = self.layout;
+        let of = (&self.segments.partition, segment);
         if let Some(load) = layout.index_load(of, manifest, IndexKind::Offset) {
             self.begin((segment.id, Part::Index(IndexKind::Offset)), window, &|| load.clone());
         }
@@ -62,7 +63,9 @@ impl Reader<'_> {
 
     /// The manifest if it is in memory; otherwise its load begins.
     pub(super) fn known_manifest(&mut self, segment: &RemoteSegment, window: u32) -> Option<Arc<Manifest>> {
-        let (layout, partition, key) = (self.layout, &self.segments.partition, (segment.id, Part::Manifest));
+        let layout = self.layout;
+        let partition = &self.segments.partition;
+        let key = (segment.id, Part::Manifest);
         layout.implied_manifest(segment).or_else(|| {
             self.begin(key, window, &|| layout.manifest_load(partition, segment));
             match self.cache.lock().peek(key)? {

@@ -86,7 +86,8 @@ impl Reader<'_> {
         limits: ReadLimits,
         share: &mut Share,
     ) -> Result<Option<Batches>, ReadFault> {
-        let (segment, offset) = (extent.segment, extent.offsets.start);
+        let segment = extent.segment;
+        let offset = extent.offsets.start;
         let (manifest, window) = self.manifest(segment, share)?;
         let position = self.position_near(segment, offset, share)?;
         if let Some(passed) = (position / manifest.block_bytes()).checked_sub(1) {
@@ -153,7 +154,8 @@ impl Reader<'_> {
                 break;
             }
             let header = self.check_batch(walk, prefix, offset)?;
-            let (size, end) = (header.size_in_bytes() as u32, header.next_offset());
+            let size = header.size_in_bytes() as u32;
+            let end = header.next_offset();
             if end > offset {
                 let fits = size <= limits.max_bytes || limits.min_one_batch;
                 if !fits || end > limits.upper {
@@ -162,7 +164,8 @@ impl Reader<'_> {
                 found.add(walk, &header);
                 walk.share.quarters = BATCHES_QUARTERS;
             }
-            (walk.position, walk.expected) = (walk.position + size, Some(end));
+            walk.position = walk.position + size;
+            walk.expected = Some(end);
             if found.bytes >= limits.max_bytes.max(1) {
                 return Ok(end);
             }
@@ -235,7 +238,8 @@ impl Reader<'_> {
     }
 
     fn block(&mut self, walk: &mut Walk<'_>, number: u32) -> Result<Bytes, ReadFault> {
-        let (layout, of) = (self.layout, (&self.segments.partition, walk.segment));
+        let layout = self.layout;
+        let of = (&self.segments.partition, walk.segment);
         let block_bytes = walk.manifest.block_bytes();
         let size = block_bytes.min(walk.manifest.size - number * block_bytes);
         self.reserve(walk.share, walk.segment, Part::Block(number), size as usize)?;
@@ -262,7 +266,8 @@ impl Reader<'_> {
 
     /// The parts that have led to `len` bytes at the position are loaded again.
     fn distrust(&self, walk: &Walk<'_>, len: u32) {
-        let (id, block_bytes) = (walk.segment.id, walk.manifest.block_bytes());
+        let id = walk.segment.id;
+        let block_bytes = walk.manifest.block_bytes();
         let blocks = walk.position / block_bytes..walk.position.saturating_add(len).div_ceil(block_bytes);
         let mut cache = self.cache.lock();
         for part in blocks.map(Part::Block).chain([Part::Manifest, Part::Index(IndexKind::Offset)]) {

@@ -137,7 +137,8 @@ impl Reader<'_> {
         segment: &RemoteSegment,
         share: &mut Share,
     ) -> Result<(Arc<Manifest>, Option<u32>), ReadFault> {
-        let (layout, partition) = (self.layout, &self.segments.partition);
+        let layout = self.layout;
+        let partition = &self.segments.partition;
         if let Some(manifest) = layout.implied_manifest(segment) {
             return Ok((manifest, None));
         }
@@ -156,7 +157,8 @@ impl Reader<'_> {
         kind: IndexKind,
         share: &mut Share,
     ) -> Result<Bytes, ReadFault> {
-        let (manifest, part) = (self.manifest(segment, share)?.0, Part::Index(kind));
+        let manifest = self.manifest(segment, share)?.0;
+        let part = Part::Index(kind);
         let Some(load) = self.layout.index_load((&self.segments.partition, segment), &manifest, kind) else {
             return Ok(Bytes::new());
         };

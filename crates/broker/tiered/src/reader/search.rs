@@ -23,7 +23,8 @@ impl Reader<'_> {
         offsets: Range<i64>,
         found: &mut Vec<AbortedTransaction>,
     ) -> Result<Option<i64>, ReadFault> {
-        let (mut offset, mut share) = (offsets.start, self.share(SEARCH_QUARTERS));
+        let mut offset = offsets.start;
+        let mut share = self.share(SEARCH_QUARTERS);
         while offset < self.local_start {
             let extent =
                 self.history.extent_at(self.segments, offset).ok_or(ReadFault::NoSegment { offset })?;
@@ -96,7 +97,8 @@ pub fn first_at_or_after(
                 leader_epoch: None,
             }));
         };
-        let (first, leader_epoch) = (view.header().base_offset, Some(view.header().partition_leader_epoch));
+        let first = view.header().base_offset;
+        let leader_epoch = Some(view.header().partition_leader_epoch);
         let mut records = view.records(scratch, &Limits::default()).map_err(|_| first)?;
         while let Some(record) = records.next_time() {
             let record = record.map_err(|_| first)?;

@@ -132,7 +132,8 @@ impl Source<'_> {
             objects.size_of(LOG).filter(|_| IndexKind::ALL.iter().all(exists)).ok_or(Unusable::Incomplete)?;
         let mut segment = named_segment(objects);
         segment.size = size.try_into().map_err(|_| Unusable::Malformed)?;
-        let (of, manifest) = ((partition, &segment), &Manifest::default());
+        let of = (partition, &segment);
+        let manifest = &Manifest::default();
         let offsets = self.index(of, manifest, IndexKind::Offset).await?;
         let times = self.index(of, manifest, IndexKind::Time).await?;
         let epochs = self.epochs(of, manifest).await?;
@@ -195,11 +196,14 @@ impl Source<'_> {
 
 /// The end offset and the largest timestamp of some batches; `None` unless all are whole and intact.
 fn end_of(bytes: &[u8]) -> Option<(i64, i64)> {
-    let (mut end, mut max_timestamp, mut len) = (None, NO_TIME, 0);
+    let mut end = None;
+    let mut max_timestamp = NO_TIME;
+    let mut len = 0;
     for batch in Batches::new(bytes) {
         let batch = batch.ok().filter(|batch| batch.check_crc().is_ok())?;
         end = batch.last_offset().checked_add(1);
-        (max_timestamp, len) = (max_timestamp.max(batch.max_timestamp()), len + batch.size_in_bytes());
+        max_timestamp = max_timestamp.max(batch.max_timestamp());
+        len = len + batch.size_in_bytes();
     }
     Some((end.filter(|_| len == bytes.len())?, max_timestamp))
 }

@@ -77,7 +77,8 @@ impl Inventory {
 
     fn add_of_segment(&mut self, layout: &Layout, key: &str, size: u64) -> Option<()> {
         let (folder, file) = key.rsplit_once('/')?;
-        let ((topic, partition), (name, suffix)) = (partition_of(layout, folder)?, file.split_once('.')?);
+        let (topic, partition) = partition_of(layout, folder)?;
+        let (name, suffix) = file.split_once('.')?;
         let mut suffixes = [LOG, INDEXES, MANIFEST].into_iter().chain(IndexKind::ALL.map(IndexKind::suffix));
         let object = (suffixes.find(|known| *known == suffix)?, size);
         let (start, id) = split_id(name).filter(|(start, _)| start.len() == OFFSET_LEN)?;

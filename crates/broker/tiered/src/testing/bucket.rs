@@ -98,14 +98,16 @@ impl Broker {
     }
 
     pub fn with(layout: Layout, log: &Log, exports: &[ExportedSegment]) -> Broker {
-        let (mut bucket, mut all) = (Bucket::default(), Vec::new());
+        let mut bucket = Bucket::default();
+        let mut all = Vec::new();
         for local in exports {
             let segment = new_segment(local, id(all.len()), (1, 0));
             bucket.upload(&layout, &segment, local);
             all.push(RemoteSegment { state: SegmentState::Copied, ..segment });
         }
         let history = History { epochs: log.epochs().to_vec(), log_end: log.ends().written.offset };
-        let (segments, local_start) = (catalogue(&all), history.log_end);
+        let segments = catalogue(&all);
+        let local_start = history.log_end;
         let (cache, loading, loaded) = Default::default();
         let mut broker =
             Broker { layout, bucket, segments, history, local_start, cache, now: Mono(0), loading, loaded };

@@ -35,8 +35,8 @@ pub fn replica(batches: &[Bytes], segment_bytes: u32, index_interval_bytes: u32)
     let dir = LogDir::open(Arc::new(SimDisk::new()), "/data").unwrap();
     let config = LogConfig { segment_bytes, index_interval_bytes, is_tiered: true, ..LogConfig::default() };
     let name = TopicPartition::new("orders", 0);
-    let (mut log, writer) =
-        (dir.create_log(name, partition().id.topic_id, open(config)).unwrap().0, Writer::new());
+    let mut log = dir.create_log(name, partition().id.topic_id, open(config)).unwrap().0;
+    let writer = Writer::new();
     for batch in batches {
         let context =
             AppendContext { origin: AppendOrigin::Replication, leader_epoch: 0, now_ms: 0, sync: false };
@@ -95,7 +95,8 @@ pub fn equal_batches(count: i64, value_bytes: usize) -> Vec<Bytes> {
 
 /// Batches of several epochs, with interleaved transactions and timestamps that mostly ascend.
 pub fn random_batches(rng: &mut SeededRng, count: usize, value_bytes_max: u64, has_gaps: bool) -> Vec<Bytes> {
-    let (mut base_offset, mut epoch) = (0, 0);
+    let mut base_offset = 0;
+    let mut epoch = 0;
     let next = |_| {
         epoch += i32::from(rng.below(15) == 0);
         let options = BatchOptions { base_offset, partition_leader_epoch: epoch, ..BatchOptions::default() };
@@ -108,13 +109,16 @@ pub fn random_batches(rng: &mut SeededRng, count: usize, value_bytes_max: u64, h
 
 fn random_batch(rng: &mut SeededRng, mut options: BatchOptions, value_bytes_max: u64) -> Bytes {
     if rng.below(2) == 0 {
-        (options.producer_id, options.producer_epoch) = (within(rng, 1..4), 0);
-        (options.transactional, options.control) = (true, rng.below(3) == 0);
+        options.producer_id = within(rng, 1..4);
+        options.producer_epoch = 0;
+        options.transactional = true;
+        options.control = rng.below(3) == 0;
         options.base_sequence = if options.control { -1 } else { options.base_offset as i32 };
     } else if value_bytes_max < 1000 && rng.below(4) == 0 {
         options.compression = Compression::of(CompressionType::Lz4);
     }
-    let (is_marker, timestamp) = (options.control, 10 * options.base_offset);
+    let is_marker = options.control;
+    let timestamp = 10 * options.base_offset;
     let mut builder = BatchBuilder::new(options);
     if is_marker {
         let kind = if rng.below(3) == 0 { ControlRecordType::Commit } else { ControlRecordType::Abort };

@@ -47,7 +47,8 @@ pub struct AclBinding {
 
 impl fmt::Display for ResourcePattern {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (resource_type, pattern_type) = (self.resource_type.name(), self.pattern_type.name());
+        let resource_type = self.resource_type.name();
+        let pattern_type = self.pattern_type.name();
         write!(
             f,
             "ResourcePattern(resourceType={resource_type}, name={}, patternType={pattern_type})",
@@ -59,7 +60,8 @@ impl fmt::Display for ResourcePattern {
 impl fmt::Display for AclEntry {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let AclEntry { principal, host, operation, permission } = self;
-        let (operation, permission) = (operation.name(), permission.name());
+        let operation = operation.name();
+        let permission = permission.name();
         write!(f, "(principal={principal}, host={host}, operation={operation}, permissionType={permission})")
     }
 }

@@ -100,7 +100,8 @@ pub async fn create_token(cluster: &Cluster, token: &NewToken) -> Result<Delegat
         ..CreateDelegationTokenRequest::default()
     };
     if let Some(Principal { principal_type, name }) = token.owner.clone() {
-        (request.owner_principal_type, request.owner_principal_name) = (Some(principal_type), Some(name));
+        request.owner_principal_type = Some(principal_type);
+        request.owner_principal_name = Some(name);
     }
     let response = cluster.send_to_quorum(&request, |response| response.error_code).await?;
     ClientFault::check(response.error_code, None)?;

@@ -190,7 +190,9 @@ fn of_consumers(group: Result<GroupDetails, ClientFault>, coordinator: &Node) ->
         described.push(member.description);
     }
     let (group_epoch, target_assignment_epoch) = epochs.unzip();
-    let (members, state, coordinator) = (described, GroupState::parse(&state), coordinator.clone());
+    let members = described;
+    let state = GroupState::parse(&state);
+    let coordinator = coordinator.clone();
     Ok(GroupDescription {
         group_id,
         members,

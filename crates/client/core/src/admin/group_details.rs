@@ -54,7 +54,8 @@ pub async fn describe_at(
     group_ids: &[String],
     with_operations: bool,
 ) -> Result<Vec<(String, Result<GroupDetails, ClientFault>)>, ClientFault> {
-    let (connection, group_ids) = (cluster.node(coordinator).await?, group_ids.to_vec());
+    let connection = cluster.node(coordinator).await?;
+    let group_ids = group_ids.to_vec();
     if kind == GroupType::Consumer {
         let request =
             ConsumerGroupDescribeRequest { group_ids, include_authorized_operations: with_operations };

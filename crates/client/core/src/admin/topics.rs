@@ -132,7 +132,8 @@ fn add_described(
         last_known_elr: partition.last_known_elr,
     });
     let fresh = || {
-        let (id, is_internal) = (topic.topic_id, topic.is_internal);
+        let id = topic.topic_id;
+        let is_internal = topic.is_internal;
         Ok(TopicDescription { name: name.clone(), id, is_internal, partitions: Vec::new() })
     };
     // The rest of a topic comes with the next response.

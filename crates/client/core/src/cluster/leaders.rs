@@ -28,7 +28,8 @@ impl Cluster {
         F: Future<Output = Result<ByPartition<T>, ClientFault>>,
     {
         let mut rounds = Rounds::new(self, partitions);
-        let (mut results, ask) = (BTreeMap::new(), &ask);
+        let mut results = BTreeMap::new();
+        let ask = &ask;
         while let Some(Round { by_leader, mut failed }) = rounds.next().await {
             let mut asked = Vec::new();
             for (leader, partitions) in &by_leader {
@@ -87,7 +88,8 @@ impl<'a> Rounds<'a> {
     /// Looks up the leaders for the next round, after a pause. `None` when no partition or no time is left.
     fn next(&mut self) -> BoxFuture<'_, Option<Round>> {
         Box::pin(async move {
-            let (cluster, wanted) = (self.cluster, std::mem::take(&mut self.wanted));
+            let cluster = self.cluster;
+            let wanted = std::mem::take(&mut self.wanted);
             if wanted.is_empty() {
                 return None;
             }

@@ -154,7 +154,8 @@ impl Links {
             return Ok(open);
         }
         let not_before = {
-            let (state, now) = (link.state(), Instant::now());
+            let state = link.state();
+            let now = Instant::now();
             let not_before = state.backoff.not_before.filter(|not_before| *not_before > now);
             let has_waited = state.attempts != attempts;
             if let Some(fault) = &state.fault

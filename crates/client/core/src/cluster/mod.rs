@@ -90,7 +90,9 @@ impl Cluster {
         security: Security,
         connector: Option<Arc<dyn Connector>>,
     ) -> Cluster {
-        let (options, links, known) = (options.bounded(), Links::new(security, connector), Arc::default());
+        let options = options.bounded();
+        let links = Links::new(security, connector);
+        let known = Arc::default();
         Cluster { shared: Arc::new(Shared { options, links, known }) }
     }
 
@@ -98,7 +100,8 @@ impl Cluster {
     /// on which it was opened. Also for long polls, which delay all later requests on their connection.
     #[doc(hidden)]
     pub fn with_own_connections(&self) -> Cluster {
-        let (options, known) = (self.shared.options.clone(), self.shared.known.clone());
+        let options = self.shared.options.clone();
+        let known = self.shared.known.clone();
         Cluster { shared: Arc::new(Shared { options, links: self.shared.links.separate(), known }) }
     }
 

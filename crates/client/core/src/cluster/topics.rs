@@ -222,8 +222,11 @@ impl Cluster {
         create: bool,
     ) -> BoxFuture<'a, Result<TopicsByName, ClientFault>> {
         Box::pin(async move {
-            let (max_age, pause) = (self.options().metadata_max_age, self.options().retry_backoff);
-            let (mut found, mut missing, mut not_before) = (BTreeMap::new(), Vec::new(), None);
+            let max_age = self.options().metadata_max_age;
+            let pause = self.options().retry_backoff;
+            let mut found = BTreeMap::new();
+            let mut missing = Vec::new();
+            let mut not_before = None;
             for name in names {
                 let known = self.known();
                 match known.topics.current(name, Instant::now(), max_age) {
@@ -335,7 +338,9 @@ impl Cluster {
     }
 
     fn learn(&self, told: Vec<metadata::MetadataResponseTopic>, version: i16) -> TopicsByName {
-        let (mut found, mut known, now) = (BTreeMap::new(), self.known(), Instant::now());
+        let mut found = BTreeMap::new();
+        let mut known = self.known();
+        let now = Instant::now();
         known.topics.version += 1;
         for told in told {
             let Some(name) = told.name.clone() else { continue };

@@ -232,7 +232,8 @@ impl Shared {
     ) -> Result<Pending, ClientFault> {
         let (frame, correlation_id) = self.frame(key, version, encode, batches)?;
         let (sender, response) = oneshot::channel();
-        let (now, throttled) = (Instant::now(), self.exchange.throttled_total());
+        let now = Instant::now();
+        let throttled = self.exchange.throttled_total();
         let sent = self.exchange.throttled_until(now).unwrap_or(now);
         let hand_over = || self.out.send(Outgoing::of(frame, None)).is_ok();
         match self.exchange.begin(sender, now, hand_over) {

@@ -29,7 +29,8 @@ impl Frame {
 
     /// The bytes in the order in which they are sent.
     pub fn pieces(&self) -> Vec<&[u8]> {
-        let (mut pieces, mut from) = (Vec::with_capacity(2 * self.batches.len() + 1), 0);
+        let mut pieces = Vec::with_capacity(2 * self.batches.len() + 1);
+        let mut from = 0;
         for (at, batch) in &self.batches {
             pieces.extend([&self.bytes[from..*at], &batch[..]]);
             from = *at;

@@ -56,7 +56,8 @@ impl Line {
 
     /// Writes the copied bytes, and the other pieces at their positions between them.
     async fn write(&mut self, direct: &[(usize, &[u8])]) -> io::Result<()> {
-        let (mut slices, mut from) = (Vec::with_capacity(2 * direct.len() + 1), 0);
+        let mut slices = Vec::with_capacity(2 * direct.len() + 1);
+        let mut from = 0;
         for (at, piece) in direct {
             slices.extend([IoSlice::new(&self.joined[from..*at]), IoSlice::new(piece)]);
             from = *at;

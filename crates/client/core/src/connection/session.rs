@@ -57,16 +57,19 @@ impl Session {
             Some(tokens) => Some(tokens.current().await.map_err(|fault| self.failed(fault))?),
             None => None,
         };
-        let (login, host) = (self.sasl.login.clone(), self.address.host.clone());
+        let login = self.sasl.login.clone();
+        let host = self.address.host.clone();
         let begin = move || login.begin(Beginning { host: &host, token: token.as_ref(), rng: &mut OsRng });
         let mut exchange = self.compute(begin).await?;
         self.handshake(line).await?;
-        let (mut received, mut renew_at) = (Bytes::new(), None);
+        let mut received = Bytes::new();
+        let mut renew_at = None;
         loop {
             let step;
             (step, exchange) = self.compute(move || Ok((exchange.step(&received)?, exchange))).await?;
             let ClientStep::Send(bytes) = step else { break };
-            let (request, sent) = (SaslAuthenticateRequest { auth_bytes: bytes.into() }, Instant::now());
+            let request = SaslAuthenticateRequest { auth_bytes: bytes.into() };
+            let sent = Instant::now();
             let response = self.call(line, &request, self.authenticate_version).await?;
             self.check(ErrorCode::from_code(response.error_code), response.error_message)?;
             received = response.auth_bytes;
@@ -99,7 +102,8 @@ impl Session {
         let mechanism = self.sasl.login.mechanism().name();
         let request = SaslHandshakeRequest { mechanism: mechanism.to_owned() };
         let response = self.call(line, &request, HANDSHAKE_VERSION).await?;
-        let (error, enabled) = (ErrorCode::from_code(response.error_code), response.mechanisms.join(", "));
+        let error = ErrorCode::from_code(response.error_code);
+        let enabled = response.mechanisms.join(", ");
         let cause = match error {
             ErrorCode::None => return Ok(()),
             ErrorCode::UnsupportedSaslMechanism => {

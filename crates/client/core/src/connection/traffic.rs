@@ -84,7 +84,8 @@ impl Meters {
     /// The total, and the traffic of each address.
     pub fn read(&self) -> (Traffic, BTreeMap<Address, Traffic>) {
         let each = self.by_address.iter().map(|(address, meter)| (address.clone(), *meter.traffic()));
-        let (each, mut total): (BTreeMap<_, _>, _) = (each.collect_by_inserting(), self.retired);
+        let each: BTreeMap<_, _> = each.collect_by_inserting();
+        let mut total = self.retired;
         each.values().for_each(|traffic| total.add(traffic));
         (total, each)
     }

@@ -81,7 +81,8 @@ impl Buffer {
         positions: &mut SortedMap<TopicPartition, Position>,
         mut accept: impl FnMut(ConsumedRecord) -> Option<ConsumedRecord>,
     ) -> bool {
-        let (mut place, mut is_used_up) = (0, false);
+        let mut place = 0;
+        let mut is_used_up = false;
         while let Some((node, read)) = self.reads.get_mut(place).filter(|_| max > 0) {
             let position =
                 positions.get_mut(&read.partition).filter(|_| !self.paused.contains(&read.partition));
@@ -109,14 +110,16 @@ fn take_from(
     scratch: &mut Scratch,
     accept: &mut impl FnMut(ConsumedRecord) -> Option<ConsumedRecord>,
 ) -> usize {
-    let (mut count, mut last) = (0, None);
+    let mut count = 0;
+    let mut last = None;
     while let Some(record) = read.next.take_if(|_| count < max) {
         let after = (record.offset.saturating_add(1), Some(record.leader_epoch));
         read.next = accept(record);
         if read.next.is_some() {
             break;
         }
-        (count, last) = (count + 1, Some(after));
+        count = count + 1;
+        last = Some(after);
         read.advance(scratch);
     }
     let after = if read.next.is_none() { Some((read.next_offset, read.last_epoch)) } else { last };

@@ -95,7 +95,8 @@ impl Read {
             Err(_) if read.next_offset > offset => Ok(read),
             Err(Unreadable::Corrupt) => Err(ClientFault::refused(ErrorCode::CorruptMessage)),
             Err(Unreadable::Codec(codec)) => {
-                let (name, partition) = (codec.name(), read.partition);
+                let name = codec.name();
+                let partition = read.partition;
                 let text =
                     |_| format!("offset {offset} of {partition} needs the feature `{name}` of klamm-client");
                 Err(ClientFault::refused(ErrorCode::UnsupportedCompressionType).or_message(text))
@@ -123,12 +124,14 @@ impl Read {
             match batch.next(&self.partition)? {
                 Some(record) if record.offset < self.next_offset => {}
                 Some(record) => {
-                    (self.next_offset, self.last_epoch) = (record.offset.saturating_add(1), Some(epoch));
+                    self.next_offset = record.offset.saturating_add(1);
+                    self.last_epoch = Some(epoch);
                     return Ok(Some(record));
                 }
                 None => {
                     self.next_offset = self.next_offset.max(batch.header.last_offset().saturating_add(1));
-                    (self.last_epoch, self.batch) = (Some(epoch), None);
+                    self.last_epoch = Some(epoch);
+                    self.batch = None;
                 }
             }
         }

@@ -60,8 +60,8 @@ impl Fetch {
             Ok(()) => session.plan(self.partitions),
             Err(_) => Plan::without_session(self.partitions),
         };
-        let (request, timeout) =
-            (request(&self.options, plan), self.request_timeout + self.options.fetch_max_wait);
+        let request = request(&self.options, plan);
+        let timeout = self.request_timeout + self.options.fetch_max_wait;
         let response = connection.call_within(&request, version_max, timeout).await;
         let response = response
             .and_then(|(response, _)| ClientFault::check(response.error_code, None).map(|()| response));
@@ -130,7 +130,8 @@ fn read(
     nodes: &[Node],
 ) -> Result<PartitionResponse, ClientFault> {
     if let Err(fault) = ClientFault::check(data.error_code, None) {
-        let (leader, leader_epoch) = (data.current_leader.leader_id, data.current_leader.leader_epoch);
+        let leader = data.current_leader.leader_id;
+        let leader_epoch = data.current_leader.leader_epoch;
         return match leader >= 0 && leader_epoch >= 0 {
             true => Ok(PartitionResponse::Moved { fault, leader, leader_epoch, nodes: nodes.to_vec() }),
             false => Err(fault),

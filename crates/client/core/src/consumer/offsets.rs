@@ -114,7 +114,8 @@ pub async fn find(
     isolation_level: IsolationLevel,
     timeout_ms: i32,
 ) -> Result<ByPartition<FoundOffset>, ClientFault> {
-    let (mut known, mut responses) = (Vec::new(), BTreeMap::new());
+    let mut known = Vec::new();
+    let mut responses = BTreeMap::new();
     for (partition, spec) in wanted {
         match connection.ranges().at_least(ApiKey::ListOffsets, spec.first_version()) {
             Ok(()) => known.push((partition, spec)),

@@ -44,10 +44,14 @@ impl Consumer {
 
     /// The requests that can be sent, by kind and node, and when the next pause after a refusal ends.
     fn needs(&mut self, now: Instant) -> (SortedMap<(Kind, i32), Needs>, Option<Instant>) {
-        let (reset, mut resumes_at, mut outdated) = (self.reset(), None, Vec::new());
-        let (mut requests, mut topic) = (SortedMap::<_, Needs>::new(), None::<Arc<Topic>>);
+        let reset = self.reset();
+        let mut resumes_at = None;
+        let mut outdated = Vec::new();
+        let mut requests = SortedMap::<_, Needs>::new();
+        let mut topic = None::<Arc<Topic>>;
         // A node gets the next Fetch request when polls have returned all records of its last response.
-        let (buffered, busy_nodes) = (self.buffer.partitions(), self.buffer.nodes());
+        let buffered = self.buffer.partitions();
+        let busy_nodes = self.buffer.nodes();
         for (partition, position) in &mut self.positions {
             if topic.as_ref().is_none_or(|topic| *topic.name != *partition.topic) {
                 topic = self.cluster.known_topic(&partition.topic);
@@ -133,7 +137,8 @@ impl Consumer {
             }
             Interest::All => true,
         };
-        let (cluster, create) = (self.cluster.clone(), self.options.create_topics);
+        let cluster = self.cluster.clone();
+        let create = self.options.create_topics;
         self.spawn(async move {
             Event::Metadata(match is_all {
                 true => cluster.all_topics().await,
@@ -147,8 +152,10 @@ impl Consumer {
             Need::Find(spec) => Some((partition, spec)),
             _ => None,
         });
-        let (wanted, cluster) = (wanted.collect_by_inserting(), self.cluster.clone());
-        let (isolation_level, timeout_ms) = (self.options.isolation_level, offsets::timeout_ms(&cluster));
+        let wanted = wanted.collect_by_inserting();
+        let cluster = self.cluster.clone();
+        let isolation_level = self.options.isolation_level;
+        let timeout_ms = offsets::timeout_ms(&cluster);
         let call = move |connection| offsets::find(connection, wanted, isolation_level, timeout_ms);
         self.spawn(async move { Event::Found(leader::ask(cluster, node, asked, call).await) });
     }
@@ -160,7 +167,8 @@ impl Consumer {
             }
             _ => None,
         });
-        let (epochs, cluster) = (epochs.collect(), self.cluster.clone());
+        let epochs = epochs.collect();
+        let cluster = self.cluster.clone();
         let call = move |connection| validate::epoch_ends(connection, epochs);
         self.spawn(async move { Event::Validated(leader::ask(cluster, node, asked, call).await) });
     }

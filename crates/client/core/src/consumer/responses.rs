@@ -181,7 +181,8 @@ impl Consumer {
         leader: Leader,
         fault: ClientFault,
     ) -> Result<(), ClientFault> {
-        let (now, pause) = (Instant::now(), self.cluster.options().backoff().pause(0));
+        let now = Instant::now();
+        let pause = self.cluster.options().backoff().pause(0);
         let reset = self.options.offset_reset.spec();
         let Some(position) = self.positions.get_mut(partition) else { return Ok(()) };
         let is_nearby = position.preferred(now).is_some();

@@ -230,7 +230,8 @@ pub(super) fn fetch_as<'a>(
         };
         let topics = partitions.map(by_topic);
         let call = |coordinator: Connection| {
-            let (ids, topics) = (&ids, topics.clone());
+            let ids = &ids;
+            let topics = topics.clone();
             async move {
                 let version = coordinator.ranges().version_of(ApiKey::OffsetFetch, ids.version_max())?;
                 let request = fetch_request(member, topics, ids, require_stable, version);

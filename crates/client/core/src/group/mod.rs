@@ -144,7 +144,8 @@ impl GroupConsumer {
         group: Option<&GroupOptions>,
         on_commit: Option<OnCommit>,
     ) -> GroupConsumer {
-        let (cluster, group_id) = (consumer.cluster().clone(), group.map(|group| group.group_id.clone()));
+        let cluster = consumer.cluster().clone();
+        let group_id = group.map(|group| group.group_id.clone());
         let membership = Membership::Standalone(Standalone { cluster, group_id, on_commit });
         let none = GroupOptions { auto_commit_interval: None, ..GroupOptions::new("") };
         GroupConsumer::of(consumer, membership, group.unwrap_or(&none), Subscription::Topics(BTreeSet::new()))
@@ -355,7 +356,8 @@ impl GroupConsumer {
         let offsets = self.last_offsets();
         self.stop_reading(&given_up);
         self.lose_if_removed().await;
-        let (owned, last) = (self.owned.clone(), self.last.clone());
+        let owned = self.owned.clone();
+        let last = self.last.clone();
         let creates_topics = self.consumer.creates_topics();
         self.membership.join(Joining { topics, owned, last, offsets, creates_topics });
     }
@@ -410,7 +412,10 @@ impl GroupConsumer {
     }
 
     fn release(&mut self) {
-        (self.starting, self.committing, self.assigned, self.added) = (None, None, None, None);
+        self.starting = None;
+        self.committing = None;
+        self.assigned = None;
+        self.added = None;
         self.is_lost = false;
         self.revoked.clear();
         self.stop_reading(&self.owned.clone());

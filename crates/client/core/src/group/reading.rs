@@ -44,7 +44,9 @@ impl GroupConsumer {
         reading: &BTreeSet<TopicPartition>,
         committed: &BTreeMap<TopicPartition, Committed>,
     ) -> Result<Vec<(TopicPartition, StartAt)>, ReadFault> {
-        let (reset, mut starts, mut missing) = (self.consumer.reset(), Vec::new(), Vec::new());
+        let reset = self.consumer.reset();
+        let mut starts = Vec::new();
+        let mut missing = Vec::new();
         for partition in &self.owned {
             let start = match (committed.get(partition), reset) {
                 (Some(at), _) => StartAt::Behind { offset: at.offset, leader_epoch: at.leader_epoch },

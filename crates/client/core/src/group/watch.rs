@@ -54,7 +54,8 @@ impl Watch {
     }
 
     pub fn subscribe(&mut self, subscription: Subscription) {
-        (self.subscription, self.awaited) = (subscription, None);
+        self.subscription = subscription;
+        self.awaited = None;
     }
 
     /// The topics whose metadata the member needs: its own, and as the leader those of all members.

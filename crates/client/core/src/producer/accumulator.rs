@@ -167,7 +167,8 @@ impl Accumulator {
                 batch.flushes = *flushes;
                 *open.entry(*flushes).or_default() += 1;
             }
-            let (size_before, timestamp_ms) = (batch.size(), record.timestamp_ms.unwrap_or(now_ms));
+            let size_before = batch.size();
+            let timestamp_ms = record.timestamp_ms.unwrap_or(now_ms);
             let (results, place) = batch.append(record, timestamp_ms);
             let size = batch.size();
             of_topic.placed(record, size - size_before, &self.options);
@@ -190,7 +191,8 @@ impl Accumulator {
         size: usize,
         memory: &mut Option<OwnedSemaphorePermit>,
     ) -> Result<(&'a mut Batch, bool), NeedsMemory> {
-        let (queue, batch_size) = (queues.entry(partition).or_default(), self.options.batch_size);
+        let queue = queues.entry(partition).or_default();
+        let batch_size = self.options.batch_size;
         let fits = queue.has_room(size, batch_size)
             && queue.last().is_some_and(|last| last.reserve(size - BATCH_OVERHEAD));
         if !fits {
@@ -202,8 +204,8 @@ impl Accumulator {
             }
             let memory =
                 memory.take().or_else(|| self.memory.clone().try_acquire_many_owned(self.permits(size)).ok());
-            let (partition, memory) =
-                (TopicPartition::new(topic, partition), memory.ok_or(NeedsMemory { size })?);
+            let partition = TopicPartition::new(topic, partition);
+            let memory = memory.ok_or(NeedsMemory { size })?;
             queue.push(Batch::new(
                 partition,
                 &self.options,
@@ -224,7 +226,8 @@ impl Accumulator {
     }
 
     fn with_buffer(&self, memory: OwnedSemaphorePermit) -> (OwnedSemaphorePermit, BytesMut) {
-        let (mut spare, size) = (self.spare(), memory.num_permits());
+        let mut spare = self.spare();
+        let size = memory.num_permits();
         let buffer = spare.pop_if(|buffer| buffer.capacity() == size);
         spare.truncate(self.memory.available_permits() / self.options.batch_size.max(1));
         (memory, buffer.unwrap_or_else(|| BytesMut::with_capacity(size)))
@@ -233,7 +236,8 @@ impl Accumulator {
     /// Partitions whose first batch may be sent now. Ends batches that are older than `delivery.timeout.ms`.
     /// `leader_epoch` is called for partitions whose first batch pauses after a fault.
     pub fn due(&self, now: Instant, leader_epoch: impl Fn(&TopicPartition) -> Option<i32>) -> Due {
-        let (mut ended, mut due) = (Vec::new(), Due { partitions: Vec::new(), next: None });
+        let mut ended = Vec::new();
+        let mut due = Due { partitions: Vec::new(), next: None };
         {
             let State { topics, waiting_callers, .. } = &mut *self.state();
             for (topic, queues) in topics {
@@ -286,7 +290,8 @@ impl Accumulator {
         let ended = {
             let mut state = self.state();
             let queue = state.queue(partition);
-            let (open, flushes) = (queue.open(), queue.in_flight(attempt).map(|batch| batch.flushes));
+            let open = queue.open();
+            let flushes = queue.in_flight(attempt).map(|batch| batch.flushes);
             let ended = queue.respond(attempt, response, Instant::now(), &self.options, self.backoff);
             // A split batch becomes two.
             let added = (queue.open() + usize::from(ended.is_some())).saturating_sub(open);
@@ -345,8 +350,11 @@ impl Accumulator {
 
     fn end(&self, ended: impl IntoIterator<Item = Ended>) {
         for (batch, result) in ended {
-            let (results, flushes) = (batch.answers.clone(), batch.flushes);
-            let (mut records, mut failed, size) = (0, 0, result.is_ok().then(|| batch.size()));
+            let results = batch.answers.clone();
+            let flushes = batch.flushes;
+            let mut records = 0;
+            let mut failed = 0;
+            let size = result.is_ok().then(|| batch.size());
             let buffer = batch.answer(result);
             self.spare().extend(buffer.filter(|buffer| buffer.capacity() == self.options.batch_size));
             for outcome in results.take_unreported() {
@@ -356,10 +364,10 @@ impl Accumulator {
             }
             let mut state = self.state();
             let counts = &mut state.queue(&results.partition).counts;
-            (counts.records, counts.failed_records) =
-                (counts.records + records, counts.failed_records + failed);
-            (counts.batches, counts.bytes) =
-                (counts.batches + u64::from(size.is_some()), counts.bytes + size.unwrap_or(0) as u64);
+            counts.records = counts.records + records;
+            counts.failed_records = counts.failed_records + failed;
+            counts.batches = counts.batches + u64::from(size.is_some());
+            counts.bytes = counts.bytes + size.unwrap_or(0) as u64;
             if failed > 0 {
                 state.failures.add(results);
             }

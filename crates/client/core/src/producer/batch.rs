@@ -320,6 +320,7 @@ impl Drop for Batch {
 }
 
 fn builder(options: &ProducerOptions, buffer: BytesMut) -> BatchBuilder {
-    let (compression, transactional) = (options.compression, options.transactional_id.is_some());
+    let compression = options.compression;
+    let transactional = options.transactional_id.is_some();
     BatchBuilder::in_buffer(BatchOptions { compression, transactional, ..BatchOptions::default() }, buffer)
 }

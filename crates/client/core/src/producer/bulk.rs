@@ -48,7 +48,8 @@ impl Producer {
                 return Err(fault);
             }
         }
-        let (mut rest, mut memory) = (records, None);
+        let mut rest = records;
+        let mut memory = None;
         loop {
             match self.try_append_bulk(&topic, &mut rest, memory) {
                 Ok(last) => return Ok(last),
@@ -66,7 +67,8 @@ impl Producer {
         rest: &mut &[RecordRef<'_>],
         memory: Option<OwnedSemaphorePermit>,
     ) -> Result<Option<Delivery>, NeedsMemory> {
-        let (records, mut kept) = (*rest, Vec::new());
+        let records = *rest;
+        let mut kept = Vec::new();
         let mut numbered = records.iter().copied().enumerate().peekable();
         let appended =
             self.shared.accumulator.append(topic, &mut numbered, memory, now_ms(), |index, one| {

@@ -129,7 +129,8 @@ impl Producer {
     ) -> Producer {
         const IN_FLIGHT_MAX_IDEMPOTENT: usize = 5;
         if options.transactional_id.is_some() {
-            (options.acks, options.idempotent) = (Acks::All, true);
+            options.acks = Acks::All;
+            options.idempotent = true;
         }
         options.idempotent &= options.acks == Acks::All;
         if options.idempotent {
@@ -235,7 +236,8 @@ impl Producer {
         record: RecordRef<'_>,
         memory: Option<OwnedSemaphorePermit>,
     ) -> Result<Option<Delivery>, NeedsMemory> {
-        let (mut one, mut placed) = ([(0, record)].into_iter().peekable(), None);
+        let mut one = [(0, record)].into_iter().peekable();
+        let mut placed = None;
         self.shared.accumulator.append(topic, &mut one, memory, now_ms(), |_, one| placed = Some(one))?;
         Ok(placed.map(|placed| self.announce(placed)))
     }
@@ -299,7 +301,8 @@ impl Producer {
                 None => fit.push((index, *record)),
             }
         }
-        let (mut fit, mut memory) = (fit.into_iter().peekable(), None);
+        let mut fit = fit.into_iter().peekable();
+        let mut memory = None;
         loop {
             let mut placed = Vec::with_capacity(fit.len());
             let appended = accumulator

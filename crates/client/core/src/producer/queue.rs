@@ -297,7 +297,8 @@ impl Queue {
         if options.transactional_id.is_some() {
             return Some(self.lose(batch, fault.into()));
         }
-        let (sequence, order) = (batch.sequence, batch.order);
+        let sequence = batch.sequence;
+        let order = batch.order;
         match batch.without(refused, options, &mut Scratch::default()) {
             Ok(others) => {
                 // Later batches were numbered after all of its records.
@@ -341,7 +342,8 @@ impl Queue {
             expired.push(batch);
         }
         let end = |batch: Batch| {
-            let (partition, records) = (batch.partition.clone(), batch.len());
+            let partition = batch.partition.clone();
+            let records = batch.len();
             let age = now.duration_since(batch.created);
             self.lose(batch, ProduceFault::Expired { partition, records, age })
         };

@@ -166,7 +166,8 @@ impl Sender {
             return by_leader;
         }
         let cluster = self.shared.cluster.clone();
-        let (mut known, mut to_ask) = (None::<Arc<Topic>>, BTreeSet::new());
+        let mut known = None::<Arc<Topic>>;
+        let mut to_ask = BTreeSet::new();
         for (partition, size) in partitions {
             if known.as_ref().is_none_or(|known| *known.name != *partition.topic) {
                 known = cluster.known_topic(&partition.topic);
@@ -227,7 +228,9 @@ impl Sender {
         // A request names each topic once.
         batches.sort_unstable_by(|one, other| one.partition.cmp(&other.partition));
         let accumulator = &self.shared.accumulator;
-        let (mut topics, mut sent, mut sealed) = (Vec::<TopicProduceData>::new(), Vec::new(), Vec::new());
+        let mut topics = Vec::<TopicProduceData>::new();
+        let mut sent = Vec::new();
+        let mut sealed = Vec::new();
         for Destination { partition, topic_id, leader_epoch, .. } in batches {
             let Some(mut batch) = accumulator.take(&partition, self.producer, leader_epoch) else {
                 // This partition has used all epochs of the producer id. A batch of a transaction may have ended.

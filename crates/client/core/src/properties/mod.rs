@@ -74,7 +74,8 @@ pub struct ConsumerSettings {
 pub fn admin(properties: &Properties) -> Result<AdminSettings, PropertiesFault> {
     let mut notes = Vec::new();
     let values = read(table::ADMIN, properties, &mut notes)?;
-    let (servers, controllers) = (values.list("bootstrap.servers"), values.list("bootstrap.controllers"));
+    let servers = values.list("bootstrap.servers");
+    let controllers = values.list("bootstrap.controllers");
     let (list, role) = match (servers.is_empty(), controllers.is_empty()) {
         (true, true) => return Err(PropertiesFault::NoBootstrap),
         (false, false) => return Err(PropertiesFault::BothBootstraps),
@@ -186,7 +187,8 @@ fn cluster(
         let value = protocol.to_ascii_uppercase();
         return Err(PropertiesFault::NotServed { name: "security.protocol", value });
     }
-    let (backoff_ms, max_ms) = (values.number("retry.backoff.ms"), values.number("retry.backoff.max.ms"));
+    let backoff_ms = values.number("retry.backoff.ms");
+    let max_ms = values.number("retry.backoff.max.ms");
     if backoff_ms > max_ms {
         notes.push(PropertiesNote::RetryBackoffStatic { backoff_ms, max_ms });
     }

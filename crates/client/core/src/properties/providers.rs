@@ -146,7 +146,8 @@ fn replace(
     environment: Environment<'_>,
     notes: &mut Vec<PropertiesNote>,
 ) -> Result<String, PropertiesFault> {
-    let (mut replaced, mut rest) = (String::new(), text);
+    let mut replaced = String::new();
+    let mut rest = text;
     while let Some(start) = rest.find("${") {
         replaced.push_str(&rest[..start]);
         rest = &rest[start..];

@@ -21,7 +21,8 @@ impl Values {
     /// [`ConfigFault`]: in the order of the names.
     pub fn read(rows: &'static [Definition], properties: &Properties) -> Result<Values, ConfigFault> {
         let mut values = SortedMap::new();
-        let (mut given, mut unused) = (SortedSet::new(), Vec::new());
+        let mut given = SortedSet::new();
+        let mut unused = Vec::new();
         for (name, text) in properties {
             match table::find(rows, name) {
                 Some(row) => {

@@ -86,7 +86,8 @@ impl Registry {
 
     /// Sets the compatibility level; without a level, removes the one that was set. The other fields of the config stay.
     pub async fn set_level(&self, subject: Option<&str>, level: Option<&str>) -> Result<()> {
-        let (path, body) = (setting("config", subject), json!({ "compatibility": level }));
+        let path = setting("config", subject);
+        let body = json!({ "compatibility": level });
         let mut request = Request { method: Method::Put, path: &path, body: Some(&body) };
         // Not all registries accept null, so it is sent only if a DELETE would remove more.
         if level.is_none() {

@@ -132,7 +132,9 @@ impl<K: Clone + Eq + Hash + Send + 'static, V: Clone + Send + 'static> Lookups<K
         };
         drop(entries);
         if must_start {
-            let (entries, key, found) = (self.entries.clone(), key.to_owned(), find());
+            let entries = self.entries.clone();
+            let key = key.to_owned();
+            let found = find();
             let lookup: BoxFuture<'static, ()> = Box::pin(async move { finish(&entries, key, found.await) });
             background::runtime().spawn(lookup);
         }

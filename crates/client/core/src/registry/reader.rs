@@ -49,7 +49,8 @@ impl SchemaReader {
     pub fn own(&self) -> Result<Option<Schema>, Miss> {
         let Some(text) = &self.own_text else { return Ok(None) };
         let parse = || {
-            let (registry, text) = (self.registry.clone(), text.clone());
+            let registry = self.registry.clone();
+            let text = text.clone();
             async move { registry.parse(&text).await.map_err(|fault| fault.context("the reader's schema")) }
         };
         self.own.get(&(), parse).map(Some)

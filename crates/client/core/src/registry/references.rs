@@ -17,8 +17,9 @@ impl Registry {
     /// Makes requests only for a schema with references.
     pub fn parse<'a>(&'a self, schema: &'a SchemaText) -> BoxFuture<'a, Result<Schema, RegistryFault>> {
         Box::pin(async move {
-            let (found, format, text) =
-                (self.dependencies(schema).await?, schema.format, schema.text.clone());
+            let found = self.dependencies(schema).await?;
+            let format = schema.format;
+            let text = schema.text.clone();
             let parsed = tokio::task::spawn_blocking(move || {
                 let dependencies: Vec<_> =
                     found.iter().map(|(name, text)| Dependency { name, text }).collect();
@@ -33,7 +34,9 @@ impl Registry {
 
     /// Names and texts, each after those to which it refers. A name is resolved once, which also ends cycles.
     async fn dependencies(&self, schema: &SchemaText) -> Result<Vec<(String, String)>, RegistryFault> {
-        let (mut found, mut names, mut bytes) = (Vec::new(), SortedSet::new(), 0);
+        let mut found = Vec::new();
+        let mut names = SortedSet::new();
+        let mut bytes = 0;
         let mut path = vec![(None, schema.references.clone().into_iter())];
         while let Some((_, unvisited)) = path.last_mut() {
             let Some(reference) = unvisited.next() else {

@@ -54,8 +54,8 @@ impl Rest {
             locations.iter().any(|location| location.is_https).then(|| tls::connector(&settings.of_tls()));
         let of_tls = |fault| RegistryFault::new(Cause::Settings, fault).context("schema.registry.ssl.*");
         let nodes = locations.iter().map(|location| Ok((location.base.clone(), fields(settings, location)?)));
-        let (first, max) =
-            (settings.millis("retries.wait.ms", 1000)?, settings.millis("retries.max.wait.ms", 20_000)?);
+        let first = settings.millis("retries.wait.ms", 1000)?;
+        let max = settings.millis("retries.max.wait.ms", 20_000)?;
         let limit = |name, default| settings.millis(name, default).map(without_zero);
         Ok(Rest {
             nodes: nodes.collect::<Result<_, RegistryFault>>()?,
@@ -113,7 +113,8 @@ impl Rest {
         let first = self.current.load(Ordering::Relaxed);
         let mut index = first;
         loop {
-            let (result, next) = (self.attempt(index, request).await, (index + 1) % self.nodes.len());
+            let result = self.attempt(index, request).await;
+            let next = (index + 1) % self.nodes.len();
             if !result.as_ref().is_err_and(RegistryFault::is_retriable) {
                 self.current.store(index, Ordering::Relaxed);
                 return result;
@@ -135,7 +136,8 @@ impl Rest {
         };
         fetch.fields.extend(fields.iter().cloned());
         fetch.tls.clone_from(&self.tls);
-        (fetch.connect_timeout, fetch.timeout) = (self.connect_timeout, self.read_timeout);
+        fetch.connect_timeout = self.connect_timeout;
+        fetch.timeout = self.read_timeout;
         fetch.body_bytes_max = RESPONSE_BYTES_MAX;
         let response = fetch.send().await.map_err(|fault| unanswered(base, &fault))?;
         let json = serde_json::from_slice(&response.body);
@@ -196,8 +198,8 @@ fn authorization(settings: &Settings, location: &Location) -> Result<Option<Stri
     if settings.text(BEARER).is_some_and(|source| source != "STATIC_TOKEN") {
         return Err(settings.invalid(BEARER, "STATIC_TOKEN"));
     }
-    let (given, in_url) =
-        (settings.text("basic.auth.user.info").map(str::as_bytes), location.user_info.as_deref());
+    let given = settings.text("basic.auth.user.info").map(str::as_bytes);
+    let in_url = location.user_info.as_deref();
     let user_info = match settings.text(BASIC) {
         Some("USER_INFO") if given.is_none() => return refused("USER_INFO needs basic.auth.user.info"),
         Some("USER_INFO") | None => given.or(in_url),

@@ -77,7 +77,8 @@ impl Reference {
     /// Reads an array of objects with `name`, `subject` and `version`, or null.
     pub fn list(json: &Value) -> Option<Vec<Reference>> {
         let read = |json: &Value| {
-            let (name, subject) = (json["name"].as_str()?.to_owned(), json["subject"].as_str()?.to_owned());
+            let name = json["name"].as_str()?.to_owned();
+            let subject = json["subject"].as_str()?.to_owned();
             Some(Reference { name, subject, version: int(&json["version"])? })
         };
         if json.is_null() { Some(Vec::new()) } else { json.as_array()?.iter().map(read).collect() }

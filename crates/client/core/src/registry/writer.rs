@@ -56,7 +56,8 @@ impl SchemaWriter {
         if let Some(schema) = own.as_ref().map(|own| own.check(format)).transpose()?.flatten() {
             select_message(schema, name.as_deref())?;
         }
-        let (settings, registry) = (Settings::read(properties)?, Registry::new(properties)?);
+        let settings = Settings::read(properties)?;
+        let registry = Registry::new(properties)?;
         let choice = Choice::of(&settings)?;
         let strict =
             if choice == Choice::Latest { "latest.compatibility.strict" } else { "id.compatibility.strict" };
@@ -79,7 +80,8 @@ impl SchemaWriter {
 
     pub fn target(&self, topic: &str, is_key: bool) -> Result<Arc<Target>, Miss> {
         self.targets[usize::from(is_key)].get(topic, || {
-            let (plan, topic) = (self.plan.clone(), topic.to_owned());
+            let plan = self.plan.clone();
+            let topic = topic.to_owned();
             async move { plan.select(&topic, is_key).await.map(Arc::new) }
         })
     }
@@ -89,7 +91,8 @@ impl Choice {
     /// Unlike in Confluent's Java client, registering is the default only if no schema is selected.
     fn of(settings: &Settings) -> Result<Choice, RegistryFault> {
         let registers = settings.flag("auto.register")?.or(settings.flag("auto.register.schemas")?);
-        let (id, uses_latest) = (settings.number("use.schema.id", -1)?, settings.flag("use.latest.version")?);
+        let id = settings.number("use.schema.id", -1)?;
+        let uses_latest = settings.flag("use.latest.version")?;
         Ok(match registers {
             Some(true) => Choice::Register,
             _ if id >= 0 => Choice::Id(id),

@@ -13,7 +13,8 @@ enum Slot<F: Future> {
 /// Runs all futures to their end. The outputs are in the order of the futures.
 pub async fn join_all<F: Future>(futures: Vec<F>) -> Vec<F::Output> {
     // Plain loops, because each caller compiles its own copy of every iterator adapter.
-    let (mut slots, mut running) = (Vec::with_capacity(futures.len()), futures.len());
+    let mut slots = Vec::with_capacity(futures.len());
+    let mut running = futures.len();
     for future in futures {
         slots.push(Slot::Running(Box::pin(future)));
     }
@@ -48,7 +49,8 @@ pub async fn first_ok<T, E, F: Future<Output = Result<T, E>>>(
     head_start: Duration,
 ) -> Result<T, Option<E>> {
     let mut attempts = attempts.into_iter().peekable();
-    let (mut running, mut last_error): (Vec<Pin<Box<F>>>, _) = (Vec::new(), None);
+    let mut running: Vec<Pin<Box<F>>> = Vec::new();
+    let mut last_error = None;
     loop {
         running.extend(attempts.next().map(Box::pin));
         if running.is_empty() {

@@ -49,7 +49,8 @@ impl Endpoint {
 
     /// A new token, or the cause of the last failure. Temporary failures are retried.
     pub async fn request(&self) -> Result<BearerToken, String> {
-        let (end, mut pause) = (Instant::now() + self.backoff_max, self.backoff);
+        let end = Instant::now() + self.backoff_max;
+        let mut pause = self.backoff;
         loop {
             match self.attempt().await {
                 Ok(token) => return Ok(token),

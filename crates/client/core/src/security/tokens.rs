@@ -121,7 +121,8 @@ impl Tokens {
             return current;
         }
         let requested = self.endpoint.as_ref().ok_or(format!("{SETTING} is not set"))?.request().await;
-        let (now_ms, mut state) = (now_ms(), self.state());
+        let now_ms = now_ms();
+        let mut state = self.state();
         match requested {
             Ok(token) => {
                 let refresh_ms = self.login.refresh_at_ms(&token, now_ms);
@@ -129,7 +130,8 @@ impl Tokens {
                 Ok(token)
             }
             Err(cause) => {
-                (state.refresh_ms, state.failure) = (now_ms + PAUSE_MS, Some(cause.clone()));
+                state.refresh_ms = now_ms + PAUSE_MS;
+                state.failure = Some(cause.clone());
                 state.valid(now_ms).ok_or(cause)
             }
         }

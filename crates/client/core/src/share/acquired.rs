@@ -79,7 +79,8 @@ impl Acquired {
             let Ok(batch) = AnyBatch::parse(&self.rest) else {
                 return Err(self.unreadable(i64::MAX, corrupt(), unsent));
             };
-            let (last, size) = (batch.header().last_offset(), batch.size_in_bytes());
+            let last = batch.header().last_offset();
+            let size = batch.size_in_bytes();
             let fetched = Fetched { bytes: self.rest.split_to(size), aborted: Vec::new() };
             if last < first {
                 continue;
@@ -133,8 +134,8 @@ impl Acquired {
     }
 
     fn unreadable(&mut self, last: i64, fault: ClientFault, unsent: &mut Unsent) -> ReadFault {
-        let (partition, offset) =
-            (self.source.partition.clone(), self.ranges.front().map(|it| it.first_offset));
+        let partition = self.source.partition.clone();
+        let offset = self.ranges.front().map(|it| it.first_offset);
         self.skip_through(last, AcknowledgeType::Release, unsent);
         let fault =
             fault.or_message(|_| format!("a batch of {partition} is damaged; its records are released"));

@@ -68,7 +68,9 @@ impl Held {
             delivery.count += offsets.len();
             return;
         }
-        let (source, locked, count) = (source.clone(), source.received, offsets.len());
+        let locked = source.received;
+        let source = source.clone();
+        let count = offsets.len();
         self.deliveries.push(Delivery { source, is_lost: false, locked, offsets: added.collect(), count });
     }
 

@@ -72,8 +72,9 @@ impl Membership {
     pub fn poll(&mut self, cluster: &Cluster, events: &UnboundedSender<Event>, now: Instant) {
         self.shared.state().polled = now;
         if self.heartbeats.is_none() {
-            let (shared, cluster, events) =
-                (self.shared.clone(), cluster.with_own_connections(), events.clone());
+            let shared = self.shared.clone();
+            let cluster = cluster.with_own_connections();
+            let events = events.clone();
             self.heartbeats = Some(Task::spawn_in_background(async move {
                 let ended = shared.heartbeats(&cluster, &events).await;
                 // The receiver is gone when the consumer is.
@@ -116,13 +117,17 @@ impl Shared {
         events: &UnboundedSender<Event>,
     ) -> Result<(), ClientFault> {
         let assign = |partitions: Vec<PartitionId>| drop(events.send(Event::Assigned(partitions)));
-        let (mut epoch, mut is_full, mut failures) = (JOIN_EPOCH, true, 0);
+        let mut epoch = JOIN_EPOCH;
+        let mut is_full = true;
+        let mut failures = 0;
         // Number of responses since the member last had partitions.
         let mut empty_responses = Some(0);
         loop {
             let pause = match self.send(cluster, epoch, is_full).await {
                 Ok(response) => {
-                    (epoch, is_full, failures) = (response.member_epoch, false, 0);
+                    epoch = response.member_epoch;
+                    is_full = false;
+                    failures = 0;
                     if let Some(partitions) = partitions_of(&response) {
                         empty_responses = partitions.is_empty().then_some(empty_responses.unwrap_or(0));
                         assign(partitions);
@@ -137,18 +142,21 @@ impl Shared {
                 Err(fault) => {
                     match fault.error_code() {
                         Some(ErrorCode::FencedMemberEpoch | ErrorCode::UnknownMemberId) => {
-                            (epoch, empty_responses) = (JOIN_EPOCH, Some(0));
+                            epoch = JOIN_EPOCH;
+                            empty_responses = Some(0);
                             assign(Vec::new());
                         }
                         _ if fault.is_retriable() => {}
                         _ => return Err(fault),
                     }
-                    (is_full, failures) = (true, failures + 1);
+                    is_full = true;
+                    failures = failures + 1;
                     cluster.options().backoff().pause(failures - 1)
                 }
             };
             if tokio::time::timeout(pause, self.subscribed.notified()).await.is_ok() {
-                (is_full, empty_responses) = (true, Some(0));
+                is_full = true;
+                empty_responses = Some(0);
             }
             if self.state().polled.elapsed() >= self.options.max_poll_interval {
                 tracing::warn!("no poll within max.poll.interval.ms; leaving the share group");

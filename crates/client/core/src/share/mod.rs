@@ -83,7 +83,8 @@ impl ShareConsumer {
     /// Sends nothing before the first poll.
     pub fn new(cluster: Cluster, mut options: ShareOptions) -> ShareConsumer {
         bound([&mut options.fetch_max_wait, &mut options.max_poll_interval]);
-        let (options, (sender, events)) = (Arc::new(options), mpsc::unbounded_channel());
+        let options = Arc::new(options);
+        let (sender, events) = mpsc::unbounded_channel();
         ShareConsumer {
             cluster,
             membership: Membership::new(options.clone()),
@@ -190,7 +191,8 @@ impl ShareConsumer {
     /// Offers up to `max` records to `accept`. One that it returns stays the next record, and ends the call; the others are
     /// held until they are acknowledged.
     pub fn take(&mut self, max: usize, accept: &mut dyn FnMut(AcquiredRecord) -> Option<AcquiredRecord>) {
-        let (mut left, mut offsets) = (max, Vec::new());
+        let mut left = max;
+        let mut offsets = Vec::new();
         while left > 0 && self.decode() {
             let Some(acquired) = self.acquired.front_mut() else { return };
             while let Some(record) = acquired.decoded.pop_front_if(|_| left > 0) {

@@ -29,9 +29,12 @@ impl ShareConsumer {
         self.end_disconnected_sessions();
         self.flushed = now;
         let turn = self.next_turn(now);
-        let (mut due, mut is_silent) = (None::<Instant>, false);
+        let mut due = None::<Instant>;
+        let mut is_silent = false;
         let mut wake_at = |time: Instant| due = Some(due.map_or(time, |due| due.min(time)));
-        let (cluster, options, events) = (&self.cluster, &*self.options, &self.sender);
+        let cluster = &self.cluster;
+        let options = &*self.options;
+        let events = &self.sender;
         let sender = Sender { cluster, options, member_id: self.membership.member_id(), events };
         for (&node, session) in &mut self.sessions {
             if let Some(pending) = &session.pending {
@@ -104,8 +107,9 @@ impl ShareConsumer {
         if now < due {
             return Some(due);
         }
-        let (cluster, events, create) =
-            (self.cluster.clone(), self.sender.clone(), self.options.create_topics);
+        let cluster = self.cluster.clone();
+        let events = self.sender.clone();
+        let create = self.options.create_topics;
         let names = self.topics.clone();
         self.refresh_due = None;
         self.refreshing = Some(Task::spawn(async move {

@@ -116,7 +116,9 @@ impl ShareConsumer {
             Ok(ms @ 1..) => Duration::from_millis(ms),
             _ => LOCK_DURATION_MAX,
         };
-        let (received, mut has_records, mut has_errors) = (Instant::now(), false, false);
+        let received = Instant::now();
+        let mut has_records = false;
+        let mut has_errors = false;
         for data in response.partitions {
             let mut partition = self.sessions.get(&node).and_then(|it| it.partitions.get(&data.id)).cloned();
             if let Some(mut acknowledged) = pending.acknowledged.remove(&data.id) {

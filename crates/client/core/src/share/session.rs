@@ -101,8 +101,9 @@ impl Session {
             }
             Purpose::Acknowledge | Purpose::Close => common.acknowledge(),
         };
-        let (open, cluster, events) =
-            (self.connection.clone(), sender.cluster.clone(), sender.events.clone());
+        let open = self.connection.clone();
+        let cluster = sender.cluster.clone();
+        let events = sender.events.clone();
         let _task = Task::spawn(async move {
             let exchange = async {
                 let connection = match open {
@@ -141,7 +142,9 @@ impl Session {
 
     /// Closes the connection. The next fetch begins a new session.
     pub fn end(&mut self) {
-        (self.epoch, self.connection, self.pending) = (FIRST_EPOCH, None, None);
+        self.epoch = FIRST_EPOCH;
+        self.connection = None;
+        self.pending = None;
         self.partitions.clear();
     }
 }

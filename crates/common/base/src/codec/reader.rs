@@ -230,7 +230,9 @@ impl Reader {
     }
 
     fn long_varint(&mut self, bits: u32) -> Result<u64, DecodeError> {
-        let (mut value, mut shift, start) = (0u64, 0u32, self.at);
+        let mut value = 0u64;
+        let mut shift = 0u32;
+        let start = self.at;
         loop {
             let [byte] = self.array()?;
             let low = u64::from(byte & 0x7f);

@@ -183,7 +183,8 @@ impl<K: Ord, V> SortedMap<K, V> {
     where
         K: Borrow<Q>,
     {
-        let (mut chunk, mut after) = (0, self.chunks.len());
+        let mut chunk = 0;
+        let mut after = self.chunks.len();
         if after == 0 {
             return Err(START);
         }
@@ -192,7 +193,8 @@ impl<K: Ord, V> SortedMap<K, V> {
             if self.chunks[middle][0].0.borrow() <= key { chunk = middle } else { after = middle }
         }
         let entries = &self.chunks[chunk][..];
-        let (mut index, mut after) = (0, entries.len());
+        let mut index = 0;
+        let mut after = entries.len();
         while index < after {
             let middle = index.midpoint(after);
             match entries[middle].0.borrow().cmp(key) {

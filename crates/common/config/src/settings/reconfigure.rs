@@ -39,7 +39,8 @@ fn check_listeners(now: &ListenerSettings, then: &ListenerSettings) -> Result<()
     let all = |listeners: &ListenerSettings| -> Vec<Endpoint> {
         listeners.broker.iter().chain(&listeners.controller).cloned().collect()
     };
-    let (now, then) = (all(now), all(then));
+    let now = all(now);
+    let then = all(then);
     for endpoint in &then {
         let bound = now.iter().find(|bound| bound.name == endpoint.name);
         if bound.is_some_and(|bound| bound.protocol != endpoint.protocol) {
@@ -102,7 +103,8 @@ fn check_thread_count(name: &'static str, now: i32, then: i32) -> Check {
 
 fn check_cleaner(now: &Values, then: &Values) -> Check {
     const THREADS: &str = "log.cleaner.threads";
-    let (now, then) = (now.int(THREADS), then.int(THREADS));
+    let now = now.int(THREADS);
+    let then = then.int(THREADS);
     if then == now {
         return Ok(());
     }

@@ -174,7 +174,8 @@ impl QueueConfig {
         let own = Own(own);
         let number = |name| own.number(name).unwrap_or(0);
         let has_schedule = own.flag("klamm.share.schedule.enable", false);
-        let (delay_ms, backoff_ms) = (number("klamm.share.delay.ms"), number("klamm.share.retry.backoff.ms"));
+        let delay_ms = number("klamm.share.delay.ms");
+        let backoff_ms = number("klamm.share.retry.backoff.ms");
         let is_ordered = own.text("klamm.share.order") == Some("key");
         (has_schedule || is_ordered || delay_ms > 0 || backoff_ms > 0).then(|| QueueConfig {
             has_schedule,

@@ -133,7 +133,8 @@ pub struct TopicTiering {
 impl TopicTiering {
     fn from_values(values: &TopicValues, has_tiered_storage: bool) -> TopicTiering {
         let is_enabled = has_tiered_storage && values.boolean("remote.storage.enable");
-        let (time, size) = (values.retention(TOPIC_TIME), values.retention(TOPIC_SIZE));
+        let time = values.retention(TOPIC_TIME);
+        let size = values.retention(TOPIC_SIZE);
         TopicTiering {
             is_enabled,
             ignores_compaction: is_enabled && values.has("cleanup.policy", "compact"),
@@ -381,7 +382,8 @@ pub(crate) fn check_topic_configs(
         Value::parse(topic[name.as_str()], text)?;
     }
     let values = broker.with(overrides);
-    let (min_ms, max_ms) = (values.long("min.compaction.lag.ms"), values.long("max.compaction.lag.ms"));
+    let min_ms = values.long("min.compaction.lag.ms");
+    let max_ms = values.long("max.compaction.lag.ms");
     if min_ms > max_ms {
         return Err(Conflict::CompactionLags { min_ms, max_ms }.into());
     }
@@ -397,7 +399,8 @@ fn check_tiered(values: &TopicValues) -> Result<(), ConfigFault> {
     if values.has("cleanup.policy", "compact") {
         return Err(Rule::RemoteStorageCompacted.into());
     }
-    let (size, time) = (values.retention(TOPIC_SIZE), values.retention(TOPIC_TIME));
+    let size = values.retention(TOPIC_SIZE);
+    let time = values.retention(TOPIC_TIME);
     size.check_local().and(time.check_local()).and(size.check_lag()).and(time.check_lag())?;
     if values.boolean("remote.log.copy.disable") {
         size.check_without_copies().and(time.check_without_copies())?;

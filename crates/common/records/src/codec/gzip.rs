@@ -83,7 +83,8 @@ impl<'a, 's> Reader<'a, 's> {
 
     /// Inflates into the spare room of `out`; false when nothing came because the member ended.
     fn inflate_some(&mut self, out: &mut Vec<u8>) -> Result<bool, Pull> {
-        let (len, read) = (out.len(), self.inflate.total_in());
+        let len = out.len();
+        let read = self.inflate.total_in();
         let status =
             self.inflate.decompress_vec(self.input, out, FlushDecompress::None).map_err(|_| Pull::Corrupt)?;
         let read = (self.inflate.total_in() - read) as usize;
@@ -160,7 +161,8 @@ pub(super) fn compress(level: i32, input: &[u8], state: &mut State, out: &mut By
 fn deflate_all(deflate: &mut Compress, input: &[u8], out: &mut BytesMut) {
     loop {
         let from = out.len();
-        let (read, written) = (deflate.total_in(), deflate.total_out());
+        let read = deflate.total_in();
+        let written = deflate.total_out();
         out.resize(from + (input.len() - read as usize) / 2 + 1024, 0);
         let status = deflate
             .compress(&input[read as usize..], &mut out[from..], FlushCompress::Finish)

@@ -151,7 +151,8 @@ pub(super) fn compress(input: &[u8], out: &mut BytesMut) {
     out.put_slice(&MAGIC);
     out.put_slice(&DESCRIPTOR);
     for block in input.chunks(BLOCK_BYTES) {
-        let (length_at, from) = (out.len(), out.len() + 4);
+        let length_at = out.len();
+        let from = out.len() + 4;
         out.resize(from + get_maximum_output_size(block.len()), 0);
         let written = compress_into(block, &mut out[from..]).expect("there is room for the maximum size");
         let len = written.min(block.len());

@@ -25,7 +25,8 @@ struct Check<'a> {
 
 impl<'a> Check<'a> {
     fn pair(&mut self, reader: Id, writer: Id) -> Verdict {
-        let (read, written) = (&self.readers[reader], &self.writers[writer]);
+        let read = &self.readers[reader];
+        let written = &self.writers[writer];
         if let Some(verdict) = self.state.begin((reader, writer))? {
             return Ok(verdict);
         }
@@ -58,7 +59,8 @@ impl<'a> Check<'a> {
 
     fn type_mismatch(&mut self, read: &Type, written: &Type) -> bool {
         self.report("TYPE_MISMATCH", || {
-            let (read, written) = (described(read), described(written));
+            let read = described(read);
+            let written = described(written);
             format!(
                 "the type {read} in the reader's schema cannot read the type {written} in the writer's schema"
             )
@@ -104,7 +106,8 @@ impl<'a> Check<'a> {
     }
 
     fn named(&mut self, read: &'a Type, written: &'a Type) -> Verdict {
-        let (ours, theirs) = (read.label(), written.label());
+        let ours = read.label();
+        let theirs = written.label();
         let names_match = read.matches_name_of(written)
             || self.at("name", |check| {
                 check.report("NAME_MISMATCH", || {
@@ -159,7 +162,8 @@ impl<'a> Check<'a> {
         match (sources.next(), sources.next()) {
             (Some(source), None) => self.at("type", |check| check.pair(field.type_id, source.type_id)),
             (Some(first), Some(second)) => Ok(self.report("AMBIGUOUS_FIELD_ALIAS", || {
-                let (first, second) = (&first.name, &second.name);
+                let first = &first.name;
+                let second = &second.name;
                 format!("its aliases in the reader's schema match both '{first}' and '{second}' in the writer's schema")
             })),
             (None, _) => Ok(field.default.is_some()

@@ -60,7 +60,8 @@ impl Resolver<'_> {
     }
 
     fn scalar(&mut self, writer: &Type, reader: &Type) -> Resolving {
-        let (input, out) = (&mut self.input, &mut self.out);
+        let input = &mut self.input;
+        let out = &mut self.out;
         match (&writer.kind, &reader.kind) {
             (Kind::Null, Kind::Null) => {}
             (Kind::Boolean, Kind::Boolean) => out.push(input.boolean()?.into()),
@@ -138,7 +139,9 @@ impl Resolver<'_> {
         let ranges = self.written_fields(writer, reader)?;
         let converted = self.out.len();
         for (field, range) in reader.0.fields.iter().zip(ranges) {
-            let (types, budget, out) = (reader.1.0, &mut self.budget, &mut self.out);
+            let types = reader.1.0;
+            let budget = &mut self.budget;
+            let out = &mut self.out;
             match range {
                 Some(range) => out.extend_from_within(range),
                 None => Encoder { types, budget, out, source: Source::Default }
@@ -162,12 +165,14 @@ impl Resolver<'_> {
         }
         let mut ranges = vec![None; reader.0.fields.len()];
         for (field, targets) in writer.0.fields.iter().zip(targets) {
-            let (from, input) = (writer.1.at(field.type_id), self.input.0);
+            let from = writer.1.at(field.type_id);
+            let input = self.input.0;
             if targets.is_empty() {
                 self.value(from, from).map_err(|fault| fault.within(&field.name))?;
             }
             for target in targets {
-                let (to, begin) = (&reader.0.fields[target], self.out.len());
+                let to = &reader.0.fields[target];
+                let begin = self.out.len();
                 self.input.0 = input;
                 self.value(from, reader.1.at(to.type_id)).map_err(|fault| fault.within(&to.name))?;
                 // Through aliases, many fields can read the same bytes.
@@ -180,7 +185,8 @@ impl Resolver<'_> {
 }
 
 fn mismatch(writer: &Type, reader: &Type) -> DataFault {
-    let (read, written) = (reader.label(), writer.label());
+    let read = reader.label();
+    let written = writer.label();
     DataFault::new(format!(
         "the type {read} in the reader's schema cannot read {written} of the writer's schema"
     ))

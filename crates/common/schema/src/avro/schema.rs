@@ -54,7 +54,8 @@ impl AvroSchema {
     }
 
     pub(super) fn encoded(&self, json: &str, source: Source) -> Result<Vec<u8>, SchemaFault> {
-        let (mut out, budget) = (Vec::new(), &mut budget_for(json.len()));
+        let mut out = Vec::new();
+        let budget = &mut budget_for(json.len());
         Encoder { types: &self.types, budget, out: &mut out, source }
             .value(self.root, &Document::parse_relaxed(json)?)?;
         Ok(out)

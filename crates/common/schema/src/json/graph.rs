@@ -138,7 +138,8 @@ impl<'a> Reader<'a> {
 
     /// A subschema that is written in `outer`. It may have an `$id`.
     fn inner(&mut self, outer: &Place<'a>, schema: &'a Value) -> Result<Id, ReferencingError> {
-        let (draft, mut base) = (outer.keywords.draft, outer.base.clone());
+        let draft = outer.keywords.draft;
+        let mut base = outer.base.clone();
         let resource = draft.create_resource_ref(schema);
         if resource.id().is_some() {
             base = self.registry.resolver((*base).clone()).in_subresource(resource)?.base_uri();

@@ -112,7 +112,8 @@ impl<'a> Keywords<'a> {
     }
 
     fn values(self) -> Option<BTreeMap<String, Value>> {
-        let (listed, constant) = (self.get("enum").and_then(Value::as_array), self.get("const"));
+        let listed = self.get("enum").and_then(Value::as_array);
+        let constant = self.get("const");
         let mut values = BTreeMap::new();
         for value in listed.into_iter().flatten() {
             values.insert(plain(value).to_string(), value.clone());

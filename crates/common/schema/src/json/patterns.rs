@@ -68,7 +68,10 @@ impl Pattern {
 fn with_strict_classes(source: &str) -> Option<String> {
     let is_class_escape =
         |text: &str| matches!(text.as_bytes(), [b'\\', letter, ..] if b"dDsSwW".contains(letter));
-    let (mut strict, mut rest, mut previous, mut in_class) = (String::new(), source, "", false);
+    let mut strict = String::new();
+    let mut rest = source;
+    let mut previous = "";
+    let mut in_class = false;
     while let Some(first) = rest.chars().next() {
         let length = match first {
             '[' if !in_class && rest.starts_with("[^]") => 3,
@@ -82,7 +85,8 @@ fn with_strict_classes(source: &str) -> Option<String> {
             _ => token,
         });
         in_class = token == "[" || (in_class && token != "]");
-        (previous, rest) = (token, after);
+        previous = token;
+        rest = after;
     }
     (strict != source).then_some(strict)
 }

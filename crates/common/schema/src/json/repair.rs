@@ -90,7 +90,9 @@ fn push_literal(character: char, pattern: &mut String) {
 
 /// Translates the anchors, quotations and classes of Java's regular expressions.
 fn in_javascript(pattern: &str) -> String {
-    let (mut translated, mut characters, mut is_in_class) = (String::new(), pattern.chars(), false);
+    let mut translated = String::new();
+    let mut characters = pattern.chars();
+    let mut is_in_class = false;
     while let Some(character) = characters.next() {
         if character != '\\' {
             is_in_class = (is_in_class || character == '[') && character != ']';

@@ -114,7 +114,8 @@ pub(super) fn contains(name: &str) -> bool {
 /// The files of Protobuf that have types of fields of `file`, and that it does not import. `pool` may have a
 /// copy of such a type in a file of another name.
 pub(super) fn unimported(file: &FileDescriptorProto, pool: &DescriptorPool) -> Vec<String> {
-    let (mut names, mut messages) = (Vec::new(), Vec::from_iter(&file.message_type));
+    let mut names = Vec::new();
+    let mut messages = Vec::from_iter(&file.message_type);
     while let Some(message) = messages.pop().filter(|_| file.package() != "google.protobuf") {
         messages.extend(&message.nested_type);
         let types = message.field.iter().map(|field| field.type_name().trim_start_matches('.'));

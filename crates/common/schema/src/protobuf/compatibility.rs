@@ -17,7 +17,8 @@ pub(super) fn check(
 ) -> Vec<Incompatibility> {
     let mut check =
         Check { reader, writer, is_exact, waiting: Vec::new(), seen: HashSet::new(), found: Vec::new() };
-    let (ours, theirs) = (reader.package_name(), writer.package_name());
+    let ours = reader.package_name();
+    let theirs = writer.package_name();
     if ours != theirs {
         let description =
             format!("the package is '{ours}' in the reader's schema and '{theirs}' in the writer's schema");
@@ -74,7 +75,8 @@ impl Check<'_> {
     }
 
     fn report(&mut self, kind: &'static str, field: &FieldDescriptor, what: &str) {
-        let (message, number) = (field.parent_message(), field.number());
+        let message = field.parent_message();
+        let number = field.number();
         let description = format!(
             "the field '{}' (number {number}) of the message '{}' {what}",
             field.name(),
@@ -117,7 +119,8 @@ impl Check<'_> {
             _ if reader.is_list() != writer.is_list() => "FIELD_NUMERIC_LABEL_CHANGED",
             _ => return,
         };
-        let (ours, theirs) = (declaration(reader), declaration(writer));
+        let ours = declaration(reader);
+        let theirs = declaration(writer);
         self.report(
             kind,
             reader,
@@ -166,7 +169,8 @@ impl Check<'_> {
         } else {
             "MULTIPLE_FIELDS_MOVED_TO_ONEOF"
         };
-        let (name, other) = (oneof.name(), other.name());
+        let name = oneof.name();
+        let other = other.name();
         let what = format!(
             "shares the oneof '{name}' with '{other}' in the reader's schema, but not in the writer's schema"
         );

@@ -74,7 +74,8 @@ impl<'a> Compiler<'a> {
     }
 
     pub fn finish(mut self, text: &str) -> Result<Compiled, String> {
-        let (name, tokens) = (self.name.clone(), self.tokens);
+        let name = self.name.clone();
+        let tokens = self.tokens;
         let printed = self.print_descriptor(&name, text)?;
         let checked = self.check(&name, printed.as_deref().unwrap_or(text))?;
         let mut ordered = checked.source.file.clone();
@@ -162,7 +163,8 @@ impl<'a> Compiler<'a> {
     /// Returns the error for the first import that is missing. A file with the types of all references takes its
     /// place, because Karapace stores schemas whose references have other names than their imports.
     fn add_imports(&mut self, source: &Source) -> Result<Option<String>, String> {
-        let (mut seen, mut missing) = (HashSet::new(), None);
+        let mut seen = HashSet::new();
+        let mut missing = None;
         for (index, name) in (0..).zip(&source.file.dependency) {
             let error = |cause| source.at(&[IMPORTS, index], &format!("the import {} {cause}", Quoted(name)));
             if !seen.insert(name) {

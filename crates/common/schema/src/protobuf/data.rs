@@ -51,7 +51,8 @@ pub(super) fn encode(descriptor: &MessageDescriptor, json: &str) -> Result<Vec<u
 /// Like Java's console consumer, also prints fields that are not set, except messages and members of oneofs.
 pub(super) fn decode(descriptor: &MessageDescriptor, bytes: &[u8]) -> Result<String, MessageFault> {
     let mut message = DynamicMessage::decode(descriptor.clone(), bytes).map_err(MessageFault::Binary)?;
-    let (mut added, mut has_maps) = (0, false);
+    let mut added = 0;
+    let mut has_maps = false;
     for_each_message(&mut message, &mut |message| {
         check_required(message)?;
         has_maps |= maps::has_entries_to_sort(message);

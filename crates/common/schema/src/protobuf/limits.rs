@@ -119,7 +119,9 @@ impl Scan {
             return Err(ScanFault::TooManyRanges);
         }
         self.commas = if sign == b',' { self.commas + 1 } else { 0 };
-        (self.name_bytes, self.name_dots, self.after_dot) = (0, 0, false);
+        self.name_bytes = 0;
+        self.name_dots = 0;
+        self.after_dot = false;
         match sign {
             b'{' => self.closing.push(b'}'),
             b'[' => self.closing.push(b']'),

@@ -103,7 +103,8 @@ pub(super) type Tokens<'a> = Peekable<IntoIter<&'a str>>;
 
 /// The parser keeps a value in braces as tokens with a space between them.
 pub(super) fn tokens(text: &str) -> Tokens<'_> {
-    let (mut in_string, mut escaped) = (false, false);
+    let mut in_string = false;
+    let mut escaped = false;
     let is_end = |character| {
         in_string ^= character == '"' && !escaped;
         escaped = character == '\\' && !escaped;

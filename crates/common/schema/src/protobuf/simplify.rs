@@ -82,7 +82,8 @@ fn restore_maps(message: &mut DescriptorProto, name: &str, maps: Maps, shared: &
         match fields.remove(&nested.name().to_lowercase()).filter(is_type).filter(|_| is_plain_entry(nested))
         {
             Some(field) => {
-                (field.r#type, field.type_name) = (Some(Type::Message.into()), nested.name.clone());
+                field.r#type = Some(Type::Message.into());
+                field.type_name = nested.name.clone();
                 nested.options = Some(MessageOptions { map_entry: Some(true), ..Default::default() });
             }
             None if maps == Maps::KeepingIndexes => break,

@@ -58,7 +58,8 @@ impl Source {
 /// Only the debug form of the error has the position, as `file:line:column: cause`. It has none at the end of `text`.
 fn syntax_error(error: &protox_parse::ParseError, text: &str) -> String {
     // Debug format: only the position is taken from it.
-    let (debug, cause) = (format!("{error:?}"), error.to_string());
+    let debug = format!("{error:?}");
+    let cause = error.to_string();
     let mut position = debug.strip_suffix(cause.as_str()).unwrap_or_default().rsplit(':').skip(1);
     // The parser has the same message for both faults.
     let cause = cause.replace("invalid group name", "invalid name of a group, or invalid path in an import");

@@ -33,7 +33,8 @@ impl Undeclared {
             let names = if part.is_extension { extensions } else { &STANDARD_OPTIONS };
             names.contains(last_part(&part.name_part))
         };
-        let (mut taken, mut position) = (HashMap::new(), 0);
+        let mut taken = HashMap::new();
+        let mut position = 0;
         options::for_each_list(file, &mut |list| {
             let undeclared: Vec<_> =
                 list.extract_if(.., |option| !option.name.first().is_some_and(is_declared)).collect();

@@ -23,7 +23,8 @@ pub struct Accounts<K, V> {
 
 impl<K: Eq + Hash, V: Default> Accounts<K, V> {
     pub fn new(bytes_max: usize) -> Accounts<K, V> {
-        let (young, old) = (HashMap::new(), HashMap::new());
+        let young = HashMap::new();
+        let old = HashMap::new();
         Accounts { young, old, young_bytes: 0, young_since: Mono::ZERO, bytes_max }
     }
 
@@ -56,6 +57,7 @@ impl<K: Eq + Hash, V: Default> Accounts<K, V> {
 
     fn age(&mut self, now: Mono) {
         self.old = std::mem::take(&mut self.young);
-        (self.young_bytes, self.young_since) = (0, now);
+        self.young_bytes = 0;
+        self.young_since = now;
     }
 }

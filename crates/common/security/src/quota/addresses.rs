@@ -53,7 +53,8 @@ impl AddressQuotas {
         let Some(&limit) = self.limits.get(&Some(address)).or_else(|| self.limits.get(&None)) else {
             return Ok(());
         };
-        let (window, now_ms) = (self.window, now.ms_since(Mono::ZERO));
+        let window = self.window;
+        let now_ms = now.ms_since(Mono::ZERO);
         let rate = self.accounts.open(address, Rate::heap_bytes(window), now);
         rate.record(window, 1.0, now_ms);
         match rate.measure(window, now_ms).throttle_ms(limit) {

@@ -145,7 +145,8 @@ impl ClientQuotas {
     /// Counts a Fetch response if it may be sent. A response that is larger than the quota of a whole window, because its
     /// first batch is, gets through when the rest is within the quota. Kafka never sends it, so the consumer is stuck.
     pub fn admit_fetch(&mut self, client: Client<'_>, fetch: FetchCharge, now: Mono) -> Admitted {
-        let (window, bytes) = (self.window, fetch.bytes as f64);
+        let window = self.window;
+        let bytes = fetch.bytes as f64;
         let Some((limit, account)) = self.open(client, now) else {
             return Admitted { is_admitted: !fetch.is_throttled, throttle_ms: 0 };
         };

@@ -68,7 +68,8 @@ impl Rate {
 
     /// A window with fewer samples is extended by whole empty ones, so that a new client has a burst.
     pub fn measure(&mut self, window: QuotaWindow, now_ms: i64) -> Used {
-        let (mut sum, mut begin_ms) = (0.0, now_ms);
+        let mut sum = 0.0;
+        let mut begin_ms = now_ms;
         for sample in &mut self.samples {
             if now_ms - sample.last_ms >= window.total_ms() {
                 *sample = Sample::empty(now_ms);

@@ -99,7 +99,8 @@ impl SaslListener {
         context: &Context,
         provided: &mut SaslResources<'_>,
     ) -> Result<Arc<dyn Acceptor>, SetupFault> {
-        let (setting, signed) = (&own.handler_setting, classes::full_name(SIGNED_VALIDATOR));
+        let setting = &own.handler_setting;
+        let signed = classes::full_name(SIGNED_VALIDATOR);
         if checks_signatures(own) {
             let mut key_source = |endpoint: KeyEndpoint| {
                 if matches!(&endpoint.location, Location::Http(url) if !url.to_lowercase().starts_with("https:"))

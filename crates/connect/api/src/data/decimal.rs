@@ -128,7 +128,8 @@ fn negate(bytes: &mut [u8]) {
 fn multiply_and_add(places: &mut Vec<u32>, base: u64, factor: u64, mut carry: u64) {
     for place in places.iter_mut() {
         let sum = u64::from(*place) * factor + carry;
-        (*place, carry) = ((sum % base) as u32, sum / base);
+        *place = (sum % base) as u32;
+        carry = sum / base;
     }
     while carry > 0 {
         places.push((carry % base) as u32);
@@ -139,7 +140,8 @@ fn multiply_and_add(places: &mut Vec<u32>, base: u64, factor: u64, mut carry: u6
 /// Java's `toString`: with an exponent if the scale is negative, or the number is below 0.000001.
 impl fmt::Display for Decimal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (sign, digits) = (if self.is_negative { "-" } else { "" }, &*self.digits);
+        let sign = if self.is_negative { "-" } else { "" };
+        let digits = &*self.digits;
         let exponent = digits.len() as i64 - 1 - i64::from(self.scale);
         match usize::try_from(self.scale) {
             Ok(0) => write!(f, "{sign}{digits}"),

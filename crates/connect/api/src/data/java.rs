@@ -117,13 +117,15 @@ fn written(f: &mut fmt::Formatter<'_>, write: &dyn Fn(&mut Vec<u8>)) -> fmt::Res
 
 /// Before 15 October 1582, Java uses the Julian calendar, and counts the years before 1 backwards.
 fn date_text(millis: i64) -> String {
-    let (days, text) = (millis.div_euclid(86_400_000), java_date(millis));
+    let days = millis.div_euclid(86_400_000);
+    let text = java_date(millis);
     if days >= -141_427 {
         return text;
     }
     // The Julian calendar repeats after 1461 days, and equals the Gregorian one in the years 200 to 299.
     let cycles = (days - klamm_base::calendar::days_of_date(204, 1, 1)).div_euclid(1461);
-    let (days, time) = (days - cycles * 1461, millis.rem_euclid(86_400_000));
+    let days = days - cycles * 1461;
+    let time = millis.rem_euclid(86_400_000);
     let year = klamm_base::calendar::date_of_days(days).0 + 4 * cycles;
     format!("{}{}{}", &text[..4], &java_date(days * 86_400_000 + time)[4..24], year.max(1 - year))
 }

@@ -54,11 +54,12 @@ impl Digits {
     /// `text` ends at its first zero byte.
     fn of(text: &[u8]) -> Digits {
         let mut parts = text.split(|byte| matches!(byte, b'e' | 0));
-        let (mantissa, power) = (parts.next().unwrap_or_default(), parts.next().unwrap_or_default());
+        let mantissa = parts.next().unwrap_or_default();
+        let power = parts.next().unwrap_or_default();
         let power: i32 = str::from_utf8(power).ok().and_then(|power| power.parse().ok()).unwrap_or(0);
         let whole = mantissa.iter().position(|byte| *byte == b'.').unwrap_or(mantissa.len());
-        let (mut found, mut length) =
-            (Digits { digits: [b'0'; TEXT_BYTES], count: 0, exponent: power + whole as i32 - 1 }, 0);
+        let mut found = Digits { digits: [b'0'; TEXT_BYTES], count: 0, exponent: power + whole as i32 - 1 };
+        let mut length = 0;
         for &digit in mantissa.iter().filter(|byte| **byte != b'.') {
             if digit == b'0' && length == 0 {
                 found.exponent -= 1;

@@ -127,7 +127,8 @@ async fn read_request(stream: &mut BufReader<Stream>) -> Option<Request> {
 
 /// A record of partition 0 with the timestamp 1000.
 pub fn sink_record(topic: &str, offset: i64, key: impl Into<Value>, value: SchemaAndValue) -> SinkRecord {
-    let (partition, timestamp_ms) = (TopicPartition::new(topic, 0), Some(1000));
+    let partition = TopicPartition::new(topic, 0);
+    let timestamp_ms = Some(1000);
     let origin = Origin { partition, offset, timestamp_ms, key: None, value: None, headers: Vec::new() };
     let key = SchemaAndValue::schemaless(key);
     SinkRecord {

@@ -68,7 +68,8 @@ impl Situation {
         // With `when_needed`, a slot that is ahead can be the new one of a snapshot that has stored no offset.
         let is_lost = slot > stored.start() && (!self.trusts_slot || self.mode == SnapshotMode::WhenNeeded);
         let is_foreign = self.has_diverged || stored.start() > self.end_of_log;
-        let (offset, confirmed) = (lsn_text(stored.start()), lsn_text(slot));
+        let offset = lsn_text(stored.start());
+        let confirmed = lsn_text(slot);
         match (self.mode, stored.after) {
             (SnapshotMode::WhenNeeded, _) if is_lost || is_foreign => Ok(Start::Snapshot(slot)),
             _ if is_lost => Err(Failure::fatal(format!(

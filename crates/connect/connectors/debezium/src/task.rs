@@ -73,9 +73,10 @@ impl Connector for PostgresSource {
     }
 
     async fn open(settings: &Settings, context: &Context) -> Result<PostgresSource, Failure> {
-        let (options, partition) =
-            (Rc::new(Options::new(settings)?), partition(settings.text(&TOPIC_PREFIX)));
-        let (metrics, phase) = (TaskMetrics::new(&context.metrics, &options), Phase::Finished);
+        let options = Rc::new(Options::new(settings)?);
+        let partition = partition(settings.text(&TOPIC_PREFIX));
+        let metrics = TaskMetrics::new(&context.metrics, &options);
+        let phase = Phase::Finished;
         let mut source =
             PostgresSource { options, partition, timeline: None, phase, context: context.clone(), metrics };
         source.phase = match source.options.snapshot_mode {
@@ -176,7 +177,8 @@ impl PostgresSource {
     }
 
     async fn first_phase(&mut self, mode: SnapshotMode) -> Result<Phase, Failure> {
-        let (options, context) = (&*self.options, &self.context);
+        let options = &*self.options;
+        let context = &self.context;
         let mut connection = Connection::open(&options.connection()).await?;
         probe::check_wal_level(&mut connection).await?;
         // The slot is read first: a task that still uses it could commit a later offset.
@@ -242,7 +244,8 @@ impl PostgresSource {
             return Ok(());
         };
         let (snapshot, events) = *phase;
-        let (start, connection) = (snapshot.offset, snapshot.into_connection());
+        let start = snapshot.offset;
+        let connection = snapshot.into_connection();
         info!("The snapshot for {} is complete", self.options.text(&TOPIC_PREFIX));
         self.metrics.snapshot_running.set(0.0);
         self.metrics.snapshot_completed.set(1.0);

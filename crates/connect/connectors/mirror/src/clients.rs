@@ -77,7 +77,8 @@ pub struct ClientConfig<'a> {
 
 impl<'a> ClientConfig<'a> {
     pub fn new(settings: &'a Settings, side: Side, kind: ClientKind) -> ClientConfig<'a> {
-        let (cluster, client) = (side.name(), kind.name());
+        let cluster = side.name();
+        let client = kind.name();
         let prefixes = [format!("{cluster}.cluster."), format!("{client}."), format!("{cluster}.{client}.")];
         let mut given = SortedMap::new();
         for (level, prefix) in prefixes.iter().enumerate() {
@@ -111,7 +112,8 @@ impl<'a> ClientConfig<'a> {
     }
 
     fn client_id(&self, role: &str) -> String {
-        let (source, target) = (self.settings.text(&SOURCE_ALIAS), self.settings.text(&TARGET_ALIAS));
+        let source = self.settings.text(&SOURCE_ALIAS);
+        let target = self.settings.text(&TARGET_ALIAS);
         let given = self.get("client.id").map(|id| format!("{id}|")).unwrap_or_default();
         let connector = self.settings.properties().get("name").map_or("", String::as_str);
         let task = self.settings.optional(&TASK_INDEX).map(|index| format!("-{index}")).unwrap_or_default();

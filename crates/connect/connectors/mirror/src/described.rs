@@ -24,7 +24,8 @@ impl Described {
     /// # Errors
     /// The cluster has not answered.
     pub async fn ask(cluster: &Cluster, topics: &SortedSet<String>) -> Result<Described, ClientFault> {
-        let (names, mut described) = (Vec::from_iter(topics.iter().cloned()), Described::default());
+        let names = Vec::from_iter(topics.iter().cloned());
+        let mut described = Described::default();
         for (name, topic) in describe_topics(cluster, &names, 2000).await? {
             let id = match topic {
                 Ok(topic) => {
@@ -60,7 +61,8 @@ impl Described {
         spec: OffsetSpec,
         isolation: IsolationLevel,
     ) -> SortedMap<TopicPartition, i64> {
-        let (mut wanted, mut offsets) = (BTreeMap::new(), SortedMap::new());
+        let mut wanted = BTreeMap::new();
+        let mut offsets = SortedMap::new();
         for partition in partitions {
             if self.led.contains(partition) {
                 wanted.insert(partition.clone(), spec);

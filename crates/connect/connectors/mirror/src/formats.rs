@@ -87,7 +87,8 @@ impl Checkpoint {
     /// # Errors
     /// A text is too long.
     pub fn encode(&self) -> Result<Encoded, Failure> {
-        let (mut key, mut value) = (Vec::new(), VERSION.to_vec());
+        let mut key = Vec::new();
+        let mut value = VERSION.to_vec();
         append_text(&mut key, &self.group)?;
         append_partition(&mut key, &self.partition)?;
         append_pair(&mut value, self.offsets);
@@ -97,9 +98,12 @@ impl Checkpoint {
     }
 
     pub fn decode(key: &[u8], value: &[u8]) -> Option<Checkpoint> {
-        let (mut key, mut value) = (Reader(key), Reader(value.strip_prefix(&VERSION)?));
-        let (group, partition) = (key.text()?.to_owned(), key.partition()?);
-        let (offsets, metadata) = (value.pair()?, value.text()?.to_owned());
+        let mut key = Reader(key);
+        let mut value = Reader(value.strip_prefix(&VERSION)?);
+        let group = key.text()?.to_owned();
+        let partition = key.partition()?;
+        let offsets = value.pair()?;
+        let metadata = value.text()?.to_owned();
         Some(Checkpoint { group, partition, offsets, metadata, copy_id: value.id() })
     }
 }
@@ -165,7 +169,8 @@ impl<'a> Reader<'a> {
     }
 
     fn pair(&mut self) -> Option<OffsetPair> {
-        let (upstream, downstream) = (i64::from_be_bytes(self.array()?), i64::from_be_bytes(self.array()?));
+        let upstream = i64::from_be_bytes(self.array()?);
+        let downstream = i64::from_be_bytes(self.array()?);
         (upstream >= 0 && downstream >= 0).then_some(OffsetPair { upstream, downstream })
     }
 }

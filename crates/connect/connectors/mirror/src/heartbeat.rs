@@ -60,7 +60,8 @@ impl Source for MirrorHeartbeat {
             tokio::time::sleep(Batch::WAIT).await;
         }
         if self.heartbeats.take() {
-            let (Policy { source, target, .. }, now_ms) = (&self.policy, now_ms());
+            let Policy { source, target, .. } = &self.policy;
+            let now_ms = now_ms();
             batch.push(formats::heartbeat(source, target, now_ms)?.into_record(HEARTBEATS, now_ms));
             batch.set_offset(&offsets::of_heartbeats(source, target), offsets::zero());
         }

@@ -26,8 +26,11 @@ impl Default for Spread {
 impl Spread {
     #[inline]
     pub fn add(&mut self, millis: i64) {
-        (self.count, self.sum) = (self.count + 1, self.sum + millis as f64);
-        (self.min, self.max, self.last) = (self.min.min(millis), self.max.max(millis), millis);
+        self.count = self.count + 1;
+        self.sum = self.sum + millis as f64;
+        self.min = self.min.min(millis);
+        self.max = self.max.max(millis);
+        self.last = millis;
     }
 
     /// Adds all of `other`, each longer by `later`.
@@ -58,7 +61,8 @@ impl Durations {
     }
 
     pub fn publish(&mut self, ends_window: bool) {
-        let ([last, recent @ ..], mut all) = (&self.gauges, self.previous);
+        let [last, recent @ ..] = &self.gauges;
+        let mut all = self.previous;
         all.merge(&self.current, 0);
         if all.count > 0 {
             last.set(all.last as f64);

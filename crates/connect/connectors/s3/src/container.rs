@@ -59,8 +59,8 @@ impl Container {
                 self.sized(&encoder.finish()?);
             }
             Codec::Snappy => {
-                let (mut compressed, mut checksum) =
-                    (snap::raw::Encoder::new().compress_vec(records)?, Crc::new());
+                let mut compressed = snap::raw::Encoder::new().compress_vec(records)?;
+                let mut checksum = Crc::new();
                 checksum.update(records);
                 compressed.extend(checksum.sum().to_be_bytes());
                 self.sized(&compressed);
@@ -93,7 +93,8 @@ pub fn beginning(file: &[u8], codec: Codec, len: usize) -> Option<Vec<u8>> {
     // The end of the metadata, and the marker.
     *rest = rest.get(17..)?;
     take_number(rest)?;
-    let (block, mut records) = (take_sized(rest)?, vec![0; len]);
+    let block = take_sized(rest)?;
+    let mut records = vec![0; len];
     match codec {
         Codec::Null => records.copy_from_slice(block.get(..len)?),
         Codec::Deflate => DeflateDecoder::new(block).read_exact(&mut records).ok()?,

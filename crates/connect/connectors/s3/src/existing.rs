@@ -32,7 +32,8 @@ impl Packed {
     /// # Errors
     /// A compressor has failed.
     pub fn new(object: Object, packing: Packing) -> Result<Packed, Failure> {
-        let (key, first_len) = (object.key.clone(), object.first_len);
+        let key = object.key.clone();
+        let first_len = object.first_len;
         let content = object.into_content(packing);
         let content = content.map_err(|error| Failure::fatal(error).context("cannot compress an object"))?;
         Ok(Packed { key, content: content.into(), packing, first_len })

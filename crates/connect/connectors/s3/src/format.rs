@@ -30,8 +30,8 @@ impl Format {
             return Ok(Format::Json(json::Options { decimal_format, ..json::Options::default() }));
         }
         if settings.is(&FORMAT, AVRO) {
-            let (has_connect_metadata, is_enhanced) =
-                (settings.flag(&HAS_METADATA), settings.flag(&IS_ENHANCED));
+            let has_connect_metadata = settings.flag(&HAS_METADATA);
+            let is_enhanced = settings.flag(&IS_ENHANCED);
             let options = avro::Options {
                 has_connect_metadata,
                 is_enhanced,

@@ -34,7 +34,8 @@ impl Layout {
     /// # Errors
     /// A setting that the partitioner needs is missing or invalid.
     pub fn new(settings: &Settings, extension: String) -> Result<Layout, Problem> {
-        let (top, delimiter) = (settings.text(&TOP_FOLDER), settings.text(&FOLDER_DELIMITER));
+        let top = settings.text(&TOP_FOLDER);
+        let delimiter = settings.text(&FOLDER_DELIMITER);
         if has_relative_part(top) {
             return Err(Problem::invalid(&TOP_FOLDER, top, "a folder must not be named . or .."));
         }
@@ -94,7 +95,9 @@ impl Layout {
     /// A bad record, if S3 would refuse the key, or take it for another one.
     pub fn key(&self, folder: &str, first: &Origin) -> Result<String, Failure> {
         let Layout { top, delimiter, name_delimiter: between, offset_width, extension, .. } = self;
-        let (topic, partition, offset) = (&first.partition.topic, first.partition.partition, first.offset);
+        let topic = &first.partition.topic;
+        let partition = first.partition.partition;
+        let offset = first.offset;
         let key = format!(
             "{top}{folder}{delimiter}{topic}{between}{partition}{between}{offset:0offset_width$}{extension}"
         );

@@ -96,7 +96,8 @@ impl Object {
                 encoder.finish()
             }
             Packing::Avro(codec) => {
-                let (mut file, mut start) = (Container::new(&self.key, &self.schema_text, codec), 0);
+                let mut file = Container::new(&self.key, &self.schema_text, codec);
+                let mut start = 0;
                 for (size, count) in self.blocks {
                     file.block(count, &self.records[start..start + size])?;
                     start += size;

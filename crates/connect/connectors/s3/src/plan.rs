@@ -22,7 +22,8 @@ impl Plan {
     /// `None` if the metadata is not a plan for the records at this offset.
     pub fn of(committed: &SinkOffset) -> Option<Plan> {
         let mut fields = committed.metadata.strip_prefix(PREFIX)?.split(':');
-        let (end, time_ms) = (fields.next()?, fields.next()?);
+        let end = fields.next()?;
+        let time_ms = fields.next()?;
         Some(Plan { end: end.parse().ok()?, time_ms: time_ms.parse().ok()? })
             .filter(|plan| plan.end > committed.offset)
     }

@@ -123,7 +123,8 @@ impl S3Sink {
         if self.replaces {
             return Ok(None);
         }
-        let (key, range) = (object.key.clone(), Some(0..object.compared_bytes(is_repetition)));
+        let key = object.key.clone();
+        let range = Some(0..object.compared_bytes(is_repetition));
         let existing = match self.store.execute(StoreRequest::Get { key, range }).await {
             Ok(stored) => object.compare(&stored, is_repetition),
             Err(fault) if fault.kind == StoreFaultKind::NotFound => return Ok(None),
@@ -133,7 +134,8 @@ impl S3Sink {
             Err(fault) => return Err(failure(fault)),
         };
         if existing == Existing::Unfinished {
-            let (connector, location) = (&self.context.connector, self.store.location(&object.key));
+            let connector = &self.context.connector;
+            let location = self.store.location(&object.key);
             tracing::warn!("connector {connector} replaces {location}, which an interrupted upload has left");
         }
         Ok(Some(existing))

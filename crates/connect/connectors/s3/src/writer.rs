@@ -83,7 +83,8 @@ impl Writer {
     pub fn new(settings: &Settings) -> Result<Writer, Problem> {
         let (packing, extension) = Packing::new(settings);
         let layout = Layout::new(settings, extension)?;
-        let (rules, format) = (Rules::new(settings, &layout)?, Format::new(settings)?);
+        let rules = Rules::new(settings, &layout)?;
+        let format = Format::new(settings)?;
         let (partitions, due, encoded, folder) = Default::default();
         Ok(Writer { packing, rules, layout, format, partitions, bytes: 0, due, encoded, folder })
     }
@@ -110,7 +111,8 @@ impl Writer {
     /// # Errors
     /// A bad record, which is then in no object. A fatal failure if its offset goes back.
     pub fn add(&mut self, record: &SinkRecord, now_ms: i64) -> Result<(), Failure> {
-        let (partition, offset) = (&record.origin.partition, record.origin.offset);
+        let partition = &record.origin.partition;
+        let offset = record.origin.offset;
         self.check_order(partition, offset)?;
         let plan = self.reach(partition, offset);
         if record.record.value.value.is_null() {
@@ -236,8 +238,9 @@ impl Writer {
             .objects
             .extend(key.map(|key| (self.folder.clone(), Object::new(key, Arc::clone(&window.schema_text)))));
         window.objects.get_mut(&self.folder).into_iter().for_each(|object| object.append(&self.encoded));
-        (window.end, window.count, window.bytes) =
-            (origin.offset + 1, window.count + 1, window.bytes + bytes);
+        window.end = origin.offset + 1;
+        window.count = window.count + 1;
+        window.bytes = window.bytes + bytes;
         self.bytes += bytes;
         Ok(window.count >= self.rules.flush_size || window.objects.len() >= OBJECTS_MAX)
     }

@@ -46,8 +46,8 @@ impl Zone {
 
 fn fixed(text: &str) -> Option<TimeZone> {
     let (hours, minutes) = text[1..].split_once(':').unwrap_or((&text[1..], "0"));
-    let (hours, minutes) =
-        (hours.parse::<u8>().ok().filter(|it| *it < 24)?, minutes.parse::<u8>().ok().filter(|it| *it < 60)?);
+    let hours = hours.parse::<u8>().ok().filter(|it| *it < 24)?;
+    let minutes = minutes.parse::<u8>().ok().filter(|it| *it < 60)?;
     let seconds = i32::from(hours) * 3600 + i32::from(minutes) * 60;
     TimeZone::fixed(if text.starts_with('-') { -seconds } else { seconds }).ok()
 }

@@ -74,7 +74,8 @@ impl<'a> Input<'a> {
     }
 
     fn varint(&mut self, size: u32) -> Result<u64, Failure> {
-        let (mut bits, mut shift) = (0, 0);
+        let mut bits = 0;
+        let mut shift = 0;
         while shift < size {
             let [byte] = self.array()?;
             bits |= u64::from(byte & 0x7f) << shift;

@@ -15,7 +15,9 @@ struct AvroConverter {
 }
 
 pub(crate) fn make(settings: &Settings, role: Role) -> Result<Box<dyn Converter>, Failure> {
-    let (properties, options, is_key) = (of_client(settings), options(settings), role == Role::Key);
+    let properties = of_client(settings);
+    let options = options(settings);
+    let is_key = role == Role::Key;
     let registry = Registry::new(&properties).map_err(Failure::fatal)?;
     Ok(Box::new(AvroConverter {
         writing: Writing::new(properties, options, is_key),

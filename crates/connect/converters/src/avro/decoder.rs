@@ -68,7 +68,8 @@ fn read(input: &mut Input<'_>, layout: &Layout) -> Read {
             map(input, &|input| Ok((Value::from(&*utf8(input.bytes()?)), read(input, values)?)))
         }
         Form::Entries { fields, is_key_first } => map(input, &|input| {
-            let (first, second) = (read(input, &fields[0])?, read(input, &fields[1])?);
+            let first = read(input, &fields[0])?;
+            let second = read(input, &fields[1])?;
             Ok(if *is_key_first { (first, second) } else { (second, first) })
         }),
     }
@@ -112,8 +113,8 @@ fn union(input: &mut Input<'_>, schema: &Schema, null: Option<usize>, others: &[
     }
     // Each unused branch is a null in the struct.
     input.count_values(others.len() - 1)?;
-    let (index, mut values) =
-        (branch - usize::from(null.is_some_and(|null| null < branch)), vec![Value::Null; others.len()]);
+    let index = branch - usize::from(null.is_some_and(|null| null < branch));
+    let mut values = vec![Value::Null; others.len()];
     values[index] = read(input, &others[index])?;
     Ok(Value::Struct(Struct::new(schema.clone(), values)))
 }

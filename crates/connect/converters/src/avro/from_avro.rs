@@ -155,13 +155,13 @@ impl<'a> FromAvro<'a> {
             )));
         }
         self.open.push(name);
-        let (mut docs, mut fields, mut layouts) = (Vec::new(), Vec::new(), Vec::new());
+        let mut docs = Vec::new();
+        let mut fields = Vec::new();
+        let mut layouts = Vec::new();
         docs.extend(self.note(names::RECORD_DOC, "", text(avro.json, "doc")));
         for field in avro.list("fields") {
-            let (name, place) = (
-                text(field, "name").unwrap_or_default(),
-                Place { default: field.get("default"), ..Place::default() },
-            );
+            let name = text(field, "name").unwrap_or_default();
+            let place = Place { default: field.get("default"), ..Place::default() };
             let layout = self
                 .convert(avro.part(field.get("type")), place)
                 .map_err(|it| it.context(format_args!("field {name}")))?;
@@ -191,7 +191,8 @@ impl<'a> FromAvro<'a> {
     }
 
     fn enumeration(&self, avro: Avro<'a>) -> (SchemaBuilder, Form) {
-        let (full_name, mut parameters) = (avro.full_name().unwrap_or_default(), Vec::new());
+        let full_name = avro.full_name().unwrap_or_default();
+        let mut parameters = Vec::new();
         let symbols: Vec<Arc<str>> =
             avro.list("symbols").iter().filter_map(Document::as_str).map(Arc::from).collect();
         parameters.extend(self.note(names::ENUM_DOC, split(&full_name).1, text(avro.json, "doc")));
@@ -210,7 +211,9 @@ impl<'a> FromAvro<'a> {
 
     fn union(&mut self, avro: Avro<'a>) -> Base {
         let branches = avro.json.items().unwrap_or_default();
-        let (null, mut fields, mut others) = (null_among(avro, branches), Vec::<Field>::new(), Vec::new());
+        let null = null_among(avro, branches);
+        let mut fields = Vec::<Field>::new();
+        let mut others = Vec::new();
         for (_, json) in branches.iter().enumerate().filter(|(index, _)| Some(*index) != null) {
             let branch = self.resolved(avro.part(Some(json)));
             let full_name = branch.full_name().unwrap_or_else(|| branch.keyword().to_owned());
@@ -232,8 +235,8 @@ impl<'a> FromAvro<'a> {
 }
 
 fn fixed(avro: Avro<'_>) -> Base {
-    let (builder, size) =
-        (scalar("fixed", avro.json)?, avro.json.get("size").and_then(Document::as_i64).unwrap_or(0));
+    let builder = scalar("fixed", avro.json)?;
+    let size = avro.json.get("size").and_then(Document::as_i64).unwrap_or(0);
     Ok((builder.with_parameter(names::FIXED_SIZE, &size.to_string()), Form::Fixed(size as usize)))
 }
 

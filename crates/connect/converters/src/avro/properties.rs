@@ -78,7 +78,8 @@ pub(super) fn complete(
     builder.version = builder.version.or(version.or(place.version).filter(|version| *version >= 0));
     builder.doc = text(json, "connect.doc").filter(|_| options.has_connect_metadata).map(str::to_owned);
     builder.is_optional |= place.is_optional;
-    let (mut builder, own_default) = (with_parameters(builder, json, options)?, json.get("connect.default"));
+    let mut builder = with_parameters(builder, json, options)?;
+    let own_default = json.get("connect.default");
     if place.default.is_some() && own_default.is_none() && options.has_connect_metadata {
         builder = builder.with_parameter(FIELD_DEFAULT, "true");
     }

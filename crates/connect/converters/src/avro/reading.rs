@@ -68,7 +68,8 @@ impl Reading {
             found => found.map_err(registry_failure)?,
         };
         if self.count == SCHEMAS_MAX {
-            (self.decoders, self.count) = (HashMap::new(), 0);
+            self.decoders = HashMap::new();
+            self.count = 0;
         }
         self.count += 1;
         self.decoders

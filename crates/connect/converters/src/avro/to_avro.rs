@@ -50,8 +50,8 @@ impl ToAvro {
     }
 
     fn union(&mut self, schema: &Schema, fields: &[Field]) -> Result<(Document, Form), Failure> {
-        let (mut branches, mut others) =
-            (Vec::from_iter(schema.is_optional.then(|| "null".into())), Vec::new());
+        let mut branches = Vec::from_iter(schema.is_optional.then(|| "null".into()));
+        let mut others = Vec::new();
         for field in fields {
             let (json, layout) = self.convert(&as_required(&field.schema))?;
             branches.push(json);
@@ -112,7 +112,8 @@ impl ToAvro {
         element: &Schema,
         form: fn(Box<Layout>) -> Form,
     ) -> Base {
-        let (mut members, (json, layout)) = (Members::of_type(keyword), self.convert(element)?);
+        let mut members = Members::of_type(keyword);
+        let (json, layout) = self.convert(element)?;
         members.add(key, json);
         Ok((members, form(Box::new(layout))))
     }
@@ -148,7 +149,8 @@ impl ToAvro {
             "record",
             &if schema.name.is_some() { self.name(schema) } else { names::MAP_ENTRY.to_owned() },
         );
-        let (key, value) = (self.field("key", keys, None)?, self.field("value", values, None)?);
+        let key = self.field("key", keys, None)?;
+        let value = self.field("value", values, None)?;
         entry.add("fields", Document::Array(vec![key.0, value.0]));
         entry.add_text(names::INTERNAL_TYPE, schema.name.is_some().then_some("MapEntry"));
         let mut members = Members::of_type("array");
@@ -159,7 +161,8 @@ impl ToAvro {
     fn record(&mut self, schema: &Schema, fields: &[Field]) -> Base {
         let mut members = named("record", &self.name(schema));
         members.add_text("doc", schema.parameter(names::RECORD_DOC));
-        let (mut list, mut layouts) = (Vec::new(), Vec::new());
+        let mut list = Vec::new();
+        let mut layouts = Vec::new();
         for field in fields {
             let doc = schema.parameter(&[names::FIELD_DOC, &field.name].concat());
             let converted = self.field(&field.name, &field.schema, doc);
@@ -173,7 +176,8 @@ impl ToAvro {
 
     fn field(&mut self, name: &str, schema: &Schema, doc: Option<&str>) -> Converted {
         let is_repeated = schema.name.as_ref().is_some_and(|name| !self.of_fields.insert(name.clone()));
-        let (mut members, (json, layout)) = (Members::default(), self.convert(schema)?);
+        let mut members = Members::default();
+        let (json, layout) = self.convert(schema)?;
         members.add_text("name", Some(&self.valid(name)));
         members.add("type", json);
         members.add_text("doc", doc);
@@ -227,7 +231,8 @@ impl ToAvro {
 }
 
 fn named(keyword: &str, full_name: &str) -> Members {
-    let (mut members, (space, name)) = (Members::of_type(keyword), split(full_name));
+    let mut members = Members::of_type(keyword);
+    let (space, name) = split(full_name);
     members.add_text("name", Some(name));
     members.add_text("namespace", Some(space));
     members

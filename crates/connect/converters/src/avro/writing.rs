@@ -77,7 +77,8 @@ impl Client {
 impl SchemaUse {
     /// With `use.latest.version` or `use.schema.id`, the data is converted by Avro's rules if the schemas differ.
     fn write(&mut self, target: Arc<Target>, value: &Value, out: &mut Vec<u8>) -> Result<(), Failure> {
-        let (own, selected) = (self.encoder.avro_schema(), target.schema());
+        let own = self.encoder.avro_schema();
+        let selected = target.schema();
         let is_own = match &self.last {
             Some((last, is_own)) if Arc::ptr_eq(last, &target) => *is_own,
             _ => self.last.insert((target.clone(), own.canonical() == selected.canonical())).1,

@@ -75,7 +75,8 @@ enum Common {
 
 impl Elements {
     pub fn push(&mut self, SchemaAndValue { schema, value }: SchemaAndValue) {
-        let (is_nested, variant) = (matches!(value, Value::Array(_) | Value::Map(_)), discriminant(&value));
+        let is_nested = matches!(value, Value::Array(_) | Value::Map(_));
+        let variant = discriminant(&value);
         self.common = match (std::mem::take(&mut self.common), schema) {
             (common, _) if value.is_null() => common,
             (Common::Unknown, schema) if is_nested => Common::Nested(variant, schema),
@@ -159,7 +160,8 @@ fn convert(schema: &Schema, value: Value) -> Option<Value> {
 
 /// A repeated key keeps its first place and its last value. Keys are compared by their text, which can be hashed.
 fn unique(entries: Vec<(Value, Value)>) -> Vec<(Value, Value)> {
-    let (mut kept, mut places) = (Vec::<(Value, Value)>::new(), HashMap::new());
+    let mut kept = Vec::<(Value, Value)>::new();
+    let mut places = HashMap::new();
     for (key, value) in entries {
         let identity = key.as_millis().map_or_else(|| format!("{key:?}"), |millis| millis.to_string());
         match *places.entry(identity).or_insert(kept.len()) {

@@ -122,7 +122,8 @@ impl Parser<'_> {
 
     /// Commas between the entries are optional.
     fn map(&mut self) -> Option<SchemaAndValue> {
-        let (mut keys, mut values) = (Elements::default(), Elements::default());
+        let mut keys = Elements::default();
+        let mut values = Elements::default();
         while !self.tokens.takes("}") {
             keys.push(self.value().filter(|key| !key.value.is_null())?);
             self.tokens.takes(":").then_some(())?;

@@ -29,7 +29,8 @@ fn embedded(out: &mut Vec<u8>, value: &Value) {
             embedded(out, &entries[index].1);
         }),
         Value::Struct(fields) => list(out, b"{}", fields.values().len(), &|out, index| {
-            let (field, value) = (&fields.schema().fields()[index], &fields.values()[index]);
+            let field = &fields.schema().fields()[index];
+            let value = &fields.values()[index];
             quoted(out, &field.name);
             out.push(b':');
             embedded(out, field.schema.default.as_ref().filter(|_| value.is_null()).unwrap_or(value));
@@ -75,6 +76,8 @@ fn temporal(out: &mut Vec<u8>, millis: i64) {
         }
         out.push(b'T');
     }
-    let (hour, minute, second) = (time / 3_600_000, time / 60_000 % 60, time / 1000 % 60);
+    let hour = time / 3_600_000;
+    let minute = time / 60_000 % 60;
+    let second = time / 1000 % 60;
     write_display(out, &format_args!("{hour:02}:{minute:02}:{second:02}.{:03}Z", time % 1000));
 }

@@ -93,7 +93,8 @@ impl Fields<'_> {
 
 /// Fields that are too large or too small carry into the next ones.
 fn instant([written_year, month, day]: [i64; 3], time: i64) -> i64 {
-    let (year, month) = (written_year + (month - 1).div_euclid(12), (month - 1).rem_euclid(12) + 1);
+    let year = written_year + (month - 1).div_euclid(12);
+    let month = (month - 1).rem_euclid(12) + 1;
     let gregorian = days_of_date(year, month, 1) + day - 1 + time.div_euclid(DAY_MS);
     let year_from_march = year - i64::from(month < 3);
     let julian = gregorian + year_from_march.div_euclid(100) - year_from_march.div_euclid(400) - 2;

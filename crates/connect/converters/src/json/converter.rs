@@ -125,7 +125,8 @@ impl Converter for JsonConverter {
 
 /// The schema and the payload of an object that has nothing else.
 fn envelope(root: Node<'_>) -> Option<(Node<'_>, Node<'_>)> {
-    let (mut schema, mut payload) = (None, None);
+    let mut schema = None;
+    let mut payload = None;
     for (name, value) in root.members() {
         match &*name.text()? {
             "schema" => schema = Some(value),

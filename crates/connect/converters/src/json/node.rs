@@ -103,7 +103,8 @@ impl<'a> Node<'a> {
 
     /// A repeated name keeps its first place and its last value.
     pub fn unique_members(self) -> Vec<(Cow<'a, str>, Node<'a>)> {
-        let (mut members, mut places) = (Vec::<(Cow<'a, str>, Node<'a>)>::new(), HashMap::new());
+        let mut members = Vec::<(Cow<'a, str>, Node<'a>)>::new();
+        let mut places = HashMap::new();
         for (name, value) in self.members() {
             let name = name.text().unwrap_or_default();
             match *places.entry(name.clone()).or_insert(members.len()) {

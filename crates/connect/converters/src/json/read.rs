@@ -159,9 +159,10 @@ impl Reader<'_> {
         if node.kind() != Kind::Object {
             return Err(unexpected(node, "an object for a struct"));
         }
-        let (reader, mut values) = (Reader { is_checked: true, ..self }, Vec::with_capacity(fields.len()));
-        let (by_field, mut in_order) =
-            (unordered_members(fields, node), node.members().map(|(_, value)| value));
+        let reader = Reader { is_checked: true, ..self };
+        let mut values = Vec::with_capacity(fields.len());
+        let by_field = unordered_members(fields, node);
+        let mut in_order = node.members().map(|(_, value)| value);
         for (index, field) in fields.iter().enumerate() {
             let member = by_field.as_ref().map_or_else(|| in_order.next(), |members| members[index]);
             values.push(
@@ -178,7 +179,8 @@ fn unordered_members<'a>(fields: &[Field], node: Node<'a>) -> Option<Vec<Option<
     if node.members().all(|(name, _)| names.next().is_some_and(|field| name.is(&field.name))) {
         return None;
     }
-    let (mut members, mut next) = (vec![None; fields.len()], 0);
+    let mut members = vec![None; fields.len()];
+    let mut next = 0;
     let places: Option<HashMap<&str, usize>> = (fields.len() > SEARCHED_FIELDS_MAX)
         .then(|| fields.iter().map(|field| &*field.name).zip(0..).collect());
     for (name, value) in node.members() {
@@ -188,7 +190,8 @@ fn unordered_members<'a>(fields: &[Field], node: Node<'a>) -> Option<Vec<Option<
             None => (next..fields.len()).chain(0..next).find(|index| *fields[*index].name == *name),
         };
         if let Some(index) = index {
-            (members[index], next) = (Some(value), index + 1);
+            members[index] = Some(value);
+            next = index + 1;
         }
     }
     Some(members)

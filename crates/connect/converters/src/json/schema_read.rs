@@ -86,7 +86,8 @@ impl SchemaReader<'_> {
         let list = node.get("fields").filter(|list| list.kind() == Kind::Array);
         let list = list
             .ok_or_else(|| Failure::bad_record("the schema of a struct must contain the array 'fields'"))?;
-        let (mut fields, mut names) = (Vec::new(), HashSet::new());
+        let mut fields = Vec::new();
+        let mut names = HashSet::new();
         for field in list.children() {
             let name = text(field, "field").filter(|name| !name.is_empty() && names.insert(name.clone()));
             let name = name

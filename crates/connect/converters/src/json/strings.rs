@@ -56,7 +56,8 @@ pub(super) fn unescaped(mut bytes: &[u8]) -> Cow<'_, str> {
         if let 0xd800..0xdc00 = code
             && let Some((low @ 0xdc00..0xe000, more)) = special(&rest[length..])
         {
-            (code, length) = (0x10000 + ((code - 0xd800) << 10) + (low - 0xdc00), length + more);
+            code = 0x10000 + ((code - 0xd800) << 10) + (low - 0xdc00);
+            length = length + more;
         }
         text.push(char::from_u32(code).unwrap_or(char::REPLACEMENT_CHARACTER));
         bytes = &rest[length..];
@@ -72,7 +73,8 @@ pub(super) fn has_whole_characters(mut bytes: &[u8]) -> bool {
         if needs_low != (0xdc00..0xe000).contains(&code) || (needs_low && plain > 0) {
             return false;
         }
-        (needs_low, bytes) = ((0xd800..0xdc00).contains(&code), &bytes[plain + length..]);
+        needs_low = (0xd800..0xdc00).contains(&code);
+        bytes = &bytes[plain + length..];
     }
 }
 

@@ -139,7 +139,8 @@ impl Scanner<'_> {
 
     /// Returns whether an array or an object has begun.
     fn value(&mut self) -> Scanned<bool> {
-        let (first, start) = (self.after_spaces(), self.at);
+        let first = self.after_spaces();
+        let start = self.at;
         let kind = match first {
             Some(b'"') => self.string()?,
             Some(b'-' | b'0'..=b'9') => self.number()?,
@@ -170,7 +171,8 @@ impl Scanner<'_> {
     fn close(&mut self, place: usize) {
         let inner = self.tokens.list.len() - place - 1;
         let token = &mut self.tokens.list[place];
-        (token.end, token.inner) = (self.at as u32, inner as u32);
+        token.end = self.at as u32;
+        token.inner = inner as u32;
         self.tokens.open.pop();
     }
 
@@ -184,7 +186,8 @@ impl Scanner<'_> {
 
     fn string(&mut self) -> Scanned<Kind> {
         self.at += 1;
-        let (start, mut kind) = (self.at, Kind::PlainString);
+        let start = self.at;
+        let mut kind = Kind::PlainString;
         loop {
             self.at += plain_length(&self.bytes[self.at..]);
             if self.bytes.get(self.at) == Some(&b'"') {

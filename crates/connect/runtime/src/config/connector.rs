@@ -78,7 +78,8 @@ impl<'a> ConnectorConfig<'a> {
         placeholders: Placeholders,
     ) -> Result<ConnectorConfig<'a>, Failure> {
         let (class, functions) = find_connector(plugins, raw).map_err(Failure::fatal)?;
-        let (mut properties, mut secrets) = (raw.clone(), Secrets::clone(&worker.secrets));
+        let mut properties = raw.clone();
+        let mut secrets = Secrets::clone(&worker.secrets);
         let unresolved = match placeholders {
             Placeholders::Resolve => worker.providers.resolve(&mut properties, &mut secrets),
             Placeholders::Keep => Vec::new(),
@@ -86,7 +87,8 @@ impl<'a> ConnectorConfig<'a> {
         for properties in [&properties, worker.properties()] {
             secrets.add_passwords(properties, &|name| is_password(plugins, name));
         }
-        let (settings, secrets) = (unchecked(properties), Arc::new(secrets));
+        let settings = unchecked(properties);
+        let secrets = Arc::new(secrets);
         Ok(ConnectorConfig {
             worker,
             plugins,

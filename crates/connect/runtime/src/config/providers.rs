@@ -39,7 +39,8 @@ impl Providers {
     }
 
     fn resolve_one(&self, name: &str, written: &str, secrets: &mut Secrets) -> Result<String, String> {
-        let (mut resolved, mut rest) = (String::new(), written);
+        let mut resolved = String::new();
+        let mut rest = written;
         while let Some((before, placeholder, after)) = self.split(rest) {
             let mut alone = self.0.clone();
             alone.insert(name.to_owned(), placeholder.to_owned());

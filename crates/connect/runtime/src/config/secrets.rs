@@ -62,7 +62,8 @@ impl Secrets {
     }
 
     pub fn hide(&self, message: &str) -> String {
-        let (mut shown, mut at) = (String::new(), 0);
+        let mut shown = String::new();
+        let mut at = 0;
         while let Some(next) = message[at..].chars().next() {
             if shown.len() >= MESSAGE_BYTES_MAX {
                 return shown + "...";

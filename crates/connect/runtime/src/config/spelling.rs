@@ -67,7 +67,8 @@ fn plain(name: &str) -> Vec<u8> {
 /// An edit changes, inserts or deletes a letter, or swaps it with the next one.
 fn is_within(one: &[u8], other: &[u8], edits: usize) -> bool {
     let shared = one.iter().zip(other).take_while(|(a, b)| a == b).count();
-    let (one, other) = (&one[shared..], &other[shared..]);
+    let one = &one[shared..];
+    let other = &other[shared..];
     if edits == 0 || one.is_empty() || other.is_empty() {
         return one.len().max(other.len()) <= edits;
     }

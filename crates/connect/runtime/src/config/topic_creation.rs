@@ -60,10 +60,12 @@ impl TopicCreation {
     /// # Errors
     /// A regular expression needs too many steps for this name.
     pub fn topic(&self, name: &str) -> Result<NewTopic, Failure> {
-        let (mut alias, mut group) = ("default", &self.default);
+        let mut alias = "default";
+        let mut group = &self.default;
         for (other, settings) in &self.groups {
             if matches(settings, &INCLUDE, name)? && !matches(settings, &EXCLUDE, name)? {
-                (alias, group) = (other, settings);
+                alias = other;
+                group = settings;
                 break;
             }
         }

@@ -53,7 +53,8 @@ impl WorkerConfig {
         default_file_folders: Vec<PathBuf>,
     ) -> Result<WorkerConfig, Failure> {
         let providers = Providers::new(written).map_err(Failure::fatal)?;
-        let (mut properties, mut secrets) = (written.clone(), Secrets::default());
+        let mut properties = written.clone();
+        let mut secrets = Secrets::default();
         let mut problems = providers.resolve(&mut properties, &mut secrets);
         secrets.add_passwords(&properties, &is_named_as_password);
         problems.extend(check(WORKER_SETTINGS, &properties));

@@ -88,7 +88,8 @@ impl Policy {
         place: &dyn Fn() -> String,
         content: &dyn Fn() -> String,
     ) -> Result<(), Failure> {
-        let (counters, Fault { stage, failure }) = (&self.instance.counters, fault);
+        let counters = &self.instance.counters;
+        let Fault { stage, failure } = fault;
         counters.failures.add(1);
         counters.errors.add(1);
         counters.last_error_ms.set(now_ms().unsigned_abs());

@@ -217,7 +217,8 @@ impl Instance {
             (_, Some(trace)) => tracing::warn!("{self} restarts after a pause: {trace}"),
             (_, None) => tracing::info!("{self} is {}", state.name()),
         }
-        (reports.state, reports.trace) = (state, trace.clone());
+        reports.state = state;
+        reports.trace = trace.clone();
         // Without a receiver, the worker is ending.
         let _ = events.send(match self.id() {
             Some(id) => Event::Task { id, state, trace },

@@ -40,7 +40,8 @@ pub fn spawn(instance: Arc<Instance>, work: Work<()>) {
         }
         instance.note_end();
     };
-    let (own, watched) = (instance.clone(), instance.clone());
+    let own = instance.clone();
+    let watched = instance.clone();
     let guarded: Work<()> = Box::new(move || Box::pin(unless_abandoned(watched, work())));
     // The name of a thread cannot contain a null character.
     let thread = std::thread::Builder::new().name(instance.to_string().replace('\0', ""));

@@ -64,7 +64,8 @@ pub fn decode(bytes: &[u8]) -> Option<Vec<(Bytes, Bytes)>> {
     let mut rest = bytes.strip_prefix(HEAD)?.get(8..)?.strip_prefix(SIZES)?.get(4..)?;
     let mut entries = Vec::new();
     for _ in 0..number(&mut rest)? {
-        let (key, value) = (array(&mut rest)?, array(&mut rest)?);
+        let key = array(&mut rest)?;
+        let value = array(&mut rest)?;
         entries.extend(key.zip(value));
     }
     (rest == END).then_some(entries)

@@ -92,7 +92,9 @@ impl Group {
     }
 
     pub async fn alter(&self, changes: Vec<(TopicPartition, Option<i64>)>) -> Result<(), ClientFault> {
-        let (mut written, mut removed, mut errors) = (BTreeMap::new(), BTreeSet::new(), BTreeMap::new());
+        let mut written = BTreeMap::new();
+        let mut removed = BTreeSet::new();
+        let mut errors = BTreeMap::new();
         for (partition, offset) in changes {
             match offset {
                 Some(offset) => drop(written.insert(partition, offset)),

@@ -92,7 +92,9 @@ async fn modify_source(
     offsets: Rc<ConnectorOffsets>,
     requested: Option<&[Json]>,
 ) -> Result<bool, OffsetsFault> {
-    let (all, mut changes, mut entries) = (offsets.all().await?, Vec::new(), Vec::new());
+    let all = offsets.all().await?;
+    let mut changes = Vec::new();
+    let mut entries = Vec::new();
     for (key, partition, _) in all.into_iter().filter(|_| requested.is_none()) {
         changes
             .push(SourceOffset { partition: stored::fields(&partition)?.unwrap_or_default(), offset: None });

@@ -27,7 +27,8 @@ impl Table {
         let may_have_several_fields = canonical.iter().filter(|byte| **byte == b',').count() > 1;
         if value.is_some() || may_have_several_fields || !all.is_empty() {
             let place = all.partition_point(|other| other.timestamp_ms <= timestamp_ms);
-            let (key, value) = (Bytes::copy_from_slice(key), value.map(Bytes::copy_from_slice));
+            let key = Bytes::copy_from_slice(key);
+            let value = value.map(Bytes::copy_from_slice);
             all.insert(place, Stored { key, value, timestamp_ms });
             self.0.insert(canonical, all);
         }

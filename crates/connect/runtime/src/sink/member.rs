@@ -107,7 +107,8 @@ impl Member {
             }
         };
         let mut consumer = GroupConsumer::new(consumer, group, subscription);
-        let (held, (sender, revocations)) = (Held::default(), mpsc::unbounded_channel());
+        let held = Held::default();
+        let (sender, revocations) = mpsc::unbounded_channel();
         consumer.set_rebalance_listener(Listener { held: held.clone(), revocations: sender });
         Ok(Member {
             consumer: Mutex::new(consumer),
@@ -123,7 +124,8 @@ impl Member {
 
     /// If the future is dropped, no record is lost.
     pub async fn poll(&self, timeout: Duration) -> Result<Arrival, Failure> {
-        let (mut consumer, mut revocations) = (self.consumer.lock().await, self.revocations.lock().await);
+        let mut consumer = self.consumer.lock().await;
+        let mut revocations = self.revocations.lock().await;
         self.polled_at.set(Instant::now());
         tokio::select! {
             biased;
@@ -144,7 +146,8 @@ impl Member {
         if !new.is_empty() {
             return Ok(Arrival::Assigned(new));
         }
-        let (mut records, max) = (Vec::new(), consumer.consumer().options().max_poll_records);
+        let mut records = Vec::new();
+        let max = consumer.consumer().options().max_poll_records;
         consumer.take(max, |record| {
             records.push(record);
             None
@@ -241,7 +244,9 @@ impl Member {
 
     /// The offsets after the records that polls have returned, and the largest lag.
     pub async fn positions(&self) -> (SinkOffsets, i64) {
-        let (consumer, mut positions, mut lag_max) = (self.consumer.lock().await, SinkOffsets::new(), 0);
+        let consumer = self.consumer.lock().await;
+        let mut positions = SinkOffsets::new();
+        let mut lag_max = 0;
         for partition in self.held() {
             if let Some((Some(offset), progress)) = consumer.consumer().progress(&partition) {
                 lag_max = lag_max.max(progress.ends.map_or(0, |ends| ends.readable - offset));

@@ -66,7 +66,8 @@ async fn attempt(
 ) -> Result<(), Failure> {
     let instance = &setup.instance;
     let opening = async {
-        let (stages, host) = (Stages::new(config)?, Rc::new(SinkHost::open(config, instance, id).await?));
+        let stages = Stages::new(config)?;
+        let host = Rc::new(SinkHost::open(config, instance, id).await?);
         // Otherwise the successors of an abandoned task would get its partitions only after the consumer's session.
         let member = host.member.clone();
         thread::set_last_step(Some(Box::pin(async move { member.leave().await })));
@@ -180,8 +181,8 @@ impl Session<'_> {
         self.note(&consumed);
         // Lets the consumer send its next request.
         tokio::task::yield_now().await;
-        let (mut records, mut rest) =
-            (Vec::with_capacity(consumed.len()), consumed.into_iter().map(origin_of));
+        let mut records = Vec::with_capacity(consumed.len());
+        let mut rest = consumed.into_iter().map(origin_of);
         while let Some(origin) = rest.next() {
             match self.convert(&origin).await {
                 Ok(record) => records.extend(record.map(|record| SinkRecord { record, origin })),
@@ -218,7 +219,9 @@ impl Session<'_> {
 
     /// `None` if a transform drops the record.
     async fn convert(&mut self, origin: &Origin) -> Result<Option<Record>, Fault> {
-        let (stages, policy, topic) = (&mut self.stages, &self.host.policy, &origin.partition.topic);
+        let stages = &mut self.stages;
+        let policy = &self.host.policy;
+        let topic = &origin.partition.topic;
         let mut record = Record {
             topic: topic.clone(),
             partition: Some(origin.partition.partition),

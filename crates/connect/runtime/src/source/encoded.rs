@@ -76,7 +76,9 @@ impl Encoded {
             let failure = Failure::bad_record(format!("Invalid record timestamp {timestamp}"));
             return Err(Fault { stage: Stage::PRODUCE, failure });
         }
-        let (topic, start, first_header) = (&record.topic, self.bytes.len(), self.headers.len());
+        let topic = &record.topic;
+        let start = self.bytes.len();
+        let first_header = self.headers.len();
         for header in &record.headers {
             let key = self.bytes.len()..self.bytes.len() + header.key.len();
             self.bytes.extend_from_slice(header.key.as_bytes());

@@ -96,7 +96,9 @@ impl Ledger {
                         return if self.weight <= bytes_max { Poll::Ready(Ok(())) } else { Poll::Pending };
                     };
                     if let Err(failure) = self.take(&run, &results, judge) {
-                        (self.waiting, self.weight, self.active) = (VecDeque::new(), 0, 0);
+                        self.waiting = VecDeque::new();
+                        self.weight = 0;
+                        self.active = 0;
                         return Poll::Ready(Err(failure));
                     }
                 }

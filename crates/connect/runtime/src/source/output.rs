@@ -44,7 +44,8 @@ enum Boundary {
 
 impl Boundary {
     fn of(config: &ConnectorConfig<'_>) -> Boundary {
-        let (settings, interval) = (&config.settings, config.worker.commit_interval(true));
+        let settings = &config.settings;
+        let interval = config.worker.commit_interval(true);
         match settings.text(&BOUNDARY).to_ascii_lowercase().as_str() {
             _ if !config.is_exactly_once() => Boundary::Periodic(interval),
             "interval" if settings.is_set(&BOUNDARY_INTERVAL) => {

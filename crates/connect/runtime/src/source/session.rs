@@ -51,7 +51,8 @@ pub async fn run(
 ) -> Result<(), Failure> {
     let instance = &setup.instance;
     let opening = async {
-        let (stages, destinations) = (Stages::new(config)?, Destinations::new(setup, config, id)?);
+        let stages = Stages::new(config)?;
+        let destinations = Destinations::new(setup, config, id)?;
         let output = Output::prepare(kept, config, id, hooks).await?;
         let offsets = Rc::new(
             ConnectorOffsets::open(config, setup.environment.offsets.clone(), &id.to_string()).await?,
@@ -227,7 +228,8 @@ impl Session<'_> {
 
     /// Without transactions. Returns false if the next commit has to repeat it.
     async fn store_offsets(&mut self) -> Result<bool, Failure> {
-        let (entries, counters) = (self.entries()?, &self.instance.counters);
+        let entries = self.entries()?;
+        let counters = &self.instance.counters;
         let has_offsets = !entries.is_empty();
         let written = timeout(self.config.worker.duration(&FLUSH_TIMEOUT), self.offsets.write(entries)).await;
         self.output.note_commit();
@@ -245,7 +247,8 @@ impl Session<'_> {
 
     /// Aborts the open transaction, or stores what was acknowledged before a failure. The source is not called any more.
     async fn end(&mut self, worked: Result<(), Failure>) -> Result<(), Failure> {
-        let (instance, limit) = (self.instance, self.config.worker.duration(&FLUSH_TIMEOUT));
+        let instance = self.instance;
+        let limit = self.config.worker.duration(&FLUSH_TIMEOUT);
         if self.output.is_transactional() {
             // If it is not complete, the next attempt waits for it.
             let aborted = timeout(limit, self.output.abort()).await;

@@ -66,7 +66,8 @@ impl Access {
 
     /// Creates or checks the topic.
     pub async fn prepare(&self, cluster: &Cluster) -> Result<(), Failure> {
-        let (name, setting) = (&self.topic.name, self.setting);
+        let name = &self.topic.name;
+        let setting = self.setting;
         match partition_count(cluster, name).await? {
             None if self.may_create => create(cluster, &self.topic).await,
             None => Err(Failure::fatal(format!(

@@ -85,9 +85,10 @@ impl Follower {
             ]);
             let (consumer, _) = properties.consumer()?;
             let producer = access.producer;
-            let (topic, position) = (access.topic.name, Arc::new(AtomicI64::new(0)));
-            let ((waiters, arrivals), (writes, queue)) =
-                (mpsc::unbounded_channel(), mpsc::channel(QUEUED_WRITES_MAX));
+            let topic = access.topic.name;
+            let position = Arc::new(AtomicI64::new(0));
+            let (waiters, arrivals) = mpsc::unbounded_channel();
+            let (writes, queue) = mpsc::channel(QUEUED_WRITES_MAX);
             let reader = Reader {
                 topic: topic.clone(),
                 consumer,
@@ -126,7 +127,8 @@ impl Follower {
     /// # Errors
     /// Transient after `limit`; fatal if access is refused.
     pub fn read_to_end(&self, limit: Duration) -> BoxFuture<'static, Result<(), Failure>> {
-        let (shared, own) = (self.0.clone(), self.0.clone());
+        let shared = self.0.clone();
+        let own = self.0.clone();
         // A connection is driven by the runtime that has opened it.
         let reading = self.0.runtime.spawn(async move { timeout(limit, own.read_to_end()).await });
         Box::pin(async move {
@@ -150,7 +152,8 @@ impl Follower {
     /// # Errors
     /// Transient after the producer's `delivery.timeout.ms`, or if the queue is full; fatal if the broker refuses them.
     pub fn write(&self, records: Vec<(Bytes, Option<Bytes>)>) -> BoxFuture<'static, Result<(), Failure>> {
-        let (shared, (done, result)) = (self.0.clone(), oneshot::channel());
+        let shared = self.0.clone();
+        let (done, result) = oneshot::channel();
         let is_queued = shared.writes.try_send(Write { records, done }).is_ok();
         Box::pin(async move {
             let written = match result.await {

@@ -59,7 +59,8 @@ impl<'a> Checker<'a> {
             let meant = is_unknown.then(|| meant_setting(table, properties, &remark.name)).flatten();
             let mut remark = prefixed(prefix, remark);
             if let Some(meant) = meant {
-                let (name, question) = (remark.name.clone(), format!("did you mean {prefix}{meant}?"));
+                let name = remark.name.clone();
+                let question = format!("did you mean {prefix}{meant}?");
                 remark.message += &format!("; {question}");
                 let message = format!("{name} is not a known setting; {question} Correct or remove it.");
                 self.report.misspellings.push(Problem { name, message });
@@ -136,7 +137,8 @@ impl<'a> Checker<'a> {
         }
         for Problem { name, message } in &config.unresolved {
             let row = self.report.row(name);
-            (row.value, row.errors) = (config.raw.get(name).cloned(), vec![config.secrets.hide(message)]);
+            row.value = config.raw.get(name).cloned();
+            row.errors = vec![config.secrets.hide(message)];
         }
         self.report
     }

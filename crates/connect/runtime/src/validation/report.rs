@@ -24,7 +24,8 @@ impl Definition {
     pub(super) fn plain(setting: &Setting) -> Definition {
         let default =
             setting.default.map(|default| if setting.kind == Kind::Password { HIDDEN } else { default });
-        let (default, display_name) = (default.map(str::to_owned), setting.name.to_owned());
+        let default = default.map(str::to_owned);
+        let display_name = setting.name.to_owned();
         Definition { setting: *setting, default, group: None, order: -1, width: "NONE", display_name }
     }
 

@@ -78,7 +78,8 @@ fn remark_unlisted_groups(checker: &mut Checker<'_>) {
     if checker.lacks_values(CREATION_GROUPS.name) {
         return;
     }
-    let (settings, prefix) = (&checker.config.settings, topic_creation::PREFIX);
+    let settings = &checker.config.settings;
+    let prefix = topic_creation::PREFIX;
     let mut groups = settings.list(&CREATION_GROUPS);
     groups.push("default");
     for name in settings.with_prefix(prefix).keys().filter(|name| *name != "groups") {
@@ -102,8 +103,9 @@ fn check_topics(checker: &mut Checker<'_>) {
 
 fn check_dead_letters(checker: &mut Checker<'_>) {
     let settings = &checker.config.settings;
-    let (queue, topics, regex) =
-        (settings.text(&DEAD_LETTER_TOPIC), settings.list(&TOPICS), settings.text(&TOPICS_REGEX));
+    let queue = settings.text(&DEAD_LETTER_TOPIC);
+    let topics = settings.list(&TOPICS);
+    let regex = settings.text(&TOPICS_REGEX);
     if queue.is_empty() {
         return;
     }
@@ -128,7 +130,8 @@ fn check_dead_letters(checker: &mut Checker<'_>) {
 
 fn check_group(checker: &mut Checker<'_>) {
     const OVERRIDE: &str = "consumer.override.group.id";
-    let (config, workers) = (checker.config, checker.config.worker.group_id());
+    let config = checker.config;
+    let workers = checker.config.worker.group_id();
     let (name, group) = match config.settings.properties().get(OVERRIDE) {
         Some(group) if group == workers => (OVERRIDE, group.clone()),
         None if workers.strip_prefix("connect-") == Some(config.name()) => {
@@ -142,7 +145,8 @@ fn check_group(checker: &mut Checker<'_>) {
 }
 
 fn check_overrides(checker: &mut Checker<'_>, client: Client) {
-    let (config, prefix) = (checker.config, overrides::prefix(client));
+    let config = checker.config;
+    let prefix = overrides::prefix(client);
     let overrides = config.settings.with_prefix(&prefix);
     let is_used = uses(checker, client);
     for (name, value) in &overrides {
@@ -165,7 +169,8 @@ fn check_overrides(checker: &mut Checker<'_>, client: Client) {
 }
 
 fn uses(checker: &Checker<'_>, client: Client) -> bool {
-    let (config, settings) = (checker.config, &checker.config.settings);
+    let config = checker.config;
+    let settings = &checker.config.settings;
     let may_own_offsets = settings.is_set(&OFFSETS_TOPIC) || config.is_exactly_once();
     match (config.kind(), client) {
         (ConnectorType::Source, Client::Producer)

@@ -45,14 +45,17 @@ const FAMILIES: [Family; 2] = [
 ];
 
 pub(super) fn add_transforms_and_predicates(checker: &mut Checker<'_>) {
-    let (config, settings) = (checker.config, &checker.config.settings);
+    let config = checker.config;
+    let settings = &checker.config.settings;
     for family in &FAMILIES {
         if config.placeholders == Placeholders::Keep && config.has_placeholder(family.list.name) {
             continue;
         }
-        let (list, aliases) = (family.list.name, settings.list(&family.list));
+        let list = family.list.name;
+        let aliases = settings.list(&family.list);
         for alias in &aliases {
-            let (prefix, group) = (format!("{list}.{alias}."), format!("{}: {alias}", family.group));
+            let prefix = format!("{list}.{alias}.");
+            let group = format!("{}: {alias}", family.group);
             // The rows of an alias that the configuration does not spell out would show the value of the placeholder.
             if config.has_placeholder(list) && !config.raw.contains_key(&format!("{prefix}{}", TYPE.name)) {
                 checker
@@ -80,14 +83,15 @@ fn add_type(
     group: &str,
 ) -> Option<Class> {
     for (order, setting, what) in [(0, TYPE, "type"), (1, VERSION, "version")] {
-        let (group, display_name) =
-            (Some(group.to_owned()), format!("{} {what} for {alias}", family.interface));
+        let group = Some(group.to_owned());
+        let display_name = format!("{} {what} for {alias}", family.interface);
         checker.define(
             prefix,
             Definition { group, order, width: "LONG", display_name, ..Definition::plain(&setting) },
         );
     }
-    let (config, name) = (checker.config, format!("{prefix}{}", TYPE.name));
+    let config = checker.config;
+    let name = format!("{prefix}{}", TYPE.name);
     let Some(written) = config.settings.properties().get(&name) else {
         checker.add_errors(
             check(&[TYPE], &Properties::new()).into_iter().map(|it| prefixed(prefix, it)).collect(),
@@ -144,7 +148,8 @@ fn add_settings(checker: &mut Checker<'_>, family: &Family, class: &Class, prefi
 
 pub(super) fn add_converters(checker: &mut Checker<'_>) {
     for role in [Role::Header, Role::Key, Role::Value] {
-        let (config, choice) = (checker.config, checker.config.converter(role));
+        let config = checker.config;
+        let choice = checker.config.converter(role);
         let has_role =
             |factory: &Factory| matches!(factory, Factory::Converter { roles, .. } if roles.contains(&role));
         let class = find_class(config.plugins, &choice.class).filter(|class| has_role(&class.factory));

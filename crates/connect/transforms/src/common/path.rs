@@ -84,7 +84,8 @@ impl Path {
 
 /// `None` if a backtick is not closed.
 fn steps_of(path: &str) -> Option<Vec<String>> {
-    let (mut steps, mut rest) = (Vec::new(), path);
+    let mut steps = Vec::new();
+    let mut rest = path;
     while !rest.is_empty() {
         let step;
         (step, rest) = match rest.strip_prefix('`') {

@@ -46,7 +46,8 @@ impl Replacement {
     }
 
     fn expand<'a>(&self, text_of: &dyn Fn(usize) -> &'a str) -> Option<String> {
-        let (mut expanded, mut rest) = (String::new(), self.template.chars());
+        let mut expanded = String::new();
+        let mut rest = self.template.chars();
         while let Some(c) = rest.next() {
             match c {
                 '\\' => expanded.push(rest.next()?),

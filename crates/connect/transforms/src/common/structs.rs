@@ -120,7 +120,8 @@ impl Selection {
         let mut old = source.into_values();
         let mut values = Vec::with_capacity(self.sources.len());
         for (field, &at) in self.schema.fields().iter().zip(&self.sources) {
-            let (from, mut value) = (&schema.fields()[at], std::mem::take(&mut old[at]));
+            let from = &schema.fields()[at];
+            let mut value = std::mem::take(&mut old[at]);
             fill(from, &mut value, uses_defaults);
             match from.schema == field.schema {
                 true => check(field, &value)?,

@@ -43,7 +43,8 @@ impl Calendar {
         match self {
             Calendar::Gregorian => days_of_date(year + month.div_euclid(12), month.rem_euclid(12) + 1, 1),
             Calendar::Julian => {
-                let (year, from_march) = (year + (month - 2).div_euclid(12), (month - 2).rem_euclid(12));
+                let year = year + (month - 2).div_euclid(12);
+                let from_march = (month - 2).rem_euclid(12);
                 year * 365 + year.div_euclid(4) + (153 * from_march + 2) / 5 - JULIAN_DAYS_BEFORE_1970
             }
         }

@@ -74,7 +74,9 @@ impl DatePattern {
 }
 
 fn tokens_of(text: &str) -> Result<Vec<Token>, String> {
-    let (mut tokens, mut rest, mut is_quoted) = (Vec::new(), text.chars().peekable(), false);
+    let mut tokens = Vec::new();
+    let mut rest = text.chars().peekable();
+    let mut is_quoted = false;
     while let Some(c) = rest.next() {
         if c == '\'' && rest.next_if_eq(&'\'').is_none() {
             is_quoted = !is_quoted;

@@ -41,7 +41,8 @@ pub struct Fields {
 impl Fields {
     pub fn set(&mut self, unit: Unit, value: i64) {
         self.count += 1;
-        (self.values[unit as usize], self.ranks[unit as usize]) = (value, self.count);
+        self.ranks[unit as usize] = self.count;
+        self.values[unit as usize] = value;
     }
 
     pub fn add_century(&mut self) {
@@ -104,10 +105,12 @@ impl Fields {
     }
 
     fn day_in(&self, calendar: Calendar, year: i64) -> i64 {
-        let (unit, month) = (self.deciding_unit(), self.or(Unit::Month, 0));
+        let unit = self.deciding_unit();
+        let month = self.or(Unit::Month, 0);
         let is_in_year = matches!(unit, Unit::DayOfYear | Unit::WeekOfYear);
         let first = calendar.first_of_month(year, if is_in_year { 0 } else { month });
-        let (number, wanted) = (self.or(unit, 1), (self.or(Unit::Weekday, 1) - 1).rem_euclid(7));
+        let number = self.or(unit, 1);
+        let wanted = (self.or(Unit::Weekday, 1) - 1).rem_euclid(7);
         let until = |last: i64| last - (weekday(last) - wanted).rem_euclid(7);
         match unit {
             Unit::WeekOfYear | Unit::WeekOfMonth => first - weekday(first) + wanted + 7 * (number - 1),

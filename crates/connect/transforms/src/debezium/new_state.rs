@@ -149,7 +149,8 @@ impl ExtractNewRecordState {
         after: usize,
         record: &mut Record,
     ) -> Result<(), Failure> {
-        let (schema, is_delete) = (event.schema().clone(), row != after);
+        let schema = event.schema().clone();
+        let is_delete = row != after;
         if is_delete && self.deletes != Deletes::OldRow {
             let schema =
                 (self.deletes == Deletes::NullWithSchema).then(|| schema.fields()[after].schema.clone());
@@ -183,7 +184,8 @@ impl ExtractNewRecordState {
             Value::Struct(row) => row,
             other => return Err(structs::no_struct(other.type_name(), PURPOSE)),
         };
-        let (old, located) = (row.schema().clone(), self.fields.locate(envelope)?);
+        let old = row.schema().clone();
+        let located = self.fields.locate(envelope)?;
         let schema = self.schemas.get_or_derive(envelope, || Ok(SchemaCache::default()))?.get_or_derive(
             &old,
             || {

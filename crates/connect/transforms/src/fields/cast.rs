@@ -39,7 +39,8 @@ pub fn make(settings: &Settings, part: Part) -> Made {
 }
 
 fn parse(spec: &str) -> Result<Spec, String> {
-    let (entries, mut targets) = (lists::entries(spec), JavaHashMap::<String, Type>::default());
+    let entries = lists::entries(spec);
+    let mut targets = JavaHashMap::<String, Type>::default();
     for entry in &entries {
         match lists::split(entry, ':')[..] {
             [target] if entries.len() == 1 => return type_named(target).map(Spec::Whole),
@@ -125,7 +126,8 @@ impl Change for CastFields {
 }
 
 fn plan(old: &Schema, targets: &[(Arc<str>, Type)]) -> Result<(Schema, Vec<usize>), Failure> {
-    let (mut fields, mut positions) = (old.fields().to_vec(), Vec::new());
+    let mut fields = old.fields().to_vec();
+    let mut positions = Vec::new();
     for (name, target) in targets {
         let Some(at) = old.index_of(name) else { continue };
         fields[at] = Field::new(

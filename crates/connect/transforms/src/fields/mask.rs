@@ -43,7 +43,8 @@ pub fn make(settings: &Settings, part: Part) -> Made {
         float: exact.to_f64(),
         exact,
     });
-    let (text, uses_defaults) = (settings.text(&REPLACEMENT).into(), settings.flag(&USES_DEFAULTS));
+    let text = settings.text(&REPLACEMENT).into();
+    let uses_defaults = settings.flag(&USES_DEFAULTS);
     Ok(part.changed_by(Box::new(MaskField { names, text, number, uses_defaults })))
 }
 
@@ -67,8 +68,8 @@ impl MaskField {
             (Value::Array(_), _, false) => Value::Array(Vec::new()),
             (Value::Map(_), _, false) => Value::Map(Vec::new()),
             (other, ..) => {
-                let (kind, how) =
-                    (other.type_name(), if has_replacement { " with this replacement" } else { "" });
+                let kind = other.type_name();
+                let how = if has_replacement { " with this replacement" } else { "" };
                 return Err(Failure::bad_record(format!("cannot mask the field {name} of type {kind}{how}")));
             }
         };

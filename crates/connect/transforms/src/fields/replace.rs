@@ -119,7 +119,8 @@ impl Rules {
 
     /// As in Java, a field with the new name of a rule takes the value of the old name, even if the struct lacks that one.
     fn selection(&self, old: &Schema) -> Result<Selection, Failure> {
-        let (mut fields, mut sources) = (Vec::new(), Vec::new());
+        let mut fields = Vec::new();
+        let mut sources = Vec::new();
         for field in old.fields() {
             let Some(name) = self.new_name(&field.name) else { continue };
             sources.push(structs::index_of(old, self.renamed_to(&name).unwrap_or(&name))?);

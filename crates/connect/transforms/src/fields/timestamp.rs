@@ -112,7 +112,8 @@ impl Conversion {
     }
 
     fn plan(&self, old: &Schema) -> Result<(Schema, Option<usize>), Failure> {
-        let (mut fields, at) = (structs::fields_of(old, PURPOSE)?.to_vec(), old.index_of(&self.field));
+        let mut fields = structs::fields_of(old, PURPOSE)?.to_vec();
+        let at = old.index_of(&self.field);
         if let Some(at) = at {
             fields[at].schema = self.target_for(&fields[at].schema);
         }

@@ -115,8 +115,8 @@ impl ConfigRecord {
         } else if let Some(name) = after("tasks-fencing-") {
             ConfigRecord::Fenced(name, count("task-count")?)
         } else if let Some(name) = after("restart-connector-").filter(|_| value.is_object()) {
-            let (includes_tasks, is_only_failed) =
-                (value["include-tasks"] == true, value["only-failed"] == true);
+            let includes_tasks = value["include-tasks"] == true;
+            let is_only_failed = value["only-failed"] == true;
             ConfigRecord::Restart(name, Restart { includes_tasks, is_only_failed })
         } else if let Some(name) = after("logger-cluster-") {
             ConfigRecord::LoggerLevel(name, value["level"].as_str()?.to_owned())

@@ -133,7 +133,9 @@ impl ConfigState {
             self.jobs_version = self.version;
         }
         let connector = self.connectors.entry(name).or_default();
-        (connector.config, connector.config_version, connector.is_planned) = (config, self.version, false);
+        connector.config = config;
+        connector.config_version = self.version;
+        connector.is_planned = false;
     }
 
     fn remove(&mut self, name: &str) {
@@ -149,8 +151,10 @@ impl ConfigState {
         self.uncommitted.retain(|job, _| job.connector != name);
         let Some(connector) = self.connectors.get_mut(&name) else { return };
         connector.is_planned = tasks.is_some();
-        (connector.tasks, connector.task_count) = (tasks.unwrap_or_default(), count);
-        (connector.tasks_version, self.jobs_version) = (self.version, self.version);
+        connector.tasks = tasks.unwrap_or_default();
+        connector.task_count = count;
+        connector.tasks_version = self.version;
+        self.jobs_version = self.version;
         self.unfenced.insert(name);
     }
 }

@@ -121,7 +121,8 @@ impl ConfigStore {
     /// # Errors
     /// The transaction coordinator cannot be reached, or refuses.
     pub async fn claim(&self, config: &WorkerConfig, client_id: &str) -> Result<(), Failure> {
-        let (mut claimed, term) = (self.producer.take(), self.term.get());
+        let mut claimed = self.producer.take();
+        let term = self.term.get();
         if claimed.is_none() && self.is_transactional {
             let id = format!("connect-cluster-{}", config.group_id());
             let producer =
@@ -201,7 +202,8 @@ async fn commit(
 ) -> Result<(), Box<dyn std::error::Error>> {
     producer.begin_transaction()?;
     for (key, value) in records.iter().map(encode) {
-        let (topic, key) = (topic.to_owned(), Some(key));
+        let topic = topic.to_owned();
+        let key = Some(key);
         let record =
             NewRecord { topic, partition: Some(0), key, value, headers: Vec::new(), timestamp_ms: None };
         // The commit waits for the record, and fails with it.

@@ -103,7 +103,8 @@ impl Membership {
 
     /// JoinGroup has succeeded. The session begins again with the response.
     pub fn joined(&mut self, member_id: &str, generation: i32, now: Mono) {
-        (self.member_id, self.generation) = (member_id.to_owned(), generation);
+        self.member_id = member_id.to_owned();
+        self.generation = generation;
         self.session_end = now.plus_ms(self.session_timeout_ms);
     }
 
@@ -116,7 +117,8 @@ impl Membership {
             ..=0 => Mono::NEVER,
             delay_ms => now.plus_ms(delay_ms.into()),
         };
-        (self.assignment, self.session_end) = (Some(assignment), now.plus_ms(self.session_timeout_ms));
+        self.assignment = Some(assignment);
+        self.session_end = now.plus_ms(self.session_timeout_ms);
         self.rebalances += 1;
     }
 

@@ -49,7 +49,8 @@ impl Metadata {
 
     pub fn decode(mut bytes: &[u8]) -> Option<Metadata> {
         bytes.try_get_i16().ok()?;
-        let (url, config_version) = (text(&mut bytes)?, bytes.try_get_i64().ok()?);
+        let url = text(&mut bytes)?;
+        let config_version = bytes.try_get_i64().ok()?;
         let current = match usize::try_from(bytes.try_get_i32().ok()?) {
             Ok(size) => Some(Assignment::decode(bytes.get(..size)?)?),
             Err(_) => None,

@@ -82,8 +82,10 @@ impl Herder {
                     let assignment =
                         Assignment::decode(&bytes).ok_or(ClientFault::refused(ErrorCode::CorruptMessage))?;
                     let Assignment { leader_url, assigned, revoked, config_version, .. } = &assignment;
-                    let (generation, gained, lost, version) =
-                        (member.generation_id(), assigned.len(), revoked.len(), *config_version);
+                    let generation = member.generation_id();
+                    let gained = assigned.len();
+                    let lost = revoked.len();
+                    let version = *config_version;
                     info!(
                         "joined generation {generation} with leader {leader_url}: \
                          {gained} connectors and tasks assigned, {lost} revoked"
@@ -184,7 +186,8 @@ impl Herder {
 
     /// Compaction may have removed records that the leader has read earlier.
     fn warn_of_unknown_jobs(&self) {
-        let (is_stable, membership) = (self.is_stable(), self.membership.borrow());
+        let is_stable = self.is_stable();
+        let membership = self.membership.borrow();
         let assigned = membership.assignment.iter().filter(|_| is_stable).flat_map(|it| &it.assigned);
         for job in assigned.filter(|job| self.configs.state().version_of(job).is_none()) {
             warn!(

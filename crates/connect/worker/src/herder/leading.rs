@@ -24,8 +24,8 @@ const WAIT_MAX_MS: i64 = 600_000;
 
 impl Herder {
     pub(super) async fn lead_when_elected(&self, dedicated: &[NewConnector]) -> Infallible {
-        let (is_leader, is_no_leader) =
-            (|| self.leader() == Leader::Local, || self.leader() != Leader::Local);
+        let is_leader = || self.leader() == Leader::Local;
+        let is_no_leader = || self.leader() != Leader::Local;
         loop {
             self.changes.until(&is_leader).await;
             tokio::select! {

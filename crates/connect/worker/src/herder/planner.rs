@@ -21,7 +21,8 @@ const PAUSE_MAX: Duration = Duration::from_secs(5);
 
 impl Herder {
     pub(super) async fn store_plans(&self) -> Infallible {
-        let (mut fault_log, mut pause) = (RepeatedFaultLog::default(), PAUSE_MIN);
+        let mut fault_log = RepeatedFaultLog::default();
+        let mut pause = PAUSE_MIN;
         loop {
             self.changes.until(&|| !self.connectors_with_plans().is_empty()).await;
             let mut has_failed = false;
@@ -45,7 +46,8 @@ impl Herder {
     }
 
     pub(super) fn connectors_with_plans(&self) -> Vec<Job> {
-        let (roster, configs) = (self.roster.borrow(), self.configs.state());
+        let roster = self.roster.borrow();
+        let configs = self.configs.state();
         roster.runs.keys().filter(|job| roster.unstored_plan(job, &configs).is_some()).cloned().collect()
     }
 

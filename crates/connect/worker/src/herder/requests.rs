@@ -114,10 +114,8 @@ impl Herder {
 
     /// Any worker may pause and resume; only the leader may remove the tasks.
     pub async fn set_target(&self, name: &str, target: Target) -> Result<(), Refusal> {
-        let (record, unknown) = (
-            ConfigRecord::Target(name.to_owned(), Some(target)),
-            Refusal::not_found(format!("Unknown connector {name}")),
-        );
+        let record = ConfigRecord::Target(name.to_owned(), Some(target));
+        let unknown = Refusal::not_found(format!("Unknown connector {name}"));
         if target == Target::Stopped {
             return self.change(name, vec![ConfigRecord::Commit(name.to_owned(), 0), record], unknown).await;
         }
@@ -201,7 +199,9 @@ impl Herder {
 
     /// Whether a connector on this worker has stored its tasks, or does not run.
     fn has_planned(&self, name: &str) -> bool {
-        let (job, roster, configs) = (Job::connector(name), self.roster.borrow(), self.configs.state());
+        let job = Job::connector(name);
+        let roster = self.roster.borrow();
+        let configs = self.configs.state();
         let Some(run) = roster.runs.get(&job).filter(|run| configs.version_of(&job) == Some(run.version))
         else {
             return false;

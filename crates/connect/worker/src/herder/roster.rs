@@ -109,7 +109,8 @@ impl Roster {
 
     /// The tasks that a connector on this worker wants, if the config topic has others.
     pub fn unstored_plan(&self, job: &Job, configs: &ConfigState) -> Option<&[Properties]> {
-        let (run, connector) = (self.runs.get(job)?, configs.connectors.get(&job.connector)?);
+        let run = self.runs.get(job)?;
+        let connector = configs.connectors.get(&job.connector)?;
         let is_current = !run.is_stopping
             && run.version == connector.config_version
             && configs.target(&job.connector) == Target::Started;

@@ -64,7 +64,8 @@ impl Herder {
         events: UnboundedReceiver<Event>,
         cluster: &Cluster,
     ) -> Infallible {
-        let (heartbeats, (asking, questions)) = (cluster.with_own_connections(), unbounded_channel());
+        let heartbeats = cluster.with_own_connections();
+        let (asking, questions) = unbounded_channel();
         tokio::select! {
             never = self.supervise(events, asking) => never,
             never = self.statuses.send() => never,

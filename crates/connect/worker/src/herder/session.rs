@@ -28,8 +28,8 @@ impl Herder {
     }
 
     async fn send_heartbeat(&self, cluster: &Cluster) -> bool {
-        let (member_id, generation_id) =
-            (self.membership.borrow().member_id.clone(), self.membership.borrow().generation);
+        let member_id = self.membership.borrow().member_id.clone();
+        let generation_id = self.membership.borrow().generation;
         let group_id = self.worker.config().group_id().to_owned();
         let request = HeartbeatRequest {
             group_id,
@@ -38,7 +38,8 @@ impl Herder {
             group_instance_id: None,
         };
         // A paused coordinator answers nothing. The rest of the session is left for finding its successor.
-        let (sent, limit) = (self.now(), self.settings.millis(&SESSION_TIMEOUT) / 3);
+        let sent = self.now();
+        let limit = self.settings.millis(&SESSION_TIMEOUT) / 3;
         let request = GroupRequest::Heartbeat(request);
         let Ok(Ok(GroupResponse::Heartbeat(response))) =
             timeout(limit * 2, request.send(cluster, limit)).await
@@ -87,8 +88,8 @@ impl Herder {
 
     /// Leaves the group, so that the others need not wait for the end of the session. All jobs must have stopped.
     pub(super) async fn leave(&self, cluster: &Cluster) {
-        let (member_id, group) =
-            (std::mem::take(&mut self.membership.borrow_mut().member_id), self.worker.config().group_id());
+        let member_id = std::mem::take(&mut self.membership.borrow_mut().member_id);
+        let group = self.worker.config().group_id();
         if member_id.is_empty() {
             return;
         }

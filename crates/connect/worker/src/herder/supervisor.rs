@@ -26,7 +26,8 @@ impl Herder {
         mut events: UnboundedReceiver<Event>,
         questions: UnboundedSender<Question>,
     ) -> Infallible {
-        let (mut changes, mut stops) = (self.changes.subscribe(), JoinSet::new());
+        let mut changes = self.changes.subscribe();
+        let mut stops = JoinSet::new();
         loop {
             self.obey_requests();
             self.step(&mut stops, &questions);
@@ -62,7 +63,8 @@ impl Herder {
     }
 
     fn step(&self, stops: &mut JoinSet<Job>, questions: &UnboundedSender<Question>) {
-        let (configs, mut membership) = (self.configs.state(), self.membership.borrow_mut());
+        let configs = self.configs.state();
+        let mut membership = self.membership.borrow_mut();
         let has_other_jobs = self.is_standalone() && membership.own_all(&configs);
         if !self.is_standalone() {
             self.worker.set_lease(membership.session_left(self.now()));
@@ -86,15 +88,15 @@ impl Herder {
                     });
                 }
                 Action::Start(job) => {
-                    let (connector, target) =
-                        (&configs.connectors[&job.connector], configs.target(&job.connector));
+                    let connector = &configs.connectors[&job.connector];
+                    let target = configs.target(&job.connector);
                     let connector_config = connector.config.clone();
                     let Some(id) = task_id(&job) else {
                         self.worker.start_connector(&job.connector, connector_config, target);
                         continue;
                     };
-                    let (task_config, task_count) =
-                        (connector.tasks[id.task as usize].clone(), connector.tasks.len());
+                    let task_config = connector.tasks[id.task as usize].clone();
+                    let task_count = connector.tasks.len();
                     let hooks = Arc::new(TaskHooks {
                         job,
                         version: connector.tasks_version,
@@ -167,7 +169,8 @@ impl Herder {
     }
 
     fn report(&self, job: Job, state: State, trace: Option<String>) {
-        let (worker_id, generation) = (self.worker_id.clone(), self.membership.borrow().generation);
+        let worker_id = self.worker_id.clone();
+        let generation = self.membership.borrow().generation;
         let status = Status { state, trace, worker_id, generation, version: Some(VERSION.to_owned()) };
         // The owner is right in any generation, since these begin again when a group has expired.
         if self.membership.borrow().owns(&job) || self.statuses.state().may_write(&job, &status) {
@@ -177,7 +180,8 @@ impl Herder {
 
     /// Writes the status of a job again if a late record has replaced or removed it.
     fn repair_statuses(&self) {
-        let (news, generation) = (self.statuses.take_news(), self.membership.borrow().generation);
+        let news = self.statuses.take_news();
+        let generation = self.membership.borrow().generation;
         news.resets.iter().for_each(|connector| self.worker.forget_topics(connector));
         for job in news.jobs {
             let is_late =
@@ -201,7 +205,8 @@ impl Herder {
         if self.leader() != Leader::Local || !self.is_stable() {
             return;
         }
-        let (configs, statuses) = (self.configs.state(), self.statuses.state());
+        let configs = self.configs.state();
+        let statuses = self.statuses.state();
         let jobs = statuses.jobs.keys().filter(|job| configs.version_of(job).is_none());
         let connectors = statuses.topics.keys().filter(|name| !configs.connectors.contains_key(*name));
         let records = jobs.map(|job| StatusRecord::Job(job.clone(), None));

@@ -61,7 +61,8 @@ impl Api {
 
     /// Lets the program send requests without a listener.
     pub fn offer(self: &Rc<Api>, local: &LocalApi) {
-        let (api, scope) = (self.clone(), Scope { has_main: true, has_admin: false });
+        let api = self.clone();
+        let scope = Scope { has_main: true, has_admin: false };
         let _ = local.set(Box::new(move |request| {
             let api = api.clone();
             Box::pin(async move { api.respond(request, scope).await })
@@ -134,7 +135,8 @@ async fn handle_or_forward(
     route: &Route,
     cluster: (&BrokerCheck, Option<&str>),
 ) -> Result<Response, Refusal> {
-    let (herder, may_forward) = (views.herder, flag(&request.head, "forward"));
+    let herder = views.herder;
+    let may_forward = flag(&request.head, "forward");
     // By then, a worker that has crashed is no longer in the group, and this one knows that.
     let retries_end = Instant::now()
         + herder.settings.millis(&SESSION_TIMEOUT)

@@ -51,7 +51,8 @@ pub async fn handle(
     action: Action,
 ) -> Result<Response, Refusal> {
     let herder = views.herder;
-    let (accepted, done) = (|()| empty(Status::Accepted), |()| empty(Status::NoContent));
+    let accepted = |()| empty(Status::Accepted);
+    let done = |()| empty(Status::NoContent);
     match action {
         Action::Show(view) => Ok(respond(Status::Ok, &show(views, name, view).await?)),
         Action::Delete => herder.delete(name).await.map(done),

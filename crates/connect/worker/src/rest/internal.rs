@@ -32,7 +32,8 @@ pub async fn fence(herder: &Herder, request: &Request, name: &str) -> Result<(),
 }
 
 fn verify(herder: &Herder, request: &Request) -> Result<(), Refusal> {
-    let (signature, name) = (request.head.field(SIGNATURE_FIELD), request.head.field(ALGORITHM_FIELD));
+    let signature = request.head.field(SIGNATURE_FIELD);
+    let name = request.head.field(ALGORITHM_FIELD);
     if signature.is_empty() || name.is_empty() {
         return Err(Refusal::bad_request("Internal request missing required signature"));
     }

@@ -49,7 +49,8 @@ impl Listeners {
     /// # Errors
     /// A setting is invalid, or a socket cannot be bound.
     pub async fn bind(settings: &Settings) -> Result<Listeners, WorkerFault> {
-        let (mut all, mut connector) = (Vec::new(), None);
+        let mut all = Vec::new();
+        let mut connector = None;
         let main = Scope { has_main: true, has_admin: !settings.is_set(&ADMIN_LISTENERS) };
         for (list, https, scope) in [
             (&LISTENERS, &HTTPS, main),

@@ -27,8 +27,8 @@ const VALUES: [&str; 5] = ["password=", "secret=", "token=", "key=", "signature=
 /// Masks values of `config`, which is that of the connector or of one of its tasks.
 pub fn mask(plugins: &Plugins, connector: &Properties, mut config: Properties) -> Properties {
     for (name, value) in &mut config {
-        let (lower_name, lower_value) =
-            (name.to_ascii_lowercase().replace(['_', '-'], "."), value.to_ascii_lowercase());
+        let lower_name = name.to_ascii_lowercase().replace(['_', '-'], ".");
+        let lower_value = value.to_ascii_lowercase();
         let is_secret = NAMES.iter().any(|part| lower_name.contains(part))
             || VALUES.iter().any(|part| lower_value.contains(part));
         if !value.is_empty() && (is_secret || has_login(value) || is_password(plugins, connector, name)) {

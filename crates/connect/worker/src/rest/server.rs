@@ -58,8 +58,8 @@ pub async fn health(herder: &Herder, check: &BrokerCheck) -> Response {
 
 pub fn metrics(herder: &Herder) -> Response {
     let mut text = herder.worker.metrics();
-    let (rebalances, generation) =
-        (herder.membership.borrow().rebalances, herder.membership.borrow().generation);
+    let rebalances = herder.membership.borrow().rebalances;
+    let generation = herder.membership.borrow().generation;
     let rows = [
         (
             "completed_rebalances_total",

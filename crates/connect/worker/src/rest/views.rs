@@ -57,7 +57,8 @@ impl Views<'_> {
 
     /// With `restart`, the jobs that it applies to are shown as RESTARTING. `None` if the connector has no status.
     pub fn status(self, name: &str, restart: Option<Restart>) -> Option<Value> {
-        let (configs, statuses) = (self.herder.configs.state(), self.herder.statuses.state());
+        let configs = self.herder.configs.state();
+        let statuses = self.herder.statuses.state();
         let (config, _) = (&configs.connectors.get(name)?.config, statuses.jobs.get(&Job::connector(name))?);
         let existing = statuses.of_connector(name).filter(|(job, _)| configs.version_of(job).is_some());
         let mut shown = existing.map(|(job, status)| {

@@ -11,8 +11,12 @@ use crate::load::flow::{self, Amount};
 use crate::load::paced::{self, Paced};
 
 pub fn reader(turn: &mut Turn<'_>) -> io::Result<Figures> {
-    let (turn, old, record) = (&*turn, filled(1024, 256 << 10), filled(1024, 0));
-    let (times, topic, (every, count)) = (turn.times(&old), paced_topic(turn), pace(turn));
+    let turn = &*turn;
+    let old = filled(1024, 256 << 10);
+    let record = filled(1024, 0);
+    let times = turn.times(&old);
+    let topic = paced_topic(turn);
+    let (every, count) = pace(turn);
     let port = turn.create(&topic, 1)?[0];
     begin(port, &topic)?;
     let figures = turn.with_topic(FLOWS, |leaders| {
@@ -21,7 +25,8 @@ pub fn reader(turn: &mut Turn<'_>) -> io::Result<Figures> {
         // Returns the p99 of the new records, and the seconds per gigabyte of the old ones.
         let measure = |first: usize, is_cold: bool| -> io::Result<(f64, f64)> {
             let read_old = |is_done: &AtomicBool| {
-                let (mut took, mut passes) = (Duration::ZERO, 0.0);
+                let mut took = Duration::ZERO;
+                let mut passes = 0.0;
                 while passes == 0.0 || !is_done.load(Ordering::Acquire) {
                     if is_cold {
                         turn.server.evict_files(turn.topic)?;
@@ -35,7 +40,8 @@ pub fn reader(turn: &mut Turn<'_>) -> io::Result<Figures> {
             let (mut latencies, rate) = beside(|| paced::end_to_end(new), read_old)?;
             Ok((percentile(&mut latencies, 99), rate))
         };
-        let ((warm, _), (cold, rate)) = (measure(1, false)?, measure(1 + count, true)?);
+        let (warm, _) = measure(1, false)?;
+        let (cold, rate) = measure(1 + count, true)?;
         Ok(vec![("s/GB", rate), ("p99 ms", cold), ("p99 ms, cached", warm)])
     })?;
     turn.delete(&topic)?;

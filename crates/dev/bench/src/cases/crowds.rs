@@ -16,11 +16,13 @@ const IDLE_CONNECTIONS: usize = 10_000;
 const GROUPS: usize = 50;
 
 pub fn producers(turn: &mut Turn<'_>) -> io::Result<Figures> {
-    let (batch, amount) = (filled(1024, 0), Amount { times: usize::MAX, within: turn.effort.produce_max });
+    let batch = filled(1024, 0);
+    let amount = Amount { times: usize::MAX, within: turn.effort.produce_max };
     turn.with_topic(FLOWS, |leaders| {
         let targets: Vec<_> = (0..PRODUCERS).map(|at| (leaders[at % FLOWS], vec![at % FLOWS])).collect();
         let (produced, cpu) = turn.with_cpu(|| flow::produce_to(&targets, turn.topic, &batch, amount))?;
-        let (mut latencies, count) = (produced.latencies.clone(), produced.latencies.len() as f64);
+        let mut latencies = produced.latencies.clone();
+        let count = produced.latencies.len() as f64;
         let mean = latencies.iter().sum::<Duration>().as_secs_f64() * 1e3 / count;
         Ok(vec![("CPU us", cpu * 1e6 / count), ("mean ms", mean), ("p99 ms", percentile(&mut latencies, 99))])
     })
@@ -45,13 +47,15 @@ pub fn idle_connections(turn: &mut Turn<'_>) -> io::Result<Figures> {
 
 /// 200 records per second, so 10,000 deliveries.
 pub fn groups(turn: &mut Turn<'_>) -> io::Result<Figures> {
-    let (batch, every) = (&filled(1024, 0), Duration::from_millis(5));
+    let batch = &filled(1024, 0);
+    let every = Duration::from_millis(5);
     let count = (turn.effort.paced_for.as_nanos() / every.as_nanos()) as usize;
     turn.with_topic(1, |leaders| {
         begin(leaders[0], turn.topic)?;
         let records = Paced { port: leaders[0], topic: turn.topic, batch, first: 1, every, count };
         let (mut latencies, cpu) = turn.with_cpu(|| paced::to_groups(records, GROUPS))?;
-        let (p50, p99) = (percentile(&mut latencies, 50), percentile(&mut latencies, 99));
+        let p50 = percentile(&mut latencies, 50);
+        let p99 = percentile(&mut latencies, 99);
         Ok(vec![("CPU us", cpu * 1e6 / latencies.len() as f64), ("p50 ms", p50), ("p99 ms", p99)])
     })
 }

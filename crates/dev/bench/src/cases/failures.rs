@@ -22,7 +22,9 @@ pub fn start(turn: &mut Turn<'_>) -> io::Result<Figures> {
 
 /// Lets the leader of a partition fail `count` times, and measures the time without an acknowledgement.
 pub fn lose_leaders(turn: &mut Turn<'_>, failure: Failure, count: u32) -> io::Result<Figures> {
-    let (began, mut all, mut of_controllers) = (Instant::now(), Vec::new(), Vec::new());
+    let began = Instant::now();
+    let mut all = Vec::new();
+    let mut of_controllers = Vec::new();
     for number in 1..=count {
         let is_controller = number % GROUP == 0;
         let pause = lose_leader(turn, number, is_controller, failure)?;
@@ -34,7 +36,8 @@ pub fn lose_leaders(turn: &mut Turn<'_>, failure: Failure, count: u32) -> io::Re
     }
     eprintln!("bench: {} failures of {}: {all:.0?}", all.len(), turn.server.name());
     let seconds = |pauses: &mut [Duration], percent| percentile(pauses, percent) / 1e3;
-    let (median, longest) = (seconds(&mut all, 50), seconds(&mut all, 100));
+    let median = seconds(&mut all, 50);
+    let longest = seconds(&mut all, 100);
     Ok(vec![("s", median), ("s, controller", seconds(&mut of_controllers, 50)), ("s, longest", longest)])
 }
 
@@ -44,7 +47,8 @@ fn lose_leader(
     is_controller: bool,
     failure: Failure,
 ) -> io::Result<Duration> {
-    let (topic, ports) = (format!("{}-{number}", turn.topic), turn.server.ports());
+    let topic = format!("{}-{number}", turn.topic);
+    let ports = turn.server.ports();
     // Each node leads one partition.
     let leaders = turn.create(&topic, ports.len())?;
     let controller = turn.server.port_of(failover::active_controller(&mut turn.connect()?)?);

@@ -19,7 +19,8 @@ const COMPACTION_MAX: Duration = Duration::from_secs(120);
 
 /// Fills one segment. A newer record completes it, and the cleaner copies half of it.
 pub fn compaction(turn: &mut Turn<'_>) -> io::Result<Figures> {
-    let (mut producer, settings) = (turn.connect()?, [&COMPACTED, turn.setting.as_slice()].concat());
+    let mut producer = turn.connect()?;
+    let settings = [&COMPACTED, turn.setting.as_slice()].concat();
     producer.create(turn.topic, 1, 1, &settings)?;
     let mut write = |first: usize, age: Duration| {
         producer.send(&produce(turn.topic, &[0], &keyed(first..first + KEYS, age).bytes))?;
@@ -48,7 +49,8 @@ pub fn compaction(turn: &mut Turn<'_>) -> io::Result<Figures> {
 }
 
 pub fn deletion(turn: &mut Turn<'_>) -> io::Result<Figures> {
-    let (batch, leaders) = (filled(1024, 1 << 20), turn.create(turn.topic, FLOWS)?);
+    let batch = filled(1024, 1 << 20);
+    let leaders = turn.create(turn.topic, FLOWS)?;
     flow::produce_to_each(&leaders, turn.topic, &batch, Amount::exactly(turn.times(&batch)))?;
     measure(turn, || turn.delete(turn.topic))
 }

@@ -14,7 +14,8 @@ const VALUES: usize = 1024;
 /// A gigabyte is one of values here, before their compression.
 pub fn produce_and_consume(turn: &mut Turn<'_>) -> io::Result<Figures> {
     let jars = turn.jars.ok_or_else(|| io::Error::other("Java's clients need --kafka"))?;
-    let (mut random, file) = (1, turn.server.home().join("values"));
+    let mut random = 1;
+    let file = turn.server.home().join("values");
     fs::write(&file, (0..VALUES).flat_map(|_| json(&mut random)).collect::<Vec<_>>())?;
     let count = turn.effort.flow_bytes / 2 / 1024;
     // The client prints its seconds, without the start of the JVM.

@@ -24,7 +24,8 @@ const PACED_AT_ONCE: usize = 100;
 const CATCH_UP_MAX: Duration = Duration::from_secs(300);
 
 pub fn end_to_end(turn: &mut Turn<'_>) -> io::Result<Figures> {
-    let (record, (pace, count)) = (filled(1024, 0), pace(turn));
+    let record = filled(1024, 0);
+    let (pace, count) = pace(turn);
     turn.with_topic(1, |leaders| {
         begin(leaders[0], turn.topic)?;
         let work = || {
@@ -38,7 +39,8 @@ pub fn end_to_end(turn: &mut Turn<'_>) -> io::Result<Figures> {
             })
         };
         let (mut latencies, cpu) = turn.with_cpu(work)?;
-        let (p50, p99) = (percentile(&mut latencies, 50), percentile(&mut latencies, 99));
+        let p50 = percentile(&mut latencies, 50);
+        let p99 = percentile(&mut latencies, 99);
         Ok(vec![("CPU us", cpu * 1e6 / count as f64), ("p50 ms", p50), ("p99 ms", p99)])
     })
 }
@@ -50,7 +52,8 @@ pub fn busy_disk(turn: &mut Turn<'_>) -> io::Result<Figures> {
     let (produced, mut latencies) = turn.with_topic(FLOWS, |leaders| {
         with_small_records(turn, || flow::produce_to_each(leaders, turn.topic, &batch, amount))
     })?;
-    let (p50, p99) = (percentile(&mut latencies, 50), percentile(&mut latencies, 99));
+    let p50 = percentile(&mut latencies, 50);
+    let p99 = percentile(&mut latencies, 99);
     Ok(vec![("s/GB", produced.seconds_per_gigabyte()), ("p50 ms", p50), ("p99 ms", p99)])
 }
 
@@ -59,7 +62,9 @@ pub fn with_small_records<T>(
     turn: &Turn<'_>,
     work: impl FnOnce() -> io::Result<T>,
 ) -> io::Result<(T, Vec<Duration>)> {
-    let (record, topic, (pace, _)) = (filled(1024, 0), paced_topic(turn), pace(turn));
+    let record = filled(1024, 0);
+    let topic = paced_topic(turn);
+    let (pace, _) = pace(turn);
     let leader = turn.create(&topic, 1)?[0];
     begin(leader, &topic)?;
     let done = beside(work, |is_done| paced::acknowledgements(leader, &topic, &record, pace, is_done))?;
@@ -70,7 +75,9 @@ pub fn with_small_records<T>(
 /// Stops a node while data is written, and measures how long it takes to copy them when it is back. Meanwhile records of
 /// another topic measure the latency that clients notice.
 pub fn catch_up(turn: &mut Turn<'_>) -> io::Result<Figures> {
-    let (record, paced_topic, (pace, count)) = (filled(1024, 0), paced_topic(turn), pace(turn));
+    let record = filled(1024, 0);
+    let paced_topic = paced_topic(turn);
+    let (pace, count) = pace(turn);
     turn.create(&paced_topic, 1)?;
     let (missing, gigabytes) = write_without_a_node(turn)?;
     let others = turn.server.ports().len() - 1;
@@ -90,7 +97,8 @@ pub fn catch_up(turn: &mut Turn<'_>) -> io::Result<Figures> {
     let meanwhile = |is_copied: &AtomicBool| {
         let mut sent = Vec::new();
         while !is_copied.load(Ordering::Acquire) {
-            let (began, latencies) = (Instant::now(), run(1 + count + sent.len(), PACED_AT_ONCE)?);
+            let began = Instant::now();
+            let latencies = run(1 + count + sent.len(), PACED_AT_ONCE)?;
             sent.extend((0..).zip(latencies).map(|(number, latency)| (began + pace * number, latency)));
         }
         Ok(sent)
@@ -100,13 +108,15 @@ pub fn catch_up(turn: &mut Turn<'_>) -> io::Result<Figures> {
     let mut during: Vec<Duration> = during.map(|(_, latency)| latency).collect();
     [turn.topic, &paced_topic].into_iter().try_for_each(|topic| turn.delete(topic))?;
     let took = copying.end.duration_since(copying.start).as_secs_f64();
-    let (before, during) = (percentile(&mut before, 99), percentile(&mut during, 99));
+    let before = percentile(&mut before, 99);
+    let during = percentile(&mut during, 99);
     Ok(vec![("s/GB", took / gigabytes), ("p99 ms before", before), ("p99 ms", during)])
 }
 
 /// Returns the port of the node that was stopped, and the gigabytes that it misses.
 fn write_without_a_node(turn: &mut Turn<'_>) -> io::Result<(u16, f64)> {
-    let (batch, ports) = (filled(1024, 1 << 20), turn.server.ports());
+    let batch = filled(1024, 1 << 20);
+    let ports = turn.server.ports();
     turn.create(turn.topic, FLOWS)?;
     let missing = ports[ports.len() - 1];
     turn.server.fail(missing, Failure::Stop)?;

@@ -89,7 +89,8 @@ impl Partition {
     }
 
     pub fn send(&self, slice: &Slice, socket: &TcpStream) -> io::Result<()> {
-        let (mut position, mut left) = (slice.position, slice.len);
+        let mut position = slice.position;
+        let mut left = slice.len;
         while left > 0 {
             let sent = rustix::fs::sendfile(socket, &self.file, Some(&mut position), left)?;
             if sent == 0 {

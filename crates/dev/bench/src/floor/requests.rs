@@ -100,12 +100,14 @@ fn produce(broker: &Broker, body: &mut [u8], put: &mut Put) -> io::Result<()> {
     for _ in 0..topics {
         let mut take = Take(&body[at..]);
         let name = take.text()?;
-        let (topic, partitions) = (broker.topic(name)?, take.len()?);
+        let topic = broker.topic(name)?;
+        let partitions = take.len()?;
         put.text(name).i32(partitions as i32);
         at = whole - take.0.len();
         for _ in 0..partitions {
             let mut take = Take(&body[at..]);
-            let (index, len) = (take.i32()?, take.len()?);
+            let index = take.i32()?;
+            let len = take.len()?;
             at = whole - take.0.len();
             let batch = body.get_mut(at..at + len).ok_or_else(malformed)?;
             let partition = topic.get(index as usize).ok_or_else(malformed)?;
@@ -133,7 +135,9 @@ fn fetch(
     take.skip("i")?;
     let name = take.text()?;
     take.skip("i")?;
-    let (index, offset, max_bytes) = (take.i32()?, take.i64()?, take.len()?);
+    let index = take.i32()?;
+    let offset = take.i64()?;
+    let max_bytes = take.len()?;
     let topic = broker.topic(name)?;
     let partition = topic.get(index as usize).ok_or_else(malformed)?;
     let slice = partition.find(offset, max_bytes, Duration::from_millis(max_wait.max(0) as u64));
@@ -172,7 +176,8 @@ fn create_topics(broker: &Broker, take: &mut Take<'_>, put: &mut Put) -> io::Res
     let topics = take.len()?;
     put.i32(0).i32(topics as i32);
     for _ in 0..topics {
-        let (name, partitions) = (take.text()?, take.i32()?);
+        let name = take.text()?;
+        let partitions = take.i32()?;
         // Replicas, assignments; settings.
         take.skip("hi")?;
         for _ in 0..take.len()? {

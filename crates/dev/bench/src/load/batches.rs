@@ -29,7 +29,9 @@ pub fn filled(record: usize, batch: usize) -> Batch {
 /// A batch with 64 KiB of values that are 1 KiB of JSON each, and compress to about two fifths with zstd.
 pub fn compressed(codec: CompressionType) -> Batch {
     let options = BatchOptions { compression: Compression::of(codec), ..BatchOptions::default() };
-    let (mut builder, mut random, now_ms) = (BatchBuilder::new(options), 1, wall_ms());
+    let mut builder = BatchBuilder::new(options);
+    let mut random = 1;
+    let now_ms = wall_ms();
     for _ in 0..63 {
         builder.append(now_ms, None, Some(&json(&mut random)), &[]).expect("the batch is small");
     }
@@ -42,7 +44,9 @@ pub fn json(random: &mut u64) -> Vec<u8> {
     let mut text = String::new();
     while text.len() < 1024 {
         *random = random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-        let (user, event, price) = (*random >> 24, EVENTS[(*random >> 62) as usize], (*random >> 8) % 10_000);
+        let user = *random >> 24;
+        let event = EVENTS[(*random >> 62) as usize];
+        let price = (*random >> 8) % 10_000;
         text += &format!(
             r#"{{"user":"{user:x}","event":"{event}","price":{price},"session":{}}},"#,
             *random % 999_983
@@ -54,7 +58,8 @@ pub fn json(random: &mut u64) -> Vec<u8> {
 
 /// A batch with a value of 1 KiB for each key, and with timestamps of this age.
 pub fn keyed(keys: Range<usize>, age: Duration) -> Batch {
-    let (mut builder, records) = (BatchBuilder::new(BatchOptions::default()), keys.len());
+    let mut builder = BatchBuilder::new(BatchOptions::default());
+    let records = keys.len();
     let timestamp = wall_ms() - age.as_millis() as i64;
     for key in keys.map(usize::to_be_bytes) {
         builder.append(timestamp, Some(&key), Some(&[b'v'; 1024]), &[]).expect("the batch is small");

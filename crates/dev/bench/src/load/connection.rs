@@ -97,7 +97,8 @@ impl Connection {
             put.text(name).text(value);
         }
         put.i32(30_000).i8(0);
-        let (create, began) = (framed(put), Instant::now());
+        let create = framed(put);
+        let began = Instant::now();
         loop {
             let mut take = self.ask(&create)?;
             take.skip("iit")?;
@@ -184,12 +185,14 @@ fn partitions(take: &mut Take<'_>) -> io::Result<Vec<Partition>> {
         take.skip("htb")?;
         for _ in 0..take.len()? {
             check(take.i16()?)?;
-            let (index, leader) = (take.i32()?, take.i32()?);
+            let index = take.i32()?;
+            let leader = take.i32()?;
             let mut ids = || {
                 let count = take.len()?;
                 take.bytes(4 * count).map(|_| count)
             };
-            let (_replicas, in_sync) = (ids()?, ids()?);
+            let _replicas = ids()?;
+            let in_sync = ids()?;
             let leader = *ports.get(&leader).ok_or_else(malformed)?;
             partitions.insert(index, Partition { leader, in_sync });
         }

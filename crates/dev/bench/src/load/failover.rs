@@ -39,7 +39,8 @@ pub fn longest_pause(
         let before = producer.write_until(|| failing.is_finished())?;
         failing.join().expect("no failure panics")?;
         // The last acknowledgement may have come from the old leader.
-        let (first, recovered) = (producer.write()?, Instant::now());
+        let first = producer.write()?;
+        let recovered = Instant::now();
         let after = producer.write_until(|| recovered.elapsed() > QUIET)?;
         Ok(before.max(first).max(after))
     })

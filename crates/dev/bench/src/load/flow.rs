@@ -58,7 +58,8 @@ pub fn on_each(
     let opened = ports.iter().map(|port| Connection::open(*port)).collect::<io::Result<Vec<_>>>()?;
     let began = Instant::now();
     // Starting hundreds of threads takes long while the first ones keep the processors busy.
-    let (work, all_started) = (&work, &Barrier::new(ports.len()));
+    let work = &work;
+    let all_started = &Barrier::new(ports.len());
     thread::scope(|scope| {
         let threads: Vec<_> = opened
             .into_iter()
@@ -79,7 +80,9 @@ pub fn on_each(
 
 /// Sends a frame again and again, with up to [`IN_FLIGHT`] requests in flight. Returns their latencies.
 fn pipelined(connection: &mut Connection, frame: &[u8], amount: Amount) -> io::Result<Vec<Duration>> {
-    let (mut requests, mut in_flight, mut latencies) = (amount.requests(), VecDeque::new(), Vec::new());
+    let mut requests = amount.requests();
+    let mut in_flight = VecDeque::new();
+    let mut latencies = Vec::new();
     loop {
         while in_flight.len() < IN_FLIGHT && requests.next().is_some() {
             in_flight.push_back(Instant::now());

@@ -9,7 +9,8 @@ use super::requests::ping;
 
 /// Runs `clients` clients for `time`; returns the number of connections that they opened and closed.
 pub fn repeat(port: u16, clients: usize, time: Duration) -> io::Result<usize> {
-    let (frame, began) = (ping(), Instant::now());
+    let frame = ping();
+    let began = Instant::now();
     let client = || {
         let mut count = 0;
         while began.elapsed() < time {

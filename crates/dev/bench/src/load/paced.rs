@@ -27,7 +27,8 @@ pub fn acknowledgements(
     is_done: &AtomicBool,
 ) -> io::Result<Vec<Duration>> {
     let mut producer = Connection::open(port)?;
-    let (mut responses, (sent, in_flight)) = (producer.try_clone()?, mpsc::channel::<Instant>());
+    let mut responses = producer.try_clone()?;
+    let (sent, in_flight) = mpsc::channel::<Instant>();
     let frame = produce(topic, &[0], &batch.bytes);
     thread::scope(move |scope| {
         let acknowledged = move |at: Instant| responses.produced().map(|()| at.elapsed());
@@ -93,7 +94,8 @@ fn with_producer(
 ) -> io::Result<Vec<Duration>> {
     assert_eq!(paced.batch.records, 1, "one record per batch");
     let producer = Connection::open(paced.port)?;
-    let (mut responses, began) = (producer.try_clone()?, Instant::now());
+    let mut responses = producer.try_clone()?;
+    let began = Instant::now();
     thread::scope(|scope| {
         let sending = scope.spawn(|| send(producer, paced, began));
         let acknowledged = scope.spawn(move || (0..paced.count).try_for_each(|_| responses.produced()));
@@ -128,7 +130,8 @@ fn receive(
     began: Instant,
     has_read: &mut dyn FnMut(usize) -> io::Result<()>,
 ) -> io::Result<Vec<Duration>> {
-    let (Paced { topic, first, count, .. }, size) = (paced, paced.batch.bytes.len());
+    let Paced { topic, first, count, .. } = paced;
+    let size = paced.batch.bytes.len();
     let mut latencies = Vec::with_capacity(count);
     let mut records = Vec::new();
     while latencies.len() < count {

@@ -38,7 +38,8 @@ impl Cluster {
 
     /// Lets a directory fail, or moves a replica.
     pub(super) fn change_directories(&mut self) {
-        let (id, partition) = (self.any_broker(), self.rng.below(PARTITIONS.unsigned_abs().into()) as i32);
+        let id = self.any_broker();
+        let partition = self.rng.below(PARTITIONS.unsigned_abs().into()) as i32;
         match self.rng.below(4) {
             0 if self.may_fail_directory(id) => {
                 let dir = DIRECTORIES[1 + self.rng.below(DIRECTORIES.len() as u64 - 1) as usize];

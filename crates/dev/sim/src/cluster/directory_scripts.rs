@@ -136,7 +136,8 @@ impl Cluster {
     fn set_move_rate(&mut self, node: i32, rate: i64) {
         let mut request = super::requests::configure(TOPIC);
         let all_brokers = &mut request.resources[0];
-        (all_brokers.resource_type, all_brokers.resource_name) = (4, String::new());
+        all_brokers.resource_type = 4;
+        all_brokers.resource_name = String::new();
         all_brokers.configs[0].name = "replica.alter.log.dirs.io.max.bytes.per.second".to_owned();
         all_brokers.configs[0].value = Some(rate.to_string());
         self.send_to_broker(node, 1, request);
@@ -227,7 +228,8 @@ fn a_leader_whose_disk_hangs_hands_over_and_returns_as_a_follower() {
     let leader = cluster.registration(0).leader;
     cluster.hang(leader);
     cluster.run_until(|cluster| cluster.registration(0).leader != leader);
-    let (after, acknowledged) = (cluster.registration(0), cluster.streams.acknowledged());
+    let after = cluster.registration(0);
+    let acknowledged = cluster.streams.acknowledged();
     assert!(after.has_leader() && !after.isr.contains(&leader), "{after:?}");
     cluster.run_until(|cluster| cluster.streams.acknowledged() > acknowledged);
     cluster.machine(leader).hanging = None;
@@ -279,7 +281,8 @@ fn a_damaged_leader_hands_over_and_is_copied_again() {
 fn a_damaged_follower_is_copied_again_and_is_never_in_the_isr_while_empty_randomized() {
     for seed in seeds(1..2) {
         let mut cluster = Cluster::idle(seed);
-        let (leader, follower) = (cluster.registration(0).leader, cluster.followers()[0]);
+        let leader = cluster.registration(0).leader;
+        let follower = cluster.followers()[0];
         cluster.let_pass(5_000);
         // A fetch of the complete replica reaches the leader late.
         cluster.network.cut(End::Node(follower), End::Node(leader), cluster.now.mono.plus_ms(1_400));

@@ -116,7 +116,8 @@ impl Cluster {
         let nodes = self.machines.values().map(|machine| match machine.node() {
             Some(node) => {
                 let phase = machine.is_broker().then(|| node.phase());
-                let (fault, offset) = (node.registration_fault(), offset_of(&node.image()));
+                let fault = node.registration_fault();
+                let offset = offset_of(&node.image());
                 let condition = node.condition();
                 format!("node {}: {phase:?}, image at {offset}, {fault:?}, {condition:?}", machine.id)
             }

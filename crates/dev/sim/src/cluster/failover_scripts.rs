@@ -72,7 +72,8 @@ fn a_killed_broker_that_starts_at_once_does_not_wait_for_its_session() {
     let mut cluster = Cluster::of_three(1);
     let (_, standby) = cluster.active_and_standby();
     let epoch = |cluster: &Cluster| Some(cluster.images.newest()?.cluster.broker(standby)?.epoch);
-    let (before, killed) = (epoch(&cluster), cluster.now.mono);
+    let before = epoch(&cluster);
+    let killed = cluster.now.mono;
     cluster.kill_until(standby, killed);
     cluster.run_until(|cluster| epoch(cluster) != before);
     let ms = cluster.now.mono.ms_since(killed);

@@ -47,7 +47,8 @@ impl Cluster {
             }
             40..=59 if is_running && self.may_stop(id) => {
                 self.note(&format!("stop node {id}"));
-                let (now, patience_ms) = (self.now, 500 + self.rng.below(DOWN_MAX_MS) as i64);
+                let now = self.now;
+                let patience_ms = 500 + self.rng.below(DOWN_MAX_MS) as i64;
                 self.machine(id).begin_stop(now.mono.plus_ms(patience_ms), now);
                 self.look_after(id);
             }

@@ -32,7 +32,8 @@ impl Machine {
         cluster_id: &str,
         rng: &mut SeededRng,
     ) -> Machine {
-        let (is_broker, is_controller) = (is_combined || id > controllers, id <= controllers);
+        let is_broker = is_combined || id > controllers;
+        let is_controller = id <= controllers;
         let settings = settings(id, (is_broker, is_controller), controllers, false, &[]);
         let directory_id = random_uuid(rng);
         let mut machine = Machine::new(id, SimDisk::new(), cluster_id, settings, Clocks::random(rng));
@@ -128,7 +129,8 @@ fn settings(
     let roles = roles.into_iter().filter(|(has_role, ..)| *has_role);
     let (roles, listeners): (Vec<_>, Vec<_>) =
         roles.map(|(_, role, name, port)| (role, format!("{name}://{}:{port}", host(id)))).unzip();
-    let (roles, listeners) = (roles.join(","), listeners.join(","));
+    let roles = roles.join(",");
+    let listeners = listeners.join(",");
     let id = id.to_string();
     let servers = (CONTROLLER..=controllers).map(|id| (id, format!("{}:{CONTROLLER_PORT}", host(id))));
     let (quorum, servers): (_, Vec<String>) = match has_bootstrap_servers {

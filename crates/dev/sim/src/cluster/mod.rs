@@ -383,7 +383,8 @@ impl Cluster {
         self.repair_directories(id);
         self.compaction.iter_mut().for_each(|checker| checker.process_started(id));
         self.probes.without_power.remove(&id);
-        let (now, rng) = (self.now, SeededRng::new(self.rng.next_u64()));
+        let now = self.now;
+        let rng = SeededRng::new(self.rng.next_u64());
         let machine = self.machine(id);
         match machine.start(rng, now) {
             Ok(()) => self.look_after(id),
@@ -394,7 +395,8 @@ impl Cluster {
 
     /// Does what the server does after each call into a node, and checks the node.
     fn look_after(&mut self, id: i32) {
-        let (now, machine) = (self.now, self.machines.get_mut(&id).expect("a known machine"));
+        let now = self.now;
+        let machine = self.machines.get_mut(&id).expect("a known machine");
         let Some(node) = machine.node().cloned() else { return };
         let fault = node.take_start_fault().map(|fault| fault.to_string());
         if let Some(fault) = fault.or_else(|| node.fault().map(|fault| fault.to_string())) {

@@ -269,7 +269,8 @@ impl Network {
         now: Mono,
         rng: &mut SeededRng,
     ) -> Vec<ConnectionId> {
-        let (mut closed, delays) = (Vec::new(), self.delays);
+        let mut closed = Vec::new();
+        let delays = self.delays;
         let is_served = |link: &Link| link.to == node && !link.served.is_empty();
         for (id, link) in self.links.iter_mut().filter(|(_, link)| is_served(link)) {
             while let Some((call, task)) = link.served.front().copied() {
@@ -359,7 +360,8 @@ impl Network {
         let ids = |is_its: &dyn Fn(&Link) -> bool| -> Vec<ConnectionId> {
             self.links.iter().filter(|(_, link)| is_its(link)).map(|(id, _)| *id).collect()
         };
-        let (to, from) = (ids(&|link| link.to == node), ids(&|link| link.from == End::Node(node)));
+        let to = ids(&|link| link.to == node);
+        let from = ids(&|link| link.from == End::Node(node));
         let mut lost = Lost::default();
         for id in to {
             lost.responses.extend(self.close(id).responses);

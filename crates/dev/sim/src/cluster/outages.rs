@@ -49,7 +49,8 @@ pub fn run_dead_machines(seed: u64, is_shown: bool) -> Outcome {
 
 fn durable_cluster(seed: u64, is_shown: bool) -> Cluster {
     let mut rng = SeededRng::new(seed);
-    let (is_combined, min_isr) = (rng.below(3) == 0, 1 + rng.below(2) as u8);
+    let is_combined = rng.below(3) == 0;
+    let min_isr = 1 + rng.below(2) as u8;
     let (controllers, brokers) = if is_combined { (3, 0) } else { (1, 3) };
     let mut cluster = Cluster::with_roles(controllers, brokers, is_combined, rng, is_shown);
     for machine in cluster.machines.values_mut() {
@@ -222,7 +223,8 @@ impl Cluster {
     fn lose_records(&mut self, id: i32) -> PathBuf {
         self.replicas.damaged = Some(id);
         let dir = Path::new(DIR).join(format!("{TOPIC}-{}", self.rng.below(PARTITIONS as u64)));
-        let (segment, disk) = (dir.join(format!("{:020}.log", 0)), self.machines[&id].disk.clone());
+        let segment = dir.join(format!("{:020}.log", 0));
+        let disk = self.machines[&id].disk.clone();
         let kind = self.rng.below(4);
         self.note(&format!("damage of kind {kind} to {} on node {id}", dir.display()));
         match kind {

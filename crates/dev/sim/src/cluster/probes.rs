@@ -59,7 +59,8 @@ impl Cluster {
 
     pub(super) fn send_probes(&mut self, from: i32, node: &Node) {
         for probe in Failover(node).take_probes() {
-            let (now, to) = (self.now.mono, End::Node(node_at(&probe.address.host)));
+            let now = self.now.mono;
+            let to = End::Node(node_at(&probe.address.host));
             let arrives = self.network.arrival(End::Node(from), to, now, &mut self.rng);
             let times_out = now.plus_ms(PROBE_TIMEOUT_MS.into());
             self.probes.in_flight.push(InFlight { from, probe, outcome: None, arrives, times_out });
@@ -77,7 +78,8 @@ impl Cluster {
     }
 
     fn answer_probe(&mut self, flight: InFlight) {
-        let (now, broker) = (self.now.mono, node_at(&flight.probe.address.host));
+        let now = self.now.mono;
+        let broker = node_at(&flight.probe.address.host);
         let accepts =
             self.machines[&broker].is_listening(ListenerRole::Broker) && self.network.refused_until <= now;
         let outcome = Some(if accepts { ProbeOutcome::Accepted } else { ProbeOutcome::Refused });

@@ -170,7 +170,8 @@ impl Promises {
     /// Checks the newest image after a response.
     pub fn check_newest(&self, image: &MetadataImage) {
         self.check(CONTROLLER, image);
-        let (last, next) = (self.producer_ids.last(), image.producer_ids.next_producer_id());
+        let last = self.producer_ids.last();
+        let next = image.producer_ids.next_producer_id();
         assert!(
             last.is_none_or(|last| *last < next),
             "producer id {last:?} is given out, the next one is {next}"

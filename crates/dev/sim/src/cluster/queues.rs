@@ -107,7 +107,8 @@ impl Run {
     }
 
     fn configure(&mut self) {
-        let (limit, mut configs) = (DELIVERY_LIMIT.to_string(), Vec::new());
+        let limit = DELIVERY_LIMIT.to_string();
+        let mut configs = Vec::new();
         configs.extend([
             ("errors.deadletterqueue.topic.name", DEAD_LETTERS),
             ("errors.deadletterqueue.copy.record.enable", "true"),
@@ -136,12 +137,14 @@ impl Run {
 
     /// The value of a job is its offset.
     fn produce(&mut self, count: usize) {
-        let (mut builder, now_ms) = (BatchBuilder::new(BatchOptions::default()), self.cluster.now.wall_ms);
+        let mut builder = BatchBuilder::new(BatchOptions::default());
+        let now_ms = self.cluster.now.wall_ms;
         for _ in 0..count {
             let delay_ms =
                 if self.cluster.rng.below(8) == 0 { self.cluster.rng.below(30_000) as i64 } else { 0 };
             let job = Job { key: self.cluster.rng.below(12), due_ms: now_ms + delay_ms, ..Job::default() };
-            let (at, offset) = (job.due_ms.to_string(), (self.jobs.len() as u64).to_be_bytes());
+            let at = job.due_ms.to_string();
+            let offset = (self.jobs.len() as u64).to_be_bytes();
             let headers = [Header { key: b"klamm.deliver.at", value: Some(at.as_bytes()) }];
             builder.append(now_ms, Some(&job.key.to_be_bytes()), Some(&offset), &headers).expect("fits");
             self.jobs.push(job);
@@ -177,8 +180,8 @@ impl Run {
                 acknowledge_types: vec![kind],
             });
             let job = &mut self.jobs[offset as usize];
-            (job.was_accepted, job.may_be_dead) =
-                (job.was_accepted || kind == ACCEPT, job.may_be_dead || kind == REJECT);
+            job.was_accepted = job.was_accepted || kind == ACCEPT;
+            job.may_be_dead = job.may_be_dead || kind == REJECT;
         }
         let request = ShareFetchRequest {
             group_id: Some("g".to_owned()),
@@ -199,8 +202,8 @@ impl Run {
     }
 
     fn answered(&mut self, worker: &mut Worker, response: PeerResponse) {
-        let ((_, before, epoch), outcomes) =
-            (worker.in_flight.take().expect("in flight"), std::mem::take(&mut worker.outcomes));
+        let (_, before, epoch) = worker.in_flight.take().expect("in flight");
+        let outcomes = std::mem::take(&mut worker.outcomes);
         worker.next_ms = self.cluster.now.wall_ms + self.cluster.rng.below(100) as i64;
         let response = response.ok().map(|(body, version)| read::<ShareFetchResponse>(body, version));
         let Some(mut response) = response.filter(|response| response.error_code == 0) else {
@@ -226,7 +229,8 @@ impl Run {
         let clock_ms = self.cluster.machines[&worker.broker].read_clocks(self.cluster.now).wall_ms;
         for range in &data.acquired_records {
             for offset in range.first_offset..=range.last_offset {
-                let (job, count) = (before[offset as usize], range.delivery_count);
+                let job = before[offset as usize];
+                let count = range.delivery_count;
                 assert!(values.contains_key(&offset), "the response lacks {offset}");
                 assert!(
                     job.ended_in.is_none_or(|ended| epoch < ended),
@@ -280,7 +284,8 @@ impl Run {
     }
 
     fn check_nothing_is_lost(&mut self) {
-        let (mut letters, mut end) = (Vec::new(), 0);
+        let mut letters = Vec::new();
+        let mut end = 0;
         loop {
             let fetch = requests::fetch(DEAD_LETTERS, 0, end, -1);
             let response = self
@@ -305,8 +310,8 @@ impl Run {
 fn a_queue_keeps_its_promises_while_brokers_fail() {
     let mut faults = 0;
     for seed in seeds_from("KLAMM_QUEUE_SEEDS", 2..4) {
-        let (mut run, mut workers) =
-            (Run::new(seed), Vec::from_iter((0..WORKERS).map(|_| Worker::default())));
+        let mut run = Run::new(seed);
+        let mut workers = Vec::from_iter((0..WORKERS).map(|_| Worker::default()));
         run.work(&mut workers, STEPS, true);
         run.cluster.recover();
         if run.cluster.outcome.is_over_budget {

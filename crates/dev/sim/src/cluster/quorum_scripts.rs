@@ -62,7 +62,8 @@ fn controllers_behind_a_firewall_that_refuses_connections_for_a_moment_keep_thei
 
 #[test]
 fn a_killed_active_controller_is_replaced_before_the_fetch_timeout_randomized() {
-    let (mut runs, mut replaced) = (0, 0);
+    let mut runs = 0;
+    let mut replaced = 0;
     for seed in seeds(0..SEEDS) {
         let mut cluster = Cluster::with_static_voters(seed);
         let (epoch, leader) = cluster.elections.last();
@@ -83,7 +84,8 @@ fn a_controller_without_a_vote_says_what_it_needs() {
         (FormatQuorum::Dynamic(VoterSet::default()), "until it is added"),
     ] {
         let mut cluster = Cluster::with_nodes(3, 1, SeededRng::new(1), false);
-        let (directory_id, now) = (random_uuid(&mut cluster.rng), cluster.now);
+        let directory_id = random_uuid(&mut cluster.rng);
+        let now = cluster.now;
         let machine = cluster.machine(1);
         machine.replace_disk(directory_id, quorum);
         machine.use_bootstrap_servers(3);

@@ -192,10 +192,12 @@ pub fn latest_offset(topic: &str, partition_index: i32, current_leader_epoch: i3
 /// Offsets and keys of the records in a response.
 pub fn values(records: &Records) -> SortedMap<i64, u64> {
     let Records::Bytes(bytes) = records else { return SortedMap::new() };
-    let (mut rest, mut values) = (&bytes[..], SortedMap::new());
+    let mut rest = &bytes[..];
+    let mut values = SortedMap::new();
     while let Ok(batch) = BatchView::parse(rest) {
         batch.check_crc().expect("served batches are whole");
-        let (mut scratch, limits) = (Scratch::new(), Limits::default());
+        let mut scratch = Scratch::new();
+        let limits = Limits::default();
         let mut reader = batch.records(&mut scratch, &limits).expect("served batches can be read");
         while let Some(record) = reader.next() {
             let record = record.expect("served records can be read");

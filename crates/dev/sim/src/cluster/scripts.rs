@@ -75,7 +75,8 @@ impl Cluster {
     /// Cuts all links between a broker and the controller.
     fn cut_off(&mut self, broker: i32, ms: i64) {
         let until = self.now.mono.plus_ms(ms);
-        let (broker, controller) = (End::Node(broker), End::Node(CONTROLLER));
+        let broker = End::Node(broker);
+        let controller = End::Node(CONTROLLER);
         self.network.cut(broker, controller, until);
         self.network.cut(controller, broker, until);
     }
@@ -95,7 +96,8 @@ fn every_node_is_ready_and_sees_the_quorum() {
         let node = machine.node().expect("all nodes run");
         assert!(!node.condition().is_fenced, "node {}", machine.id);
         let metrics = node.metrics(0);
-        let (quorum, is_fenced) = (metrics.quorum, metrics.cluster.is_this_fenced);
+        let quorum = metrics.quorum;
+        let is_fenced = metrics.cluster.is_this_fenced;
         assert_eq!((quorum.leader_id, quorum.voters.len()), (CONTROLLER, 1), "node {}", machine.id);
         let brokers = cluster.machines.len() - 1;
         let expected = if machine.is_broker() { (false, 0, Some(false)) } else { (true, brokers, None) };
@@ -223,7 +225,8 @@ fn a_heartbeat_of_an_earlier_process_changes_nothing() {
     cluster.kill(BROKER);
     cluster.recover();
     let offset = cluster.images.newest_offset();
-    let (broker_id, version) = (BROKER, 1);
+    let broker_id = BROKER;
+    let version = 1;
     let request =
         BrokerHeartbeatRequest { broker_id, broker_epoch, want_shut_down: true, ..Default::default() };
     let send = Send {

@@ -95,7 +95,8 @@ impl Cluster {
             }
         }
         cluster.events_per_fault = EVENTS_PER_FAULT_MIN + cluster.rng.below(400);
-        let (next, last_error) = (cluster.now.mono, ErrorCode::None);
+        let next = cluster.now.mono;
+        let last_error = ErrorCode::None;
         cluster.administrator =
             Some(Administrator { voters, change: None, next, is_in_flight: false, last_error });
         cluster

@@ -27,7 +27,8 @@ pub fn of_failure(output: &str) -> String {
 
 /// The whole lines in a range of bytes, or a part of a line that is longer.
 fn lines(text: &str, range: Range<usize>) -> Range<usize> {
-    let (start, end) = (text.ceil_char_boundary(range.start), text.floor_char_boundary(range.end));
+    let start = text.ceil_char_boundary(range.start);
+    let end = text.floor_char_boundary(range.end);
     let after_break = |at: usize| at == 0 || at == text.len() || text.as_bytes()[at - 1] == b'\n';
     let first = if after_break(start) { Some(0) } else { text[start..end].find('\n').map(|at| at + 1) };
     let last =

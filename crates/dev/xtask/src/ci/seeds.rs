@@ -13,7 +13,8 @@ const BATCH: u64 = 20;
 /// Runs the tests of the simulator on one batch of seeds after the other, until one fails or the time is over.
 pub fn run(repo: &Repo) -> Findings {
     let first = super::day::seed(&repo.root);
-    let (mut next, start) = (first, Instant::now());
+    let mut next = first;
+    let start = Instant::now();
     println!("seeds from {first} on");
     while start.elapsed() < DURATION {
         let seeds = format!("{next}-{}", next + BATCH - 1);

@@ -14,7 +14,8 @@ const LOG_DIRS: [&str; 2] = ["log.dirs=/tmp/kraft-combined-logs", "log.dirs=/var
 
 /// Writes the package of `tree`, which becomes `/opt/klamm`.
 pub fn write(repo: &Repo, tree: &Path, out: &Path) -> io::Result<PathBuf> {
-    let (content, control) = (out.join("content"), out.join("control"));
+    let content = out.join("content");
+    let control = out.join("control");
     fs::create_dir_all(content.join("opt"))?;
     fs::create_dir_all(content.join("usr/bin"))?;
     fs::create_dir_all(&control)?;
@@ -77,7 +78,8 @@ fn add(archive: &mut Vec<u8>, name: &str, bytes: &[u8]) {
 
 /// Certificates and time zones are only recommended: most setups need neither, and `dpkg -i` installs no dependencies.
 fn description(programs: &[u8]) -> String {
-    let (architecture, kilobytes) = (architecture(), programs.len() / 1024);
+    let architecture = architecture();
+    let kilobytes = programs.len() / 1024;
     let (major, minor) = glibc(programs);
     format!(
         "Package: klamm\nVersion: {VERSION}\nArchitecture: {architecture}\nMaintainer: The authors of Klamm\n\

@@ -20,7 +20,8 @@ impl Copy {
     pub fn make(repo: &Repo) -> io::Result<Copy> {
         let target = std::env::var_os("CARGO_TARGET_DIR").map_or_else(|| "target".into(), PathBuf::from);
         let folder = repo.root.join(target).join("planted");
-        let (root, target) = (folder.join("workspace"), folder.join("target"));
+        let root = folder.join("workspace");
+        let target = folder.join("target");
         for file in repo.files.iter().filter(|file| is_needed(file)) {
             write(&root.join(file), &fs::read(repo.root.join(file))?)?;
         }

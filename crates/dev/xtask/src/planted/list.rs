@@ -55,7 +55,8 @@ impl Plant {
 
 /// The bugs of all crates, or the errors in their lists.
 pub fn all(repo: &Repo) -> Result<Vec<Plant>, Findings> {
-    let (mut plants, mut findings) = (Vec::new(), Findings::new());
+    let mut plants = Vec::new();
+    let mut findings = Findings::new();
     for file in repo.files.iter().filter(|file| file.ends_with("tests/planted.md")) {
         let text = repo.text(file).unwrap_or_default();
         let folder = file.ancestors().nth(2).unwrap_or(file);
@@ -82,7 +83,8 @@ fn parse(section: &str, package: &str) -> Result<Plant, String> {
     };
     let mut code = section.split("```rust\n").skip(1).map(|block| block.split("```").next());
     let mut block = || code.next().flatten().map(str::to_owned).ok_or("two blocks of code are needed");
-    let (find, replace) = (block()?, block()?);
+    let find = block()?;
+    let replace = block()?;
     let name = section.lines().next().unwrap_or_default().to_owned();
     let file = field("file")?.into();
     let (program, test) = match field("unit test") {

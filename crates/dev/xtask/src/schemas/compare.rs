@@ -58,7 +58,8 @@ impl Differences {
         self.same(place, "versions", &kafka.versions, &klamm.versions);
         self.same(place, "flexible versions", &kafka.flexible, &klamm.flexible);
         self.same(place, "listeners", &kafka.listeners.join(", "), &klamm.listeners.join(", "));
-        let (kafka_unstable, klamm_unstable) = (kafka.latest_version_unstable, klamm.latest_version_unstable);
+        let kafka_unstable = kafka.latest_version_unstable;
+        let klamm_unstable = klamm.latest_version_unstable;
         self.same(place, "latest version unstable", &kafka_unstable, &klamm_unstable);
         self.fields(place, &kafka.fields, &klamm.fields);
     }
@@ -101,7 +102,8 @@ impl Differences {
         klamm: &T,
     ) {
         if kafka != klamm {
-            let (kafka, klamm) = (kafka.to_string(), klamm.to_string());
+            let kafka = kafka.to_string();
+            let klamm = klamm.to_string();
             self.found.push(Difference { place: place.to_owned(), property, kafka, klamm });
         }
     }

@@ -121,7 +121,10 @@ fn text_of(value: &Value) -> &str {
 
 /// The same JSON without `//` comments.
 fn without_comments(text: &str) -> String {
-    let (mut json, mut quoted, mut skipping, mut before) = (String::new(), false, false, ' ');
+    let mut json = String::new();
+    let mut quoted = false;
+    let mut skipping = false;
+    let mut before = ' ';
     for c in text.chars() {
         match c {
             '\n' => skipping = false,

@@ -16,7 +16,8 @@ pub fn structs(code: &str) -> Vec<(String, usize)> {
 /// Number of single colons that are in no inner brackets.
 fn fields(body: &str) -> usize {
     let bytes = body.as_bytes();
-    let (mut depth, mut fields) = (0usize, 0);
+    let mut depth = 0usize;
+    let mut fields = 0;
     for (at, byte) in bytes.iter().enumerate() {
         match byte {
             b'{' | b'(' | b'[' => depth += 1,

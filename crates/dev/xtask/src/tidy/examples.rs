@@ -36,14 +36,17 @@ fn names(text: &str) -> impl Iterator<Item = &str> {
 
 /// The lines of exported types and of their methods that have no example and are not hidden.
 fn without_example(source: &str, exported: &[&str]) -> Vec<usize> {
-    let (mut lines, mut owner, mut is_excused) = (Vec::new(), None, false);
+    let mut lines = Vec::new();
+    let mut owner = None;
+    let mut is_excused = false;
     for (line, number) in source.lines().zip(1..) {
         if let Some(rest) = line.strip_prefix("impl") {
             let rest =
                 if rest.starts_with('<') { rest.split_once("> ").map_or(rest, |it| it.1) } else { rest };
             owner = names(rest).next().filter(|_| !is_excused);
         }
-        let (is_member, line) = (line.starts_with(' '), line.trim_start());
+        let is_member = line.starts_with(' ');
+        let line = line.trim_start();
         let item = match is_member {
             true => owner.filter(|_| FUNCTIONS.iter().any(|prefix| line.starts_with(prefix))),
             false => TYPES.iter().find_map(|prefix| names(line.strip_prefix(prefix)?).next()),

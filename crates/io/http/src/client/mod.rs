@@ -155,7 +155,8 @@ impl Fetch {
     }
 
     async fn open_tunnel(&self, proxy: &mut Stream) -> Result<(), FetchFault> {
-        let (host, port) = (self.url.host(), self.url.port());
+        let host = self.url.host();
+        let port = self.url.port();
         let target = if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") };
         proxy.write_all(format!("CONNECT {target} HTTP/1.1\r\nHost: {target}\r\n\r\n").as_bytes()).await?;
         // The server sends nothing before the client's handshake, so no byte of it is read here.
@@ -185,7 +186,8 @@ impl Fetch {
 
     fn encode_head(&self, keeps_alive: bool) -> String {
         let method = self.method.name();
-        let (target, host) = (self.url.target(), self.url.authority());
+        let target = self.url.target();
+        let host = self.url.authority();
         let origin = if self.proxy.is_some() && !self.url.is_https() {
             format!("http://{host}")
         } else {

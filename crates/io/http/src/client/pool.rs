@@ -158,7 +158,8 @@ fn is_quiet(stream: &mut Stream) -> bool {
 async fn close_expired(pool: Weak<Mutex<IdleConnections>>) {
     let next_expiry = || {
         let pool = pool.upgrade()?;
-        let (mut idle, now) = (lock(&pool), Instant::now());
+        let mut idle = lock(&pool);
+        let now = Instant::now();
         idle.connections.retain(|connection| now < connection.expires_at);
         idle.is_watched = !idle.connections.is_empty();
         idle.connections.first().map(|oldest| oldest.expires_at)

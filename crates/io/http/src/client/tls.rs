@@ -33,7 +33,9 @@ pub fn connector(options: &TlsOptions) -> Result<TlsConnector, TlsSetupFault> {
 
 async fn download(url: String) -> Result<Vec<u8>, String> {
     let mut fetch = Fetch::get(Url::parse(&url).map_err(|fault| fault.to_string())?);
-    (fetch.connect_timeout, fetch.timeout, fetch.body_bytes_max) = (TIME_MAX, TIME_MAX, LIST_BYTES_MAX);
+    fetch.connect_timeout = TIME_MAX;
+    fetch.timeout = TIME_MAX;
+    fetch.body_bytes_max = LIST_BYTES_MAX;
     let fetched = fetch.send().await.map_err(|fault| fault.to_string())?;
     match fetched.status {
         200 => Ok(fetched.body.into()),

@@ -103,7 +103,8 @@ impl Credentials {
 
     /// The keys unless they have expired, and whether they are to be renewed.
     fn valid(&self) -> Option<(Arc<Keys>, bool)> {
-        let (state, now) = (self.state.lock(), Instant::now());
+        let state = self.state.lock();
+        let now = Instant::now();
         let held = state.held.as_ref().filter(|held| held.valid_until.is_none_or(|end| now < end))?;
         Some((held.keys.clone(), held.renew_at <= now))
     }
@@ -117,7 +118,8 @@ impl Credentials {
     /// The caller has the turn.
     async fn renew(&self) -> Result<Arc<Keys>, Failure> {
         let fetched = Box::pin(self.source.fetch(&self.threads)).await;
-        let (mut state, now) = (self.state.lock(), Instant::now());
+        let mut state = self.state.lock();
+        let now = Instant::now();
         match fetched {
             Ok(keys) => {
                 state.failed = None;

@@ -154,9 +154,11 @@ impl Profile {
     /// Adds the values of this profile's sections in a file.
     fn add(&mut self, text: &str, is_config: bool) {
         // Lines that are indented more than a property belong to it, as those after `s3 =`.
-        let (mut is_own, mut property_indent) = (false, usize::MAX);
+        let mut is_own = false;
+        let mut property_indent = usize::MAX;
         for line in text.trim_start_matches('\u{feff}').lines() {
-            let (indent, line) = (line.len() - line.trim_start().len(), without_comment(line).trim());
+            let indent = line.len() - line.trim_start().len();
+            let line = without_comment(line).trim();
             if let Some(header) = line.strip_prefix('[') {
                 is_own = self.is_own_section(header.split(']').next().unwrap_or_default(), is_config);
                 property_indent = usize::MAX;
@@ -175,11 +177,13 @@ impl Profile {
 
     /// In a section `[services NAME]`, a line such as `s3 =` precedes the properties of that service.
     fn add_endpoints(&mut self, text: &str) {
-        let (mut section, mut service) = (None, "");
+        let mut section = None;
+        let mut service = "";
         for line in text.trim_start_matches('\u{feff}').lines().map(|line| without_comment(line).trim()) {
             if let Some(header) = line.strip_prefix('[') {
                 let mut words = header.split(']').next().unwrap_or_default().split_whitespace();
-                (section, service) = (words.next().filter(|kind| *kind == "services").and(words.next()), "");
+                section = words.next().filter(|kind| *kind == "services").and(words.next());
+                service = "";
             } else if let (Some(section), Some((name, value))) = (section, line.split_once('=')) {
                 match (name.trim(), value.trim()) {
                     (name, "") => service = name,

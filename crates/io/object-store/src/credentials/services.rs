@@ -45,7 +45,8 @@ impl Service {
 
     /// The body of a successful response. `secret` is a part of the request.
     async fn send(&self, mut fetch: Fetch, secret: &str) -> Result<Bytes, Failure> {
-        (fetch.connect_timeout, fetch.timeout) = (self.time_max, self.time_max);
+        fetch.connect_timeout = self.time_max;
+        fetch.timeout = self.time_max;
         let url = self.origin();
         let fetched = Box::pin(fetch.send()).await.map_err(|fault| Failure::of_fetch(&url, &fault))?;
         if fetched.status == 200 {
@@ -53,7 +54,8 @@ impl Service {
         }
         let document = Element::parse(&fetched.body);
         let text = |name| document.as_ref()?.child("Error")?.text(name).map(|text| quote(text, &[secret]));
-        let (code, mut cause) = (text("Code"), format!("{url} has responded with status {}", fetched.status));
+        let code = text("Code");
+        let mut cause = format!("{url} has responded with status {}", fetched.status);
         if let Some(code) = &code {
             cause += &format!(" {code}: {}", text("Message").unwrap_or_default());
         }
@@ -95,12 +97,13 @@ impl WebIdentity {
     pub fn new(environment: &Environment, region: &str) -> Result<WebIdentity, SetupFault> {
         const ENDPOINT: &str = "AWS_ENDPOINT_URL_STS";
         let required = |name| environment.variable(name).ok_or_else(|| missing(name));
-        let (token_file, role) = (required(TOKEN_FILE)?.into(), required("AWS_ROLE_ARN")?.to_owned());
+        let token_file = required(TOKEN_FILE)?.into();
+        let role = required("AWS_ROLE_ARN")?.to_owned();
         let url = match environment.endpoint(ENDPOINT) {
             Some(url) => url.to_owned(),
             None => {
-                let (template, region) =
-                    (environment.token_service.as_deref(), environment.region(None, region)?);
+                let template = environment.token_service.as_deref();
+                let region = environment.region(None, region)?;
                 environment.default_url(template, &region, "name the endpoint in AWS_ENDPOINT_URL_STS")?
             }
         };

@@ -95,7 +95,8 @@ impl<'a> Output<'a> {
         len: usize,
         way: Way,
     ) -> Result<usize, Failure> {
-        let (mut position, step) = (at, len.min(KERNEL_STEP_BYTES));
+        let mut position = at;
+        let step = len.min(KERNEL_STEP_BYTES);
         let copied = match (way, source.fd()) {
             (Way::Direct, Some(fd)) => return self.write_directly(fd, at, len),
             (Way::Sendfile, Some(fd)) => sendfile(self.file, fd, Some(&mut position), step),
@@ -114,7 +115,8 @@ impl<'a> Output<'a> {
 
     /// Writes whole blocks. Returns 0 after any fault of the copy, which the next way reports if it lasts.
     fn write_directly(&mut self, source: BorrowedFd<'_>, mut at: u64, len: usize) -> Result<usize, Failure> {
-        let (file, step) = (self.file, len.min(DIRECT_STEP_BYTES) / BLOCK_BYTES * BLOCK_BYTES);
+        let file = self.file;
+        let step = len.min(DIRECT_STEP_BYTES) / BLOCK_BYTES * BLOCK_BYTES;
         if step == 0 {
             return Ok(0);
         }

@@ -48,7 +48,8 @@ impl Directory {
     }
 
     pub async fn execute(&self, request: StoreRequest) -> Result<Bytes, Failure> {
-        let (root, path) = (self.root.clone(), self.root.path_of(request.key())?);
+        let root = self.root.clone();
+        let path = self.root.path_of(request.key())?;
         let done = self.threads.run(move |watch| match request {
             StoreRequest::Get { range, .. } => read::get(&root, &path, range.unwrap_or(0..u64::MAX)),
             StoreRequest::Put { content, .. } => {
@@ -62,7 +63,8 @@ impl Directory {
     }
 
     pub async fn list(&self, prefix: &str) -> Result<Vec<Listed>, Failure> {
-        let (root, prefix) = (self.root.clone(), prefix.to_owned());
+        let root = self.root.clone();
+        let prefix = prefix.to_owned();
         self.threads.run(move |watch| read::list(&root, &prefix, watch)).await
     }
 }

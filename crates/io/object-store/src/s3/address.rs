@@ -21,8 +21,8 @@ pub struct Address {
 
 impl Address {
     pub fn new(settings: &S3Settings, environment: &Environment) -> Result<Address, SetupFault> {
-        let (bucket, region) =
-            (settings.bucket.clone(), environment.region(settings.region.as_deref(), DEFAULT_REGION)?);
+        let bucket = settings.bucket.clone();
+        let region = environment.region(settings.region.as_deref(), DEFAULT_REGION)?;
         if !is_name(&bucket, "-._") || bucket.starts_with('.') {
             let cause =
                 "it must consist of letters, digits, `-`, `.` and `_`, without s3:// and without a path";

@@ -56,7 +56,8 @@ impl Client {
     }
 
     pub fn description(&self) -> String {
-        let (Address { base, region, .. }, source) = (&self.address, self.credentials.source_name());
+        let Address { base, region, .. } = &self.address;
+        let source = self.credentials.source_name();
         format!(
             "{} at {base} in the region {region}, with credentials from {source}",
             self.address.location("")
@@ -73,7 +74,8 @@ impl Client {
             let attempts = self.repeat(request, &mut last);
             let Some(limit) = self.limits.call else { return attempts.await };
             timeout(limit, attempts).await.unwrap_or_else(|_| {
-                let (operation, ms) = (request.operation, limit.as_millis());
+                let operation = request.operation;
+                let ms = limit.as_millis();
                 let cause = format!("{operation} has not succeeded within the configured {ms} ms");
                 Err(last.iter().fold(Failure::unavailable(cause), |failure, last| failure.and(last)))
             })
@@ -82,7 +84,8 @@ impl Client {
 
     /// Keeps the cause of the latest failure in `last`.
     async fn repeat(&self, request: &Request<'_>, last: &mut Option<String>) -> Result<Reply, Failure> {
-        let (mut schedule, mut has_renewed) = (Schedule::new(self.limits, request), false);
+        let mut schedule = Schedule::new(self.limits, request);
+        let mut has_renewed = false;
         let begin = Instant::now();
         loop {
             let asked_at = Instant::now();
@@ -106,7 +109,8 @@ impl Client {
                 Err(Failed::TimedOut(failure)) => (failure, true),
             };
             let Some(pause) = schedule.failed(attempt_begin.elapsed(), has_timed_out) else {
-                let (count, seconds) = (schedule.failures, begin.elapsed().as_secs());
+                let count = schedule.failures;
+                let seconds = begin.elapsed().as_secs();
                 return Err(failure.and(&format!(
                     "gave up after attempt {count} and {seconds} s: check the store and the network to it"
                 )));
@@ -127,7 +131,8 @@ impl Client {
             failure => Failed::Otherwise(failure),
         };
         let mut fetch = self.signed(request, &keys).map_err(no_response)?;
-        (fetch.connect_timeout, fetch.timeout) = (attempt.connect, attempt.total);
+        fetch.connect_timeout = attempt.connect;
+        fetch.timeout = attempt.total;
         let sending =
             Sending { silence_max: attempt.silence, needs_new_connection: attempt.needs_new_connection };
         let fetched = self.pool.send(&fetch, sending).await.map_err(no_response)?;

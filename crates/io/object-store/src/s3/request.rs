@@ -59,7 +59,8 @@ pub enum Expected {
 
 impl Request<'_> {
     pub fn new<'a>(operation: &'static str, method: Method, key: &'a str, expected: Expected) -> Request<'a> {
-        let (query, fields) = (Vec::new(), Vec::new());
+        let query = Vec::new();
+        let fields = Vec::new();
         Request {
             operation,
             method,

@@ -31,7 +31,8 @@ pub struct Limits {
 
 impl Limits {
     pub fn new(settings: &S3Settings, patience: Duration) -> Limits {
-        let (call, attempt) = (settings.call_timeout_ms, settings.attempt_timeout_ms);
+        let call = settings.call_timeout_ms;
+        let attempt = settings.attempt_timeout_ms;
         Limits {
             patience,
             call: call.map(Duration::from_millis),
@@ -61,7 +62,8 @@ pub struct Schedule {
 
 impl Schedule {
     pub fn new(limits: Limits, request: &Request<'_>) -> Schedule {
-        let (patience, bytes) = (limits.patience, request.known_bytes());
+        let patience = limits.patience;
+        let bytes = request.known_bytes();
         Schedule {
             limits,
             is_small: bytes < SMALL_BYTES && !request.is_slow,

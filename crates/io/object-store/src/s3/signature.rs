@@ -33,7 +33,9 @@ impl Signer<'_> {
         for part in scope.into_iter().chain([text.as_str()]) {
             key = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, &key), part.as_bytes()).as_ref().to_vec();
         }
-        let (id, scope, signature) = (&self.keys.id, scope.join("/"), hex(&key));
+        let id = &self.keys.id;
+        let scope = scope.join("/");
+        let signature = hex(&key);
         let value =
             format!("{ALGORITHM} Credential={id}/{scope}, SignedHeaders={names}, Signature={signature}");
         fields.push(("Authorization", value));

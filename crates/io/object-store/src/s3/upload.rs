@@ -188,7 +188,8 @@ impl Uploader {
         read: [Part; 2],
         mut rest: Rest,
     ) -> Result<(), Failure> {
-        let ([first, mut part], protection) = (read, upload.protection);
+        let [first, mut part] = read;
+        let protection = upload.protection;
         upload.send(first).await?;
         while !part.body.bytes.is_empty() {
             // A failed read does not cancel the part: S3 may keep a part that arrives during the abort.
@@ -202,8 +203,8 @@ impl Uploader {
 impl Multipart<'_> {
     async fn send(&mut self, part: Part) -> Result<(), Failure> {
         let element = |checksum| format!("<ChecksumCRC32C>{checksum}</ChecksumCRC32C>");
-        let (number, checksum) =
-            (self.parts.len() + 1, part.checksum.clone().map(element).unwrap_or_default());
+        let number = self.parts.len() + 1;
+        let checksum = part.checksum.clone().map(element).unwrap_or_default();
         self.size += part.body.bytes.len() as u64;
         let mut request = part.into_request("UploadPart", self.key);
         request.query = vec![("partNumber", number.to_string()), ("uploadId", self.id.clone())];
@@ -222,7 +223,8 @@ impl Multipart<'_> {
         let expected = Expected::Document("CompleteMultipartUploadResult");
         let mut request = Request::new("CompleteMultipartUpload", Method::Post, self.key, expected);
         request.query.push(("uploadId", self.id.clone()));
-        (request.body, request.is_slow) = (Some(Body::signed("application/xml", document.into())), true);
+        request.body = Some(Body::signed("application/xml", document.into()));
+        request.is_slow = true;
         match self.client.send(&request).await {
             // Either an attempt whose response was lost has completed the upload, or it has been aborted.
             Err(failure) if failure.code == "NoSuchUpload" => match self.has_created_object().await? {

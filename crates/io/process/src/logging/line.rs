@@ -70,7 +70,8 @@ impl Entry {
 
 /// A line with the number of suppressed lines.
 pub fn about(suppressed: &Suppressed, now_ms: u64, format: Format) -> String {
-    let (parts, logger) = (Parts { message: dropped(suppressed), ..Parts::default() }, &suppressed.logger);
+    let parts = Parts { message: dropped(suppressed), ..Parts::default() };
+    let logger = &suppressed.logger;
     match format {
         Format::Text => text(now_ms, Level::WARN, &parts, logger),
         Format::Json => json(now_ms, Level::WARN, &parts, logger),

@@ -65,7 +65,8 @@ impl SiteLimits {
             .entry((at.callsite(), logger.to_owned()))
             .or_insert(Second { second, lines: 0, suppressed: 0, at });
         if kind.second != second {
-            (kind.second, kind.lines) = (second, 0);
+            kind.second = second;
+            kind.lines = 0;
         }
         if kind.lines >= lines_max {
             kind.suppressed += 1;
@@ -81,7 +82,8 @@ impl SiteLimits {
         if !self.has_untold.load(Ordering::Relaxed) {
             return Vec::new();
         }
-        let (mut told, mut is_left) = (Vec::new(), false);
+        let mut told = Vec::new();
+        let mut is_left = false;
         for ((_, logger), kind) in self.kinds.lock().iter_mut().flatten() {
             if kind.suppressed > 0 && kind.second == second {
                 is_left = true;

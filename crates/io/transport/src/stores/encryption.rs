@@ -120,7 +120,8 @@ pub fn derive_pkcs12(
             let mut carry = 1;
             for (digit, other) in number.iter_mut().zip(&addend).rev() {
                 let sum = u16::from(*digit) + u16::from(*other) + carry;
-                (*digit, carry) = (sum as u8, sum >> 8);
+                *digit = sum as u8;
+                carry = sum >> 8;
             }
         }
     }
@@ -161,7 +162,8 @@ fn decrypt_cbc<C: BlockDecrypt + KeyInit>(
     vector: &[u8],
     data: &[u8],
 ) -> Result<Vec<u8>, StoreFault> {
-    let (cipher, size) = (C::new_from_slice(key).map_err(|_| MALFORMED)?, C::block_size());
+    let cipher = C::new_from_slice(key).map_err(|_| MALFORMED)?;
+    let size = C::block_size();
     if vector.len() != size || !data.len().is_multiple_of(size) {
         return Err(MALFORMED);
     }

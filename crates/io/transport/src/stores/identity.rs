@@ -79,7 +79,8 @@ fn point<'a>(certificate: &Certificate<'a>) -> Option<&'a [u8]> {
 /// Java stores EC keys without their public part, which `ring` requires and compares with the private part.
 fn with_point(key: &[u8], point: &[u8]) -> Option<PrivateKeyDer<'static>> {
     let mut key = Der(key).sequence()?;
-    let (version, secret) = (key.element()?.whole, key.body(der::OCTETS)?);
+    let version = key.element()?.whole;
+    let secret = key.body(der::OCTETS)?;
     let zeros = vec![0; (point.len() / 2).saturating_sub(secret.len())];
     let secret = der::encode(der::OCTETS, &[&zeros, secret]);
     let public = der::encode(der::explicit(1), &[&der::encode(der::BITS, &[&[0], point])]);

@@ -42,7 +42,9 @@ impl<'a> Reader<'a> {
         self.version = self.number(4).filter(|version| matches!(version, 1 | 2))?;
         let mut contents = Contents::default();
         for _ in 0..self.number(4)? {
-            let (kind, _alias, _date) = (self.number(4)?, self.bytes(2)?, self.take(8)?);
+            let kind = self.number(4)?;
+            let _alias = self.bytes(2)?;
+            let _date = self.take(8)?;
             match kind {
                 KEY_ENTRY => {
                     let key = StoredKey::Encrypted(self.bytes(4)?.to_vec());

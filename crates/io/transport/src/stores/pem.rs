@@ -17,7 +17,8 @@ pub fn is_pem(bytes: &[u8]) -> bool {
 /// Skips text between the blocks, and blocks of other kinds. All certificates are trusted ones, and the chain of each key.
 pub(super) fn parse(bytes: &[u8]) -> Result<Contents, StoreFault> {
     let text = text_of(bytes);
-    let (mut keys, mut trusted) = (Vec::new(), Vec::new());
+    let mut keys = Vec::new();
+    let mut trusted = Vec::new();
     for block in text.split(BEGIN).skip(1) {
         let (label, rest) = block.split_once(DASHES).ok_or(MALFORMED)?;
         let (body, _) = rest.split_once("-----END").ok_or(MALFORMED)?;

@@ -39,7 +39,8 @@ pub fn parse(bytes: &[u8], password: Option<&str>) -> Result<Contents, StoreFaul
     if let (Some(mac), Some(password)) = (mac, password) {
         check_mac(mac, data, password)?;
     }
-    let (mut parts, mut bags) = (Der(data).sequence().ok_or(MALFORMED)?, Bags::default());
+    let mut parts = Der(data).sequence().ok_or(MALFORMED)?;
+    let mut bags = Bags::default();
     while !parts.is_empty() {
         let (kind, mut content) = content(&mut parts).ok_or(MALFORMED)?;
         match kind.as_str() {
@@ -120,7 +121,8 @@ impl Bags {
         let mut bags = Der(bytes).sequence()?;
         while !bags.is_empty() {
             let mut bag = bags.sequence()?;
-            let (kind, value) = (bag.oid()?, bag.body(der::explicit(0))?);
+            let kind = bag.oid()?;
+            let value = bag.body(der::explicit(0))?;
             let attributes = Attributes::read(bag.nested(der::SET).unwrap_or(Der(&[])))?;
             match kind.as_str() {
                 KEY_BAG => self.keys.push((StoredKey::Pkcs8(value.to_vec()), attributes)),

@@ -102,7 +102,8 @@ pub(super) fn config(credentials: &Credentials) -> Result<Arc<ServerConfig>, Tls
     let builder = match options.client_auth {
         ClientAuth::None => builder.with_no_client_auth(),
         ClientAuth::Requested | ClientAuth::Required => {
-            let (trust, is_required) = (credentials.trust()?, options.client_auth == ClientAuth::Required);
+            let trust = credentials.trust()?;
+            let is_required = options.client_auth == ClientAuth::Required;
             builder.with_client_cert_verifier(Arc::new(OfClients {
                 authorities: authorities(&trust),
                 trust,

@@ -31,7 +31,8 @@ pub async fn perform(
     tls: rustls::Connection,
     queue: Option<&HandshakeQueue>,
 ) -> Result<Stream, HandshakeFault> {
-    let (mut tcp, mut session) = (stream.into_tcp()?, Session::new(tls));
+    let mut tcp = stream.into_tcp()?;
+    let mut session = Session::new(tls);
     let mut share = Share::new(queue);
     let Err(fault) = exchange(&tcp, &mut session, &mut share).await else {
         return Ok(Stream::encrypted(tcp, session));

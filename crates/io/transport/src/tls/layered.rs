@@ -36,7 +36,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Layered<S> {
     }
 
     async fn handshake(&mut self) -> Result<(), HandshakeFault> {
-        let (mut buffer, mut is_first) = (vec![0; READ_BYTES], true);
+        let mut buffer = vec![0; READ_BYTES];
+        let mut is_first = true;
         loop {
             self.flush().await?;
             if !self.session.is_handshaking() {

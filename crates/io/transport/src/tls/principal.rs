@@ -35,7 +35,8 @@ impl PrincipalRules {
     /// # Errors
     /// A rule or its pattern is malformed.
     pub fn parse(text: &str) -> Result<PrincipalRules, TlsSetupFault> {
-        let (mut rest, mut rules) = (text, Vec::new());
+        let mut rest = text;
+        let mut rules = Vec::new();
         loop {
             rest = rest.trim_start_matches(|c: char| c == ',' || c.is_whitespace());
             if rest.is_empty() {
@@ -128,7 +129,9 @@ impl Replace {
 
     /// Java's `String.replaceAll`, which also replaces an empty match directly after another match.
     fn apply(&self, name: &str) -> Option<String> {
-        let (mut mapped, mut copied, mut from) = (String::new(), 0, 0);
+        let mut mapped = String::new();
+        let mut copied = 0;
+        let mut from = 0;
         while from <= name.len()
             && let Some(groups) = self.pattern.captures_from_pos(name, from).ok()?
         {

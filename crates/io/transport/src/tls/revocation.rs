@@ -107,8 +107,9 @@ impl Revocation {
         {
             return Ok(cached);
         }
-        let (download, url, issuer) =
-            ((self.download)(url.to_owned()), url.to_owned(), issuer.bytes.to_vec());
+        let download = (self.download)(url.to_owned());
+        let url = url.to_owned();
+        let issuer = issuer.bytes.to_vec();
         let task = tokio::spawn(async move {
             let new = download.await.and_then(|bytes| {
                 let issuer = Certificate::parse(&issuer).ok_or("its issuer is malformed")?;

@@ -14,8 +14,8 @@ use crate::x509::certificate::Certificate;
 /// The cause, as the side that refuses names it.
 pub fn check_handshake(client: &Credentials, server: &Credentials) -> Result<(), TlsSetupFault> {
     let client = ClientConnection::new(connector::config(client, false)?, connector::server_name(""))?;
-    let (mut from, mut to) =
-        (Connection::from(client), ServerConnection::new(acceptor::config(server)?)?.into());
+    let mut from = Connection::from(client);
+    let mut to = ServerConnection::new(acceptor::config(server)?)?.into();
     while from.wants_write() {
         pass_records(&mut from, &mut to)
             .map_err(|error| TlsSetupFault::Setting(fault_of(error).to_string()))?;
@@ -54,7 +54,8 @@ pub fn check_replacement(
     if stores(old) != stores(new) {
         return refuse("a key store or trust store can only be added or removed by a restart".to_owned());
     }
-    let (old, new): (Vec<_>, Vec<_>) = (old.keys.certificates().collect(), new.keys.certificates().collect());
+    let old: Vec<_> = old.keys.certificates().collect();
+    let new: Vec<_> = new.keys.certificates().collect();
     let each_has_successor = |fits: fn(&Certificate<'_>, &Certificate<'_>) -> bool| {
         old.len() == new.len() && old.iter().all(|old| new.iter().any(|new| fits(old, new)))
     };
@@ -62,13 +63,15 @@ pub fn check_replacement(
         all.iter().map(text).collect::<Vec<_>>().join("; ")
     };
     if !allows_dn_changes && !each_has_successor(has_same_name) {
-        let (old, new) = (list(&old, |it| it.subject.shown()), list(&new, |it| it.subject.shown()));
+        let old = list(&old, |it| it.subject.shown());
+        let new = list(&new, |it| it.subject.shown());
         return refuse(format!(
             "Keystore DistinguishedName does not match: existing={{{old}}}, new={{{new}}} (ssl.allow.dn.changes)"
         ));
     }
     if !allows_san_changes && !each_has_successor(keeps_alternative_names) {
-        let (old, new) = (list(&old, hosts), list(&new, hosts));
+        let old = list(&old, hosts);
+        let new = list(&new, hosts);
         return refuse(format!(
             "Keystore SubjectAltNames do not match: existing={{{old}}}, new={{{new}}} (ssl.allow.san.changes)"
         ));

@@ -75,7 +75,8 @@ impl<'a> Certificate<'a> {
         let mut outer = Der(bytes);
         let mut parts = outer.sequence()?;
         let signed = parts.element().filter(|signed| signed.tag == der::SEQUENCE)?;
-        let (signature_algorithm, signature) = (parts.body(der::SEQUENCE)?, parts.bits()?);
+        let signature_algorithm = parts.body(der::SEQUENCE)?;
+        let signature = parts.bits()?;
         let mut fields = Der(signed.body);
         let version = match fields.nested(der::explicit(0)) {
             Some(mut version) => version.number().filter(|number| *number < 3)? + 1,
@@ -85,7 +86,8 @@ impl<'a> Certificate<'a> {
         fields.body(der::SEQUENCE).filter(|signed_algorithm| *signed_algorithm == signature_algorithm)?;
         let issuer = Name(fields.body(der::SEQUENCE)?);
         let mut validity = fields.sequence()?;
-        let (not_before, not_after) = (time::read(&mut validity)?, time::read(&mut validity)?);
+        let not_before = time::read(&mut validity)?;
+        let not_after = time::read(&mut validity)?;
         let subject = Name(fields.body(der::SEQUENCE)?);
         let public_key = fields.element()?.whole;
         let _unique_ids = (fields.body(der::implicit(1)), fields.body(der::implicit(2)));
@@ -177,7 +179,8 @@ impl<'a> Certificate<'a> {
 
 impl<'a> Extensions<'a> {
     fn parse(mut list: Der<'a>) -> Option<Extensions<'a>> {
-        let (mut extensions, mut seen) = (Extensions::default(), Vec::new());
+        let mut extensions = Extensions::default();
+        let mut seen = Vec::new();
         while !list.is_empty() {
             let (oid, is_critical, value) = list.extension()?;
             extensions.has_critical_names |= is_critical && oid == ALTERNATIVE_NAMES;
@@ -209,7 +212,8 @@ impl<'a> Extensions<'a> {
                 }
             }
             EXTENDED_KEY_USAGE => {
-                let (mut oids, purposes) = (value.sequence()?, self.purposes.insert(Vec::new()));
+                let mut oids = value.sequence()?;
+                let purposes = self.purposes.insert(Vec::new());
                 while !oids.is_empty() {
                     purposes.push(oids.oid()?);
                 }

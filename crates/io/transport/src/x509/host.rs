@@ -21,7 +21,8 @@ pub fn check(certificate: &Certificate<'_>, host: &str) -> Result<(), Certificat
         return Ok(());
     }
     names.extend(certificate.addresses().map(|address| address.to_string()));
-    let (subject, names) = (certificate.subject.shown(), shown(&names.join(", ")));
+    let subject = certificate.subject.shown();
+    let names = shown(&names.join(", "));
     Err(CertificateFault::WrongHost { subject, host: host.to_owned(), names })
 }
 

@@ -44,9 +44,11 @@ pub struct Name<'a>(pub &'a [u8]);
 impl<'a> Name<'a> {
     /// The most specific part comes first, which is the reverse of the encoding.
     fn parts(self) -> Option<Vec<Vec<Attribute<'a>>>> {
-        let (mut sets, mut parts) = (Der(self.0), Vec::new());
+        let mut sets = Der(self.0);
+        let mut parts = Vec::new();
         while !sets.is_empty() {
-            let (mut set, mut part) = (sets.nested(der::SET)?, Vec::new());
+            let mut set = sets.nested(der::SET)?;
+            let mut part = Vec::new();
             while !set.is_empty() {
                 let mut attribute = set.sequence()?;
                 part.push((attribute.oid()?, attribute.element()?));
@@ -95,7 +97,8 @@ impl<'a> Name<'a> {
     /// Whether this name is `base` with any number of more specific parts; `None` if one is malformed, or if
     /// they may differ only in spellings of Unicode that Java takes as equal.
     pub fn is_below(self, base: Name<'_>) -> Option<bool> {
-        let (own, base) = (self.canonical()?, base.canonical()?);
+        let own = self.canonical()?;
+        let base = base.canonical()?;
         let differ = |(own, base): (&String, &String)| own != base && own.is_ascii() && base.is_ascii();
         let is_outside = own.len() < base.len() || own.iter().rev().zip(base.iter().rev()).any(differ);
         (is_outside || own.ends_with(&base)).then_some(!is_outside)

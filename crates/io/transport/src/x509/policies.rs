@@ -45,7 +45,8 @@ impl Policies {
 /// `chain` begins with the presented certificate, and lacks the anchor. Each has its policies, and whether it is self-issued.
 pub fn are_satisfied(chain: &[(&Policies, bool)]) -> bool {
     // The policies that the next certificate may have.
-    let (mut valid, mut left) = (vec![ANY], [u32::MAX; 3]);
+    let mut valid = vec![ANY];
+    let mut left = [u32::MAX; 3];
     for (at, (policies, is_self_issued)) in chain.iter().enumerate().rev() {
         let is_counted = at == 0 || !is_self_issued;
         let own = policies.own.iter().map(String::as_str);

@@ -50,7 +50,8 @@ impl RevocationList {
     fn read(mut fields: Der<'_>, url: &str, issuer: &Certificate<'_>) -> Option<RevocationList> {
         let _version_and_algorithm = (fields.body(der::INTEGER), fields.sequence()?);
         fields.body(der::SEQUENCE).filter(|name| Name(name).matches(issuer.subject))?;
-        let (issued, next_update) = (time::read(&mut fields)?, time::read(&mut fields)?);
+        let issued = time::read(&mut fields)?;
+        let next_update = time::read(&mut fields)?;
         let mut list = RevocationList { issued, next_update, ..RevocationList::default() };
         let mut entries = fields.sequence().unwrap_or(Der(&[]));
         while !entries.is_empty() {

@@ -28,7 +28,8 @@ pub fn read(der: &mut Der<'_>) -> Option<i64> {
 /// Encodes a time in the years from 1970 to 9999; other times become the nearest of these.
 pub fn encode(seconds: i64) -> Vec<u8> {
     let seconds = seconds.clamp(0, days_of_date(10_000, 1, 1) * DAY - 1);
-    let (days, time) = (seconds / DAY, seconds % DAY);
+    let days = seconds / DAY;
+    let time = seconds % DAY;
     let (year, month, day) = date_of_days(days);
     let text = format!("{year}{month:02}{day:02}{:02}{:02}{:02}Z", time / 3600, time / 60 % 60, time % 60);
     match year < 2050 {

@@ -10,7 +10,8 @@ pub fn available_memory() -> Option<u64> {
 
 fn available_below(root: &Path) -> Option<u64> {
     let read = |file: &Path| fs::read_to_string(root.join(file)).unwrap_or_default();
-    let (machine, groups) = (read("proc/meminfo".as_ref()), read("proc/self/cgroup".as_ref()));
+    let machine = read("proc/meminfo".as_ref());
+    let groups = read("proc/self/cgroup".as_ref());
     let kilobytes = machine
         .lines()
         .find_map(|line| line.strip_prefix("MemTotal:")?.split_whitespace().next()?.parse().ok());

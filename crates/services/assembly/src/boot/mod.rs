@@ -94,7 +94,8 @@ async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<St
     let store = store::configured(&settings)?;
     let options = node_options(&settings, clock);
     let node_id = settings.identity.node_id;
-    let (subject, mut http_tasks) = (Subject::default(), JoinSet::new());
+    let subject = Subject::default();
+    let mut http_tasks = JoinSet::new();
     http_tasks.spawn_local(supervisor::write_status(subject.clone()));
     http.map(|http| open_http(http, &mut http_tasks, &subject)).transpose()?;
     tokio::select! {
@@ -211,7 +212,8 @@ async fn start_broker(work: &Work, settings: &Settings) -> Result<(), StartFault
     let timeout_ms = settings.lifecycle.initial_registration_timeout_ms;
     let timeout = Duration::from_millis(timeout_ms.max(0).unsigned_abs().into());
     let mut reached = std::pin::pin!(reach_running(work));
-    let (begin, mut logged) = (Instant::now(), None);
+    let begin = Instant::now();
+    let mut logged = None;
     loop {
         let left = Some(timeout.saturating_sub(begin.elapsed())).filter(|left| !left.is_zero());
         let pause = left.map_or(WAITING_LOG_DELAY, |left| left.min(WAITING_LOG_DELAY));
@@ -353,7 +355,9 @@ fn open_http(http: BoundHttp, tasks: &mut JoinSet<()>, subject: &Subject) -> Res
 fn announce(settings: &Settings) {
     let node_id = settings.identity.node_id;
     for endpoint in settings.listeners.broker.iter().chain(&settings.listeners.controller) {
-        let (name, host, port) = (&endpoint.name, &endpoint.host, endpoint.port);
+        let name = &endpoint.name;
+        let host = &endpoint.host;
+        let port = endpoint.port;
         info!(target: "kafka.network.SocketServer", "listening on {name}://{host}:{port}");
     }
     if let Some(http) = &settings.observing.http {

@@ -41,9 +41,11 @@ impl Drop for StatusFile {
 /// Keeps the text of `/status` in the file that `KLAMM_STATUS_FILE` names.
 pub async fn write_status(subject: Subject) {
     let Some(path) = std::env::var_os(STATUS_FILE).filter(|path| !path.is_empty()) else { return };
-    let (file, mut has_failed) = (StatusFile(path.into()), false);
+    let file = StatusFile(path.into());
+    let mut has_failed = false;
     loop {
-        let (path, observed) = (file.0.clone(), subject.borrow().clone());
+        let path = file.0.clone();
+        let observed = subject.borrow().clone();
         // This thread accepts connections, and must not wait for a file system or for a look at all partitions.
         let written = tokio::task::spawn_blocking(move || replace(&path, &status(observed.as_deref()))).await;
         match written {

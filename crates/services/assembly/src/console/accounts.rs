@@ -21,7 +21,8 @@ impl Accounts for NodeAccounts {
     }
 
     fn evades_host_acl(&self, user: &str, client: IpAddr) -> bool {
-        let (settings, principal) = (self.0.node.settings(), format!("User:{user}"));
+        let settings = self.0.node.settings();
+        let principal = format!("User:{user}");
         let authorization = &settings.security.authorization;
         if !authorization.is_enabled || authorization.super_users.contains(&principal) {
             return false;

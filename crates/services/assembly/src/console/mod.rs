@@ -67,7 +67,9 @@ impl BoundConsole {
         else {
             return Ok(None);
         };
-        let (name, node, clock) = (ConsoleSettings::LISTENER_NAME, &observed.work.node, observed.work.clock);
+        let name = ConsoleSettings::LISTENER_NAME;
+        let node = &observed.work.node;
+        let clock = observed.work.clock;
         let options = Options {
             settings: ConsoleSettings {
                 host_names: host_names(settings, &endpoint),

@@ -118,7 +118,8 @@ fn in_sync(mut reasons: Vec<String>, sync: &ReplicaSync, is_broker: bool) -> Res
     if !sync.has_metadata {
         reasons.push("the metadata log lacks committed records, or no controller responds".to_owned());
     }
-    let (replicas, missing) = (sync.replicas, sync.out_of_sync.len());
+    let replicas = sync.replicas;
+    let missing = sync.out_of_sync.len();
     if missing > 0 {
         reasons.push(format!("{missing} of {replicas} replicas are not in sync"));
         let named = sync.out_of_sync.iter().take(NAMED_MAX);

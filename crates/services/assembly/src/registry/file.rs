@@ -180,7 +180,8 @@ impl File<'_> {
     }
 
     pub fn tls(&self) -> Result<(TlsAcceptor, TlsConnector), String> {
-        let (options, named) = (self.tls_options()?, |fault| format!("listener with https: {fault}"));
+        let options = self.tls_options()?;
+        let named = |fault| format!("listener with https: {fault}");
         let credentials = credentials(&options).map_err(named)?;
         Ok((
             TlsAcceptor::with(&credentials).map_err(named)?,

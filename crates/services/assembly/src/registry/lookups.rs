@@ -49,7 +49,8 @@ impl Lookups {
     /// Starts the tasks that answer the lookups, if there is a registry. They never end.
     pub fn serve(self, own: Option<Handle>, tasks: &mut JoinSet<()>, node: &Node, clock: Clock) {
         let Some(source) = self.0.map(Source::Other).or(own.map(Source::Own)) else { return };
-        let (lookups, queued) = (Services(node).schema_lookups().clone(), Arc::new(Notify::new()));
+        let lookups = Services(node).schema_lookups().clone();
+        let queued = Arc::new(Notify::new());
         let notified = queued.clone();
         lookups.connect(move || notified.notify_one());
         let answering = Rc::new(Answering { source, lookups, queued, clock, is_failing: Cell::new(false) });

@@ -33,7 +33,8 @@ async fn run(file: &File<'_>) -> Result<StoppedBy, String> {
     if !unknown.is_empty() {
         warn!(target: LOGGER, "settings that have no effect: {}", unknown.join(", "));
     }
-    let (init_timeout, options) = (file.init_timeout()?, options(file)?);
+    let init_timeout = file.init_timeout()?;
+    let options = options(file)?;
     warn_of_access(file, &options);
     let addresses = sockets::addresses(&options.settings);
     let registry = Registry::start(options).map_err(system)?;
@@ -56,7 +57,8 @@ async fn run(file: &File<'_>) -> Result<StoppedBy, String> {
 }
 
 fn options(file: &File<'_>) -> Result<Options, String> {
-    let (mut settings, mut cluster) = (file.settings()?, file.cluster()?);
+    let mut settings = file.settings()?;
+    let mut cluster = file.cluster()?;
     let tls = settings.uses_tls().then(|| file.tls()).transpose()?;
     let access = file.access(&settings, &cluster.security)?;
     let sockets = sockets::listen(&mut settings, "of the registry")

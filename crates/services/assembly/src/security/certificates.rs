@@ -67,7 +67,8 @@ impl Certificates {
                     || (settings.identity.is_broker && name == listeners.inter_broker),
             })
         });
-        let (registry, console) = (&settings.registry, &settings.console);
+        let registry = &settings.registry;
+        let console = &settings.console;
         let of_https = [
             registry
                 .uses_tls()
@@ -81,7 +82,8 @@ impl Certificates {
 
     fn new(usage: Usage, settings: &Settings) -> Result<Certificates, String> {
         let loaded = usage.load(usage.settings(settings)?)?;
-        let (listener, connector) = (loaded.listener.clone(), loaded.connector.clone());
+        let listener = loaded.listener.clone();
+        let connector = loaded.connector.clone();
         Ok(Certificates { usage, listener, connector, current: Mutex::new(Arc::new(loaded)) })
     }
 
@@ -141,8 +143,10 @@ impl Certificates {
     }
 
     fn successor(&self, wanted: ListenerTls) -> Result<Loaded, String> {
-        let (old, new) = (self.current(), self.usage.load(wanted)?);
-        let (allows_dn, allows_san) = (new.settings.allows_dn_changes, new.settings.allows_san_changes);
+        let old = self.current();
+        let new = self.usage.load(wanted)?;
+        let allows_dn = new.settings.allows_dn_changes;
+        let allows_san = new.settings.allows_san_changes;
         check_replacement(&old.credentials, &new.credentials, allows_dn, allows_san)
             .map_err(|why| self.usage.line(why))?;
         let now_ms = Clock::start().now().wall_ms;
@@ -214,8 +218,8 @@ impl Usage {
     ) -> Result<Loaded, TlsSetupFault> {
         let mut listener = None;
         if self.is_bound {
-            let (acceptor, rules) =
-                (TlsAcceptor::with(&credentials)?, PrincipalRules::parse(&settings.principal_rules)?);
+            let acceptor = TlsAcceptor::with(&credentials)?;
+            let rules = PrincipalRules::parse(&settings.principal_rules)?;
             listener = Some(Arc::new(TlsListener::new(self.protocol, acceptor, rules)));
         }
         let connector = self.connects.then(|| TlsConnector::with(&credentials)).transpose()?;

@@ -129,7 +129,8 @@ impl IssuerKeys {
     async fn get(&self, url: Url) -> Result<Vec<u8>, Failure> {
         let tls = if url.is_https() { Some(self.connector().await?) } else { None };
         let mut fetch = Fetch::get(url);
-        (fetch.tls, fetch.body_bytes_max) = (tls, BYTES_MAX);
+        fetch.tls = tls;
+        fetch.body_bytes_max = BYTES_MAX;
         let failure = |cause, is_retriable| Failure { cause, is_retriable };
         let fetched = fetch.send().await.map_err(|fault| failure(fault.to_string(), fault.is_retriable()))?;
         match fetched.status {

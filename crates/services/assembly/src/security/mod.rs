@@ -43,7 +43,8 @@ pub struct NodeSecurity {
 /// Why a start with these settings would fail because of key stores or logins, one line each. Reads files, but uses no
 /// network.
 pub fn check_security(settings: &Settings) -> Vec<String> {
-    let (certificates, sasl) = (Certificates::of_all(settings), Sasl::check(settings));
+    let certificates = Certificates::of_all(settings);
+    let sasl = Sasl::check(settings);
     let mut faults: Vec<String> =
         certificates.iter().filter_map(|loaded| loaded.as_ref().err().cloned()).collect();
     let uses_tls = !certificates.is_empty() || sasl.as_ref().is_ok_and(Sasl::has_issuers);
@@ -80,7 +81,8 @@ impl NodeSecurity {
         let stored = |fault| {
             ServerFault::Security(format!("with the settings that are stored in the cluster: {fault}"))
         };
-        let (settings, all) = (node.settings(), self.certificates.clone());
+        let settings = node.settings();
+        let all = self.certificates.clone();
         if let Some(line) = refused_stored(Services(node).image().configs.broker(settings.identity.node_id)) {
             return Err(ServerFault::Security(line));
         }

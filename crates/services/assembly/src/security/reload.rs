@@ -44,7 +44,8 @@ pub async fn follow(all: Arc<[Certificates]>, node: Arc<Node>) {
     let mut watches: Vec<Watch> = all.iter().map(|_| Watch::default()).collect();
     loop {
         tokio::time::sleep(LOOK_AGAIN).await;
-        let (all, settings) = (all.clone(), node.settings());
+        let all = all.clone();
+        let settings = node.settings();
         // This thread accepts connections, and must not wait for a file system or the hashing of passwords.
         let looked = tokio::task::spawn_blocking(move || {
             watches
@@ -60,7 +61,8 @@ pub async fn follow(all: Arc<[Certificates]>, node: Arc<Node>) {
 
 impl Watch {
     fn look(&mut self, certificates: &Certificates, settings: &Settings) {
-        let (current, settings) = (certificates.current(), certificates.settings(settings));
+        let current = certificates.current();
+        let settings = certificates.settings(settings);
         let files = settings.as_ref().map(|settings| Files::of(&settings.options)).unwrap_or_default();
         let is_settled = std::mem::replace(&mut self.files, files) == files;
         if settings.as_ref() == Ok(&current.settings) && (files == current.files || !is_settled) {
@@ -75,8 +77,8 @@ impl Watch {
         self.failed = reloaded.is_err().then(|| Failure { wanted, at: Instant::now() });
         match reloaded {
             Ok(()) => {
-                let (name, own) =
-                    (certificates.name(), summary::own_certificates(&certificates.current().credentials));
+                let name = certificates.name();
+                let own = summary::own_certificates(&certificates.current().credentials);
                 info!(target: LOGGER, "listener {name}: reloaded the key store and the trust store; {own}");
             }
             Err(why) if failed_at.is_none() => {

@@ -48,7 +48,8 @@ impl Sasl {
     /// # Errors
     /// A setting cannot be honoured.
     pub fn check(settings: &Settings) -> Result<Sasl, SaslFault> {
-        let (listeners, own) = (&settings.listeners, &settings.security.sasl);
+        let listeners = &settings.listeners;
+        let own = &settings.security.sasl;
         let uses_sasl = |name: &str| listeners.protocol_of(name).is_some_and(|protocol| protocol.uses_sasl());
         let login = |name: &str, mechanism| uses_sasl(name).then(|| own.login(name, mechanism)).transpose();
         let to_controllers = login(listeners.to_controllers(), &own.controller_mechanism)?;
@@ -125,7 +126,8 @@ impl Sasl {
 
     /// Returns the names of the listeners that have changed.
     fn apply_stored(&mut self, settings: &Settings) -> Result<Vec<String>, SaslFault> {
-        let (issuers, mut changed) = (self.issuers.len(), Vec::new());
+        let issuers = self.issuers.len();
+        let mut changed = Vec::new();
         for name in settings.listeners.broker.iter().map(|endpoint| &endpoint.name) {
             let Some((before, _)) = self.listeners.get(name) else { continue };
             let stored = settings.security.sasl.of_listener(name)?;

@@ -20,7 +20,9 @@ pub fn log(
     sasl: Option<&SaslListener>,
     settings: &Settings,
 ) {
-    let (name, protocol, loaded) = (&endpoint.name, endpoint.protocol.name(), tls.map(Certificates::current));
+    let name = &endpoint.name;
+    let protocol = endpoint.protocol.name();
+    let loaded = tls.map(Certificates::current);
     let credentials = loaded.as_ref().map(|loaded| &loaded.credentials);
     let encryption = credentials
         .map_or("none".to_owned(), |it| format!("{}, {}", it.versions().join(" or "), own_certificates(it)));

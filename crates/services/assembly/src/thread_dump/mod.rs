@@ -112,7 +112,8 @@ fn write_requests(text: &mut String, observed: &Observed) -> std::fmt::Result {
 }
 
 fn write_directories(text: &mut String, observed: &Observed) -> std::fmt::Result {
-    let (work, node) = (&observed.work, &observed.work.node);
+    let work = &observed.work;
+    let node = &observed.work.node;
     writeln!(text, "Log directories:")?;
     for (dir, metrics) in node.directory_metrics().iter().enumerate() {
         write!(text, "   {}: ", metrics.path.display())?;
@@ -131,6 +132,7 @@ fn write_directories(text: &mut String, observed: &Observed) -> std::fmt::Result
         writeln!(text, "{written}{synced}, {} syncs since the start", syncs.total())?;
     }
     let pending = |is_pending| if is_pending { "pending" } else { "none" };
-    let (background, slow) = (pending(node.background_work()), pending(node.slow_work().has_work()));
+    let background = pending(node.background_work());
+    let slow = pending(node.slow_work().has_work());
     writeln!(text, "   background work: {background}; slow parts of requests: {slow}")
 }

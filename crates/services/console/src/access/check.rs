@@ -17,7 +17,8 @@ pub async fn check(
     address: IpAddr,
 ) -> Result<Option<Account>> {
     let mechanisms: Vec<_> = options.logins.iter().flat_map(|logins| logins.mechanisms.clone()).collect();
-    let (accounts, credentials) = (options.accounts.clone(), credentials.cloned());
+    let accounts = options.accounts.clone();
+    let credentials = credentials.cloned();
     let checked = tokio::task::spawn_blocking(move || {
         let logged_in = credentials.map(|credentials| {
             account(&*accounts, &mechanisms, &credentials).map_err(|cause| {

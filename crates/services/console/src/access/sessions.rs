@@ -48,7 +48,8 @@ impl Sessions {
     /// The value of `Set-Cookie`. Without a key it removes the cookie.
     pub fn cookie(&self, key: Option<&str>, uses_https: bool) -> String {
         let (key, seconds) = key.map_or(("", 0), |key| (key, self.lifetime.as_secs().max(1)));
-        let (name, secure) = (&self.cookie_name, if uses_https { "; Secure" } else { "" });
+        let name = &self.cookie_name;
+        let secure = if uses_https { "; Secure" } else { "" };
         format!("{name}={key}; Max-Age={seconds}; Path=/api/v1; HttpOnly; SameSite=Strict{secure}")
     }
 

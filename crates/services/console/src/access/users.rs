@@ -64,7 +64,8 @@ impl Users {
     }
 
     fn admit(&self, key: Key, account: Option<Account>, checked: IpAddr) -> Result<Rc<User>> {
-        let (mut all, now) = (self.present.borrow_mut(), Instant::now());
+        let mut all = self.present.borrow_mut();
+        let now = Instant::now();
         let (user, mut checks) = match all.remove(&key) {
             Some(present) => (present.user, present.checks),
             None => (Rc::new(User::new(&self.options, account)?), Vec::new()),

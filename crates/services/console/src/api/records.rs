@@ -140,7 +140,8 @@ async fn download(call: Call, selection: Selection, download: Download, is_csv: 
 /// The first update is sent at once, and has the cursor of the start.
 async fn tail(call: Call, selection: Selection, events: Events<TailUpdate>) -> Result<()> {
     let mut tail = Tail::open(call.cluster(), schemas(&call), &selection, Some(PACE.with(Rc::clone))).await?;
-    let (mut arrivals, mut reported) = (Arrivals::default(), None);
+    let mut arrivals = Arrivals::default();
+    let mut reported = None;
     loop {
         if arrivals.scanned > 0 || arrivals.skipped > 0 || reported != Some(tail.missing()) {
             reported = Some(tail.missing());

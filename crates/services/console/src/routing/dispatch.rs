@@ -36,7 +36,8 @@ pub async fn respond(routes: &[Route<Handler>], context: &Rc<Context>, request: 
     let mut query: Parameters = serde_urlencoded::from_str(&request.head.query).map_err(Fault::invalid)?;
     let mode = if route.kind == Kind::Change { take_mode(&mut query)? } else { Mode::DryRun };
     parameters.append(&mut query);
-    let (context, sender) = (context.clone(), Sender::of(&request));
+    let context = context.clone();
+    let sender = Sender::of(&request);
     match &route.handler {
         Handler::Public(_) if request.body.len() > PUBLIC_BYTES_MAX => {
             Err(Fault::invalid("the body is too large"))
@@ -123,7 +124,8 @@ fn too_slow(is_change: bool) -> Fault {
 fn after_change(call: &Call, head: &Head, is_done: bool) {
     // A change that has failed may have been made in part.
     call.context.access.users.clear_caches();
-    let (user, address) = (call.user().unwrap_or("ANONYMOUS"), call.sender.address);
+    let user = call.user().unwrap_or("ANONYMOUS");
+    let address = call.sender.address;
     let result = if is_done { "done" } else { "failed" };
     info!(target: "klamm_console", "{} {} by {user} from {address}: {result}", head.method.name(), head.path);
 }

@@ -122,7 +122,9 @@ fn object(body: &[u8]) -> Result<Map<String, Value>> {
 
 /// An upper bound. An object counts as many, because even a small one takes hundreds of bytes.
 fn count_values(json: &[u8]) -> usize {
-    let (mut count, mut is_in_text, mut is_escaped) = (1, false, false);
+    let mut count = 1;
+    let mut is_in_text = false;
+    let mut is_escaped = false;
     for byte in json {
         match byte {
             _ if is_escaped => is_escaped = false,

@@ -10,7 +10,8 @@ pub fn parameter(segment: &str) -> Option<&str> {
 /// The values of the parameters, if `path` matches. A `~` in front of a value is dropped: with it, a path can contain `..`,
 /// the empty name, and names that are fixed segments of other routes.
 pub fn matches(pattern: &str, path: &str) -> Option<Vec<(String, String)>> {
-    let (mut segments, mut values) = (path.split('/'), Vec::new());
+    let mut segments = path.split('/');
+    let mut values = Vec::new();
     for expected in pattern.split('/') {
         match (parameter(expected), segments.next()?) {
             (None, segment) if segment == expected => {}

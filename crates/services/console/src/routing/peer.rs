@@ -28,7 +28,9 @@ pub async fn ask<T: DeserializeOwned>(
     fetch.proxy = None;
     fetch.fields.extend(user.account.iter().map(|account| ("Authorization", account.authorization.clone())));
     fetch.tls = options.tls.as_ref().map(|(_, connector)| connector.clone());
-    (fetch.connect_timeout, fetch.timeout, fetch.body_bytes_max) = (TIME_MAX, TIME_MAX, RESPONSE_BYTES_MAX);
+    fetch.connect_timeout = TIME_MAX;
+    fetch.timeout = TIME_MAX;
+    fetch.body_bytes_max = RESPONSE_BYTES_MAX;
     let response = fetch.send().await.map_err(unavailable)?;
     match response.status {
         200 => serde_json::from_slice(&response.body).map_err(unavailable),

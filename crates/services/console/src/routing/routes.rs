@@ -90,7 +90,8 @@ impl Routes {
     ) {
         let handle: Handle<Call> = Box::new(move |call, input, _| {
             Box::pin(async move {
-                let (own, input) = (call.clone(), parse(input)?);
+                let own = call.clone();
+                let input = parse(input)?;
                 let produce: Produce<Events<T>> =
                     Box::new(move |events| Box::pin(async move { handler(own, input, events).await }));
                 streams::events(call, produce).await
@@ -108,7 +109,8 @@ impl Routes {
     ) {
         let handle: Handle<Call> = Box::new(move |call, input, _| {
             Box::pin(async move {
-                let (own, input) = (call.clone(), parse(input)?);
+                let own = call.clone();
+                let input = parse(input)?;
                 let produce: Produce<Download> =
                     Box::new(move |download| Box::pin(async move { handler(own, input, download).await }));
                 streams::download(call, produce).await

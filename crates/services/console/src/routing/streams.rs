@@ -141,7 +141,8 @@ async fn stream(call: Call, produce: Produce<Rc<Outlet>, ()>) -> Result<Reply> {
         Fault::new(FaultKind::Unavailable, "the console has too many live views and downloads")
             .with_remedy("close some, or use the console of another node")
     })?;
-    let ((head, begun), (parts, body)) = (oneshot::channel(), mpsc::channel(1));
+    let (head, begun) = oneshot::channel();
+    let (parts, body) = mpsc::channel(1);
     let outlet = Rc::new(Outlet { head: Cell::new(Some(head)), parts });
     spawn_local(async move {
         tokio::select! {

@@ -49,7 +49,8 @@ impl Cache {
         max_age: Duration,
         load: LocalBoxFuture<'_, Result<Rc<dyn Any>>>,
     ) -> Result<Rc<dyn Any>> {
-        let (slot, asked) = (self.slot(key, max_age), Instant::now());
+        let slot = self.slot(key, max_age);
+        let asked = Instant::now();
         let mut last = slot.lock().await;
         match &*last {
             Some((loaded, Ok(value))) if asked < *loaded + max_age => Ok(value.clone()),

@@ -58,7 +58,8 @@ impl Call {
 
     /// A parameter that names a subject or the start of one, with the prefix of the context in the path.
     pub(super) fn subject_in(&self, parameter: &str, default: &str) -> String {
-        let (text, context) = (self.query.get(parameter).unwrap_or(default), &self.route.context);
+        let text = self.query.get(parameter).unwrap_or(default);
+        let context = &self.route.context;
         match text.strip_prefix(name::ANY_CONTEXT) {
             Some(name) if context != name::DEFAULT_CONTEXT => name::join(context, name),
             _ => name::qualify(context, text),

@@ -109,7 +109,8 @@ fn with_id(inputs: Inputs<'_>, id: i32) -> Result<Vec<&Entry>, Fault> {
 }
 
 pub fn of_id(inputs: Inputs<'_>, id: i32, part: Part) -> Result<String, Fault> {
-    let (subject, entries) = (inputs.call.subject_in("subject", ""), with_id(inputs, id)?);
+    let subject = inputs.call.subject_in("subject", "");
+    let entries = with_id(inputs, id)?;
     let rank = |entry: &&Entry| (name::split(&entry.subject).1 != name::split(&subject).1, entry.is_deleted);
     let entry = entries.iter().copied().min_by_key(rank).ok_or_else(fault::schema_not_found)?;
     let text = view::text(inputs, entry)?;

@@ -73,7 +73,8 @@ pub fn latest_with_metadata(inputs: Inputs<'_>) -> Result<String, Fault> {
 }
 
 pub fn lookup(inputs: Inputs<'_>, submission: &Submission) -> Result<String, Fault> {
-    let (state, with_deleted) = (inputs.state, inputs.flag("deleted"));
+    let state = inputs.state;
+    let with_deleted = inputs.flag("deleted");
     let entry = in_any_context(inputs, &|subject| {
         state.latest(subject, with_deleted)?;
         match Candidate::new(state, subject, submission, inputs.defaults()) {
@@ -148,7 +149,8 @@ pub fn register(inputs: Inputs<'_>, submission: &Submission) -> Change {
             "User needs the right Alter to the cluster to import schemas with their ids",
         ));
     }
-    let (content, with_new_fields) = (entry.content(), inputs.call.accepts_new_fields);
+    let content = entry.content();
+    let with_new_fields = inputs.call.accepts_new_fields;
     let mut object = Object::default().with("id", entry.id);
     // Serializers run the rules that the response has, which may be more than they sent.
     if with_new_fields || content.metadata.is_some() || content.rule_set.is_some() {

@@ -63,7 +63,8 @@ impl Election {
 
     /// Keeps this node in the group.
     pub async fn take_part(&self, cluster: Cluster) -> Infallible {
-        let (mut fault_log, mut is_first) = (RepeatedFaultLog::default(), true);
+        let mut fault_log = RepeatedFaultLog::default();
+        let mut is_first = true;
         loop {
             let result = match is_first {
                 true => remove_predecessors(&cluster, &self.settings.group_id)

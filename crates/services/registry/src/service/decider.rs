@@ -32,7 +32,8 @@ pub struct Decider {
 
 impl Decider {
     pub fn new(settings: &RegistrySettings, store: Rc<Store>) -> Decider {
-        let (settings, slow) = (Arc::new(settings.clone()), Arc::new(Semaphore::new(SLOW_MAX)));
+        let settings = Arc::new(settings.clone());
+        let slow = Arc::new(Semaphore::new(SLOW_MAX));
         Decider { settings, store, cluster_id: OnceCell::new(), slow }
     }
 
@@ -43,7 +44,9 @@ impl Decider {
             return decide(&*self.store.state().await, allowed, &self.settings, &cluster_id);
         }
         let permit = self.slow.clone().acquire_owned().await;
-        let (state, allowed, settings) = (self.store.state().await, allowed.clone(), self.settings.clone());
+        let state = self.store.state().await;
+        let allowed = allowed.clone();
+        let settings = self.settings.clone();
         let decided = tokio::task::spawn_blocking(move || {
             let _permit = permit;
             decide(&state, &allowed, &settings, &cluster_id)

@@ -83,9 +83,11 @@ impl Forwarder {
             .map(|name| (name, head.field(name)));
         fetch.fields.extend(fields.filter(|(_, value)| !value.is_empty()));
         fetch.fields.push((FORWARDED, "true".to_owned()));
-        (fetch.tls, fetch.body_bytes_max) = (self.tls.clone(), self.body_bytes_max);
+        fetch.tls = self.tls.clone();
+        fetch.body_bytes_max = self.body_bytes_max;
         fetch.proxy = None;
-        (fetch.connect_timeout, fetch.timeout) = (CONNECT_TIME_MAX, self.timeout);
+        fetch.connect_timeout = CONNECT_TIME_MAX;
+        fetch.timeout = self.timeout;
         Ok(fetch)
     }
 }

@@ -112,7 +112,8 @@ impl Service {
     }
 
     async fn change(&self, request: &Request, allowed: &Arc<Allowed>) -> Result<Response, StoreFault> {
-        let (deadline, mut last) = (Instant::now() + self.settings.timeout, None);
+        let deadline = Instant::now() + self.settings.timeout;
+        let mut last = None;
         loop {
             let is_writer = self.may_write();
             if (!is_writer || self.store.fault().is_some())

@@ -98,7 +98,8 @@ impl Fence {
             Some(_) => Verdict::Lost,
             None if turn.is_in_doubt => Verdict::Pending,
             None => {
-                (self.refusals, self.confirmed_until) = (self.refusals + 1, Mono::ZERO);
+                self.refusals = self.refusals + 1;
+                self.confirmed_until = Mono::ZERO;
                 Verdict::Lost
             }
         };

@@ -122,7 +122,8 @@ impl Store {
         let mut kept: Option<(Position, (Vec<Record>, T))> = None;
         for _ in 0..TURNS_MAX {
             let leader = self.read_to_end(0, Instant::now() + limit).await?;
-            let (position, turn) = (self.copy.position(), self.copy.fence.borrow_mut().begin(clock::now()));
+            let position = self.copy.position();
+            let turn = self.copy.fence.borrow_mut().begin(clock::now());
             let (records, outcome) = match kept.take() {
                 Some((valid_at, decision)) if valid_at == position => decision,
                 _ => decide().await,
@@ -154,8 +155,8 @@ impl Store {
         records: &[Record],
     ) -> Result<bool, StoreFault> {
         let deadline = Instant::now() + self.settings.timeout;
-        let (bytes, fingerprint) =
-            (batch::encode(records, turn.stamp, clock::wall_ms())?, batch::fingerprint(records));
+        let bytes = batch::encode(records, turn.stamp, clock::wall_ms())?;
+        let fingerprint = batch::fingerprint(records);
         let mut last = None;
         while let Ok(sent) = timeout_at(deadline, leader.produce(bytes.clone())).await {
             let (has_response, end) = match sent {
@@ -184,7 +185,8 @@ impl Store {
         let read = async {
             self.reach(|progress| progress.is_loaded).await?;
             let (leader, end) = self.cluster.retry(|| self.end()).await?;
-            let (topic_id, end) = (leader.topic_id(), end.max(offset));
+            let topic_id = leader.topic_id();
+            let end = end.max(offset);
             self.reach(|Progress { position, .. }| position.topic_id == topic_id && position.offset >= end)
                 .await?;
             Ok(leader)

@@ -22,7 +22,8 @@ const LONG_PAUSE: Duration = Duration::from_millis(500);
 
 /// `cluster` needs connections of its own, since a request for records occupies one.
 pub async fn follow(cluster: Cluster, settings: &RegistrySettings, copy: &LocalCopy) -> Infallible {
-    let (mut fault_log, mut is_checked) = (RepeatedFaultLog::default(), false);
+    let mut fault_log = RepeatedFaultLog::default();
+    let mut is_checked = false;
     loop {
         let Err(fault) = read(&cluster, settings, copy, &mut is_checked).await else {
             fault_log.end();
@@ -49,7 +50,8 @@ async fn read(
     let is_missing =
         leader.as_ref().is_err_and(|fault| fault.error_code() == Some(ErrorCode::UnknownTopicOrPartition));
     let was_checked = std::mem::replace(is_checked, !is_missing);
-    let (leader, position) = (leader?, copy.position());
+    let leader = leader?;
+    let position = copy.position();
     if leader.topic_id() != position.topic_id {
         // A topic that another client has created meanwhile is checked too.
         *is_checked = !was_checked;

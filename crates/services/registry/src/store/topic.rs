@@ -58,7 +58,8 @@ async fn create_with(
         name: (*name).to_owned(),
         value: Some(value.clone()),
     };
-    let (name, configs) = (name.to_owned(), configs.iter().map(config).collect());
+    let name = name.to_owned();
+    let configs = configs.iter().map(config).collect();
     let topic =
         CreatableTopic { name, num_partitions: 1, replication_factor, configs, ..CreatableTopic::default() };
     create_topics(cluster, vec![topic], false).await?.into_values().try_for_each(|result| result.map(drop))

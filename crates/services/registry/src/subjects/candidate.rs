@@ -149,7 +149,8 @@ impl<'a> Candidate<'a> {
     }
 
     fn has_attachments(&self, content: &Content, stored: &Content) -> bool {
-        let (no_metadata, no_rules) = (Metadata::default(), RuleSet::default());
+        let no_metadata = Metadata::default();
+        let no_rules = RuleSet::default();
         let metadata = content.metadata.as_ref().unwrap_or(&no_metadata);
         content.kind == stored.kind
             && metadata.finds(stored.metadata.as_ref().unwrap_or(&no_metadata))

@@ -118,7 +118,8 @@ impl State {
             references.iter().rev().map(move |reference| Step::Visit(context, reference))
         };
         let mut steps: Vec<Step<'a>> = visits(context, references).collect();
-        let (mut names, mut entries) = (HashSet::new(), Vec::new());
+        let mut names = HashSet::new();
+        let mut entries = Vec::new();
         while let Some(step) = steps.pop() {
             match step {
                 Step::Add(name, entry) => entries.push((name, entry)),

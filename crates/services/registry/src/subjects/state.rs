@@ -88,7 +88,8 @@ impl State {
     pub(crate) fn encode(&self, records: &[Record]) -> Vec<(Bytes, Option<Bytes>)> {
         let mut encoded = self.tombstones_before(records);
         for record in records {
-            let (key, value) = (record.key(), record.value());
+            let key = record.key();
+            let value = record.value();
             let mut others = self.spellings.get(&key).cloned().unwrap_or_default();
             others.extend(record.key_with_null().filter(|_| value.is_none()));
             // Another registry would remove a new value only by its own spelling of the key.

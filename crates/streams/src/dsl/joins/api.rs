@@ -138,7 +138,9 @@ impl<K: Data, V: Data> Stream<K, V> {
         let values: [Arc<dyn ValueCodec>; 2] =
             [Arc::new(Erased(graph.codec::<W>())), Arc::new(Erased(graph.codec::<V>()))];
         let matcher = Matcher::add(graph, flow.node, (kind, name), window, values);
-        let (output, delay_ms, hold_ms) = (flow.output.clone(), flow.delay_ms, matcher.hold_ms());
+        let output = flow.output.clone();
+        let delay_ms = flow.delay_ms;
+        let hold_ms = matcher.hold_ms();
         let join = Arc::new(Join { matcher, keys: graph.codec(), tuple, output, delay_ms });
         feed(&left, Side::Left, join.clone());
         feed(&right, Side::Right, join.clone());

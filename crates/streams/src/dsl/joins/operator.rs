@@ -71,7 +71,8 @@ impl Matcher {
         value: &dyn Any,
         emit: &mut Emit<'_>,
     ) -> Result<(), Fault> {
-        let (other, copy) = (side.other(), || self.values[side as usize].duplicate(value));
+        let other = side.other();
+        let copy = || self.values[side as usize].duplicate(value);
         let last = time.saturating_add(self.window.reach_ms(side));
         let times = time - self.window.reach_ms(other)..=last;
         let partners = self.recent[other as usize].fetch(context, key, times)?;
@@ -118,7 +119,8 @@ impl<K: Clone, T: Clone> Join<K, T> {
         side: Side,
         record: Record<K, Option<Box<dyn Any>>>,
     ) -> Result<(), Fault> {
-        let (Record { key, value, timestamp_ms: time, headers }, matcher) = (record, &self.matcher);
+        let Record { key, value, timestamp_ms: time, headers } = record;
+        let matcher = &self.matcher;
         if time < 0 {
             let cause = format!("the time of a record in a join is {time}, which is negative");
             return context.bad_record(Stage::Processing, DataFault::bad(cause));

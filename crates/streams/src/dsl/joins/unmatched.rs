@@ -109,15 +109,15 @@ impl Unmatched {
     }
 
     fn closed(&self, context: &mut Context, side: Side, time: i64) -> Result<Vec<Found>, Fault> {
-        let (earliest, open) =
-            (*self.earliest(context, side), time.saturating_sub(self.window.hold_ms(side)));
+        let earliest = *self.earliest(context, side);
+        let open = time.saturating_sub(self.window.hold_ms(side));
         if earliest >= open {
             return Ok(Vec::new());
         }
         let ahead = open.saturating_add(LOOKAHEAD_MS);
         let [first, middle, end] = [earliest, open, ahead].map(|time| local_key(side, time, &[]));
-        let (store, open) =
-            (context.store(self.store), Scan::of((Bound::Included(&middle), Bound::Excluded(&end))));
+        let store = context.store(self.store);
+        let open = Scan::of((Bound::Included(&middle), Bound::Excluded(&end)));
         let next = store.scan(Scan { limit: 1, with_values: false, ..open })?;
         let closed = store.scan(Scan::of((Bound::Included(&first), Bound::Excluded(&middle))))?;
         *self.earliest(context, side) = next.first().map_or(ahead, time_of);

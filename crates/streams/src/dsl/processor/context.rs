@@ -253,7 +253,9 @@ impl<K: 'static, V: Clone + 'static> StoreAccess<'_, '_, K, V> {
     /// }
     /// ```
     pub fn get(&mut self, key: &K) -> Result<Option<V>> {
-        let (key, is_global, store) = (self.encode(key)?, self.is_global(), &self.store);
+        let key = self.encode(key)?;
+        let is_global = self.is_global();
+        let store = &self.store;
         let found = self.call.attempt(|task| match is_global {
             true => Ok(task.global(store.id, &key)?.map(Keyed::<K, V>::unboxed)),
             false => store.get(task, &key),
@@ -311,7 +313,8 @@ impl<K: 'static, V: Clone + 'static> StoreAccess<'_, '_, K, V> {
     /// ```
     pub fn range(&mut self, keys: impl RangeBounds<K>, limit: usize) -> Result<Vec<(K, V)>> {
         assert!(!self.is_global(), "a processor can read a global table only by key");
-        let (start, end) = (self.bound(keys.start_bound())?, self.bound(keys.end_bound())?);
+        let start = self.bound(keys.start_bound())?;
+        let end = self.bound(keys.end_bound())?;
         let range = (start.as_ref().map(Vec::as_slice), end.as_ref().map(Vec::as_slice));
         self.call.attempt(|task| {
             let found = task.store(self.store.id).scan(Scan { limit, ..Scan::of(range) })?.into_iter();
@@ -327,7 +330,8 @@ impl<K: 'static, V: Clone + 'static> StoreAccess<'_, '_, K, V> {
     }
 
     fn change(&mut self, key: &K, value: Option<V>) -> Result<()> {
-        let (key, id) = (self.encode(key)?, self.store.id);
+        let key = self.encode(key)?;
+        let id = self.store.id;
         let plan = self.application.store(id);
         let is_own =
             plan.forwarder.is_none() && plan.expiry.is_none() && matches!(plan.log, StoreLog::Changelog(_));
@@ -351,7 +355,8 @@ impl<K: 'static, V: Clone + 'static> StoreAccess<'_, '_, K, V> {
     }
 
     fn encode(&mut self, key: &K) -> Result<Vec<u8>> {
-        let (id, mut bytes) = (self.store.id, Vec::new());
+        let id = self.store.id;
+        let mut bytes = Vec::new();
         let cause =
             match self.store.keys.encode(Field::key(self.application.topic_of_store(id)), key, &mut bytes) {
                 Ok(true) => return Ok(bytes),

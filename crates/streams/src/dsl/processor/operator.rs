@@ -172,7 +172,8 @@ impl<K, V, P: Processor<K, V>> Node<K, V, P> {
         if let Some(processor) = task.state(self.id).take() {
             return Ok(typed_box(processor));
         }
-        let (mut processor, time) = (Box::new((self.create)()), task.stream_time().max(0));
+        let mut processor = Box::new((self.create)());
+        let time = task.stream_time().max(0);
         let result = self.with_context(task, time, |context| processor.start(context))?;
         result.map_err(|cause| task.failure(format!("a processor cannot start: {cause}").into()))?;
         Ok(processor)

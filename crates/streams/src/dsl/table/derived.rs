@@ -117,7 +117,8 @@ impl<K: Clone + 'static, V: Clone + 'static, W: Clone + 'static> Derived<K, V, W
     }
 
     fn add(self, Table { flow, stores, require_old, .. }: Table<K, V>) -> Table<K, W> {
-        let (label, lookup) = (if self.is_filter { "filter" } else { "map" }, Arc::new(self));
+        let label = if self.is_filter { "filter" } else { "map" };
+        let lookup = Arc::new(self);
         let derived = lookup.clone();
         let flow = flow.then(label, move |context, record, output| {
             let (record, change) = record.split();
@@ -135,7 +136,8 @@ impl<K: Clone + 'static, V: Clone + 'static, W: Clone + 'static> Derived<K, V, W
     fn change(&self, key: &K, Change { new, old }: Change<V>) -> Option<Change<W>> {
         let compute = |value| (self.compute)(key, value);
         let old = old.filter(|_| self.sends_old.load(Ordering::Relaxed));
-        let (new, old) = (new.and_then(compute), old.and_then(compute));
+        let new = new.and_then(compute);
+        let old = old.and_then(compute);
         (!self.is_filter || new.is_some() || old.is_some()).then_some(Change { new, old })
     }
 }

@@ -97,7 +97,8 @@ impl<K: Clone + 'static, V: Clone + 'static> Stream<K, V> {
         is_left: bool,
         combine: fn(V, Option<W>) -> Option<R>,
     ) -> Stream<K, R> {
-        let (label, store) = (if is_left { "left-join-global" } else { "join-global" }, table.store.clone());
+        let label = if is_left { "left-join-global" } else { "join-global" };
+        let store = table.store.clone();
         assert!(self.flow.graph.is_same(&table.graph), "the inputs of {label} are from different builders");
         let flow: Flow<K, R> = self.flow.then(label, move |context, record, output| {
             let (record, value) = record.split();

@@ -213,7 +213,8 @@ impl<K: Data, V: Data> GroupedTable<K, V> {
             Rows::Selected(flow) => flow,
             Rows::Partitioned(flow) => return flow,
         };
-        let (graph, values) = (&flow.graph, flow.graph.codec::<V>());
+        let graph = &flow.graph;
+        let values = flow.graph.codec::<V>();
         let topic = add_topic(graph, &format!("{name}-repartition"), &[flow.node]);
         let keys = graph.codec::<K>();
         let keys = graph.draft().placements.whole_keys(topic, keys);

@@ -93,12 +93,15 @@ impl<K: Clone + 'static, V: Clone + 'static> Table<K, V> {
             sends_old: false.into(),
             output: flow.output.clone(),
         });
-        let (left, right, lookup) = (join.clone(), join.clone(), join.clone());
+        let left = join.clone();
+        let right = join.clone();
+        let lookup = join.clone();
         self.flow.feed(move |context, record| left.changed(context, record, (0, &*left.right), combine));
         other.flow.feed(move |context, record| {
             right.changed(context, record, (1, &*right.left), |right, left| combine(left, right))
         });
-        let (graph, sides) = (flow.graph.clone(), [self.require_old, other.require_old]);
+        let graph = flow.graph.clone();
+        let sides = [self.require_old, other.require_old];
         sides
             .iter()
             .zip(is_outer)

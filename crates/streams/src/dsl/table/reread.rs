@@ -18,12 +18,14 @@ impl<K, V> Layout for Reread<K, V> {
 
     /// The producer may have written other bytes than the formats do, as with spaces in JSON.
     fn change_of(&self, topic: &str, input: &InputRecord) -> Result<InputRecord, DataFault> {
-        let (key_field, value_field) = (Field::key(topic), Field::value(topic));
+        let key_field = Field::key(topic);
+        let value_field = Field::value(topic);
         let key = self.keys.decode(key_field, input.key.as_ref(), &input.headers)?;
         let decode = |bytes| self.values.decode(value_field, Some(bytes), &input.headers);
         let value = input.value.as_ref().map(decode).transpose()?;
         let time = self.time.zip(value.as_ref()).map(|(time, value)| time(&key, value));
-        let (mut key_bytes, mut value_bytes) = (Vec::new(), Vec::new());
+        let mut key_bytes = Vec::new();
+        let mut value_bytes = Vec::new();
         let has_key = self.keys.encode(key_field, &key, &mut key_bytes)?;
         let value = value.filter(|value| !self.values.is_null(value));
         let encoded =

@@ -47,7 +47,8 @@ impl<K: Clone + 'static, V: Clone + 'static> StoredTable<K, V> {
         draft.plan.stores[stored.store.id.0].forwarder = Some(flow.node);
         draft.set_operator(flow.node, Box::new(stored.clone()));
         drop(draft);
-        let (sends_old, stores) = (stored.sends_old.clone(), vec![stored.store.id]);
+        let sends_old = stored.sends_old.clone();
+        let stores = vec![stored.store.id];
         let require_old = Rc::new(move || sends_old.store(true, Ordering::Relaxed));
         (stored.clone(), Table { flow, lookup: Arc::new(stored), stores, require_old })
     }
@@ -106,7 +107,8 @@ impl<K: Clone + 'static, V: Clone + 'static> StoredTable<K, V> {
         mut record: Record<K, ()>,
         update: impl FnOnce(&K, Option<Box<V>>) -> Option<Box<V>>,
     ) -> Result<(), Fault> {
-        let (forwards_now, own_ms) = (self.forwards_now(context), record.timestamp_ms);
+        let forwards_now = self.forwards_now(context);
+        let own_ms = record.timestamp_ms;
         let old = context.store(self.store.id).take(place).map(|(value, timestamp_ms)| {
             record.timestamp_ms = record.timestamp_ms.max(timestamp_ms);
             typed_box::<V>(value)
@@ -177,7 +179,8 @@ impl<K: Data, V: Data> Table<K, V> {
     /// # Ok::<(), BoxError>(())
     /// ```
     pub fn store(self, store: impl Into<Store<K, V>>) -> Table<K, V> {
-        let (store, (keys, values)) = (self.flow.graph.plain_store(&store.into()), self.codecs());
+        let store = self.flow.graph.plain_store(&store.into());
+        let (keys, values) = self.codecs();
         StoredTable::of_records(&self.changes().flow, store, keys, values)
     }
 }

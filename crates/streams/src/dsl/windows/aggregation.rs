@@ -73,12 +73,14 @@ impl<K: Data, V: Data> Grouped<K, V> {
         keys: Codec<W>,
     ) -> Added<K, V, W, A> {
         let input = self.stream.partitioned(store.name());
-        let (graph, mut flow) = (&input.graph, input.successor(label));
+        let graph = &input.graph;
+        let mut flow = input.successor(label);
         graph.require_keys::<K>(&format!("store {}", store.name()));
         if self.is_final {
             flow.delay_ms = flow.delay_ms.saturating_add(shape.open_ms);
         }
-        let (node, retention_ms) = (flow.node, retention_of(graph, store, shape));
+        let node = flow.node;
+        let retention_ms = retention_of(graph, store, shape);
         let new_store = NewStore {
             layout: shape.layout.clone(),
             retention_ms: Some(retention_ms),
@@ -94,11 +96,13 @@ impl<K: Data, V: Data> Grouped<K, V> {
         expiry.retention_ms = retention_ms.saturating_add(shape.extra_ms);
         let latest = expiry.latest;
         if self.is_final {
-            (plan.forwarder, stored.output) = (None, Flow::new(graph, node).output);
+            plan.forwarder = None;
+            stored.output = Flow::new(graph, node).output;
         }
         drop(draft);
 
-        let (input_delay_ms, late) = (input.delay_ms, Flow::new(graph, node));
+        let input_delay_ms = input.delay_ms;
+        let late = Flow::new(graph, node);
         for take in self.late {
             take(Stream { flow: Flow { delay_ms: input_delay_ms, ..late.clone() } });
         }
@@ -112,7 +116,8 @@ impl<K: Data, V: Data> Grouped<K, V> {
 }
 
 fn retention_of<W, A>(graph: &Graph, store: &Store<W, A>, shape: &Shape) -> i64 {
-    let (name, Shape { open_ms, open_name, .. }) = (store.name(), shape);
+    let name = store.name();
+    let Shape { open_ms, open_name, .. } = shape;
     if store.without_changelog {
         graph.problem(format!("store {name} is not of Builder::table, so it needs a changelog"));
     }

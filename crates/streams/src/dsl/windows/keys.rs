@@ -199,7 +199,8 @@ impl<K> Coding<Session<K>> for LocalKeys<K> {
         headers: &Headers,
     ) -> Result<Session<K>, DataFault> {
         let local = field.required::<Session<K>>(bytes)?;
-        let (key, span) = (local.slice(4..local.len() - 16), Span::of(local));
+        let key = local.slice(4..local.len() - 16);
+        let span = Span::of(local);
         Ok(Session {
             key: self.0.decode(field, Some(&key), headers)?,
             start_ms: span.start,

@@ -34,9 +34,12 @@ fn limits(times: &impl RangeBounds<i64>) -> (u64, u64) {
 /// The starts of the windows in which any key has a value. It seeks once for each of them.
 fn starts(snapshot: &Snapshot<'_>, (first, end): (u64, u64)) -> io::Result<Vec<i64>> {
     let Snapshot { view, expired_before, .. } = *snapshot;
-    let (mut next, mut starts) = (first.max(expired_before.unwrap_or(0).max(0).unsigned_abs()), Vec::new());
+    let mut next = first.max(expired_before.unwrap_or(0).max(0).unsigned_abs());
+    let mut starts = Vec::new();
     while next < end {
-        let (from, until, mut found) = (next.to_be_bytes(), end.to_be_bytes(), None);
+        let from = next.to_be_bytes();
+        let until = end.to_be_bytes();
+        let mut found = None;
         view.scan((Bound::Included(&from), Bound::Excluded(&until)), Direction::Ascending, &mut |key, _| {
             found = Some(time_at(key));
             false

@@ -31,7 +31,8 @@ pub struct SessionIndex {
 impl SessionIndex {
     /// Called when the task starts.
     pub fn open(self, context: &mut Context) {
-        let (sessions, memo) = (KnownSessions::default(), context.application().memo());
+        let sessions = KnownSessions::default();
+        let memo = context.application().memo();
         *context.state(self.node) = Some(Box::new(Remembered { sessions, memo, earliest_end: 0 }));
     }
 
@@ -52,8 +53,8 @@ impl SessionIndex {
         let [first, last] = sessions_since(key, earliest);
         let spans = self.scan(context, Scan::of((Bound::Included(&first), Bound::Included(&last))))?;
         let known = Known { from: earliest, spans };
-        let (found, Remembered { sessions, memo, .. }) =
-            (known.select(from, until), self.remembered(context));
+        let found = known.select(from, until);
+        let Remembered { sessions, memo, .. } = self.remembered(context);
         sessions.insert(key, known, memo.bytes_max());
         Ok(found)
     }
@@ -72,8 +73,8 @@ impl SessionIndex {
         (old, new): (&[Span], Option<Written>),
         keep_from: i64,
     ) -> Result<(), Fault> {
-        let (Remembered { sessions, memo, earliest_end }, span) =
-            (self.remembered(context), new.map(|it| it.span));
+        let Remembered { sessions, memo, earliest_end } = self.remembered(context);
+        let span = new.map(|it| it.span);
         *earliest_end = span.map_or(i64::MAX, |span| span.end).min(*earliest_end);
         sessions.keep_from = keep_from;
         sessions.replace(key, (old, span), memo.bytes_max());

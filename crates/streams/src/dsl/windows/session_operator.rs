@@ -47,8 +47,8 @@ impl<K: Clone + 'static, V: Clone + 'static, A: Clone + 'static> SessionOperator
         let old = self.neighbours(context, session_owner(&local), time)?;
         let closing_time = self.closing_time(context.raise_mark(self.parts.latest, time));
         for span in &old {
-            (session.start_ms, session.end_ms) =
-                (session.start_ms.min(span.start), session.end_ms.max(span.end));
+            session.start_ms = session.start_ms.min(span.start);
+            session.end_ms = session.end_ms.max(span.end);
         }
         let record = Record { key: (), value, timestamp_ms: time, headers: headers.clone() };
         if session.end_ms < closing_time {
@@ -64,7 +64,8 @@ impl<K: Clone + 'static, V: Clone + 'static, A: Clone + 'static> SessionOperator
     /// The sessions that a record joins, in the order of their ends. Its own time lets none expire yet.
     fn neighbours(&self, context: &mut Context, owner: &[u8], time: i64) -> Result<Vec<Span>, Fault> {
         let observed = context.mark(self.parts.latest);
-        let (gap_ms, expired) = (self.sessions.gap_ms(), observed.saturating_sub(self.parts.retention_ms));
+        let gap_ms = self.sessions.gap_ms();
+        let expired = observed.saturating_sub(self.parts.retention_ms);
         let mut spans =
             self.index().find(context, owner, expired.max(time - gap_ms), time.saturating_add(gap_ms))?;
         // With the least retention, a session expires in Java's store 1 ms before it closes. Java's cache, which final results
@@ -88,11 +89,15 @@ impl<K: Clone + 'static, V: Clone + 'static, A: Clone + 'static> SessionOperator
         old: &[Span],
         record: Record<Session<K>, V>,
     ) -> Result<Option<Written>, Fault> {
-        let (stored, (record, value)) = (&self.parts.stored, record.split());
-        let (id, span) = (stored.store.id, Span { end: record.key.end_ms, start: record.key.start_ms });
+        let stored = &self.parts.stored;
+        let (record, value) = record.split();
+        let id = stored.store.id;
+        let span = Span { end: record.key.end_ms, start: record.key.start_ms };
         let is_cached = context.application().options.is_cached;
         let forwards_now = !is_cached && stored.output.is_used();
-        let (mut total, mut replaced, mut emptied) = (None, None, Vec::new());
+        let mut total = None;
+        let mut replaced = None;
+        let mut emptied = Vec::new();
         let delete = |context: &mut Context, place| {
             context.set(id, place, (None, record.timestamp_ms), record.headers.clone())
         };
@@ -116,7 +121,8 @@ impl<K: Clone + 'static, V: Clone + 'static, A: Clone + 'static> SessionOperator
             }
         }
         let total = Some((self.add)(total, value)).filter(|total| !stored.store.values.is_null(total));
-        let (exists, change) = (total.is_some(), forwards_now.then(|| total.as_deref().cloned()));
+        let exists = total.is_some();
+        let change = forwards_now.then(|| total.as_deref().cloned());
         // A session that has not expired would be in `old`.
         let expired = context.mark(self.parts.latest).saturating_sub(self.parts.retention_ms);
         let new = Written { span, is_new: span.end > expired && !old.contains(&span) };
@@ -156,7 +162,8 @@ impl<K: Clone + 'static, V: Clone + 'static, A: Clone + 'static> SessionOperator
         let [first, end] = [from, closing_time].map(|end| Span { end, start: 0 }.index_key(&[]));
         self.parts.each_closed(context, (&first, &end), &mut |context, found| {
             let span = Span::of(&found.key);
-            let (local, store) = (span.local_key(session_owner(&found.key)), context.store(index.store));
+            let local = span.local_key(session_owner(&found.key));
+            let store = context.store(index.store);
             let place = store.load(&local)?;
             let Some(total) = store.latest(place).map(|total| typed::<A>(total).clone()) else {
                 return Ok(());

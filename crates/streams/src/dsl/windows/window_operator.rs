@@ -39,7 +39,8 @@ impl<K: Clone + 'static, V: Clone + 'static, A: Clone + 'static> WindowOperator<
             self.parts.reject(context, || record.clone().with_key(record.key.key.clone()))?;
         }
         let (record, value) = record.split();
-        let (headers, mut record) = (record.headers.clone(), record.join(part(value)));
+        let headers = record.headers.clone();
+        let mut record = record.join(part(value));
         while start < last {
             if start > closed_until {
                 record.key.start_ms = start;
@@ -62,7 +63,8 @@ impl<K: Clone + 'static, V: Clone + 'static, A: Clone + 'static> WindowOperator<
         add: &impl Fn(Option<Box<A>>, U) -> Box<A>,
     ) -> Result<(), Fault> {
         local[..8].copy_from_slice(&record.key.start_ms.to_be_bytes());
-        let (stored, (record, value)) = (&self.parts.stored, record.split());
+        let stored = &self.parts.stored;
+        let (record, value) = record.split();
         let place = context.store(stored.store.id).load(local)?;
         stored.update(context, place, record, |_, total| Some(add(total, value)))
     }

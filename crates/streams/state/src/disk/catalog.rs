@@ -26,7 +26,8 @@ impl Catalog {
             None if tree.lsm().approximate_len() == 0 => Header::NEW,
             None => return Err(unknown()),
         };
-        let (mut records, mut is_valid) = (SortedMap::default(), true);
+        let mut records = SortedMap::default();
+        let mut is_valid = true;
         let range = (Excluded(HEADER_KEY.to_vec()), Excluded(format::entry_key(1, &[])));
         tree.snapshot().scan(&range, Direction::Ascending, &mut |key, value| {
             let record = Record::decode(value).filter(|record| record.id < header.next_id);

@@ -35,9 +35,11 @@ impl Compactor {
         if drop_dead_tables(engine)? {
             return Ok(true);
         }
-        let (lsm, wanted) = (engine.tree.lsm(), engine.runs_wanted());
+        let lsm = engine.tree.lsm();
+        let wanted = engine.runs_wanted();
         if !self.is_full_compaction_due(engine) {
-            let (version, runs) = (lsm.current_version().id(), lsm.l0_run_count());
+            let version = lsm.current_version().id();
+            let runs = lsm.l0_run_count();
             let strategy = Leveled::default()
                 .with_table_target_size(self.table_bytes)
                 .with_l0_threshold(wanted)
@@ -70,10 +72,12 @@ impl Compactor {
 
 /// Deletes tables that have only entries of removed storages, without reading them. Returns whether there were any.
 fn drop_dead_tables(engine: &Engine) -> Result<bool, Trouble> {
-    let (lsm, dead) = (engine.tree.lsm(), engine.filters.rules().dead());
+    let lsm = engine.tree.lsm();
+    let dead = engine.filters.rules().dead();
     let found = lsm.current_version().iter_tables().find_map(|table| {
         let keys = &table.metadata.key_range;
-        let (first, last) = (format::id_of(keys.min())?, format::id_of(keys.max())?);
+        let first = format::id_of(keys.min())?;
+        let last = format::id_of(keys.max())?;
         dead.iter().find(|ids| ids.contains(&first) && ids.contains(&last))
     });
     let Some(ids) = found else { return Ok(false) };

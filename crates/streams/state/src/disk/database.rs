@@ -59,13 +59,15 @@ impl Database {
             Trouble::System(cause) => directory.error(&cause),
         })?;
         engine.compacted_bytes.store(catalog.header.compacted_bytes, Relaxed);
-        let (engine, memtable_bytes) = (Arc::new(engine), (memtables / MEMTABLES).min(MEMTABLE_BYTES_MAX));
+        let engine = Arc::new(engine);
+        let memtable_bytes = (memtables / MEMTABLES).min(MEMTABLE_BYTES_MAX);
         let compactor = Compactor::new(memtable_bytes);
         let workers = vec![
             Worker::start("klamm-flusher", &engine, Box::new(flusher::step))?,
             Worker::start("klamm-compactor", &engine, Box::new(move |engine| compactor.step(engine)))?,
         ];
-        let (journal, catalog) = (Mutex::new(journal), Mutex::new(catalog));
+        let journal = Mutex::new(journal);
+        let catalog = Mutex::new(catalog);
         Ok(Database { workers: Mutex::new(workers), engine, memtable_bytes, journal, catalog })
     }
 
@@ -79,7 +81,8 @@ impl Database {
     }
 
     pub fn write(&self, name: &Name, batch: &Batch, checkpoint: &Checkpoint) -> io::Result<Arc<Record>> {
-        let (entries, record_key) = (last_changes(batch), format::record_key(name));
+        let entries = last_changes(batch);
+        let record_key = format::record_key(name);
         let longest = entries.iter().map(|(key, _)| key.len()).fold(record_key.len(), usize::max);
         if longest > KEY_BYTES_MAX {
             let message = format!("a key has {longest} bytes, but on disk the maximum is {KEY_BYTES_MAX}");
@@ -87,7 +90,8 @@ impl Database {
         }
         let mut journal = self.journal.lock();
         self.make_room(&mut journal, batch.size() + entries.len() * ENTRY_BYTES)?;
-        let (known, mut header) = (self.record(name), self.catalog.lock().header);
+        let known = self.record(name);
+        let mut header = self.catalog.lock().header;
         let id = known.as_ref().map_or(header.next_id, |record| record.id);
         let record = Arc::new(Record { id, checkpoint: checkpoint.clone() });
 
@@ -112,7 +116,8 @@ impl Database {
         if self.record(name).is_none() {
             return Ok(());
         }
-        let (mut journal, mut changes) = (self.journal.lock(), Changes::with_capacity(0));
+        let mut journal = self.journal.lock();
+        let mut changes = Changes::with_capacity(0);
         changes.add(&format::record_key(name), (&[], None));
         self.commit(&mut journal, changes)?;
         self.catalog.lock().records.remove(name);
@@ -158,7 +163,8 @@ impl Database {
     }
 
     fn wait_for_compactions(&self) -> io::Result<()> {
-        let (engine, lsm) = (&self.engine, self.engine.tree.lsm());
+        let engine = &self.engine;
+        let lsm = self.engine.tree.lsm();
         let surplus = || lsm.l0_run_count().saturating_sub(2 * usize::from(engine.runs_wanted()));
         engine.wait_until(DELAY_PER_RUN * surplus() as u32, &|| surplus() == 0)?;
         engine.wait_until(Duration::MAX, &|| lsm.l0_run_count() < RUNS_MAX)
@@ -172,7 +178,8 @@ impl Database {
         let mut catalog = self.catalog.lock();
         let compacted_bytes = engine.compacted_bytes.load(Relaxed);
         catalog.header = Header { journal: next_journal, compacted_bytes, ..catalog.header };
-        let (header, rules) = (catalog.header.encode(), catalog.rules());
+        let header = catalog.header.encode();
+        let rules = catalog.rules();
         drop(catalog);
         engine.tree.apply([(&HEADER_KEY[..], Some(&header[..]))].into_iter());
         engine.filters.restrict(&rules);
@@ -194,7 +201,8 @@ fn load(directory: &Arc<Directory>, cache_bytes: usize) -> Result<(Engine, Journ
     damage::check(&directory.stores())?;
     let load = || {
         let engine = Engine::open(directory, cache_bytes)?;
-        let (tree, flushed) = (&engine.tree, Catalog::read(&engine.tree)?);
+        let tree = &engine.tree;
+        let flushed = Catalog::read(&engine.tree)?;
         engine.filters.publish(flushed.rules());
         let journal =
             Journal::open(tree.stores(), flushed.header.journal, &mut |changes| tree.apply(changes))?;

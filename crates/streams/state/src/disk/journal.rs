@@ -68,7 +68,8 @@ fn decode(mut bytes: &[u8]) -> impl Iterator<Item = Change<'_>> {
 
 /// The changes of the first write, if it is intact.
 fn first_write(mut bytes: &[u8]) -> Option<&[u8]> {
-    let (length, expected) = (bytes.try_get_u64().ok()?, bytes.try_get_u32().ok()?);
+    let length = bytes.try_get_u64().ok()?;
+    let expected = bytes.try_get_u32().ok()?;
     bytes.get(..usize::try_from(length).ok()?).filter(|changes| checksum(changes) == expected)
 }
 
@@ -86,7 +87,8 @@ impl Journal {
     /// Replays the writes from file `number` on, up to the first that is missing or damaged, and removes the rest. The result
     /// is durable, so that later writes cannot be followed by removed ones.
     pub fn open(stores: &Path, mut number: u64, replay: &mut Replay<'_>) -> io::Result<Journal> {
-        let (folder, first) = (stores.join(FOLDER), number);
+        let folder = stores.join(FOLDER);
+        let first = number;
         fs::create_dir_all(&folder)?;
         let file = loop {
             let path = folder.join(number.to_string());
@@ -135,7 +137,8 @@ impl Journal {
 
 /// Returns whether the file has its end.
 fn recover(file: &File, path: &Path, replay: &mut Replay<'_>) -> io::Result<bool> {
-    let (bytes, mut position) = (fs::read(path)?, 0);
+    let bytes = fs::read(path)?;
+    let mut position = 0;
     while let Some(changes) = first_write(&bytes[position..]) {
         if changes.is_empty() {
             return Ok(true);

@@ -41,7 +41,8 @@ pub(crate) struct Disk {
 
 impl Disk {
     pub fn new(directory: Directory, memtable_bytes: usize, cache_bytes: usize) -> io::Result<Disk> {
-        let (directory, storages) = (Arc::new(directory), SortedMap::default());
+        let directory = Arc::new(directory);
+        let storages = SortedMap::default();
         Ok(Disk { directory, memtable_bytes, cache_bytes, database: None, storages })
     }
 

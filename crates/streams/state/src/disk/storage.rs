@@ -117,7 +117,8 @@ impl View for Frozen {
 }
 
 fn get(database: &Database, id: u32, key: &[u8], snapshot: Option<&Snapshot>) -> io::Result<Option<Bytes>> {
-    let (engine, key) = (&database.engine, shortened(id, key));
+    let engine = &database.engine;
+    let key = shortened(id, key);
     engine.note_read();
     let found = match snapshot {
         Some(snapshot) => engine.tree.get_in(snapshot, &key),

@@ -91,7 +91,8 @@ impl Tree {
         if self.seqno.get() == snapshot.seqno {
             return Ok(latest);
         }
-        let (bound, mut found) = (Bound::Included(key.to_vec()), None);
+        let bound = Bound::Included(key.to_vec());
+        let mut found = None;
         snapshot.scan(&(bound.clone(), bound), Direction::Ascending, &mut |_, value| {
             found = Some(Bytes::copy_from_slice(value));
             false
@@ -101,7 +102,8 @@ impl Tree {
 
     pub fn snapshot(&self) -> Snapshot {
         let versions = self.lsm.get_version_history_lock();
-        let (version, seqno) = (versions.latest_version(), self.seqno.get());
+        let version = versions.latest_version();
+        let seqno = self.seqno.get();
         drop(versions);
         let scan: Box<Scan> = Box::new(move |range, direction, visit| {
             let mut entries =

@@ -98,7 +98,8 @@ impl Context {
                 format!("its time is {ahead_ms} ms ahead of the clock, and record.time.ahead.max.ms is {max}")
             }
             _ => {
-                (self.record_time, self.stream_time) = (time, self.stream_time.max(time));
+                self.record_time = time;
+                self.stream_time = self.stream_time.max(time);
                 return Ok(true);
             }
         };
@@ -154,7 +155,8 @@ impl Context {
         value: (Option<Box<dyn Any>>, i64),
         headers: Headers,
     ) -> Result<(), Fault> {
-        let (plan, store) = (self.application.store(store), own(&mut self.stores, store));
+        let plan = self.application.store(store);
+        let store = own(&mut self.stores, store);
         if let Some(expiry) = plan.expiry.filter(|_| value.0.is_some() || !plan.layout.is_appended()) {
             let latest = &mut self.marks[expiry.latest.0];
             if !plan.layout.moves_entries() {

@@ -50,7 +50,8 @@ fn encode(application: &Application, sending: Sending<'_>, bytes: &mut Vec<u8>) 
         let start = bytes.len();
         Ok(encode(topic, bytes)?.then_some(start..bytes.len()))
     };
-    let (key, value) = (append(sending.key)?, append(sending.value)?);
+    let key = append(sending.key)?;
+    let value = append(sending.value)?;
     let placement = match (sending.partition, &key) {
         (Some(partition), _) => Placement::Partition(partition),
         (None, Some(key)) => {

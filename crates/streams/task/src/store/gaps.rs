@@ -50,7 +50,8 @@ impl Gaps {
     pub fn add(&mut self, [mut start, mut end]: [Edge; 2]) {
         let touched = self.touching(&start, &end);
         if let (Some(first), Some(last)) = (self.0[touched.clone()].first(), self.0[touched.clone()].last()) {
-            (start, end) = (start.min(first[0].clone()), end.max(last[1].clone()));
+            start = start.min(first[0].clone());
+            end = end.max(last[1].clone());
         }
         self.0.splice(touched, [[start, end]]);
     }

@@ -162,7 +162,8 @@ impl Store {
         let entry = &mut self.entries[place.0];
         entry.is_stored = Some(stored.is_some());
         if let Some(((value, timestamp_ms), size)) = stored {
-            (entry.value, entry.timestamp_ms) = (Some(value), timestamp_ms);
+            entry.value = Some(value);
+            entry.timestamp_ms = timestamp_ms;
             self.size += 2 * size;
             self.order.update(place.0, entry);
         }
@@ -195,7 +196,8 @@ impl Store {
         self.places.remove(key);
         let entry = &mut self.entries[index];
         self.size -= entry.pending.take().map_or(0, |pending| pending.reserved);
-        (entry.value, entry.is_forwarded) = (None, true);
+        entry.value = None;
+        entry.is_forwarded = true;
         self.order.update(index, entry);
         self.vacant.push(index);
         true
@@ -206,9 +208,13 @@ impl Store {
     }
 
     fn insert(&mut self, key: &[u8]) -> Place {
-        let (key, index): (Rc<[u8]>, _) = (key.into(), self.vacant.pop().unwrap_or(self.entries.len()));
+        let key: Rc<[u8]> = key.into();
+        let index = self.vacant.pop().unwrap_or(self.entries.len());
         self.places.insert(key.clone(), index);
-        let (value, is_stored, pending, listing) = (None, None, None, Listing::Absent);
+        let value = None;
+        let is_stored = None;
+        let pending = None;
+        let listing = Listing::Absent;
         let entry = Entry { key, value, timestamp_ms: 0, is_stored, pending, is_forwarded: true, listing };
         if let Some(old) = self.entries.get_mut(index) {
             self.size = self.size + entry.key.len() - old.key.len();
@@ -236,7 +242,8 @@ impl Store {
         if !self.is_committing {
             return self.value(place);
         }
-        let (entry, before) = (&self.entries[place.0], self.checkpoint.expired_before);
+        let entry = &self.entries[place.0];
+        let before = self.checkpoint.expired_before;
         let was_live = before.is_none_or(|before| self.plan().layout.time(&entry.key) >= before);
         Some((entry.value.as_deref().filter(|_| was_live)?, entry.timestamp_ms))
     }
@@ -278,7 +285,9 @@ impl Store {
         self.changes += 1;
         let is_forwarded = !is_cached || self.plan().forwarder.is_none();
         let entry = &mut self.entries[place.0];
-        (entry.value, entry.timestamp_ms, entry.is_forwarded) = (value, timestamp_ms, is_forwarded);
+        entry.value = value;
+        entry.timestamp_ms = timestamp_ms;
+        entry.is_forwarded = is_forwarded;
         entry.pending = Some(Pending { reserved, number: self.changes, cause, headers });
         self.order.update(place.0, entry);
         if is_cached { Ok(()) } else { self.log(place, outbox) }
@@ -328,7 +337,8 @@ impl Store {
 
     /// Encodes a change for the changelog and the storage.
     pub(crate) fn log(&mut self, place: Place, outbox: &mut Outbox) -> Result<(), Fault> {
-        let (application, entry) = (&*self.application, &mut self.entries[place.0]);
+        let application = &*self.application;
+        let entry = &mut self.entries[place.0];
         let plan = application.store(self.id);
         let pending = entry.pending.take().filter(|_| plan.layout.logs_each_change());
         let start = outbox.bytes.len();
@@ -373,8 +383,11 @@ impl Store {
         checkpoint.current_at_ms = now_ms;
         self.is_committing = false;
         let written = self.storage.write(&std::mem::take(&mut self.batch), &self.checkpoint);
-        (self.places, self.entries, self.size) = (HashMap::new(), Vec::new(), 0);
-        (self.vacant, self.order) = (Vec::new(), Order::default());
+        self.places = HashMap::new();
+        self.entries = Vec::new();
+        self.size = 0;
+        self.vacant = Vec::new();
+        self.order = Order::default();
         written.map_err(|cause| Fault::of_store(&self.plan().name, cause))
     }
 }

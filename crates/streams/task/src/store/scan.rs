@@ -91,7 +91,8 @@ impl Store {
             return Ok(Vec::new());
         }
         self.order.sort(&mut self.entries);
-        let (mut committed, mut found) = (self.scan_storage(scan)?.into_iter().peekable(), Vec::new());
+        let mut committed = self.scan_storage(scan)?.into_iter().peekable();
+        let mut found = Vec::new();
         let mut sorted = self.order.sorted.range::<[u8], _>(scan.range);
         let is_ascending = scan.direction == Direction::Ascending;
         let sorted = std::iter::from_fn(|| if is_ascending { sorted.next() } else { sorted.next_back() });
@@ -120,9 +121,12 @@ impl Store {
 
     /// The first entries of the storage that the buffer has not replaced.
     fn scan_storage(&mut self, scan: Scan<'_>) -> Result<Vec<Undecoded>, Fault> {
-        let (mut found, mut gaps, mut scanned) = (Vec::new(), Vec::new(), Ok(()));
+        let mut found = Vec::new();
+        let mut gaps = Vec::new();
+        let mut scanned = Ok(());
         // The last key that is not in the buffer, and the number of keys since then.
-        let (mut last, mut replaced): (Option<Rc<[u8]>>, usize) = (None, 0);
+        let mut last: Option<Rc<[u8]>> = None;
+        let mut replaced: usize = 0;
         self.order.gaps.each_part(scan.range, scan.direction, &mut |part| {
             scanned = self.storage.scan(part, scan.direction, &mut |key, value| {
                 if self.places.contains_key(key) {

@@ -39,7 +39,8 @@ pub fn decode(
     let Some(timestamp) = stored.get(start..).and_then(<[u8]>::first_chunk) else {
         return Err(Fault::of_store(&plan.name, "a stored value is too short; delete the state directory"));
     };
-    let (timestamp_ms, bytes) = (i64::from_be_bytes(*timestamp), stored.slice(start + 8..));
+    let timestamp_ms = i64::from_be_bytes(*timestamp);
+    let bytes = stored.slice(start + 8..);
     if bytes.is_empty() && !plan.layout.logged_key(key, &mut Vec::new()) {
         return Ok((Box::new(()), timestamp_ms));
     }

@@ -78,7 +78,8 @@ impl Task {
     /// Writes the changes to the storages. `end_of` returns the offset after the last acknowledged record in the task's
     /// partition of a changelog, if one was sent.
     pub fn committed(&mut self, end_of: &dyn Fn(TopicId) -> Option<i64>, now_ms: i64) -> Result<(), Fault> {
-        let (context, mut inputs) = (&mut self.context, Vec::new());
+        let context = &mut self.context;
+        let mut inputs = Vec::new();
         for (input, &(topic, partition)) in self.inputs.iter_mut().zip(&context.inputs) {
             input.committed = input.next_offset();
             inputs.extend(

@@ -75,8 +75,8 @@ impl Task {
     ) -> Result<Task, Fault> {
         let subtopology = &application.plan.subtopologies[id.subtopology];
         let partitions = assigned.iter().map(|input| (input.topic, input.partition)).collect();
-        let (mut context, mut inputs) =
-            (Context::new(application.clone(), id.partition, partitions), Vec::new());
+        let mut context = Context::new(application.clone(), id.partition, partitions);
+        let mut inputs = Vec::new();
         for input in assigned {
             let source = subtopology.sources.iter().find(|(_, topic)| *topic == input.topic);
             let (source, _) = source.expect("a task is assigned only topics of its subtopology");
@@ -146,7 +146,8 @@ impl Task {
     /// Tells the consumer's position, once all records before it were received, and its distance from the end.
     pub fn set_position(&mut self, input: usize, position: Option<i64>, lag: Option<i64>) {
         let input = &mut self.inputs[input];
-        (input.position, input.lag) = (position.or(input.position), lag);
+        input.position = position.or(input.position);
+        input.lag = lag;
     }
 
     pub fn start(&mut self, now_ms: i64, outbox: &mut Outbox) -> Result<(), Fault> {
@@ -230,7 +231,8 @@ impl Task {
         if let [only] = &self.inputs[..] {
             return (!only.records.is_empty()).then_some(0);
         }
-        let (idle_ms, now_ms) = (self.context.application.options.idle_ms, self.context.now_ms);
+        let idle_ms = self.context.application.options.idle_ms;
+        let now_ms = self.context.now_ms;
         let mut must_wait = false;
         if idle_ms >= 0 && !self.subtopology().is_global {
             for input in &mut self.inputs {
@@ -271,8 +273,8 @@ impl Task {
         self.has_worked = true;
         input.head_since = self.heads;
         input.size -= record.size();
-        let (cause, prepared) =
-            (self.context.begin(index, record), input.head.take().and_then(|head| head.1));
+        let cause = self.context.begin(index, record);
+        let prepared = input.head.take().and_then(|head| head.1);
         source.read(&mut self.context, &cause.1, prepared)?;
         input.partition_time = input.partition_time.max(self.context.record_time);
         self.context.counts.processed += 1;
@@ -286,7 +288,8 @@ impl Task {
         for (timer, node) in self.context.timers.take_due(clock, time) {
             // An earlier timer may have cancelled it.
             if let (true, Some(operator)) = (self.context.timers.contains(timer), self.operators.of(node)) {
-                (self.context.cause, self.has_worked) = (None, true);
+                self.context.cause = None;
+                self.has_worked = true;
                 operator.punctuate(&mut self.context, timer, time)?;
             }
         }

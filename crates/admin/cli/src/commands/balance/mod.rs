@@ -111,7 +111,8 @@ async fn preview(settings: &Overrides, context: &Context) -> Done {
 }
 
 async fn start(settings: Overrides, wait: bool, flags: ChangeFlags, context: &Context) -> Done {
-    let (change, must_drive) = (StartBalance { settings, can_drive: wait }, Cell::new(false));
+    let change = StartBalance { settings, can_drive: wait };
+    let must_drive = Cell::new(false);
     let describe = |page: &mut Page, plan: &BalancePlan| {
         must_drive.set(!plan.controller_balances);
         let verb = page.tense("Started to change", "Would change");

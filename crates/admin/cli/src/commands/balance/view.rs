@@ -14,8 +14,9 @@ const OBSTACLES_MAX: usize = 20;
 /// Returns whether anything moves.
 pub fn plan(page: &mut Page, plan: &BalancePlan, verb: &str) -> bool {
     let moves = plan.partitions.len() + plan.directory_moves.len();
-    let (size, rate, time) =
-        (bytes(plan.copy_bytes), bytes(plan.bytes_per_second), Duration::from_secs(plan.seconds));
+    let size = bytes(plan.copy_bytes);
+    let rate = bytes(plan.bytes_per_second);
+    let time = Duration::from_secs(plan.seconds);
     match (moves, plan.copy_bytes) {
         (0, _) => page.line("No replica has to move, apart from any that are moving already."),
         (_, 0) => page.line(format_args!("{verb} {}; no records are copied.", count(moves, "partition"))),

@@ -131,9 +131,11 @@ async fn watch(cluster: &Cluster, brokers: &[i32]) -> Result<BalanceStatus> {
 /// A signal or a refusal cancels the moves, so that no throttle is left.
 async fn drive(cluster: &Cluster, mut driver: Driver) -> Result<BalanceStatus> {
     let catch = |kind| signal(kind).map_err(|fault| Fault::new(FaultKind::Unavailable, fault));
-    let (mut interrupt, mut terminate) = (catch(SignalKind::interrupt())?, catch(SignalKind::terminate())?);
+    let mut interrupt = catch(SignalKind::interrupt())?;
+    let mut terminate = catch(SignalKind::terminate())?;
     let mut hang_up = if ignores_hang_up() { None } else { Some(catch(SignalKind::hangup())?) };
-    let (mut watcher, mut ending) = (Watcher::new(), None::<Fault>);
+    let mut watcher = Watcher::new();
+    let mut ending = None::<Fault>;
     let left_over = "`klamm reassignment unthrottle` removes the throttles when the moves have ended.";
     let status = loop {
         let mut failure = match watcher.tolerate(driver.step(cluster).await) {

@@ -58,7 +58,9 @@ pub async fn run(flags: &Flags, context: &Context) -> Done {
 }
 
 async fn last_check(flags: &Flags, context: &Context) -> Result<Overview> {
-    let (start, surveyor, mut progress) = (Instant::now(), Surveyor::default(), Progress::start());
+    let start = Instant::now();
+    let surveyor = Surveyor::default();
+    let mut progress = Progress::start();
     loop {
         let checked = async { surveyor.survey(&context.cluster().await?).await.map(Overview::of) }.await;
         let obstacle = match &checked {

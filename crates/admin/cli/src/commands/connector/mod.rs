@@ -96,7 +96,8 @@ pub async fn run(verb: Verb, context: &Context) -> Done {
         Verb::List { search, failed, sort } => {
             let cluster = brokers(context).await;
             let all = connectors::all(&connect, cluster.as_ref().map_err(Fault::clone)).await?;
-            let (search, descending) = (search.join(" "), sort == ConnectorSort::Lag);
+            let search = search.join(" ");
+            let descending = sort == ConnectorSort::Lag;
             let query = ConnectorQuery { search, failed, sort, descending, ..ConnectorQuery::default() };
             let found = connectors::list(&all, &query);
             return context.show(&found, |page| view::list(page, &found.items));

@@ -38,7 +38,8 @@ async fn one(
     entrance: &Entrance,
     broker: &MetadataResponseBroker,
 ) -> (Check, Option<Broker>) {
-    let (id, address) = (broker.node_id, Address::new(&broker.host, u16::try_from(broker.port).unwrap_or(0)));
+    let id = broker.node_id;
+    let address = Address::new(&broker.host, u16::try_from(broker.port).unwrap_or(0));
     let visit = client.visit(&address).await;
     let (check, connection) = match &visit.entrance {
         Some(there) => match other_broker(entrance, there, broker).await {

@@ -113,7 +113,8 @@ pub async fn cannot_be_created(
     setting: &str,
 ) -> Option<String> {
     requests::topic(&entrance.connection, topic).await.err().filter(is_missing)?;
-    let (needed, running) = (replicas(brokers, setting).await?, entrance.metadata.brokers.len());
+    let needed = replicas(brokers, setting).await?;
+    let running = entrance.metadata.brokers.len();
     let running_text = count(running, "broker");
     (needed > running)
         .then(|| format!("{topic} cannot be created: {setting} is {needed}, with {running_text} running"))

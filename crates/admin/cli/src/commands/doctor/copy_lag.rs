@@ -87,7 +87,9 @@ async fn overdue(
     connection: &Connection,
     led: &SortedMap<TopicPartition, Limits>,
 ) -> Result<SortedMap<TopicPartition, i64>, ClientFault> {
-    let (logs, mut overdue, mut large) = (logs(connection, led).await?, SortedMap::new(), Vec::new());
+    let logs = logs(connection, led).await?;
+    let mut overdue = SortedMap::new();
+    let mut large = Vec::new();
     for (id, log) in &logs {
         if log.is_idle_and_overdue(led[id]) {
             overdue.insert(id.clone(), log.pending);
@@ -112,11 +114,14 @@ async fn logs(
     let at =
         async |spec| requests::offsets(connection, &Vec::from_iter(led.keys().map(|id| (id, spec)))).await;
     // In this order, a copy between two requests is not taken for a lag.
-    let (starts, ends) = (at(OffsetSpec::EarliestLocal).await?, at(OffsetSpec::Latest).await?);
+    let starts = at(OffsetSpec::EarliestLocal).await?;
+    let ends = at(OffsetSpec::Latest).await?;
     let sizes = requests::sizes(connection, &Vec::from_iter(led.keys())).await?;
-    let (newest, copied) = (at(OffsetSpec::MaxTimestamp).await?, at(OffsetSpec::LatestTiered).await?);
+    let newest = at(OffsetSpec::MaxTimestamp).await?;
+    let copied = at(OffsetSpec::LatestTiered).await?;
     let log = |id: &TopicPartition| {
-        let (local_start, end) = (starts.get(id)?.offset, ends.get(id)?.offset);
+        let local_start = starts.get(id)?.offset;
+        let end = ends.get(id)?.offset;
         let pending = copied.get(id)?.offset.saturating_add(1).max(local_start);
         let log =
             Log { local_start, pending, end, newest_ms: newest.get(id)?.timestamp, bytes: *sizes.get(id)? };

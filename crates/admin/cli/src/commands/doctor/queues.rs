@@ -37,7 +37,8 @@ type Groups = SortedMap<String, Vec<(TopicPartition, Option<ShareRecordCounts>)>
 
 /// Checks the share group `only`, or all that the user may describe. Without any, there is no check.
 pub async fn examine(entrance: &Entrance, brokers: &[Broker], only: Option<&str>) -> Vec<Check> {
-    let (mut groups, mut checks) = (Groups::new(), Vec::new());
+    let mut groups = Groups::new();
+    let mut checks = Vec::new();
     let asked = join_all(brokers.iter().map(|broker| coordinated(&broker.connection, only)).collect()).await;
     for (broker, found) in brokers.iter().zip(asked) {
         match found {
@@ -83,7 +84,8 @@ async fn coordinated(
     connection: &Connection,
     only: Option<&str>,
 ) -> Result<(Groups, Vec<Check>), ClientFault> {
-    let (mut groups, mut unknown) = (Groups::new(), Vec::new());
+    let mut groups = Groups::new();
+    let mut unknown = Vec::new();
     if connection.ranges().at_least(ApiKey::ListGroups, FIRST_WITH_TYPES).is_err() {
         return Ok((groups, unknown));
     }
@@ -145,7 +147,8 @@ fn of_counts(id: &str, partition: &TopicPartition, counts: &ShareRecordCounts) -
 
 /// Kafka's brokers drop the settings that they do not know, so a broker that lacks them is one of Kafka.
 async fn of_settings(brokers: &[Broker], first: &Broker, groups: &Groups) -> Vec<Check> {
-    let (ids, mut checks) = (Vec::from_iter(groups.keys().cloned()), Vec::new());
+    let ids = Vec::from_iter(groups.keys().cloned());
+    let mut checks = Vec::new();
     let asked = brokers.iter().map(|broker| requests::group_settings(&broker.connection, &ids));
     let by_broker = join_all(asked.collect()).await;
     for (id, partitions) in groups {
@@ -191,7 +194,8 @@ async fn of_settings(brokers: &[Broker], first: &Broker, groups: &Groups) -> Vec
 
 /// Brokers accept a dead-letter topic that they cannot use, and then drop the dead records.
 async fn dead_letters(broker: &Broker, id: &str, topic: &str) -> Result<Option<Check>, ClientFault> {
-    let (connection, keys) = (&broker.connection, [LETTERS_PREFIX, LETTERS_CREATE]);
+    let connection = &broker.connection;
+    let keys = [LETTERS_PREFIX, LETTERS_CREATE];
     let of_broker = requests::configs(connection, ResourceType::Broker, broker.id.to_string(), &keys).await?;
     let is_true = |settings: &Properties, name| {
         settings.get(name).is_some_and(|it| it.trim().eq_ignore_ascii_case("true"))
@@ -234,10 +238,8 @@ fn longest_wait(settings: &Properties) -> Option<(&'static str, u64)> {
     // The wait doubles from the second delivery on.
     let doublings = get("share.delivery.count.limit", DELIVERIES_MAX).1.clamp(2, DELIVERIES_MAX) - 2;
     let (name, first_ms) = get("klamm.share.retry.backoff.ms", 0);
-    let (last, most) = (
-        (name, first_ms.saturating_mul(1 << doublings)),
-        get("klamm.share.retry.backoff.max.ms", BACKOFF_MAX_MS.unsigned_abs()),
-    );
+    let last = (name, first_ms.saturating_mul(1 << doublings));
+    let most = get("klamm.share.retry.backoff.max.ms", BACKOFF_MAX_MS.unsigned_abs());
     let waits = [
         Some(get("klamm.share.delay.ms", 0)),
         has_schedule.then(|| get("klamm.share.delay.max.ms", DELAY_MAX_MS.unsigned_abs())),

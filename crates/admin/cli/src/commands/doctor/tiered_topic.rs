@@ -45,7 +45,8 @@ impl TieredTopic {
         };
         let usable = all.into_iter().filter(|topic| topic.error_code == 0 && !topic.is_internal);
         let usable = Vec::from_iter(usable.filter_map(|topic| Some((topic.name?, topic.partitions))));
-        let (mut tiered, mut refused) = (Vec::new(), 0);
+        let mut tiered = Vec::new();
+        let mut refused = 0;
         for some in usable.chunks(TOPICS_MAX) {
             let names = Vec::from_iter(some.iter().map(|(name, _)| name.clone()));
             let mut found = requests::configs_of_each(connection, ResourceType::Topic, names, &KEYS).await?;

@@ -111,7 +111,8 @@ async fn of_metadata_topic(connection: &Connection, brokers: usize) -> Result<Ve
 }
 
 fn lacking_replicas(topic: &MetadataResponseTopic, brokers: usize) -> Option<Check> {
-    let (wanted, all) = (REPLICAS_MIN.min(brokers), count(topic.partitions.len(), "partition"));
+    let wanted = REPLICAS_MIN.min(brokers);
+    let all = count(topic.partitions.len(), "partition");
     let few = topic.partitions.iter().filter(|it| it.replica_nodes.len() < wanted).count();
     let behind = topic.partitions.iter().filter(|it| it.isr_nodes.len() < it.replica_nodes.len()).count();
     let (evidence, remedy) = match (few, behind) {

@@ -12,7 +12,8 @@ pub fn fields(page: &mut Page, counts: &RecordCounts) {
 pub fn partitions(page: &mut Page, group: &Group) {
     let rows = group.topics.iter().flat_map(|topic| topic.partitions.iter().map(|at| (&topic.name, at)));
     let count = |at: &GroupPartition, part: fn(RecordCounts) -> i64| at.records.map(part);
-    let (has_counts, total) = (group.records.is_some(), group.records.unwrap_or_default());
+    let has_counts = group.records.is_some();
+    let total = group.records.unwrap_or_default();
     page.table(rows.clone())
         .column("TOPIC", |(topic, _)| topic)
         .column("PARTITION", |(_, at)| at.partition)
@@ -28,7 +29,9 @@ pub fn partitions(page: &mut Page, group: &Group) {
         });
     for (topic, at) in rows {
         if let Some(blocked) = &at.blocked {
-            let (partition, limit, offset) = (at.partition, &blocked.limit, blocked.offset);
+            let partition = at.partition;
+            let limit = &blocked.limit;
+            let offset = blocked.offset;
             page.warn(format_args!(
                 "{topic}-{partition} is blocked by the limit on {limit}; offset {offset} is the oldest unfinished one"
             ));

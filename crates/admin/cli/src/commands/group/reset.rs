@@ -86,7 +86,8 @@ fn topic_partitions(text: &str) -> Result<TopicPartitions, String> {
 
 /// After a confirmation, the offsets that were shown are set.
 pub async fn run(flags: Flags, context: &Context) -> Done {
-    let (cluster, shown) = (context.cluster().await?, RefCell::new(Vec::new()));
+    let cluster = context.cluster().await?;
+    let shown = RefCell::new(Vec::new());
     let run = async |mode| {
         let changed =
             perform(&ResetOffsets { previewed: shown.take(), ..flags.change() }, &cluster, mode).await?;
@@ -117,7 +118,8 @@ fn show(page: &mut Page, reset: &OffsetsReset) {
         .column("SKIPPED", |at| at.skipped)
         .column("NEW-LAG", |at| at.lag);
     let OffsetsReset { group, read_again, skipped, lag, .. } = reset;
-    let (verb, again) = (page.tense("Reset", "Would reset"), count(read_again, "record"));
+    let verb = page.tense("Reset", "Would reset");
+    let again = count(read_again, "record");
     page.gap().line(format!("{verb} group {group}: {again} to read again, {skipped} skipped, new lag {lag}"));
     remarks(page, reset);
 }

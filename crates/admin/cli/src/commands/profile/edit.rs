@@ -43,7 +43,8 @@ pub fn create(name: &str, is_used: bool, flags: ChangeFlags, context: &Context) 
 
 pub fn set(name: &str, pairs: Vec<(String, String)>, flags: ChangeFlags, context: &Context) -> Done {
     let mut profiles = Profiles::load()?;
-    let (mut properties, given) = (profiles.get(name)?, context.flags.properties()?);
+    let mut properties = profiles.get(name)?;
+    let given = context.flags.properties()?;
     if given.is_empty() && pairs.is_empty() {
         return Err(Exit::Usage("nothing to set; add NAME=VALUE, or a flag such as -b".to_owned()));
     }

@@ -63,13 +63,16 @@ fn show(page: &mut Page, list: &ReassignmentList) {
 
 /// Shows progress until none of the awaited partitions is moving. Returns the reassignments at that time.
 pub async fn wait(cluster: &Cluster, is_awaited: impl Fn(&Move) -> bool) -> Result<ReassignmentList> {
-    let (mut progress, mut largest, mut failures) = (Progress::start(), 0, 0);
+    let mut progress = Progress::start();
+    let mut largest = 0;
+    let mut failures = 0;
     loop {
         match reassignments::list(cluster, &ReassignmentQuery::default()).await {
             Ok(list) if !list.items.iter().any(|item| is_awaited(&item.change)) => return Ok(list),
             Ok(list) => {
                 let awaited: Vec<_> = list.items.iter().filter(|item| is_awaited(&item.change)).collect();
-                (largest, failures) = (draw(&mut progress, &awaited, largest), 0);
+                largest = draw(&mut progress, &awaited, largest);
+                failures = 0;
             }
             Err(fault) if fault.kind == FaultKind::Unavailable && failures < FAILURES_MAX => failures += 1,
             Err(fault) => return Err(fault),
@@ -83,8 +86,10 @@ fn draw(progress: &mut Progress, items: &[&RunningMove], largest: u64) -> u64 {
     let sum = |size: fn(&RunningMove) -> Option<i64>| {
         items.iter().filter_map(|item| size(item)).sum::<i64>().unsigned_abs()
     };
-    let (size, copied) = (sum(|item| item.total_bytes), sum(|item| item.copied_bytes));
-    let (total, left) = (largest.max(size), size.saturating_sub(copied));
+    let size = sum(|item| item.total_bytes);
+    let copied = sum(|item| item.copied_bytes);
+    let total = largest.max(size);
+    let left = size.saturating_sub(copied);
     let down =
         items.iter().flat_map(|item| &item.waiting_for).next().map(|id| format!("; broker {id} is down"));
     let text =

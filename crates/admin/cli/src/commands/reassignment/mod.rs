@@ -83,7 +83,8 @@ fn show_cancelled(page: &mut Page, cancelled: &Moves) {
 
 fn throttled(applied: &'static str, dry_run: &'static str) -> impl Fn(&mut Page, &Throttled) {
     move |page, Throttled { brokers, topics }| {
-        let (brokers, topics) = (count(brokers.len(), "broker"), count(topics.len(), "topic"));
+        let brokers = count(brokers.len(), "broker");
+        let topics = count(topics.len(), "topic");
         let verb = page.tense(applied, dry_run);
         page.line(format_args!("{verb} the throttle of {brokers} and {topics}."));
     }

@@ -54,7 +54,8 @@ pub async fn run(flags: Consume, context: &Context) -> Done {
     {
         notify(Tone::Warning, "warning", &format!("{warning} --uncommitted includes them."));
     }
-    let (total, limit) = (scan.offsets_towards(Order::Oldest), printer.left);
+    let total = scan.offsets_towards(Order::Oldest);
+    let limit = printer.left;
     printer.begin(scan.decoder())?;
     while printer.left > 0
         && let Some(records) = scan.next(STEP).await?
@@ -137,7 +138,8 @@ async fn before_last(
 ) -> Result<String> {
     let selection = Selection { limit: Some(count), ..selection.clone() };
     let mut scan = Scan::stream(cluster, schemas.clone(), &selection).await?;
-    let (total, mut progress) = (scan.offsets_towards(Order::Newest), Progress::start());
+    let total = scan.offsets_towards(Order::Newest);
+    let mut progress = Progress::start();
     while count > 0
         && let Some(records) = scan.next(count.min(STEP)).await?
     {

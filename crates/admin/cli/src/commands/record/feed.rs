@@ -60,7 +60,8 @@ struct Counts {
 }
 
 pub async fn run(flags: &flags::Produce, change: &Produce, context: &Context) -> Done {
-    let (registry, cluster) = (change.registry.as_ref(), context.cluster().await?);
+    let registry = change.registry.as_ref();
+    let cluster = context.cluster().await?;
     let mut feed = Feed {
         subjects: Subjects::of(&flags.topic, registry).await,
         has_warned: false,
@@ -87,7 +88,8 @@ pub async fn run(flags: &flags::Produce, change: &Produce, context: &Context) ->
             keep_totals: flags.keep_totals,
         },
     )?;
-    let (size, progress) = (source.size, (!is_typed).then(Progress::start));
+    let size = source.size;
+    let progress = (!is_typed).then(Progress::start);
     let (sender, receiver) = mpsc::channel(GROUPS_IN_FLIGHT);
     let (read, counts) = tokio::join!(feed.send_all(source, sender), count(receiver, size, progress));
     let counts = Counts { dry_run: flags.change.dry_run, ..counts };

@@ -223,12 +223,14 @@ pub enum Ignored {
 
 impl Produce {
     pub fn key_input(&self, text: &str) -> Input {
-        let (subject, message) = (self.key_subject.clone(), self.key_message.clone());
+        let subject = self.key_subject.clone();
+        let message = self.key_message.clone();
         Input { text: text.to_owned(), encoding: self.key_encoding, subject, message }
     }
 
     pub fn value_input(&self, text: &str) -> Input {
-        let (subject, message) = (self.subject.clone(), self.message.clone());
+        let subject = self.subject.clone();
+        let message = self.message.clone();
         Input { text: text.to_owned(), encoding: self.encoding, subject, message }
     }
 

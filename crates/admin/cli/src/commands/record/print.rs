@@ -48,7 +48,8 @@ impl Printer {
             (Format::Json, None) => Style::Json,
             (format, None) => Style::Line { has_headers: format == Format::Wide },
         };
-        let (is_terminal, has_colour) = (io::stdout().is_terminal(), output::has_colour(&io::stdout()));
+        let is_terminal = io::stdout().is_terminal();
+        let has_colour = output::has_colour(&io::stdout());
         let choices = [(Part::Key, flags.key_format), (Part::Value, flags.value_format)].into_iter();
         let raw =
             choices.filter(|(_, choice)| choice.is_none() && !is_terminal).map(|(part, _)| part).collect();
@@ -74,7 +75,8 @@ impl Printer {
 
     /// Prints records up to the limit.
     pub async fn print(&mut self, records: &[ConsumedRecord], decoder: &Decoder) -> Done {
-        let (records, mut out) = (&records[..records.len().min(self.left)], Vec::new());
+        let records = &records[..records.len().min(self.left)];
+        let mut out = Vec::new();
         for record in records {
             match &self.style {
                 Style::Line { has_headers } => self.line(record, decoder, *has_headers, &mut out).await?,

@@ -17,7 +17,8 @@ pub async fn run(flags: flags::Replay, context: &Context) -> Done {
     let schemas = Schemas { registry: context.registry_in_use().await?, ..Schemas::default() };
     let replay = Replay { request: flags.request(), schemas, time_max: None };
     let describe = |page: &mut Page, done: &Replayed| {
-        let (verb, records) = (page.tense("Replayed", "Would replay"), units::count(done.records, "record"));
+        let verb = page.tense("Replayed", "Would replay");
+        let records = units::count(done.records, "record");
         let place =
             if done.keeps_partitions { "in their own partitions" } else { "partitioned by their keys" };
         page.line(format_args!("{verb} {records} from {} to {}, {place}.", flags.source, flags.target));

@@ -20,7 +20,8 @@ pub enum Piece {
 
 impl Template {
     pub fn parse(text: &str) -> Result<Template, String> {
-        let (mut characters, mut pieces) = (text.chars(), Vec::new());
+        let mut characters = text.chars();
+        let mut pieces = Vec::new();
         while let Some(character) = characters.next() {
             pieces.push(match character {
                 '%' => characters.next().and_then(field).ok_or("after %, expected one of tpoTdkvKVh%")?,

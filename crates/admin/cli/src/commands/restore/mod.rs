@@ -15,7 +15,8 @@ use crate::output::Progress;
 pub use flags::{EXAMPLES, Flags};
 
 pub async fn run(flags: Flags, context: &Context) -> Done {
-    let (restore, cluster) = (flags.restore()?, context.cluster().await?);
+    let restore = flags.restore()?;
+    let cluster = context.cluster().await?;
     let bar = RefCell::new(Progress::start());
     let progress = |step: &str, done: usize, total: Option<usize>| {
         bar.borrow_mut().update(done as u64, total.map(|total| total as u64), step);

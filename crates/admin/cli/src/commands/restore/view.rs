@@ -42,7 +42,8 @@ fn sources(page: &mut Page, restored: &Restored) {
 }
 
 fn topics(page: &mut Page, restored: &Restored) {
-    let (restore, empty) = (page.tense("restored", "restore"), page.tense("created empty", "create empty"));
+    let restore = page.tense("restored", "restore");
+    let empty = page.tense("created empty", "create empty");
     let action = |topic: &RestoredTopic| match topic.action {
         Action::Restore => restore,
         Action::CreateEmpty => empty,
@@ -127,7 +128,8 @@ fn losses(page: &mut Page, restored: &Restored) {
 
 fn summary(page: &mut Page, restored: &Restored) {
     let topics = restored.topics.iter().filter(|topic| topic.action == Action::Restore).count();
-    let (topics, acls) = (count(topics, "tiered topic"), count(restored.acls, "ACL"));
+    let topics = count(topics, "tiered topic");
+    let acls = count(restored.acls, "ACL");
     let offsets = format!("{} of {}", count(restored.offsets, "offset"), count(restored.groups, "group"));
     let verb = page.tense("Restored", "Would restore");
     let mut text = format!("{verb} {topics}, {acls} and {offsets}.");

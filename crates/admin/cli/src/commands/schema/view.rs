@@ -34,8 +34,8 @@ pub fn subject(page: &mut Page, subject: &Subject, only_text: bool) {
 fn fields(page: &mut Page, subject: &Subject) {
     let versions =
         |deleted| Cell::list(subject.versions.iter().filter(|it| it.deleted == deleted).map(|it| it.version));
-    let (schema, origin) =
-        (&subject.schema, if subject.inherits_compatibility { " (inherited)" } else { "" });
+    let schema = &subject.schema;
+    let origin = if subject.inherits_compatibility { " (inherited)" } else { "" };
     page.field("Subject", &subject.name)
         .field("Compatibility", format!("{}{origin}", subject.compatibility))
         .field("Mode", &subject.mode)
@@ -115,8 +115,8 @@ pub fn level(page: &mut Page, outcome: &ChangedCompatibility) {
 
 pub fn deleted(page: &mut Page, outcome: &DeletedSchema) {
     let how = if outcome.permanent { "permanently" } else { "softly" };
-    let (noun, numbers) =
-        (if outcome.versions.len() > 1 { "versions" } else { "version" }, Cell::list(&outcome.versions));
+    let noun = if outcome.versions.len() > 1 { "versions" } else { "version" };
+    let numbers = Cell::list(&outcome.versions);
     page.line(format_args!(
         "{} {noun} {numbers} of {} {how}",
         page.tense("Deleted", "Would delete"),

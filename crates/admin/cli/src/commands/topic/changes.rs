@@ -93,8 +93,8 @@ impl Enlarge {
 
     pub async fn run(self, context: &Context) -> Done {
         let describe = |page: &mut Page, added: &AddedPartitions| {
-            let (verb, new) =
-                (page.tense("Added", "Would add"), count(added.after - added.before, "partition"));
+            let verb = page.tense("Added", "Would add");
+            let new = count(added.after - added.before, "partition");
             page.line(format_args!("{verb} {new} to topic {}, for a total of {}.", added.name, added.after));
             page.warn_all(&added.warnings);
         };

@@ -43,7 +43,8 @@ pub async fn describe(id: &str, context: &Context) -> Done {
 }
 
 pub fn terminated(page: &mut Page, before: &Transaction) {
-    let (verb, id) = (page.tense("Terminated", "Would terminate"), &before.transactional_id);
+    let verb = page.tense("Terminated", "Would terminate");
+    let id = &before.transactional_id;
     let effect = match before.state.as_str() {
         "Ongoing" => "its transaction is aborted, and its producer is fenced",
         _ => "there is no transaction to abort; its producer is fenced",

@@ -75,7 +75,8 @@ async fn add(cluster: &Cluster, options: &Options, env: &mut Environment<'_>) ->
     for (resources, entries) in selected {
         let existing =
             describe_acls(cluster, &resources.filter(None)).await.map_err(thrown("describeAcls"))?;
-        let (resource_type, name) = (resources.resource_type, resources.name.to_owned());
+        let resource_type = resources.resource_type;
+        let name = resources.name.to_owned();
         let pattern = ResourcePattern { resource_type, name, pattern_type: pattern_type(resources.pattern)? };
         let bindings = entries.into_iter().map(|entry| AclBinding { pattern: pattern.clone(), entry });
         let (old, new): (Vec<_>, Vec<_>) = bindings.partition(|binding| existing.contains(binding));

@@ -44,7 +44,8 @@ impl<'a> Resources<'a> {
 
 impl fmt::Display for Resources<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (resource_type, pattern) = (self.resource_type.name(), pattern_name(self.pattern));
+        let resource_type = self.resource_type.name();
+        let pattern = pattern_name(self.pattern);
         write!(f, "ResourcePattern(resourceType={resource_type}, name={}, patternType={pattern})", self.name)
     }
 }

@@ -71,7 +71,8 @@ async fn print_all(cluster: &Cluster, env: &mut Environment<'_>) -> Result<(), E
     }
     for node in cluster.nodes().await.map_err(|_| no_broker_answers(cluster))? {
         let Node { id, address, rack, is_fenced } = &node;
-        let (host, port) = (&address.host, address.port);
+        let host = &address.host;
+        let port = address.port;
         let rack = rack.as_deref().unwrap_or("null");
         write!(env.out, "{host}:{port} (id: {id} rack: {rack} isFenced: {is_fenced}) -> ")?;
         match cluster.node(node.id).await {

@@ -131,7 +131,9 @@ fn perform(command: &SubCommand, env: &mut Environment<'_>) -> Result<(), Exit> 
             }
             "unregister-controller" => {
                 let done = unregister_controller(&cluster, id).await;
-                let (kind, api, call) = ("Controller", "controller", "unregisterController");
+                let kind = "Controller";
+                let api = "controller";
+                let call = "unregisterController";
                 Unregistering { kind, api, call, id, done }.say(env)?;
             }
             "list-endpoints" => {

@@ -23,7 +23,8 @@ pub fn table(nodes: &[Node], is_controllers: bool) -> String {
     };
     let mut text = line(["ID", "HOST", "PORT", "RACK", "STATE", "ENDPOINT_TYPE"]);
     for node in nodes {
-        let (id, port) = (node.id.to_string(), node.address.port.to_string());
+        let id = node.id.to_string();
+        let port = node.address.port.to_string();
         let rack = node.rack.as_deref().unwrap_or("null");
         let state = if node.is_fenced { "fenced" } else { "unfenced" };
         let kind = if is_controllers { "controller" } else { "broker" };
@@ -44,7 +45,9 @@ pub async fn write_versions(
             Err(fault) => format!("ERROR: {}", Exception::of_fault(fault, "describeFeatures")),
         };
         let Node { id, address, rack, is_fenced } = node;
-        let (host, port, rack) = (&address.host, address.port, rack.as_deref().unwrap_or("null"));
+        let host = &address.host;
+        let port = address.port;
+        let rack = rack.as_deref().unwrap_or("null");
         writeln!(env.out, "{host}:{port} (id: {id} rack: {rack} isFenced: {is_fenced}) -> {served}")?;
     }
     Ok(())

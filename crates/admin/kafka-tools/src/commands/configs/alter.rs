@@ -23,7 +23,8 @@ pub async fn alter(
     changes: &Changes,
     env: &mut Environment<'_>,
 ) -> Result<(), Exit> {
-    let (entity, name) = (target.types[0], target.names[0].as_str());
+    let entity = target.types[0];
+    let name = target.names[0].as_str();
     match entity {
         Entity::Users | Entity::Clients => {
             check_user_changes(target, changes)?;

@@ -250,7 +250,8 @@ fn check_alter(options: &Options, target: &Target) -> Result<(), Exit> {
         let text = format!("An entity name must be specified with --alter of {}", target.type_names());
         return Err(refused(text));
     }
-    let (add, file) = (options.has(&ADD_CONFIG), options.has(&ADD_CONFIG_FILE));
+    let add = options.has(&ADD_CONFIG);
+    let file = options.has(&ADD_CONFIG_FILE);
     if add && file {
         return Err(refused("Only one of --add-config or --add-config-file must be specified"));
     }

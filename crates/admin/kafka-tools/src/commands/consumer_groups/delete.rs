@@ -18,7 +18,8 @@ pub async fn groups(cluster: &Cluster, options: &Options, env: &mut Environment<
     let group_ids = chosen_groups(cluster, options).await?;
     let distinct: BTreeSet<String> = group_ids.into_iter().collect();
     let distinct: Vec<String> = distinct.into_iter().collect();
-    let (mut deleted, mut failed) = (JavaHashMap::default(), JavaHashMap::default());
+    let mut deleted = JavaHashMap::default();
+    let mut failed = JavaHashMap::default();
     for (group_id, result) in delete_groups(cluster, &distinct).await {
         match result {
             Ok(()) => deleted.insert(group_id, ()),
@@ -92,7 +93,8 @@ pub async fn partitions(
     arguments: &[&str],
     results: &mut JavaHashMap<TopicPartition, Option<String>>,
 ) -> Result<BTreeSet<TopicPartition>, Exit> {
-    let (mut partitions, mut whole) = (BTreeSet::new(), BTreeSet::new());
+    let mut partitions = BTreeSet::new();
+    let mut whole = BTreeSet::new();
     for &argument in arguments {
         match argument.contains(':') {
             true => partitions.extend(topics::with_partitions(argument)?),

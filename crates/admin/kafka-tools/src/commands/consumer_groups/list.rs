@@ -16,7 +16,8 @@ pub const PROTOCOLS: [&str; 2] = ["", "consumer"];
 
 /// Prints ids, or a table when states or types are asked for.
 pub async fn run(cluster: &Cluster, options: &Options, env: &mut Environment<'_>) -> Result<(), Exit> {
-    let (with_types, with_states) = (options.has(&options::TYPE), options.has(&options::STATE));
+    let with_types = options.has(&options::TYPE);
+    let with_states = options.has(&options::STATE);
     if !with_types && !with_states {
         for group_id in all(cluster).await? {
             writeln!(env.out, "{group_id}")?;
@@ -73,7 +74,9 @@ pub async fn listings(
 fn refusal(node: &Node, fault: ClientFault) -> Exception {
     let Exception { class, message, .. } = Exception::of_fault(fault, "listGroups");
     let Node { id, address, rack, is_fenced } = node;
-    let (host, port, rack) = (&address.host, address.port, rack.as_deref().unwrap_or("null"));
+    let host = &address.host;
+    let port = address.port;
+    let rack = rack.as_deref().unwrap_or("null");
     let node = format!("{host}:{port} (id: {id} rack: {rack} isFenced: {is_fenced})");
     let message = message.map_or_else(String::new, |message| format!(": {message}"));
     Exception { class, message: Some(format!("Error listing groups on {node}{message}")), cause: None }

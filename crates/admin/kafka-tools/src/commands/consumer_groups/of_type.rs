@@ -76,8 +76,10 @@ impl Groups {
         options: &Options,
         unknown: fn(&str) -> Exception,
     ) -> Result<(Vec<String>, JavaHashMap<String, Exception>), Exception> {
-        let (listed, kind) = (self.listings(cluster, Vec::new()).await?, self.kind);
-        let (mut empty, mut refused) = (Vec::new(), JavaHashMap::default());
+        let listed = self.listings(cluster, Vec::new()).await?;
+        let kind = self.kind;
+        let mut empty = Vec::new();
+        let mut refused = JavaHashMap::default();
         for id in self.chosen(cluster, options).await? {
             let exception = match listed.get(&id).map(|group| group.state) {
                 None => unknown(&id),
@@ -121,7 +123,8 @@ impl Groups {
         (deleted, failed): &Deletions,
         env: &mut Environment<'_>,
     ) -> Result<(), Exit> {
-        let (kind, is_streams) = (self.kind.name().to_lowercase(), self.kind == GroupType::Streams);
+        let kind = self.kind.name().to_lowercase();
+        let is_streams = self.kind == GroupType::Streams;
         let names = Vec::from_iter(deleted.keys().map(String::as_str)).join("', '");
         let names = if deleted.is_empty() && !is_streams { names } else { format!("'{names}'") };
         if failed.is_empty() {

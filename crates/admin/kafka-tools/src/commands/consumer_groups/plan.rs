@@ -24,7 +24,8 @@ pub fn requested(
     target: Target,
     positions: &Positions,
 ) -> Result<Offsets, Exception> {
-    let (mut offsets, mut later) = (Offsets::default(), Offsets::default());
+    let mut offsets = Offsets::default();
+    let mut later = Offsets::default();
     for partition in partitions {
         let Some(position) = positions.get(partition) else { continue };
         // The sum of a shift wraps, as in Java.

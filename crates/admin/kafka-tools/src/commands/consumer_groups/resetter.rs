@@ -183,7 +183,8 @@ pub async fn check_partitions(cluster: &Cluster, partitions: &[TopicPartition]) 
         let matching = partitions.iter().filter(|partition| topics::has_leader(&topics, partition) == wanted);
         matching.map(TopicPartition::to_string).collect::<Vec<_>>().join(",")
     };
-    let (missing, leaderless) = (named(None), named(Some(false)));
+    let missing = named(None);
+    let leaderless = named(Some(false));
     let refuse = |error, partitions: &str, what| {
         let text = format!("The partitions \"{partitions}\" {what}");
         Err(Exception::of_code(error, Some(text)).into())
@@ -207,7 +208,8 @@ pub async fn positions(
 ) -> Result<Positions, Exception> {
     let mut all = BTreeSet::new();
     all.extend(partitions.iter().cloned());
-    let (mut committed, mut at_time) = (BTreeMap::new(), BTreeMap::new());
+    let mut committed = BTreeMap::new();
+    let mut at_time = BTreeMap::new();
     match target {
         Target::Shift(_) | Target::Current => {
             committed = match current {
@@ -227,15 +229,16 @@ pub async fn positions(
         Target::Current => !committed.contains_key(id),
         _ => !at_time.contains_key(id),
     };
-    let (mut with_start, mut with_end) = (all.clone(), all.clone());
+    let mut with_start = all.clone();
+    let mut with_end = all.clone();
     with_start.retain(|_| needs_start);
     with_end.retain(needs_end);
     let starts = offsets_of(cluster, with_start, OffsetSpec::Earliest).await?;
     let ends = isolated_offsets_of(cluster, with_end, OffsetSpec::Latest, isolation).await?;
     let mut positions = Positions::new();
     for id in all {
-        let (start, end) =
-            (starts.get(&id).copied().unwrap_or(0), ends.get(&id).copied().unwrap_or(i64::MAX));
+        let start = starts.get(&id).copied().unwrap_or(0);
+        let end = ends.get(&id).copied().unwrap_or(i64::MAX);
         let position =
             Position { start, end, committed: committed.remove(&id), at_time: at_time.remove(&id) };
         positions.insert(id, position);

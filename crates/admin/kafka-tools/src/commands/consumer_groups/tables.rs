@@ -71,9 +71,11 @@ pub fn offsets(rows: &[OffsetRow], verbose: bool) -> String {
     head.extend(["CONSUMER-ID", "HOST", "CLIENT-ID"]);
     let mut text = format!("\n{}", line(&head, &columns));
     for row in rows {
-        let (partition, epoch) = (row.partition.partition.to_string(), or_missing(row.leader_epoch));
-        let (offset, end, lag) =
-            (or_missing(row.offset), or_missing(row.log_end_offset), or_missing(row.lag()));
+        let partition = row.partition.partition.to_string();
+        let epoch = or_missing(row.leader_epoch);
+        let offset = or_missing(row.offset);
+        let end = or_missing(row.log_end_offset);
+        let lag = or_missing(row.lag());
         let mut cells: Vec<&str> = vec![&row.group, &row.partition.topic, &partition];
         cells.extend(verbose.then_some(epoch.as_str()));
         cells.extend([offset.as_str(), &end, &lag, &row.consumer_id, &row.host, &row.client_id]);
@@ -148,7 +150,8 @@ pub fn members(group: &GroupDescription, measured: bool, verbose: bool) -> Strin
     for member in &group.members {
         let count = member.assignment.len().to_string();
         let [current, target] = assignments(member);
-        let (epoch, target_epoch) = (or_missing(member.epoch), or_missing(group.target_assignment_epoch));
+        let epoch = or_missing(member.epoch);
+        let target_epoch = or_missing(group.target_assignment_epoch);
         let upgraded = or_missing(member.is_upgraded);
         let mut cells: Vec<&str> = vec![&group.group_id, &member.member_id];
         cells.extend(form.with_instances.then_some(member.group_instance_id.as_deref().unwrap_or_default()));
@@ -169,7 +172,8 @@ pub fn state(group: &GroupDescription, verbose: bool) -> String {
     let node = &group.coordinator;
     let coordinator = format!("{}:{}  ({})", node.address.host, node.address.port, node.id);
     let assignor = if group.assignor.is_empty() { MISSING } else { &group.assignor };
-    let (epoch, target) = (or_missing(group.group_epoch), or_missing(group.target_assignment_epoch));
+    let epoch = or_missing(group.group_epoch);
+    let target = or_missing(group.target_assignment_epoch);
     let count = group.members.len().to_string();
     let mut columns = vec![width(&group.group_id).max(NAME_WIDTH), width(&coordinator).max(25), 20, 20];
     let mut head = vec!["GROUP", "COORDINATOR (ID)", "ASSIGNMENT-STRATEGY", "STATE"];

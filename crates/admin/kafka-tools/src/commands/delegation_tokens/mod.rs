@@ -108,7 +108,8 @@ fn perform(arguments: &[String], env: &mut Environment<'_>) -> Result<(), Exit> 
 }
 
 async fn create(cluster: &Cluster, options: &Options, env: &mut Environment<'_>) -> Result<(), Exit> {
-    let (renewers, max_ms) = (settings::principals(options, &RENEWER)?, millis(options, &MAX_LIFETIME)?);
+    let renewers = settings::principals(options, &RENEWER)?;
+    let max_ms = millis(options, &MAX_LIFETIME)?;
     let listed = java_list(&renewers);
     writeln!(
         env.out,
@@ -125,7 +126,8 @@ async fn create(cluster: &Cluster, options: &Options, env: &mut Environment<'_>)
 async fn change_expiry(cluster: &Cluster, options: &Options, env: &mut Environment<'_>) -> Result<(), Exit> {
     let renews = options.has(&RENEW);
     let (verb, option) = if renews { ("renew", &RENEW_PERIOD) } else { ("expire", &EXPIRY_PERIOD) };
-    let (text, ms) = (options.value(&HMAC)?.ok_or_else(|| no_value(&HMAC))?, millis(options, option)?);
+    let text = options.value(&HMAC)?.ok_or_else(|| no_value(&HMAC))?;
+    let ms = millis(options, option)?;
     writeln!(env.out, "Calling {verb} token operation with hmac :{text} , {verb}-time-period :{ms}")?;
     let hmac = base64::decode_as_java(text)
         .ok_or_else(|| Exception::illegal_argument("The value of --hmac is not base64"))?;

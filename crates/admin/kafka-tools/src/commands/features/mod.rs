@@ -180,7 +180,8 @@ fn shown(feature: &str, level: i16) -> String {
 type Updates = BTreeMap<String, (i16, UpgradeType)>;
 
 fn updates(matches: &Matches, kind: UpgradeType, env: &mut Environment<'_>) -> Result<Updates, Exit> {
-    let (metadata, features) = (matches.value(METADATA.long), matches.values(FEATURE.long));
+    let metadata = matches.value(METADATA.long);
+    let features = matches.values(FEATURE.long);
     let release = |name: &str| versions::known(name).map_err(|fault| Exit::line(fault.to_string()));
     let mut updates = Updates::new();
     if let Some(name) = matches.value(RELEASE.long) {

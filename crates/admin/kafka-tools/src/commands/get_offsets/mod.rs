@@ -169,7 +169,8 @@ async fn partitions(
     let failed = |call: &'static str| move |fault| Exception::of_fault(fault, call).in_future();
     let listed = topics::list_topics(cluster).await.map_err(failed("listTopics"))?;
     let listed = listed.into_iter().filter(|topic| !(topic.is_internal && is_internal_left_out));
-    let (mut names, mut filters) = (Vec::new(), BTreeMap::new());
+    let mut names = Vec::new();
+    let mut filters = BTreeMap::new();
     for topics::TopicListing { name, .. } in listed {
         if let Some(partitions) = filter.of_name(&name)? {
             names.push(name.clone());

@@ -20,7 +20,8 @@ pub fn parse(text: &str) -> Result<BTreeSet<TopicPartition>, Exception> {
     let partitions = object.get("partitions");
     let partitions =
         partitions.ok_or_else(|| refused("Replica election data is missing \"partitions\" field"))?;
-    let (mut found, mut duplicates) = (BTreeSet::new(), JavaHashMap::default());
+    let mut found = BTreeSet::new();
+    let mut duplicates = JavaHashMap::default();
     for json in value::array(partitions).map_err(wrapped)? {
         let partition = value::object(json).and_then(value::partition).map_err(wrapped)?;
         if !found.insert(partition.clone()) {

@@ -135,7 +135,8 @@ fn partitions(options: &Options) -> Result<Option<BTreeSet<TopicPartition>>, Exi
         let text = text.map_err(|why| Exception::new("java.lang.RuntimeException", why.to_string()))?;
         return Ok(Some(json::parse(&text)?));
     }
-    let (topic, partition) = (options.value(&TOPIC)?, options.number::<i32>(&PARTITION)?);
+    let topic = options.value(&TOPIC)?;
+    let partition = options.number::<i32>(&PARTITION)?;
     let named = topic.zip(partition);
     Ok(named.map(|(topic, partition)| BTreeSet::from([TopicPartition::new(topic, partition)])))
 }
@@ -169,8 +170,9 @@ async fn elect(
 
 fn report(elected: Elected, election: ElectionType, env: &mut Environment<'_>) -> Result<(), Exit> {
     let election = if election == ElectionType::Preferred { "PREFERRED" } else { "UNCLEAN" };
-    let (mut succeeded, mut needless, mut refused) =
-        (JavaHashMap::default(), JavaHashMap::default(), JavaHashMap::default());
+    let mut succeeded = JavaHashMap::default();
+    let mut needless = JavaHashMap::default();
+    let mut refused = JavaHashMap::default();
     for (partition, result) in elected {
         match result {
             Ok(()) => succeeded.insert(partition, ()),

@@ -89,7 +89,8 @@ fn endpoint(text: &str) -> Option<ControllerEndpoint> {
     let (host, port) = address.rsplit_once(':')?;
     let host = host.trim_start_matches('[').trim_end_matches(']');
     let host = if host.is_empty() { "localhost" } else { host };
-    let (listener, host) = (listener.to_uppercase(), host.to_owned());
+    let listener = listener.to_uppercase();
+    let host = host.to_owned();
     Some(ControllerEndpoint { listener, host, port: port.parse().ok()? })
 }
 

@@ -106,7 +106,9 @@ fn replicas(quorum: &QuorumDescription, replicas: &[ReplicaState]) -> String {
 fn json(quorum: &QuorumDescription, replica: &ReplicaState) -> String {
     let node = quorum.nodes.iter().find(|node| node.node_id == replica.replica_id);
     let endpoints = node.into_iter().flat_map(|node| &node.listeners).map(|listener| {
-        let (listener, host, port) = (listener.name.clone(), listener.host.clone(), listener.port);
+        let host = listener.host.clone();
+        let port = listener.port;
+        let listener = listener.name.clone();
         format!("\"{}\"", url(&ControllerEndpoint { listener, host, port }))
     });
     let endpoints: Vec<String> = endpoints.collect();

@@ -153,7 +153,9 @@ pub fn manual(name: &str) -> Option<String> {
 
 /// The words of a line: blanks part them, except in quotes or after a backslash.
 pub fn split(line: &str) -> Vec<String> {
-    let (mut words, mut word, mut quote) = (Vec::new(), None::<String>, None);
+    let mut words = Vec::new();
+    let mut word = None::<String>;
+    let mut quote = None;
     let mut letters = line.chars();
     while let Some(letter) = letters.next() {
         match letter {

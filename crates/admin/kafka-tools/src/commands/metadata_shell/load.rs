@@ -92,7 +92,9 @@ pub fn image(disk: &dyn Disk, path: &Path, secrets: Secrets) -> Result<Arc<Metad
 /// Applies all batches, up to one whose end is missing. Control batches count only if records follow, so that the image
 /// has the offset of its last record.
 fn replay(bytes: &[u8], secrets: Secrets) -> Result<Arc<MetadataImage>, NoImage> {
-    let (mut images, mut position, mut passed) = (ImageHistory::default(), 0, Vec::new());
+    let mut images = ImageHistory::default();
+    let mut position = 0;
+    let mut passed = Vec::new();
     while position < bytes.len() {
         let (mut batch, length) = match batch::decode(&bytes[position..]) {
             Ok(decoded) => decoded,

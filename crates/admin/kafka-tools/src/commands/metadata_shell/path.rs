@@ -60,7 +60,9 @@ fn children<'a>(parent: &Found<'a>, name: &str) -> Vec<Found<'a>> {
 
 /// The expression of a name with patterns. `None` for a plain name, which also one with an open or nested group is.
 fn pattern(name: &str) -> Option<JavaPattern> {
-    let (mut text, mut is_plain, mut in_group) = (String::new(), true, false);
+    let mut text = String::new();
+    let mut is_plain = true;
+    let mut in_group = false;
     let mut letters = name.chars();
     while let Some(letter) = letters.next() {
         let special = match letter {

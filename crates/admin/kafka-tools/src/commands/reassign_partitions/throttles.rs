@@ -32,7 +32,8 @@ pub async fn set(
     env: &mut Environment<'_>,
 ) -> Result<(), Exit> {
     let limit = |option| options.number::<i64>(option).map(|limit| u64::try_from(limit?).ok());
-    let (rate, directory_rate) = (limit(&options::THROTTLE)?, limit(&options::DIRECTORY_THROTTLE)?);
+    let rate = limit(&options::THROTTLE)?;
+    let directory_rate = limit(&options::DIRECTORY_THROTTLE)?;
     if rate.or(directory_rate).is_some() {
         writeln!(
             env.out,
@@ -64,7 +65,8 @@ pub async fn clear(
     partitions: &[(TopicPartition, Vec<i32>)],
     env: &mut Environment<'_>,
 ) -> Result<(), Exit> {
-    let (mut brokers, mut topics) = (JavaHashMap::default(), JavaHashMap::default());
+    let mut brokers = JavaHashMap::default();
+    let mut topics = JavaHashMap::default();
     let named = partitions.iter().flat_map(|(_, replicas)| replicas).copied();
     for broker in nodes(cluster).await?.into_iter().map(|node| node.id).chain(named) {
         brokers.insert(broker, ());

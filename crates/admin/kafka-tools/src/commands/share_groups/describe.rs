@@ -60,8 +60,9 @@ async fn offsets(
     let rows = partitions.iter().map(|(partition, state)| {
         let known =
             |number: i64| or_missing(Some(number).filter(|number| *number >= 0 && state.start_offset >= 0));
-        let (epoch, start, lag) =
-            (known(state.leader_epoch.into()), known(state.start_offset), known(state.lag));
+        let epoch = known(state.leader_epoch.into());
+        let start = known(state.start_offset);
+        let lag = known(state.lag);
         vec![id.to_owned(), partition.topic.to_string(), partition.partition.to_string(), epoch, start, lag]
     });
     let columns = [
@@ -108,7 +109,8 @@ fn members(mut group: ShareGroup, is_verbose: bool) -> String {
     let rows = group.members.into_iter().map(|member| {
         let partitions = assignment_of(&member);
         let assigned = if partitions.is_empty() { String::new() } else { assignment(&partitions) };
-        let (count, epoch) = (partitions.len().to_string(), member.member_epoch.to_string());
+        let count = partitions.len().to_string();
+        let epoch = member.member_epoch.to_string();
         vec![
             group.group_id.clone(),
             member.member_id,

@@ -43,7 +43,8 @@ pub async fn partitions_of(
 }
 
 pub async fn reset(cluster: &Cluster, options: &Options, env: &mut Environment<'_>) -> Result<(), Exit> {
-    let (request, id) = (Request::of(options)?, options.value(&GROUP)?.unwrap_or_default());
+    let request = Request::of(options)?;
+    let id = options.value(&GROUP)?.unwrap_or_default();
     match describe_share_group(cluster, id).await.map(|group| GroupState::parse(&group.group_state)) {
         Ok(GroupState::Empty | GroupState::Dead) => {}
         Ok(_) => return Err(Exit::line(format!("Share group '{id}' is not empty."))),

@@ -63,7 +63,8 @@ pub fn examine(
 }
 
 fn described(cluster_id: &str, image: &MetadataImage) -> String {
-    let (topics, partitions) = (image.topics.len(), image.topics.num_partitions());
+    let topics = image.topics.len();
+    let partitions = image.topics.num_partitions();
     let offset = image.provenance.last_contained_offset;
     format!(
         "Cluster {cluster_id}: {topics} topics with {partitions} partitions, metadata up to offset {offset}."
@@ -83,7 +84,8 @@ fn examine_metadata(settings: &Settings, image: &MetadataImage, report: &mut Rep
         report.add(Section::Data, &found, Some(&found.advice()));
     }
     examine_batch_sizes(settings, image, report);
-    let (cluster, own) = (image.configs.cluster(), image.configs.broker(settings.identity.node_id));
+    let cluster = image.configs.cluster();
+    let own = image.configs.broker(settings.identity.node_id);
     refused_stored(own).into_iter().for_each(|line| report.add(Section::Refused, &line, None));
     let stored = settings.findings_of_dynamic(cluster, own);
     for fault in stored.refused {
@@ -148,14 +150,17 @@ fn examine_groups(
 fn report_groups(settings: &Settings, found: &GroupsFound, report: &mut Report) {
     let max = memory_max(settings.limits.group_memory).kept;
     if found.bytes > max {
-        let (count, offsets, bytes) = (found.count(), found.metrics.offsets, found.bytes);
+        let count = found.count();
+        let offsets = found.metrics.offsets;
+        let bytes = found.bytes;
         let what = format!(
             "{offsets} committed offsets of {count} groups need {bytes} bytes of memory, more than {max}: new groups and \
              partitions cannot commit offsets"
         );
         report.add(Section::Data, &what, Some(&format!("set klamm.group.memory.max.bytes={}", 2 * bytes)));
     }
-    let (count, max) = (found.count(), settings.limits.groups as u64);
+    let count = found.count();
+    let max = settings.limits.groups as u64;
     if count > max {
         let what = format!("{count} groups are more than {max}: no new groups can be created");
         report.add(Section::Data, &what, Some(&format!("set klamm.max.groups={}", 2 * count)));

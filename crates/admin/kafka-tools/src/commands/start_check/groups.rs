@@ -33,7 +33,8 @@ impl GroupsFound {
 /// # Errors
 /// A directory or a file cannot be read.
 pub fn read(disk: &dyn Disk, log_dirs: &[PathBuf], now_ms: i64) -> Result<GroupsFound, LogFault> {
-    let (mut found, mut scratch) = (GroupsFound::default(), Scratch::new());
+    let mut found = GroupsFound::default();
+    let mut scratch = Scratch::new();
     for log_dir in log_dirs {
         for name in partitions(disk, log_dir)? {
             let mut shard = GroupShard::default();

@@ -87,7 +87,8 @@ impl Directories {
         for (dir, identity) in &self.formatted {
             let path = || meta_properties_path(dir).display().to_string();
             if let Some(read) = identity.cluster_id.as_ref().filter(|read| *read != cluster_id) {
-                let (expected, read) = (cluster_id.to_string(), read.clone());
+                let expected = cluster_id.to_string();
+                let read = read.clone();
                 return Err(IdentityFault::ClusterId { path: path(), expected, read });
             }
             if let Some(read) = identity.node_id.filter(|read| *read != node_id) {

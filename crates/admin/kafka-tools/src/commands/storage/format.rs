@@ -192,7 +192,8 @@ pub fn format(request: &Request<'_>, env: &mut Environment<'_>) -> Result<(), St
     writeln!(env.out, "Bootstrap metadata: {}", describe(&formatted.bootstrap))?;
     for dir in std::mem::take(&mut directories.empty) {
         let identity = identity_of(&dir, request, &formatted, &directories, env.rng);
-        let (kind, version) = (kind_of(&dir, request, &formatted), formatted.bootstrap.metadata_version());
+        let kind = kind_of(&dir, request, &formatted);
+        let version = formatted.bootstrap.metadata_version();
         writeln!(env.out, "Formatting {kind} {dir} with metadata.version {}.", version.name())?;
         write_directory(env, &dir, settings, &formatted, &identity)?;
         directories.formatted.insert(dir, identity);
@@ -311,7 +312,8 @@ fn create_dir(disk: &dyn Disk, dir: &Path) -> Result<(), DiskFault> {
 /// The file has a temporary name until it is complete, synced and read-only.
 fn write_snapshot(disk: &dyn Disk, dir: &Path, bytes: &[u8], unique: u64) -> Result<(), DiskFault> {
     let id = SnapshotId { end_offset: 0, epoch: 0 };
-    let (part, whole) = (dir.join(id.partial_name(unique)), dir.join(id.file_name()));
+    let part = dir.join(id.partial_name(unique));
+    let whole = dir.join(id.file_name());
     write_file(disk, &part, bytes, true)?;
     disk.set_read_only(&part).map_err(|source| DiskFault::new(DiskOp::Create, &part, source))?;
     disk.rename(&part, &whole).map_err(|source| DiskFault::new(DiskOp::Rename, &whole, source))?;

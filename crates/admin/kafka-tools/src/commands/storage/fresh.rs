@@ -59,7 +59,8 @@ impl FirstStart<'_> {
         if let Some(marker) = self.marker.filter(|marker| disk.stat(marker).is_ok()) {
             return Err(Ambiguity::FormattedBefore { marker: marker.display().to_string() });
         }
-        let (quorum, own) = (&settings.quorum, &settings.listeners.controller);
+        let quorum = &settings.quorum;
+        let own = &settings.listeners.controller;
         let needs_voters = settings.identity.is_controller && quorum.voters.is_empty() && !quorum.auto_join;
         // The only bootstrap server may be another name of this machine.
         let may_be_own =

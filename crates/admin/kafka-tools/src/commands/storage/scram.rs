@@ -72,7 +72,8 @@ pub(super) fn user(argument: &str, rng: &mut dyn Rng) -> Result<UserScramCredent
         Password::Salted(salted) => salted,
     };
     let (stored_key, server_key) = mechanism.keys(&salted).ok_or(ScramFault::EmptyPassword)?;
-    let (name, mechanism) = (name.to_owned(), mechanism as i8);
+    let name = name.to_owned();
+    let mechanism = mechanism as i8;
     Ok(UserScramCredentialRecord { name, mechanism, salt: salt.into(), stored_key, server_key, iterations })
 }
 

@@ -67,7 +67,8 @@ pub(crate) fn dependencies(matches: &Matches, out: &mut dyn Write) -> Result<(),
     for text in matches.values("feature") {
         let form = || FlagFault::DependencyForm { text: text.clone() };
         let (name, level) = text.split_once('=').ok_or_else(form)?;
-        let (name, level) = (name.trim().to_string(), level.trim().to_string());
+        let name = name.trim().to_string();
+        let level = level.trim().to_string();
         let level = match level.parse::<i16>() {
             Ok(level) => level,
             Err(_) => return Err(FlagFault::DependencyLevel { name, level }.into()),

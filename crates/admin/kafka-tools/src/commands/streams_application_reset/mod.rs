@@ -107,8 +107,8 @@ async fn delete_internal_topics(
     let (how, topics) = if named.is_empty() { ("inferred", inferred) } else { ("specified", named) };
     writeln!(env.out, "Deleting {how} internal topics {}", java_list(&topics))?;
     if !options.has(&DRY_RUN) && !topics.is_empty() {
-        let (thrown, mut has_failed) =
-            (|fault| Exception::of_fault(fault, "deleteTopics").in_future(), false);
+        let thrown = |fault| Exception::of_fault(fault, "deleteTopics").in_future();
+        let mut has_failed = false;
         for (topic, result) in delete_topics(cluster, &topics).await.map_err(thrown)? {
             let Err(fault) = result else { continue };
             writeln!(env.err, "ERROR: deleting topic {topic}\n{}", thrown(fault))?;

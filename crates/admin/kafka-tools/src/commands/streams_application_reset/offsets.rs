@@ -36,7 +36,8 @@ pub async fn reset(
     env: &mut Environment<'_>,
 ) -> Result<bool, Exit> {
     let Group { cluster, id, .. } = *group;
-    let (inputs, intermediates) = (options.values(&INPUT_TOPICS), options.values(&INTERMEDIATE_TOPICS));
+    let inputs = options.values(&INPUT_TOPICS);
+    let intermediates = options.values(&INTERMEDIATE_TOPICS);
     announce(&inputs, &intermediates, env)?;
     let exists = |name: &&str| topics.iter().any(|topic| topic == name);
     let (inputs, missing_inputs): (Vec<&str>, Vec<&str>) = inputs.into_iter().partition(exists);
@@ -103,8 +104,8 @@ async fn positions(
     target: Target,
 ) -> Result<Vec<(TopicPartition, Position)>, Exit> {
     let Group { cluster, id, consumer } = *group;
-    let (partitions, target) =
-        (resetter::named_partitions(cluster, topics).await?, (target, consumer.isolation_level));
+    let partitions = resetter::named_partitions(cluster, topics).await?;
+    let target = (target, consumer.isolation_level);
     let positions = resetter::positions(cluster, id, &partitions, target, Current::Committed).await?;
     Ok(positions.into_iter().collect::<klamm_java::JavaHashMap<_, _>>().into_iter().collect())
 }
@@ -115,12 +116,14 @@ async fn of_inputs(
     options: &Options,
     env: &mut Environment<'_>,
 ) -> Result<Offsets, Exit> {
-    let (mut plan, id) = (Offsets::default(), group.id);
+    let mut plan = Offsets::default();
+    let id = group.id;
     if inputs.is_empty() {
         return Ok(plan);
     }
     writeln!(env.out, "Following input topics offsets will be reset to (for consumer group {id})")?;
-    let (target, file) = (target(options, env)?, options.value(&FROM_FILE)?.map(read_plan).transpose()?);
+    let target = target(options, env)?;
+    let file = options.value(&FROM_FILE)?.map(read_plan).transpose()?;
     let mut found = positions(group, inputs, target).await?;
     if let Target::Shift(_) = target {
         begin_without_commits(group, inputs, &mut found, env.now_ms).await?;

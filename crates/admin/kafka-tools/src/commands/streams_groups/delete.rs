@@ -24,7 +24,8 @@ pub async fn groups(cluster: &Cluster, options: &Options, env: &mut Environment<
         topics.insert(id.clone(), internal_topics::of_group(cluster, id, env).await?);
     }
     let deletions = GROUPS.delete(cluster, &empty, refused).await;
-    let (mut with_topics, mut failures) = (Vec::new(), JavaHashMap::default());
+    let mut with_topics = Vec::new();
+    let mut failures = JavaHashMap::default();
     for id in deletions.0.keys() {
         let Some(topics) = topics.get(id).filter(|topics| !topics.is_empty()) else { continue };
         with_topics.push(id.as_str());
@@ -53,7 +54,8 @@ pub async fn groups(cluster: &Cluster, options: &Options, env: &mut Environment<
 }
 
 pub async fn offsets(cluster: &Cluster, options: &Options, env: &mut Environment<'_>) -> Result<(), Exit> {
-    let (id, mut results) = (options.value(&GROUP)?.unwrap_or_default(), JavaHashMap::default());
+    let id = options.value(&GROUP)?.unwrap_or_default();
+    let mut results = JavaHashMap::default();
     let partitions = match options.has(&ALL_INPUT_TOPICS) {
         true => input_partitions(cluster, id).await?.into_iter().collect_by_inserting(),
         false => partitions(cluster, &options.values(&INPUT_TOPIC), &mut results).await?,

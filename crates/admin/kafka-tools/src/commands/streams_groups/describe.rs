@@ -24,7 +24,8 @@ use crate::commands::consumer_groups::{committed, print_error};
 
 /// Returns 1 if a topology is not available.
 pub async fn run(cluster: &Cluster, options: &Options, env: &mut Environment<'_>) -> Result<u8, Exit> {
-    let (mut code, is_verbose) = (0, options.has(&VERBOSE));
+    let mut code = 0;
+    let is_verbose = options.has(&VERBOSE);
     for id in GROUPS.chosen(cluster, options).await? {
         let group = describe(cluster, &id, options.has(&TOPOLOGY)).await?;
         let text = if options.has(&TOPOLOGY) {
@@ -63,9 +64,10 @@ async fn offsets(cluster: &Cluster, group: &StreamsGroup, is_verbose: bool) -> R
         offsets_of(cluster, partitions.clone(), OffsetSpec::Earliest).await?.into_iter().collect();
     let ends = offsets_of(cluster, partitions, OffsetSpec::Latest).await?;
     let rows = starts.iter().map(|(id, start)| {
-        let (commit, end) = (commits.get(id), ends.get(id).copied().unwrap_or(*start));
-        let (offset, epoch) =
-            (commit.map(|it| it.offset), commit.map(|it| it.leader_epoch).filter(|it| *it >= 0));
+        let commit = commits.get(id);
+        let end = ends.get(id).copied().unwrap_or(*start);
+        let offset = commit.map(|it| it.offset);
+        let epoch = commit.map(|it| it.leader_epoch).filter(|it| *it >= 0);
         let mut row = vec![group.group_id.clone(), id.topic.to_string(), id.partition.to_string()];
         row.extend([
             or_missing(offset),
@@ -97,8 +99,8 @@ fn state(group: &StreamsGroup, coordinator: String, is_verbose: bool) -> String 
         Column::fixed("TARGET-ASSIGNMENT-EPOCH", 25).only_if(is_verbose),
         Column::fixed("#MEMBERS", 0),
     ];
-    let (assignor, state) =
-        (group.assignor_name.clone().unwrap_or_default(), GroupState::parse(&group.group_state));
+    let assignor = group.assignor_name.clone().unwrap_or_default();
+    let state = GroupState::parse(&group.group_state);
     let mut row = vec![group.group_id.clone(), coordinator, assignor, state.to_string()];
     row.extend([
         group.group_epoch.to_string(),

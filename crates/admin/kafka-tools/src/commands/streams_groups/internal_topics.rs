@@ -19,7 +19,8 @@ pub async fn of_group(cluster: &Cluster, id: &str, env: &mut Environment<'_>) ->
             return Ok(Vec::new());
         }
     };
-    let (all, mut topics) = (subtopologies(&group), Vec::new());
+    let all = subtopologies(&group);
+    let mut topics = Vec::new();
     for topic in
         all.iter().flat_map(|it| it.repartition_source_topics.iter().chain(&it.state_changelog_topics))
     {

@@ -112,8 +112,8 @@ pub fn parse(arguments: &[String]) -> Result<Options, Exit> {
 
 fn check_deletions(options: &Options) -> Result<(), Exit> {
     check_takes_one(options, &DELETE, &[&GROUP, &ALL_GROUPS])?;
-    let (has_topics, groups) =
-        (options.has(&INPUT_TOPIC) || options.has(&ALL_INPUT_TOPICS), options.values(&GROUP));
+    let has_topics = options.has(&INPUT_TOPIC) || options.has(&ALL_INPUT_TOPICS);
+    let groups = options.values(&GROUP);
     let message = if options.has(&DELETE) && has_topics {
         "Kafka Streams does not support topic-specific offset deletion from a streams group.".to_owned()
     } else if options.has(&DELETE_OFFSETS) && (!has_topics || groups.is_empty()) {
@@ -132,7 +132,8 @@ fn check_deletions(options: &Options) -> Result<(), Exit> {
 
 fn check_internal_topics(options: &Options) -> Result<(), Exit> {
     check_takes_one(options, &DELETE_ALL_TOPICS, &[&RESET_OFFSETS, &DELETE])?;
-    let (resets, executes) = (options.has(&RESET_OFFSETS), options.has(&EXECUTE));
+    let resets = options.has(&RESET_OFFSETS);
+    let executes = options.has(&EXECUTE);
     let message = match options.has(&DELETE_ALL_TOPICS) {
         true if resets && !executes => {
             format!("Option {DELETE_ALL_TOPICS} takes {EXECUTE} when {RESET_OFFSETS} is used.")

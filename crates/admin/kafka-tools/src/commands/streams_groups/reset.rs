@@ -19,7 +19,8 @@ use crate::commands::consumer_groups::resetter::{self, Current, Request};
 use crate::commands::consumer_groups::{committed, in_runtime, print_error};
 
 pub async fn run(cluster: &Cluster, options: &Options, env: &mut Environment<'_>) -> Result<(), Exit> {
-    let (request, mut plans) = (Request::of(options)?, JavaHashMap::default());
+    let request = Request::of(options)?;
+    let mut plans = JavaHashMap::default();
     for id in GROUPS.chosen(cluster, options).await? {
         let state = match describe(cluster, &id, false).await {
             Ok(group) => Some(GroupState::parse(&group.group_state)),

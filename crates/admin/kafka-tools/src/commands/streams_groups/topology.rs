@@ -45,7 +45,8 @@ fn section(title: &str, nodes: &[&Node]) -> String {
     for Node { name, node_type, source_topics, sink_topic, stores, successors } in nodes {
         let predecessors =
             nodes.iter().filter(|other| other.successors.contains(name)).map(|other| &other.name);
-        let (next, previous) = (names(successors.iter().collect()), names(predecessors.collect()));
+        let next = names(successors.iter().collect());
+        let previous = names(predecessors.collect());
         let sorted = |names: &[String]| java_list(SortedSet::from_iter(names));
         text += &match *node_type {
             SOURCE => format!("    Source: {name} (topics: {})\n      --> {next}\n", sorted(source_topics)),

@@ -166,7 +166,8 @@ fn check_configs(configs: &Properties) -> Result<(), Exception> {
         Some(Value::Number(number)) => *number,
         _ => 0,
     };
-    let (min, max) = (long("min.compaction.lag.ms"), long("max.compaction.lag.ms"));
+    let min = long("min.compaction.lag.ms");
+    let max = long("max.compaction.lag.ms");
     if min > max {
         return Err(refused(format!(
             "conflict topic config setting min.compaction.lag.ms ({min}) > max.compaction.lag.ms ({max})"

@@ -229,7 +229,8 @@ fn partition_line(
 ) -> String {
     let leader = partition.leader.map_or_else(|| "none".to_owned(), |leader| leader.to_string());
     let moves = reassignment.map_or_else(String::new, |moves| {
-        let (adding, removing) = (Ids(&moves.adding_replicas), Ids(&moves.removing_replicas));
+        let adding = Ids(&moves.adding_replicas);
+        let removing = Ids(&moves.removing_replicas);
         format!("\tAdding Replicas: {adding}\tRemoving Replicas: {removing}")
     });
     let known =

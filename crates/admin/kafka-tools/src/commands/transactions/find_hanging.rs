@@ -39,7 +39,8 @@ pub const FIND_HANGING: ArgParser =
 type Open = (TopicPartition, ProducerState);
 
 pub async fn find(cluster: &Cluster, matches: &Matches, env: &mut Environment<'_>) -> Result<(), Exit> {
-    let (topic, broker) = (matches.value(TOPIC.long), number::<i32>(matches, &BROKER_ID));
+    let topic = matches.value(TOPIC.long);
+    let broker = number::<i32>(matches, &BROKER_ID);
     if topic.is_none() && broker.is_none() {
         return Err(Exit::line(
             "The `find-hanging` command requires either --topic or --broker-id to limit the scope of the search",
@@ -147,7 +148,8 @@ async fn without_coordinator(
     let listings = listed(cluster, &filter, &what, env).await?.into_iter().flat_map(|(_, listings)| listings);
     let names: SortedMap<i64, String> =
         listings.map(|listing| (listing.producer_id, listing.transactional_id)).collect_by_inserting();
-    let (mut known, mut hanging) = (Coordinated::default(), Vec::new());
+    let mut known = Coordinated::default();
+    let mut hanging = Vec::new();
     for (&producer_id, open) in by_producer.iter() {
         if let Some(name) = names.get(&producer_id) {
             match describe_transaction(cluster, name).await {

@@ -256,7 +256,8 @@ fn not_described(what: impl std::fmt::Display, fault: ClientFault, id: &str) -> 
 }
 
 async fn producers(cluster: &Cluster, matches: &Matches, env: &mut Environment<'_>) -> Result<(), Exit> {
-    let (partition, broker) = (partition_of(matches), number(matches, &BROKER_ID));
+    let partition = partition_of(matches);
+    let broker = number(matches, &BROKER_ID);
     let producers = producers_of(cluster, &partition, broker).await.map_err(|fault| {
         let place = broker.map_or_else(|| "leader".to_owned(), |broker| format!("broker {broker}"));
         let what = format!("Failed to describe producers for partition {partition} on {place}");

@@ -61,7 +61,8 @@ const REGISTRY: [(ResourceType, &str); 2] =
 pub async fn check(cluster: &Cluster, question: &AccessQuestion) -> Result<AccessDecision> {
     question.validate()?;
     let resource = question.resource();
-    let (resource_type, name) = (Some(resource.kind.into()), Some(resource.name.as_str()));
+    let resource_type = Some(resource.kind.into());
+    let name = Some(resource.name.as_str());
     let filter = AclFilter { resource_type, name, pattern: PatternFilter::Match, ..AclFilter::default() };
     Ok(question.decide(&describe(cluster, &filter).await?))
 }
@@ -87,7 +88,8 @@ impl AccessQuestion {
 
     /// `acls` are those that include the resource.
     pub(super) fn decide(&self, acls: &[AclBinding]) -> AccessDecision {
-        let (principal, resource) = (principal(self.principal.trim()), self.resource());
+        let principal = principal(self.principal.trim());
+        let resource = self.resource();
         let index = index_of(acls);
         // This setting tells the two defaults apart. No network contains the unspecified address.
         let policy = Policy { allows_without_acl: true, ..Policy::default() };
@@ -117,7 +119,8 @@ impl AccessQuestion {
     }
 
     fn explain(&self, principal: &str, reason: AccessReason, acl: Option<&AclSet>) -> String {
-        let (operation, resource) = (self.operation, self.resource().in_words());
+        let operation = self.operation;
+        let resource = self.resource().in_words();
         let because = match (reason, acl.and_then(|acl| acl.operations.first())) {
             (AccessReason::AllowedByAcl, Some(other)) if *other != operation => {
                 format!("an ACL allows {other}, which includes {operation}")

@@ -48,7 +48,8 @@ pub async fn all(cluster: &Cluster) -> Result<Vec<AclSet>> {
 }
 
 pub fn list(all: &[AclSet], query: &AclQuery) -> Page<AclSet> {
-    let (search, principal) = (Search::new(&query.search), query.principal.as_deref().map(principal));
+    let search = Search::new(&query.search);
+    let principal = query.principal.as_deref().map(principal);
     let is_of_principal =
         |set: &AclSet| principal.as_ref().is_none_or(|it| set.principal == *it || set.principal == "User:*");
     let found = all.iter().filter(|set| is_of_principal(set) && query.admits(set) && is_found(set, &search));

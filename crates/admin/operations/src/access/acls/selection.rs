@@ -84,7 +84,8 @@ impl AclSelection {
     /// One filter for each combination. A field without values matches every value.
     pub(super) fn filters(&self) -> Result<Vec<AclFilter<'_>>> {
         let targets = self.targets()?;
-        let (principals, hosts) = (or_any(&self.principals), or_any(&self.hosts));
+        let principals = or_any(&self.principals);
+        let hosts = or_any(&self.hosts);
         if targets.len().saturating_mul(principals.len()).saturating_mul(hosts.len()) > ACLS_MAX {
             return Err(Fault::invalid(format!("one change can have at most {ACLS_MAX} ACLs")));
         }
@@ -108,8 +109,8 @@ impl AclSelection {
     fn targets(&self) -> Result<Vec<(Option<&AclResource>, Option<AclOperation>)>> {
         self.check_presets()?;
         let mut targets = Vec::new();
-        let (named, presets): (SortedSet<_>, SortedSet<_>) =
-            (self.operations.iter().collect(), self.presets.iter().collect());
+        let named: SortedSet<_> = self.operations.iter().collect();
+        let presets: SortedSet<_> = self.presets.iter().collect();
         for resource in or_any(&self.resources) {
             let needs = presets.iter().flat_map(|preset| preset.needs());
             let needs = needs.filter(|(kind, _)| resource.is_some_and(|it| it.kind == *kind));

@@ -102,7 +102,8 @@ impl AclResource {
 
     /// Such as `topic orders` and `every group that begins with shop-`.
     pub fn in_words(&self) -> String {
-        let (kind, name) = (self.kind.to_string().replace('_', " "), &self.name);
+        let kind = self.kind.to_string().replace('_', " ");
+        let name = &self.name;
         match self.pattern {
             _ if self.kind == ResourceType::Cluster => "the cluster".into(),
             PatternType::Literal if name == "*" => format!("every {kind}"),

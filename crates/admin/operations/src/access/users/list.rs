@@ -44,7 +44,8 @@ pub enum UserSort {
 pub async fn all(cluster: &Cluster) -> Result<Vec<User>> {
     let (users, acls, quotas) =
         tokio::join!(describe(cluster, &[]), acls::all(cluster), quotas::all(cluster));
-    let (counts, mut quotas) = (acls.as_deref().ok().map(acl_counts), quotas.ok().map(by_user));
+    let counts = acls.as_deref().ok().map(acl_counts);
+    let mut quotas = quotas.ok().map(by_user);
     let users = users?.into_iter().map(|(name, credentials)| User {
         acl_count: counts.as_ref().map(|counts| counts.get(name.as_str()).copied().unwrap_or_default()),
         quotas: quotas.as_mut().map(|quotas| quotas.remove(&name).unwrap_or_default()),

@@ -155,7 +155,8 @@ impl UserCredentials {
 async fn upsert(cluster: &Cluster, name: &str, password: &Password, credential: Credential) -> Result<()> {
     let Credential { mechanism, iterations } = credential;
     let failure = format!("cannot set the {mechanism} credential of user {name}");
-    let (name, password) = (name.to_owned(), password.clone());
+    let name = name.to_owned();
+    let password = password.clone();
     // Hashing takes milliseconds, in which the caller's thread has other requests to serve.
     let salted = tokio::task::spawn_blocking(move || {
         users::salted(&name, mechanism.into(), password.0.as_bytes(), iterations)

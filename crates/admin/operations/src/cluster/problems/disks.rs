@@ -41,7 +41,9 @@ fn nearly_full(directory: &Directory, space: Space) -> Option<Problem> {
     }
     let severity = if percent >= CRITICAL_PERCENT { Critical } else { Warning };
     let title = format!("A disk of broker {} is {percent} % full", directory.node_id);
-    let (free, total, own) = (bytes(space.free_bytes), bytes(space.total_bytes), bytes(directory.size_bytes));
+    let free = bytes(space.free_bytes);
+    let total = bytes(space.total_bytes);
+    let own = bytes(directory.size_bytes);
     let evidence = format!("{} has {free} free of {total}. Its replicas take {own}.", directory.path);
     Some(severity.problem("disk_nearly_full", title, evidence, MAKE_ROOM))
 }
@@ -51,8 +53,10 @@ fn full_soon(directory: &Directory, space: Space) -> Option<Problem> {
     let full_in_ms = forecast.full_in_ms.filter(|ms| *ms <= WARNING_MS)?;
     let severity = if full_in_ms <= CRITICAL_MS { Critical } else { Warning };
     let title = format!("A disk of broker {} may be full in {}", directory.node_id, duration(full_in_ms));
-    let (free, rate) = (bytes(space.free_bytes), bytes(forecast.bytes_per_hour));
-    let (path, observed) = (&directory.path, duration(forecast.observed_ms));
+    let free = bytes(space.free_bytes);
+    let rate = bytes(forecast.bytes_per_hour);
+    let path = &directory.path;
+    let observed = duration(forecast.observed_ms);
     let evidence = format!(
         "{path} has {free} free, and has filled by {rate} an hour in the last {observed}. Retention may end the \
         growth earlier."

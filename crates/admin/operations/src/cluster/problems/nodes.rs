@@ -53,8 +53,8 @@ fn fenced(node: &ClusterNode) -> Problem {
 
 fn unreachable(node: &ClusterNode) -> Problem {
     let title = format!("Broker {} does not respond", node.id);
-    let (address, led) =
-        (node.address.as_deref().unwrap_or("its address"), counted(node.leaders, "partition"));
+    let address = node.address.as_deref().unwrap_or("its address");
+    let led = counted(node.leaders, "partition");
     let evidence = format!("There is no response at {address}. It is not fenced, and leads {led}.");
     let action = "Start it. If it runs, check its load, its advertised.listeners and the network.";
     Warning.problem("node_unreachable", title, evidence, action).with_command(CommandLine::new("doctor"))
@@ -63,7 +63,8 @@ fn unreachable(node: &ClusterNode) -> Problem {
 fn no_spare_voter(quorum: &Quorum, nodes: usize) -> Option<Problem> {
     let silent = quorum.voters.iter().filter(|voter| voter.state == QuorumReplicaState::Silent);
     let silent: Vec<i32> = silent.map(|voter| voter.id).collect();
-    let (voters, majority) = (quorum.voters.len(), quorum.voters.len() / 2 + 1);
+    let voters = quorum.voters.len();
+    let majority = quorum.voters.len() / 2 + 1;
     if voters - silent.len() > majority || nodes == 1 {
         return None;
     }
@@ -73,7 +74,8 @@ fn no_spare_voter(quorum: &Quorum, nodes: usize) -> Option<Problem> {
             "If a controller fails, topics cannot be changed and no leaders are elected.".to_owned();
         Notice.problem("few_voters", title, evidence, "Run three controllers, of which one may fail.")
     } else {
-        let (running, silent) = (voters - silent.len(), listed(silent));
+        let running = voters - silent.len();
+        let silent = listed(silent);
         let evidence =
             format!("{running} of {voters} voters take part, and {majority} are needed. Absent: {silent}.");
         let action = "Start the absent controllers before you stop or restart another one.";

@@ -32,7 +32,8 @@ pub fn find(state: &ClusterState) -> Vec<Problem> {
 }
 
 fn offline(affected: &Affected) -> Problem {
-    let (topics, brokers) = (topics(affected), brokers(affected));
+    let topics = topics(affected);
+    let brokers = brokers(affected);
     let evidence =
         format!("Without a leader, clients cannot read or write. The replicas are on {brokers}. {topics}");
     let action = "Start the brokers or repair their log directories. An unclean leader election is the last \
@@ -57,7 +58,8 @@ fn unclean_election(elections: &UncleanElections) -> Option<Problem> {
 }
 
 fn under_min_isr(affected: &Affected) -> Problem {
-    let (topics, brokers) = (topics(affected), brokers(affected));
+    let topics = topics(affected);
+    let brokers = brokers(affected);
     let evidence = format!(
         "Producers with acks=all are refused, and consumers may not get the last records. Replicas on {brokers} are not in sync. {topics}"
     );

@@ -120,7 +120,8 @@ async fn offsets_of(cluster: &Cluster, broker: i32, groups: &[Group]) -> ByGroup
         let groups = groups.iter().filter(|group| (group.kind == GroupKind::Share) == is_share);
         Vec::from_iter(groups.map(|group| group.id.as_str()))
     };
-    let (others, shares) = (ids(false), ids(true));
+    let others = ids(false);
+    let shares = ids(true);
     let (of_others, of_shares) = tokio::join!(
         ask::within(ask::TIME_LIMIT, offsets::fetch(cluster, broker, &others)),
         ask::within(SHARE_TIME_LIMIT, share::offsets(cluster, broker, &shares)),

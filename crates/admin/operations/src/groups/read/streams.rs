@@ -50,8 +50,9 @@ fn member_of(member: streams_group_describe::Member, subtopologies: &[Subtopolog
     let partitions = |tasks: &[TaskIds]| TopicPartitions::of(&partitions_read(subtopologies, tasks));
     let topics = SortedSet::from_iter(subtopologies.iter().flat_map(topics_read).cloned());
     let own = &member.assignment;
-    let (active, standby, warmup) =
-        (names(&own.active_tasks), names(&own.standby_tasks), names(&own.warmup_tasks));
+    let active = names(&own.active_tasks);
+    let standby = names(&own.standby_tasks);
+    let warmup = names(&own.warmup_tasks);
     let restores = restores(&member, [&active, &standby, &warmup]);
     Member {
         instance_id: member.instance_id,
@@ -64,7 +65,8 @@ fn member_of(member: streams_group_describe::Member, subtopologies: &[Subtopolog
 
 /// Members also report state that other members of their process use, or that no task uses.
 fn restores(member: &streams_group_describe::Member, roles: [&[String]; 3]) -> Vec<RestoreLag> {
-    let (positions, ends) = (known_offsets(&member.task_offsets), known_offsets(&member.task_end_offsets));
+    let positions = known_offsets(&member.task_offsets);
+    let ends = known_offsets(&member.task_end_offsets);
     let mut restores = Vec::new();
     for tasks in roles {
         for task in tasks {

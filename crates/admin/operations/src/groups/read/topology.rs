@@ -119,7 +119,9 @@ fn node_of(node: &TopologyDescriptionNode) -> TopologyNode {
         3 => "sink",
         _ => "processor",
     };
-    let (name, stores, successors) = (node.name.clone(), node.stores.clone(), node.successors.clone());
+    let name = node.name.clone();
+    let stores = node.stores.clone();
+    let successors = node.successors.clone();
     TopologyNode { name, kind, topics, stores, successors }
 }
 

@@ -102,9 +102,11 @@ impl Change for ResetOffsets {
             }
             let sum =
                 |part: fn(&PartitionReset) -> i64| partitions.iter().map(part).fold(0, i64::saturating_add);
-            let (read_again, skipped, lag) =
-                (sum(|at| at.read_again), sum(|at| at.skipped), sum(|at| at.lag));
-            let (is_new_group, group) = (group.is_none(), self.group.clone());
+            let read_again = sum(|at| at.read_again);
+            let skipped = sum(|at| at.skipped);
+            let lag = sum(|at| at.lag);
+            let is_new_group = group.is_none();
+            let group = self.group.clone();
             Ok(OffsetsReset { group, is_new_group, read_again, skipped, lag, partitions, obstacle })
         })
     }

@@ -90,7 +90,8 @@ impl Partition {
     fn moved_to(&self, wanted: i128) -> PartitionReset {
         let to = self.position.limited(wanted);
         let distance = self.position.committed.map_or(0, |from| to - self.position.limited(from.into()));
-        let (topic, partition) = (self.id.topic.to_string(), self.id.partition);
+        let topic = self.id.topic.to_string();
+        let partition = self.id.partition;
         PartitionReset {
             change: OffsetMove { topic, partition, from: self.position.committed, to },
             read_again: (-distance).max(0),

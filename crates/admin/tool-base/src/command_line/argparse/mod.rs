@@ -278,7 +278,8 @@ impl ArgParser {
     /// # Errors
     /// [`UsageFault`]
     pub fn command<'a>(&self, args: &'a [String]) -> Result<Option<Command<'a>>, UsageFault> {
-        let (mut options, mut rest) = (Matches::default(), args.iter());
+        let mut options = Matches::default();
+        let mut rest = args.iter();
         let word = match self.read_options(&mut options, &mut rest)? {
             Read::Word(word) => word,
             Read::Help => return Ok(None),
@@ -438,7 +439,8 @@ impl ArgParser {
         if option.exclusive.is_some()
             && let Some(other) = self.options.iter().find(clashes)
         {
-            let (option, other) = (option.both_names(), other.both_names());
+            let option = option.both_names();
+            let other = other.both_names();
             return Err(UsageFault::NotAllowedWith { option, other });
         }
         let values = matches.values.entry(option.long).or_default();

@@ -38,7 +38,9 @@ impl ArgParser {
         // argparse4j counts the indentation of the first line below a long name twice.
         let mut surplus = 0;
         if column > PROGRAM_MAX {
-            (indent, column, surplus) = ("usage: ".len(), WIDTH, "usage:".len());
+            indent = "usage: ".len();
+            column = WIDTH;
+            surplus = "usage:".len();
         }
         let is_main = self.prog == main.prog;
         let common = if is_main { Vec::new() } else { main.option_parts(|option| option.required) };

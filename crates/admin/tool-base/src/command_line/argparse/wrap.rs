@@ -5,7 +5,8 @@ use crate::command_line::jopt::usage::unit_len;
 /// Breaks `text` into lines of `width` columns; all but the last are filled with blanks. A line end at its end counts
 /// as a column, as it does there.
 pub fn justified(text: &str, width: usize) -> String {
-    let (mut lines, mut line) = (Vec::new(), String::new());
+    let mut lines = Vec::new();
+    let mut line = String::new();
     let mut rest = text;
     while !rest.is_empty() {
         let len = unit_len(rest);
@@ -30,7 +31,8 @@ fn filled(line: &str, width: usize) -> String {
         return line.to_owned();
     }
     let missing = width.saturating_sub(line.len());
-    let (each, left) = (missing / gaps, missing % gaps);
+    let each = missing / gaps;
+    let left = missing % gaps;
     let first = (gaps - left).div_ceil(2);
     let mut text = words[0].to_owned();
     for (gap, word) in words[1..].iter().enumerate() {

@@ -71,7 +71,8 @@ fn fit(rows: &[Row]) -> Vec<Row> {
     let (left, right) = widths(rows);
     let mut fitted = Vec::new();
     for row in rows {
-        let (lefts, rights) = (pieces(&row.0, left), pieces(&row.1, right));
+        let lefts = pieces(&row.0, left);
+        let rights = pieces(&row.1, right);
         let cell = |pieces: &[String], at: usize| pieces.get(at).cloned().unwrap_or_default();
         let height = lefts.len().max(rights.len());
         fitted.extend((0..height).map(|at| (cell(&lefts, at), cell(&rights, at))));

@@ -55,7 +55,8 @@ impl DecisionContext<'_> {
         if !self.group.is_in(PreparingRebalance) {
             return;
         }
-        let (delay_ms, left_ms) = (self.group.initial_delay_ms, self.group.initial_delay_left_ms);
+        let delay_ms = self.group.initial_delay_ms;
+        let left_ms = self.group.initial_delay_left_ms;
         if self.group.is_initial_rebalance() && self.group.new_member_added && left_ms != 0 {
             self.group.new_member_added = false;
             self.group.initial_delay_ms = self.limits.initial_rebalance_delay_ms.min(left_ms);

@@ -199,7 +199,8 @@ impl ConsumerGroup {
     pub fn replay(&mut self, record: ConsumerRecord) {
         match record {
             ConsumerRecord::Group(_, Some(value)) => {
-                (self.epoch, self.metadata_hash) = (value.epoch, value.metadata_hash);
+                self.epoch = value.epoch;
+                self.metadata_hash = value.metadata_hash;
             }
             ConsumerRecord::Group(_, None) => {}
             ConsumerRecord::PartitionMetadata(_, value) => self.has_partition_metadata = value.is_some(),

@@ -143,7 +143,8 @@ impl<'a> Heartbeat<'a> {
     }
 
     fn find_member(&mut self) -> Result<Known<'a>, Refusal> {
-        let (group, member_id) = (self.group, self.member_id);
+        let group = self.group;
+        let member_id = self.member_id;
         let is_joining = self.request.member_epoch == 0;
         let Some(instance_id) = self.request.instance_id.as_deref() else {
             return match group.member(member_id) {
@@ -189,7 +190,8 @@ impl<'a> Heartbeat<'a> {
     fn replace(&mut self, old_id: &'a str, old: &ConsumerMember) -> Known<'a> {
         let group_id = &self.group.group_id;
         let mut member = old.clone();
-        (member.current.epoch, member.current.previous_epoch) = (0, 0);
+        member.current.epoch = 0;
+        member.current.previous_epoch = 0;
         if old_id != self.member_id {
             self.records.extend(write::without_member(group_id, old_id));
         }
@@ -246,9 +248,11 @@ impl<'a> Heartbeat<'a> {
         before: &ConsumerGroupMemberMetadataValue,
         after: &ConsumerGroupMemberMetadataValue,
     ) -> Result<RegexChange, Refusal> {
-        let (old, new) = (&before.subscribed_topic_regex, &after.subscribed_topic_regex);
+        let old = &before.subscribed_topic_regex;
+        let new = &after.subscribed_topic_regex;
         let mut change = RegexChange { is_changed: old != new, ..RegexChange::default() };
-        let (old, new) = (non_empty(old.as_deref()), non_empty(new.as_deref()));
+        let old = non_empty(old.as_deref());
+        let new = non_empty(new.as_deref());
         let readers = |regex: &str| self.group.subscriptions().regexes.get(regex).copied().unwrap_or(0);
         let mut is_unknown = false;
         if change.is_changed {
@@ -308,7 +312,8 @@ impl<'a> Heartbeat<'a> {
 
     /// Compares the topics with those of the last epoch, if they may have changed. Returns the epoch of the group.
     fn compare(&mut self, subscriptions: &Subscriptions, is_changed: bool) -> (i32, Option<(i32, i64)>) {
-        let (group, metadata) = (self.group, &*self.limits.metadata);
+        let group = self.group;
+        let metadata = &*self.limits.metadata;
         if !is_changed && !group.must_compare(metadata) {
             return (group.epoch, None);
         }

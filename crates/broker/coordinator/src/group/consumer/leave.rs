@@ -65,7 +65,8 @@ pub fn without(
 ) -> Vec<ConsumerRecord> {
     let group_id = &group.group_id;
     let mut subscriptions = group.subscriptions().clone();
-    let (mut records, mut regexes) = (Vec::new(), SortedSet::new());
+    let mut records = Vec::new();
+    let mut regexes = SortedSet::new();
     for (member_id, member) in member_ids.iter().filter_map(|id| Some((id, group.member(id)?))) {
         records.extend(write::without_member(group_id, member_id));
         subscriptions.remove_member(&member.metadata);
@@ -77,7 +78,8 @@ pub fn without(
         records.push(write::regex(group_id, regex, None));
         group.regexes().get(regex).into_iter().for_each(|known| subscriptions.remove_matches(&known.topics));
     }
-    let (epoch, hash) = (group.next_epoch(), ConsumerGroup::hash_of(&subscriptions, metadata));
+    let epoch = group.next_epoch();
+    let hash = ConsumerGroup::hash_of(&subscriptions, metadata);
     records.push(write::group(group_id, epoch, hash));
     if group.members().len() == member_ids.len() {
         // The group is empty. With the time 0, the next member gets an assignment at once.

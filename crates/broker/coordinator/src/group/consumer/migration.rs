@@ -50,8 +50,11 @@ pub fn upgrade(
     if let Some((_, why)) = errors.into_iter().find(|(is_wrong, _)| *is_wrong) {
         return Err(refuse(why));
     }
-    let (group_id, epoch) = (group.group_id(), group.generation_id());
-    let (mut members, mut targets, mut currents) = (Vec::new(), Vec::new(), Vec::new());
+    let group_id = group.group_id();
+    let epoch = group.generation_id();
+    let mut members = Vec::new();
+    let mut targets = Vec::new();
+    let mut currents = Vec::new();
     for member in group.members() {
         let (metadata, assigned) = upgraded(member, group, limits).map_err(refuse)?;
         members.push(write::member(group_id, &member.member_id, metadata));
@@ -151,7 +154,8 @@ pub fn downgrade(
     now: Now,
 ) -> Vec<GroupRecord> {
     let none = Partitions::new();
-    let (mut members, mut assignments) = (Vec::new(), SortedMap::new());
+    let mut members = Vec::new();
+    let mut assignments = SortedMap::new();
     for (member_id, member) in group.members().iter().filter(|(id, _)| !without.contains(&id.as_str())) {
         let Some(classic) = &member.metadata.classic_member_metadata else { continue };
         let target = member.target.as_ref().unwrap_or(&none);

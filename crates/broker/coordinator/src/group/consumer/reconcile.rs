@@ -86,7 +86,8 @@ impl Reconciliation<'_> {
 
     fn towards_target(&self, member: &Current, epoch: i32) -> Current {
         let target = |topic: &Uuid| self.target.get(topic).filter(|_| (self.reads)(*topic));
-        let (mut assigned, mut revoking) = (Owned::new(), Owned::new());
+        let mut assigned = Owned::new();
+        let mut revoking = Owned::new();
         for (topic, partitions) in &member.assigned {
             let target = target(topic);
             let (kept, gone): (SortedMap<i32, i32>, SortedMap<i32, i32>) =

@@ -67,7 +67,8 @@ pub fn regex(
     regex: &str,
     matched: Option<ConsumerGroupRegularExpressionValue>,
 ) -> ConsumerRecord {
-    let (group_id, regular_expression) = (group_id.to_owned(), regex.to_owned());
+    let group_id = group_id.to_owned();
+    let regular_expression = regex.to_owned();
     let key = ConsumerGroupRegularExpressionKey { group_id, regular_expression };
     ConsumerRecord::RegularExpression(key, matched)
 }

@@ -104,7 +104,8 @@ impl GroupShard {
         };
         let step = TimerKey::Step { group_id: group_id.clone(), member_id: member_id.to_owned() };
         self.timers.set(step, now.mono.plus_ms(join.rebalance_timeout_ms.into()));
-        let (group_id, response) = (group_id.clone(), GroupResponse::Join(response));
+        let group_id = group_id.clone();
+        let response = GroupResponse::Join(response);
         result.after.push(GroupAfter::Member { request, group_id, response });
         Ok(result)
     }
@@ -130,7 +131,8 @@ impl GroupShard {
         limits: &GroupLimits,
         now: Now,
     ) -> Result<SyncGroupResponse, ErrorCode> {
-        let (group_id, member_id) = (&sync.group_id, &sync.member_id);
+        let group_id = &sync.group_id;
+        let member_id = &sync.member_id;
         let instance_id = sync.group_instance_id.as_deref();
         let (group, member, classic) =
             self.classic_member(group_id, member_id, instance_id, sync.generation_id)?;
@@ -186,7 +188,8 @@ impl GroupShard {
             MemberState::Unreleased => !group.waits_for_others(member),
             MemberState::Stable | MemberState::Unknown => false,
         };
-        let (timeout_ms, rebalance_ms) = (classic.session_timeout_ms, member.metadata.rebalance_timeout_ms);
+        let timeout_ms = classic.session_timeout_ms;
+        let rebalance_ms = member.metadata.rebalance_timeout_ms;
         self.begin_session(group_id, member_id, timeout_ms, now);
         if must_join {
             let step = TimerKey::Step { group_id: group_id.clone(), member_id: member_id.clone() };

@@ -82,7 +82,8 @@ impl GroupShard {
         let member_id = new_id.as_deref().unwrap_or(&heartbeat.member_id);
         let member_request = MemberRequest { request: heartbeat, member_id, caller, classic: None };
         let (mut result, accepted) = self.accept(member_request, limits, now)?;
-        let (group_id, member_id) = (heartbeat.group_id.clone(), member_id.to_owned());
+        let group_id = heartbeat.group_id.clone();
+        let member_id = member_id.to_owned();
         let step = TimerKey::Step { group_id: group_id.clone(), member_id };
         match accepted.revokes_within_ms {
             Some(Some(ms)) => self.timers.set(step, now.mono.plus_ms(ms.into())),
@@ -192,7 +193,8 @@ impl GroupShard {
         limits: &GroupLimits,
         now: Now,
     ) -> Result<GroupResult, Refusal> {
-        let (group_id, member_id) = (&heartbeat.group_id, &heartbeat.member_id);
+        let group_id = &heartbeat.group_id;
+        let member_id = &heartbeat.member_id;
         let Some(group) = self.consumer(group_id) else {
             return Err(Refusal::new(ErrorCode::GroupIdNotFound, format!("Group {group_id} not found.")));
         };
@@ -247,7 +249,8 @@ impl GroupShard {
             return GroupResult::default();
         };
         let mut result = without_members(group, &[member_id], limits, now);
-        let (group_id, member_id) = (group_id.to_owned(), member_id.to_owned());
+        let group_id = group_id.to_owned();
+        let member_id = member_id.to_owned();
         result.after.push(GroupAfter::Expired { group_id, member_id });
         self.count_awaited(result)
     }

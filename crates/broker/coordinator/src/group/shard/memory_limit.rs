@@ -107,7 +107,8 @@ impl GroupShard {
             // Partitions whose offsets begin a new list.
             let mut lists = SortedSet::new();
             for partition in &topic.partitions {
-                let (group_id, partition_index) = (&commit.group_id, partition.partition_index);
+                let group_id = &commit.group_id;
+                let partition_index = partition.partition_index;
                 let key = OffsetKeyRef { group_id, topic: &topic.name, partition: partition_index };
                 let text = partition.committed_metadata.as_ref().map_or(0, String::len);
                 let more = self.offsets.growth(&key, text);

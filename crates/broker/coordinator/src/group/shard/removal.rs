@@ -38,7 +38,8 @@ impl GroupShard {
             let error = if is_subscribed { ErrorCode::GroupSubscribedToTopic } else { ErrorCode::None };
             let mut partitions = Vec::with_capacity(topic.partitions.len());
             for partition in &topic.partitions {
-                let (group_id, partition_index) = (&delete.group_id, partition.partition_index);
+                let group_id = &delete.group_id;
+                let partition_index = partition.partition_index;
                 let key = OffsetKeyRef { group_id, topic: &topic.name, partition: partition_index };
                 if !is_subscribed && (self.offsets.newest(&key).is_some() || self.offsets.is_pending(&key)) {
                     let tombstone = tombstone(&key);

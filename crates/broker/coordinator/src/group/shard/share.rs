@@ -133,8 +133,10 @@ impl GroupShard {
         now: Now,
     ) -> Result<Accepted, Refusal> {
         while self.share_work.take_due(now.mono).is_some() {}
-        let (group_id, joins) = (&request.group_id, request.member_epoch == JOIN);
-        let (group, members_max) = (self.share_or_new(group_id, joins, limits)?, limits.share.members_max);
+        let group_id = &request.group_id;
+        let joins = request.member_epoch == JOIN;
+        let group = self.share_or_new(group_id, joins, limits)?;
+        let members_max = limits.share.members_max;
         if group.member_count() >= members_max as usize && !group.has_member(&request.member_id) {
             let message =
                 format!("The share group has reached its maximum capacity of {members_max} members.");
@@ -243,7 +245,8 @@ impl GroupShard {
             ShareValue::Group(None) => return drop(self.forget(&group_id)),
             ShareValue::Group(Some(_)) => Counts::add(&self.counts.share_rebalances, 1),
             ShareValue::Member(None) => {
-                let (group_id, member_id) = (group_id.clone(), record.member_id.clone());
+                let group_id = group_id.clone();
+                let member_id = record.member_id.clone();
                 self.timers.cancel(&TimerKey::Session { group_id, member_id });
             }
             _ => {}

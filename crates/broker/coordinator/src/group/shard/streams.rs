@@ -61,8 +61,8 @@ impl GroupShard {
         };
         match decided {
             Ok((records, answer)) => {
-                let (group_id, response) =
-                    (heartbeat.group_id.clone(), GroupResponse::StreamsHeartbeat(Box::new(answer)));
+                let group_id = heartbeat.group_id.clone();
+                let response = GroupResponse::StreamsHeartbeat(Box::new(answer));
                 let after = vec![GroupAfter::Member { request, group_id, response }];
                 GroupResult { records, after, is_replayed: true, ..GroupResult::default() }
             }
@@ -82,8 +82,8 @@ impl GroupShard {
     ) -> Result<(Vec<GroupRecord>, StreamsHeartbeat), Refusal> {
         let StreamsGroupHeartbeatRequest { group_id, member_id, .. } = request;
         let (group, replaced) = self.streams_for(request, limits)?;
-        let (config, delay) =
-            (limits.streams_group(group_id), TimerKey::Delay { group_id: group_id.clone() });
+        let config = limits.streams_group(group_id);
+        let delay = TimerKey::Delay { group_id: group_id.clone() };
         let begins_delay = group.members().is_empty() && config.initial_rebalance_delay_ms > 0;
         let is_delayed = begins_delay || self.timers.contains(&delay);
         let Accepted { changes, answer, revokes_within_ms, notes } =
@@ -120,7 +120,8 @@ impl GroupShard {
         request: &StreamsGroupHeartbeatRequest,
         limits: &GroupLimits,
     ) -> Result<(Cow<'_, StreamsGroup>, Option<GroupRecord>), Refusal> {
-        let (group_id, joins) = (&request.group_id, request.member_epoch == 0);
+        let group_id = &request.group_id;
+        let joins = request.member_epoch == 0;
         match self.groups.get(group_id) {
             None if joins && !self.may_add_group(limits) => Err(Refusal::new(
                 ErrorCode::GroupMaxSizeReached,
@@ -169,7 +170,8 @@ impl GroupShard {
     ) -> GroupResult {
         let mut response = StreamsGroupTopologyDescriptionUpdateResponse::default();
         if let Err(Refusal { error, message }) = self.keep_description(update, limits) {
-            (response.error_code, response.error_message) = (error.code(), Some(message));
+            response.error_code = error.code();
+            response.error_message = Some(message);
         }
         GroupResult::respond(request, GroupResponse::StreamsDescription(response))
     }

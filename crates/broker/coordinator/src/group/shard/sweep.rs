@@ -62,7 +62,8 @@ impl GroupShard {
         limits: &GroupLimits,
         now: Now,
     ) -> (Vec<GroupRecord>, Option<OffsetKey>) {
-        let (mut records, mut piece) = (Vec::new(), Piece::default());
+        let mut records = Vec::new();
+        let mut piece = Piece::default();
         for (group_id, group) in self.groups.iter_from(&from.group_id) {
             let first = OffsetKey::first_of(group_id);
             if !piece.takes(&first) {

@@ -33,7 +33,8 @@ fn spread(
     assigned: &mut [Partitions],
 ) {
     let sharing = readers.len().div_ceil(pool.len());
-    let (places, count) = (sharing * pool.len(), readers.len());
+    let places = sharing * pool.len();
+    let count = readers.len();
     let mut readers_of: SortedMap<TopicIdPartition, usize> = pool.iter().map(|id| (*id, 0)).collect();
     let before = |at: usize| members[at].before.range(pool[0]..=pool[pool.len() - 1]);
     let had = |at: usize| before(at).filter(|id| readers_of.contains_key(id)).count();
@@ -46,7 +47,8 @@ fn spread(
             if let Some(readers) = readers_of.get_mut(id).filter(|readers| **readers < sharing && *quota > 0)
             {
                 assigned[*at].insert(*id);
-                (*readers, *quota) = (*readers + 1, *quota - 1);
+                *readers = *readers + 1;
+                *quota = *quota - 1;
             }
         }
     }

@@ -103,7 +103,8 @@ impl ShareGroup {
         match value {
             ShareValue::Group(value) => {
                 let value = value.unwrap_or_default();
-                (self.epoch, self.metadata_hash) = (value.epoch, value.metadata_hash);
+                self.epoch = value.epoch;
+                self.metadata_hash = value.metadata_hash;
             }
             ShareValue::TargetEpoch(value) => {
                 (self.assignment_epoch, self.assigned_ms) =
@@ -120,8 +121,10 @@ impl ShareGroup {
                     flatten(topics.iter().map(|it| (it.topic_id, &it.partitions)));
             }
             ShareValue::Current(value) => {
-                let (member, value) = (self.member_mut(&member_id), value.unwrap_or_default());
-                (member.epoch, member.previous_epoch) = (value.member_epoch, value.previous_member_epoch);
+                let member = self.member_mut(&member_id);
+                let value = value.unwrap_or_default();
+                member.epoch = value.member_epoch;
+                member.previous_epoch = value.previous_member_epoch;
                 member.assigned =
                     flatten(value.assigned_partitions.iter().map(|it| (it.topic_id, &it.partitions)));
             }

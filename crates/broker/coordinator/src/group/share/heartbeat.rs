@@ -74,9 +74,12 @@ impl Heartbeat<'_> {
     /// # Errors
     /// UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH
     pub fn decide(&self) -> Result<Accepted, Refusal> {
-        let (group, member_id, new) = (self.group, &self.request.member_id, ShareMember::default());
+        let group = self.group;
+        let member_id = &self.request.member_id;
+        let new = ShareMember::default();
         let before = self.checked_member()?.unwrap_or(&new);
-        let (metadata, mut accepted) = (self.new_metadata(before), Accepted::default());
+        let metadata = self.new_metadata(before);
+        let mut accepted = Accepted::default();
         if metadata != before.metadata {
             accepted.records.push(group.record(member_id, ShareValue::Member(Some(metadata.clone()))));
         }
@@ -87,7 +90,8 @@ impl Heartbeat<'_> {
             self.metadata.topics_changed_at(),
             group.state.as_ref().map_or(0, |it| it.initialized.len()),
         );
-        let (mut epoch, mut missing) = (group.epoch, Vec::new());
+        let mut epoch = group.epoch;
+        let mut missing = Vec::new();
         if has_new_topics || group.recent.settled != Some(seen) {
             (epoch, missing) = self.compare_topics(&member, has_new_topics, &mut accepted.records);
         }
@@ -158,7 +162,8 @@ impl Heartbeat<'_> {
         has_new_topics: bool,
         records: &mut Vec<ShareRecord>,
     ) -> (i32, Vec<(TopicIdPartition, i64)>) {
-        let (group, names) = (self.group, subscribed(self.members(member).into_values()));
+        let group = self.group;
+        let names = subscribed(self.members(member).into_values());
         let metadata_hash = metadata_hash(names.iter().copied(), self.metadata);
         let has_unassigned = || {
             let assigned: Partitions =
@@ -182,8 +187,8 @@ impl Heartbeat<'_> {
 
     /// With short heartbeats, the first partitions of a group do not wait for the assignment interval.
     fn may_assign(&self) -> bool {
-        let (since_ms, interval_ms) =
-            (self.now.wall_ms - self.group.assigned_ms, self.config.assignment_interval_ms);
+        let since_ms = self.now.wall_ms - self.group.assigned_ms;
+        let interval_ms = self.config.assignment_interval_ms;
         let is_first = self.short_interval_ms < self.config.heartbeat_interval_ms
             && self.group.members.values().all(|member| member.target.is_empty());
         is_first || !(0..i64::from(interval_ms)).contains(&since_ms)
@@ -278,8 +283,8 @@ impl ShareGroup {
         let tombstones = [ShareValue::Current(None), ShareValue::Target(None), ShareValue::Member(None)];
         let mut records: Vec<_> = tombstones.map(|value| self.record(member_id, value)).into();
         let others = self.members.iter().filter(|(id, _)| *id != member_id).map(|(_, member)| member);
-        let (epoch, metadata_hash) =
-            (self.epoch.saturating_add(1), metadata_hash(subscribed(others).into_iter(), metadata));
+        let epoch = self.epoch.saturating_add(1);
+        let metadata_hash = metadata_hash(subscribed(others).into_iter(), metadata);
         records.push(
             self.record(
                 "",

@@ -52,7 +52,8 @@ impl ShareGroup {
         step: &StateStep,
         metadata: &dyn GroupMetadata,
     ) -> (Option<ShareRecord>, StateWork) {
-        let (mut state, mut partitions) = (self.state.clone().unwrap_or_default(), Vec::new());
+        let mut state = self.state.clone().unwrap_or_default();
+        let mut partitions = Vec::new();
         match step {
             StateStep::Alter(starts) => {
                 partitions.clone_from(starts);

@@ -62,7 +62,8 @@ impl ShareRecord {
             ShareValue::Target(it) => (TARGET, value(it.as_ref())),
             ShareValue::Current(it) => (CURRENT, value(it.as_ref())),
         };
-        let (group_id, member_id) = (self.group_id.clone(), self.member_id.clone());
+        let group_id = self.group_id.clone();
+        let member_id = self.member_id.clone();
         match is_about_member(record_type) {
             true => (W::of(record_type, &ShareGroupMemberMetadataKey { group_id, member_id }, 0), value),
             false => (W::of(record_type, &ShareGroupMetadataKey { group_id }, 0), value),

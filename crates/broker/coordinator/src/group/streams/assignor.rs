@@ -109,7 +109,8 @@ impl Share {
 
 /// All tasks, by subtopology and partition.
 fn slots(workloads: &[Workload], members: &[Candidate<'_>], order: &[usize]) -> Vec<Slot> {
-    let (mut slots, mut ranges) = (Vec::new(), SortedMap::new());
+    let mut slots = Vec::new();
+    let mut ranges = SortedMap::new();
     for Workload { subtopology, tasks, is_stateful } in workloads {
         ranges.insert(&**subtopology, (slots.len(), *tasks));
         slots.extend((0..*tasks).map(|partition| Slot {
@@ -156,7 +157,8 @@ fn processes(members: &[Candidate<'_>], order: &[usize]) -> (Vec<Process>, Vec<u
         process.members.push(member);
     }
     // Kafka's map has room for all members, and a new key comes first in its bucket.
-    let (mut all, buckets) = (Vec::from_iter(by_id), members.len().next_power_of_two());
+    let mut all = Vec::from_iter(by_id);
+    let buckets = members.len().next_power_of_two();
     sort_by_key(&mut all, |(id, (arrival, _))| (bucket(id, buckets), Reverse(*arrival)));
     let processes: Vec<Process> = all.into_iter().map(|(_, (_, process))| process).collect();
     let mut process_of = vec![0; members.len()];
@@ -276,7 +278,8 @@ impl Assignment {
     }
 
     fn give(&mut self, slot: usize, role: Role, member: usize) {
-        let (slot, process) = (&mut self.slots[slot], self.process_of[member]);
+        let slot = &mut self.slots[slot];
+        let process = self.process_of[member];
         slot.given_to.push(process);
         self.processes[process].tasks += 1;
         self.targets[member].0.insert(slot.task.in_role(role), 0);

@@ -48,7 +48,8 @@ pub fn accept(
     limits: &GroupLimits,
 ) -> Result<Description, Refusal> {
     group.member(&request.member_id)?;
-    let (sent, own) = (request.topology_epoch, group.topology.as_ref().map_or(-1, |topology| topology.epoch));
+    let sent = request.topology_epoch;
+    let own = group.topology.as_ref().map_or(-1, |topology| topology.epoch);
     if sent != own {
         // Kafka's tests compare this text.
         let why = format!("Topology epoch {sent} does not match the group's current topology epoch {own}.");

@@ -58,7 +58,8 @@ impl StreamsGroup {
     /// UNKNOWN_MEMBER_ID
     pub fn member(&self, member_id: &str) -> Result<&StreamsMember, Refusal> {
         self.members.get(member_id).ok_or_else(|| {
-            let (member_id, group_id) = (shortened(member_id), shortened(&self.group_id));
+            let member_id = shortened(member_id);
+            let group_id = shortened(&self.group_id);
             Refusal::new(
                 ErrorCode::UnknownMemberId,
                 format!("Member {member_id} is not a member of group {group_id}."),
@@ -95,8 +96,8 @@ impl StreamsGroup {
         settings: &StreamsGroupSettings,
     ) -> Result<Compared, Refusal> {
         let is_own = self.topology.as_ref().is_some_and(|own| Arc::ptr_eq(own, topology));
-        let (last, version) =
-            (self.recent.compared.as_ref().filter(|_| is_own), metadata.topics_changed_at());
+        let last = self.recent.compared.as_ref().filter(|_| is_own);
+        let version = metadata.topics_changed_at();
         if let Some(last) = last.filter(|last| last.version == version) {
             return Ok(last.clone());
         }
@@ -195,7 +196,8 @@ impl StreamsGroup {
         if changes.is_empty() {
             return 0;
         }
-        let (stored, topology) = (self.stored.clone(), self.topology.clone());
+        let stored = self.stored.clone();
+        let topology = self.topology.clone();
         let mut part = StreamsGroup { stored, topology, ..StreamsGroup::new(&self.group_id) };
         let affected: SortedSet<&str> = changes.iter().filter_map(Change::member_id).collect();
         for (member_id, member) in affected.into_iter().filter_map(|id| self.members.get_key_value(id)) {
@@ -213,7 +215,8 @@ impl StreamsGroup {
 
     /// Checks what decisions guarantee: no task runs twice, and instance ids are unique.
     pub fn assert_consistent(&self) {
-        let (mut active, mut instances) = (SortedSet::new(), SortedSet::new());
+        let mut active = SortedSet::new();
+        let mut instances = SortedSet::new();
         for (member_id, StreamsMember { metadata, current, .. }) in &self.members {
             let tasks = current.assigned.iter().chain(current.revoking.iter());
             for task in tasks.filter(|task| task.role == Role::Active) {

@@ -117,7 +117,8 @@ impl<'a> Heartbeat<'a> {
         changes.extend(is_topology_new.then(|| Change::Topology(Some(topology.to_record()))));
         let compared = group.compare(&topology, &*self.limits.metadata, &self.limits.streams)?;
         check_tasks(request, &topology, &compared.layout)?;
-        let (offsets, status) = (self.offsets()?, response::stale(&member, &topology).into_iter().collect());
+        let offsets = self.offsets()?;
+        let status = response::stale(&member, &topology).into_iter().collect();
         let mut draft =
             Draft { member, replaced, topology, is_topology_new, compared, offsets, changes, status };
         let epoch = self.group_epoch(&mut draft, has_changed);
@@ -274,8 +275,8 @@ impl<'a> Heartbeat<'a> {
 
 /// Whether the tasks that a member reports show that it has missed the response to its last step.
 fn has_missed_tasks(request: &StreamsGroupHeartbeatRequest, member: &StreamsMember) -> bool {
-    let (current, lists) =
-        (&member.current, [&request.active_tasks, &request.standby_tasks, &request.warmup_tasks]);
+    let current = &member.current;
+    let lists = [&request.active_tasks, &request.standby_tasks, &request.warmup_tasks];
     let count: usize = lists.into_iter().flatten().flatten().map(|list| list.partitions.len()).sum();
     // A member that must give up tasks may report fewer than it keeps.
     let may_have_missed =

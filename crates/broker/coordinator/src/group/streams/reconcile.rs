@@ -57,7 +57,9 @@ impl Step<'_> {
     fn from(&self, epoch: i32) -> Current {
         let own = &self.member.current.assigned;
         let (free, is_waiting) = self.free_tasks();
-        let (mut assigned, mut revoking, mut promoted) = (Tasks::default(), Tasks::default(), Vec::new());
+        let mut assigned = Tasks::default();
+        let mut revoking = Tasks::default();
+        let mut promoted = Vec::new();
         for (task, &since) in &own.0 {
             if self.target.has(task) {
                 assigned.0.insert(task.clone(), since);

@@ -78,7 +78,8 @@ fn check_topology(topology: &Topology) -> Result<(), Refusal> {
 }
 
 fn fault_of(it: &Subtopology) -> Option<&'static str> {
-    let (repartitioned, changelogs) = (&it.repartition_source_topics, &it.state_changelog_topics);
+    let repartitioned = &it.repartition_source_topics;
+    let changelogs = &it.state_changelog_topics;
     let are_within =
         |indexes: &[i16], len| indexes.iter().all(|at| usize::try_from(*at).is_ok_and(|at| at < len));
     let are_groups_valid = it.copartition_groups.iter().all(|group| {

@@ -23,7 +23,8 @@ pub struct StreamsHeartbeat {
 
 impl StreamsHeartbeat {
     pub fn refused(error: ErrorCode, error_message: Option<String>) -> StreamsHeartbeat {
-        let (error_code, status) = (error.code(), Some(Vec::new()));
+        let error_code = error.code();
+        let status = Some(Vec::new());
         let response =
             StreamsGroupHeartbeatResponse { error_code, error_message, status, ..Default::default() };
         StreamsHeartbeat { response, to_create: Vec::new() }
@@ -53,7 +54,8 @@ pub(super) fn of(
 }
 
 pub(super) fn stale(member: &StreamsMember, topology: &Topology) -> Option<Status> {
-    let (own, of_group) = (member.metadata.topology_epoch, topology.epoch);
+    let own = member.metadata.topology_epoch;
+    let of_group = topology.epoch;
     let detail = || format!("The member has topology epoch {own}, and the group has {of_group}.");
     (own < of_group).then(|| StatusCode::StaleTopology.with(detail()))
 }

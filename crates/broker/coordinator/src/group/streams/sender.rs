@@ -85,8 +85,10 @@ fn returned<'a>(
         return Err(Refusal::new(ErrorCode::UnreleasedInstanceId, why));
     }
     let mut member = old.clone();
-    (member.current.epoch, member.current.previous_epoch) = (0, 0);
-    let (replaced, mut changes) = ((old_id != member_id).then_some(old_id), Vec::new());
+    member.current.epoch = 0;
+    member.current.previous_epoch = 0;
+    let replaced = (old_id != member_id).then_some(old_id);
+    let mut changes = Vec::new();
     if replaced.is_some() {
         require(!group.members().contains_key(member_id), "Another member has this member id.")?;
         changes.extend(Change::without_member(old_id));
@@ -99,7 +101,8 @@ fn returned<'a>(
 
 /// The previous epoch is accepted from a member that has missed a response, unless it runs a task that it has lost.
 fn check_epoch(member: &StreamsMember, request: &StreamsGroupHeartbeatRequest) -> Result<(), Refusal> {
-    let (sent, current) = (request.member_epoch, &member.current);
+    let sent = request.member_epoch;
+    let current = &member.current;
     let has_only_its_tasks = || owns_any(request, &|task| !current.assigned.has(task)) == Some(false);
     if sent == current.epoch
         || (sent < current.epoch && sent == current.previous_epoch && has_only_its_tasks())
@@ -107,7 +110,8 @@ fn check_epoch(member: &StreamsMember, request: &StreamsGroupHeartbeatRequest) -
         return Ok(());
     }
     // Kafka's tests compare this text.
-    let (relation, known) = (if sent > current.epoch { "greater" } else { "smaller" }, current.epoch);
+    let relation = if sent > current.epoch { "greater" } else { "smaller" };
+    let known = current.epoch;
     let why = format!(
         "The streams group member has a {relation} member epoch ({sent}) than the one known by the group coordinator \
          ({known}). The member must abandon all its partitions and rejoin."

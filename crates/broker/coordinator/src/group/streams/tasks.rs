@@ -93,7 +93,8 @@ impl Tasks {
     }
 
     pub fn held_bytes(&self) -> usize {
-        let (mut bytes, mut last) = (TASK_BYTES * self.0.len(), None);
+        let mut bytes = TASK_BYTES * self.0.len();
+        let mut last = None;
         for Task { role, subtopology, .. } in self.iter() {
             if last.replace((role, subtopology)) != Some((role, subtopology)) {
                 bytes += SUBTOPOLOGY_BYTES + subtopology.len();

@@ -117,7 +117,8 @@ impl<'a> Counts<'a> {
                 "The topology needs {all} tasks, and klamm.group.streams.max.tasks allows {tasks_max}."
             )));
         }
-        let (mut partitions, mut missing) = (SortedMap::new(), SortedSet::new());
+        let mut partitions = SortedMap::new();
+        let mut missing = SortedSet::new();
         for TopicInfo { name, .. } in topology.subtopologies.iter().flat_map(internal_topics) {
             let needed = self.decided.get(name.as_str()).copied().unwrap_or(0);
             match self.existing(name) {
@@ -221,7 +222,8 @@ impl<'a> Counts<'a> {
 
     /// The number of partitions that all of these topics have. There is at least one.
     fn common_count(&self, topics: &[&str]) -> Result<i32, Failure> {
-        let (first, count) = (topics[0], self.of(topics[0]));
+        let first = topics[0];
+        let count = self.of(topics[0]);
         match topics.iter().find(|topic| self.of(topic) != count) {
             Some(other) => Err(incorrect(format!(
                 "Joined topics need the same number of partitions: {first} has {count}, and {other} has {}.",

@@ -134,7 +134,8 @@ impl Flights {
             if flight.last > last {
                 self.insert(Flight { first: last + 1, ..flight.clone() });
             }
-            (flight.first, flight.last) = (flight.first.max(first), flight.last.min(last));
+            flight.first = flight.first.max(first);
+            flight.last = flight.last.min(last);
         }
         taken
     }

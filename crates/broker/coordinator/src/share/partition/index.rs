@@ -65,8 +65,10 @@ pub(super) struct Run {
 
 impl Run {
     fn new(due_ms: i64, first: i64, size: i64) -> Run {
-        let (due, part) = (due_ms.clamp(0, DUE_MAX), |shift: u32| (first >> shift) as u16);
-        let (due_high, due_low) = ((due >> 16) as u32, due as u16);
+        let due = due_ms.clamp(0, DUE_MAX);
+        let part = |shift: u32| (first >> shift) as u16;
+        let due_high = (due >> 16) as u32;
+        let due_low = due as u16;
         Run { due_high, due_low, first: [48, 32, 16, 0].map(part), size: size as u16 }
     }
 

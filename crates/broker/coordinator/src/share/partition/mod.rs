@@ -258,7 +258,8 @@ impl SharePartition {
 
     /// The offsets from `offset` on that are alike, up to `last`.
     fn piece(&self, offset: i64, last: i64) -> Piece {
-        let (flight, stored) = (self.flights.at_or_after(offset), self.stored.at_or_after(offset));
+        let flight = self.flights.at_or_after(offset);
+        let stored = self.stored.at_or_after(offset);
         if let Some(flight) = flight.filter(|flight| flight.first <= offset) {
             return Piece { last: flight.last.min(last), kind: PieceKind::InFlight };
         }
@@ -288,7 +289,9 @@ impl SharePartition {
 
     /// Locks available offsets; `range.count` is the number of their past deliveries.
     fn lock(&mut self, range: Acquired, demand: &Demand, now: Mono) -> Acquired {
-        let (first, last, count) = (range.first, range.last, (range.count + 1).min(HIGHEST_COUNT));
+        let first = range.first;
+        let last = range.last;
+        let count = (range.count + 1).min(HIGHEST_COUNT);
         let until = now.plus_ms(self.config.lock_duration_ms.into());
         let status = Status::Acquired { member_id: demand.member_id.clone(), until };
         self.flights.insert(Flight { first, last, count, status });

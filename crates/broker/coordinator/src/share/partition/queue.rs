@@ -75,7 +75,8 @@ impl SharePartition {
     /// The limit that an index has reached. A small index may grow even without free memory, so that one group cannot
     /// stop all others.
     pub fn reached_limit(&self, has_memory: bool) -> Option<Limit> {
-        let (index, config) = (self.index.as_ref()?, self.config.queue?);
+        let index = self.index.as_ref()?;
+        let config = self.config.queue?;
         match () {
             () if self.free_ranges() <= 0 => Some(Limit::Ranges),
             () if index.records() >= config.lookahead_records => Some(Limit::Lookahead),
@@ -91,13 +92,16 @@ impl SharePartition {
 
     /// `None` without an index, or if it is full.
     pub fn scan_request(&self, has_memory: bool) -> Option<ScanRequest> {
-        let (index, config) = (self.index.as_ref()?, self.config.queue?);
+        let index = self.index.as_ref()?;
+        let config = self.config.queue?;
         let most = if has_memory { i64::MAX } else { self.config.locks_max }.min(config.lookahead_records);
         let finished = self.piece(index.end(), i64::MAX - 1);
         let offset =
             if matches!(finished.kind, PieceKind::Finished) { finished.last + 1 } else { index.end() };
-        let (reads_committed, generation) = (self.config.reads_committed, self.generation);
-        let (offset, records_max) = (offset.max(self.start), most - index.records());
+        let reads_committed = self.config.reads_committed;
+        let generation = self.generation;
+        let offset = offset.max(self.start);
+        let records_max = most - index.records();
         (records_max > 0).then_some(ScanRequest { offset, config, reads_committed, records_max, generation })
     }
 
@@ -138,7 +142,8 @@ impl SharePartition {
     /// Acquires the records that have been due for longest. Returns ascending ranges.
     pub fn acquire_due(&mut self, demand: &Demand, now: Now) -> Vec<Acquired> {
         let mut most = demand.max_records.min(self.config.locks_max - self.flights.offsets());
-        let (mut acquired, mut taken) = (Vec::new(), 0);
+        let mut acquired = Vec::new();
+        let mut taken = 0;
         while taken < most {
             let Some(run) = self.next_run().filter(|run| run.due_ms() <= now.wall_ms) else { break };
             let range =
@@ -169,7 +174,8 @@ impl SharePartition {
 
     /// Without free ranges, only records that have one already and the oldest record are delivered.
     fn next_run(&mut self) -> Option<Run> {
-        let (has_ranges, start) = (self.free_ranges() > 0, self.start);
+        let has_ranges = self.free_ranges() > 0;
+        let start = self.start;
         let index: &mut Index = self.index.as_mut()?;
         if !has_ranges && index.found.is_none_or(|(offset, _)| offset != start) {
             index.found = Some((start, index.search_new(start)));
@@ -192,7 +198,8 @@ impl SharePartition {
                     let again =
                         (part.last, now.wall_ms.saturating_add(backoff_ms(config, count, part.first)));
                     let (last, due_ms) = index.kept_backoff(part.first).unwrap_or(again);
-                    (part.last, part.due_ms) = (part.last.min(last), part.due_ms.max(due_ms));
+                    part.last = part.last.min(last);
+                    part.due_ms = part.due_ms.max(due_ms);
                     index.add(part, true);
                 }
             }

@@ -70,8 +70,8 @@ impl SharePartition {
         };
         let mut offset = first.first.max(self.start);
         let (left, bound) = self.limits(self.next_offset().unwrap_or(self.end), demand.max_records);
-        let (last, mut acquiring) =
-            (last.last.min(bound), Acquiring { demand, log, now, left, acquired: Vec::new() });
+        let last = last.last.min(bound);
+        let mut acquiring = Acquiring { demand, log, now, left, acquired: Vec::new() };
         while acquiring.left > 0 {
             let Some(range) = self.available(offset, last).next() else { break };
             let batch = self.batches.range(range.first..).next().map(|(last, first)| (*first, *last));
@@ -129,7 +129,8 @@ impl SharePartition {
         if is_failing && !acquiring.acquired.is_empty() {
             max = 0;
         }
-        let (mut taken, mut acquired) = (0, Vec::new());
+        let mut taken = 0;
+        let mut acquired = Vec::new();
         for range in available {
             max = max.min(self.part_max(range.count, size).unwrap_or(max));
             if taken >= max {

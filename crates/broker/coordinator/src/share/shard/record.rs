@@ -27,7 +27,9 @@ impl ShareStateRecord {
             ShareStateRecord::Update(key, value) => (UPDATE, key, Some(W::of(0, value, 0))),
         };
         // The keys of both types have the same fields.
-        let (group_id, topic_id, partition) = (key.group_id.to_string(), key.topic_id, key.partition);
+        let group_id = key.group_id.to_string();
+        let topic_id = key.topic_id;
+        let partition = key.partition;
         (W::of(record_type, &ShareSnapshotKey { group_id, topic_id, partition }, 0), value)
     }
 

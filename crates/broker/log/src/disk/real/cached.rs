@@ -38,7 +38,8 @@ pub fn read_at(file: &File, is_unsupported: &AtomicBool, buf: &mut [u8], positio
 pub fn load(file: &File, mut position: u64, len: u32) {
     static NULL: LazyLock<io::Result<File>> =
         LazyLock::new(|| OpenOptions::new().write(true).open("/dev/null"));
-    let (end, Ok(null)) = (position + u64::from(len), &*NULL) else { return };
+    let Ok(null) = &*NULL else { return };
+    let end = position + u64::from(len);
     // Doubles the kernel's readahead. The test of a fetch's last byte looks like a random read if it is beyond that.
     let _ = fadvise(file, 0, None, Advice::Sequential);
     while let left @ 1.. = (end - position) as usize

@@ -28,7 +28,8 @@ impl DiskFileSystem for RealFileSystem {
 
 /// See [`Disk::file_system`](crate::Disk::file_system).
 pub fn open(dir: &Path) -> io::Result<Option<Box<dyn DiskFileSystem>>> {
-    let (file, path) = (File::open(dir)?, fs::canonicalize(dir)?);
+    let file = File::open(dir)?;
+    let path = fs::canonicalize(dir)?;
     let is_usable = is_local(&file)
         && reports_errors(&rustix::system::uname().release().to_string_lossy())
         && fs::read("/proc/self/mountinfo").is_ok_and(|mounts| !has_mount_below(&mounts, &path));

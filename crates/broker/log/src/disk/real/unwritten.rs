@@ -22,7 +22,8 @@ pub fn write_again(file: &File) -> io::Result<()> {
     if found.ctime() < boot {
         return Ok(());
     }
-    let (mut cached, mut stored) = (Vec::new(), Vec::new());
+    let mut cached = Vec::new();
+    let mut stored = Vec::new();
     for start in (0..found.len()).step_by(PART_BYTES as usize) {
         let len = (found.len() - start).min(PART_BYTES) as usize;
         cached.resize(len, 0);

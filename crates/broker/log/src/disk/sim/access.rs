@@ -73,7 +73,8 @@ impl Disk for SimDisk {
                 inode
             }
         };
-        let (life, writable) = (state.life, mode != OpenMode::Read);
+        let life = state.life;
+        let writable = mode != OpenMode::Read;
         let path = path.to_owned();
         Ok(Arc::new(SimFile { state: self.state.clone(), path, inode, life, writable }))
     }
@@ -120,7 +121,8 @@ impl Disk for SimDisk {
         let mut state = self.state.lock();
         state.allows(from, Access::Change)?;
         let node = state.find(from)?;
-        let ((parent, from), (to_parent, to)) = (split(from), split(to));
+        let (parent, from) = split(from);
+        let (to_parent, to) = split(to);
         assert_eq!(parent, to_parent, "entries are renamed inside their directory only");
         let dir = state.dir(&parent)?;
         state.plain_operation()?;

@@ -312,7 +312,8 @@ impl Inode {
     }
 
     pub(super) fn write_lost_pages(&mut self) {
-        (self.durable, self.has_lost_pages) = (self.current.clone(), false);
+        self.durable = self.current.clone();
+        self.has_lost_pages = false;
         self.pending.clear();
     }
 }

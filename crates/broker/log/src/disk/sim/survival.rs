@@ -64,7 +64,8 @@ pub(super) fn cut(state: &mut State, loss: Loss, chance: &mut SeededRng) {
                 true => inode.durable.clone(),
                 false => surviving_content(inode, loss.of_one(chance), chance),
             };
-            let (durable, modified_ms) = (content.clone(), inode.modified_ms);
+            let durable = content.clone();
+            let modified_ms = inode.modified_ms;
             *inode = Arc::new(Inode { durable, current: content, modified_ms, ..Inode::default() });
         }
     }

@@ -75,7 +75,8 @@ impl Balancing {
     /// The dynamic settings have changed.
     pub(super) fn follow(&mut self, image: &MetadataImage, settings: &Settings) {
         self.stored = State::read(image.configs.cluster());
-        let (state, settings) = (&self.stored.0, &settings.balance);
+        let state = &self.stored.0;
+        let settings = &settings.balance;
         self.was_cancelled = state.run.map_or(self.was_cancelled, |run| run == Run::Cancelled);
         let watches = settings.mode != BalanceMode::Manual || settings.replace_after_ms.is_some();
         let demand = match () {
@@ -87,7 +88,9 @@ impl Balancing {
             (self.executor, self.usage) = Default::default();
         }
         if demand != self.demand {
-            (self.demand, self.since, self.next_turn) = (demand, None, Mono::ZERO);
+            self.demand = demand;
+            self.since = None;
+            self.next_turn = Mono::ZERO;
             self.waits_for_sizes = demand == Demand::Work;
         }
     }
@@ -127,7 +130,8 @@ impl Controller {
         if now < self.next_balance_turn() {
             return None;
         }
-        let (balancing, image) = (&mut self.balancing, &self.latest);
+        let balancing = &mut self.balancing;
+        let image = &self.latest;
         // A turn takes time in proportion to the partitions.
         let pause_ms = 200 + image.topics.num_partitions() as i64 / 100;
         balancing.next_turn =

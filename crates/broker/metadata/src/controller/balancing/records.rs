@@ -62,7 +62,8 @@ fn rack(image: &MetadataImage, broker: i32) -> Option<&str> {
 fn of_partitions(view: &View<'_>, seen: &MetadataImage, step: &Step) -> Option<Vec<VersionedRecord>> {
     let unchanged = |id: &TopicPartition| -> Option<(&TopicImage, (i32, &PartitionRegistration))> {
         let topic = view.image.topics.by_name(&id.topic)?;
-        let (now, before) = (topic.partition(id.partition)?, seen.topics.partition(topic.id, id.partition)?);
+        let now = topic.partition(id.partition)?;
+        let before = seen.topics.partition(topic.id, id.partition)?;
         (now.partition_epoch == before.partition_epoch).then_some((topic, (id.partition, now)))
     };
     let mut records = Vec::new();

@@ -32,7 +32,8 @@ impl BalanceTurn {
     }
 
     fn broker(&self, broker: &BrokerRegistration) -> Broker {
-        let (usage, configs) = (self.usage.get(&broker.id), self.image.configs.broker(broker.id));
+        let usage = self.usage.get(&broker.id);
+        let configs = self.image.configs.broker(broker.id);
         Broker {
             id: broker.id,
             rack: broker.rack.clone(),

@@ -134,7 +134,8 @@ impl<'a> PartitionChange<'a> {
         builder.set_last_known_leader();
         builder.set_assignment();
         builder.set_recovery_state();
-        let (topic_id, partition_id) = (builder.record.topic_id, builder.record.partition_id);
+        let topic_id = builder.record.topic_id;
+        let partition_id = builder.record.partition_id;
         let unchanged = PartitionChangeRecord { topic_id, partition_id, ..Default::default() };
         (builder.record != unchanged).then(|| VersionedRecord::new(builder.record, version))
     }

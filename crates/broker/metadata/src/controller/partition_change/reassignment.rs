@@ -19,7 +19,8 @@ pub(super) fn complete(
     }
     let without_removing =
         |list: &[i32]| list.iter().copied().filter(|id| !removing.contains(id)).collect::<Vec<_>>();
-    let (replicas, isr) = (without_removing(replicas), without_removing(isr));
+    let replicas = without_removing(replicas);
+    let isr = without_removing(isr);
     let in_sync = |list: &[i32]| list.iter().all(|id| isr.contains(id));
     // With fewer replicas than before, all that stay have to be in sync: else the ISR could shrink
     // to less than it is now.

@@ -35,7 +35,9 @@ pub(in crate::controller) fn create(
     if request.creations.iter().any(has_number_of_filters) {
         return Err(ApiError::bare(ErrorCode::UnknownServerError));
     }
-    let (mut new, mut records, mut results) = (SortedSet::new(), Vec::new(), Vec::new());
+    let mut new = SortedSet::new();
+    let mut records = Vec::new();
+    let mut results = Vec::new();
     for creation in &request.creations {
         results.push(match validate(creation, view.metadata_version()) {
             Ok(acl) => {
@@ -129,7 +131,8 @@ pub(in crate::controller) fn delete(
     view: &View<'_>,
     request: &DeleteAclsRequest,
 ) -> Result<Decision<DeleteAclsResponse>, ApiError> {
-    let (mut ids, mut filter_results) = (SortedSet::new(), Vec::new());
+    let mut ids = SortedSet::new();
+    let mut filter_results = Vec::new();
     let mut budget = ResponseBudget::new(view.settings.limits.response);
     for filter in &request.filters {
         let mut result =

@@ -120,7 +120,8 @@ fn check_address(entity: &QuotaEntity) -> Result<(), ApiError> {
 }
 
 fn checked_value(entity: &QuotaEntity, op: &OpData) -> Result<f64, ApiError> {
-    let (key, value) = (op.key.as_str(), op.value);
+    let key = op.key.as_str();
+    let value = op.value;
     let integer = match (entity.contains_key(IP), QuotaKind::from_key(key)) {
         (true, _) if key == CONNECTION_CREATION_RATE => Some((f64::from(i32::MAX), "an INT")),
         (false, Some(QuotaKind::Produce | QuotaKind::Fetch)) => Some((i64::MAX as f64, "a LONG")),

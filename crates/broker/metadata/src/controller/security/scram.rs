@@ -36,7 +36,8 @@ pub(in crate::controller) fn decide(
         };
         by_user.insert(name, changed);
     }
-    let (mut records, mut results) = (Vec::new(), Vec::new());
+    let mut records = Vec::new();
+    let mut results = Vec::new();
     for (user, changed) in by_user {
         let error = match changed {
             Ok(record) => {

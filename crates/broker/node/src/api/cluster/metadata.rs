@@ -88,7 +88,8 @@ pub async fn handle(
         Ok(found) => found,
         Err(refused) => return refused,
     };
-    let (mut topics, mut partitions) = (Vec::new(), 0);
+    let mut topics = Vec::new();
+    let mut partitions = 0;
     for topic in found {
         partitions += 1 + topic.partitions.len();
         topics.push(topic);
@@ -195,7 +196,8 @@ impl<'a> Asking<'a> {
 
     fn answer(&self, topics: Vec<MetadataResponseTopic>) -> MetadataResponse {
         let brokers = self.image.brokers_for_clients(self.listener).map(|(broker, host, port)| {
-            let (host, rack) = (host.to_owned(), broker.rack.clone());
+            let host = host.to_owned();
+            let rack = broker.rack.clone();
             MetadataResponseBroker { node_id: broker.id, host, port, rack }
         });
         let mut response = MetadataResponse {

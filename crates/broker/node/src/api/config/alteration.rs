@@ -63,7 +63,8 @@ async fn as_broker<A: Alteration>(
     context: &RequestContext,
     mut request: A,
 ) -> Vec<(Key, ApiError)> {
-    let (validate_only, resources) = (request.validate_only(), std::mem::take(request.resources()));
+    let validate_only = request.validate_only();
+    let resources = std::mem::take(request.resources());
     let twice = Twice::among(resources.iter().map(A::key));
     let mut remaining = Vec::new();
     let mut checked: Vec<(Key, Option<Check>)> = Vec::with_capacity(resources.len());
@@ -110,7 +111,8 @@ async fn as_controller<A: Alteration>(
     context: &RequestContext,
     mut request: A,
 ) -> Vec<(Key, ApiError)> {
-    let (validate_only, mut of_loggers) = (request.validate_only(), Vec::new());
+    let validate_only = request.validate_only();
+    let mut of_loggers = Vec::new();
     request.resources().retain(|resource| {
         let altered = A::alter_loggers(&metadata.common, context, resource, validate_only);
         let outcome = altered.map(|altered| altered.err().unwrap_or(ApiError::bare(ErrorCode::None)));

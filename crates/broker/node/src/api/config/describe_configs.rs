@@ -143,7 +143,9 @@ fn describe(
 }
 
 fn entries(common: &Common, resource: &ConfigResource) -> Result<Vec<ConfigEntry>, ApiError> {
-    let (image, settings, name) = (common.image.get(), common.settings(), resource.name.as_str());
+    let image = common.image.get();
+    let settings = common.settings();
+    let name = resource.name.as_str();
     // An invalid stored value is an internal error, without details for the client.
     let told = |_: ConfigFault| ApiError::bare(ErrorCode::UnknownServerError);
     match resource.resource_type {

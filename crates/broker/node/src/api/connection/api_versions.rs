@@ -52,7 +52,8 @@ pub fn handle(
     if let Err(error) = check(&metadata.common, context, &request) {
         return ApiVersionsResponse { error_code: error.code(), ..ApiVersionsResponse::default() };
     }
-    let (mut api_keys, image) = (advertised(context.connection.role), metadata.common.image.get());
+    let mut api_keys = advertised(context.connection.role);
+    let image = metadata.common.image.get();
     if context.connection.role == ListenerRole::Broker {
         limit_to_controllers(&mut api_keys, &image);
         offer_telemetry(&mut api_keys, &metadata.common, telemetry, context, &request);

@@ -26,7 +26,8 @@ pub fn take_token(
     token: &[u8],
     now: Now,
 ) -> Result<Accepted, AuthenticationFailure> {
-    let (rng, accounts) = (&mut metadata.common.host.rng.clone(), &ClusterAccounts::new(metadata));
+    let rng = &mut metadata.common.host.rng.clone();
+    let accounts = &ClusterAccounts::new(metadata);
     let around = &mut SaslContext { now_ms: now.wall_ms, rng, accounts };
     sasl.change(|session| match session.token(token, now.mono, around)? {
         Progress::Challenge(token) => Ok(Accepted { token: Some(token), lifetime_ms: 0 }),

@@ -22,7 +22,9 @@ pub const API: Api = Api {
 
 async fn handle(mut call: Call<'_>) -> Result<RequestOutcome, Undecoded> {
     let request: SaslAuthenticateRequest = call.decode()?;
-    let (metadata, connection, now) = (&call.broker.metadata, &*call.context.connection, call.context.now);
+    let metadata = &call.broker.metadata;
+    let connection = &*call.context.connection;
+    let now = call.context.now;
     let Some(sasl) = connection.sasl.as_deref().filter(|sasl| sasl.is_exchanging_tokens()) else {
         let message = "SaslAuthenticate request received after successful authentication";
         return Ok(call.answer(refusal(ErrorCode::IllegalSaslState, message)));

@@ -24,7 +24,8 @@ pub const API: Api = Api {
 
 async fn handle(mut call: Call<'_>) -> Result<RequestOutcome, Undecoded> {
     let request: SaslHandshakeRequest = call.decode()?;
-    let (common, context) = (&call.broker.common, call.context);
+    let common = &call.broker.common;
+    let context = call.context;
     let outcome = |error: ErrorCode, mechanisms| {
         call.answer(SaslHandshakeResponse { error_code: error.code(), mechanisms })
     };

@@ -39,7 +39,8 @@ pub const API: Api = Api {
 /// INCONSISTENT_CLUSTER_ID, NOT_LEADER_OR_FOLLOWER
 pub fn check_leader(metadata: &MetadataManager, cluster_id: Option<&String>) -> Result<(), ApiError> {
     if !is_own_cluster(&metadata.common, cluster_id) {
-        let (asked, own) = (cluster_id.map_or("null", String::as_str), &metadata.common.cluster_id);
+        let asked = cluster_id.map_or("null", String::as_str);
+        let own = &metadata.common.cluster_id;
         let why = format!("The given id \"{asked}\" doesn't match the cluster id \"{own}\"");
         return Err(ApiError::new(ErrorCode::InconsistentClusterId, why));
     }

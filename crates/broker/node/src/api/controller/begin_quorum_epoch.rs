@@ -43,7 +43,8 @@ fn take(
     request: &BeginQuorumEpochRequest,
     told: &request::PartitionData,
 ) -> Result<(), ErrorCode> {
-    let (epoch, leader_id) = (told.leader_epoch, told.leader_id);
+    let epoch = told.leader_epoch;
+    let leader_id = told.leader_id;
     quorum_epoch::check(metadata, leader_id, epoch)?;
     let listener = metadata.common.static_settings.listeners.controller_names.first();
     if let Some(endpoint) = request.leader_endpoints.iter().find(|it| Some(&it.name) == listener) {

@@ -41,7 +41,8 @@ fn take(
     context: &RequestContext,
     told: &request::PartitionData,
 ) -> Result<(), ErrorCode> {
-    let (epoch, leader_id) = (told.leader_epoch, told.leader_id);
+    let epoch = told.leader_epoch;
+    let leader_id = told.leader_id;
     quorum_epoch::check(metadata, leader_id, epoch)?;
     metadata.raft.told(Event::LeaderSeen { epoch, leader_id: Some(leader_id) }, context.now)?;
     // Version 0 names the voters by their ids alone.

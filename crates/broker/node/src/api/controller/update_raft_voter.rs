@@ -45,7 +45,8 @@ fn update(
         return Err(ErrorCode::NotLeaderOrFollower);
     }
     let versions = request.k_raft_version_feature;
-    let (min, max) = (versions.min_supported_version, versions.max_supported_version);
+    let min = versions.min_supported_version;
+    let max = versions.max_supported_version;
     let listeners = request.listeners.into_iter();
     let node = VoterNode {
         key: ReplicaKey::new(request.voter_id, request.voter_directory_id),

@@ -100,7 +100,8 @@ async fn match_topics(
     group_id: &str,
     expressions: Vec<String>,
 ) {
-    let (image, rights) = (coordinators.common.image.get(), coordinators.common.rights(context).quiet());
+    let image = coordinators.common.image.get();
+    let rights = coordinators.common.rights(context).quiet();
     let version = image.provenance.last_contained_offset;
     let mut matches: Vec<(String, Option<TopicRegex>, Vec<String>)> = Vec::with_capacity(expressions.len());
     for expression in expressions {

@@ -52,7 +52,8 @@ pub async fn handle(
     if context.api_version == 0 {
         request.rebalance_timeout_ms = request.session_timeout_ms;
     }
-    let (member_id, group_id) = (request.member_id.clone(), request.group_id.clone());
+    let member_id = request.member_id.clone();
+    let group_id = request.group_id.clone();
     let response = join(coordinators, context, request).await.unwrap_or_else(|error| JoinGroupResponse {
         error_code: error.code(),
         member_id,
@@ -84,7 +85,8 @@ async fn join(
         GroupResponse::Join(response) => Some(response),
         _ => None,
     };
-    let (mut rng, group_id) = (coordinators.common.host.rng.clone(), request.group_id.clone());
+    let mut rng = coordinators.common.host.rng.clone();
+    let group_id = request.group_id.clone();
     // The request is dropped after the decision, long before the response.
     ask(coordinators, context, &group_id, take, move |shard, id, limits, now| {
         shard.join(id, &caller(context), &request, limits, &mut rng, now)

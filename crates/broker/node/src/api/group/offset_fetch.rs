@@ -67,7 +67,8 @@ pub async fn handle(
     if context.api_version >= FIRST_BATCHED {
         let mut groups = Vec::with_capacity(request.groups.len());
         let mut budget = ResponseBudget::new(coordinators.common.access.response_max);
-        let (mut seen, mut this_turn) = (SortedSet::new(), 0);
+        let mut seen = SortedSet::new();
+        let mut this_turn = 0;
         for group in request.groups {
             if !seen.insert(group.group_id.clone()) {
                 continue;
@@ -209,7 +210,8 @@ async fn fetch_piece(
     require_stable: bool,
 ) -> OffsetFetchResponseGroup {
     let by_id = context.api_version >= FIRST_WITH_TOPIC_IDS;
-    let (image, rights) = (coordinators.common.image.get(), coordinators.common.rights(context));
+    let image = coordinators.common.image.get();
+    let rights = coordinators.common.rights(context);
     let mut refused = Vec::new();
     if let Some(topics) = &mut group.topics {
         topics.retain_mut(|topic| {

@@ -57,7 +57,8 @@ pub async fn handle(
     context: &RequestContext,
     request: TxnOffsetCommitRequest,
 ) -> TxnOffsetCommitResponse {
-    let (coordinators, common) = (&replicas.coordinators, &replicas.common);
+    let coordinators = &replicas.coordinators;
+    let common = &replicas.common;
     let index = coordinators.groups.partition_for(&common.settings(), &request.group_id);
     let partition = replicas.partitions.by_name(GROUP_METADATA_TOPIC, index);
     let (transaction, commit) = split(request, partition);
@@ -101,7 +102,8 @@ impl Transaction {
             ErrorCode::NetworkException => ErrorCode::CoordinatorLoadInProgress,
             error => response_to_append_error(error),
         })?;
-        let (settings, caller) = (coordinators.common.settings(), caller(context));
+        let settings = coordinators.common.settings();
+        let caller = caller(context);
         let asked = coordinators.groups.ask_in_transaction(
             &settings,
             &request.group_id,
@@ -119,7 +121,8 @@ impl Transaction {
         coordinators: &Coordinators,
         context: &RequestContext,
     ) -> Result<TransactionCheck, ErrorCode> {
-        let (settings, now) = (coordinators.common.settings(), context.now);
+        let settings = coordinators.common.settings();
+        let now = context.now;
         let protocol = ClientProtocol::of_txn_offset_commit(context.api_version);
         if !protocol.adds() && !settings.transactions.has_verification {
             return Ok(TransactionCheck::Nothing);

@@ -75,7 +75,8 @@ fn answer(
             match results.iter_mut().find(|result| result.topic_name == topic.name) {
                 Some(result) => result.partitions.extend(partitions),
                 None => {
-                    let (topic_name, partitions) = (topic.name.clone(), partitions.collect());
+                    let topic_name = topic.name.clone();
+                    let partitions = partitions.collect();
                     results.push(AlterReplicaLogDirTopicResult { topic_name, partitions });
                 }
             }
@@ -85,7 +86,8 @@ fn answer(
 }
 
 fn alter(replicas: &ReplicaManager, path: &str, topic: &str, index: i32) -> Result<(), ErrorCode> {
-    let (path, settings) = (Path::new(path), replicas.common.settings());
+    let path = Path::new(path);
+    let settings = replicas.common.settings();
     // The name of the moving directory ends with a dot, 32 digits and `-future`.
     if format!("{topic}-{index}").len() + 40 > NAME_BYTES_MAX {
         return Err(ErrorCode::InvalidTopicException);
@@ -127,7 +129,8 @@ fn choose(replicas: &ReplicaManager, directory: &Arc<Directory>, topic: &str, in
     }
     let max = replicas.common.settings().limits.partitions;
     if !replicas.planned.choose(TopicPartition::new(topic, index), directory.clone(), max) {
-        let (refused, settings) = (format!("a log directory for {topic}-{index}"), "klamm.max.partitions");
+        let refused = format!("a log directory for {topic}-{index}");
+        let settings = "klamm.max.partitions";
         replicas.common.log(RequestEvent::LimitReached { refused, settings });
     }
 }

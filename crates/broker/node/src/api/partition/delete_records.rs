@@ -74,7 +74,8 @@ pub async fn handle(
     let timed_out: Vec<bool> = waiting.iter().map(Waiting::give_up).collect();
     let failed: SortedMap<u32, ErrorCode> = gather.take_failed().into_iter().collect();
     for (waiting, timed_out) in waiting.iter().zip(timed_out) {
-        let (partition, (topic, index)) = (&waiting.partition, waiting.place);
+        let partition = &waiting.partition;
+        let (topic, index) = waiting.place;
         let deleted = match failed.get(&waiting.sleeper.part) {
             Some(error) => Err(*error),
             None if timed_out => Err(ErrorCode::RequestTimedOut),

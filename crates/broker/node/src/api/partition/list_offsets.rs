@@ -52,7 +52,8 @@ pub async fn handle(
     context: &RequestContext,
     mut request: ListOffsetsRequest,
 ) -> ListOffsetsResponse {
-    let (version, rights) = (context.api_version, replicas.common.rights(context));
+    let version = context.api_version;
+    let rights = replicas.common.rights(context);
     let may_describe =
         |topic: &mut ListOffsetsTopic| rights.allow(Operation::Describe, Resource::Topic(&topic.name));
     let denied: Vec<_> = request.topics.extract_if(.., |topic| !may_describe(topic)).collect();
@@ -80,7 +81,9 @@ async fn search_all(
     bound: ReadBound,
     request: ListOffsetsRequest,
 ) -> Vec<ListOffsetsTopicResponse> {
-    let (version, common, their_replicas) = (context.api_version, &replicas.common, replicas.clone());
+    let version = context.api_version;
+    let common = &replicas.common;
+    let their_replicas = replicas.clone();
     let timeout_ms = match request.timeout_ms {
         1.. => TIMEOUT_MAX_MS.min(request.timeout_ms.into()),
         _ => common.settings().remote.list_offsets_timeout_ms,
@@ -120,7 +123,8 @@ impl RemoteSearch {
     ) -> Result<FoundOffset, ErrorCode> {
         let host = &replicas.common.host;
         while host.clock.mono() < deadline {
-            let (gather, partition) = (Gather::new(1), self.partition.clone());
+            let gather = Gather::new(1);
+            let partition = self.partition.clone();
             partition.remote.get().into_iter().for_each(|remote| _ = remote.loaded.register(&gather));
             let attempt =
                 move |_: &mut Scratch| (self.partition.list_offset(&self.ask, &mut self.searched_end), self);

@@ -40,7 +40,9 @@ pub async fn handle(
     let owner = owner_of(&request).unwrap_or_else(|| requester.clone());
     let response = naming(context.api_version, &owner, &requester);
     if let Err(error) = check(&metadata.common, context, &request, &owner) {
-        let (issue_timestamp_ms, expiry_timestamp_ms, max_timestamp_ms) = (-1, -1, -1);
+        let issue_timestamp_ms = -1;
+        let expiry_timestamp_ms = -1;
+        let max_timestamp_ms = -1;
         let error_code = error.code();
         return CreateDelegationTokenResponse {
             error_code,

@@ -55,7 +55,8 @@ fn tokens(
     let asked: Option<SortedSet<String>> = request.owners.as_ref().map(|owners| {
         owners.iter().map(|owner| format!("{}:{}", owner.principal_type, owner.principal_name)).collect()
     });
-    let (client, rights) = (text_of(&context.connection.principal()), common.rights(context).quiet());
+    let client = text_of(&context.connection.principal());
+    let rights = common.rights(context).quiet();
     let is_shown = |token: &DelegationTokenRecord| {
         asked.as_ref().is_none_or(|asked| token.principals().any(|principal| asked.contains(principal)))
             && (token.principals().any(|principal| principal == client)

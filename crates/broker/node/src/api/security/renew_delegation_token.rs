@@ -35,8 +35,8 @@ pub async fn handle(
     if let Some(response) = forward_to_controller(metadata, context, &request).await {
         return response;
     }
-    let (token_id, requester) =
-        (token_with(&metadata.common, &request.hmac), text_of(&context.connection.principal()));
+    let token_id = token_with(&metadata.common, &request.hmac);
+    let requester = text_of(&context.connection.principal());
     let change = TokenChange {
         token_id: token_id.as_deref(),
         requester: &requester,

@@ -54,7 +54,9 @@ async fn alter(
     if request.group_id.is_empty() {
         return Err(ErrorCode::InvalidGroupId.into());
     }
-    let (image, mut starts, mut responses) = (common.image.get(), Vec::new(), Vec::new());
+    let image = common.image.get();
+    let mut starts = Vec::new();
+    let mut responses = Vec::new();
     for topic in request.topics {
         let allowed = common.rights(context).check(Operation::Read, Resource::Topic(&topic.topic_name));
         let topic_id = image.topic_id(&topic.topic_name);
@@ -80,7 +82,8 @@ async fn alter(
             topic_name: topic.topic_name,
         });
     }
-    let (owner, group_id) = (coordinators.clone(), Arc::<str>::from(request.group_id));
+    let owner = coordinators.clone();
+    let group_id = Arc::<str>::from(request.group_id);
     let altering = async move {
         let work = group_state::step(&owner, &group_id, StateStep::Alter(starts)).await?;
         match work.partitions.is_empty() {
@@ -93,7 +96,8 @@ async fn alter(
         for result in topic.partitions.iter_mut().filter(|result| result.error_code == 0) {
             let id = TopicIdPartition { topic_id: topic.topic_id, partition: result.partition_index };
             if let Some(Err(refusal)) = outcomes.get(&id) {
-                (result.error_code, result.error_message) = (refusal.error.code(), refusal.message.clone());
+                result.error_code = refusal.error.code();
+                result.error_message = refusal.message.clone();
             }
         }
     }

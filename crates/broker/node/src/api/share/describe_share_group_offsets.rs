@@ -55,7 +55,8 @@ pub async fn handle(
     context: &RequestContext,
     request: DescribeShareGroupOffsetsRequest,
 ) -> DescribeShareGroupOffsetsResponse {
-    let (mut groups, mut room) = (Vec::new(), replicas.common.access.response_max / size_of::<Partition>());
+    let mut groups = Vec::new();
+    let mut room = replicas.common.access.response_max / size_of::<Partition>();
     for AskedGroup { group_id, topics } in request.groups {
         let describing = Describing {
             replicas,
@@ -89,13 +90,15 @@ struct Describing<'a> {
 impl Describing<'_> {
     /// The topics of the response, without offsets. Those that are unknown or forbidden have no id.
     fn topics(&self, asked: Option<Vec<AskedTopic>>) -> Result<Vec<Topic>, ErrorCode> {
-        let (common, rights) = (&self.replicas.common, self.replicas.common.rights(self.context));
+        let common = &self.replicas.common;
+        let rights = self.replicas.common.rights(self.context);
         let is_broker = self.counts == ONLY_OWN_COUNTS
             && rights.quiet().allow(Operation::ClusterAction, Resource::Cluster);
         if !is_broker {
             check_group(common, self.context, Operation::Describe, &self.group_id)?;
         }
-        let (image, is_all) = (common.image.get(), asked.is_none());
+        let image = common.image.get();
+        let is_all = asked.is_none();
         let topics = asked.map_or_else(|| self.topics_with_state(), Ok)?.into_iter().filter_map(|topic| {
             let rights = if is_all { rights.quiet() } else { rights };
             let is_allowed =
@@ -143,7 +146,8 @@ impl Describing<'_> {
     }
 
     async fn add_offsets(&self, topics: &mut [Topic]) -> States {
-        let (common, partitions) = (&self.replicas.common, &self.replicas.partitions);
+        let common = &self.replicas.common;
+        let partitions = &self.replicas.partitions;
         let image = common.image.get();
         let exists = |id: &TopicIdPartition| image.topics.partition(id.topic_id, id.partition).is_some();
         // Without the topic, no share partition has state.
@@ -160,12 +164,13 @@ impl Describing<'_> {
                 None => continue,
                 Some(Ok(state)) => state,
                 Some(Err(refusal)) => {
-                    (partition.error_code, partition.error_message) =
-                        (refusal.error.code(), refusal.message.clone());
+                    partition.error_code = refusal.error.code();
+                    partition.error_message = refusal.message.clone();
                     continue;
                 }
             };
-            (partition.start_offset, partition.leader_epoch) = (state.start, state.leader_epoch);
+            partition.start_offset = state.start;
+            partition.leader_epoch = state.leader_epoch;
             let own = partitions.by_id(id.topic_id, id.partition).filter(|own| own.led_since().is_some());
             match own.map(|own| own.consumer_ends().0).or(ends.get(&(name.to_owned(), id.partition)).copied())
             {
@@ -196,7 +201,8 @@ impl Describing<'_> {
     }
 
     async fn add_counts(&self, topics: &mut [Topic]) {
-        let (common, shares) = (&self.replicas.common, &self.replicas.shares);
+        let common = &self.replicas.common;
+        let shares = &self.replicas.shares;
         let mut elsewhere: SortedMap<Peer, Vec<AskedTopic>> = SortedMap::new();
         for (id, name, partition) in each(topics) {
             let key = SharePartitionKey {
@@ -236,7 +242,8 @@ impl Describing<'_> {
 fn each(topics: &mut [Topic]) -> impl Iterator<Item = (TopicIdPartition, &str, &mut Partition)> {
     topics.iter_mut().filter(|topic| topic.topic_id != Uuid::ZERO).flat_map(
         |Topic { topic_name, topic_id, partitions }| {
-            let (name, topic_id) = (topic_name.as_str(), *topic_id);
+            let name = topic_name.as_str();
+            let topic_id = *topic_id;
             partitions
                 .iter_mut()
                 .map(move |it| (TopicIdPartition { topic_id, partition: it.partition_index }, name, it))

@@ -88,8 +88,9 @@ pub async fn delete(
     group_id: &str,
     topics: Option<Vec<Uuid>>,
 ) -> Result<SortedMap<Uuid, Result<(), StateRefusal>>, StateRefusal> {
-    let (tasks, coordinators, group_id) =
-        (&coordinators.common.host.tasks, coordinators.clone(), Arc::<str>::from(group_id));
+    let tasks = &coordinators.common.host.tasks;
+    let coordinators = coordinators.clone();
+    let group_id = Arc::<str>::from(group_id);
     let deletion = async move {
         let work = step(&coordinators, &group_id, StateStep::Delete(topics)).await?;
         if work.partitions.is_empty() {

@@ -35,7 +35,8 @@ pub async fn ask(
     mut requests: SortedMap<TopicIdPartition, StateRequest>,
 ) -> SortedMap<TopicIdPartition, StateResponse> {
     let common = &coordinators.common;
-    let (until, mut pause_ms) = (common.host.clock.mono().plus_ms(RETRYING_MS), FIRST_PAUSE_MS);
+    let until = common.host.clock.mono().plus_ms(RETRYING_MS);
+    let mut pause_ms = FIRST_PAUSE_MS;
     let mut responses: SortedMap<_, StateResponse> =
         requests.keys().map(|id| (*id, Err(ErrorCode::CoordinatorNotAvailable.into()))).collect();
     while !requests.is_empty() {
@@ -91,8 +92,10 @@ async fn attempt(
     let Some(topic_id) = common.image.get().topic(SHARE_STATE_TOPIC).map(|topic| topic.id) else {
         return Box::pin(create_state_topic(common, requests)).await;
     };
-    let (settings, context) = (common.settings(), coordinators.share_context(common.now()));
-    let (mut here, mut elsewhere) = (Vec::new(), SortedMap::<Peer, Requests>::new());
+    let settings = common.settings();
+    let context = coordinators.share_context(common.now());
+    let mut here = Vec::new();
+    let mut elsewhere = SortedMap::<Peer, Requests>::new();
     for (id, request) in requests {
         let key =
             SharePartitionKey { topic_id: id.topic_id, partition: id.partition, group_id: group_id.clone() };

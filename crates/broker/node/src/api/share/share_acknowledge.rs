@@ -61,7 +61,8 @@ async fn acknowledge(
         }
     }
     let outcomes = member.acknowledge(acknowledged, request.share_session_epoch == CLOSE).await;
-    let (mut responses, mut leaders) = (Vec::<ShareAcknowledgeTopicResponse>::new(), NewLeaders::default());
+    let mut responses = Vec::<ShareAcknowledgeTopicResponse>::new();
+    let mut leaders = NewLeaders::default();
     for (id, outcome) in outcomes {
         let (leader_id, leader_epoch) = leaders.add(&member, id, outcome.error);
         let data = PartitionData {

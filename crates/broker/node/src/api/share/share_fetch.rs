@@ -118,7 +118,8 @@ async fn fetch(
 
 /// The partitions that a request names, and its acknowledgements.
 fn partitions_of(request: &ShareFetchRequest) -> Result<(Vec<TopicIdPartition>, Acknowledged), ErrorCode> {
-    let (mut named, mut acknowledged) = (Vec::new(), Acknowledged::default());
+    let mut named = Vec::new();
+    let mut acknowledged = Acknowledged::default();
     let has_acknowledgements =
         request.topics.iter().flat_map(|it| &it.partitions).any(|it| !it.acknowledgement_batches.is_empty());
     for topic in &request.topics {
@@ -149,7 +150,8 @@ fn update_session(
     request: &ShareFetchRequest,
     named: &[TopicIdPartition],
 ) -> Result<Vec<TopicIdPartition>, ErrorCode> {
-    let (shares, settings) = (&member.replicas.shares, member.replicas.common.settings());
+    let shares = &member.replicas.shares;
+    let settings = member.replicas.common.settings();
     let limits = SessionLimits {
         sessions: settings.groups.share.sessions_max,
         partitions: settings.limits.fetch_session_partitions,
@@ -189,12 +191,14 @@ fn respond(
     }
     let mut deliveries: SortedMap<_, _> = outcomes.keys().map(|id| (*id, Ok(Delivery::default()))).collect();
     deliveries.extend(fetched.into_iter().map(|fetched| (fetched.id, fetched.delivery)));
-    let (mut responses, mut leaders, mut slices) =
-        (Vec::<ShareFetchableTopicResponse>::new(), NewLeaders::default(), Vec::new());
+    let mut responses = Vec::<ShareFetchableTopicResponse>::new();
+    let mut leaders = NewLeaders::default();
+    let mut slices = Vec::new();
     for (id, delivery) in deliveries {
         let error = delivery.as_ref().err().copied().unwrap_or(ErrorCode::None);
         let (leader_id, leader_epoch) = leaders.add(member, id, error);
-        let (outcome, Delivery { acquired, payload }) = (outcomes.get(&id), delivery.unwrap_or_default());
+        let outcome = outcomes.get(&id);
+        let Delivery { acquired, payload } = delivery.unwrap_or_default();
         let acquired = acquired.iter().map(|it| AcquiredRecords {
             first_offset: it.first,
             last_offset: it.last,

@@ -195,7 +195,8 @@ async fn answer(
     requests: Option<(String, Requests)>,
 ) -> Responses {
     let (group_id, requests) = requests.unwrap_or_default();
-    let (settings, group_id) = (coordinators.common.settings(), Arc::<str>::from(group_id));
+    let settings = coordinators.common.settings();
+    let group_id = Arc::<str>::from(group_id);
     let mut asked = Vec::with_capacity(requests.len());
     let shards = coordinators.share_context(context.now);
     for (id, request) in requests {

@@ -41,7 +41,8 @@ fn request(
             return Some(format!("; Unauthorized to CREATE on topics {}.", listed(&denied)));
         }
     }
-    let (now, mut failures) = (context.now.mono, Vec::new());
+    let now = context.now.mono;
+    let mut failures = Vec::new();
     topics.retain(|topic| {
         let refusal = metadata.refused_topics.reason(&topic.name, now);
         failures.extend(refusal.iter().map(|why| format!("{} ({why})", topic.name)));

@@ -56,7 +56,8 @@ fn describe(
     group_id: &str,
     with_description: bool,
 ) -> Result<(DescribedGroup, usize), ErrorCode> {
-    let (rights, settings) = (coordinators.common.rights(context), coordinators.common.settings());
+    let rights = coordinators.common.rights(context);
+    let settings = coordinators.common.settings();
     check_enabled(&coordinators.common)?;
     rights.check(Operation::Describe, Resource::Group(group_id))?;
     if group_id.is_empty() {

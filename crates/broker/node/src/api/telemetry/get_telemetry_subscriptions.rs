@@ -29,8 +29,8 @@ fn handle(
 ) -> GetTelemetrySubscriptionsResponse {
     let given = request.client_instance_id;
     let client_instance_id = if given.is_zero() { random_uuid(&mut common.host.rng.clone()) } else { given };
-    let (identity, settings) =
-        (&identity(context, client_instance_id), &common.settings().observing.telemetry);
+    let identity = &identity(context, client_instance_id);
+    let settings = &common.settings().observing.telemetry;
     let selection = telemetry.select(identity, settings);
     let asked = telemetry.clients.lock().ask(&Visit {
         identity,

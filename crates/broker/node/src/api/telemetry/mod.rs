@@ -20,7 +20,8 @@ use crate::host::request::RequestContext;
 const UNKNOWN: &str = "unknown";
 
 fn identity(context: &RequestContext, instance_id: Uuid) -> Arc<ClientIdentity> {
-    let (connection, principal) = (&context.connection, context.connection.principal());
+    let connection = &context.connection;
+    let principal = context.connection.principal();
     let (name, version) = connection.software.get().map_or((UNKNOWN, UNKNOWN), |it| (&it.0, &it.1));
     Arc::new(ClientIdentity {
         instance_id,

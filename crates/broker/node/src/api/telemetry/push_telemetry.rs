@@ -40,8 +40,8 @@ fn handle(
     if request.client_instance_id.is_zero() || request.client_instance_id == klamm_base::Uuid::ONE {
         return Err(ErrorCode::InvalidRequest);
     }
-    let (identity, settings) =
-        (&identity(context, request.client_instance_id), &common.settings().observing.telemetry);
+    let identity = &identity(context, request.client_instance_id);
+    let settings = &common.settings().observing.telemetry;
     let selection = &telemetry.select(identity, settings);
     let visit = Visit { identity, selection, settings, now: context.now.mono };
     let codec = u8::try_from(request.compression_type).ok().and_then(CompressionType::from_id);

@@ -89,7 +89,8 @@ impl MetadataManager {
         recipient: Recipient,
     ) {
         let raft = &self.raft;
-        let (own, end) = (raft.replica(), raft.position().end);
+        let own = raft.replica();
+        let end = raft.position().end;
         let partition = vote::request::PartitionData {
             partition_index: 0,
             replica_epoch: epoch,
@@ -157,7 +158,8 @@ impl MetadataManager {
     fn ask_leader(&self, epoch: i32, change: VoterChange) {
         let Some(leader) = self.controller_address() else { return };
         let quorum = &self.common.static_settings.quorum;
-        let (to, timeout_ms) = ((leader, Channel::Quorum), quorum.request_timeout_ms.unsigned_abs());
+        let to = (leader, Channel::Quorum);
+        let timeout_ms = quorum.request_timeout_ms.unsigned_abs();
         let cluster_id = self.cluster_id();
         match change {
             VoterChange::Add(node) => {

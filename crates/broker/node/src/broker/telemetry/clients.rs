@@ -99,7 +99,8 @@ impl Clients {
         let pace = self.visited(visit)?;
         let may_ask = std::mem::take(&mut pace.may_ask);
         if !is_early(pace.asked_at.max(pace.pushed_at), visit) {
-            (pace.asked_at, pace.may_push) = (Some(visit.now), true);
+            pace.asked_at = Some(visit.now);
+            pace.may_push = true;
         } else if !may_ask {
             self.counts.throttled_requests += 1;
             return Err(ErrorCode::ThrottlingQuotaExceeded);
@@ -125,7 +126,8 @@ impl Clients {
             () => fault,
         };
         if is_due {
-            (pace.pushed_at, pace.may_push) = (Some(visit.now), false);
+            pace.pushed_at = Some(visit.now);
+            pace.may_push = false;
         }
         pace.may_ask =
             matches!(error, Some(ErrorCode::UnknownSubscriptionId | ErrorCode::UnsupportedCompressionType));
@@ -141,8 +143,10 @@ impl Clients {
         self.counts.pushes += 1;
         // Other requests may have displaced the client while its push was read.
         let Some(mut client) = self.remove(id) else { return 0 };
-        let (mut kept, mut dropped) = (Vec::new(), push.dropped);
-        (client.bytes, client.outdated_at) = (0, Some(visit.now.plus_ms(kept_ms(visit))));
+        let mut kept = Vec::new();
+        let mut dropped = push.dropped;
+        client.bytes = 0;
+        client.outdated_at = Some(visit.now.plus_ms(kept_ms(visit)));
         for sample in push.samples {
             let bytes = client.bytes + sample.series.held_bytes();
             if self.series + kept.len() < visit.settings.series_max
@@ -190,7 +194,8 @@ impl Clients {
             client.pace = Pace { subscription_id: visit.selection.subscription_id, ..Pace::default() };
         }
         if visit.selection.metrics.is_empty() || client.outdated_at.is_some_and(|at| at <= visit.now) {
-            (client.last.series, client.bytes) = (Arc::default(), 0);
+            client.last.series = Arc::default();
+            client.bytes = 0;
         }
         client.last.identity = visit.identity.clone();
         Ok(&mut self.insert(client, visit).pace)

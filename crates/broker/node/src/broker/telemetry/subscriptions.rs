@@ -128,7 +128,8 @@ impl Subscriptions {
     }
 
     pub fn select(&self, client: &ClientIdentity) -> Selection {
-        let (mut metrics, mut interval_ms) = (SortedSet::new(), INTERVAL_MS);
+        let mut metrics = SortedSet::new();
+        let mut interval_ms = INTERVAL_MS;
         for subscription in self.0.values().filter(|it| it.matches(client)) {
             metrics.extend(subscription.metrics.iter().map(String::as_str));
             interval_ms = interval_ms.min(subscription.interval_ms);

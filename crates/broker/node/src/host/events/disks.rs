@@ -114,7 +114,8 @@ impl fmt::Display for DiskEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             DiskEvent::Offline { dir, fault } => {
-                let (dir, remedy) = (dir.display(), fault.remedy());
+                let dir = dir.display();
+                let remedy = fault.remedy();
                 write!(f, "log directory {dir} is offline: {fault}; {remedy}, then restart the node")
             }
             DiskEvent::Postponed { dir, cause, remedy } => {

@@ -171,7 +171,8 @@ struct State {
 
 impl EventLog {
     pub fn add(&self, event: impl Into<LogEvent>) {
-        let (event, mut state) = (event.into(), self.state.lock());
+        let event = event.into();
+        let mut state = self.state.lock();
         if state.waiting.len() >= WAITING_MAX {
             return;
         }

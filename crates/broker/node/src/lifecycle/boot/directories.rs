@@ -61,7 +61,8 @@ pub fn open(
 ) -> Result<Directories, StartFault> {
     let metadata_path = &settings.metadata.log_dir;
     let mut opening = Opening { disk, settings, rng, now, identity: Identity::default() };
-    let (mut all, mut unusable) = (Vec::new(), Vec::new());
+    let mut all = Vec::new();
+    let mut unusable = Vec::new();
     let mut paths: Vec<&PathBuf> = Vec::new();
     for dir in &settings.log.dirs {
         if paths.contains(&dir) {

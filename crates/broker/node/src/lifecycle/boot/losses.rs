@@ -61,8 +61,10 @@ pub fn finish(
     image: &MetadataImage,
     some_failed: bool,
 ) -> Result<(), StartFault> {
-    let (states, log_dir) = (&broker.replicas.log_states, &directories.metadata.log_dir);
-    let (node_id, mut replicas) = (broker.common.node_id, Vec::new());
+    let states = &broker.replicas.log_states;
+    let log_dir = &directories.metadata.log_dir;
+    let node_id = broker.common.node_id;
+    let mut replicas = Vec::new();
     for topic in image.topics.iter() {
         for (index, it) in
             topic.partitions().filter(|(_, it)| it.replicas.len() > 1 && it.replicas.contains(&node_id))

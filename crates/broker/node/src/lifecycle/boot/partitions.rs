@@ -62,7 +62,9 @@ pub fn open(
     workers: &dyn Workers,
     now: Now,
 ) -> Result<Findings, StartFault> {
-    let (mut failed, mut short, image) = (Vec::new(), Vec::new(), broker.common.image.get());
+    let mut failed = Vec::new();
+    let mut short = Vec::new();
+    let image = broker.common.image.get();
     losses::begin(directories, broker, &image)?;
     for (directory, clean) in directories.data().iter().zip(&markers.clean) {
         let opening = Opening { directory, clean: *clean, broker, image: &image, deletion_queue, now };
@@ -202,7 +204,8 @@ impl Opening<'_> {
         let threads = self.threads(dirs.len());
         let dirs = Mutex::new(dirs.into_iter());
         let next = || dirs.lock().next();
-        let (refused, unsynced) = (Mutex::new(None), Mutex::new(Vec::new()));
+        let refused = Mutex::new(None);
+        let unsynced = Mutex::new(Vec::new());
         let work = || {
             let mut configs = TopicConfigs::new(&self.broker.common, self.image);
             while refused.lock().is_none()
@@ -238,7 +241,8 @@ impl Opening<'_> {
 
     fn take_in(&self, opened: Opened) {
         let Opened { topic, id, config, log, high_watermark } = opened;
-        let (directory, node_id) = (self.directory.clone(), self.broker.common.node_id);
+        let directory = self.directory.clone();
+        let node_id = self.broker.common.node_id;
         let partition = Partition::new(topic, id, directory, node_id, config, log, high_watermark);
         self.broker.replicas.partitions.insert(Arc::new(partition));
     }
@@ -294,7 +298,9 @@ impl Opening<'_> {
     ) -> Result<Option<Opened>, Refused> {
         let summary = self.directory.log_dir.identify(&mut dir, summaries)?;
         self.restore_topic_id(&mut dir, checkpoints)?;
-        let (broker, dir, name) = (self.broker, &dir, &dir.topic_partition);
+        let broker = self.broker;
+        let name = &dir.topic_partition;
+        let dir = &dir;
         let Some(topic) = known_topic(dir, self.image, broker.common.node_id) else {
             // Both fail for a damaged topic id: setting the directory aside would remove its records.
             self.check_other_topic_id(dir, checkpoints, configs)?;
@@ -346,7 +352,8 @@ impl Opening<'_> {
     }
 
     fn restore_topic_id(&self, dir: &mut PartitionDir, checkpoints: &Checkpoints) -> Result<(), LogFault> {
-        let (log_dir, partition) = (&self.directory.log_dir, dir.topic_partition.clone());
+        let log_dir = &self.directory.log_dir;
+        let partition = dir.topic_partition.clone();
         let Some(topic) = self.image.topics.by_name(&partition.topic).filter(|_| dir.topic_id.is_none())
         else {
             return Ok(());
@@ -367,7 +374,8 @@ impl Opening<'_> {
         checkpoints: &Checkpoints,
         configs: &mut TopicConfigs<'_>,
     ) -> Result<(), LogFault> {
-        let (name, node_id) = (&dir.topic_partition, self.broker.common.node_id);
+        let name = &dir.topic_partition;
+        let node_id = self.broker.common.node_id;
         let is_here = |topic: &&Arc<TopicImage>| {
             topic.partition(name.partition).is_some_and(|it| it.replicas.contains(&node_id))
         };
@@ -382,7 +390,8 @@ impl Opening<'_> {
     /// Whether another directory has the log that counts. Then the replica was created again while one of the two was
     /// offline, or the last process ended during a move between them. Kafka does not start.
     fn is_replaced(&self, dir: &PartitionDir, topic: &TopicImage) -> bool {
-        let (index, node_id) = (dir.topic_partition.partition, self.broker.common.node_id);
+        let index = dir.topic_partition.partition;
+        let node_id = self.broker.common.node_id;
         let Some(registration) = topic.partition(index) else { return false };
         if placement::is_dispensable(registration, node_id) {
             return self.broker.replicas.partitions.by_id(topic.id, index).is_some();
@@ -416,7 +425,9 @@ impl Opening<'_> {
         }
         let unique = random_uuid(&mut self.broker.common.host.rng.clone());
         let stray = self.directory.log_dir.mark_dir(dir, DirKind::Stray, unique)?;
-        let (dir, name, now) = (self.directory.path().to_owned(), dir.name.clone(), stray.name);
+        let name = dir.name.clone();
+        let dir = self.directory.path().to_owned();
+        let now = stray.name;
         self.broker.common.log(match is_replaced {
             true => StorageEvent::Replaced { dir, name, now },
             false => StorageEvent::Stray { dir, name, now },
@@ -452,7 +463,8 @@ impl Opening<'_> {
                 .log(crate::host::events::CompactionEvent::RemovalsReset { dir: dir(), partition });
         }
         if recovery.dropped_segments > 0 {
-            let (partition, segments) = (partition.clone(), recovery.dropped_segments);
+            let partition = partition.clone();
+            let segments = recovery.dropped_segments;
             self.broker.common.log(StorageEvent::Dropped { dir: dir(), partition, segments });
         }
     }

@@ -252,7 +252,9 @@ impl Lifecycle {
     /// epoch, so a stop leaves no valid marker either.
     pub fn register_as_unclean(&mut self, incarnation_id: Uuid) {
         self.incarnation.id = incarnation_id;
-        (self.is_registered, self.broker_epoch, self.previous_epoch) = (false, -1, -1);
+        self.is_registered = false;
+        self.broker_epoch = -1;
+        self.previous_epoch = -1;
     }
 
     /// Makes the next heartbeat due now, or as soon as the request in flight has ended.

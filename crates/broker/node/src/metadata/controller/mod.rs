@@ -195,10 +195,12 @@ impl QuorumController {
         resign(&mut active, wakes);
         let Some(epoch) = epoch else { return Ok(()) };
         self.loader.catch_up(&self.raft)?;
-        let (options, kraft_version) = (self.options.clone(), self.raft.kraft_version());
+        let options = self.options.clone();
+        let kraft_version = self.raft.kraft_version();
         let activate = |images: &_| Controller::activate(options, epoch, kraft_version, images, now.mono);
         let (controller, first) = self.loader.with_images(activate).map_err(LoadFault::Activation)?;
-        let (deferred, next_token_check) = (DeferredResponses::default(), self.token_check_after(now));
+        let deferred = DeferredResponses::default();
+        let next_token_check = self.token_check_after(now);
         let activated = active.insert(Active { controller, deferred, next_token_check });
         // If the quorum has ended this epoch too, the next call ends it here.
         let _ = self.append(activated, &first, now);

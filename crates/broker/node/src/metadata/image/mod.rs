@@ -113,7 +113,8 @@ impl ImageView {
         let shown = |ids: &[i32]| -> Vec<i32> {
             ids.iter().copied().filter(|id| !only_alive || is_alive(id)).collect()
         };
-        let (replicas, isr) = (shown(&partition.replicas), shown(&partition.isr));
+        let replicas = shown(&partition.replicas);
+        let isr = shown(&partition.isr);
         let leader = self.cluster.broker(partition.leader);
         let has_listener = leader.is_some_and(|broker| broker.listeners.contains_key(listener));
         let error = match leader {

@@ -212,7 +212,8 @@ fn report(
     directories: &[directories::Directory],
     directory_moves: usize,
 ) -> VecDeque<UsageReport> {
-    let (mut parts, mut part) = (VecDeque::new(), UsageReport::default());
+    let mut parts = VecDeque::new();
+    let mut part = UsageReport::default();
     for (count, (partition, replica)) in partitions.iter().zip(replicas).enumerate() {
         if count > 0 && count % REPLICAS_PER_PART == 0 {
             let next = UsageReport { part: part.part + 1, ..UsageReport::default() };

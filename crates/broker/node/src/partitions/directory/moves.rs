@@ -117,7 +117,8 @@ impl Moves {
 
     /// Returns the partition that the next step is for.
     pub fn next(&self, now: Mono) -> Option<(TopicIdPartition, Arc<Directory>)> {
-        let (wanted, mut last) = (self.wanted.lock(), self.last.lock());
+        let wanted = self.wanted.lock();
+        let mut last = self.last.lock();
         let after = last.and_then(|last| wanted.range(last..).find(|(id, it)| **id != last && it.due <= now));
         let next = after.or_else(|| wanted.iter().find(|(_, it)| it.due <= now));
         let next = next.map(|(id, wanted)| (*id, wanted.target.clone()));
@@ -129,7 +130,9 @@ impl Moves {
         if let Some(wanted) = self.wanted.lock().get_mut(&id) {
             wanted.progress = progress;
             if progress.0 > wanted.furthest {
-                (wanted.furthest, wanted.pauses, wanted.logged) = (progress.0, 0, None);
+                wanted.furthest = progress.0;
+                wanted.pauses = 0;
+                wanted.logged = None;
             }
         }
     }
@@ -138,7 +141,8 @@ impl Moves {
     pub fn pause(&self, id: TopicIdPartition, why: MoveWait, now: Mono) -> bool {
         let mut wanted = self.wanted.lock();
         let Some(wanted) = wanted.get_mut(&id) else { return false };
-        (wanted.due, wanted.pauses) = (now.plus_ms(RETRY_MS), (wanted.pauses + 1) % PAUSES_LOGGED);
+        wanted.due = now.plus_ms(RETRY_MS);
+        wanted.pauses = (wanted.pauses + 1) % PAUSES_LOGGED;
         wanted.pauses == 0 && wanted.logged.replace(why) != Some(why)
     }
 

@@ -60,7 +60,8 @@ impl Default for Space {
 
 impl Space {
     pub fn has_room(&self, bytes: usize, claim: Claim) -> bool {
-        let (left, reserve) = (self.usable() - bytes as i64, self.reserve());
+        let left = self.usable() - bytes as i64;
+        let reserve = self.reserve();
         match claim {
             Claim::Records => left > reserve && !self.is_full(),
             Claim::Internal => left > (reserve / 16).max(LAST_BYTES_MIN).min(reserve),

@@ -183,7 +183,8 @@ impl Partition {
             .map_err(|refusal| AppendFailure::Refused { refusal, log_start_offset: self.log_start() })?;
         let is_rewritten = config.cleanup_compact || target.is_some();
         if is_rewritten && validated.uncompressed_bytes > limits.rewritten_max {
-            let (bytes, log_start_offset) = (validated.uncompressed_bytes, self.log_start());
+            let bytes = validated.uncompressed_bytes;
+            let log_start_offset = self.log_start();
             return Err(AppendFailure::TooLargeToRewrite { bytes, log_start_offset });
         }
         if let Some(validation) = &config.schema_validation {

@@ -85,7 +85,8 @@ impl State {
     /// Called after the role, the start or the end of the log may have changed.
     pub(crate) fn check_watch(&mut self, wakes: &mut Wakes) {
         let has_changed = |watch: &mut Box<Watch>| {
-            let (log_start, log_end) = (self.log.ends().log_start, self.log.ends().written.offset);
+            let log_start = self.log.ends().log_start;
+            let log_end = self.log.ends().written.offset;
             let leader = self.replica.leader(-1).ok();
             leader.map(|leader| Seen { leader_epoch: leader.leader_epoch(), log_start, log_end })
                 != Some(watch.seen)

@@ -132,8 +132,8 @@ impl Partition {
         timestamp: i64,
         offset: &mut i64,
     ) -> Result<Option<TimestampOffset>, ErrorCode> {
-        let (remote, mut scratch) =
-            (self.remote.get().ok_or(ErrorCode::ReplicaNotAvailable)?, Scratch::default());
+        let remote = self.remote.get().ok_or(ErrorCode::ReplicaNotAvailable)?;
+        let mut scratch = Scratch::default();
         let limits = ReadLimits { upper: i64::MAX, max_bytes: SEARCH_BYTES, min_one_batch: true };
         while *offset < local_start {
             let batches = remote.read((history, local_start), &self.directory.reads, |reader| {
@@ -168,7 +168,8 @@ impl Partition {
 
 /// The answer to -5 or -6; -1 if there is none, or the catalogue is not known yet.
 fn tiered_offset(state: &State, spec: OffsetSpec) -> i64 {
-    let (ends, remote_end) = (state.log.ends(), state.tiering.remote_end);
+    let ends = state.log.ends();
+    let remote_end = state.tiering.remote_end;
     match spec {
         _ if !state.log.config().is_tiered => -1,
         OffsetSpec::LatestTiered => remote_end - 1,

@@ -211,7 +211,8 @@ pub fn retain(
     now: Now,
     wakes: &mut Wakes,
 ) -> (Vec<(i64, DeletedSegments)>, Result<(), LogFault>) {
-    let (mut points, mut waste) = (Vec::new(), Vec::new());
+    let mut points = Vec::new();
+    let mut waste = Vec::new();
     let here = in_directory(partitions, directory);
     for partition in here.filter(|partition| is_due(&partition.config())) {
         points.extend(partition.retention_point(now, events).map(|point| (partition, point)));

@@ -129,7 +129,8 @@ impl RemoteLog {
                 Ok(bytes) if load.is_compressed => decompressing.run_own(move || load.decode(bytes)).await,
                 response => response.and_then(|bytes| load.decode(bytes)),
             };
-            let (mut counts, mut wakes) = (self.counts.lock(), Wakes::default());
+            let mut counts = self.counts.lock();
+            let mut wakes = Wakes::default();
             counts.fetch_requests += 1;
             counts.fetch_errors += u64::from(loaded.is_err());
             drop(counts);
@@ -167,8 +168,9 @@ impl RemoteLog {
     }
 
     fn look_up_again(&self) {
-        let (now, mut next, mut wakes) =
-            (self.storage.clock.mono(), self.next_lookup.lock(), Wakes::default());
+        let now = self.storage.clock.mono();
+        let mut next = self.next_lookup.lock();
+        let mut wakes = Wakes::default();
         if *next <= now {
             *next = now.plus_ms(LOOKUP_PAUSE_MS);
             self.changed.raise(&mut wakes);

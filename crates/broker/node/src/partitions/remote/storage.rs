@@ -115,7 +115,8 @@ impl RemoteStorage {
 
     /// Logs a failure, unless the same one or many others were logged in the last minute.
     pub fn report(&self, event: RemoteEvent) {
-        let (now, mut failures) = (self.clock.mono(), self.failures.lock());
+        let now = self.clock.mono();
+        let mut failures = self.failures.lock();
         if failures.1.is_empty() || failures.0.plus_ms(FAILURES_PERIOD_MS) <= now {
             *failures = (now, SortedSet::new());
         }

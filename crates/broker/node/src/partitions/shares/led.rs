@@ -116,7 +116,9 @@ impl Led {
 
     /// Has the next fetch compare the state with the coordinator's.
     pub fn doubt(&mut self) {
-        (self.is_in_doubt, self.wakes_all, self.check_at) = (true, true, Mono::ZERO);
+        self.is_in_doubt = true;
+        self.wakes_all = true;
+        self.check_at = Mono::ZERO;
         self.doubts += 1;
     }
 
@@ -171,7 +173,8 @@ impl Led {
 
     /// Wakes fetches for which there are records. Returns a time for the next visit if it is earlier than the planned one.
     pub(super) fn settle(&mut self, has_memory: bool, now: Now, wakes: &mut Wakes) -> Option<Mono> {
-        let (has_fetch, ends) = (!self.fetches.is_empty() || !self.min_bytes_fetches.is_empty(), self.ends);
+        let has_fetch = !self.fetches.is_empty() || !self.min_bytes_fetches.is_empty();
+        let ends = self.ends;
         if std::mem::take(&mut self.wakes_all) || matches!(self.phase, Phase::Gone(_)) {
             self.wake_all(wakes);
         }

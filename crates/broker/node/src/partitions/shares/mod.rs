@@ -235,15 +235,16 @@ impl Shares {
     pub fn take_work(&self) -> (Vec<Arc<LedShare>>, Vec<(SessionKey, u64)>) {
         let mut agenda = self.agenda.lock();
         self.has_work.store(false, Ordering::Release);
-        let (due, closed) = (std::mem::take(&mut agenda.due), std::mem::take(&mut agenda.closed));
+        let due = std::mem::take(&mut agenda.due);
+        let closed = std::mem::take(&mut agenda.closed);
         drop(agenda);
         let sessions = closed.into_iter().flat_map(|number| self.sessions.lock().of_connection(number));
         (due.iter().filter_map(|key| self.get(key)).collect(), sessions.collect())
     }
 
     fn of_partition(&self, topic_id: Uuid, partition: i32) -> Vec<Arc<LedShare>> {
-        let (table, first) =
-            (self.table.read(), SharePartitionKey { topic_id, partition, group_id: Arc::default() });
+        let table = self.table.read();
+        let first = SharePartitionKey { topic_id, partition, group_id: Arc::default() };
         let shares = table
             .range(first..)
             .take_while(|(key, _)| (key.topic_id, key.partition) == (topic_id, partition));

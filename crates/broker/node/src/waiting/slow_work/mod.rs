@@ -95,7 +95,8 @@ impl SlowWorkQueue {
         T: Send + 'static,
         F: FnOnce(&mut Scratch) -> T + Send + 'static,
     {
-        let (work, result) = (Mutex::new(Some(work)), Mutex::new(None));
+        let work = Mutex::new(Some(work));
+        let result = Mutex::new(None);
         let slot = Arc::new(Slot { work, result, done: Gather::new(1) });
         let task: Arc<dyn Task> = slot.clone();
         self.queue.lock().push(address, Queued { api_key, api_version, task: Arc::downgrade(&task) });

@@ -22,7 +22,8 @@ impl FetchSessionCache {
         let Some(session) = self.sessions.get_mut(&id).filter(|session| session.epoch == epoch) else {
             return false;
         };
-        let (idle, period_ms) = (session.partitions.idle_len(), period_ms.max(1));
+        let idle = session.partitions.idle_len();
+        let period_ms = period_ms.max(1);
         let elapsed_ms = now_ms.saturating_sub(session.last_used_ms).min(period_ms);
         session.partitions.wake_oldest((idle as u64).saturating_mul(elapsed_ms).div_ceil(period_ms));
         idle > 0 || (session.is_follower && session.uses_topic_ids && session.partitions.len() > ALWAYS_READ)

@@ -121,7 +121,8 @@ pub async fn copy_records(work: Arc<Work>, caller: Caller, traffic: Traffic) {
 pub async fn send_requests(work: Arc<Work>, caller: Caller, traffic: Traffic) {
     let mut channels = SortedMap::<(Peer, Channel), mpsc::UnboundedSender<(Instant, Outgoing)>>::new();
     // Dropping the sets ends the tasks together with this one.
-    let (mut tasks, mut probes) = (JoinSet::new(), JoinSet::new());
+    let mut tasks = JoinSet::new();
+    let mut probes = JoinSet::new();
     loop {
         for outgoing in work.node.take_outgoing(traffic) {
             let channel = channels.entry((outgoing.to.clone(), outgoing.channel)).or_insert_with(|| {
@@ -179,7 +180,8 @@ async fn run_channel(
             }
             begun.map_err(peer_fault)
         });
-        let (deliver, recipient) = (deliver.clone(), outgoing.recipient);
+        let deliver = deliver.clone();
+        let recipient = outgoing.recipient;
         match begun {
             Ok(response) => drop(responses.spawn_local(async move {
                 let response = response.await.map_err(peer_fault);

@@ -37,7 +37,8 @@ async fn connect(host: &str, port: u16) -> ProbeOutcome {
 /// Tries all addresses at the same time.
 async fn connect_to_all(addresses: Vec<SocketAddr>) -> ProbeOutcome {
     let attempts = addresses.iter().take(ADDRESSES_MAX).map(|address| TcpStream::connect(*address));
-    let (mut attempts, mut refusals) = (attempts.collect::<JoinSet<_>>(), 0);
+    let mut attempts = attempts.collect::<JoinSet<_>>();
+    let mut refusals = 0;
     while let Some(Ok(attempt)) = attempts.join_next().await {
         match attempt {
             Ok(_) => return ProbeOutcome::Accepted,

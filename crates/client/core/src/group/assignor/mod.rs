@@ -124,7 +124,8 @@ impl Assignor {
     }
 
     fn member_of(self, Candidate { member_id, group_instance_id, subscription }: Candidate) -> Member {
-        let (mut owned, mut generation_id) = (subscription.owned, subscription.generation_id);
+        let mut owned = subscription.owned;
+        let mut generation_id = subscription.generation_id;
         match self {
             Assignor::Range | Assignor::RoundRobin => {}
             Assignor::Sticky => {

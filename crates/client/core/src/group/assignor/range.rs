@@ -44,8 +44,8 @@ pub fn assign(members: &[Taker<'_>], layout: &Layout, assignment: &mut Assignmen
 
 /// The taker of each partition. Partitions that a taker with room is near to are assigned first.
 fn owners(count: i32, takers: usize, is_near: impl Fn(usize, i32) -> bool) -> Vec<usize> {
-    let (each, mut left_over) =
-        (count.unsigned_abs() as usize / takers, count.unsigned_abs() as usize % takers);
+    let each = count.unsigned_abs() as usize / takers;
+    let mut left_over = count.unsigned_abs() as usize % takers;
     let mut taken = vec![0; takers];
     let mut give = |accepts: &dyn Fn(usize) -> bool| {
         let has_room = |taken: usize| taken < each || (taken == each && left_over > 0);

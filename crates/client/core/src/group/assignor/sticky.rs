@@ -133,7 +133,8 @@ pub fn encode_user_data(last: &BTreeSet<TopicPartition>, generation_id: i32) -> 
 
 /// `None` if the data is invalid. Version 0 has no generation.
 pub fn decode_user_data(data: Bytes) -> Option<(BTreeSet<TopicPartition>, i32)> {
-    let (mut reader, mut last) = (Reader::new(data), BTreeSet::new());
+    let mut reader = Reader::new(data);
+    let mut last = BTreeSet::new();
     for _ in 0..reader.i32().ok()? {
         let length = usize::try_from(reader.i16().ok()?).ok()?;
         let topic = reader.slice(length).ok()?;

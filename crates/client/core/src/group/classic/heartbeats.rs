@@ -21,7 +21,8 @@ impl Heartbeats {
     /// after a failure; after a session timeout without a response the coordinator is looked up again.
     pub async fn run(self, mut member: Member) {
         let Heartbeats { cluster, options, status } = &self;
-        let (mut pause, mut failures) = (options.heartbeat_interval, 0);
+        let mut pause = options.heartbeat_interval;
+        let mut failures = 0;
         loop {
             let idle_until = *status.polled() + options.rebalance_timeout;
             tokio::time::sleep_until((Instant::now() + pause).min(idle_until)).await;

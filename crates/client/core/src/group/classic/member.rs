@@ -160,7 +160,8 @@ impl Member {
     /// The next request to the coordinator.
     pub fn request(&self) -> GroupRequest {
         let MemberOptions { group_id, group_instance_id, .. } = self.options.clone();
-        let (member_id, generation_id) = (self.id.clone(), self.generation_id);
+        let member_id = self.id.clone();
+        let generation_id = self.generation_id;
         match &self.state {
             State::Joining => GroupRequest::Join(JoinGroupRequest {
                 group_id,
@@ -207,7 +208,8 @@ impl Member {
     pub fn receive(&mut self, response: GroupResponse) -> Result<Event, ErrorCode> {
         match (ErrorCode::from_code(response.error_code()), response) {
             (ErrorCode::None, GroupResponse::Join(response)) => {
-                (self.id, self.generation_id) = (response.member_id.clone(), response.generation_id);
+                self.id = response.member_id.clone();
+                self.generation_id = response.generation_id;
                 self.state =
                     State::Syncing { protocol_name: response.protocol_name.clone(), assignments: Vec::new() };
                 Ok(if response.leader == self.id { Event::Elected(response) } else { Event::Joined })

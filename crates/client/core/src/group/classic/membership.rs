@@ -84,7 +84,8 @@ impl Membership {
     fn refuse_regex(&self) {
         let text = "Subscribe to RE2/J pattern is not supported when using the CLASSIC protocol defined in config \
                     group.protocol";
-        let (error, message) = (ErrorCode::UnsupportedVersion, Some(text.to_owned()));
+        let error = ErrorCode::UnsupportedVersion;
+        let message = Some(text.to_owned());
         self.status.set(RejoinReason::Fatal(ClientFault::Refused { error, message }));
     }
 
@@ -258,8 +259,10 @@ impl Membership {
         cluster: Cluster,
         offsets: BTreeMap<TopicPartition, Committed>,
     ) -> impl Future<Output = Result<BTreeMap<TopicPartition, i64>, ClientFault>> + Send + 'static {
-        let (committer, status) = (self.metadata(), self.status.clone());
-        let (is_joining, on_commit) = (self.is_joining(), self.extensions.on_commit.clone());
+        let committer = self.metadata();
+        let status = self.status.clone();
+        let is_joining = self.is_joining();
+        let on_commit = self.extensions.on_commit.clone();
         async move {
             let committed = commits::commit_all(&cluster, committer, offsets, on_commit.as_ref()).await;
             let Err(fault) = committed else { return committed };
@@ -285,7 +288,8 @@ impl Membership {
         &self,
         partitions: BTreeSet<TopicPartition>,
     ) -> impl Future<Output = Result<BTreeMap<TopicPartition, Committed>, ClientFault>> + Send + 'static {
-        let (cluster, options) = (self.cluster.clone(), self.options.clone());
+        let cluster = self.cluster.clone();
+        let options = self.options.clone();
         async move {
             // `fetch` retries faults of the whole request, not those of partitions, such as UNSTABLE_OFFSET_COMMIT.
             let fetch = || commits::fetch(&cluster, &options.group_id, Some(&partitions), true);

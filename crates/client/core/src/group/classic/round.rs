@@ -80,9 +80,11 @@ impl Round {
     /// # Errors
     /// [`ClientFault`] that is not retriable.
     pub async fn run(self) -> Result<RoundEnd, ClientFault> {
-        let (mut member, mut shared) = (self.member(), None);
+        let mut member = self.member();
+        let mut shared = None;
         loop {
-            let (request, timeout) = (member.request(), member.response_timeout());
+            let request = member.request();
+            let timeout = member.response_timeout();
             let response =
                 self.cluster.retry_within(UNLIMITED, || request.send(&self.cluster, timeout)).await?;
             let event = member.receive(response);
@@ -130,7 +132,8 @@ impl Round {
         let strategy = self.protocol.strategies.iter().find(|strategy| strategy.name() == name);
         let strategy = strategy.ok_or(ClientFault::refused(ErrorCode::InconsistentGroupProtocol))?;
         let members = joined.members.iter().map(|member| {
-            let (member_id, group_instance_id) = (member.member_id.clone(), member.group_instance_id.clone());
+            let member_id = member.member_id.clone();
+            let group_instance_id = member.group_instance_id.clone();
             Ok(Candidate {
                 member_id,
                 group_instance_id,

@@ -367,7 +367,8 @@ impl Member {
     fn release(&mut self, stage: Stage) {
         self.stage = stage;
         self.epoch = JOIN;
-        (self.target, self.current) = (None, None);
+        self.target = None;
+        self.current = None;
         self.sends_partitions = false;
         self.names.clear();
     }

@@ -164,9 +164,13 @@ impl Membership {
     }
 
     pub fn join(&mut self, topics: Topics) {
-        (self.naming, self.committing, self.taken, self.leaving) = (None, None, None, None);
+        self.naming = None;
+        self.committing = None;
+        self.taken = None;
+        self.leaving = None;
         self.shared.member().join(topics);
-        let (cluster, shared) = (self.heartbeat_cluster.clone(), self.shared.clone());
+        let cluster = self.heartbeat_cluster.clone();
+        let shared = self.shared.clone();
         let heartbeats = heartbeats(cluster, shared, self.rebalance_timeout);
         self.heartbeats = Some(Task::spawn_in_background(heartbeats));
     }
@@ -209,8 +213,9 @@ impl Membership {
         &self,
         offsets: BTreeMap<TopicPartition, Committed>,
     ) -> impl Future<Output = Result<BTreeMap<TopicPartition, i64>, ClientFault>> + Send + 'static {
-        let (cluster, shared, on_commit) =
-            (self.cluster.clone(), self.shared.clone(), self.on_commit.clone());
+        let cluster = self.cluster.clone();
+        let shared = self.shared.clone();
+        let on_commit = self.on_commit.clone();
         async move {
             let commit = |member| commits::commit_all(&cluster, member, offsets.clone(), on_commit.as_ref());
             repeat_after(&[ErrorCode::StaleMemberEpoch], &cluster, &shared, commit).await
@@ -221,9 +226,11 @@ impl Membership {
         &self,
         partitions: BTreeSet<TopicPartition>,
     ) -> impl Future<Output = Result<BTreeMap<TopicPartition, Committed>, ClientFault>> + Send + 'static {
-        let (cluster, shared) = (self.cluster.clone(), self.shared.clone());
+        let cluster = self.cluster.clone();
+        let shared = self.shared.clone();
         async move {
-            let (cluster, partitions) = (&cluster, &partitions);
+            let cluster = &cluster;
+            let partitions = &partitions;
             let fetch = |member: GroupMetadata| async move {
                 // `fetch_as` retries faults of the whole request, not those of partitions, such as
                 // UNSTABLE_OFFSET_COMMIT.
@@ -238,7 +245,10 @@ impl Membership {
     /// # Errors
     /// [`ClientFault`]: the coordinator removes the member when its session expires.
     pub async fn leave(&mut self) -> Result<(), ClientFault> {
-        (self.heartbeats, self.naming, self.committing, self.taken) = (None, None, None, None);
+        self.heartbeats = None;
+        self.naming = None;
+        self.committing = None;
+        self.taken = None;
         let last = self.shared.member().leave();
         self.leaving = last.map(Box::new).or(self.leaving.take());
         let Some(last) = &self.leaving else { return Ok(()) };
@@ -283,7 +293,8 @@ async fn names(cluster: Cluster, topics: BTreeSet<Uuid>, pause: Duration) -> Nam
 /// Sends heartbeats until the member has left the group or is lost. A failed one is repeated soon.
 async fn heartbeats(cluster: Cluster, shared: Arc<Shared>, rebalance_timeout: Duration) {
     let limits = cluster.options();
-    let (mut next, mut failures) = (Instant::now(), 0);
+    let mut next = Instant::now();
+    let mut failures = 0;
     loop {
         let Some(pace) = shared.member().pace() else { return };
         let is_urgent = pace == Pace::AtOnce && failures == 0;
@@ -301,16 +312,19 @@ async fn heartbeats(cluster: Cluster, shared: Arc<Shared>, rebalance_timeout: Du
             let _ = send(&cluster, &last).await;
             return;
         }
-        let (sent, request) = (Instant::now(), shared.member().heartbeat());
+        let sent = Instant::now();
+        let request = shared.member().heartbeat();
         let response = send(&cluster, &request).await;
         let is_success = response.as_ref().is_ok_and(|response| response.error_code == 0);
         if let Ok(response) = &response
             && is_success
         {
             let interval = u64::try_from(response.heartbeat_interval_ms).unwrap_or_default();
-            (next, failures) = (sent + Duration::from_millis(interval), 0);
+            next = sent + Duration::from_millis(interval);
+            failures = 0;
         } else {
-            (next, failures) = (Instant::now() + limits.backoff().pause(failures), failures + 1);
+            next = Instant::now() + limits.backoff().pause(failures);
+            failures = failures + 1;
         }
         take(&mut shared.member(), response);
         shared.changed.notify_one();
@@ -327,7 +341,8 @@ fn take(member: &mut Member, response: Result<ConsumerGroupHeartbeatResponse, Cl
                 Unsupported::Inexpressible(_) => REGEX_NOT_SUPPORTED,
                 _ => NOT_SUPPORTED,
             };
-            let (error, message) = (ErrorCode::UnsupportedVersion, Some(message.to_owned()));
+            let error = ErrorCode::UnsupportedVersion;
+            let message = Some(message.to_owned());
             member.failed(ClientFault::Refused { error, message });
         }
         Err(ClientFault::Refused { error: error @ ErrorCode::GroupAuthorizationFailed, message }) => {
@@ -342,6 +357,7 @@ async fn send(
     request: &ConsumerGroupHeartbeatRequest,
 ) -> Result<ConsumerGroupHeartbeatResponse, ClientFault> {
     let call = |coordinator: Connection| async move { coordinator.call(request).await };
-    let (kind, group_id) = (CoordinatorType::Group, &request.group_id);
+    let kind = CoordinatorType::Group;
+    let group_id = &request.group_id;
     cluster.try_coordinator(kind, group_id, call, |response| response.error_code).await
 }

@@ -42,7 +42,8 @@ impl Sender {
             shared.accumulator.restart_sequences();
         }
         if let Some(next) = next {
-            let (cluster, transactional) = (shared.cluster.clone(), transactional.clone());
+            let cluster = shared.cluster.clone();
+            let transactional = transactional.clone();
             self.spawn(async move {
                 tokio::time::sleep(next.pause).await;
                 let result = ask(&cluster, &transactional, &next.ask).await;

@@ -33,7 +33,8 @@ impl Sender {
     }
 
     pub(super) fn fetch_topics(&mut self, names: BTreeSet<String>) {
-        let (cluster, create) = (self.shared.cluster.clone(), self.shared.options.create_topics);
+        let cluster = self.shared.cluster.clone();
+        let create = self.shared.options.create_topics;
         self.begin_to_fetch(Missing::Topics, async move {
             if cluster.topics(&names, create).await.is_err() {
                 tokio::time::sleep(cluster.options().backoff().pause(0)).await;

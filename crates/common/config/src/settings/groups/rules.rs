@@ -68,7 +68,8 @@ pub(in crate::settings) fn check(values: &Values) -> Result<(), ConfigFault> {
     for kind in &KINDS {
         check_between(values, kind, "heartbeat.interval.ms")?;
         check_between(values, kind, "session.timeout.ms")?;
-        let (heartbeat, session) = (kind.broker("heartbeat.interval.ms"), kind.broker("session.timeout.ms"));
+        let heartbeat = kind.broker("heartbeat.interval.ms");
+        let session = kind.broker("session.timeout.ms");
         check_order(values, heartbeat, Relation::Less, session)?;
         if kind.own == "share" && values.list("group.share.assignors").len() != 1 {
             let found = values.list("group.share.assignors").len();
@@ -94,8 +95,9 @@ fn check_codec(values: &Values, name: &str) -> Result<(), ConfigFault> {
 
 /// `max >= min`, `value >= min`, `value <= max`.
 fn check_between(values: &Values, kind: &Kind, rest: &str) -> Result<(), ConfigFault> {
-    let (value, min, max) =
-        (kind.broker(rest), kind.broker(&format!("min.{rest}")), kind.broker(&format!("max.{rest}")));
+    let value = kind.broker(rest);
+    let min = kind.broker(&format!("min.{rest}"));
+    let max = kind.broker(&format!("max.{rest}"));
     check_order(values, max, Relation::AtLeast, min)?;
     check_order(values, value, Relation::AtLeast, min)?;
     check_order(values, value, Relation::AtMost, max)
@@ -290,8 +292,10 @@ impl Settings {
 
     /// If the group sets the session timeout or the heartbeat interval, the timeout must be the longer one.
     fn check_session(&self, group: &GroupValues, kind: &Kind) -> Result<(), ConfigFault> {
-        let (session, heartbeat) = (kind.group("session.timeout.ms"), kind.group("heartbeat.interval.ms"));
-        let (own_session, own_heartbeat) = (group.number(session), group.number(heartbeat));
+        let session = kind.group("session.timeout.ms");
+        let heartbeat = kind.group("heartbeat.interval.ms");
+        let own_session = group.number(session);
+        let own_heartbeat = group.number(heartbeat);
         if own_session.is_none() && own_heartbeat.is_none() {
             return Ok(());
         }

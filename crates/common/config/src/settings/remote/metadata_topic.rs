@@ -31,7 +31,8 @@ impl MetadataTopic {
             };
             options.faults.push(RemoteFault::Refused { name: CLASS.to_owned(), refusal });
         }
-        let (short_max, int_max) = (i16::MAX.into(), i32::MAX.into());
+        let short_max = i16::MAX.into();
+        let int_max = i32::MAX.into();
         let retention_ms = options.any_text(RETENTION).and_then(|text| {
             let ms = text.parse::<i64>().ok().filter(|ms| *ms == -1 || *ms > 0);
             options.valid(RETENTION, ms, "-1 or a positive number")

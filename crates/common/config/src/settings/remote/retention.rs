@@ -38,7 +38,8 @@ impl Retention {
 
     /// Refuses a local retention above the whole one.
     pub fn check_local(&self) -> Result<(), RetentionFault> {
-        let ([whole, local, _], most) = (self.names, self.whole);
+        let [whole, local, _] = self.names;
+        let most = self.whole;
         match self.local {
             _ if most < 0 => Ok(()),
             -1 => Err(RetentionFault::LocalUnlimited { local, whole, most }),
@@ -49,7 +50,8 @@ impl Retention {
 
     /// Refuses a copy lag above the local retention.
     pub fn check_lag(&self) -> Result<(), RetentionFault> {
-        let ([_, local, lag], most) = (self.names, self.local_in_effect());
+        let [_, local, lag] = self.names;
+        let most = self.local_in_effect();
         match most >= 0 && self.lag > most {
             true => Err(RetentionFault::CopyLag { lag, local, value: self.lag, most }),
             false => Ok(()),

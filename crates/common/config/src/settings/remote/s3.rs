@@ -91,7 +91,8 @@ fn either(
     is_valid: fn(&str) -> bool,
     expected: &str,
 ) -> Option<String> {
-    let (of_own, of_option) = (setting(options.file, own), options.any_text(option));
+    let of_own = setting(options.file, own);
+    let of_option = options.any_text(option);
     options.used.push(own.to_owned());
     let text = of_own.or(of_option)?;
     if !is_valid(text) {

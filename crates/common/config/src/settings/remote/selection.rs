@@ -32,7 +32,8 @@ impl Selection {
         let mut of_metadata = Options::new(file, METADATA_PREFIX);
         let metadata_topic = MetadataTopic::read(&mut of_metadata);
         let mut options = Options::new(file, STORE_PREFIX);
-        let (mut store, mut upload_bytes_per_second) = (None, None);
+        let mut store = None;
+        let mut upload_bytes_per_second = None;
         if !values.boolean(SWITCH) && setting(file, URL).is_some() {
             let name = format!("{SWITCH}=false");
             options.faults.push(RemoteFault::Contradiction { name, other: URL.to_owned() });

@@ -37,7 +37,8 @@ pub(super) fn uuid_bytes(text: &[u8]) -> Result<[u8; 16], DataFault> {
 /// The number without an exponent. `bytes` contains the digits in two's complement, and then the scale.
 pub(super) fn big_decimal_text(bytes: &[u8]) -> Result<String, DataFault> {
     let mut input = Input(bytes);
-    let (unscaled, scale) = (input.bytes()?, input.long()?);
+    let unscaled = input.bytes()?;
+    let scale = input.long()?;
     if unscaled.len() > DECIMAL_BYTES_MAX || scale.unsigned_abs() > SCALE_MAX {
         let limits = format!("{DECIMAL_BYTES_MAX} bytes or a scale beyond {SCALE_MAX}");
         return Err(DataFault::new(format!("the big decimal has more than {limits}")));

@@ -53,7 +53,8 @@ where
 {
     // Resolution also limits the depth and the counts of the data, so it runs even if both schemas are the same.
     let resolved = writer.resolved(reader, payload)?;
-    let (types, this) = (&reader.types, &reader.types[reader.root]);
+    let types = &reader.types;
+    let this = &reader.types[reader.root];
     let read = |is_first_pass| {
         let budget = &RefCell::new(budget_for(payload.len()));
         T::deserialize(Reader { types, this, input: &mut Input(&resolved), budget, is_first_pass })

@@ -76,7 +76,8 @@ impl<'a> Writer<'a> {
 
     fn parts(self) -> Parts<'a> {
         let field_count = if let Kind::Record(record) = &self.this.kind { record.fields.len() } else { 0 };
-        let (start, fields) = (self.out.len(), vec![None; field_count]);
+        let start = self.out.len();
+        let fields = vec![None; field_count];
         Parts { whole: self, start, count: 0, fields, next_field: 0, is_transparent: false }
     }
 }
@@ -280,7 +281,8 @@ pub(super) struct Parts<'a> {
 
 impl<'a> Parts<'a> {
     fn part<T: Serialize + ?Sized>(&mut self, value: &T) -> Writing {
-        let (this, begin) = (self.next_type()?, self.whole.out.len());
+        let this = self.next_type()?;
+        let begin = self.whole.out.len();
         value.serialize(Writer { types: self.whole.types, this, out: self.whole.out })?;
         self.finish_part(begin)
     }
@@ -328,7 +330,8 @@ impl<'a> Parts<'a> {
             Kind::Record(record) => return self.finish_record(record),
             Kind::Array(_) | Kind::Map(_) if self.count == 0 => self.whole.out.push(0),
             Kind::Array(_) | Kind::Map(_) => {
-                let (end, out) = (self.whole.out.len(), &mut *self.whole.out);
+                let end = self.whole.out.len();
+                let out = &mut *self.whole.out;
                 put_count(out, self.count);
                 let count_bytes = out.len() - end;
                 out[self.start..].rotate_right(count_bytes);
@@ -341,13 +344,15 @@ impl<'a> Parts<'a> {
 
     /// Puts the fields in the order of the schema, and adds the defaults of missing ones.
     fn finish_record(&mut self, record: &Record) -> Writing {
-        let (types, out) = (self.whole.types, &mut *self.whole.out);
+        let types = self.whole.types;
+        let out = &mut *self.whole.out;
         let next_end =
             |end, range: &Option<Range<usize>>| Some(range.as_ref().filter(|it| it.start == end)?.end);
         if self.fields.iter().try_fold(self.start, next_end).is_some() {
             return Ok(());
         }
-        let (end, budget) = (out.len(), &mut budget_for(0));
+        let end = out.len();
+        let budget = &mut budget_for(0);
         for (field, range) in record.fields.iter().zip(&self.fields) {
             match range {
                 Some(range) => out.extend_from_within(range.clone()),

@@ -91,7 +91,8 @@ impl<'a> Check<'a> {
 
     /// Divides the writer's values into the values of an `enum` or the branches of a union.
     fn cases(&mut self, reader: Id, written: &Written<'a>) -> Verdict {
-        let (node, writers) = (&self.readers[reader], self.writers);
+        let node = &self.readers[reader];
+        let writers = self.writers;
         if node.is_conjunction() {
             return self.all(node.ids(&CONJUNCTIONS), |check, part| check.covers(part, written));
         }
@@ -134,10 +135,12 @@ impl<'a> Check<'a> {
     }
 
     fn types(&mut self, node: &Node, written: &Written<'a>) -> bool {
-        let (read, written) = (node.assertions.types, written.types);
+        let read = node.assertions.types;
+        let written = written.types;
         read.includes(written)
             || self.report(if read.meets(written) { "TYPE_NARROWED" } else { "TYPE_CHANGED" }, || {
-                let (read, written) = (read.described(), written.described());
+                let read = read.described();
+                let written = written.described();
                 format!("the reader's schema allows {read}, and the writer's schema allows {written}")
             })
     }

@@ -62,7 +62,8 @@ impl<'a> Check<'a> {
     }
 
     fn property(&mut self, name: &str, node: &'a Node, writers: &[&'a Node]) -> Verdict {
-        let (read, written) = (self.schemas_of(name, &[node])?, self.schemas_of(name, writers)?);
+        let read = self.schemas_of(name, &[node])?;
+        let written = self.schemas_of(name, writers)?;
         let compare =
             |check: &mut Self| check.all(&read, |check, &id| check.pair(id, written.iter().copied()));
         let is_declared = |node: &&Node| node.named("properties", name).is_some();
@@ -130,7 +131,8 @@ impl<'a> Check<'a> {
 
     /// Properties that neither schema declares. Different patterns are assumed to overlap.
     fn undeclared(&mut self, node: &'a Node, writers: &[&'a Node]) -> Verdict {
-        let (is_exact, is_lenient) = (self.is_exact(), self.rules == Rules::Lenient);
+        let is_exact = self.is_exact();
+        let is_lenient = self.rules == Rules::Lenient;
         let patterns = self.all(
             node.entries("patternProperties").iter().filter(|_| is_exact),
             |check, (pattern, read)| {

@@ -20,7 +20,8 @@ impl Sameness {
         let mut parents = HashMap::from([(first, None)]);
         let mut pending = vec![first];
         while let Some(pair) = pending.pop() {
-            let (left, right) = (&graphs.0[pair.0], &graphs.1[pair.1]);
+            let left = &graphs.0[pair.0];
+            let right = &graphs.1[pair.1];
             let known = self.0.get(&pair).copied();
             budget.spend(1)?;
             if !known.unwrap_or_else(|| is_alike(left, right)) {

@@ -103,7 +103,8 @@ impl<'a> Compiler<'a> {
 
     fn condition(&mut self, place: Place<'a>) -> Compiling<Option<Rule>> {
         let Some(schema) = place.get("if") else { return Ok(None) };
-        let (then, otherwise) = (self.child(place, "then")?, self.child(place, "else")?);
+        let then = self.child(place, "then")?;
+        let otherwise = self.child(place, "else")?;
         let is_lone = then.is_none() && otherwise.is_none();
         let condition = if is_lone { self.inner_id(place, schema)? } else { self.inner(place, schema)? };
         Ok(Some(Rule::If { condition, then, otherwise }))

@@ -43,9 +43,11 @@ impl Encoding {
         }
         let mut bytes = Vec::with_capacity(text.len());
         for block in text.as_bytes().chunks(self.block) {
-            let (mut bits, mut count) = (0u32, 0);
+            let mut bits = 0u32;
+            let mut count = 0;
             for &character in &block[..=block.iter().rposition(|&character| character != b'=')?] {
-                (bits, count) = (bits << width | u32::from(digits[usize::from(character)]?), count + width);
+                bits = bits << width | u32::from(digits[usize::from(character)]?);
+                count = count + width;
                 if count >= 8 {
                     count -= 8;
                     bytes.push((bits >> count) as u8);

@@ -104,7 +104,9 @@ impl<'a> Evaluation<'a> {
 
     /// Explains the verdict `false`. Unlike the verdict, this follows every path to a shared subschema.
     pub fn cause(mut self, document: &Value, steps: usize) -> Cause {
-        (self.is_explaining, self.steps, self.steps_max) = (true, 0, steps);
+        self.is_explaining = true;
+        self.steps = 0;
+        self.steps_max = steps;
         match (self.visit(0, document), &self.failure) {
             (Ok(_), Some(failure)) => failure.cause(document),
             (outcome, _) => self.exceeded(outcome.err().unwrap_or(Limit::Steps)),
@@ -349,7 +351,8 @@ impl<'a> Evaluation<'a> {
             self.remembered = outer;
             if !verdict? {
                 if let Some(failure) = self.failure.as_mut().filter(|_| self.is_explaining) {
-                    (failure.place, failure.name) = (object, Some(position));
+                    failure.place = object;
+                    failure.name = Some(position);
                 }
                 return Ok(false);
             }
@@ -393,7 +396,8 @@ impl<'a> Evaluation<'a> {
     /// If no branch is valid, the cause is the failure that lies deepest in the value.
     fn branches(&mut self, rule: &'a Rule, ids: &[Id], value: &Value) -> Verdict {
         let is_exclusive = matches!(rule, Rule::OneOf(_));
-        let (mut valid, mut deepest) = (None, None::<Failure<'a>>);
+        let mut valid = None;
+        let mut deepest = None::<Failure<'a>>;
         for (position, &id) in ids.iter().enumerate() {
             if !self.visit(id, value)? {
                 self.keep_deeper(&mut deepest);

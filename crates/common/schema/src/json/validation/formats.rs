@@ -73,7 +73,8 @@ static UUID: Grammar = Grammar::new("^[[:xdigit:]]{8}(?:-[[:xdigit:]]{4}){3}-[[:
 
 /// The numbers in `text` if it has the form of `shape`, in which 0 stands for a digit.
 fn numbers(text: &str, shape: &str) -> Option<[i32; 3]> {
-    let (mut numbers, mut position) = ([0; 3], 0);
+    let mut numbers = [0; 3];
+    let mut position = 0;
     for (found, expected) in text.bytes().zip(shape.bytes()) {
         match (expected, found) {
             (b'0', b'0'..=b'9') => numbers[position] = numbers[position] * 10 + i32::from(found - b'0'),

@@ -44,7 +44,10 @@ fn from_punycode(encoded: &str) -> Option<String> {
         encoded.rsplit_once('-').filter(|(it, _)| !it.is_empty()).unwrap_or(("", encoded));
     let mut label: Vec<char> = ascii.chars().collect();
     let mut digits = distances.chars();
-    let (mut code, mut position, mut bias, mut damping) = (128u32, 0u32, 72, 700);
+    let mut code = 128u32;
+    let mut position = 0u32;
+    let mut bias = 72;
+    let mut damping = 700;
     while !digits.as_str().is_empty() {
         let distance = read_distance(&mut digits, bias)?;
         let places = label.len() as u32 + 1;
@@ -54,9 +57,11 @@ fn from_punycode(encoded: &str) -> Option<String> {
         position = position % places + 1;
 
         let mut scaled = distance / damping + distance / damping / places;
-        (bias, damping) = (0, 2);
+        bias = 0;
+        damping = 2;
         while scaled > 455 {
-            (scaled, bias) = (scaled / 35, bias + 36);
+            scaled = scaled / 35;
+            bias = bias + 36;
         }
         bias += 36 * scaled / (scaled + 38);
     }
@@ -65,7 +70,9 @@ fn from_punycode(encoded: &str) -> Option<String> {
 
 /// Reads an integer of variable length. A digit below the threshold of its place is the last one.
 fn read_distance(digits: &mut std::str::Chars<'_>, bias: u32) -> Option<u32> {
-    let (mut sum, mut weight, mut place) = (0u32, 1u32, 36u32);
+    let mut sum = 0u32;
+    let mut weight = 1u32;
+    let mut place = 36u32;
     loop {
         // Letters come before numerals in Punycode.
         let digit = (digits.next()?.to_digit(36)? + 26) % 36;
@@ -74,6 +81,7 @@ fn read_distance(digits: &mut std::str::Chars<'_>, bias: u32) -> Option<u32> {
         if digit < threshold {
             return Some(sum);
         }
-        (weight, place) = (weight.checked_mul(36 - threshold)?, place + 36);
+        weight = weight.checked_mul(36 - threshold)?;
+        place = place + 36;
     }
 }

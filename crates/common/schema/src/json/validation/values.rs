@@ -30,8 +30,8 @@ pub(super) fn compare(left: &Number, right: &Number) -> Ordering {
 /// A fraction divides as the decimal that it is written as, so 0.3 is a multiple of 0.1. An integer divides exactly.
 pub(super) fn is_multiple(number: &Number, divisor: &Number) -> bool {
     let base = if float(divisor).fract() == 0.0 { 2 } else { 10 };
-    let ((digits, exponent), (divisor_digits, divisor_exponent)) =
-        (split(number, base), split(divisor, base));
+    let (digits, exponent) = split(number, base);
+    let (divisor_digits, divisor_exponent) = split(divisor, base);
     if digits == 0 || divisor_digits == 0 || exponent < divisor_exponent {
         return digits == 0;
     }
@@ -46,7 +46,8 @@ fn split(number: &Number, base: u128) -> (u128, i32) {
     let (mut digits, mut exponent) = match number.as_i128() {
         Some(integer) => (integer.unsigned_abs(), 0),
         None if base == 2 => {
-            let (biased, fraction) = (magnitude.to_bits() >> 52, magnitude.to_bits() & ((1 << 52) - 1));
+            let biased = magnitude.to_bits() >> 52;
+            let fraction = magnitude.to_bits() & ((1 << 52) - 1);
             ((fraction | u64::from(biased > 0) << 52).into(), biased.max(1) as i32 - 1075)
         }
         None => {
@@ -56,7 +57,8 @@ fn split(number: &Number, base: u128) -> (u128, i32) {
         }
     };
     while digits != 0 && digits % base == 0 {
-        (digits, exponent) = (digits / base, exponent + 1);
+        digits = digits / base;
+        exponent = exponent + 1;
     }
     (digits, exponent)
 }

@@ -36,7 +36,8 @@ pub fn parse_entries(text: &str) -> Result<Vec<JaasEntry>, SyntaxFault> {
 
 /// Parses a file: its sections by name.
 pub fn parse_sections(text: &str) -> Result<SortedMap<String, Vec<JaasEntry>>, SyntaxFault> {
-    let (mut tokens, mut sections) = (Tokens::new(text), SortedMap::new());
+    let mut tokens = Tokens::new(text);
+    let mut sections = SortedMap::new();
     loop {
         let name = match tokens.next()? {
             Token::End => return Ok(sections),

@@ -42,7 +42,8 @@ impl<'a> Tokens<'a> {
     pub fn fault(&self, what: &'static str) -> SyntaxFault {
         let before = &self.text[..self.start];
         let line_start = before.rfind('\n').map_or(0, |at| at + 1);
-        let (line, column) = (before.matches('\n').count() + 1, before[line_start..].chars().count() + 1);
+        let line = before.matches('\n').count() + 1;
+        let column = before[line_start..].chars().count() + 1;
         SyntaxFault { line, column, what }
     }
 

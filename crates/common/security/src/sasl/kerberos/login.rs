@@ -41,7 +41,8 @@ impl KerberosLogin {
             }
             (one, other) => one.or(other),
         };
-        let (uses_keytab, uses_ticket_cache) = (flag("useKeyTab"), flag("useTicketCache"));
+        let uses_keytab = flag("useKeyTab");
+        let uses_ticket_cache = flag("useTicketCache");
         if !uses_keytab && !uses_ticket_cache {
             let remedy = "add useKeyTab=true with keyTab and principal, or useTicketCache=true";
             return Err(context.fault("the entry names no credentials", remedy));
@@ -49,7 +50,8 @@ impl KerberosLogin {
         let keytab = entry.option("keyTab").map(|path| {
             PathBuf::from(path.strip_prefix("file://").or(path.strip_prefix("file:")).unwrap_or(path))
         });
-        let (principal, ticket_cache) = (text("principal"), text("ticketCache"));
+        let principal = text("principal");
+        let ticket_cache = text("ticketCache");
         let source = context.source().to_owned();
         Ok(KerberosLogin { source, principal, uses_keytab, keytab, uses_ticket_cache, ticket_cache, service })
     }

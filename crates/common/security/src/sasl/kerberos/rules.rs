@@ -87,10 +87,11 @@ impl Pattern {
         // In the format, a backslash is an ordinary character.
         let format = format.replace('\\', r"\\");
         expand(&format, |number| (number <= components).then_some(""))?;
-        let (mut filter, mut substitution) = (None, None);
+        let mut filter = None;
+        let mut substitution = None;
         if let Some((expression, after)) = rest.strip_prefix('(').and_then(|rest| rest.split_once(')')) {
-            (filter, rest) =
-                (Some(Regex::new(&format!("^(?:{})$", in_rust_syntax(expression))).ok()?), after);
+            filter = Some(Regex::new(&format!("^(?:{})$", in_rust_syntax(expression))).ok()?);
+            rest = after;
         }
         if let Some(after) = rest.strip_prefix("s/") {
             let (from, after) = after.split_once('/')?;
@@ -122,7 +123,8 @@ impl Pattern {
         let Some(Substitution { from, to, count }) = &self.substitution else {
             return Some((self.case)(&name));
         };
-        let (mut result, mut end) = (String::new(), 0);
+        let mut result = String::new();
+        let mut end = 0;
         for found in from.captures_iter(&name).take(*count) {
             let whole = found.get_match()?;
             result.push_str(&name[end..whole.start()]);
@@ -137,7 +139,8 @@ impl Pattern {
 
 /// Replaces `$0` to `$9`; a backslash escapes the next character.
 fn expand<'a>(template: &str, value: impl Fn(usize) -> Option<&'a str>) -> Option<String> {
-    let (mut text, mut chars) = (String::new(), template.chars());
+    let mut text = String::new();
+    let mut chars = template.chars();
     while let Some(c) = chars.next() {
         match c {
             '$' => text.push_str(value(chars.next()?.to_digit(10)? as usize)?),

@@ -120,7 +120,8 @@ pub enum OAuthClient {
 impl OAuthClient {
     pub fn new(token: &Secret, extensions: &[(String, Secret)]) -> OAuthClient {
         let pairs = extensions.iter().map(|(name, value)| format!("{name}={}{SEPARATOR}", value.expose()));
-        let (token, pairs) = (token.expose(), pairs.collect::<String>());
+        let token = token.expose();
+        let pairs = pairs.collect::<String>();
         let message = format!("{PLAIN_HEADER}{SEPARATOR}auth=Bearer {token}{SEPARATOR}{pairs}{SEPARATOR}");
         OAuthClient::Start(message.into_bytes())
     }

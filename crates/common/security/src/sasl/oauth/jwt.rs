@@ -65,7 +65,10 @@ impl Jwt<'_> {
 /// `None` also if two members have the same name: the issuer may have checked the other one.
 fn object(json: &[u8]) -> Option<Object> {
     let object: Object = serde_json::from_slice(json).ok()?;
-    let (mut members, mut depth, mut is_in_text, mut bytes) = (0, 0, false, json.iter());
+    let mut members = 0;
+    let mut depth = 0;
+    let mut is_in_text = false;
+    let mut bytes = json.iter();
     while let Some(byte) = bytes.next() {
         match byte {
             b'\\' => _ = bytes.next(),

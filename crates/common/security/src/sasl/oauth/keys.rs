@@ -88,7 +88,8 @@ impl KeySet {
     /// Keys and addresses in the token's header are never used.
     pub(super) fn verify(&self, jwt: &Jwt<'_>) -> Result<(), Unverified> {
         let refused = |cause: String| Unverified { cause, is_key_unknown: false };
-        let (name, id) = (jwt.algorithm(), jwt::text(&jwt.header, "kid"));
+        let name = jwt.algorithm();
+        let id = jwt::text(&jwt.header, "kid");
         let Some(algorithm) = Algorithm::from_name(name) else {
             return Err(refused(format!("its algorithm {} is not allowed", QuotedText(name))));
         };
@@ -143,7 +144,8 @@ impl Key {
 
 impl Material {
     fn verifies(&self, algorithm: Algorithm, jwt: &Jwt<'_>) -> bool {
-        let (message, signature) = (jwt.signed.as_bytes(), &jwt.signature);
+        let message = jwt.signed.as_bytes();
+        let signature = &jwt.signature;
         match (self, algorithm) {
             (Material::Rsa { modulus, exponent }, Algorithm::Rsa(parameters)) => {
                 RsaPublicKeyComponents { n: modulus, e: exponent }

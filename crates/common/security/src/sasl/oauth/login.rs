@@ -85,7 +85,8 @@ impl OAuthLogin {
             let part = expires_ms.saturating_sub(start_ms) as f64 * window_factor.clamp(0.0, 1.0);
             start_ms.saturating_add(part as i64)
         };
-        let (earliest, latest) = (now_ms.saturating_add(min_period_ms), expires_ms.saturating_sub(buffer_ms));
+        let earliest = now_ms.saturating_add(min_period_ms);
+        let latest = expires_ms.saturating_sub(buffer_ms);
         match earliest <= latest {
             true => part_from(token.issued_ms.unwrap_or(now_ms)).clamp(earliest, latest),
             false => part_from(now_ms),

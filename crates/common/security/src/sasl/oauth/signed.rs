@@ -106,7 +106,8 @@ impl SignedValidator {
 
     /// Scopes grant nothing, but like Kafka this refuses empty and repeated ones, and ignores a claim of another type.
     fn check_scopes(&self, jwt: &Jwt<'_>) -> Result<(), String> {
-        let (claim, mut seen) = (&self.settings.scope_claim, SortedSet::new());
+        let claim = &self.settings.scope_claim;
+        let mut seen = SortedSet::new();
         if !jwt.claims.get(claim).is_some_and(|value| value.is_string() || value.is_array()) {
             return Ok(());
         }

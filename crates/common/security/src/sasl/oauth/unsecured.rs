@@ -93,7 +93,8 @@ impl Validator for UnsecuredValidator {
             return Err("it is signed, but the listener has no sasl.oauthbearer.jwks.endpoint.url".into());
         }
         let user = jwt.subject(&self.subject_claim)?.to_owned();
-        let (expires_ms, issued_ms) = (jwt.required_time_ms("exp")?, jwt.time_ms("iat")?);
+        let expires_ms = jwt.required_time_ms("exp")?;
+        let issued_ms = jwt.time_ms("iat")?;
         if issued_ms.is_some_and(|at| at > now_ms.saturating_add(self.clock_skew_ms) || at >= expires_ms) {
             return Err("it was issued in the future, or after its expiry".into());
         }

@@ -111,7 +111,8 @@ fn java_salt(mut random: Vec<u8>) -> Vec<u8> {
         let mut rest = 0;
         for byte in &mut random {
             let dividend = rest << 8 | usize::from(*byte);
-            (*byte, rest) = ((dividend / JAVA_SALT_DIGITS.len()) as u8, dividend % JAVA_SALT_DIGITS.len());
+            *byte = (dividend / JAVA_SALT_DIGITS.len()) as u8;
+            rest = dividend % JAVA_SALT_DIGITS.len();
         }
         digits.insert(0, JAVA_SALT_DIGITS[rest]);
     }

@@ -67,7 +67,8 @@ impl ScramServer {
         let credential = self.acceptor.find(&user, is_token, around).credential;
         let nonce = format!("{nonce}{}", new_nonce(around.rng));
         let first = format!("r={nonce},s={},i={}", base64::encode(&credential.salt), credential.iterations);
-        let (header, signed) = (header.text.to_owned(), format!("{bare},{first}"));
+        let header = header.text.to_owned();
+        let signed = format!("{bare},{first}");
         self.challenge = Some(Challenge { name: user, is_token, header, nonce, signed });
         Ok(ServerStep::Challenge(first.into_bytes()))
     }

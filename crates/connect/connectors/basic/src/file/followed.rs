@@ -27,7 +27,8 @@ pub struct Followed {
 
 impl Followed {
     pub fn new(location: Location, position: u64) -> Result<Followed, Failure> {
-        let (lines, buffer) = (Lines::new(position, LINE_BYTES_MAX), vec![0; TAIL_BYTES + READ_BYTES]);
+        let lines = Lines::new(position, LINE_BYTES_MAX);
+        let buffer = vec![0; TAIL_BYTES + READ_BYTES];
         let mut followed = Followed { location, file: None, lines, buffer, tail_bytes: 0 };
         followed.open()?;
         if followed.file.is_none() {
@@ -58,7 +59,8 @@ impl Followed {
 
     fn open(&mut self) -> Result<(), Failure> {
         let Some(file) = self.location.open(File::options().read(true))? else { return Ok(()) };
-        let (name, position) = (&self.location.name, self.position());
+        let name = &self.location.name;
+        let position = self.position();
         let tail = &mut self.buffer[..position.min(TAIL_BYTES as u64) as usize];
         file.read_exact_at(tail, position - tail.len() as u64).map_err(|error| match error.kind() {
             ErrorKind::UnexpectedEof => Failure::fatal(format!(
@@ -72,7 +74,8 @@ impl Followed {
                  line; the file has changed, or a Java worker has counted characters instead of bytes"
             );
         }
-        (self.tail_bytes, self.file) = (tail.len(), Some(file));
+        self.tail_bytes = tail.len();
+        self.file = Some(file);
         Ok(())
     }
 
@@ -82,7 +85,9 @@ impl Followed {
             self.open()?;
         }
         let Some(file) = &self.file else { return Ok(false) };
-        let (name, end, known) = (&self.location.name, self.lines.end(), self.tail_bytes);
+        let name = &self.location.name;
+        let end = self.lines.end();
+        let known = self.tail_bytes;
         let mut tail = [0; TAIL_BYTES];
         tail.copy_from_slice(&self.buffer[..TAIL_BYTES]);
         let count = file.read_at(&mut self.buffer, end - known as u64);

@@ -73,7 +73,9 @@ impl Lines {
             Err(_) => (String::from_utf8_lossy(&rest[..length]).into(), true),
         };
         let line = Line { text, begin: self.position, has_replacements };
-        (self.begin, self.searched, self.position) = (self.begin + size, 0, self.position + size as u64);
+        self.begin = self.begin + size;
+        self.searched = 0;
+        self.position = self.position + size as u64;
         Ok(Some(line))
     }
 }

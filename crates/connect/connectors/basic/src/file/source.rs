@@ -144,7 +144,8 @@ type NextLine<'a> = &'a mut dyn FnMut() -> Result<Option<Line>, Failure>;
 impl Records {
     /// The lines before a failure are sent first: `next_line` repeats it in the next poll.
     fn fill(&mut self, batch: &mut Batch, next_line: NextLine<'_>) -> Result<(), Failure> {
-        let (timestamp_ms, mut bytes) = (Some(now_ms()), 0);
+        let timestamp_ms = Some(now_ms());
+        let mut bytes = 0;
         while batch.records.len() < self.count_max && bytes < BATCH_BYTES {
             let line = match next_line() {
                 Ok(Some(line)) => line,

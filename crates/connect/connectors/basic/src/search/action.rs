@@ -62,7 +62,8 @@ impl Actions {
         if operation != Operation::Delete {
             self.write_document(&mut record, target, options)?;
         }
-        let (id, routing) = (id(&record, origin, target.ids)?, self.routing(&record, &options.routing)?);
+        let id = id(&record, origin, target.ids)?;
+        let routing = self.routing(&record, &options.routing)?;
         // Upserts have the server's versions, which cannot be compared with offsets.
         let has_version = target.ids == Ids::Key && !options.is_upsert && operation != Operation::Create;
         let version = has_version.then(|| version(&record, origin, options)).transpose()?;

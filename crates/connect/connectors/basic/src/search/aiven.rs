@@ -160,7 +160,8 @@ fn destination(settings: &Settings) -> Result<Destination, Problem> {
 }
 
 fn contradiction(options: &Options) -> Option<(Setting, &'static str)> {
-    let (is_stream, deletes) = (options.destination.data_stream.is_some(), options.on_null == OnNull::Delete);
+    let is_stream = options.destination.data_stream.is_some();
+    let deletes = options.on_null == OnNull::Delete;
     let lacks_ids = match options.ids_without_key {
         Ids::Key => false,
         Ids::Position => matches!(options.ignores_key, Topics::All),

@@ -58,7 +58,8 @@ impl Bulk {
 
     /// The first pending items, and the body with their lines; `None` if all are settled.
     pub fn next_request(&self) -> Option<(Vec<&Item>, Vec<u8>)> {
-        let (mut items, mut bytes) = (Vec::new(), 0);
+        let mut items = Vec::new();
+        let mut bytes = 0;
         for item in self.pending.iter().take(self.count_max) {
             if !items.is_empty() && bytes + item.lines.len() > self.limits.1 {
                 break;
@@ -96,7 +97,9 @@ fn divide(text: &[u8], sent: &[Item], outcomes: Vec<Outcome>) -> (Vec<Item>, Set
     for (item, _) in sent.iter().zip(&outcomes).filter(|(_, outcome)| **outcome == Outcome::Done) {
         written_versions.insert(document(item), item.version);
     }
-    let (mut again, mut delayed, mut settled) = (Vec::new(), HashSet::new(), Settled::default());
+    let mut again = Vec::new();
+    let mut delayed = HashSet::new();
+    let mut settled = Settled::default();
     for (item, outcome) in sent.iter().zip(outcomes) {
         let is_obsolete =
             item.version.is_some() && written_versions.get(&document(item)) >= Some(&item.version);

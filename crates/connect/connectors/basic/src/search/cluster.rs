@@ -57,7 +57,8 @@ impl Cluster<'_> {
         path: &str,
         body: Option<(&str, Bytes)>,
     ) -> Result<Fetched, Failure> {
-        let (urls, turn) = (&self.connection.urls, &self.state.turn);
+        let urls = &self.connection.urls;
+        let turn = &self.state.turn;
         let mut attempts_left = urls.len();
         loop {
             let url =
@@ -82,8 +83,8 @@ impl Cluster<'_> {
         path: &str,
         body: Option<&Json>,
     ) -> Result<Result<Json, ServerError>, Failure> {
-        let (body, mut retries) =
-            (body.map(|json| ("application/json", Bytes::from(json.to_string()))), self.retries);
+        let body = body.map(|json| ("application/json", Bytes::from(json.to_string())));
+        let mut retries = self.retries;
         let response = loop {
             match self.send(method, path, body.clone()).await {
                 Ok(response) => break response,
@@ -109,8 +110,10 @@ impl Cluster<'_> {
             fetch = fetch.with_body(content_type, body);
         }
         fetch.fields.extend(authorization.clone().map(|value| ("Authorization", value)));
-        (fetch.tls, fetch.proxy) = (self.state.tls.clone(), proxy.clone().or(fetch.proxy.take()));
-        (fetch.connect_timeout, fetch.timeout) = (*connect_timeout, *read_timeout + TRANSFER_TIME_MAX);
+        fetch.tls = self.state.tls.clone();
+        fetch.proxy = proxy.clone().or(fetch.proxy.take());
+        fetch.connect_timeout = *connect_timeout;
+        fetch.timeout = *read_timeout + TRANSFER_TIME_MAX;
         fetch.body_bytes_max = RESPONSE_BYTES_MAX;
         let sending = Sending { silence_max: *read_timeout, needs_new_connection: false };
         self.state.pool.send(&fetch, sending).await.map_err(|fault| web::no_response(url, &fault))

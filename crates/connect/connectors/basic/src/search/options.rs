@@ -121,7 +121,8 @@ pub struct OwnSettings {
 impl Options {
     /// Reads the settings that all classes have.
     pub fn common(settings: &Settings, own: &OwnSettings) -> Result<Options, Problem> {
-        let (retries, backoff) = (settings.number(&MAX_RETRIES) as u32, settings.millis(&RETRY_BACKOFF_MS));
+        let retries = settings.number(&MAX_RETRIES) as u32;
+        let backoff = settings.millis(&RETRY_BACKOFF_MS);
         let bytes_max = usize::try_from(settings.number(&BULK_SIZE_BYTES)).unwrap_or(usize::MAX);
         let on_null = [("ignore", OnNull::Ignore), ("delete", OnNull::Delete)];
         Ok(Options {
@@ -156,7 +157,8 @@ impl Connection {
     /// The messages do not quote the URLs, which may contain a password by mistake.
     fn of(settings: &Settings, tls: &Setting) -> Result<Connection, Problem> {
         let problem = |reason: &str| Problem::new(&URLS, format!("{}: {reason}", URLS.name));
-        let (mut urls, mut encrypted) = (Vec::new(), 0);
+        let mut urls = Vec::new();
+        let mut encrypted = 0;
         for text in settings.list(&URLS) {
             let text = if text.contains("://") { text.to_owned() } else { format!("http://{text}") };
             let url = Url::parse(&text).map_err(|fault| problem(&fault.to_string()))?;

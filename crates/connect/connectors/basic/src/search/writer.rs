@@ -46,7 +46,8 @@ struct Work {
 impl Writer {
     pub fn new(options: Options, context: &Context) -> Result<Writer, Failure> {
         let servers = Servers::new(&options.connection, context.task.unwrap_or_default())?;
-        let (actions, refusals) = (Actions::new(&options), Refusals::new(context));
+        let actions = Actions::new(&options);
+        let refusals = Refusals::new(context);
         Ok(Writer { options, servers, actions, targets: HashMap::new(), refusals })
     }
 
@@ -71,7 +72,8 @@ impl Writer {
     }
 
     async fn add(&mut self, record: Record, origin: Origin, work: &mut Work) -> Result<(), Failure> {
-        let (options, schema) = (&self.options, record.value.schema.clone());
+        let options = &self.options;
+        let schema = record.value.schema.clone();
         let (target, prepared) = target_of(&mut self.targets, &record.topic, options)?;
         let item = match self.actions.write(&mut work.bulk.text, (record, &origin), target, options) {
             Ok(Some(item)) => item,
@@ -157,7 +159,8 @@ fn target_of<'a>(
     Ok(match targets.entry(topic.clone()) {
         Entry::Occupied(entry) => entry.into_mut(),
         Entry::Vacant(entry) => {
-            let (index, ids) = (name_of(topic, &options.destination)?, options.ids_of(topic));
+            let index = name_of(topic, &options.destination)?;
+            let ids = options.ids_of(topic);
             entry.insert((
                 Target { index, ids, ignores_schema: options.ignores_schema.contains(topic) },
                 Prepared::Nothing,

@@ -13,7 +13,8 @@ const STREAM: &[u8] =
 const LIMIT: usize = 32;
 
 fn parse(bytes: &[u8], chunk_bytes: usize, limit: usize) -> VecDeque<Item> {
-    let (mut parser, mut items) = (Parser::new("".into(), limit), VecDeque::new());
+    let mut parser = Parser::new("".into(), limit);
+    let mut items = VecDeque::new();
     bytes.chunks(chunk_bytes).for_each(|chunk| parser.push(chunk, &mut items));
     items
 }
@@ -29,7 +30,8 @@ fn the_events_of_a_damaged_stream_are_within_the_limit_and_can_be_sent_again_ran
         for item in &items {
             let Item::Event { kind, data, id } = item else { continue };
             assert!(data.chars().count() <= LIMIT, "{data:?}");
-            let (kind, data) = (kind.as_deref().unwrap_or_default(), data.replace('\n', "\ndata: "));
+            let kind = kind.as_deref().unwrap_or_default();
+            let data = data.replace('\n', "\ndata: ");
             let sent = format!("event: {kind}\nid: {id}\ndata: {data}\n\n");
             assert_eq!(parse(sent.as_bytes(), usize::MAX, sent.len()).front(), Some(item));
             events += 1;

@@ -81,7 +81,8 @@ impl Parser {
             };
             self.extend_line(&bytes[..end], items);
             self.end_line(items);
-            (self.follows_cr, bytes) = (bytes[end] == b'\r', &bytes[end + 1..]);
+            self.follows_cr = bytes[end] == b'\r';
+            bytes = &bytes[end + 1..];
         }
     }
 
@@ -103,7 +104,9 @@ impl Parser {
             (b"", None) => self.end_event(items),
             (name, value) => self.set(name, value.unwrap_or_default(), items),
         }
-        (self.line, self.is_line_cut, self.is_first_line) = (line, false, false);
+        self.line = line;
+        self.is_line_cut = false;
+        self.is_first_line = false;
         self.line.clear();
     }
 
@@ -143,7 +146,8 @@ impl Parser {
     }
 
     fn end_event(&mut self, items: &mut VecDeque<Item>) {
-        let (kind, id) = (self.kind.take(), self.id.clone());
+        let kind = self.kind.take();
+        let id = self.id.clone();
         items.push_back(match self.data.strip_suffix(b"\n") {
             Some(data) => Item::Event { kind, data: text(data), id },
             None => Item::Position(id),

@@ -54,7 +54,8 @@ impl Request {
 
     fn fetch(&self, url: &Url, last_id: &str) -> Result<Fetch, Failure> {
         let mut fetch = Fetch::get(url.clone());
-        (fetch.connect_timeout, fetch.timeout) = (self.timeout, self.timeout);
+        fetch.connect_timeout = self.timeout;
+        fetch.timeout = self.timeout;
         fetch.tls = url.is_https().then(|| web::tls_connector(&self.tls)).transpose()?;
         let origin = |url: &Url| (url.is_https(), url.host().to_ascii_lowercase(), url.port());
         if origin(url) == origin(&self.url) {
@@ -97,7 +98,8 @@ fn check_stream(url: &Url, head: &Fetched) -> Result<(), Failure> {
 
 /// Resolves the field `Location`. Segments `..` are left to the server.
 pub fn redirected(from: &Url, location: &str) -> Result<Url, Failure> {
-    let (scheme, authority) = (if from.is_https() { "https" } else { "http" }, from.authority());
+    let scheme = if from.is_https() { "https" } else { "http" };
+    let authority = from.authority();
     let path = from.target().split('?').next().unwrap_or_default();
     let absolute = match location.as_bytes() {
         [] => return Err(Failure::fatal(format!("{from} redirects without a location"))),

@@ -100,7 +100,8 @@ impl Connector for SseSource {
             skips_oversized: settings.is(&ON_OVERSIZED, "warn"),
             idle_timeout: settings.millis(&IDLE_TIMEOUT_MS),
         };
-        let (link, retry) = (connect(&request, &last_id, Duration::ZERO), settings.millis(&RETRY_MS));
+        let link = connect(&request, &last_id, Duration::ZERO);
+        let retry = settings.millis(&RETRY_MS);
         Ok(SseSource {
             request,
             link,
@@ -176,7 +177,8 @@ impl SseSource {
             match item {
                 Item::Event { kind, data, id } => {
                     batch.records.extend(self.options.record(kind, data));
-                    (self.last_id, self.empty_connections) = (id, 0);
+                    self.last_id = id;
+                    self.empty_connections = 0;
                 }
                 Item::Position(id) => self.last_id = id,
                 Item::Retry(retry) => self.retry = retry,
@@ -198,7 +200,9 @@ impl SseSource {
     }
 
     fn oversized(&self) -> String {
-        let (url, id, limit) = (&self.request.url, &self.last_id, self.options.event_bytes_max);
+        let url = &self.request.url;
+        let id = &self.last_id;
+        let limit = self.options.event_bytes_max;
         format!("the event of {url} after the id \"{id:.200}\" is larger than event.max.bytes={limit}")
     }
 }
@@ -218,7 +222,8 @@ impl Options {
 }
 
 fn connect(request: &Rc<Request>, last_id: &Arc<str>, pause: Duration) -> Link {
-    let (request, last_id) = (request.clone(), last_id.clone());
+    let request = request.clone();
+    let last_id = last_id.clone();
     Link::Connecting(Box::pin(async move {
         sleep(pause).await;
         request.send(&last_id).await

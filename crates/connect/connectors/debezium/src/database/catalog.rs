@@ -61,7 +61,9 @@ pub struct Listed {
 pub async fn captured_tables(connection: &mut Connection, options: &Options) -> Result<Vec<Listed>, Failure> {
     let mut tables = Vec::new();
     for row in connection.query(TABLES).await? {
-        let (oid, schema, name) = (row.text(0).parse().unwrap_or_default(), row.text(1), row.text(2));
+        let oid = row.text(0).parse().unwrap_or_default();
+        let schema = row.text(1);
+        let name = row.text(2);
         if options.captures(schema, name)? {
             let relation =
                 Relation { oid, schema: schema.to_owned(), name: name.to_owned(), columns: Vec::new() };
@@ -81,8 +83,8 @@ pub async fn captured_tables(connection: &mut Connection, options: &Options) -> 
 pub async fn snapshot_tables(connection: &mut Connection, options: &Options) -> Result<Vec<Listed>, Failure> {
     let mut tables = Vec::new();
     for table in captured_tables(connection, options).await? {
-        let (allow, Relation { schema, name, .. }) =
-            (|id: &str| options.snapshot_tables.allow(id), &table.relation);
+        let allow = |id: &str| options.snapshot_tables.allow(id);
+        let Relation { schema, name, .. } = &table.relation;
         if allow(&format!("{schema}.{name}"))? || allow(&table.quoted)? {
             tables.push(table);
         }
@@ -120,7 +122,8 @@ pub async fn description_rows(
     relation: &Relation,
 ) -> Result<[Vec<Row>; 2], Failure> {
     let oids: Vec<String> = relation.columns.iter().map(|column| column.type_oid.to_string()).collect();
-    let (table, types) = (relation.oid.to_string(), format!("{{{}}}", oids.join(",")));
+    let table = relation.oid.to_string();
+    let types = format!("{{{}}}", oids.join(","));
     let columns = connection.query_with(COLUMNS, &[&table]).await?.rows;
     Ok([columns, connection.query_with(TYPES, &[&table, &types]).await?.rows])
 }

@@ -59,7 +59,8 @@ pub async fn check_tables(
         let found = tables.iter().filter(|table| arrives.get(&table.relation.oid).copied() == state);
         found.map(|table| table.quoted.as_str()).collect::<Vec<_>>().join(", ")
     };
-    let (misnamed, missing) = (with(Some(false)), with(None));
+    let misnamed = with(Some(false));
+    let missing = with(None);
     if !missing.is_empty() {
         warn!("The publication {name} lacks {missing}, so their changes are not captured");
     }

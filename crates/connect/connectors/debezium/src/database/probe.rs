@@ -17,7 +17,8 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 /// Returns the first problem.
 pub async fn check(options: &Options) -> Result<(), Problem> {
     let mut login = options.connection();
-    (login.connect_timeout, login.timeout) = (TIMEOUT, TIMEOUT);
+    login.connect_timeout = TIMEOUT;
+    login.timeout = TIMEOUT;
     let mut connection = Connection::open(&login).await.map_err(|error| Problem::new(&HOSTNAME, error))?;
     let mut copies = options.snapshot_mode != SnapshotMode::NoData;
     if options.snapshot_mode != SnapshotMode::InitialOnly {

@@ -119,7 +119,8 @@ async fn keep_alive(shared: Rc<Shared>, interval: Duration) {
 }
 
 fn start_command(options: &Options, lsn: Lsn, has_messages: bool) -> String {
-    let (slot, lsn) = (quote_identifier(options.text(&SLOT)), lsn_text(lsn));
+    let slot = quote_identifier(options.text(&SLOT));
+    let lsn = lsn_text(lsn);
     let publication = quote_identifier(options.text(&PUBLICATION)).replace('\'', "''");
     let messages = if has_messages { ", messages 'true'" } else { "" };
     format!(

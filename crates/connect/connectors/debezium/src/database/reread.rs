@@ -59,7 +59,8 @@ impl<'a> Lookup<'a> {
     /// What remains of it in a table with this result of [`DEFINITION`].
     fn adapted(&self, definition: &[Row]) -> Option<Lookup<'a>> {
         let type_of = |name: &str| definition.iter().find(|row| row.text(3) == name)?.text(4).parse().ok();
-        let (first, mut lookup) = (definition.first()?, self.clone());
+        let first = definition.first()?;
+        let mut lookup = self.clone();
         lookup.table = qualified(first.text(0), first.text(1));
         lookup.is_partitioned = first.is_true(2);
         lookup.columns.retain(|(_, column)| type_of(&column.name) == Some(column.type_oid));
@@ -80,7 +81,8 @@ impl<'a> Lookup<'a> {
             names.push(name);
         }
         // A table that inherits from this one can have a row with the same key.
-        let (only, table) = (if self.is_partitioned { "" } else { "ONLY " }, &self.table);
+        let only = if self.is_partitioned { "" } else { "ONLY " };
+        let table = &self.table;
         format!("SELECT {} FROM {only}{table} WHERE {} LIMIT 2", names.join(", "), conditions.join(" AND "))
     }
 

@@ -43,7 +43,8 @@ impl Snapshot {
         let mut waiting = snapshot_tables(&mut connection, options).await?;
         lock(&mut connection, options, &waiting).await.map_err(|failure| failure.context("snapshot"))?;
         waiting.reverse();
-        let (tx_id, now_ns) = (tx_id.text(0).parse().ok(), now_ns());
+        let tx_id = tx_id.text(0).parse().ok();
+        let now_ns = now_ns();
         let offset =
             Offset { after: After::PartOfSnapshot, tx_id, time_us: now_ns / 1000, ..Offset::at(lsn) };
         let copied = Copied::new(Stamp {
@@ -59,7 +60,8 @@ impl Snapshot {
 
     /// Adds the next records. With the last one, `offset` says that the snapshot is complete.
     pub async fn poll(&mut self, events: &mut Events, records: &mut Vec<Record>) -> Result<(), Failure> {
-        let (deadline, mut bytes) = (Instant::now() + Batch::WAIT, 0);
+        let deadline = Instant::now() + Batch::WAIT;
+        let mut bytes = 0;
         self.copied.stamp.now_ns = now_ns();
         while !self.options.is_batch_full(records.len(), bytes) {
             let Some(table) = &self.current else {

@@ -69,11 +69,14 @@ impl Streaming {
 
     /// Reads until a batch is full, all that has arrived is read, or the time is over. Returns whether a batch may end there.
     async fn read(&mut self) -> Result<bool, Failure> {
-        let (deadline, mut bytes, mut time_ns) = (Instant::now() + Batch::WAIT, 0, now_ns());
+        let deadline = Instant::now() + Batch::WAIT;
+        let mut bytes = 0;
+        let mut time_ns = now_ns();
         let deadline = self.next_heartbeat.map_or(deadline, |heartbeat| heartbeat.min(deadline));
         let mut has_waited = false;
         loop {
-            let (records, may_end) = (self.capture.records.len(), self.capture.position.may_end_batch());
+            let records = self.capture.records.len();
+            let may_end = self.capture.position.may_end_batch();
             if may_end && self.options.is_batch_full(records, bytes) {
                 return Ok(true);
             }
@@ -84,7 +87,8 @@ impl Streaming {
                 return Ok(may_end);
             } else {
                 self.replication.receive(deadline).await?;
-                (has_waited, time_ns) = (true, now_ns());
+                has_waited = true;
+                time_ns = now_ns();
             }
         }
     }

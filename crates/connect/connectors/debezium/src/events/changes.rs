@@ -65,7 +65,8 @@ pub struct Events {
 impl Events {
     /// `run_id` identifies this start of the task.
     pub fn new(options: Rc<Options>, run_id: &str) -> Events {
-        let (source, transactions) = (SourceBlock::new(&options), Transactions::new(&options));
+        let source = SourceBlock::new(&options);
+        let transactions = Transactions::new(&options);
         let notices = Notices::new(&options, blocks(&source, &transactions));
         let header = |(name, value): (&str, &str)| Header {
             key: format!("__debezium.context.{name}").into(),

@@ -55,7 +55,8 @@ fn oid(row: &Row, column: usize) -> u32 {
 }
 
 fn column(row: &Row) -> CatalogColumn {
-    let (name, modifier) = (row.text(0).to_owned(), row.text(2).parse().unwrap_or(-1));
+    let name = row.text(0).to_owned();
+    let modifier = row.text(2).parse().unwrap_or(-1);
     CatalogColumn {
         column: RelationColumn { name, type_oid: oid(row, 1), modifier, is_identity: false },
         is_required: row.is_true(3),

@@ -42,7 +42,8 @@ pub struct SourceBlock {
 impl SourceBlock {
     pub fn new(options: &Options) -> SourceBlock {
         let marker = semantic(Type::String, "data.Enum").with_parameter("allowed", MARKERS);
-        let (text, number) = (|name| required(name, Type::String), |name| optional(name, Type::Int64));
+        let text = |name| required(name, Type::String);
+        let number = |name| optional(name, Type::Int64);
         let fields = vec![
             text("version"),
             text("connector"),
@@ -72,7 +73,8 @@ impl SourceBlock {
 
     /// `names` are those of the schema and the table.
     pub fn value(&mut self, names: &[Value; 2], stamp: &Stamp) -> Value {
-        let ([version, connector, name, database], [schema, table]) = (self.constants.clone(), names.clone());
+        let [version, connector, name, database] = self.constants.clone();
+        let [schema, table] = names.clone();
         let values = vec![
             version,
             connector,

@@ -101,7 +101,9 @@ impl Table {
         row: &[Cell<'_>],
         old: Option<&[Cell<'_>]>,
     ) -> Result<(SchemaAndValue, Value), Failure> {
-        let (id, found, expected) = (&self.id, row.len(), self.relation.columns.len());
+        let id = &self.id;
+        let found = row.len();
+        let expected = self.relation.columns.len();
         if found != expected {
             return Err(Failure::fatal(format!("a row of {id} has {found} columns instead of {expected}")));
         }

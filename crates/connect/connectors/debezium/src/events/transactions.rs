@@ -28,7 +28,8 @@ pub struct Transactions {
 
 impl Transactions {
     pub fn new(options: &Options) -> Transactions {
-        let (text, number) = (|name| required(name, Type::String), |name| required(name, Type::Int64));
+        let text = |name| required(name, Type::String);
+        let number = |name| required(name, Type::Int64);
         let part = |name, fields| {
             SchemaBuilder::new(Type::Struct(fields)).named(name).with_version(1).optional().build()
         };
@@ -76,7 +77,8 @@ impl Transactions {
     }
 
     pub fn end(&mut self, lsn: Lsn, time_us: i64) -> Option<Record> {
-        let (id, counts) = (self.id.take()?, std::mem::take(&mut self.counts));
+        let id = self.id.take()?;
+        let counts = std::mem::take(&mut self.counts);
         let mut tables: Vec<&str> = counts.iter().map(|(name, _)| &**name).collect();
         hash_order(&mut tables);
         let collections = tables.iter().filter_map(|table| counts.iter().find(|(name, _)| **name == **table));

@@ -41,7 +41,8 @@ pub struct Filter {
 
 impl Filter {
     pub fn new(settings: &Settings, [included, excluded]: &[Setting; 2]) -> Result<Filter, Failure> {
-        let (included, excluded) = (settings.text(included), settings.text(excluded));
+        let included = settings.text(included);
+        let excluded = settings.text(excluded);
         Ok(Filter { included: Patterns::parse(included)?, excluded: Patterns::parse(excluded)? })
     }
 

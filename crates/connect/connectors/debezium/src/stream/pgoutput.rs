@@ -81,7 +81,8 @@ impl Message<'_> {
 }
 
 fn damaged(bytes: &[u8]) -> Failure {
-    let (tag, length) = (bytes.first().copied().map_or('?', char::from), bytes.len());
+    let tag = bytes.first().copied().map_or('?', char::from);
+    let length = bytes.len();
     Failure::fatal(format!("cannot read a replication message of the type {tag:?} with {length} bytes"))
 }
 
@@ -116,12 +117,15 @@ impl<'a> Reader<'a> {
     }
 
     fn relation(&mut self) -> Option<Relation> {
-        let (oid, schema, name) = (self.u32()?, self.name()?, self.name()?.to_owned());
+        let oid = self.u32()?;
+        let schema = self.name()?;
+        let name = self.name()?.to_owned();
         // With the identity FULL, all columns have the flag.
         let has_key = self.byte()? != b'f';
         let mut columns = Vec::new();
         for _ in 0..self.u16()? {
-            let (is_identity, name) = (self.byte()? & 1 == 1 && has_key, self.name()?.to_owned());
+            let is_identity = self.byte()? & 1 == 1 && has_key;
+            let name = self.name()?.to_owned();
             columns.push(RelationColumn {
                 name,
                 type_oid: self.u32()?,

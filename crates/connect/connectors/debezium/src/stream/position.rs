@@ -59,7 +59,9 @@ impl Position {
         let Some(transaction) = &mut self.transaction else { return true };
         transaction.events = weight + if lsn == transaction.lsn { transaction.events } else { 0 };
         transaction.lsn = lsn;
-        let (tx_id, time_us, events) = (Some(transaction.id), transaction.time_us, transaction.events);
+        let tx_id = Some(transaction.id);
+        let time_us = transaction.time_us;
+        let events = transaction.events;
         // A logical message has the LSN of its end, so a change with the same LSN follows it.
         let place = |lsn: Lsn, after: After, events: u64| (after != After::Begin).then_some((lsn, events));
         let is_read =
@@ -74,8 +76,8 @@ impl Position {
     /// A transaction, or a logical message outside of one, ends at `end`.
     pub fn end(&mut self, end: Lsn, after: After) {
         let transaction = self.transaction.take();
-        let (tx_id, time_us) =
-            (transaction.map(|it| it.id), transaction.map_or(self.offset.time_us, |it| it.time_us));
+        let tx_id = transaction.map(|it| it.id);
+        let time_us = transaction.map_or(self.offset.time_us, |it| it.time_us);
         self.last_commit = Some(end);
         self.advance(Offset { after, lsn: end, commit: Some(end), events: 0, tx_id, time_us });
     }
@@ -93,7 +95,8 @@ impl Position {
     }
 
     fn advance(&mut self, offset: Offset) {
-        (self.offset, self.has_advanced) = (offset, true);
+        self.offset = offset;
+        self.has_advanced = true;
     }
 
     /// No batch ends after a begin message, because that has no LSN if the transaction has an origin.

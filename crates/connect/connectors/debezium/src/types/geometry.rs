@@ -60,7 +60,8 @@ impl Shape {
     pub fn schema(self) -> SchemaBuilder {
         let named = |name: &str, doc, fields| documented(&format!("data.geometry.{name}"), doc, fields);
         let number = |name| required(name, Type::Float64);
-        let (wkb, srid) = (required("wkb", Type::Bytes), optional("srid", Type::Int32));
+        let wkb = required("wkb", Type::Bytes);
+        let srid = optional("srid", Type::Int32);
         match self {
             Shape::Point => named(
                 "Point",

@@ -72,7 +72,8 @@ fn below_domains(types: &[TypeInfo], mut oid: u32, mut modifier: i32) -> Option<
         if info.base == 0 {
             return Some((info, modifier));
         }
-        (oid, modifier) = (info.base, if modifier < 0 { info.modifier } else { modifier });
+        oid = info.base;
+        modifier = if modifier < 0 { info.modifier } else { modifier };
     }
     None
 }

@@ -52,7 +52,8 @@ pub fn money(text: &str, mode: DecimalMode, scale: i32) -> Option<Value> {
 /// The whole part and the fraction. Before three digits, a separator can also be that of thousands, which `scale` decides.
 fn split_amount(number: &str, scale: i32) -> (&str, &str) {
     let Some(index) = number.rfind(['.', ',']) else { return (number, "") };
-    let (whole, fraction) = (&number[..index], &number[index + 1..]);
+    let whole = &number[..index];
+    let fraction = &number[index + 1..];
     let is_point = number[index..].starts_with('.');
     if fraction.len() != 3 || scale == 3 || (is_point && scale != 0) {
         (whole, fraction)

@@ -172,7 +172,8 @@ pub struct Interval {
 impl Interval {
     /// Reads `1 year 2 mons -3 days +04:05:06.7`.
     pub fn parse(text: &str) -> Option<Interval> {
-        let (mut interval, mut words) = (Interval::default(), text.split(' '));
+        let mut interval = Interval::default();
+        let mut words = text.split(' ');
         while let Some(word) = words.next() {
             if word.contains(':') {
                 let micros = clock(word.trim_start_matches(['+', '-']))?;

@@ -63,7 +63,8 @@ impl History {
         let mut new = Vec::new();
         for Last { checkpoint, .. } in self.0.values_mut().flat_map(SortedMap::values_mut) {
             if !copies.is_current(&checkpoint.partition.topic, checkpoint.copy_id) {
-                (checkpoint.offsets.downstream, checkpoint.copy_id) = (0, Uuid::ZERO);
+                checkpoint.offsets.downstream = 0;
+                checkpoint.copy_id = Uuid::ZERO;
                 new.push(checkpoint.clone());
             }
         }
@@ -87,7 +88,8 @@ impl History {
                 last.checkpoint.offsets
             });
             if let Some((downstream, copy_id)) = next(last, kept, upstream) {
-                let (group, offsets) = (group.to_owned(), OffsetPair { upstream, downstream });
+                let group = group.to_owned();
+                let offsets = OffsetPair { upstream, downstream };
                 let checkpoint =
                     Checkpoint { group, partition: partition.clone(), offsets, metadata, copy_id };
                 new.push(checkpoint.clone());

@@ -36,7 +36,8 @@ impl Latencies {
     pub fn track(&mut self, Checkpoint { group, partition, .. }: Checkpoint, now_ms: i64) -> u64 {
         let slot = *self.slots.entry((group.clone(), partition.clone())).or_insert(self.series.len());
         if slot == self.series.len() {
-            let (Policy { source, target, .. }, index) = (&self.policy, partition.partition.to_string());
+            let Policy { source, target, .. } = &self.policy;
+            let index = partition.partition.to_string();
             let labels: [(&str, &str); 5] = [
                 ("source", source),
                 ("target", target),

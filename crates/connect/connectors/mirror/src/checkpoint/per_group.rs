@@ -25,7 +25,8 @@ impl<T: Send + 'static> PerGroup<T> {
     /// Starts a request, unless the group's last one has not been taken.
     pub fn start(&mut self, group: &str, request: BoxFuture<'static, T>) {
         if self.groups.insert(group.to_owned()) {
-            let (group, start) = (group.to_owned(), self.next_start.max(Instant::now()));
+            let group = group.to_owned();
+            let start = self.next_start.max(Instant::now());
             self.next_start = start + SPACING;
             self.running.spawn(async move {
                 sleep_until(start).await;

@@ -51,7 +51,8 @@ impl SourceGroups {
     }
 
     pub fn read(&self, group: &str) -> BoxFuture<'static, GroupOffsets> {
-        let (cluster, group) = (self.cluster.clone(), group.to_owned());
+        let cluster = self.cluster.clone();
+        let group = group.to_owned();
         Box::pin(async move { committed_offsets(&cluster, &group).await })
     }
 
@@ -90,7 +91,8 @@ impl SourceGroups {
         // A broker that has left would be asked until the deadline.
         self.cluster.retry(|| self.cluster.refresh()).await.map_err(failed)?;
         let mut lists = list_groups(&self.cluster, &GroupFilter::default()).await.map_err(failed)?;
-        let (mut names, count) = (SortedSet::default(), lists.len());
+        let mut names = SortedSet::default();
+        let count = lists.len();
         let faults =
             Vec::from_iter(lists.extract_if(.., |(_, list)| list.is_err()).filter_map(|it| it.1.err()));
         match faults.into_iter().next().map(failed) {
@@ -110,7 +112,8 @@ impl SourceGroups {
     /// The sorted names of the selected groups that have offsets, or whose offsets cannot be read now. If the list of
     /// groups is incomplete, it says so, and keeps those that are `assigned`.
     async fn find(&self, assigned: &[String]) -> Result<(Vec<String>, bool), Failure> {
-        let ((mut names, is_complete), mut reads) = (self.list().await?, PerGroup::new());
+        let (mut names, is_complete) = self.list().await?;
+        let mut reads = PerGroup::new();
         for name in names.iter() {
             reads.start(name, self.read(name));
         }
@@ -142,8 +145,8 @@ pub async fn plan(settings: &Settings, tasks: &Tasks) -> Result<(), Failure> {
     create_internal_topic(&target, &Policy::new(settings).checkpoints_topic(), settings, &REPLICATION_FACTOR)
         .await?;
     drop(target);
-    let (source, mut refresh) =
-        (SourceGroups::new(settings)?, Periodic::new(settings, &REFRESHES_GROUPS, &REFRESH_INTERVAL));
+    let source = SourceGroups::new(settings)?;
+    let mut refresh = Periodic::new(settings, &REFRESHES_GROUPS, &REFRESH_INTERVAL);
     refresh.take();
     let (mut assigned, mut is_complete) = source.find(&[]).await?;
     tasks.set(divide(&assigned, tasks.max(), &ASSIGNED_GROUPS));

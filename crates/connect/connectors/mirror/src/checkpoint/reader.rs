@@ -39,7 +39,8 @@ impl Reader {
     /// The cluster has refused a request, or has returned no records for too long.
     pub async fn read_to_end(&mut self, apply: Apply<'_>) -> Result<(), ClientFault> {
         let Some(end) = self.end().await? else { return Ok(()) };
-        let (mut progressed, mut invalid) = (Instant::now(), 0);
+        let mut progressed = Instant::now();
+        let mut invalid = 0;
         // A position after the end is in a topic that was created again. The poll resets it.
         let mut is_read = self.position() == Some(end);
         while !is_read {

@@ -52,7 +52,8 @@ impl Rounds {
     /// # Errors
     /// A setting is invalid.
     pub fn new(settings: &Settings) -> Result<Rounds, Failure> {
-        let (policy, side) = (Policy::new(settings), Side::of_syncs(settings));
+        let policy = Policy::new(settings);
+        let side = Side::of_syncs(settings);
         let groups: Vec<String> = settings.list(&ASSIGNED_GROUPS).into_iter().map(str::to_owned).collect();
         let of_syncs =
             clients::internal_consumer(settings, side, &format!("offset-syncs-{}-consumer", side.name()))?;
@@ -155,7 +156,9 @@ impl Rounds {
     }
 
     async fn translate(&mut self, first: (String, GroupOffsets)) -> Result<Vec<Checkpoint>, Failure> {
-        let (mut checkpoints, mut next, deadline) = (Vec::new(), Some(first), Instant::now() + GATHERING);
+        let mut checkpoints = Vec::new();
+        let mut next = Some(first);
+        let deadline = Instant::now() + GATHERING;
         while let Some((group, offsets)) = next {
             match self.source.select(&group, offsets) {
                 Ok(offsets) => {

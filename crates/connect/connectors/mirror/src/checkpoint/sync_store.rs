@@ -67,7 +67,8 @@ impl Kept {
         // The copy was truncated or created again, or the sync is a zombie's late one.
         let goes_back = self.syncs.last().is_some_and(|last| new.downstream <= last.downstream);
         if goes_back || !may_be_same(self.copy_id, copy_id) {
-            (self.syncs, self.copy_id) = (Vec::new(), copy_id);
+            self.syncs = Vec::new();
+            self.copy_id = copy_id;
         } else if !copy_id.is_zero() {
             self.copy_id = copy_id;
         }

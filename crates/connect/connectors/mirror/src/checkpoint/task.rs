@@ -52,8 +52,10 @@ impl Connector for MirrorCheckpoint {
     }
 
     async fn open(settings: &Settings, context: &Context) -> Result<MirrorCheckpoint, Failure> {
-        let (round, policy) = (next_round(Box::new(Rounds::new(settings)?)), Policy::new(settings));
-        let (topic, sent) = (policy.checkpoints_topic(), Instant::now());
+        let round = next_round(Box::new(Rounds::new(settings)?));
+        let policy = Policy::new(settings);
+        let topic = policy.checkpoints_topic();
+        let sent = Instant::now();
         Ok(MirrorCheckpoint {
             topic,
             round,
@@ -72,7 +74,8 @@ impl Source for MirrorCheckpoint {
         self.latencies.expire();
         let wait = poll_timeout(self.latencies.awaits_receipts().then_some(self.sent));
         let Ok((rounds, checkpoints)) = timeout(wait, &mut self.round).await else { return Ok(()) };
-        (self.round, self.sent) = (next_round(rounds), Instant::now());
+        self.round = next_round(rounds);
+        self.sent = Instant::now();
         let now_ms = now_ms();
         for checkpoint in checkpoints? {
             // A round has one checkpoint for each source partition.

@@ -16,13 +16,16 @@ pub const HEARTBEAT_TABLE: &[Setting] = &table([true, false, false, false, true]
 
 /// `is_listed` has a flag for each of [`PARTS`].
 const fn table(is_listed: [bool; PARTS.len()]) -> [Setting; COUNT] {
-    let (mut rows, mut count, mut part) = ([COMMON[0]; COUNT], 0, 0);
+    let mut rows = [COMMON[0]; COUNT];
+    let mut count = 0;
+    let mut part = 0;
     while part < PARTS.len() {
         let mut place = 0;
         while place < PARTS[part].len() {
             let row = PARTS[part][place];
             rows[count] = if is_listed[part] { row } else { row.internal() };
-            (count, place) = (count + 1, place + 1);
+            count = count + 1;
+            place = place + 1;
         }
         part += 1;
     }

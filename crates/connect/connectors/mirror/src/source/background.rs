@@ -65,8 +65,9 @@ impl Background {
     ) -> Result<Background, Failure> {
         let cluster = consumer.cluster().with_own_connections();
         let originals = Originals { cluster, isolation: consumer.options().isolation_level };
-        let ((stop, stopped), mut writer, mut publishers) =
-            (oneshot::channel(), JoinSet::new(), JoinSet::new());
+        let (stop, stopped) = oneshot::channel();
+        let mut writer = JoinSet::new();
+        let mut publishers = JoinSet::new();
         publishers.spawn(publish_metrics(deliveries.clone()));
         publishers.spawn(follow_ends(deliveries.clone(), originals.clone()));
         if settings.flag(&EMITS_SYNCS) {
@@ -99,7 +100,8 @@ impl Background {
 
 impl SyncWriter {
     async fn run(self, mut stopped: oneshot::Receiver<()>) {
-        let (mut warnings, mut of_all) = (Periodic::every(WARNING_PAUSE), Periodic::every(IDLE_TICK));
+        let mut warnings = Periodic::every(WARNING_PAUSE);
+        let mut of_all = Periodic::every(IDLE_TICK);
         of_all.take();
         loop {
             let is_last = timeout(TICK, &mut stopped).await.is_ok();
@@ -133,7 +135,8 @@ impl SyncWriter {
         if syncs.is_empty() {
             return Ok(());
         }
-        let (mut bytes, mut places) = (Vec::new(), Vec::with_capacity(syncs.len()));
+        let mut bytes = Vec::new();
+        let mut places = Vec::with_capacity(syncs.len());
         for sync in syncs {
             let key = bytes.len();
             sync.append_key(&mut bytes)?;
@@ -143,7 +146,8 @@ impl SyncWriter {
         }
         let mut records = Vec::with_capacity(syncs.len());
         for (key, value) in places {
-            let (key, value) = (Some(&bytes[key]), Some(&bytes[value]));
+            let key = Some(&bytes[key]);
+            let value = Some(&bytes[value]);
             records.push(RecordRef { partition: Some(0), key, value, ..RecordRef::default() });
         }
         let fault = match self.producer.send_all(&self.topic, &records).await {
@@ -164,7 +168,8 @@ impl Originals {
             let before = Described::ask(&self.cluster, &topics).await?;
             let offsets = before.offsets(&self.cluster, partitions, OffsetSpec::Latest, self.isolation).await;
             // An end is that of the topic which the task has read only if the topic has its id afterwards.
-            let (after, mut ends) = (Described::ask(&self.cluster, &topics).await?, Ends::new());
+            let after = Described::ask(&self.cluster, &topics).await?;
+            let mut ends = Ends::new();
             for (partition, end) in offsets {
                 let id = after.ids.get(&*partition.topic);
                 ends.extend(id.map(|id| (partition, (*id, end))));
@@ -180,7 +185,8 @@ async fn publish_metrics(deliveries: Arc<Mutex<Deliveries>>) {
     let mut windows = [Instant::now(); 2];
     loop {
         sleep(TICK).await;
-        let (span, ends_window) = (windows[0].elapsed(), windows[1].elapsed() >= WINDOW);
+        let span = windows[0].elapsed();
+        let ends_window = windows[1].elapsed() >= WINDOW;
         for lane in &mut deliveries.lock().lanes {
             lane.meter.publish(span, ends_window);
         }

@@ -35,7 +35,8 @@ pub struct Shared {
 
 impl Shared {
     pub fn new(lag_max: i64) -> Shared {
-        let (bytes, optional_bytes) = (Schema::required(Type::Bytes), Schema::optional(Type::Bytes));
+        let bytes = Schema::required(Type::Bytes);
+        let optional_bytes = Schema::optional(Type::Bytes);
         Shared { now_ms: 0, lag_max, bytes, optional_bytes, header_keys: Vec::new() }
     }
 
@@ -116,7 +117,8 @@ impl Copier {
 
     /// Begins at `offset`. Returns what to store, so that the next task begins there too: -1 stands before offset 0.
     pub fn begin_at(&mut self, offset: i64, topic_id: Option<Uuid>) -> SourceOffset {
-        (self.last_offset, self.topic_id) = (Some(offset - 1), topic_id.filter(|id| !id.is_zero()));
+        self.last_offset = Some(offset - 1);
+        self.topic_id = topic_id.filter(|id| !id.is_zero());
         self.source_offset(offset - 1, -1)
     }
 
@@ -137,7 +139,9 @@ impl Copier {
 
     /// Forgets the position, so that the next record may have any offset, and gets a sync.
     pub fn begin_again(&mut self) {
-        (self.last_offset, self.until_sync, self.jumps) = (None, 0, self.jumps.wrapping_add(1));
+        self.last_offset = None;
+        self.until_sync = 0;
+        self.jumps = self.jumps.wrapping_add(1);
     }
 
     pub fn stretch(&self) -> Stretch {
@@ -152,7 +156,9 @@ impl Copier {
         deliveries: &mut Deliveries,
         batch: &mut Batch,
     ) {
-        let (mut left, mut last, mut part) = (records.len(), None, Part::default());
+        let mut left = records.len();
+        let mut last = None;
+        let mut part = Part::default();
         for record in records {
             left -= 1;
             let upstream = record.offset;

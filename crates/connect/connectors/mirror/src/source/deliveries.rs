@@ -95,7 +95,8 @@ impl Deliveries {
             syncs: Syncs::new(handling.others, (WAITING_MAX / partitions.len()).max(64)),
             end_token: 0,
         };
-        let (lanes, has_syncs) = (partitions.iter().map(lane).collect(), handling.has_syncs);
+        let lanes = partitions.iter().map(lane).collect();
+        let has_syncs = handling.has_syncs;
         Deliveries {
             lanes,
             has_ends: false,
@@ -111,7 +112,8 @@ impl Deliveries {
         if self.tracked.len() == WAITING_MAX {
             self.pop(read_ms);
         }
-        let (lane, token) = (&mut self.lanes[slot], self.first_token + self.tracked.len() as u64);
+        let lane = &mut self.lanes[slot];
+        let token = self.first_token + self.tracked.len() as u64;
         lane.end_token = token + 1;
         lane.meter.bytes.total += part.bytes;
         lane.meter.age.current.merge(&part.ages, 0);

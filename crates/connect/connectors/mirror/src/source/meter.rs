@@ -25,7 +25,8 @@ pub struct Meter {
 impl Meter {
     /// As in Java, the label `topic` is the name of the copy.
     pub fn new(metrics: &Metrics, policy: &Policy, partition: &TopicPartition) -> Meter {
-        let (topic, index) = (policy.remote_topic(&partition.topic), partition.partition.to_string());
+        let topic = policy.remote_topic(&partition.topic);
+        let index = partition.partition.to_string();
         let labels: [(&str, &str); 4] = [
             ("source", &policy.source),
             ("target", &policy.target),

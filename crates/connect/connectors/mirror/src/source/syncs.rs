@@ -164,7 +164,8 @@ impl Syncs {
 /// would otherwise stay until the task has reached its barrier.
 fn thin(syncs: &mut Vec<Pending>, count_max: usize) {
     if syncs.len() > count_max {
-        let (last, mut left) = (syncs.len() - 1, syncs.len());
+        let last = syncs.len() - 1;
+        let mut left = syncs.len();
         syncs.retain(|_| {
             left -= 1;
             left == last || left.is_multiple_of(2)

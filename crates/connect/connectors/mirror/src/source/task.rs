@@ -82,7 +82,8 @@ impl Connector for MirrorSource {
     }
 
     async fn open(settings: &Settings, context: &Context) -> Result<MirrorSource, Failure> {
-        let (policy, handling) = (Policy::new(settings), handling(settings, context));
+        let policy = Policy::new(settings);
+        let handling = handling(settings, context);
         let assigned = settings.list(&ASSIGNED_PARTITIONS).into_iter().map(parse_partition);
         let partitions = Vec::from_iter(assigned.collect::<Result<SortedSet<_>, _>>()?);
         let copier = |(slot, partition): (usize, &TopicPartition)| {
@@ -143,7 +144,8 @@ impl Source for MirrorSource {
             }
         }
         if !records.is_empty() {
-            (self.shared.now_ms, self.sent) = (now_ms(), Instant::now());
+            self.shared.now_ms = now_ms();
+            self.sent = Instant::now();
             batch.records.reserve(records.len());
         }
         while !records.is_empty() {
@@ -188,7 +190,8 @@ impl MirrorSource {
         };
         let committed =
             committed.map_err(|fault| failure("cannot read the offsets of the consumer's group", &fault))?;
-        let (beginning, mut starts) = (self.beginning(), Vec::new());
+        let beginning = self.beginning();
+        let mut starts = Vec::new();
         for ((partition, copier), stored) in self.copiers.iter_mut().zip(stored) {
             let of_group = committed.get(partition).map(|committed| StartAt::Offset(committed.offset));
             let start = stored.and_then(|stored| copier.resume(&stored)).or(of_group);
@@ -208,7 +211,8 @@ impl MirrorSource {
         });
         let wanted: BTreeMap<_, _> = moving.collect();
         let latest = wanted.keys().map(|partition| (partition.clone(), OffsetSpec::Latest)).collect();
-        let (cluster, isolation) = (self.consumer.cluster(), self.consumer.options().isolation_level);
+        let cluster = self.consumer.cluster();
+        let isolation = self.consumer.options().isolation_level;
         // The ends come first: one applies if no record is as new as the wanted time.
         let ends = list_offsets(cluster, &latest, isolation).await;
         let found = list_offsets(cluster, &wanted, isolation).await;
@@ -241,7 +245,8 @@ impl MirrorSource {
         records: &mut VecDeque<ConsumedRecord>,
         batch: &mut Batch,
     ) -> Result<(), Failure> {
-        let (partition, offset) = (records[0].partition.clone(), records[0].offset);
+        let partition = records[0].partition.clone();
+        let offset = records[0].offset;
         // They share the topic's name, so only the first record of another partition needs a comparison of texts.
         let is_own = |TopicPartition { topic, partition: index }: &TopicPartition| {
             *index == partition.partition
@@ -294,8 +299,8 @@ impl MirrorSource {
 
     /// Returns whether the partition's topic has a new id, so that reading begins again.
     fn restarts_in_new_topic(&mut self, partition: &TopicPartition) -> Result<bool, Failure> {
-        let (topic, copier) =
-            (self.consumer.cluster().known_topic(&partition.topic), self.copiers.get_mut(partition));
+        let topic = self.consumer.cluster().known_topic(&partition.topic);
+        let copier = self.copiers.get_mut(partition);
         if !topic.zip(copier).is_some_and(|(topic, copier)| copier.is_created_again(topic.id)) {
             return Ok(false);
         }

@@ -64,7 +64,8 @@ impl Topics {
     /// A cluster has not answered.
     pub async fn create_copies(&self, originals: &Sizes) -> Result<bool, Failure> {
         let copies = sizes(&self.target, &self.remote_topics(originals), Side::Target).await?;
-        let (mut missing, mut smaller) = (Sizes::new(), Vec::new());
+        let mut missing = Sizes::new();
+        let mut smaller = Vec::new();
         for (topic, &count) in originals {
             let name = self.selection.policy.remote_topic(topic);
             match copies.get(&name) {
@@ -92,7 +93,8 @@ impl Topics {
             let changes = self.selection.config_changes(&original, &[])?;
             let values =
                 changes.into_iter().filter_map(|change| Some((change.name, change.value?))).collect();
-            let (name, count) = (self.selection.policy.remote_topic(&topic), missing.get(&topic));
+            let name = self.selection.policy.remote_topic(&topic);
+            let count = missing.get(&topic);
             topics.extend(count.map(|&count| new_topic(&name, count, self.replication_factor, values)));
         }
         let mut is_complete = topics.len() == missing.len();
@@ -188,7 +190,8 @@ impl Topics {
 
 /// Leaves out the topics that do not exist, or that the client may not see.
 async fn sizes(cluster: &Cluster, names: &[String], side: Side) -> Result<Sizes, Failure> {
-    let (mut sizes, side) = (Sizes::new(), side.name());
+    let mut sizes = Sizes::new();
+    let side = side.name();
     if names.is_empty() {
         return Ok(sizes);
     }
@@ -211,7 +214,8 @@ async fn configs(
     names: Vec<String>,
     side: Side,
 ) -> Result<SortedMap<String, Vec<TopicConfig>>, Failure> {
-    let (mut configs, side) = (SortedMap::new(), side.name());
+    let mut configs = SortedMap::new();
+    let side = side.name();
     if names.is_empty() {
         return Ok(configs);
     }

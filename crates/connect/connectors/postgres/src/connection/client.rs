@@ -167,7 +167,8 @@ impl Connection {
     }
 
     async fn results(&mut self) -> Result<Vec<Completion>, Error> {
-        let (mut completions, mut rows) = (Vec::new(), Vec::new());
+        let mut completions = Vec::new();
+        let mut rows = Vec::new();
         loop {
             let message = self.socket.next().await?;
             match message.tag {

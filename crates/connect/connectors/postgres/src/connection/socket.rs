@@ -24,7 +24,8 @@ const PARAMETERS_MAX: usize = 100;
 
 impl Socket {
     pub fn new(stream: Stream, timeout: Duration) -> Socket {
-        let (input, output) = (Input::new(), Output::default());
+        let input = Input::new();
+        let output = Output::default();
         Socket { stream, input, output, timeout, last_read: Instant::now(), parameters: Vec::new() }
     }
 

@@ -40,7 +40,8 @@ pub async fn open(options: &Options) -> Result<Socket, Error> {
 }
 
 async fn connect(options: &Options, asks_for_tls: bool) -> Result<Stream, Error> {
-    let (host, port) = (options.host.trim_matches(['[', ']']), options.port);
+    let host = options.host.trim_matches(['[', ']']);
+    let port = options.port;
     let unreachable =
         |error| Error::Network(format!("cannot connect to PostgreSQL at {host}:{port}: {error}"));
     let mut tcp = TcpStream::connect((host, port)).await.map_err(unreachable)?;
@@ -71,7 +72,8 @@ async fn log_in(stream: Stream, options: &Options) -> Result<Socket, Error> {
     let mut socket = Socket::new(stream, options.connect_timeout);
     let body = startup_message(options)?;
     socket.output.push(None, &|out| out.put_slice(&body));
-    let (mut login, mut is_done) = (Login::new(options, nonce()?), false);
+    let mut login = Login::new(options, nonce()?);
+    let mut is_done = false;
     loop {
         let message = socket.next().await?;
         match message.tag {
@@ -86,7 +88,8 @@ async fn log_in(stream: Stream, options: &Options) -> Result<Socket, Error> {
             other => return Err(Error::unexpected(other)),
         }
     }
-    (socket.timeout, socket.input.length_max) = (options.timeout, MESSAGE_BYTES_MAX);
+    socket.timeout = options.timeout;
+    socket.input.length_max = MESSAGE_BYTES_MAX;
     Ok(socket)
 }
 

@@ -90,7 +90,8 @@ impl Layout {
 
     /// Whether keys of both layouts mean the same row exactly if their texts are equal.
     pub fn has_keys_of(&self, other: &Layout) -> bool {
-        let (own, others) = (&self.slots[..self.key_count], &other.slots[..other.key_count]);
+        let own = &self.slots[..self.key_count];
+        let others = &other.slots[..other.key_count];
         self.table == other.table
             && own.iter().chain(others).all(|slot| slot.has_one_spelling)
             && own.iter().map(|slot| &slot.name).eq(others.iter().map(|slot| &slot.name))
@@ -98,7 +99,8 @@ impl Layout {
 }
 
 fn slot(field: &Selected, columns: &Columns, config: &Config) -> (Slot, Column) {
-    let (schema, column_type) = (field.schema.as_ref(), columns.type_of(&field.name).unwrap_or("text"));
+    let schema = field.schema.as_ref();
+    let column_type = columns.type_of(&field.name).unwrap_or("text");
     let format = Format::new(schema, column_type);
     let default =
         schema.and_then(|it| it.default.clone()).filter(|_| config.uses_defaults).unwrap_or_default();

@@ -30,7 +30,8 @@ pub struct Rows {
 impl Rows {
     /// Adds the record at the position `at`, unless a value does not fit its column.
     pub fn push(&mut self, at: usize, record: &SinkRecord, layout: Rc<Layout>) -> Result<(), Failure> {
-        let (first, length) = (self.starts.len(), self.text.len());
+        let first = self.starts.len();
+        let length = self.text.len();
         for (column, slot) in layout.slots.iter().enumerate() {
             let is_required = column < layout.key_count && layout.action != Action::Insert;
             if let Err(Unfit(reason)) = self.push_element(record, slot, is_required) {

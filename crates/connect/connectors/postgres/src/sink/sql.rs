@@ -14,7 +14,9 @@ pub struct Column {
 
 /// `columns` begins with those of the key. The table is called `t`, and the rows of the parameters `r`.
 pub fn statement(action: Action, table: &str, columns: &[Column], key_count: usize) -> String {
-    let (all, keys, others) = (0..columns.len(), 0..key_count, key_count..columns.len());
+    let all = 0..columns.len();
+    let keys = 0..key_count;
+    let others = key_count..columns.len();
     let list = |range: &std::ops::Range<usize>, separator: &str, item: &dyn Fn(&Column, usize) -> String| {
         range.clone().map(|at| item(&columns[at], at + 1)).collect::<Vec<_>>().join(separator)
     };

@@ -45,7 +45,8 @@ impl Tables {
         config: &Config,
         connection: &mut Connection,
     ) -> Result<Option<Rc<Layout>>, Failure> {
-        let (name, shapes) = (config.names.table(&record.topic)?, Shapes::of(record, config));
+        let name = config.names.table(&record.topic)?;
+        let shapes = Shapes::of(record, config);
         let fields = select(&shapes, config)?;
         let table = self.0.entry(record.topic.clone()).or_default();
         if fields.iter().any(|field| table.columns.type_of(&field.name).is_none()) {

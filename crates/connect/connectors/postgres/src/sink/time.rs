@@ -19,7 +19,8 @@ pub fn write_date(out: &mut String, days: i64) {
 /// A time of day or a duration. `ticks` has `digits` digits after the seconds.
 pub fn write_clock(out: &mut String, ticks: i64, digits: u32) {
     let per_second = 10_i64.pow(digits);
-    let (seconds, fraction) = ((ticks / per_second).abs(), (ticks % per_second).abs());
+    let seconds = (ticks / per_second).abs();
+    let fraction = (ticks % per_second).abs();
     out.push_str(if ticks < 0 { "-" } else { "" });
     for (part, separator) in [(seconds / 3600, ':'), (seconds / 60 % 60, ':'), (seconds % 60, '.')] {
         write_digits(out, part, 2);
@@ -69,7 +70,8 @@ fn write_day(out: &mut String, (year, month, day): (i64, i64, i64), time: Option
 
 /// A number with at least `width` digits, from 1 to 19. It is several times as fast as `write!`.
 pub fn write_digits(out: &mut String, number: i64, width: usize) {
-    let (mut digits, mut rest) = ([b'0'; 19], number.unsigned_abs());
+    let mut digits = [b'0'; 19];
+    let mut rest = number.unsigned_abs();
     let mut start = digits.len();
     while rest > 0 {
         start -= 1;

@@ -49,7 +49,8 @@ impl Writer {
             Some(table) => Some(OffsetsTable::open(table, &context.connector, &mut connection).await?),
             None => None,
         };
-        let (tables, tables_since) = (Tables::default(), Instant::now());
+        let tables = Tables::default();
+        let tables_since = Instant::now();
         Ok(Writer {
             config,
             connection,
@@ -88,7 +89,8 @@ impl Writer {
     }
 
     fn forget_tables(&mut self) {
-        (self.tables, self.tables_since) = (Tables::default(), Instant::now());
+        self.tables = Tables::default();
+        self.tables_since = Instant::now();
     }
 
     async fn write_at_once(&mut self, records: &[SinkRecord]) -> Result<(), Failure> {
@@ -138,7 +140,8 @@ impl Writer {
 
     /// Leaves a transaction open that has all good records, and returns the others in their order.
     async fn begin_without_bad(&mut self, records: &[SinkRecord]) -> Result<BadRecords, Failure> {
-        let (mut rows, mut bad) = (Rows::default(), Vec::new());
+        let mut rows = Rows::default();
+        let mut bad = Vec::new();
         for (at, record) in records.iter().enumerate() {
             match self.encode(&mut rows, at, record).await {
                 Err(failure) if failure.kind == FailureKind::BadRecord => bad.push((at, failure)),
@@ -163,7 +166,8 @@ impl Writer {
     }
 
     async fn bisect(&mut self, rows: &Rows) -> Result<BadRecords, Error> {
-        let (mut parts, mut bad) = (Vec::new(), Vec::new());
+        let mut parts = Vec::new();
+        let mut bad = Vec::new();
         parts.push(0..rows.rows.len());
         while let Some(part) = parts.pop() {
             let Some(error) = self.try_part(rows, part.clone()).await? else { continue };

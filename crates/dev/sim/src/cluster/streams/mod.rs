@@ -75,7 +75,9 @@ pub struct Streams {
 
 impl Client {
     fn new(partition: i32, role: Role) -> Client {
-        let (leader, epoch, next) = (None, -1, Mono::ZERO);
+        let leader = None;
+        let epoch = -1;
+        let next = Mono::ZERO;
         Client { partition, leader, epoch, is_asking: false, next, last_error: ErrorCode::None, role }
     }
 
@@ -102,7 +104,8 @@ impl Client {
             self.is_asking = true;
             return (Ask::Leader, send(any, 9, requests::metadata(TOPIC, false)));
         };
-        let (partition, epoch) = (self.partition, self.epoch);
+        let partition = self.partition;
+        let epoch = self.epoch;
         match &mut self.role {
             Role::Producer(producer) if producer.id.is_none() => {
                 self.is_asking = true;
@@ -130,7 +133,8 @@ impl Client {
         let mut partitions = partitions.filter(|partition| partition.partition_index == self.partition);
         match partitions.next().filter(|found| found.leader_id >= 0 && found.leader_epoch >= self.epoch) {
             Some(found) => {
-                (self.leader, self.epoch) = (Some(found.leader_id), found.leader_epoch);
+                self.leader = Some(found.leader_id);
+                self.epoch = found.leader_epoch;
                 ErrorCode::None
             }
             None => ErrorCode::LeaderNotAvailable,

@@ -84,7 +84,8 @@ impl Producer {
                 *batch
             }
             None => {
-                let (sequence, after) = (self.next_sequence, journal.end());
+                let sequence = self.next_sequence;
+                let after = journal.end();
                 let batch = Batch { sequence, records: count, state: State::InFlight, after };
                 self.next_sequence += count;
                 self.batches.push_back(batch);

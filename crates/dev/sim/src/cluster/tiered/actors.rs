@@ -90,7 +90,8 @@ impl Actors {
                 || matches!(actor.role, Role::Writer(_, true))
         });
         for actor in self.all.iter_mut().filter(|actor| matches!(actor.role, Role::Reader(_))) {
-            (actor.role, actor.in_flight) = (Role::Reader(0), None);
+            actor.role = Role::Reader(0);
+            actor.in_flight = None;
         }
         self.run_while(cluster, |actor, audit| {
             matches!(actor.role, Role::Reader(at) if at < audit.partitions[actor.partition as usize].committed.end())
@@ -117,9 +118,11 @@ impl Cluster {
 
 impl Actor {
     fn request(&mut self, cluster: &mut Cluster, is_ending: bool) -> Option<ClientRequest> {
-        let (index, choice) = (self.partition, cluster.rng.below(1 << 16) as i64);
+        let index = self.partition;
+        let choice = cluster.rng.below(1 << 16) as i64;
         let partition = cluster.images.newest()?.topics.by_name(TOPIC)?.partition(index)?;
-        let (leader, epoch) = (Some(partition.leader).filter(|id| *id >= 0)?, partition.leader_epoch);
+        let leader = Some(partition.leader).filter(|id| *id >= 0)?;
+        let epoch = partition.leader_epoch;
         let known = &mut cluster.audit().partitions[index as usize];
         match self.role {
             Role::Reader(position) if is_ending && position >= known.committed.end() => None,
@@ -183,14 +186,16 @@ impl Actor {
 
     /// Checks that a response has the next batches and their aborted transactions (invariant 71). Returns the next offset.
     fn check_read(&self, audit: &mut Audit, broker: i32, position: i64, data: &PartitionData) -> i64 {
-        let (index, known) = (self.partition, &audit.partitions[self.partition as usize]);
+        let index = self.partition;
+        let known = &audit.partitions[self.partition as usize];
         if data.error_code == ErrorCode::OffsetOutOfRange.code() {
             assert!(position < known.log_start, "offset {position} of {TOPIC}-{index} is out of range");
         }
         let (0, Records::Bytes(bytes)) = (data.error_code, &data.records) else {
             return audit.replicas.get(&(broker, index)).map_or(position, |log| log.log_start.max(position));
         };
-        let (aborted, mut next) = (data.aborted_transactions.as_deref().unwrap_or_default(), position);
+        let aborted = data.aborted_transactions.as_deref().unwrap_or_default();
+        let mut next = position;
         assert!(aborted.is_sorted_by_key(|it| it.first_offset), "{aborted:?}");
         for batch in batches_of(bytes) {
             let header = &batch.0;

@@ -122,7 +122,9 @@ impl Audit {
     }
 
     fn check_log_start(&mut self, machine: &Machine, index: i32, (before, log): (LogMetrics, LogMetrics)) {
-        let (known, start, id) = (&mut self.partitions[index as usize], log.log_start, machine.id);
+        let known = &mut self.partitions[index as usize];
+        let start = log.log_start;
+        let id = machine.id;
         // Otherwise it is a new replica, or an old copy in a repaired directory.
         let is_same_replica = log.log_end > 0 && log.log_end >= before.high_watermark;
         assert!(
@@ -198,7 +200,8 @@ impl Audit {
             journal.check(&known.committed.keys());
             let producers = known.committed.producers(known.log_start..i64::MAX).len();
             for machine in machines.values() {
-                let (id, folders) = (machine.id, Folder::all(machine, &format!("{TOPIC}-{index}")));
+                let id = machine.id;
+                let folders = Folder::all(machine, &format!("{TOPIC}-{index}"));
                 let Some(log) = self.replicas.get(&(id, index)).filter(|_| !folders.is_empty()) else {
                     continue;
                 };

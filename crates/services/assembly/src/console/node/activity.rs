@@ -44,7 +44,8 @@ impl Readings {
         let process = Process::default().look(at);
         let now = Reading { at, cpu_seconds: process.cpu_seconds.unwrap_or(0.0), apis: responses(observed) };
         let before = self.before(&now);
-        let (pools, sessions) = (observed.pools.metrics(), Services(&observed.work.node).fetch_sessions());
+        let pools = observed.pools.metrics();
+        let sessions = Services(&observed.work.node).fetch_sessions();
         Activity {
             node_id: observed.work.node.settings().identity.node_id,
             version: env!("CARGO_PKG_VERSION").to_owned(),
@@ -118,7 +119,8 @@ fn requests(observed: &Observed, before: &Reading, now: &Reading) -> Vec<ApiActi
 
 fn answered(api: ApiKey, before: &Reading, now: &Reading) -> ApiActivity {
     let [earlier, later] = [before, now].map(|it| it.apis.get(&api.key()).cloned().unwrap_or_default());
-    let (micros, seconds) = (later.micros.since(&earlier.micros), now.seconds_since(before));
+    let micros = later.micros.since(&earlier.micros);
+    let seconds = now.seconds_since(before);
     let quantile_ms = |part| (micros.total() > 0).then(|| micros.quantile(part) / 1_000.0);
     ApiActivity {
         api: api.name().to_owned(),

@@ -75,7 +75,8 @@ impl Samples {
     }
 
     pub fn history(&self) -> NodeHistory {
-        let (now, node_id) = (self.work.clock.now(), self.work.node.settings().identity.node_id);
+        let now = self.work.clock.now();
+        let node_id = self.work.node.settings().identity.node_id;
         let start_ms = now.wall_ms - now.mono.ms_since(Mono::ZERO);
         let mut traffic = Vec::from(self.traffic.lock().clone());
         traffic.push(self.traffic_now());
@@ -92,7 +93,8 @@ impl Disk {
     /// A disk that cannot be measured gets no sample.
     fn measure(&self, now: Mono) {
         let Ok(space) = RealDisk::shared().space(&self.path) else { return };
-        let (time_ms, used_bytes) = (now.ms_since(Mono::ZERO), space.total.saturating_sub(space.usable));
+        let time_ms = now.ms_since(Mono::ZERO);
+        let used_bytes = space.total.saturating_sub(space.usable);
         let (samples, free_bytes) = &mut *self.samples.lock();
         push(samples, DiskSample { time_ms, used_bytes }, DISK_SAMPLES_MAX);
         *free_bytes = space.usable;

@@ -53,7 +53,8 @@ pub async fn history(call: Call, query: HistoryQuery) -> Result<History> {
     if let Some(id) = query.node.filter(|id| !gathered.nodes.contains_key(id)) {
         return Err(nodes::no_broker(id));
     }
-    let (mut found, mut missing) = (Vec::new(), Vec::new());
+    let mut found = Vec::new();
+    let mut missing = Vec::new();
     for (id, history) in gathered.nodes.iter().filter(|(id, _)| query.node.is_none_or(|only| only == **id)) {
         let history = history.as_ref().map_err(Fault::clone);
         found.extend(ask::optional(history, format!("broker {id}"), &mut missing));

@@ -51,7 +51,8 @@ pub async fn activity(call: Call, (): ()) -> Result<Activity> {
 pub async fn logs(call: Call, query: LogQuery) -> Result<LogLines> {
     check(&call, Operation::DescribeConfigs, "the log").await?;
     let mut lines = call.node().log_lines(query.after);
-    let (next, search) = (lines.last().map_or(query.after, |line| line.id), Search::new(&query.search));
+    let next = lines.last().map_or(query.after, |line| line.id);
+    let search = Search::new(&query.search);
     lines.retain(|line| line.level >= query.level && search.matches(&[&line.message, &line.logger]));
     Ok(LogLines { lines, next })
 }

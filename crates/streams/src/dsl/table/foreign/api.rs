@@ -116,7 +116,8 @@ impl<K: Data, V: Data> Table<K, V> {
         select: Select<K, V, L>,
         is_left_join: bool,
     ) -> ForeignJoin<K, (V, Option<W>)> {
-        let (graph, (keys, values)) = (&self.flow.graph, self.codecs());
+        let graph = &self.flow.graph;
+        let (keys, values) = self.codecs();
         assert!(
             graph.is_same(&other.flow.graph),
             "the inputs of the join {name} are from different builders"
@@ -133,7 +134,9 @@ impl<K: Data, V: Data> Table<K, V> {
         let responses = Reading::new(keys.clone(), right.writing.values.clone()).add(graph, right.topic);
 
         let flow: Flow<K, Option<(V, Option<W>)>> = responses.successor("join-foreign");
-        let (node, table, output) = (flow.node, self.lookup, flow.output.clone());
+        let node = flow.node;
+        let table = self.lookup;
+        let output = flow.output.clone();
         let left =
             Arc::new(Left { node, is_left_join, select, table, keys: keys.clone(), values, topic, writing });
         let resolving = left.clone();
@@ -147,7 +150,8 @@ impl<K: Data, V: Data> Table<K, V> {
 
     /// The format of keys in a topic whose records must reach the tasks that have these rows.
     fn placed_keys(&self, topic: TopicId) -> Codec<K> {
-        let (keys, mut draft) = (self.codecs().0, self.flow.graph.draft());
+        let keys = self.codecs().0;
+        let mut draft = self.flow.graph.draft();
         let sources = draft.sources_of(self.flow.node);
         draft.placements.keys_of_rows(topic, keys, &sources)
     }
@@ -160,7 +164,8 @@ impl<K: Data, V: Data> Table<K, V> {
         pseudo_topics: PseudoTopics,
         primary_keys: Codec<P>,
     ) -> Arc<Right<P, K, V>> {
-        let (graph, (keys, values)) = (&self.flow.graph, self.codecs());
+        let graph = &self.flow.graph;
+        let (keys, values) = self.codecs();
         let node = input.successor_with::<_, _, (), ()>(&self.flow, "subscriptions").node;
         let topic = add_topic(graph, &names.responses, &[node]);
         let store = NewStore::key_value(&names.store, false);
@@ -178,7 +183,8 @@ impl<K: Data, V: Data> Table<K, V> {
             topic,
             writing,
         });
-        let (subscribed, changed) = (right.clone(), right.clone());
+        let subscribed = right.clone();
+        let changed = right.clone();
         input.feed(move |context, record| subscribed.subscribed(context, record));
         self.flow.feed(move |context, record| changed.changed(context, record));
         right

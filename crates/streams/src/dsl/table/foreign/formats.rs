@@ -88,7 +88,8 @@ impl Coding<Subscription> for Subscriptions {
 
 fn subscription(mut bytes: Bytes) -> Option<Subscription> {
     use Instruction::{Delete, DeleteAndRespond, Respond, RespondIfFound};
-    let (first, instruction) = (bytes.try_get_u8().ok()?, bytes.try_get_u8().ok()?);
+    let first = bytes.try_get_u8().ok()?;
+    let instruction = bytes.try_get_u8().ok()?;
     let instruction = *[Delete, DeleteAndRespond, Respond, RespondIfFound].get(usize::from(instruction))?;
     let hash = take_hash(first, &mut bytes)?;
     let partition = match first & !NO_HASH {

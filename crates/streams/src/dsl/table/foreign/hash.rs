@@ -11,7 +11,8 @@ pub fn hash(bytes: &[u8]) -> Hash {
 }
 
 fn seeded(bytes: &[u8], seed: u64) -> u128 {
-    let (mut first, mut second) = (seed, seed);
+    let mut first = seed;
+    let mut second = seed;
     let (blocks, rest) = bytes.as_chunks::<16>();
     for block in blocks {
         let (low, high) = scrambled(*block);
@@ -21,14 +22,16 @@ fn seeded(bytes: &[u8], seed: u64) -> u128 {
     }
     let mut last = [0; 16];
     last[..rest.len()].copy_from_slice(rest);
-    let ((low, high), length) = (scrambled(last), bytes.len() as u64);
+    let (low, high) = scrambled(last);
+    let length = bytes.len() as u64;
     let (first, second) = crossed(first ^ low ^ length, second ^ high ^ length);
     let (first, second) = crossed(spread(first), spread(second));
     (u128::from(first) << 64) | u128::from(second)
 }
 
 fn scrambled(block: [u8; 16]) -> (u64, u64) {
-    let (block, [one, other]) = (u128::from_le_bytes(block), FACTORS);
+    let block = u128::from_le_bytes(block);
+    let [one, other] = FACTORS;
     let low = (block as u64).wrapping_mul(one).rotate_left(31).wrapping_mul(other);
     (low, ((block >> 64) as u64).wrapping_mul(other).rotate_left(33).wrapping_mul(one))
 }

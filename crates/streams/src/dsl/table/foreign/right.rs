@@ -63,8 +63,9 @@ impl<K: Clone + 'static, L, W: Clone + 'static> Right<K, L, W> {
         let end = after(&prefix);
         let range = (Bound::Included(&prefix[..]), Bound::Excluded(&end[..]));
         for found in context.store(self.subscriptions).scan(Scan::of(range))? {
-            let (key, value, headers) =
-                (*typed_box(found.value), record.value.new.clone(), record.headers.clone());
+            let key = *typed_box(found.value);
+            let value = record.value.new.clone();
+            let headers = record.headers.clone();
             self.respond(context, Record { key, value, timestamp_ms: record.timestamp_ms, headers })?;
         }
         Ok(())

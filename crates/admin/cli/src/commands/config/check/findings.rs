@@ -56,7 +56,8 @@ type Lines<'a> = BTreeMap<&'a str, usize>;
 
 impl Findings {
     pub fn of(file: &[u8], check_files: fn(&Settings) -> Vec<String>) -> Result<Findings, MalformedEscape> {
-        let (properties, entries) = (parse_properties(file)?, entries(file));
+        let properties = parse_properties(file)?;
+        let entries = entries(file);
         let lines: Lines = entries.iter().map(|entry| (&*entry.name, entry.line)).collect_by_inserting();
         let (resolved, unresolved) = Resolved::as_far_as_possible(&properties);
         let properties = resolved.properties.clone();

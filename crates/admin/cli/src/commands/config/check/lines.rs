@@ -11,7 +11,9 @@ pub struct Entry {
 
 pub fn entries(file: &[u8]) -> Vec<Entry> {
     let text = narrowed(file).replace("\r\n", "\n");
-    let (mut entries, mut pending, mut first) = (Vec::new(), Vec::new(), 0);
+    let mut entries = Vec::new();
+    let mut pending = Vec::new();
+    let mut first = 0;
     for (index, line) in text.split(['\n', '\r']).chain([""]).enumerate() {
         if pending.is_empty() {
             first = index + 1;

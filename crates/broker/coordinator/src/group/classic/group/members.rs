@@ -30,7 +30,8 @@ impl ClassicGroup {
         let protocols = join.protocols.iter().map(|protocol| (&protocol.name, &protocol.metadata));
         let (more, less) = self.supported_protocols.change(member, &join.protocol_type, protocols);
         let known = self.supported_protocols.held_bytes();
-        let (before, after) = (self.topics_bytes(known), self.topics_bytes(known + more - less));
+        let before = self.topics_bytes(known);
+        let after = self.topics_bytes(known + more - less);
         (after.saturating_sub(before), before.saturating_sub(after))
     }
 

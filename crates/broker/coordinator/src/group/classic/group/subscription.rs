@@ -70,7 +70,8 @@ pub mod tests {
 
     #[test]
     fn topics_are_sorted_and_occur_once() {
-        let (name, metadata) = ("range".to_owned(), subscription(&["\u{fc}", "a", "", "a"]));
+        let name = "range".to_owned();
+        let metadata = subscription(&["\u{fc}", "a", "", "a"]);
         let found = topics_by_protocol(CONSUMER_PROTOCOL_TYPE, [(&name, &metadata)].into_iter());
         let topics = found["range"].as_ref().expect("the metadata is valid");
         assert_eq!(topics.iter().collect::<Vec<_>>(), ["", "a", "\u{fc}"]);

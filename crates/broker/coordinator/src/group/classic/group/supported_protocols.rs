@@ -115,7 +115,8 @@ impl SupportedProtocols {
         let unknown = Protocol::default();
         let protocol = |name: &str| self.protocols.get(name).unwrap_or(&unknown);
         let is_other = |name: &str| before.get(name) != after.get(name);
-        let (mut more, mut less) = (0, 0);
+        let mut more = 0;
+        let mut less = 0;
         for (name, topics) in after.iter().filter(|(name, _)| is_other(name)) {
             more += topics.as_ref().map_or(0, |topics| protocol(name).growth(topics));
         }

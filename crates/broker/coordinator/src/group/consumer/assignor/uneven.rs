@@ -89,7 +89,8 @@ pub fn assign(members: &[Subscriber<'_>], topics: &SortedMap<Uuid, i32>) -> Vec<
     let mut order: Vec<Uuid> = readers.keys().copied().collect();
     sort_by(&mut order, &|a, b| {
         let size = |topic| topics.get(topic).copied().unwrap_or(0) as usize;
-        let (of_a, of_b) = (readers[a].len(), readers[b].len());
+        let of_a = readers[a].len();
+        let of_b = readers[b].len();
         (size(b) * of_a).cmp(&(size(a) * of_b)).then(of_a.cmp(&of_b)).then(a.cmp(b))
     });
     for topic in &order {

@@ -168,7 +168,8 @@ fn finish_session(
     session: FetchContext,
     responses: &mut Vec<FetchedPartition>,
 ) -> (i32, ErrorCode) {
-    let (now_ms, mut rng) = (context.now.mono.0 / 1000, replicas.common.host.rng.clone());
+    let now_ms = context.now.mono.0 / 1000;
+    let mut rng = replicas.common.host.rng.clone();
     let opened = SessionPartitions::opened_by(session, responses);
     replicas.fetch_sessions.lock().finish(session, opened, responses, now_ms, &mut rng)
 }
@@ -218,7 +219,8 @@ impl<'a> Fetch<'a> {
         asked: Vec<(FetchKey, PartitionFetch)>,
     ) -> Fetch<'a> {
         let image = replicas.common.image.get();
-        let (is_replica, is_consumer) = (replica.replica_id >= 0, replica.replica_id == CONSUMER);
+        let is_replica = replica.replica_id >= 0;
+        let is_consumer = replica.replica_id == CONSUMER;
         let copies = is_replica || replica.replica_id == FUTURE_REPLICA;
         let may_replicate =
             is_replica && replicas.common.rights(context).allow(Operation::ClusterAction, Resource::Cluster);
@@ -337,7 +339,8 @@ impl<'a> Fetch<'a> {
 
     fn into_responses(self, reading: Reading) -> Vec<FetchedPartition> {
         // Unknown partitions come last, as in Kafka.
-        let (mut responses, mut unknown) = (Vec::with_capacity(self.parts.len()), Vec::new());
+        let mut responses = Vec::with_capacity(self.parts.len());
+        let mut unknown = Vec::new();
         let answered = self.parts.into_iter().zip(reading.found);
         for (part, found) in answered.filter(|(part, _)| !matches!(part.target, Target::Idle)) {
             let is_known = !matches!(part.target, Target::Unknown(_));

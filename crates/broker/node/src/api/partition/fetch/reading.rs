@@ -117,7 +117,8 @@ impl Fetch<'_> {
         read: &Read,
     ) -> Result<PartitionRead, ErrorCode> {
         if let Some(rack) = &self.rack {
-            let (image, listener) = (self.replicas.common.image.get(), &self.context.connection.listener);
+            let image = self.replicas.common.image.get();
+            let listener = &self.context.connection.listener;
             let referred = partition.refer(read, |broker| image.is_in_rack(broker, rack, listener))?;
             if let Some(referred) = referred {
                 return Ok(referred);
@@ -141,7 +142,8 @@ impl Fetch<'_> {
         if let Some(found) = partition.read_cached(&read, before) {
             return found;
         }
-        let (source, request) = (partition.clone(), (ApiKey::Fetch, self.context.api_version));
+        let source = partition.clone();
+        let request = (ApiKey::Fetch, self.context.api_version);
         let from_disk = move |_: &mut _| {
             source.read(&read, None).inspect(|found| found.slice.iter().for_each(FileSlice::load))
         };

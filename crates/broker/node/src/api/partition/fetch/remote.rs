@@ -26,7 +26,8 @@ impl Fetch<'_> {
         let Some(storage) = self.replicas.remote.as_ref().filter(|_| !reading.remote.is_empty()) else {
             return (reading, 0);
         };
-        let (common, host) = (&self.replicas.common, &self.replicas.common.host);
+        let common = &self.replicas.common;
+        let host = &self.replicas.common.host;
         let deadline = self.context.now.mono.plus_ms(storage.settings().fetch_max_wait_ms);
         let memory = common.request_memory_of(&self.context.connection);
         let held = memory.reserve_for_waiting_fetch(self.parts.len() * WAITING_BYTES);

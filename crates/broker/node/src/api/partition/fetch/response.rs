@@ -136,7 +136,8 @@ pub(super) fn respond(
             if let Some(target) = &answer.target {
                 target.count_bytes_out(slice.len, is_follower);
                 if is_follower {
-                    let (settings, now) = (replicas.common.settings(), context.now.mono);
+                    let settings = replicas.common.settings();
+                    let now = context.now.mono;
                     let throttles = &replicas.fetchers.throttles;
                     throttles.sent(target, replicas.common.node_id, slice.len, &settings.replication, now);
                 }
@@ -164,7 +165,8 @@ fn add_partition(response: &mut FetchResponse, topic: &FetchTopic, data: Partiti
     match response.responses.last_mut() {
         Some(last) if last.topic == topic && last.topic_id == topic_id => last.partitions.push(data),
         _ => {
-            let (topic, partitions) = (topic.to_owned(), vec![data]);
+            let topic = topic.to_owned();
+            let partitions = vec![data];
             response.responses.push(FetchableTopicResponse { topic, topic_id, partitions });
         }
     }

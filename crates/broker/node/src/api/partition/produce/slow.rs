@@ -64,9 +64,12 @@ impl<'a> SlowBatchValidator<'a> {
         answers: Option<Arc<SortedMap<i32, Answer>>>,
     ) -> Result<Ready, AppendFailure> {
         let host = &self.replicas.common.host;
-        let (target, records, lookups) =
-            (slow.target.clone(), slow.records.clone(), host.schema_lookups.clone());
-        let (zstd_allowed, now, limits) = (self.zstd_allowed, self.context.now, self.replicas.batch_limits);
+        let target = slow.target.clone();
+        let records = slow.records.clone();
+        let lookups = host.schema_lookups.clone();
+        let zstd_allowed = self.zstd_allowed;
+        let now = self.context.now;
+        let limits = self.replicas.batch_limits;
         let examine = move |scratch: &mut Scratch| {
             let schemas = KnownSchemas { lookups: &lookups, answers: answers.as_deref(), arrived: now.mono };
             target.examine(&records, zstd_allowed, now, limits, schemas, scratch)

@@ -102,7 +102,8 @@ impl Transaction {
     /// Asks the coordinator about partitions without records of the transaction. Later Produce requests of the connection
     /// wait meanwhile.
     pub async fn confirm(self, request: &Appending<'_>) -> Confirmed {
-        let (replicas, context) = (request.replicas, request.context);
+        let replicas = request.replicas;
+        let context = request.context;
         let protocol = ClientProtocol::of_produce(context.api_version);
         if !protocol.adds() && !replicas.common.settings().transactions.has_verification {
             return Confirmed::default();

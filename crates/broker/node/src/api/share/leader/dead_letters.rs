@@ -56,7 +56,8 @@ impl From<ErrorCode> for Failure {
 /// Writes dead letters until no record is dead. The letters of a refused batch are sent one by one, and a refused letter
 /// once more without its key and value.
 pub async fn run(replicas: Arc<ReplicaManager>, share: Arc<LedShare>) {
-    let (mut singles, mut refusal) = (0, None);
+    let mut singles = 0;
+    let mut refusal = None;
     loop {
         let dead: Vec<DeadRange> = {
             let mut led = share.state.lock();
@@ -88,7 +89,8 @@ pub async fn run(replicas: Arc<ReplicaManager>, share: Arc<LedShare>) {
                 continue;
             }
             Err(Failure::Refused(error)) if cause.is_none() => {
-                (singles, refusal) = (singles.max(dead.len()), (dead.len() == 1).then_some((first, error)));
+                singles = singles.max(dead.len());
+                refusal = (dead.len() == 1).then_some((first, error));
                 continue;
             }
             Err(Failure::Refused(error)) => {
@@ -156,7 +158,8 @@ async fn write(
 
 /// The partition for the dead letters of a partition. Creates the topic if that is allowed.
 async fn target(common: &Common, name: &str, partition: i32) -> Result<TopicIdPartition, Failure> {
-    let (settings, image) = (common.settings(), common.image.get());
+    let settings = common.settings();
+    let image = common.image.get();
     let share = &settings.groups.share;
     let is_enabled =
         image.configs.topic(name).get(ENABLE).is_some_and(|value| value.trim().eq_ignore_ascii_case("true"));
@@ -227,15 +230,19 @@ type Content = [Option<Vec<u8>>; 2];
 
 impl Letters {
     fn build(&self, partition: &Partition, scratch: &mut Scratch) -> Result<Batch, ErrorCode> {
-        let (mut builder, mut size, mut without_record) =
-            (BatchBuilder::new(BatchOptions::default()), BatchHeader::SIZE, Vec::new());
-        let (mut contents, mut read_end) = (SortedMap::new(), 0);
+        let mut builder = BatchBuilder::new(BatchOptions::default());
+        let mut size = BatchHeader::SIZE;
+        let mut without_record = Vec::new();
+        let mut contents = SortedMap::new();
+        let mut read_end = 0;
         for dead in &self.dead {
             if self.copies && dead.first >= read_end {
                 (contents, read_end) = self.read_batch(partition, dead.first, scratch)?;
             }
-            let (values, found) = (self.header_values(dead), contents.remove(&dead.first));
-            let (is_missing, mut content) = (self.copies && found.is_none(), found.unwrap_or_default());
+            let values = self.header_values(dead);
+            let found = contents.remove(&dead.first);
+            let is_missing = self.copies && found.is_none();
+            let mut content = found.unwrap_or_default();
             let headers: Vec<_> = values
                 .iter()
                 .map(|(key, value)| Header { key: key.as_bytes(), value: Some(value.as_bytes()) })

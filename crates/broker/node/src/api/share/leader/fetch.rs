@@ -61,7 +61,8 @@ struct Waiting<'a> {
 
 impl Drop for Waiting<'_> {
     fn drop(&mut self) {
-        let (replicas, now) = (self.member.replicas, self.member.replicas.common.now());
+        let replicas = self.member.replicas;
+        let now = self.member.replicas.common.now();
         self.shares
             .iter()
             .for_each(|share| replicas.shares.change(share, now, |led| led.remove_fetch(&self.gather)));
@@ -90,10 +91,13 @@ impl Fetch<'_> {
             is_remote: false,
         });
         let mut parts: Vec<Fetched> = checked.filter(|part| is_wanted || part.delivery.is_err()).collect();
-        let (common, shares) = (&self.member.replicas.common, &self.member.replicas.shares);
-        let (session, mut config) = (shares.sessions.lock().id(&self.member.key), self.member.config.clone());
+        let common = &self.member.replicas.common;
+        let shares = &self.member.replicas.shares;
+        let session = shares.sessions.lock().id(&self.member.key);
+        let mut config = self.member.config.clone();
         let mut waiting = Waiting { member: self.member, shares: Vec::new(), gather: Gather::new(1) };
-        let (load_deadline, mut has_waited) = (common.host.clock.mono().plus_ms(LOAD_WAIT_MS), true);
+        let load_deadline = common.host.clock.mono().plus_ms(LOAD_WAIT_MS);
+        let mut has_waited = true;
         while session.is_some() {
             let is_loading = parts.iter_mut().map(|part| self.find_share(part)).fold(false, |a, b| a | b);
             let deadline = if is_loading { self.deadline.max(load_deadline) } else { self.deadline };
@@ -229,7 +233,8 @@ impl Fetch<'_> {
 
     /// Returns whether any record was acquired.
     async fn acquire_all(&self, parts: &mut [Fetched], config: &Arc<ShareGroupConfig>) -> bool {
-        let (mut demand, mut bytes) = (self.demand.clone(), 0);
+        let mut demand = self.demand.clone();
+        let mut bytes = 0;
         for part in parts {
             let Some(share) =
                 part.share.as_ref().filter(|_| demand.max_records > 0 && bytes < self.max_bytes)
@@ -357,7 +362,8 @@ impl Acquiring<'_> {
 
     /// Acquires the records that are due, and reads them.
     async fn by_index(&self) -> Result<Option<Delivery>, ErrorCode> {
-        let (replicas, member_id) = (self.fetch.member.replicas, &self.demand.member_id);
+        let replicas = self.fetch.member.replicas;
+        let member_id = &self.demand.member_id;
         let acquired = self
             .fetch
             .change(self.share, &mut |partition| partition.acquire_due(self.demand, replicas.common.now()));

@@ -102,7 +102,9 @@ impl<'a> Member<'a> {
         acknowledged: Acknowledged,
         closes: bool,
     ) -> SortedMap<TopicIdPartition, StateRefusal> {
-        let (mut outcomes, mut ids, mut commits) = (SortedMap::new(), Vec::new(), Vec::new());
+        let mut outcomes = SortedMap::new();
+        let mut ids = Vec::new();
+        let mut commits = Vec::new();
         for (id, all) in acknowledged.by_partition {
             match self.begin(id, all) {
                 Ok(Some(commit)) => {
@@ -132,7 +134,8 @@ impl<'a> Member<'a> {
             (Ok(_), Ok(all)) if all.is_empty() => return Ok(None),
             (Ok(key), Ok(all)) => (key, all),
         };
-        let (shares, now) = (&self.replicas.shares, self.replicas.common.now());
+        let shares = &self.replicas.shares;
+        let now = self.replicas.common.now();
         let share = shares.get(&key).ok_or(ErrorCode::UnknownTopicOrPartition)?;
         Ok(Some(commit(self.replicas, share, &mut |partition| {
             partition.set_config(&self.config);

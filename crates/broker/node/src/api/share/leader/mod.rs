@@ -61,7 +61,8 @@ fn log_failure(replicas: &ReplicaManager, share: &LedShare, work: &'static str, 
             | ErrorCode::FencedLeaderEpoch
             | ErrorCode::FencedStateEpoch
     ) {
-        let (group_id, partition) = (share.key.group_id.to_string(), share.name());
+        let group_id = share.key.group_id.to_string();
+        let partition = share.name();
         replicas.common.log(ShareEvent::Failed { group_id, partition, work, error, message });
     }
 }

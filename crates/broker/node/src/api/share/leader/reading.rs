@@ -90,7 +90,9 @@ fn copy(
     limits: &Limits,
     scratch: &mut Scratch,
 ) -> Result<Found, ErrorCode> {
-    let (mut copied, mut missing, mut end) = (Vec::new(), Vec::new(), read.first);
+    let mut copied = Vec::new();
+    let mut missing = Vec::new();
+    let mut end = read.first;
     while let Some(next) = within(acquired, end, i64::MAX).next() {
         let spans =
             SpanRead { first: next.first, last: next.first, max_bytes: 1, min_one_batch: true, ..read }
@@ -155,7 +157,8 @@ pub(super) fn within(acquired: &[Acquired], first: i64, last: i64) -> impl Itera
 
 /// The ranges without the ascending `removed` ones, and without the offsets from `end` on.
 pub(super) fn without(acquired: &[Acquired], removed: &[(i64, i64)], end: i64) -> Vec<Acquired> {
-    let (mut left, mut first) = (Vec::new(), 0);
+    let mut left = Vec::new();
+    let mut first = 0;
     for (next, last) in removed.iter().copied().chain([(end, end)]) {
         left.extend(within(acquired, first, next.min(end) - 1));
         first = last + 1;

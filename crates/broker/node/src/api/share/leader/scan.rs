@@ -28,7 +28,8 @@ struct Step {
 
 /// Reads until the index has all records, or is full.
 pub async fn run(replicas: Arc<ReplicaManager>, share: Arc<LedShare>) {
-    let (common, shares) = (&replicas.common, &replicas.shares);
+    let common = &replicas.common;
+    let shares = &replicas.shares;
     loop {
         let request = {
             let mut led = share.state.lock();
@@ -49,12 +50,14 @@ pub async fn run(replicas: Arc<ReplicaManager>, share: Arc<LedShare>) {
 }
 
 async fn step(replicas: &ReplicaManager, share: &LedShare, request: ScanRequest) -> Result<(), ErrorCode> {
-    let (partition, limits) = (partition_of(replicas, share)?, replicas.batch_limits.for_reading());
+    let partition = partition_of(replicas, share)?;
+    let limits = replicas.batch_limits.for_reading();
     let now_ms = replicas.common.host.clock.wall_ms();
     let read =
         on_reader(&partition, move |partition, scratch| read(partition, &request, now_ms, &limits, scratch))
             .await;
-    let (log_start, now) = (partition.log_start(), replicas.common.now());
+    let log_start = partition.log_start();
+    let now = replicas.common.now();
     replicas.shares.change(share, now, |led| match (led.active(), read) {
         (Err(_), _) => Ok(()),
         (Ok(partition), Ok(step)) => {

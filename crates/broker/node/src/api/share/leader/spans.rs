@@ -82,15 +82,20 @@ impl SpanRead {
             });
         };
         let mut aborted = found.aborted.unwrap_or_default().into_iter().peekable();
-        let (mut aborting, mut all, mut end) = (SortedSet::new(), Vec::<Span>::new(), self.first);
-        let (mut window, mut window_at, mut position) = (Vec::new(), 0, 0);
+        let mut aborting = SortedSet::new();
+        let mut all = Vec::<Span>::new();
+        let mut end = self.first;
+        let mut window = Vec::new();
+        let mut window_at = 0;
+        let mut position = 0;
         while end <= self.last && (slice.len - position) as usize >= BatchPrefix::SIZE {
             let wanted = BatchHeader::SIZE.min((slice.len - position) as usize);
             if (position - window_at) as usize + wanted > window.len() {
                 let is_small = all.last().is_some_and(|span| span.size < SMALL_BATCH_BYTES);
                 let len =
                     if is_small { READ_AHEAD_BYTES.min((slice.len - position) as usize) } else { wanted };
-                (window, window_at) = (read_bytes(&slice, position, len)?, position);
+                window = read_bytes(&slice, position, len)?;
+                window_at = position;
             }
             let head = &window[(position - window_at) as usize..];
             let prefix = BatchPrefix::parse(head).map_err(|_| ErrorCode::CorruptMessage)?;
@@ -111,8 +116,9 @@ impl SpanRead {
             };
             if prefix.magic >= 2 {
                 let header = BatchHeader::read(head.first_chunk().ok_or(ErrorCode::CorruptMessage)?);
-                (span.first, span.last, span.timestamp) =
-                    (header.base_offset, header.last_offset(), header.max_timestamp);
+                span.first = header.base_offset;
+                span.last = header.last_offset();
+                span.timestamp = header.max_timestamp;
                 aborting.extend(
                     std::iter::from_fn(|| aborted.next_if(|it| it.first_offset <= span.last))
                         .map(|it| it.producer_id),
@@ -126,7 +132,8 @@ impl SpanRead {
                     }
                 }
             }
-            (end, position) = (span.last + 1, position + size);
+            end = span.last + 1;
+            position = position + size;
             all.push(span);
         }
         Ok(Spans { all, end, slice: Some(slice) })
@@ -139,8 +146,8 @@ impl Spans {
         let from = self.all.iter().find(|span| span.last >= first).filter(|span| span.first <= last)?;
         let to = self.all.iter().rfind(|span| span.first <= last)?;
         let whole = self.slice.as_ref()?;
-        let (position, len) =
-            (whole.position + u64::from(from.position), to.position + to.size - from.position);
+        let position = whole.position + u64::from(from.position);
+        let len = to.position + to.size - from.position;
         Some(FileSlice { source: whole.source.clone(), position, len })
     }
 
@@ -166,7 +173,8 @@ impl Span {
 }
 
 fn read_bytes(slice: &FileSlice, position: u32, len: usize) -> Result<Vec<u8>, ErrorCode> {
-    let (mut bytes, file) = (vec![0; len], slice.source.open().map_err(|_| ErrorCode::KafkaStorageError)?);
+    let mut bytes = vec![0; len];
+    let file = slice.source.open().map_err(|_| ErrorCode::KafkaStorageError)?;
     file.read_exact_at(&mut bytes, slice.position + u64::from(position))
         .map_err(|_| ErrorCode::KafkaStorageError)?;
     Ok(bytes)

@@ -21,7 +21,8 @@ pub fn begin_load(replicas: &Arc<ReplicaManager>, share: &Arc<LedShare>) {
     if std::mem::replace(&mut share.state.lock().is_loading, true) {
         return;
     }
-    let (owner, share) = (replicas.clone(), share.clone());
+    let owner = replicas.clone();
+    let share = share.clone();
     replicas.common.host.tasks.spawn(Box::pin(async move {
         if let Err(refusal) = load(&owner, &share).await {
             fail(&owner, &share, "read the state", refusal);
@@ -69,10 +70,12 @@ async fn load(replicas: &Arc<ReplicaManager>, share: &Arc<LedShare>) -> Result<(
         state = ShareState { leader_epoch, start, finished: 0, ranges: Vec::new(), ..state };
         ask_one(&replicas.coordinators, &share.key, StateRequest::Write(state.clone())).await?;
     }
-    let (ends, now) = (partition.consumer_ends(), replicas.common.now());
+    let ends = partition.consumer_ends();
+    let now = replicas.common.now();
     let has_sessions = replicas.shares.sessions.lock().has_group(&share.key.group_id);
     let is_current = replicas.shares.change(share, now, |led| {
-        (led.is_loading, led.wakes_all) = (false, true);
+        led.is_loading = false;
+        led.wakes_all = true;
         led.is_in_doubt = !has_sessions || led.doubts != doubts;
         led.extend(ends);
         match &led.phase {

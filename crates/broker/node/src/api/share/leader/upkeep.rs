@@ -33,8 +33,9 @@ fn visit(replicas: &Arc<ReplicaManager>, share: Arc<LedShare>, now: Now) {
     let (scans, has_dead) = replicas.shares.change(&share, now, |led| {
         let scans = !led.is_scanning && led.scan_request(has_memory).is_some();
         let has_dead = !led.writes_dead_letters && led.active().is_ok_and(|partition| partition.has_dead());
-        (led.is_scanning, led.writes_dead_letters, led.visit_at) =
-            (led.is_scanning || scans, led.writes_dead_letters || has_dead, Mono::NEVER);
+        led.is_scanning = led.is_scanning || scans;
+        led.writes_dead_letters = led.writes_dead_letters || has_dead;
+        led.visit_at = Mono::NEVER;
         (scans, has_dead)
     });
     let tasks = &replicas.common.host.tasks;
