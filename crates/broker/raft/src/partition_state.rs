@@ -55,9 +55,10 @@ impl PartitionState {
         before(&self.voters, end_offset).unwrap_or(&self.static_voters)
     }
 
-    /// The voters that the last record has replaced; `None` if log and snapshots contain no earlier ones.
-    pub fn previous_voters(&self) -> Option<&VoterSet> {
-        self.voters.iter().rev().nth(1).map(|(_, voters)| voters)
+    /// The voters in force after the records below `offset`, followed by those of all later records.
+    pub fn voters_since(&self, offset: i64) -> impl Iterator<Item = &VoterSet> {
+        let later = self.voters.iter().filter(move |(at, _)| *at >= offset).map(|(_, voters)| voters);
+        std::iter::once(self.voters_before(offset)).chain(later)
     }
 
     /// Offset of the record with the voter set; -1 in the bootstrap snapshot.

@@ -158,6 +158,8 @@ pub struct Quorum {
     durable_end: i64,
     /// High watermark of a replica that does not lead; `None` until it is known.
     committed: Option<i64>,
+    /// End of the records that earlier processes knew to be committed.
+    committed_at_start: i64,
     /// Set while this controller may have forgotten votes and records.
     amnesia: Option<Amnesia>,
 }
@@ -197,6 +199,7 @@ impl Quorum {
             log_end: 0,
             durable_end: 0,
             committed: None,
+            committed_at_start: 0,
             amnesia: None,
         }
     }
@@ -204,6 +207,11 @@ impl Quorum {
     /// Sets the timeouts, and the seed of their random parts.
     pub fn with_timeouts(self, timeouts: Timeouts, seed: u64) -> Quorum {
         Quorum { timeouts, rng: SeededRng::new(seed), ..self }
+    }
+
+    /// Sets the end of the records that earlier processes knew to be committed.
+    pub fn with_committed_end(self, end_offset: i64) -> Quorum {
+        Quorum { committed_at_start: end_offset, ..self }
     }
 
     /// Makes this controller ask for a vote of its own when it has none.

@@ -22,7 +22,7 @@
 use klamm_base::{Mono, SortedMap, SortedSet};
 
 use super::{Quorum, Role};
-use crate::{Action, OffsetAndEpoch, RECOVERY_EPOCHS, ToControllers, VoteRequest};
+use crate::{Action, KRAFT_VERSION_1, OffsetAndEpoch, RECOVERY_EPOCHS, ToControllers, VoteRequest};
 
 /// Interval at which the voters that have not answered are asked again.
 const ASK_AGAIN_MS: i64 = 100;
@@ -133,9 +133,17 @@ impl Quorum {
         if is_recovery_between(request.end.epoch, request.epoch) {
             return false;
         }
-        let is_new_epoch = amnesia.first_epochs.values().all(|first| *first < request.epoch);
+        let unheard_epochs = self.unheard_epochs();
+        let is_new_epoch = amnesia.first_epochs.values().all(|first| first + unheard_epochs < request.epoch);
         let has_required_log = self.required_end().is_some_and(|end| request.end.is_as_new_as(end));
         has_required_log && (request.is_pre_vote || is_new_epoch)
+    }
+
+    /// Number of epochs after those of the other voters in which this controller may have voted. A removed voter can be
+    /// a candidate, and is not heard. But it needs the pre-vote of another voter, so it is at most one epoch ahead.
+    pub(super) fn unheard_epochs(&self) -> i32 {
+        let has_history = self.amnesia.as_ref().is_some_and(|amnesia| self.knows_of_records(amnesia));
+        i32::from(has_history && self.kraft_version() >= KRAFT_VERSION_1)
     }
 
     /// Whether amnesia permits this voter to become a candidate, when `granted` voters would vote for it.

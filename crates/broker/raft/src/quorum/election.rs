@@ -177,8 +177,8 @@ impl Quorum {
 
     pub(super) fn become_candidate(&mut self, now: Mono) -> Option<Action> {
         assert!(!matches!(self.role, Role::Leader { .. } | Role::Loading), "candidate from {:?}", self.role);
+        self.role = Role::Candidate { epoch: self.epoch() + self.unheard_epochs() + 1 };
         self.amnesia = None;
-        self.role = Role::Candidate { epoch: self.epoch() + 1 };
         self.voted = Some(self.local.key);
         self.stand(now);
         self.persist()
@@ -218,7 +218,8 @@ impl Quorum {
     ) -> Vec<Action> {
         let is_current = match self.role {
             Role::Prospective { epoch: own } => is_pre_vote && epoch == own,
-            Role::Candidate { epoch: own } => !is_pre_vote && epoch == own,
+            // A process that was paused must not count a vote that its voter may have forgotten meanwhile.
+            Role::Candidate { epoch: own } => !is_pre_vote && epoch == own && now <= self.deadline,
             _ => false,
         };
         if !is_current || self.voters().get(voter_id).is_none() {

@@ -138,16 +138,15 @@ impl Quorum {
         self.is_voter() || self.has_uncommitted_removal()
     }
 
-    /// Whether the last change has removed this controller, and it does not know that change to be committed. Voters
-    /// without the record may then need its vote, which they cannot get with their shorter logs. So it still stands,
-    /// without a vote of its own, and resigns when it has committed the record (Ongaro's dissertation, section 4.2.2).
+    /// Whether a record has removed this controller, and it does not know that record to be committed. Voters without
+    /// the record may then need its vote, which they cannot get with their shorter logs. So it still stands, without a
+    /// vote of its own, and resigns when it has committed the record (Ongaro's dissertation, section 4.2.2).
     fn has_uncommitted_removal(&self) -> bool {
         let local = &self.local.key;
-        let was_voter = self.partition.previous_voters().is_some_and(|voters| voters.is_voter(local));
+        let committed_end = self.high_watermark().unwrap_or(0).max(self.committed_at_start);
+        let was_voter = self.partition.voters_since(committed_end).any(|voters| voters.is_voter(local));
         let is_removed = was_voter && self.voters().get(local.id).is_none();
-        let committed_end = self.high_watermark().unwrap_or(0);
-        let is_committed = self.partition.voters_offset().is_some_and(|offset| offset < committed_end);
-        self.is_controller && is_removed && !is_committed && !self.has_amnesia()
+        self.is_controller && is_removed && !self.has_amnesia()
     }
 
     /// The committed voters do not contain this leader: it resigns soon.

@@ -106,6 +106,7 @@ pub fn load(load: &Load<'_>) -> Result<Loaded, LoadFault> {
     let snapshots = Snapshots::new(&load.settings.metadata, known, bytes);
     let log = MetadataLog::new(log, files, load.directory.clone());
     let committed = CommittedEnd::new(committed_end, log_end.offset);
+    let quorum = quorum.with_committed_end(committed_end.min(log_end.offset));
     let raft = RaftClient::new(quorum, log, snapshots, committed, load.now);
     Ok(Loaded { raft, images, bootstrap, cut, start })
 }

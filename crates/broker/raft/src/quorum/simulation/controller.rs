@@ -169,6 +169,7 @@ impl World {
         let (end, newest) = (controller.log.end(), controller.log.newest_snapshot());
         assert!(newest.is_none_or(|newest| end.epoch >= newest.epoch), "{end:?} follows {newest:?}");
         controller.checked = from;
+        controller.quorum = controller.quorum.clone().with_committed_end(from as i64);
         let (election, log_end) = (controller.election.clone(), controller.log.end());
         for (offset, record) in (from as i64..).zip(controller.log.from(from).to_vec()) {
             if let Some(record) = self.control.get(&record.1).cloned() {

@@ -69,19 +69,57 @@ fn a_leader_that_is_removed_resigns_after_the_commit() {
     assert_eq!((quorum.role(), quorum.next_deadline()), (Role::Unattached { epoch: 3 }, Mono::NEVER));
 }
 
-/// Controller 1 after a restart. Its last record has removed it from the voters 1 and 2.
-fn removed_before_the_restart() -> Quorum {
+/// Controller 1 after a restart. The record at offset 28 has removed it from the voters 1 and 2, and the next one has
+/// changed the address of voter 2.
+fn removed_before_the_restart(committed_end: i64) -> Quorum {
     let local = node(DIRECTORY, 9093);
-    let mut quorum = dynamic_quorum(local.clone(), VoterSet::new([local, other(2)]), 2);
-    let record = ControlRecord::KRaftVoters(VoterSet::new([other(2)]).to_record());
-    quorum.tell(Event::Loaded { offset: 29, record }).expect("loaded");
+    let moved = VoterNode { listeners: node(DIRECTORY, 1).listeners, ..other(2) };
+    let mut quorum = dynamic_quorum(local.clone(), VoterSet::new([local, moved.clone()]), 2);
+    for (offset, voter) in [(28, moved), (29, other(2))] {
+        let record = ControlRecord::KRaftVoters(VoterSet::new([voter]).to_record());
+        quorum.tell(Event::Loaded { offset, record }).expect("loaded");
+    }
+    let mut quorum = quorum.with_committed_end(committed_end);
     quorum.tell(start(Some(election(2, None, None)), 30, 2)).expect("served");
     quorum
 }
 
 #[test]
+fn a_removed_voter_remembers_the_commit_after_a_restart() {
+    assert_eq!(removed_before_the_restart(29).next_deadline(), Mono::NEVER);
+}
+
+#[test]
+fn a_voter_with_amnesia_skips_the_epoch_of_a_removed_candidate() {
+    let local = node(DIRECTORY, 9093);
+    let with_amnesia = || {
+        let mut quorum = dynamic_quorum(local.clone(), VoterSet::new([local.clone(), other(2), other(3)]), 2);
+        quorum.tell(start(None, 30, 4)).expect("served");
+        for id in [2, 3] {
+            quorum.hear_fetch(id, 4, OffsetAndEpoch { offset: 30, epoch: 4 });
+        }
+        quorum
+    };
+    let mut voter = with_amnesia();
+    let end = OffsetAndEpoch { offset: 30, epoch: 4 };
+    for (epoch, is_granted) in [(5, false), (6, true)] {
+        let request = VoteRequest { candidate: other(2).key, epoch, end, is_pre_vote: false };
+        assert_eq!(voter.vote(&request, end, Mono::ZERO).1, Ok(is_granted), "epoch {epoch}");
+    }
+
+    let mut candidate = with_amnesia();
+    let now = Mono::ZERO.plus_ms(2_000);
+    candidate.step(Event::Tick, now).expect("served");
+    for voter_id in [2, 3] {
+        let voted = Event::Voted { voter_id, epoch: 4, is_pre_vote: true, is_granted: true };
+        candidate.step(voted, now).expect("served");
+    }
+    assert_eq!(candidate.role(), Role::Candidate { epoch: 6 });
+}
+
+#[test]
 fn a_removed_voter_leads_until_its_removal_is_committed() {
-    let mut quorum = removed_before_the_restart();
+    let mut quorum = removed_before_the_restart(28);
     let now = quorum.next_deadline();
     assert_ne!(now, Mono::NEVER, "voter 2 may lack the record, and then needs the vote of this one");
     let ask = ToControllers::AskForVotes { epoch: 2, is_pre_vote: true, voters: vec![2] };
@@ -104,11 +142,11 @@ fn a_removed_voter_leads_until_its_removal_is_committed() {
 
 #[test]
 fn a_removed_voter_stops_standing_when_it_learns_of_the_commit() {
-    let mut quorum = removed_before_the_restart();
+    let mut quorum = removed_before_the_restart(28);
     quorum.tell(Event::LeaderSeen { epoch: 3, leader_id: Some(2) }).expect("served");
-    quorum.tell(Event::CommittedByLeader { offset: 29 }).expect("served");
+    quorum.tell(Event::CommittedByLeader { offset: 28 }).expect("served");
     assert!(quorum.stands_for_election());
-    quorum.tell(Event::CommittedByLeader { offset: 30 }).expect("served");
+    quorum.tell(Event::CommittedByLeader { offset: 29 }).expect("served");
     quorum.step(Event::Tick, Mono::ZERO.plus_ms(60_000)).expect("served");
     assert_eq!(quorum.role(), Role::Follower { epoch: 3, leader_id: 2 });
 }
