@@ -36,7 +36,7 @@ pub type Outcome<T> = Result<T, BoxError>;
 
 /// Answers `GET /PAGE` with the count, and with the instance that has it if the request was forwarded.
 async fn answer(counts: &Reader<String, i64>, Request { head, .. }: Request) -> Response {
-    let Some(page) = head.path.strip_prefix('/').and_then(klamm_http::head::decode) else {
+    let Some(page) = head.path.strip_prefix('/').and_then(klamm_base::percent::decode) else {
         return Response::text(Status::BadRequest, "the path is not the name of a page");
     };
     let text = match counts.get(&page) {

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use klamm_http::head::decode;
+use klamm_base::percent::decode;
 use klamm_http::{Options, Request, Response, Status};
 use serde_json::Value;
 use tokio::net::TcpListener;

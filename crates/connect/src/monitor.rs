@@ -98,9 +98,8 @@ mod tests {
             api.get_or_init(|| Box::new(move |_| Box::pin(async move { Response::new(status, "", body) })));
             (name.to_owned(), api)
         };
-        let head = Head::parse(format!("GET {path} HTTP/1.1\r\nhost: h\r\n\r\n").as_bytes(), &[Method::Get]);
-        let (flows, request) =
-            (Vec::from_iter(answers.iter().map(flow)), Request::new(head.unwrap().unwrap(), ""));
+        let flows = Vec::from_iter(answers.iter().map(flow));
+        let request = Request::new(Head::new(Method::Get, path), "");
         let response = LocalSet::new().run_until(respond(&flows, request)).await;
         (response.status.code(), String::from_utf8(response.body.to_vec()).unwrap())
     }

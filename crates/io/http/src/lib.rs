@@ -1,8 +1,8 @@
-//! An HTTP/1.1 server for small pages and JSON APIs. A handler maps a [`Request`] to a [`Response`], or to a [`Reply`] that
-//! is sent in parts; this crate does the rest, within the limits of its [`Options`].
+//! An HTTP/1.1 server for small pages and JSON APIs, and a client. A handler maps a [`Request`] to a [`Response`], or to a
+//! [`Reply`] that is sent in parts. hyper speaks the protocol; this crate adds the limits of its [`Options`].
 //!
 //! * [`server`] – connections, TLS, timeouts, keep-alive; [`options`] – its limits
-//! * [`head`] – parses method, target and header fields
+//! * [`head`] – method, target and header fields of a request
 //! * [`message`] – requests and responses; `status` – their codes
 //! * `host`, `origin` – protect listeners from the pages of other sites
 //! * `lazy_listener` – waits for the first connection
@@ -11,6 +11,8 @@
 //! Not supported by the server: HTTP/2, compression.
 
 pub mod client;
+mod duplex;
+mod fields;
 pub mod head;
 mod host;
 mod lazy_listener;
@@ -20,6 +22,8 @@ mod origin;
 pub mod server;
 mod status;
 
+pub use duplex::Duplex;
+pub use fields::is_field_name;
 pub use head::{Head, Method};
 pub use lazy_listener::LazyListener;
 pub use message::{Part, Peer, Reply, Request, Response, Status};

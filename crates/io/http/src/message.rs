@@ -38,7 +38,7 @@ impl Request {
 pub struct Response {
     pub status: Status,
     pub content_type: &'static str,
-    /// Further header fields. Names are in lower case.
+    /// Further header fields. Names are in lower case, and satisfy [`is_field_name`](crate::is_field_name).
     pub fields: Vec<(&'static str, String)>,
     pub body: Bytes,
 }
@@ -77,51 +77,5 @@ impl Response {
     pub fn with_field(mut self, name: &'static str, value: impl Into<String>) -> Response {
         self.fields.push((name, value.into()));
         self
-    }
-
-    /// The bytes on the connection. The response to HEAD has the fields of the response to GET, and no body.
-    pub(crate) fn encode(&self, is_head: bool, keeps_alive: bool) -> Vec<u8> {
-        let has_body = !matches!(self.status, Status::NoContent | Status::NotModified);
-        let size = has_body.then(|| format!("content-length: {}\r\n", self.body.len()));
-        let mut bytes = self.encode_head(size.as_deref(), keeps_alive);
-        if has_body && !is_head {
-            bytes.extend_from_slice(&self.body);
-        }
-        bytes
-    }
-
-    /// `framing` has the field that says where the body ends; `None` without a body.
-    pub(crate) fn encode_head(&self, framing: Option<&str>, keeps_alive: bool) -> Vec<u8> {
-        let mut text = format!("HTTP/1.1 {}\r\n", self.status.line());
-        if let Some(framing) = framing {
-            text.extend(["content-type: ", self.content_type, "\r\n", framing]);
-        }
-        for (name, value) in &self.fields {
-            // A line feed would begin another field.
-            let value = value.replace(char::is_control, " ");
-            text.extend([name, ": ", &value, "\r\n"]);
-        }
-        if self.fields.iter().all(|(name, _)| *name != "cache-control") {
-            text += "cache-control: no-store\r\n";
-        }
-        text += "x-content-type-options: nosniff\r\n";
-        text += if keeps_alive { "\r\n" } else { "connection: close\r\n\r\n" };
-        text.into_bytes()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn values_cannot_add_fields() {
-        let response = Response::text(Status::Ok, "a").with_field("location", "/x\r\nset-cookie: b");
-        let text = String::from_utf8(response.encode(true, true)).expect("text");
-        assert_eq!(
-            text,
-            "HTTP/1.1 200 OK\r\ncontent-type: text/plain; charset=utf-8\r\ncontent-length: 2\r\n\
-             location: /x  set-cookie: b\r\ncache-control: no-store\r\nx-content-type-options: nosniff\r\n\r\n"
-        );
     }
 }

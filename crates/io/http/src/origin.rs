@@ -23,18 +23,18 @@ mod tests {
 
     #[test]
     fn only_changes_by_other_origins_are_refused() {
-        let is_refused = |method: &str, field: &str| {
-            let text = format!("{method} / HTTP/1.1\r\nhost: localhost:1\r\n{field}\r\n\r\n");
-            let head = Head::parse(text.as_bytes(), &[Method::Get, Method::Post]).expect("well-formed");
-            is_cross_site_change(&head.expect("complete"))
+        let is_refused = |method: Method, fields: &[(&str, &str)]| {
+            let mut head = Head::new(method, "/").with_field("host", "localhost:1");
+            for (name, value) in fields {
+                head = head.with_field(name, value);
+            }
+            is_cross_site_change(&head)
         };
-        for field in
-            ["a: b", "origin: http://localhost:1", "sec-fetch-site: same-origin\r\norigin: https://proxy"]
-        {
-            assert!(!is_refused("POST", field), "{field}");
-        }
-        for field in ["origin: null", "origin: http://localhost:2", "sec-fetch-site: same-site"] {
-            assert!(is_refused("POST", field) && !is_refused("GET", field), "{field}");
+        assert!(!is_refused(Method::Post, &[]));
+        assert!(!is_refused(Method::Post, &[("origin", "http://localhost:1")]));
+        assert!(!is_refused(Method::Post, &[("sec-fetch-site", "same-origin"), ("origin", "https://proxy")]));
+        for field in [("origin", "null"), ("origin", "http://localhost:2"), ("sec-fetch-site", "same-site")] {
+            assert!(is_refused(Method::Post, &[field]) && !is_refused(Method::Get, &[field]), "{field:?}");
         }
     }
 }

@@ -51,7 +51,7 @@ fn worker(url: &str) -> Result<Worker> {
     }
     let base = format!("{scheme}://{}", rest.trim_end_matches('/'));
     let is_https = Url::parse(&base).map_err(Fault::invalid)?.is_https();
-    let decoded = |login: &str| klamm_http::head::decode(login).unwrap_or_else(|| login.to_owned());
+    let decoded = |login: &str| klamm_base::percent::decode(login).unwrap_or_else(|| login.to_owned());
     Ok(Worker { base, authorization: login.map(|login| basic(&decoded(login))), is_https })
 }
 

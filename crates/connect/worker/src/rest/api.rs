@@ -189,7 +189,7 @@ async fn handle(
 fn forwarded(request: &Request, may_forward_again: bool) -> Call {
     let head = &request.head;
     // Encoded again, so that Java finds the same connector: it drops what follows a semicolon.
-    let segments = head.path.trim_matches('/').split('/').filter_map(klamm_http::head::decode);
+    let segments = head.path.trim_matches('/').split('/').filter_map(klamm_base::percent::decode);
     let path = segments.map(|segment| encode_segment(&segment)).collect::<Vec<_>>().join("/");
     let mut target = format!("{path}?forward={may_forward_again}");
     for name in ["includeTasks", "onlyFailed"] {

@@ -86,9 +86,7 @@ fn fields(rules: &str) -> Result<Vec<(&'static str, String)>, String> {
             .split_once(':')
             .map(|(name, value)| (name.trim().to_ascii_lowercase(), value.trim()))
             .ok_or_else(invalid)?;
-        let is_name = !name.is_empty()
-            && name.bytes().all(|byte| byte.is_ascii_graphic())
-            && !RESERVED.contains(&name.as_str());
+        let is_name = klamm_http::is_field_name(&name) && !RESERVED.contains(&name.as_str());
         match action.to_ascii_lowercase().as_str() {
             "set" if is_name => fields.retain(|(other, _)| *other != name),
             "add" if is_name => {}
@@ -108,8 +106,7 @@ mod tests {
     use crate::settings::TABLE;
 
     fn head(method: Method, origin: &str) -> Head {
-        let text = format!("{} / HTTP/1.1\r\nhost: worker\r\norigin: {origin}\r\n\r\n", method.name());
-        Head::parse(text.as_bytes(), &[method]).unwrap().unwrap()
+        Head::new(method, "/").with_field("host", "worker").with_field("origin", origin)
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! Finds the resource of a request, and reads its query.
 
+use klamm_base::percent::decode;
 use klamm_http::Method::{Delete, Get, Head, Patch, Post, Put};
-use klamm_http::head::decode;
 use klamm_http::{Method, Status};
 
 use crate::refusal::Refusal;

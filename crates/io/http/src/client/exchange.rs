@@ -1,116 +1,165 @@
-//! One request on a persistent connection. The response is read while the body is still being sent, because a server may
-//! refuse a request after its head.
+//! One request and its response on a connection. hyper reads the response while the body is still being sent, because a
+//! server may refuse a request after its head.
 
+use std::error::Error;
+use std::future::poll_fn;
 use std::io;
 use std::pin::{Pin, pin};
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
+use std::sync::Arc;
 use std::task::{Context, Poll, ready};
-use std::time::Duration;
 
-use klamm_transport::{ReadHalf, Stream, WriteHalf};
-use tokio::io::{AsyncRead, AsyncWriteExt, ReadBuf};
-use tokio::time::{Instant, sleep_until};
+use bytes::{Bytes, BytesMut};
+use http_body_util::Full;
+use hyper::body::{Body, Incoming};
+use hyper::client::conn::http1;
+use hyper_util::rt::TokioIo;
 
 use super::fault::FetchFault;
-use super::response::{self, Fetched};
+use super::response::Fetched;
+use super::socket::{Activity, Socket};
+use crate::duplex::Duplex;
 
-/// What has happened on the connection during one request.
-pub struct Activity {
-    begin: Instant,
-    /// Microseconds from `begin` until the last byte was sent or received.
-    last_micros: AtomicU64,
-    has_received: AtomicBool,
+/// Maximum size of a head.
+const HEAD_BYTES_MAX: usize = 64 << 10;
+/// Maximum number of header fields.
+const FIELDS_MAX: usize = 128;
+
+/// hyper's state of a connection. It has no task of its own: whoever waits for the response also moves the bytes.
+struct Connection {
+    inner: http1::Connection<TokioIo<Socket>, Full<Bytes>>,
+    sender: http1::SendRequest<Full<Bytes>>,
+    activity: Arc<Activity>,
+    has_ended: bool,
 }
 
-impl Activity {
-    pub fn begin() -> Activity {
-        Activity {
-            begin: Instant::now(),
-            last_micros: AtomicU64::new(0),
-            has_received: AtomicBool::new(false),
+impl Connection {
+    /// Sends and receives what is possible now. An error of the connection reaches the response or its body.
+    fn advance(&mut self, cx: &mut Context<'_>) {
+        if !self.has_ended {
+            self.has_ended = Pin::new(&mut self.inner).poll(cx).is_ready();
         }
     }
 
-    /// Whether a byte of the response has arrived.
-    pub fn has_received(&self) -> bool {
-        self.has_received.load(Relaxed)
-    }
-
-    /// Ends when no byte has been sent or received for `limit`.
-    pub async fn silence(&self, limit: Duration) {
-        loop {
-            let last = self.last_micros.load(Relaxed);
-            match self.begin.checked_add(limit.saturating_add(Duration::from_micros(last))) {
-                Some(deadline) => sleep_until(deadline).await,
-                None => std::future::pending().await,
-            }
-            if self.last_micros.load(Relaxed) == last {
-                return;
-            }
+    fn fault(&self, error: &hyper::Error) -> FetchFault {
+        if let Some(error) = self.activity.take_error() {
+            return FetchFault::Connection(error);
         }
-    }
-
-    fn advance(&self) {
-        self.last_micros.store(self.begin.elapsed().as_micros() as u64, Relaxed);
+        let cause = error.source().and_then(|source| source.downcast_ref::<io::Error>());
+        match cause.map(io::Error::kind) {
+            _ if error.is_parse_too_large() => FetchFault::TooLarge { bytes_max: HEAD_BYTES_MAX },
+            _ if error.is_parse() => FetchFault::Malformed("head"),
+            Some(io::ErrorKind::InvalidData | io::ErrorKind::InvalidInput) => FetchFault::Malformed("chunk"),
+            _ => FetchFault::Incomplete,
+        }
     }
 }
 
-/// Sends head and body. Returns the response, and whether the connection can carry another request.
+/// The connection of a response whose head has been read. Dropping it closes the connection.
+pub struct StreamedBody {
+    connection: Connection,
+    body: Incoming,
+}
+
+/// Sends a request, and returns the response without its body as soon as its head has arrived.
+pub async fn begin(
+    stream: Box<dyn Duplex>,
+    request: hyper::Request<Full<Bytes>>,
+    activity: Arc<Activity>,
+) -> Result<(Fetched, StreamedBody), FetchFault> {
+    let mut builder = http1::Builder::new();
+    builder.max_headers(FIELDS_MAX).max_header_size(HEAD_BYTES_MAX);
+    // Some servers and proxies compare the names of fields literally.
+    builder.title_case_headers(true);
+    // Bodies are sent without a copy.
+    builder.writev(true);
+    let socket = TokioIo::new(Socket { stream, activity: activity.clone() });
+    let (sender, inner) = builder.handshake(socket).await.map_err(io::Error::other)?;
+    let mut connection = Connection { inner, sender, activity, has_ended: false };
+    let mut response = pin!(connection.sender.send_request(request));
+    let response = poll_fn(|cx| {
+        connection.advance(cx);
+        match response.as_mut().poll(cx) {
+            Poll::Pending if connection.has_ended => Poll::Ready(Err(FetchFault::Incomplete)),
+            response => response.map_err(|error| connection.fault(&error)),
+        }
+    });
+    let (head, body) = response.await?.into_parts();
+    let fields = head.headers.iter().map(|(name, value)| {
+        (name.as_str().to_owned(), String::from_utf8_lossy(value.as_bytes()).trim().to_owned())
+    });
+    let fetched = Fetched { status: head.status.as_u16(), fields: fields.collect(), body: Bytes::new() };
+    // hyper would pass on a compressed body as it is.
+    if fetched.field("transfer-encoding").is_some_and(|coding| !coding.eq_ignore_ascii_case("chunked")) {
+        return Err(FetchFault::Malformed("Transfer-Encoding"));
+    }
+    Ok((fetched, StreamedBody { connection, body }))
+}
+
+/// Sends a request and reads the whole response. Also returns the connection if it can carry another request.
 pub async fn run(
-    stream: &mut Stream,
-    request: [&[u8]; 2],
+    stream: Box<dyn Duplex>,
+    request: hyper::Request<Full<Bytes>>,
     body_bytes_max: usize,
-    activity: &Activity,
-) -> Result<(Fetched, bool), FetchFault> {
-    let (input, output) = stream.split();
-    let mut reading = pin!(response::read_persistent(Watched { input, activity }, body_bytes_max));
-    let response = tokio::select! {
-        biased;
-        written = write(output, request, activity) => match written {
-            Ok(()) => return reading.await,
-            // The server may have sent its reason before it closed the connection.
-            Err(error) => reading.await.map_err(|_| error.into()),
-        },
-        response = &mut reading => response,
-    };
-    match response? {
-        // The server cannot have accepted a body that it has not received.
-        (Fetched { status: ..300, .. }, _) => Err(FetchFault::Incomplete),
-        (refusal, _) => Ok((refusal, false)),
+    activity: Arc<Activity>,
+) -> Result<(Fetched, Option<Box<dyn Duplex>>), FetchFault> {
+    let (head, mut rest) = begin(stream, request, activity.clone()).await?;
+    let fetched = Fetched { body: rest.read_all(body_bytes_max).await?, ..head };
+    if activity.has_sent() {
+        return Ok((fetched, rest.into_reusable().await));
     }
+    // The server cannot have accepted a body that it has not received.
+    if fetched.status < 300 { Err(FetchFault::Incomplete) } else { Ok((fetched, None)) }
 }
 
-async fn write(mut output: WriteHalf<'_>, request: [&[u8]; 2], activity: &Activity) -> io::Result<()> {
-    for mut rest in request {
-        while !rest.is_empty() {
-            match output.write(rest).await? {
-                0 => return Err(io::ErrorKind::WriteZero.into()),
-                count => rest = &rest[count..],
+impl StreamedBody {
+    /// Waits for the next bytes, also for a part of a chunk; `None` at the end. Dropping the future loses no bytes.
+    ///
+    /// # Errors
+    /// The connection has failed or ended too early, or a chunk is malformed.
+    pub async fn next_part(&mut self) -> Result<Option<Bytes>, FetchFault> {
+        poll_fn(|cx| self.poll_part(cx)).await
+    }
+
+    fn poll_part(&mut self, cx: &mut Context<'_>) -> Poll<Result<Option<Bytes>, FetchFault>> {
+        loop {
+            self.connection.advance(cx);
+            let Some(frame) = ready!(Pin::new(&mut self.body).poll_frame(cx)) else {
+                return Poll::Ready(Ok(None));
+            };
+            let frame = frame.map_err(|error| self.connection.fault(&error))?;
+            // Fields after the body are ignored.
+            if let Ok(data) = frame.into_data() {
+                return Poll::Ready(Ok(Some(data)));
             }
-            activity.advance();
         }
     }
-    Ok(())
-}
 
-/// Reports received bytes to the activity.
-struct Watched<'a> {
-    input: ReadHalf<'a>,
-    activity: &'a Activity,
-}
-
-impl AsyncRead for Watched<'_> {
-    fn poll_read(
-        mut self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        buffer: &mut ReadBuf<'_>,
-    ) -> Poll<io::Result<()>> {
-        let before = buffer.filled().len();
-        ready!(Pin::new(&mut self.input).poll_read(cx, buffer))?;
-        if buffer.filled().len() > before {
-            self.activity.has_received.store(true, Relaxed);
-            self.activity.advance();
+    /// A body whose length is announced gets one allocation of exactly that size.
+    async fn read_all(&mut self, bytes_max: usize) -> Result<Bytes, FetchFault> {
+        let announced = usize::try_from(self.body.size_hint().lower()).unwrap_or(usize::MAX);
+        if announced > bytes_max {
+            return Err(FetchFault::TooLarge { bytes_max });
         }
-        Poll::Ready(Ok(()))
+        let mut body = BytesMut::with_capacity(announced);
+        while let Some(part) = self.next_part().await? {
+            if part.len() > bytes_max - body.len() {
+                return Err(FetchFault::TooLarge { bytes_max });
+            }
+            body.extend_from_slice(&part);
+        }
+        Ok(body.freeze())
+    }
+
+    /// The connection after the end of the body, unless the server closes it or has sent more.
+    async fn into_reusable(mut self) -> Option<Box<dyn Duplex>> {
+        poll_fn(|cx| Poll::Ready(self.connection.advance(cx))).await;
+        let is_idle = !self.connection.has_ended && self.connection.sender.is_ready();
+        let parts = self.connection.inner.into_parts();
+        (is_idle && parts.read_buf.is_empty()).then(|| parts.io.into_inner().stream)
+    }
+
+    /// The connection after the response to CONNECT.
+    pub(super) fn into_stream(self) -> Box<dyn Duplex> {
+        self.connection.inner.into_parts().io.into_inner().stream
     }
 }

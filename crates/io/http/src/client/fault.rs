@@ -11,6 +11,8 @@ use klamm_transport::HandshakeFault;
 pub enum FetchFault {
     /// The text is not a URL that this client can request, for this reason.
     InvalidUrl(&'static str),
+    /// The target is longer than 64 KiB, or the name of a field is no token.
+    InvalidRequest,
     /// The URL begins with `https`, and the request has no connector.
     NoTlsSettings,
     /// The connection or its TLS handshake has failed.
@@ -53,6 +55,9 @@ impl fmt::Display for FetchFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             FetchFault::InvalidUrl(reason) => write!(f, "invalid URL: {reason}"),
+            FetchFault::InvalidRequest => {
+                f.write_str("the URL is too long, or the name of a header field is invalid")
+            }
             FetchFault::NoTlsSettings => f.write_str("https needs TLS settings"),
             FetchFault::Connection(error) => error.fmt(f),
             FetchFault::Proxy { status } => {

@@ -2,16 +2,15 @@
 //! time and size, and has its own connection unless it is sent through a [`Pool`]. Redirects are not followed. The proxy
 //! is that of Java's options.
 //!
-//! - `pool`: persistent connections; `exchange`: one request on such a connection, with a body of any size
-//! - `url`: where a request goes; `response`: reads the response; `fault`: why there is none
-//! - `streamed`: a response that is read while it arrives, and may never end
+//! - `pool`: persistent connections; `exchange`: one request and its response, by hyper; `socket`: observes its bytes
+//! - `url`: where a request goes; `response`: what it gets; `fault`: why there is none
 //! - `tls`: credentials that download revocation lists
 
 mod exchange;
 mod fault;
 mod pool;
 mod response;
-mod streamed;
+mod socket;
 #[cfg(test)]
 mod tests;
 mod tls;
@@ -19,20 +18,32 @@ mod url;
 
 use std::fmt;
 use std::io;
+use std::pin::Pin;
 use std::time::Duration;
 
 use bytes::Bytes;
+use http_body_util::Full;
+use hyper::header::{CONNECTION, CONTENT_LENGTH, HOST, USER_AGENT};
+use klamm_base::percent::{self, AsciiSet, CONTROLS};
 use klamm_transport::{BufferSizes, Stream, TlsConnector, java_options};
-use tokio::io::AsyncWriteExt;
 use tokio::time::timeout;
 
+use crate::duplex::Duplex;
+use crate::fields;
 use crate::head::Method;
+pub use exchange::StreamedBody;
 pub use fault::FetchFault;
 pub use pool::{Pool, Sending};
 pub use response::Fetched;
-pub use streamed::StreamedBody;
+use socket::Activity;
 pub use tls::{connector, credentials};
 pub use url::Url;
+
+/// Characters that people write in URLs, although a request may contain them only encoded.
+const UNSAFE: &AsciiSet = &CONTROLS.add(b'"').add(b'<').add(b'>').add(b'`');
+
+/// Boxed, so that hyper is compiled in this crate and not in each caller.
+type Fetching<'a, T> = Pin<Box<dyn Future<Output = Result<T, FetchFault>> + Send + Sync + 'a>>;
 
 /// A request and its limits.
 #[derive(Clone)]
@@ -103,29 +114,29 @@ impl Fetch {
     ///
     /// # Errors
     /// [`FetchFault`]
-    pub async fn send(&self) -> Result<Fetched, FetchFault> {
-        self.send_on(self.connect().await?).await
+    pub fn send(&self) -> Fetching<'_, Fetched> {
+        Box::pin(async move { self.send_on(self.connect().await?).await })
     }
 
     /// The first half of [`Fetch::send`], for callers that must know whether the server may have received the request.
     ///
     /// # Errors
     /// [`FetchFault`]; nothing has been sent.
-    pub async fn connect(&self) -> Result<Stream, FetchFault> {
-        let connected = timeout(self.connect_timeout, self.open()).await;
-        connected.map_err(|_| FetchFault::TimedOut(self.connect_timeout))?
+    pub fn connect(&self) -> Fetching<'_, Box<dyn Duplex>> {
+        Box::pin(within(self.connect_timeout, self.open()))
     }
 
     /// The second half of [`Fetch::send`].
     ///
     /// # Errors
     /// [`FetchFault`]; the server may have received the request.
-    pub async fn send_on(&self, mut stream: Stream) -> Result<Fetched, FetchFault> {
-        let exchange = async {
-            stream.write_all(&self.encode()).await?;
-            response::read(&mut stream, self.body_bytes_max).await
-        };
-        timeout(self.timeout, exchange).await.map_err(|_| FetchFault::TimedOut(self.timeout))?
+    pub fn send_on(&self, stream: Box<dyn Duplex>) -> Fetching<'_, Fetched> {
+        Box::pin(async move {
+            let exchange =
+                exchange::run(stream, self.last_request()?, self.body_bytes_max, Activity::begin());
+            let (fetched, _) = within(self.timeout, exchange).await?;
+            Ok(fetched)
+        })
     }
 
     /// Sends the request once, and returns the response without its body as soon as its head has arrived.
@@ -133,35 +144,38 @@ impl Fetch {
     ///
     /// # Errors
     /// [`FetchFault`]
-    pub async fn send_streamed(&self) -> Result<(Fetched, StreamedBody), FetchFault> {
-        let mut stream = self.connect().await?;
-        let exchange = async {
-            stream.write_all(&self.encode()).await?;
-            StreamedBody::after_head(stream).await
-        };
-        timeout(self.timeout, exchange).await.map_err(|_| FetchFault::TimedOut(self.timeout))?
+    pub fn send_streamed(&self) -> Fetching<'_, (Fetched, StreamedBody)> {
+        Box::pin(async move {
+            let request = self.last_request()?;
+            let stream = self.connect().await?;
+            within(self.timeout, exchange::begin(stream, request, Activity::begin())).await
+        })
     }
 
-    async fn open(&self) -> Result<Stream, FetchFault> {
+    async fn open(&self) -> Result<Box<dyn Duplex>, FetchFault> {
         if !self.url.is_https() {
-            return Ok(self.connect_tcp().await?);
+            return Ok(Box::new(self.connect_tcp().await?));
         }
         let tls = self.tls.as_ref().ok_or(FetchFault::NoTlsSettings)?;
-        let mut stream = self.connect_tcp().await?;
-        if self.proxy.is_some() {
-            self.open_tunnel(&mut stream).await?;
+        let stream = self.connect_tcp().await?;
+        let host = self.url.host();
+        if self.proxy.is_none() {
+            return Ok(Box::new(tls.connect(stream, host).await.map_err(io::Error::from)?));
         }
-        tls.connect(stream, self.url.host()).await.map_err(|fault| io::Error::from(fault).into())
+        let tunnel = self.open_tunnel(Box::new(stream)).await?;
+        Ok(Box::new(tls.connect_over(tunnel, host).await.map_err(io::Error::from)?))
     }
 
-    async fn open_tunnel(&self, proxy: &mut Stream) -> Result<(), FetchFault> {
+    async fn open_tunnel(&self, proxy: Box<dyn Duplex>) -> Result<Box<dyn Duplex>, FetchFault> {
         let host = self.url.host();
         let port = self.url.port();
         let target = if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") };
-        proxy.write_all(format!("CONNECT {target} HTTP/1.1\r\nHost: {target}\r\n\r\n").as_bytes()).await?;
+        let request = hyper::Request::connect(&target).header(HOST, &target);
+        let request = request.body(Full::default()).map_err(|_| FetchFault::InvalidRequest)?;
         // The server sends nothing before the client's handshake, so no byte of it is read here.
-        match response::read_status(proxy).await? {
-            200..300 => Ok(()),
+        let (response, rest) = exchange::begin(proxy, request, Activity::begin()).await?;
+        match response.status {
+            200..300 => Ok(rest.into_stream()),
             status => Err(FetchFault::Proxy { status }),
         }
     }
@@ -171,7 +185,8 @@ impl Fetch {
         let proxy = self.proxy.as_ref().map(|(host, port)| (host.as_str(), *port));
         for address in tokio::net::lookup_host(proxy.unwrap_or((self.url.host(), self.url.port()))).await? {
             match Stream::connect(address, BufferSizes::default()).await {
-                Ok(stream) => return Ok(stream),
+                // The end of a request must not wait for an acknowledgement.
+                Ok(stream) => return stream.set_nodelay().map(|()| stream),
                 Err(error) => last = error,
             }
         }
@@ -180,34 +195,41 @@ impl Fetch {
         }))
     }
 
-    fn encode(&self) -> Vec<u8> {
-        [self.encode_head(false).as_bytes(), self.body.as_deref().unwrap_or_default()].concat()
+    /// The request for a connection that is closed after the response.
+    fn last_request(&self) -> Result<hyper::Request<Full<Bytes>>, FetchFault> {
+        let mut request = self.request()?;
+        request.headers_mut().insert(CONNECTION, fields::value("close"));
+        Ok(request)
     }
 
-    fn encode_head(&self, keeps_alive: bool) -> String {
-        let method = self.method.name();
-        let target = self.url.target();
+    fn request(&self) -> Result<hyper::Request<Full<Bytes>>, FetchFault> {
         let host = self.url.authority();
-        let origin = if self.proxy.is_some() && !self.url.is_https() {
-            format!("http://{host}")
-        } else {
-            String::new()
-        };
-        let mut head = format!("{method} {origin}{target} HTTP/1.1\r\nHost: {host}\r\n");
+        let mut target = percent::encode_set(self.url.target(), UNSAFE);
+        // Without a tunnel, a proxy needs the whole URL.
+        if self.proxy.is_some() && !self.url.is_https() {
+            target = format!("http://{host}{target}");
+        }
+        let mut request = hyper::Request::builder().method(self.method.name()).uri(target).header(HOST, host);
         if !self.custom_fields.iter().any(|(name, _)| name.eq_ignore_ascii_case("user-agent")) {
-            head += "User-Agent: klamm\r\n";
+            request = request.header(USER_AGENT, "klamm");
         }
-        if !keeps_alive {
-            head += "Connection: close\r\n";
-        }
-        let length = self.body.as_ref().map(|body| ("Content-Length", body.len().to_string()));
+        let usual = self.fields.iter().map(|(name, value)| (*name, value));
         let custom = self.custom_fields.iter().map(|(name, value)| (name.as_str(), value));
-        for (name, value) in
-            self.fields.iter().chain(&length).map(|(name, value)| (*name, value)).chain(custom)
-        {
-            // A line feed would begin another field.
-            head.extend([name, ": ", &value.replace(char::is_control, " "), "\r\n"]);
+        for (name, value) in usual.chain(custom) {
+            request = request.header(name, fields::value(value));
         }
-        head + "\r\n"
+        // hyper would leave out a length of 0, which S3 requires.
+        if let Some(body) = &self.body {
+            request = request.header(CONTENT_LENGTH, body.len());
+        }
+        let body = Full::new(self.body.clone().unwrap_or_default());
+        request.body(body).map_err(|_| FetchFault::InvalidRequest)
     }
+}
+
+async fn within<T>(
+    limit: Duration,
+    fetching: impl Future<Output = Result<T, FetchFault>>,
+) -> Result<T, FetchFault> {
+    timeout(limit, fetching).await.map_err(|_| FetchFault::TimedOut(limit))?
 }

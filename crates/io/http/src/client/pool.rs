@@ -8,12 +8,12 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::task::{Context, Waker};
 use std::time::Duration;
 
-use klamm_transport::Stream;
-use tokio::io::{AsyncRead, ReadBuf};
+use tokio::io::ReadBuf;
 use tokio::time::{Instant, sleep, sleep_until};
 
-use super::exchange::{self, Activity};
-use super::{Fetch, FetchFault, Fetched};
+use super::socket::Activity;
+use super::{Fetch, FetchFault, Fetched, Fetching, exchange};
+use crate::duplex::Duplex;
 use crate::head::Method;
 
 /// Maximum number of idle connections.
@@ -44,7 +44,7 @@ struct IdleConnections {
 
 struct Idle {
     server: Server,
-    stream: Stream,
+    stream: Box<dyn Duplex>,
     expires_at: Instant,
 }
 
@@ -74,18 +74,14 @@ impl Pool {
     ///
     /// # Errors
     /// [`FetchFault`]; the server may have received the request.
-    pub fn send<'a>(
-        &'a self,
-        fetch: &'a Fetch,
-        sending: Sending,
-    ) -> Pin<Box<dyn Future<Output = Result<Fetched, FetchFault>> + Send + 'a>> {
+    pub fn send<'a>(&'a self, fetch: &'a Fetch, sending: Sending) -> Fetching<'a, Fetched> {
         Box::pin(async move {
             let mut idle = if sending.needs_new_connection { None } else { self.take(&Server::of(fetch)) };
             loop {
                 let may_repeat = idle.is_some() && !matches!(fetch.method, Method::Post | Method::Patch);
                 let stream = match idle.take() {
                     Some(stream) => stream,
-                    None => connect(fetch).await?,
+                    None => fetch.connect().await?,
                 };
                 let activity = Activity::begin();
                 match self.send_on(stream, fetch, sending.silence_max, &activity).await {
@@ -99,26 +95,25 @@ impl Pool {
 
     async fn send_on(
         &self,
-        mut stream: Stream,
+        stream: Box<dyn Duplex>,
         fetch: &Fetch,
         silence_max: Duration,
-        activity: &Activity,
+        activity: &Arc<Activity>,
     ) -> Result<Fetched, FetchFault> {
-        let head = fetch.encode_head(true);
-        let request = [head.as_bytes(), fetch.body.as_deref().unwrap_or_default()];
-        let (fetched, is_reusable) = tokio::select! {
+        let exchange = exchange::run(stream, fetch.request()?, fetch.body_bytes_max, activity.clone());
+        let (fetched, reusable) = tokio::select! {
             biased;
-            response = exchange::run(&mut stream, request, fetch.body_bytes_max, activity) => response?,
+            response = exchange => response?,
             () = activity.silence(silence_max) => return Err(FetchFault::TimedOut(silence_max)),
             () = sleep(fetch.timeout) => return Err(FetchFault::TimedOut(fetch.timeout)),
         };
-        if is_reusable {
+        if let Some(stream) = reusable {
             self.keep(Server::of(fetch), stream);
         }
         Ok(fetched)
     }
 
-    fn take(&self, server: &Server) -> Option<Stream> {
+    fn take(&self, server: &Server) -> Option<Box<dyn Duplex>> {
         let connections = &mut lock(&self.idle).connections;
         loop {
             let index = connections.iter().rposition(|idle| idle.server == *server)?;
@@ -129,7 +124,7 @@ impl Pool {
         }
     }
 
-    fn keep(&self, server: Server, stream: Stream) {
+    fn keep(&self, server: Server, stream: Box<dyn Duplex>) {
         let mut idle = lock(&self.idle);
         if idle.connections.len() == IDLE_MAX {
             idle.connections.remove(0);
@@ -141,15 +136,8 @@ impl Pool {
     }
 }
 
-async fn connect(fetch: &Fetch) -> Result<Stream, FetchFault> {
-    let stream = fetch.connect().await?;
-    // Head and body are separate writes, and the second must not wait for an acknowledgement.
-    stream.set_nodelay()?;
-    Ok(stream)
-}
-
 /// Whether the server has neither closed the connection nor sent anything.
-fn is_quiet(stream: &mut Stream) -> bool {
+fn is_quiet(stream: &mut dyn Duplex) -> bool {
     let mut cx = Context::from_waker(Waker::noop());
     Pin::new(stream).poll_read(&mut cx, &mut ReadBuf::new(&mut [0])).is_pending()
 }

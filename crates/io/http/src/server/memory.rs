@@ -12,10 +12,10 @@ pub struct Memory {
     bytes_max: usize,
 }
 
-/// The part of one request, until it is dropped.
+/// The part of one connection, until it is dropped.
 pub struct Share<'a> {
     memory: &'a Memory,
-    bytes: usize,
+    bytes: Cell<usize>,
 }
 
 impl Memory {
@@ -24,19 +24,19 @@ impl Memory {
     }
 
     pub fn share(&self) -> Share<'_> {
-        Share { memory: self, bytes: 0 }
+        Share { memory: self, bytes: Cell::new(0) }
     }
 }
 
 impl Share<'_> {
     /// Whether the share now has this size. A single body may exceed the limit: it would never fit otherwise.
-    pub fn resize(&mut self, bytes: usize) -> bool {
+    pub fn resize(&self, bytes: usize) -> bool {
         let bytes = if bytes > SMALL_BYTES { bytes } else { 0 };
-        let others = self.memory.used.get() - self.bytes;
+        let others = self.memory.used.get() - self.bytes.get();
         let fits = bytes == 0 || others == 0 || others + bytes <= self.memory.bytes_max;
         if fits {
             self.memory.used.set(others + bytes);
-            self.bytes = bytes;
+            self.bytes.set(bytes);
         }
         fits
     }
@@ -55,7 +55,7 @@ mod tests {
     #[test]
     fn large_bodies_share_the_limit_and_small_ones_always_fit() {
         let memory = Memory::new(100_000);
-        let (mut first, mut second) = (memory.share(), memory.share());
+        let (first, second) = (memory.share(), memory.share());
         assert!(first.resize(200_000) && second.resize(SMALL_BYTES) && !second.resize(SMALL_BYTES + 1));
         assert!(first.resize(60_000) && second.resize(40_000) && !second.resize(40_001));
         drop((first, second));

@@ -6,7 +6,8 @@ use std::net::SocketAddr;
 use klamm_testing::timing::with_growing_limit;
 
 use super::*;
-use crate::message::{Part, Response};
+use crate::head::Method;
+use crate::message::{Part, Response, Status};
 
 /// Responds with the request.
 async fn echo(request: Request) -> Response {
@@ -91,11 +92,13 @@ fn a_connection_serves_several_requests() {
         let mut last = String::new();
         stream.read_to_string(&mut last).expect("a response and the end");
         assert!(
-            last.contains("content-length: 8\r\n") && last.ends_with("connection: close\r\n\r\n"),
+            last.contains("content-length: 8\r\n")
+                && last.contains("connection: close\r\n")
+                && last.ends_with("\r\n\r\n"),
             "{last}"
         );
         // HTTP/1.0 clients wait for the end.
-        assert!(exchange(address, b"GET /d HTTP/1.0\r\n\r\n").ends_with("connection: close\r\n\r\nGET /d "));
+        assert!(exchange(address, b"GET /d HTTP/1.0\r\n\r\n").ends_with("\r\n\r\nGET /d "));
     });
 }
 
@@ -110,7 +113,7 @@ fn bodies_have_a_limit() {
         assert!(response.starts_with("HTTP/1.1 200 ") && response.ends_with(&body));
         let response = exchange(address, (post(body.len() + 1, "") + &body).as_bytes());
         assert!(response.starts_with("HTTP/1.1 413 ") && response.ends_with("at most 100000 bytes\n"));
-        let compressed = b"POST / HTTP/1.1\r\ntransfer-encoding: gzip\r\n\r\n";
+        let compressed = b"POST / HTTP/1.1\r\ntransfer-encoding: gzip, chunked\r\n\r\n";
         assert!(exchange(address, compressed).starts_with("HTTP/1.1 411 "));
 
         let mut stream = connect(address);
@@ -131,12 +134,15 @@ fn bodies_arrive_in_chunks() {
             )
         };
         let two = post("2;a=b\r\nab\r\nA\r\n0123456789\r\n0\r\nc: d\r\n\r\nGET /next HTTP/1.0\r\n\r\n");
-        assert!(two.contains("POST / ab0123456789HTTP/1.1 200 ") && two.ends_with("GET /next "), "{two}");
+        assert!(two.contains("POST / ab0123456789HTTP/1.0 200 ") && two.ends_with("GET /next "), "{two}");
         for malformed in ["\r\n", "x\r\n", "1\r\nab\r\n", "1\na\n", "10000000000000000\r\n"] {
-            assert!(post(malformed).ends_with("malformed chunk\n"), "{malformed:?}");
+            assert!(post(malformed).ends_with("malformed or incomplete body\n"), "{malformed:?}");
         }
         for large in ["ffffffffffffffff\r\n", "1\r\na\r\n186a0\r\n"] {
-            assert!(post(large).starts_with("HTTP/1.1 413 "), "{large:?}");
+            assert!(
+                post(&(large.to_owned() + &"x".repeat(100_001))).starts_with("HTTP/1.1 413 "),
+                "{large:?}"
+            );
         }
     });
 }
@@ -144,7 +150,7 @@ fn bodies_arrive_in_chunks() {
 #[test]
 fn listeners_without_bodies_refuse_them() {
     with_server(Options::new("localhost"), |address| {
-        for size in ["content-length: 1", "content-length: x", "transfer-encoding: chunked"] {
+        for size in ["content-length: 1", "transfer-encoding: chunked"] {
             let response = exchange(address, format!("GET / HTTP/1.1\r\n{size}\r\n\r\n").as_bytes());
             assert!(response.starts_with("HTTP/1.1 400 "), "{response}");
             assert!(response.ends_with("\r\n\r\nrequests must not have a body\n"), "{response}");
@@ -155,7 +161,7 @@ fn listeners_without_bodies_refuse_them() {
         let response = exchange(address, b"GET / HTTP/1.1\r\nhost: evil.example\r\n\r\n");
         assert!(response.starts_with("HTTP/1.1 421 "), "{response}");
         let two = exchange(address, b"GET /a HTTP/1.1\r\n\r\nGET /b HTTP/1.1\r\n\r\n");
-        assert!(two.ends_with("connection: close\r\n\r\nGET /a "), "{two}");
+        assert!(two.contains("connection: close\r\n") && two.ends_with("GET /a "), "{two}");
     });
 }
 
@@ -169,6 +175,71 @@ fn heads_without_end_and_other_protocols_are_refused() {
         let kafka = [0, 0, 0, 26, 0, 18, 0, 4, 0, 0, 0, 1, 255, 255];
         assert!(exchange(address, &kafka).starts_with("HTTP/1.1 400 "));
     });
+}
+
+#[test]
+fn heads_that_a_proxy_could_read_differently_are_refused() {
+    with_server(with_bodies(), |address| {
+        for fields in [
+            "content-length: 3\r\ncontent-length: 4",
+            "content-length: +3",
+            "content-length:",
+            "content-length: 99999999999999999999",
+            "transfer-encoding: gzip",
+            "host: localhost\r\nhost: localhost",
+            " broken",
+        ] {
+            let response = exchange(address, format!("POST / HTTP/1.1\r\n{fields}\r\n\r\nabc").as_bytes());
+            assert!(response.starts_with("HTTP/1.1 400 "), "{fields}: {response}");
+        }
+        let both =
+            "content-length: 3\r\ntransfer-encoding: chunked\r\n\r\n0\r\n\r\nGET /hidden HTTP/1.1\r\n\r\n";
+        assert!(exchange(address, format!("POST / HTTP/1.1\r\n{both}").as_bytes()).ends_with("POST / "));
+        let other_host = b"GET http://evil.example/ HTTP/1.1\r\nhost: localhost\r\n\r\n";
+        assert!(exchange(address, other_host).starts_with("HTTP/1.1 421 "));
+    });
+}
+
+#[test]
+fn values_cannot_add_fields() {
+    let handler = async |_| Response::text(Status::Ok, "a").with_field("location", "/x\r\nset-cookie: b");
+    with_handler(Options::new("localhost"), handler, |address| {
+        let response = exchange(address, b"HEAD / HTTP/1.1\r\n\r\n");
+        for field in [
+            "content-length: 2",
+            "location: /x  set-cookie: b",
+            "cache-control: no-store",
+            "x-content-type-options: nosniff",
+        ] {
+            assert!(response.contains(&format!("\r\n{field}\r\n")), "{field}: {response}");
+        }
+    });
+}
+
+#[test]
+fn a_handler_continues_when_its_client_has_left() {
+    let (report, reports) = std::sync::mpsc::channel();
+    let handler = async move |_| {
+        for _ in 0..100 {
+            tokio::task::yield_now().await;
+        }
+        report.send(()).expect("the client waits");
+        Response::text(Status::Ok, "")
+    };
+    with_handler(with_bodies(), handler, move |address| {
+        connect(address).write_all(b"DELETE / HTTP/1.1\r\n\r\n").expect("sent");
+        reports.recv_timeout(Duration::from_secs(20)).expect("the handler has ended");
+    });
+}
+
+#[test]
+fn a_client_that_does_not_read_loses_its_connection() {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
+    let options = Options { send_time_max: Duration::from_millis(1), ..with_bodies() };
+    let peer = Request::new(crate::Head::new(Method::Get, "/"), "").peer;
+    let mut stream = tokio::io::join(&b"GET / HTTP/1.1\r\n\r\n"[..], tokio::io::simplex(1).1);
+    let ended = runtime.block_on(serve_connection(&mut stream, peer, Rc::new(options), Rc::new(echo)));
+    assert_eq!(ended.map_err(|error| error.kind()), Err(io::ErrorKind::TimedOut));
 }
 
 #[test]
@@ -211,7 +282,7 @@ fn idle_connections_are_closed_before_busy_ones() {
         let mut idle = connect(address);
         idle.write_all(b"GET /idle HTTP/1.1\r\n\r\n").expect("sent");
         response(&mut idle, "GET /idle ");
-        assert!(exchange(address, b"GET / HTTP/1.0\r\n\r\n").starts_with("HTTP/1.1 200 "));
+        assert!(exchange(address, b"GET / HTTP/1.0\r\n\r\n").starts_with("HTTP/1.0 200 "));
         assert!(matches!(idle.read(&mut [0]), Ok(0) | Err(_)), "closed");
         busy.write_all(b"x").expect("open");
         response(&mut busy, "POST /busy x");

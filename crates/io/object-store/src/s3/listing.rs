@@ -89,7 +89,7 @@ impl Pages {
 fn key(page: &Element, parent: &Element, name: &str) -> Option<String> {
     let text = parent.text(name)?;
     match page.text("EncodingType") {
-        Some("url") => klamm_http::head::decode(&text.replace('+', " ")),
+        Some("url") => klamm_base::percent::decode(&text.replace('+', " ")),
         _ => Some(text.to_owned()),
     }
 }

@@ -139,15 +139,28 @@ async fn serve(
 async fn receive(stream: &mut Stream) -> io::Result<(Head, Bytes)> {
     let mut bytes = BytesMut::new();
     loop {
-        let head =
-            Head::parse(&bytes, &[Method::Get, Method::Put, Method::Post, Method::Delete]).expect("HTTP");
-        if let Some(head) = head.filter(|head| bytes.len() == head.len + head.body_bytes as usize) {
-            let body = bytes.split_off(head.len).freeze();
-            return Ok((head, body));
+        if let Some((head, len)) = parse_head(&bytes)
+            && bytes.len() == len + head.field("content-length").parse().unwrap_or(0)
+        {
+            return Ok((head, bytes.split_off(len).freeze()));
         }
         bytes.reserve(1 << 20);
         if stream.read_buf(&mut bytes).await? == 0 {
             return Err(io::ErrorKind::UnexpectedEof.into());
         }
     }
+}
+
+/// The head and its size, if it is complete.
+fn parse_head(bytes: &[u8]) -> Option<(Head, usize)> {
+    let mut fields = [httparse::EMPTY_HEADER; 64];
+    let mut request = httparse::Request::new(&mut fields);
+    let httparse::Status::Complete(len) = request.parse(bytes).expect("HTTP") else { return None };
+    let methods = [Method::Get, Method::Put, Method::Post, Method::Delete];
+    let method = methods.into_iter().find(|method| request.method == Some(method.name())).expect("a method");
+    let mut head = Head::new(method, request.path?);
+    for field in request.headers.iter() {
+        head = head.with_field(field.name, &String::from_utf8_lossy(field.value));
+    }
+    Some((head, len))
 }

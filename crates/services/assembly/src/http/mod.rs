@@ -89,9 +89,7 @@ mod tests {
     async fn each_path_has_its_response() {
         let subject = Subject::default();
         let respond = async |target: &str| {
-            let text = format!("GET {target} HTTP/1.1\r\n\r\n");
-            let methods = Options::new("").methods;
-            let head = Head::parse(text.as_bytes(), methods).expect("well-formed").expect("complete");
+            let head = Head::new(klamm_http::Method::Get, target);
             page::respond(&head, &subject).await
         };
         for (target, expected) in [

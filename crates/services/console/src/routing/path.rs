@@ -1,6 +1,6 @@
 //! Matches the path of a request with that of a route.
 
-use klamm_http::head::decode;
+use klamm_base::percent::decode;
 
 /// The name in a segment such as `{name}`.
 pub fn parameter(segment: &str) -> Option<&str> {

@@ -1,6 +1,6 @@
 //! The parameters after the `?` of a request.
 
-use klamm_http::head::decode;
+use klamm_base::percent::decode;
 
 use crate::subjects::fault::{self, Fault};
 use crate::subjects::json::{self, ToJson};

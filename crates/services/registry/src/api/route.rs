@@ -1,6 +1,6 @@
 //! The table of resources: from method and path to an [`Action`].
 
-use klamm_http::head::decode;
+use klamm_base::percent::decode;
 use klamm_http::{Method, Request, Status};
 
 use super::action::{Action, Part};

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
+use klamm_base::percent::decode;
 use klamm_base::percent::{self, AsciiSet, CONTROLS};
 use klamm_http::client::{Fetch, Fetched, Url};
-use klamm_http::head::decode;
 use klamm_http::{Method, Request, Response, Status};
 use klamm_transport::TlsConnector;
 
@@ -129,8 +129,9 @@ mod tests {
 
     #[test]
     fn a_request_goes_to_the_writer_and_credentials_stay_encrypted() {
-        let text = "PUT //config/ä#b?a=1 HTTP/1.1\r\nauthorization: Basic YTpi\r\ncookie: c\r\n\r\n";
-        let head = Head::parse(text.as_bytes(), &[Method::Put]).expect("well-formed").expect("complete");
+        let head = Head::new(Method::Put, "//config/ä#b?a=1")
+            .with_field("authorization", "Basic YTpi")
+            .with_field("cookie", "c");
         let mut request = Request::new(head, "{}");
         let forwarder = Forwarder { tls: None, body_bytes_max: 1, timeout: Duration::ZERO };
         let writer = Identity { is_https: false, host: "w".into(), port: 1, is_eligible: true };

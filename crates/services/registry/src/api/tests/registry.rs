@@ -31,9 +31,13 @@ pub struct Registry {
 impl Registry {
     /// Sends a request. `line` has its method and target.
     pub fn send(&mut self, line: &str, body: &[u8]) -> Response {
-        let head = format!("{line} HTTP/1.1\r\n{}\r\n", self.fields);
+        let (method, target) = line.split_once(' ').expect("a method and a target");
         let methods = [Method::Get, Method::Head, Method::Post, Method::Put, Method::Delete];
-        let head = Head::parse(head.as_bytes(), &methods).expect("well-formed").expect("complete");
+        let method = methods.into_iter().find(|known| known.name() == method).expect("a method");
+        let mut head = Head::new(method, target);
+        for (name, value) in self.fields.lines().filter_map(|field| field.split_once(':')) {
+            head = head.with_field(name, value);
+        }
         let call = match Call::parse(&Request::new(head, Bytes::copy_from_slice(body))) {
             Ok(call) => call,
             Err(response) => return response,

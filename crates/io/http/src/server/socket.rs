@@ -1,0 +1,87 @@
+//! The connection as hyper sees it. hyper does not say when a request begins or when a response has been sent, so this
+//! wrapper observes its reads and flushes.
+
+use std::cell::RefCell;
+use std::io::{self, IoSlice};
+use std::pin::Pin;
+use std::task::{Context, Poll, ready};
+
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+
+use super::memory::Share;
+use super::progress::{Phase, Progress};
+use crate::duplex::Duplex;
+
+#[derive(Clone, Copy)]
+pub struct Socket<'a, 'stream> {
+    pub stream: &'a RefCell<&'stream mut dyn Duplex>,
+    pub progress: &'a Progress,
+    /// The memory of the present request, and later of its response.
+    pub share: &'a Share<'a>,
+}
+
+impl Socket<'_, '_> {
+    /// Ready when the client has closed the connection. What it sends meanwhile is discarded.
+    pub fn poll_closed(mut self, cx: &mut Context<'_>) -> Poll<()> {
+        let mut bytes = [0; 1024];
+        loop {
+            let mut buffer = ReadBuf::new(&mut bytes);
+            let result = ready!(Pin::new(&mut self).poll_read(cx, &mut buffer));
+            if result.is_err() || buffer.filled().is_empty() {
+                return Poll::Ready(());
+            }
+        }
+    }
+}
+
+impl AsyncRead for Socket<'_, '_> {
+    fn poll_read(
+        self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        let before = buffer.filled().len();
+        ready!(Pin::new(&mut **self.stream.borrow_mut()).poll_read(cx, buffer))?;
+        if buffer.filled().len() > before && self.progress.phase() == Phase::Idle {
+            self.progress.begin(Phase::Head);
+        }
+        Poll::Ready(Ok(()))
+    }
+}
+
+impl AsyncWrite for Socket<'_, '_> {
+    fn poll_write(self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
+        Pin::new(&mut **self.stream.borrow_mut()).poll_write(cx, bytes)
+    }
+
+    fn poll_write_vectored(
+        self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        slices: &[IoSlice<'_>],
+    ) -> Poll<io::Result<usize>> {
+        Pin::new(&mut **self.stream.borrow_mut()).poll_write_vectored(cx, slices)
+    }
+
+    /// hyper flushes when it has written all that it has.
+    fn poll_flush(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        ready!(Pin::new(&mut **self.stream.borrow_mut()).poll_flush(cx))?;
+        match self.progress.phase() {
+            Phase::Sending => {
+                self.share.resize(0);
+                self.progress.begin(Phase::Idle);
+            }
+            Phase::SendingPart => {
+                self.progress.begin(Phase::AwaitingPart);
+                // The body waits for this before it takes the next part.
+                cx.waker().wake_by_ref();
+            }
+            Phase::Head | Phase::Handling | Phase::AwaitingPart | Phase::Idle => {}
+        }
+        Poll::Ready(Ok(()))
+    }
+
+    /// The connection is closed after hyper has ended, with a time limit.
+    fn poll_shutdown(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Poll::Ready(Ok(()))
+    }
+}
