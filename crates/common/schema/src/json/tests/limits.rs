@@ -123,3 +123,25 @@ fn many_subschemas_may_evaluate_the_same_items() {
     assert!(schema.encode(&document(1)).is_ok());
     assert_eq!(schema.encode(&document(3)).unwrap_err().0, "#/201: 3 must equal 2");
 }
+
+#[test]
+fn a_long_chain_behind_a_dynamic_reference_is_refused() {
+    let inner = "{'$id':'inner','$dynamicRef':'#a','$defs':{'a':{'$dynamicAnchor':'a'}}}";
+    let start = format!("'allOf':[{inner}],'$defs':{{'a':{{'$dynamicAnchor':'a','$ref':'#/$defs/d0'}},");
+    let text = chain(2000, "{'allOf':[NEXT]}", "true").replacen("'$ref':'#/$defs/d0','$defs':{", &start, 1);
+    assert!(parse(&text).unwrap().encode("1").unwrap_err().0.contains("nested too deeply"));
+}
+
+#[test]
+fn a_resource_is_compiled_once_however_many_paths_lead_to_it() {
+    const LEVELS: usize = 40;
+    let resource = |level: usize, side: &str| {
+        let next = level + 1;
+        let properties = format!("'l':{{'$ref':'l{next}'}},'r':{{'$ref':'r{next}'}}");
+        format!("'{side}{level}':{{'$id':'{side}{level}','type':'object','properties':{{{properties}}}}},")
+    };
+    let all: String = (0..LEVELS).map(|level| resource(level, "l") + &resource(level, "r")).collect();
+    let ends = format!("'l':{{'$id':'l{LEVELS}'}},'r':{{'$id':'r{LEVELS}'}}");
+    let schema = parse(&format!("{{{NEWEST},'$ref':'l0','$defs':{{{all}{ends}}}}}")).unwrap();
+    assert_eq!(schema.encode(r#"{"l":{"r":1}}"#).unwrap_err().0, "#/l/r: 1 must have the type object");
+}
