@@ -5,22 +5,24 @@ use klamm_connect_api::{Failure, Fields, Value};
 /// A position in the write-ahead log.
 pub type Lsn = u64;
 
-/// The form `16/B374D848`.
+/// Writes an LSN as PostgreSQL does: the two halves in hexadecimal, as in `16/B374D848`.
 pub fn lsn_text(lsn: Lsn) -> String {
     format!("{:X}/{:X}", lsn >> 32, lsn as u32)
 }
 
 pub fn parse_lsn(text: &str) -> Option<Lsn> {
     let (high, low) = text.split_once('/')?;
-    Some(u64::from(u32::from_str_radix(high, 16).ok()?) << 32 | u64::from(u32::from_str_radix(low, 16).ok()?))
+    let high = u32::from_str_radix(high, 16).ok()?;
+    let low = u32::from_str_radix(low, 16).ok()?;
+    Some((u64::from(high) << 32) | u64::from(low))
 }
 
-/// The partition of the only offset.
+/// The source partition under which the connector stores its only offset.
 pub fn partition(topic_prefix: &str) -> Fields {
     Fields::default().with("server", topic_prefix)
 }
 
-/// What an offset follows.
+/// What the task had read last when it made an offset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum After {
     /// Nothing has been streamed.
@@ -36,6 +38,7 @@ pub enum After {
     Message,
 }
 
+/// The values of the field `messageType`. Only offsets from the replication stream have it.
 const MESSAGE_TYPES: [(After, &str); 7] = [
     (After::Begin, "BEGIN"),
     (After::Commit, "COMMIT"),
@@ -49,12 +52,12 @@ const MESSAGE_TYPES: [(After, &str); 7] = [
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Offset {
     pub after: After,
-    /// Of the last message. Within a transaction it can be below `commit`, because transactions arrive in the order of their
-    /// commits.
+    /// The position of the last message. Within a transaction it can be below `commit`, because transactions
+    /// arrive in the order of their commits.
     pub lsn: Lsn,
     /// All transactions whose commits begin before this position have been read.
     pub commit: Option<Lsn>,
-    /// Number of events with `lsn`; see `stream::position`.
+    /// Number of events that were read at `lsn`. `stream::position` explains why a restart needs it.
     pub events: u64,
     pub tx_id: Option<i64>,
     pub time_us: i64,
@@ -78,75 +81,92 @@ impl Offset {
     }
 
     pub fn from_fields(fields: &Fields) -> Result<Offset, Failure> {
-        let processed = number(fields, "lsn_proc")?;
-        let lsn =
-            processed.or(number(fields, "lsn")?).ok_or_else(|| Failure::fatal("the offset has no lsn"))?;
-        let after = after(fields, processed.is_some())?;
+        let processed_lsn = read_number(fields, "lsn_proc")?;
+        let plain_lsn = read_number(fields, "lsn")?;
+        let Some(lsn) = processed_lsn.or(plain_lsn) else {
+            return Err(Failure::fatal("the offset has no lsn"));
+        };
+        let has_streamed = processed_lsn.is_some();
+        let after = read_after(fields, has_streamed)?;
         let events = match after {
             After::Insert | After::Update | After::Delete | After::Truncate => {
-                number(fields, "lsn_events_processed")?.unwrap_or(1)
+                read_number(fields, "lsn_events_processed")?.unwrap_or(1)
             }
             _ => 0,
         };
         Ok(Offset {
             after,
             lsn: lsn.cast_unsigned(),
-            commit: number(fields, "lsn_commit")?.map(i64::cast_unsigned),
+            commit: read_number(fields, "lsn_commit")?.map(i64::cast_unsigned),
             events: events.cast_unsigned(),
-            tx_id: number(fields, "txId")?,
-            time_us: number(fields, "ts_usec")?.unwrap_or_default(),
+            tx_id: read_number(fields, "txId")?,
+            time_us: read_number(fields, "ts_usec")?.unwrap_or_default(),
         })
     }
 
+    /// Fields that do not apply to this kind of offset are left out.
     pub fn to_fields(self) -> Fields {
-        let message_type =
-            MESSAGE_TYPES.iter().find(|(after, _)| *after == self.after).map(|(_, name)| *name);
-        let is_snapshot = matches!(self.after, After::PartOfSnapshot | After::Snapshot);
-        let is_complete = Value::from(is_snapshot.then_some(self.after == After::Snapshot));
-        let entries = [
-            ("lsn", self.lsn.cast_signed().into()),
-            ("lsn_proc", message_type.map(|_| self.lsn.cast_signed()).into()),
-            ("lsn_commit", self.commit.map(u64::cast_signed).into()),
-            ("lsn_events_processed", (self.events > 0).then_some(self.events.cast_signed()).into()),
-            ("messageType", message_type.into()),
-            ("txId", self.tx_id.into()),
-            ("ts_usec", self.time_us.into()),
-            ("snapshot", is_snapshot.then_some("INITIAL").into()),
-            ("last_snapshot_record", is_complete.clone()),
-            ("snapshot_completed", is_complete),
-        ];
-        Fields(
-            entries
-                .into_iter()
-                .filter(|(_, value)| !value.is_null())
-                .map(|(name, it)| (name.into(), it))
-                .collect(),
-        )
+        let mut fields = Fields::default().with("lsn", self.lsn.cast_signed());
+        let message_type = message_type(self.after);
+        if message_type.is_some() {
+            fields = fields.with("lsn_proc", self.lsn.cast_signed());
+        }
+        if let Some(commit) = self.commit {
+            fields = fields.with("lsn_commit", commit.cast_signed());
+        }
+        if self.events > 0 {
+            fields = fields.with("lsn_events_processed", self.events.cast_signed());
+        }
+        if let Some(message_type) = message_type {
+            fields = fields.with("messageType", message_type);
+        }
+        if let Some(tx_id) = self.tx_id {
+            fields = fields.with("txId", tx_id);
+        }
+        fields = fields.with("ts_usec", self.time_us);
+        if matches!(self.after, After::PartOfSnapshot | After::Snapshot) {
+            let is_complete = self.after == After::Snapshot;
+            fields = fields
+                .with("snapshot", "INITIAL")
+                .with("last_snapshot_record", is_complete)
+                .with("snapshot_completed", is_complete);
+        }
+        fields
     }
 }
 
-fn number(fields: &Fields, name: &str) -> Result<Option<i64>, Failure> {
-    let Some(value) = fields.get(name).filter(|value| !value.is_null()) else { return Ok(None) };
-    let number = value.as_i64().filter(|number| *number >= 0);
-    number
-        .map(Some)
-        .ok_or_else(|| Failure::fatal(format!("{name} of the offset is {value}, not a whole number from 0")))
+fn message_type(after: After) -> Option<&'static str> {
+    MESSAGE_TYPES.iter().find(|(known, _)| *known == after).map(|(_, name)| *name)
 }
 
-fn after(fields: &Fields, has_streamed: bool) -> Result<After, Failure> {
+/// Returns `None` if the field is missing or null.
+fn read_number(fields: &Fields, name: &str) -> Result<Option<i64>, Failure> {
+    let Some(value) = fields.get(name).filter(|value| !value.is_null()) else { return Ok(None) };
+    match value.as_i64() {
+        Some(number) if number >= 0 => Ok(Some(number)),
+        _ => Err(Failure::fatal(format!("{name} of the offset is {value}, not a whole number from 0"))),
+    }
+}
+
+fn read_after(fields: &Fields, has_streamed: bool) -> Result<After, Failure> {
     let is_true = |name| fields.get(name) == Some(&Value::Boolean(true));
     // Older versions of Debezium store `true` instead of the kind of the snapshot.
     if is_true("snapshot") || fields.get("snapshot").and_then(Value::as_str) == Some("INITIAL") {
         let is_complete = is_true("snapshot_completed") || is_true("last_snapshot_record");
         return Ok(if is_complete { After::Snapshot } else { After::PartOfSnapshot });
     }
-    let Some(name) = fields.get("messageType").filter(|name| has_streamed && !name.is_null()) else {
+    if !has_streamed {
+        return Ok(After::Start);
+    }
+    let Some(name) = fields.get("messageType").filter(|name| !name.is_null()) else {
         return Ok(After::Start);
     };
-    let known = MESSAGE_TYPES.iter().find(|(_, known)| name.as_str() == Some(known));
-    known
-        .map(|(after, _)| *after)
-        .ok_or_else(|| Failure::fatal(format!("the offset has the unknown messageType {name}")))
+    for (after, known_name) in MESSAGE_TYPES {
+        if name.as_str() == Some(known_name) {
+            return Ok(after);
+        }
+    }
+    Err(Failure::fatal(format!("the offset has the unknown messageType {name}")))
 }
 
 #[cfg(test)]

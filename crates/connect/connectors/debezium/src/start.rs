@@ -25,6 +25,7 @@ pub struct Situation {
     pub end_of_log: Lsn,
     /// Whether the offset names another server, or a part of a timeline that this server does not have.
     pub has_diverged: bool,
+    /// Whether the user accepts a slot that is ahead of the offset, with
     /// `offset.mismatch.strategy=trust_greater_lsn`.
     pub trusts_slot: bool,
     pub is_exactly_once: bool,
@@ -40,21 +41,24 @@ pub enum Start {
     ExactSnapshot,
     /// Copies the present rows, and streams from this earlier position.
     Snapshot(Lsn),
+    /// Streams from this offset, without a snapshot.
     Stream(Offset),
 }
 
 const REMEDY: &str = "Delete the connector's offsets to begin again, or set snapshot.mode=when_needed";
 
 impl Situation {
-    /// The message of a failure follows the name of the slot.
+    /// Decides how the task starts. The caller puts the name of the slot before the message of a failure, so
+    /// "it" in the messages is the slot.
     pub fn start(&self) -> Result<Start, Failure> {
-        let copies = self.mode != SnapshotMode::NoData;
+        let wants_snapshot = self.mode != SnapshotMode::NoData;
         match (self.stored, self.slot) {
-            (None, None) if copies => Ok(Start::NewSlotAndSnapshot),
+            (None, None) if wants_snapshot => Ok(Start::NewSlotAndSnapshot),
             (None, None) => Ok(Start::NewSlot),
-            // With transactions, no record is visible unless an offset is stored.
-            (None, Some(_)) if copies && self.is_exactly_once => Ok(Start::ExactSnapshot),
-            (None, Some(slot)) if copies => Ok(Start::Snapshot(slot)),
+            // With transactions, no record is visible unless an offset is stored. So an earlier attempt has
+            // left no rows in Kafka whose later changes would be needed.
+            (None, Some(_)) if wants_snapshot && self.is_exactly_once => Ok(Start::ExactSnapshot),
+            (None, Some(slot)) if wants_snapshot => Ok(Start::Snapshot(slot)),
             (None, Some(slot)) => Ok(Start::Stream(Offset::at(slot))),
             (Some(_), None) if self.mode == SnapshotMode::WhenNeeded => Ok(Start::NewSlotAndSnapshot),
             (Some(_), None) => Err(Failure::fatal(format!(
@@ -65,18 +69,21 @@ impl Situation {
     }
 
     fn resume(&self, stored: Offset, slot: Lsn) -> Result<Start, Failure> {
-        // With `when_needed`, a slot that is ahead can be the new one of a snapshot that has stored no offset.
-        let is_lost = slot > stored.start() && (!self.trusts_slot || self.mode == SnapshotMode::WhenNeeded);
-        let is_foreign = self.has_diverged || stored.start() > self.end_of_log;
+        let is_slot_ahead = slot > stored.start();
+        // With `when_needed`, a slot that is ahead can be the new one of a snapshot that has stored no
+        // offset.
+        let accepts_gap = self.trusts_slot && self.mode != SnapshotMode::WhenNeeded;
+        let has_gap = is_slot_ahead && !accepts_gap;
+        let is_from_other_log = self.has_diverged || stored.start() > self.end_of_log;
         let offset = lsn_text(stored.start());
         let confirmed = lsn_text(slot);
         match (self.mode, stored.after) {
-            (SnapshotMode::WhenNeeded, _) if is_lost || is_foreign => Ok(Start::Snapshot(slot)),
-            _ if is_lost => Err(Failure::fatal(format!(
+            (SnapshotMode::WhenNeeded, _) if has_gap || is_from_other_log => Ok(Start::Snapshot(slot)),
+            _ if has_gap => Err(Failure::fatal(format!(
                 "it has advanced to {confirmed}, beyond the stored offset {offset}, so changes may be missing; another \
                  client may use it. {REMEDY}, or accept the gap with offset.mismatch.strategy=trust_greater_lsn"
             ))),
-            _ if is_foreign => Err(Failure::fatal(format!(
+            _ if is_from_other_log => Err(Failure::fatal(format!(
                 "the stored offset {offset} is not in this server's log; it is from another server, or a failover has \
                  lost changes before it. {REMEDY}"
             ))),
@@ -85,7 +92,8 @@ impl Situation {
             )),
             (_, After::PartOfSnapshot) => Ok(Start::Snapshot(slot)),
             (SnapshotMode::Always, _) => Ok(Start::Snapshot(stored.start().max(slot))),
-            _ if slot > stored.start() => Ok(Start::Stream(Offset { commit: Some(slot), ..stored })),
+            // The user has accepted the gap.
+            _ if is_slot_ahead => Ok(Start::Stream(Offset { commit: Some(slot), ..stored })),
             _ => Ok(Start::Stream(stored)),
         }
     }

@@ -8,14 +8,18 @@ use klamm_connect_postgres::connection::{Connection, Row, quote_identifier};
 use crate::events::{Description, Relation};
 use crate::settings::Options;
 
+/// [`await_visibility`] asks this often and with these pauses, so it waits for about 3 seconds.
 const VISIBILITY_PAUSE: Duration = Duration::from_millis(10);
 const VISIBILITY_ATTEMPTS: usize = 300;
 
-/// The log has only the lower 32 bits of a transaction's id. The whole id is the nearest one to the snapshot's.
+/// Whether queries see the transaction `$1`. The log has only the lower 32 bits of a transaction's id, so the
+/// query takes the whole id that is nearest to the snapshot's.
 const IS_VISIBLE: &str = "
     SELECT txid_visible_in_snapshot(next + ((($1::bigint - next) << 32) >> 32), snapshot)
     FROM txid_current_snapshot() snapshot, txid_snapshot_xmax(snapshot) next";
 
+/// All tables but the temporary ones: oid, schema, name, whether it is logged, and whether the role may read
+/// it.
 const TABLES: &str = "
     SELECT c.oid, n.nspname, c.relname, c.relpersistence = 'p',
         has_schema_privilege(n.oid, 'USAGE') AND has_any_column_privilege(c.oid, 'SELECT')
@@ -23,6 +27,9 @@ const TABLES: &str = "
     WHERE c.relkind IN ('r', 'p') AND c.relpersistence <> 't'
     ORDER BY n.nspname || '.' || c.relname COLLATE \"C\"";
 
+/// The columns of the table `$1`: name, type, modifier, whether it is NOT NULL, default, and place in the
+/// key.
+///
 /// The key is the primary key, or else the unique index without expressions that JDBC lists first.
 const COLUMNS: &str = "
     WITH key AS (
@@ -36,7 +43,8 @@ const COLUMNS: &str = "
         LEFT JOIN pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum = a.attnum
     WHERE a.attrelid = $1 AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum";
 
-/// The given types, those of the table's columns, and the types that they are made of.
+/// The types `$2`, those of the columns of the table `$1`, and the types that they are made of. Each row has
+/// the fields of a `TypeInfo`, in their order.
 const TYPES: &str = "
     WITH RECURSIVE used(oid) AS (
         SELECT unnest($2::oid[] || ARRAY(SELECT atttypid FROM pg_attribute WHERE attrelid = $1 AND attnum > 0))
@@ -48,62 +56,67 @@ const TYPES: &str = "
     FROM pg_type t JOIN used ON used.oid = t.oid ORDER BY t.oid";
 
 /// A table that the filters include.
-pub struct Listed {
-    /// Without columns.
+pub struct CapturedTable {
+    /// Its list of columns is empty; [`describe`] reads them.
     pub relation: Relation,
-    /// The name in SQL.
+    /// The name in SQL, with the schema.
     pub quoted: String,
+    /// False for an `UNLOGGED` table, whose changes are not in the log.
     pub is_logged: bool,
     pub is_readable: bool,
 }
 
 /// The tables that the filters include, in the order of `table.include.list` and then of their names.
-pub async fn captured_tables(connection: &mut Connection, options: &Options) -> Result<Vec<Listed>, Failure> {
+pub async fn captured_tables(
+    connection: &mut Connection,
+    options: &Options,
+) -> Result<Vec<CapturedTable>, Failure> {
     let mut tables = Vec::new();
     for row in connection.query(TABLES).await? {
         let oid = row.text(0).parse().unwrap_or_default();
         let schema = row.text(1);
         let name = row.text(2);
-        if options.captures(schema, name)? {
-            let relation =
-                Relation { oid, schema: schema.to_owned(), name: name.to_owned(), columns: Vec::new() };
-            let quoted = format!("{}.{}", quote_identifier(schema), quote_identifier(name));
-            let place = options.tables.included.position(&format!("{schema}.{name}"))?;
-            tables.push((
-                place,
-                Listed { relation, quoted, is_logged: row.is_true(3), is_readable: row.is_true(4) },
-            ));
+        if !options.captures(schema, name)? {
+            continue;
         }
+        let table = CapturedTable {
+            relation: Relation { oid, schema: schema.to_owned(), name: name.to_owned(), columns: Vec::new() },
+            quoted: format!("{}.{}", quote_identifier(schema), quote_identifier(name)),
+            is_logged: row.is_true(3),
+            is_readable: row.is_true(4),
+        };
+        let place = options.tables.included.position(&format!("{schema}.{name}"))?;
+        tables.push((place, table));
     }
     klamm_base::sorting::sort_by_key(&mut tables, |(place, _)| *place);
     Ok(tables.into_iter().map(|(_, table)| table).collect())
 }
 
 /// Those of [`captured_tables`] that a snapshot copies.
-pub async fn snapshot_tables(connection: &mut Connection, options: &Options) -> Result<Vec<Listed>, Failure> {
+pub async fn snapshot_tables(
+    connection: &mut Connection,
+    options: &Options,
+) -> Result<Vec<CapturedTable>, Failure> {
     let mut tables = Vec::new();
     for table in captured_tables(connection, options).await? {
-        let allow = |id: &str| options.snapshot_tables.allow(id);
-        let Relation { schema, name, .. } = &table.relation;
-        if allow(&format!("{schema}.{name}"))? || allow(&table.quoted)? {
+        let patterns = &options.snapshot_tables;
+        let unquoted = format!("{}.{}", table.relation.schema, table.relation.name);
+        if patterns.allow(&unquoted)? || patterns.allow(&table.quoted)? {
             tables.push(table);
         }
     }
     Ok(tables)
 }
 
-/// PostgreSQL sends a transaction when its commit is in the log, which is before other sessions see its changes of the
-/// catalog. The wait is limited, because a commit can wait for a synchronous standby for any time.
-/// Returns whether they see it.
+/// Waits until queries see a transaction, and returns whether they do.
+///
+/// PostgreSQL sends a transaction when its commit is in the log, which is before other sessions see its
+/// changes of the catalog. The wait is limited, because a commit can wait for a synchronous standby for any
+/// time.
 pub async fn await_visibility(connection: &mut Connection, tx_id: i64) -> Result<bool, Failure> {
     for _ in 0..VISIBILITY_ATTEMPTS {
-        if connection
-            .query_with(IS_VISIBLE, &[&tx_id.to_string()])
-            .await?
-            .rows
-            .iter()
-            .any(|row| row.is_true(0))
-        {
+        let rows = connection.query_with(IS_VISIBLE, &[&tx_id.to_string()]).await?.rows;
+        if rows.iter().any(|row| row.is_true(0)) {
             return Ok(true);
         }
         tokio::time::sleep(VISIBILITY_PAUSE).await;
@@ -116,19 +129,21 @@ pub async fn describe(connection: &mut Connection, relation: &Relation) -> Resul
     Ok(Description::new(&columns, &types))
 }
 
-/// The arguments of [`Description::new`].
+/// The rows of the columns and those of the types, which [`Description::new`] reads. Tests record them.
 pub async fn description_rows(
     connection: &mut Connection,
     relation: &Relation,
 ) -> Result<[Vec<Row>; 2], Failure> {
     let oids: Vec<String> = relation.columns.iter().map(|column| column.type_oid.to_string()).collect();
     let table = relation.oid.to_string();
-    let types = format!("{{{}}}", oids.join(","));
+    let type_oids = format!("{{{}}}", oids.join(","));
     let columns = connection.query_with(COLUMNS, &[&table]).await?.rows;
-    Ok([columns, connection.query_with(TYPES, &[&table, &types]).await?.rows])
+    let types = connection.query_with(TYPES, &[&table, &type_oids]).await?.rows;
+    Ok([columns, types])
 }
 
 /// The first row of a query's result, or an empty one.
 pub async fn first_row(connection: &mut Connection, sql: &str) -> Result<Row, Failure> {
-    Ok(connection.query(sql).await?.into_iter().next().unwrap_or(Row(Vec::new())))
+    let rows = connection.query(sql).await?;
+    Ok(rows.into_iter().next().unwrap_or(Row(Vec::new())))
 }

@@ -8,7 +8,7 @@ pub fn now_ns() -> i64 {
     SystemTime::UNIX_EPOCH.elapsed().map_or(0, |time| time.as_nanos() as i64)
 }
 
-/// Bits that differ between calls and processes. They are no secret.
+/// Returns bits that differ between calls and processes. They are good for ids, but not for secrets.
 pub fn random_bits() -> u128 {
     let half = || u128::from(RandomState::new().hash_one(now_ns()));
     half() << 64 | half()

@@ -1,4 +1,5 @@
-//! Compares a publication with the settings. The slot also advances beyond the changes that it leaves out.
+//! Checks that a publication sends all changes that the settings ask for. A change that it leaves out is
+//! lost, because the slot advances beyond it all the same.
 
 use std::collections::{HashMap, HashSet};
 
@@ -6,7 +7,7 @@ use klamm_connect_api::Failure;
 use klamm_connect_postgres::connection::Connection;
 use tracing::warn;
 
-use super::catalog::Listed;
+use super::catalog::CapturedTable;
 use crate::settings::Options;
 use crate::settings::supported::PUBLICATION;
 
@@ -29,10 +30,13 @@ const SENT_AS: &str = "
     UNION ALL SELECT parent, id FROM published JOIN up ON child = id
     UNION ALL SELECT child, id FROM published JOIN up ON parent = id";
 
+/// Fails if the publication lacks an operation that `skipped.operations` does not list.
 pub async fn check_operations(connection: &mut Connection, options: &Options) -> Result<(), Failure> {
     let rows = connection.query_with(PUBLISHES, &[options.text(&PUBLICATION)]).await?.rows;
     for (index, (code, name)) in OPERATIONS.into_iter().enumerate() {
-        if !options.skipped.contains(&code) && rows.iter().any(|row| !row.is_true(index)) {
+        let is_wanted = !options.skipped.contains(&code);
+        let is_unpublished = rows.iter().any(|row| !row.is_true(index));
+        if is_wanted && is_unpublished {
             return Err(Failure::fatal(format!(
                 "it does not publish {name}; add that to its parameter publish, or add {} to skipped.operations",
                 char::from(code)
@@ -42,25 +46,34 @@ pub async fn check_operations(connection: &mut Connection, options: &Options) ->
     Ok(())
 }
 
+/// Fails if the changes of a captured table arrive only under a name that the filters exclude.
+///
 /// A table that is not published at all is only a warning, because a publication can serve as the filter.
 pub async fn check_tables(
     connection: &mut Connection,
     options: &Options,
-    tables: &[Listed],
+    tables: &[CapturedTable],
 ) -> Result<(), Failure> {
     let name = options.text(&PUBLICATION);
     let captured: HashSet<u32> = tables.iter().map(|table| table.relation.oid).collect();
-    let mut arrives = HashMap::<u32, bool>::new();
+    // For each published table: whether its changes arrive under the name of a captured table.
+    let mut is_sent_as_captured = HashMap::<u32, bool>::new();
     for row in connection.query_with(SENT_AS, &[name]).await?.rows {
-        let [table, sent_as] = [0, 1].map(|index| row.text(index).parse::<u32>().unwrap_or_default());
-        *arrives.entry(table).or_default() |= captured.contains(&sent_as);
+        let table: u32 = row.text(0).parse().unwrap_or_default();
+        let sent_as: u32 = row.text(1).parse().unwrap_or_default();
+        *is_sent_as_captured.entry(table).or_default() |= captured.contains(&sent_as);
     }
-    let with = |state: Option<bool>| {
-        let found = tables.iter().filter(|table| arrives.get(&table.relation.oid).copied() == state);
-        found.map(|table| table.quoted.as_str()).collect::<Vec<_>>().join(", ")
-    };
-    let misnamed = with(Some(false));
-    let missing = with(None);
+    let mut misnamed = Vec::new();
+    let mut missing = Vec::new();
+    for table in tables {
+        match is_sent_as_captured.get(&table.relation.oid).copied() {
+            Some(true) => {}
+            Some(false) => misnamed.push(table.quoted.as_str()),
+            None => missing.push(table.quoted.as_str()),
+        }
+    }
+    let misnamed = misnamed.join(", ");
+    let missing = missing.join(", ");
     if !missing.is_empty() {
         warn!("The publication {name} lacks {missing}, so their changes are not captured");
     }

@@ -13,16 +13,22 @@ use crate::settings::supported::TOPIC_PREFIX;
 
 /// Time between two queries for the log that the slot keeps.
 const SLOT_INTERVAL: Duration = Duration::from_secs(10);
-/// Maximum time for such a query of a paused task, with its login. It delays a resume.
+/// Maximum time for such a query of a paused task, with its login. It is short, because a resume must wait
+/// for the query.
 const PAUSED_TIMEOUT: Duration = Duration::from_secs(2);
+/// The value of a gauge that has not been measured.
+const UNKNOWN: f64 = -1.0;
 
 /// A number of events. Its name has no suffix of a counter, so it is published as a gauge.
-pub struct Count(Gauge, u64);
+pub struct Count {
+    gauge: Gauge,
+    total: u64,
+}
 
 impl Count {
     pub fn add(&mut self, count: usize) {
-        self.1 += count as u64;
-        self.0.set(self.1 as f64);
+        self.total += count as u64;
+        self.gauge.set(self.total as f64);
     }
 }
 
@@ -45,7 +51,8 @@ impl TaskMetrics {
                 &[("plugin", "postgres"), ("name", options.text(&TOPIC_PREFIX)), ("context", context)],
             )
         };
-        let count = |context| Count(gauge("debezium_metrics_TotalNumberOfEventsSeen", context), 0);
+        let count =
+            |context| Count { gauge: gauge("debezium_metrics_TotalNumberOfEventsSeen", context), total: 0 };
         let task = TaskMetrics {
             snapshot_running: gauge("debezium_metrics_SnapshotRunning", "snapshot"),
             snapshot_completed: gauge("debezium_metrics_SnapshotCompleted", "snapshot"),
@@ -56,8 +63,8 @@ impl TaskMetrics {
             retained_bytes: metrics.gauge("klamm_connect_postgres_slot_retained_bytes", &[]),
             next_query: Instant::now(),
         };
-        task.behind_ms.set(-1.0);
-        task.retained_bytes.set(-1.0);
+        task.behind_ms.set(UNKNOWN);
+        task.retained_bytes.set(UNKNOWN);
         task
     }
 
@@ -67,31 +74,34 @@ impl TaskMetrics {
         connection: &mut Connection,
         options: &Options,
     ) -> Result<(), Failure> {
-        if Instant::now() >= self.next_query {
-            let late =
-                |_| Failure::transient(format!("PostgreSQL has not answered a query in {SILENCE_MIN:?}"));
-            let bytes =
-                timeout(SILENCE_MIN, slot::retained_bytes(connection, options)).await.map_err(late)?;
-            self.set_retained(bytes?);
+        if Instant::now() < self.next_query {
+            return Ok(());
         }
+        let Ok(bytes) = timeout(SILENCE_MIN, slot::retained_bytes(connection, options)).await else {
+            return Err(Failure::transient(format!(
+                "PostgreSQL has not answered a query in {SILENCE_MIN:?}"
+            )));
+        };
+        self.set_retained(bytes?);
         Ok(())
     }
 
-    /// The same for a paused task, which opens a connection for a moment. The server may be down.
+    /// Measures the same for a paused task, which opens a connection for a moment. A failure only makes the
+    /// value unknown, because the server may be down during a pause.
     pub async fn watch_paused_slot(&mut self, options: &Options) {
         if Instant::now() >= self.next_query {
-            let bytes = timeout(PAUSED_TIMEOUT, Box::pin(with_own_connection(options))).await;
+            let bytes = timeout(PAUSED_TIMEOUT, Box::pin(connect_and_measure(options))).await;
             self.set_retained(bytes.ok().flatten());
         }
     }
 
     fn set_retained(&mut self, bytes: Option<f64>) {
-        self.retained_bytes.set(bytes.unwrap_or(-1.0));
+        self.retained_bytes.set(bytes.unwrap_or(UNKNOWN));
         self.next_query = Instant::now() + SLOT_INTERVAL;
     }
 }
 
-async fn with_own_connection(options: &Options) -> Option<f64> {
+async fn connect_and_measure(options: &Options) -> Option<f64> {
     let mut connection = Connection::open(&options.connection()).await.ok()?;
     let bytes = slot::retained_bytes(&mut connection, options).await;
     connection.close().await;

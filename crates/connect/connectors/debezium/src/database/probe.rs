@@ -20,22 +20,28 @@ pub async fn check(options: &Options) -> Result<(), Problem> {
     login.connect_timeout = TIMEOUT;
     login.timeout = TIMEOUT;
     let mut connection = Connection::open(&login).await.map_err(|error| Problem::new(&HOSTNAME, error))?;
-    let mut copies = options.snapshot_mode != SnapshotMode::NoData;
+    let mut will_snapshot = options.snapshot_mode != SnapshotMode::NoData;
     if options.snapshot_mode != SnapshotMode::InitialOnly {
-        check_wal_level(&mut connection).await.map_err(about(&HOSTNAME))?;
-        slot::connect(login).await.map_err(about(&USER))?.close().await;
-        let state = slot::state(&mut connection, options).await.map_err(about(&SLOT))?;
-        copies &= matches!(state, Slot::Missing) || options.snapshot_mode == SnapshotMode::Always;
-        check_publication(&mut connection, options).await.map_err(about(&PUBLICATION))?;
+        check_wal_level(&mut connection).await.map_err(problem_with(&HOSTNAME))?;
+        // This login shows whether the role may use replication.
+        let replication = slot::connect(login).await.map_err(problem_with(&USER))?;
+        replication.close().await;
+        let state = slot::state(&mut connection, options).await.map_err(problem_with(&SLOT))?;
+        let has_started_before = !matches!(state, Slot::Missing);
+        if has_started_before && options.snapshot_mode != SnapshotMode::Always {
+            will_snapshot = false;
+        }
+        check_publication(&mut connection, options).await.map_err(problem_with(&PUBLICATION))?;
     }
-    if copies {
-        check_tables(&mut connection, options).await.map_err(about(&USER))?;
+    if will_snapshot {
+        check_tables(&mut connection, options).await.map_err(problem_with(&USER))?;
     }
     connection.close().await;
     Ok(())
 }
 
-fn about(setting: &'static Setting) -> impl Fn(Failure) -> Problem {
+/// Returns a function that reports a failure as a problem with this setting.
+fn problem_with(setting: &'static Setting) -> impl Fn(Failure) -> Problem {
     move |failure| Problem::new(setting, failure)
 }
 
@@ -54,11 +60,15 @@ async fn check_publication(connection: &mut Connection, options: &Options) -> Re
     connection.query("BEGIN; SET LOCAL lock_timeout = 1000").await?;
     let outcome = publication::prepare(connection, options).await;
     connection.query("ROLLBACK").await?;
-    outcome.or_else(|failure| if failure.kind == FailureKind::Transient { Ok(()) } else { Err(failure) })
+    match outcome {
+        Err(failure) if failure.kind == FailureKind::Transient => Ok(()),
+        outcome => outcome,
+    }
 }
 
 async fn check_tables(connection: &mut Connection, options: &Options) -> Result<(), Failure> {
-    match snapshot_tables(connection, options).await?.iter().find(|table| !table.is_readable) {
+    let tables = snapshot_tables(connection, options).await?;
+    match tables.iter().find(|table| !table.is_readable) {
         Some(table) => Err(Failure::fatal(format!(
             "the snapshot needs the right SELECT on {}, and USAGE on its schema",
             table.quoted

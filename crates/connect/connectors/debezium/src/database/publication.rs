@@ -4,12 +4,13 @@ use klamm_connect_api::Failure;
 use klamm_connect_postgres::connection::{Connection, Row, quote_identifier};
 use tracing::warn;
 
-use super::catalog::{Listed, captured_tables};
+use super::catalog::{CapturedTable, captured_tables};
 use super::coverage::{OPERATIONS, check_operations, check_tables};
 use crate::settings::supported::{PUBLICATION, SKIPPED, VIA_ROOT};
 use crate::settings::{Options, PublicationMode};
 
-/// One row for each table of the publication, and one if it has none.
+/// Returns one row for each table of the publication `$1`, and one if it has none: whether the publication is
+/// for all tables, the table's oid, and its name. Without a publication, there is no row.
 const STATE: &str = "
     SELECT p.puballtables, r.prrelid, r.prrelid::regclass
     FROM pg_publication p LEFT JOIN pg_publication_rel r ON r.prpubid = p.oid
@@ -27,8 +28,11 @@ async fn apply(connection: &mut Connection, options: &Options, name: &str) -> Re
     tables.retain(|table| table.is_logged);
     if let Some(sql) = statement(options, &state, &tables)? {
         connection.query(&sql).await?;
-        let is_kept = |row: &Row| tables.iter().any(|table| row.text(1).parse() == Ok(table.relation.oid));
-        for table in state.iter().filter(|row| !is_kept(row)).filter_map(|row| row.get(2)) {
+        for row in &state {
+            let Some(table) = row.get(2) else { continue };
+            if tables.iter().any(|captured| is_row_of(row, captured)) {
+                continue;
+            }
             warn!(
                 "The filters remove {table} from the publication {name}, also for other connectors that use it"
             );
@@ -38,10 +42,16 @@ async fn apply(connection: &mut Connection, options: &Options, name: &str) -> Re
     check_tables(connection, options, &tables).await
 }
 
-fn statement(options: &Options, state: &[Row], tables: &[Listed]) -> Result<Option<String>, Failure> {
+/// Whether a row of [`STATE`] is about this table.
+fn is_row_of(row: &Row, table: &CapturedTable) -> bool {
+    row.text(1).parse() == Ok(table.relation.oid)
+}
+
+/// The statement that creates or updates the publication; `None` if it stays as it is.
+fn statement(options: &Options, state: &[Row], tables: &[CapturedTable]) -> Result<Option<String>, Failure> {
     let name = quote_identifier(options.text(&PUBLICATION));
     let list = tables.iter().map(|table| table.quoted.as_str()).collect::<Vec<_>>().join(", ");
-    let is_listed = |table: &Listed| state.iter().any(|row| row.text(1).parse() == Ok(table.relation.oid));
+    let is_published = |table: &CapturedTable| state.iter().any(|row| is_row_of(row, table));
     let create = |tables: &str| Ok(Some(format!("CREATE PUBLICATION {name}{tables}{}", parameters(options))));
     match (options.publication_mode, state.first()) {
         (PublicationMode::Disabled, None) => {
@@ -57,8 +67,8 @@ fn statement(options: &Options, state: &[Row], tables: &[Listed]) -> Result<Opti
             "it is for all tables, and cannot be filtered; set publication.autocreate.mode=all_tables",
         )),
         (PublicationMode::Filtered, Some(_)) if !tables.is_empty() => {
-            let is_current = state.len() == tables.len() && tables.iter().all(is_listed);
-            Ok((!is_current).then(|| format!("ALTER PUBLICATION {name} SET TABLE {list}")))
+            let is_current = state.len() == tables.len() && tables.iter().all(is_published);
+            if is_current { Ok(None) } else { Ok(Some(format!("ALTER PUBLICATION {name} SET TABLE {list}"))) }
         }
         _ => Ok(None),
     }
@@ -71,9 +81,13 @@ fn parameters(options: &Options) -> String {
         parameters.push("publish_via_partition_root = true".to_owned());
     }
     if options.settings.is_set(&SKIPPED) {
-        let published =
-            OPERATIONS.iter().filter(|(code, _)| !options.skipped.contains(code)).map(|(_, name)| *name);
-        parameters.push(format!("publish = '{}'", published.collect::<Vec<_>>().join(",")));
+        let mut published = Vec::new();
+        for (code, name) in OPERATIONS {
+            if !options.skipped.contains(&code) {
+                published.push(name);
+            }
+        }
+        parameters.push(format!("publish = '{}'", published.join(",")));
     }
     if parameters.is_empty() { String::new() } else { format!(" WITH ({})", parameters.join(", ")) }
 }

@@ -21,34 +21,44 @@ use crate::settings::Options;
 use crate::settings::supported::{PUBLICATION, SLOT, STATUS_INTERVAL};
 use crate::stream::status_update;
 
-/// The silence after which the server counts as lost is never shorter.
+/// Minimum time without data after which the server counts as lost.
 pub const SILENCE_MIN: Duration = Duration::from_secs(60);
 /// Maximum time for which a task that stops waits until the server has released the slot.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 
+/// What the stream shares with the task that sends the status updates.
 struct Shared {
     connection: Mutex<Connection>,
-    /// The position of the last committed offset. The server ignores 0.
+    /// The position of the last committed offset. It is 0 before the first one, which the server ignores.
     confirmed: Cell<Lsn>,
-    /// Reported as written until an offset is committed. A server that shuts down waits for a report of its last position.
+    /// The position at which the stream has begun. It is reported as written until an offset is committed,
+    /// because a server that shuts down waits for a report of its last position.
     start: Lsn,
 }
 
+/// Whether the server is asked to answer a status update.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Reply {
+    Wanted,
+    NotWanted,
+}
+
 impl Shared {
-    async fn send_status(&self, wants_reply: bool) -> Result<(), Failure> {
+    async fn send_status(&self, reply: Reply) -> Result<(), Failure> {
         let mut connection = self.connection.lock().await;
         let confirmed = self.confirmed.get();
-        Ok(connection
-            .send(&status_update(confirmed.max(self.start), confirmed, now_ns() / 1000, wants_reply))
-            .await?)
+        let written = confirmed.max(self.start);
+        let status = status_update(written, confirmed, now_ns() / 1000, reply == Reply::Wanted);
+        connection.send(&status).await?;
+        Ok(())
     }
 }
 
 pub struct Replication {
     shared: Rc<Shared>,
-    keeper: JoinHandle<()>,
+    keep_alive_task: JoinHandle<()>,
     silence_max: Duration,
-    /// What has been received, at most one buffer of the connection.
+    /// The frames that have been received but not handled. They are at most one buffer of the connection.
     pub frames: VecDeque<Bytes>,
 }
 
@@ -58,19 +68,30 @@ impl Replication {
         let sql = "SELECT setting, current_setting('server_version_num')::int >= 140000 FROM pg_settings \
                    WHERE name = 'wal_sender_timeout'";
         let server = first_row(&mut connection, sql).await?;
-        connection.start_copy(&start_command(options, lsn, server.is_true(1))).await?;
+        // `pgoutput` has the option `messages` since PostgreSQL 14.
+        let has_messages = server.is_true(1);
+        connection.start_copy(&start_command(options, lsn, has_messages)).await?;
         let interval = options.settings.millis(&STATUS_INTERVAL);
-        let (interval, silence_max) = match server.text(0).parse().map(Duration::from_millis) {
-            Ok(limit) if !limit.is_zero() => (interval.min(limit / 3), limit * 2),
-            _ => (interval, options.connection().timeout.max(interval * 2)),
+        // The server ends the stream if it gets no status update within `wal_sender_timeout`, unless that is
+        // 0.
+        let sender_timeout = Duration::from_millis(server.text(0).parse().unwrap_or(0));
+        let (interval, silence_max) = if sender_timeout.is_zero() {
+            (interval, options.connection().timeout.max(interval * 2))
+        } else {
+            (interval.min(sender_timeout / 3), sender_timeout * 2)
         };
         let shared =
             Rc::new(Shared { connection: Mutex::new(connection), confirmed: Cell::new(0), start: lsn });
-        let keeper = spawn_local(keep_alive(shared.clone(), interval));
-        Ok(Replication { shared, keeper, silence_max: silence_max.max(SILENCE_MIN), frames: VecDeque::new() })
+        let keep_alive_task = spawn_local(keep_alive(shared.clone(), interval));
+        Ok(Replication {
+            shared,
+            keep_alive_task,
+            silence_max: silence_max.max(SILENCE_MIN),
+            frames: VecDeque::new(),
+        })
     }
 
-    /// Adds frames, unless none arrives before the deadline.
+    /// Waits for a frame until the deadline, and adds it to `frames` with all that have arrived behind it.
     pub async fn receive(&mut self, deadline: Instant) -> Result<(), Failure> {
         let mut connection = self.shared.connection.lock().await;
         let Ok(first) = timeout_at(deadline, connection.receive()).await else {
@@ -82,9 +103,13 @@ impl Replication {
             }
             return Ok(());
         };
-        self.frames
-            .push_back(first?.ok_or_else(|| Failure::transient("PostgreSQL has ended the replication"))?);
-        self.frames.extend(std::iter::from_fn(|| connection.try_receive()));
+        let Some(first) = first? else {
+            return Err(Failure::transient("PostgreSQL has ended the replication"));
+        };
+        self.frames.push_back(first);
+        while let Some(frame) = connection.try_receive() {
+            self.frames.push_back(frame);
+        }
         Ok(())
     }
 
@@ -94,26 +119,32 @@ impl Replication {
         self.reply().await
     }
 
+    /// Sends a status update at once.
     pub async fn reply(&self) -> Result<(), Failure> {
-        self.shared.send_status(false).await
+        self.shared.send_status(Reply::NotWanted).await
     }
 
     pub async fn close(self) {
-        self.keeper.abort();
+        self.keep_alive_task.abort();
+        let end_stream = async {
+            let mut connection = self.shared.connection.lock().await;
+            connection.end_copy().await
+        };
         // Closing the socket ends the stream too, so a failure does not matter.
-        let _ = timeout(CLOSE_TIMEOUT, async { self.shared.connection.lock().await.end_copy().await }).await;
+        let _ = timeout(CLOSE_TIMEOUT, end_stream).await;
     }
 }
 
 impl Drop for Replication {
     fn drop(&mut self) {
-        self.keeper.abort();
+        self.keep_alive_task.abort();
     }
 }
 
-/// Ends if the connection fails, which the next read then reports. The replies show that the server exists.
+/// Sends status updates until the connection fails, which the next read then reports. Each asks for a reply,
+/// so that a silent server can be told from an idle one.
 async fn keep_alive(shared: Rc<Shared>, interval: Duration) {
-    while shared.send_status(true).await.is_ok() {
+    while shared.send_status(Reply::Wanted).await.is_ok() {
         sleep(interval).await;
     }
 }

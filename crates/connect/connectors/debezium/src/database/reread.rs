@@ -16,11 +16,13 @@ use super::catalog::await_visibility;
 use crate::events::{Cell, Relation, RelationColumn};
 use crate::settings::supported::REREADS;
 
-/// They last until the end of the query. A task cannot stop while it waits for a lock, and a row that a policy hides would
-/// count as deleted.
+/// Two settings that last until the end of the query. The wait for a lock is limited, because a task cannot
+/// stop while it waits. Row security is off, which makes a policy an error: a row that it hides would count
+/// as deleted.
 const LIMITS: &str = "SELECT set_config('lock_timeout', '3s', true), set_config('row_security', 'off', true)";
 
-/// One row for each column.
+/// Returns one row for each column of the table `$1`: schema, table, whether it is partitioned, column, and
+/// type.
 const DEFINITION: &str = "
     SELECT n.nspname, c.relname, c.relkind = 'p', a.attname, a.atttypid
     FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace JOIN pg_attribute a ON a.attrelid = c.oid
@@ -35,12 +37,13 @@ pub struct Lookup<'a> {
     is_partitioned: bool,
     /// The names and values of the replica identity.
     key: Vec<(String, &'a str)>,
-    /// With their positions in a row.
+    /// The columns to read, each with its position in a row.
     columns: Vec<(usize, RelationColumn)>,
 }
 
 impl<'a> Lookup<'a> {
-    /// `None` if the rows have no complete replica identity.
+    /// `indexes` are the positions of the columns to read. Returns `None` if the rows have no complete
+    /// replica identity.
     pub fn new(
         relation: &Relation,
         indexes: &[usize],
@@ -48,27 +51,38 @@ impl<'a> Lookup<'a> {
         old: Option<&[Cell<'a>]>,
     ) -> Option<Lookup<'a>> {
         let mut key = Vec::new();
-        for (index, column) in relation.columns.iter().enumerate().filter(|(_, it)| it.is_identity) {
-            key.push((column.name.clone(), new.get(index)?.or_from(old, index).text()?));
+        for (index, column) in relation.columns.iter().enumerate() {
+            if column.is_identity {
+                let cell = new.get(index)?.or_from(old, index);
+                key.push((column.name.clone(), cell.text()?));
+            }
+        }
+        if key.is_empty() {
+            return None;
         }
         let columns = indexes.iter().map(|&index| (index, relation.columns[index].clone())).collect();
         let table = qualified(&relation.schema, &relation.name);
-        (!key.is_empty()).then_some(Lookup { oid: relation.oid, table, is_partitioned: false, key, columns })
+        Some(Lookup { oid: relation.oid, table, is_partitioned: false, key, columns })
     }
 
-    /// What remains of it in a table with this result of [`DEFINITION`].
+    /// Adapts the lookup to the table as it is now, which `definition` describes with the rows of
+    /// [`DEFINITION`]. Returns `None` if the table, a column of the key, or all wanted columns are gone.
     fn adapted(&self, definition: &[Row]) -> Option<Lookup<'a>> {
-        let type_of = |name: &str| definition.iter().find(|row| row.text(3) == name)?.text(4).parse().ok();
+        let type_of = |name: &str| -> Option<u32> {
+            let row = definition.iter().find(|row| row.text(3) == name)?;
+            row.text(4).parse().ok()
+        };
         let first = definition.first()?;
         let mut lookup = self.clone();
         lookup.table = qualified(first.text(0), first.text(1));
         lookup.is_partitioned = first.is_true(2);
         lookup.columns.retain(|(_, column)| type_of(&column.name) == Some(column.type_oid));
         let has_key = self.key.iter().all(|(name, _)| type_of(name).is_some());
-        (has_key && !lookup.columns.is_empty()).then_some(lookup)
+        if has_key && !lookup.columns.is_empty() { Some(lookup) } else { None }
     }
 
-    /// Finds no row if the name now belongs to another table, or if a column has another type.
+    /// The query for the values. It finds no row if the name now belongs to another table, or if a column has
+    /// another type.
     fn sql(&self) -> String {
         let mut conditions = vec![format!("{}::regclass::oid = {}", quote_literal(&self.table), self.oid)];
         for (place, (name, _)) in self.key.iter().enumerate() {
@@ -86,12 +100,14 @@ impl<'a> Lookup<'a> {
         format!("SELECT {} FROM {only}{table} WHERE {} LIMIT 2", names.join(", "), conditions.join(" AND "))
     }
 
+    /// Returns `None` unless exactly one row has the key.
     async fn row(&self, connection: &mut Connection) -> Result<Option<Row>, Error> {
         let key: Vec<&str> = self.key.iter().map(|(_, value)| *value).collect();
+        // These calls only queue the statement. It is sent with the query, and is in the same transaction.
         connection.prepare("", LIMITS)?;
         connection.execute("", &[])?;
         let mut rows = connection.query_with(&self.sql(), &key).await?.rows;
-        Ok(rows.pop().filter(|_| rows.is_empty()))
+        if rows.len() == 1 { Ok(rows.pop()) } else { Ok(None) }
     }
 }
 
@@ -105,11 +121,11 @@ type Values = Vec<(usize, Option<String>)>;
 #[derive(Default)]
 pub struct Reread {
     /// The id of the last transaction that queries have seen.
-    visible: Option<i64>,
+    visible_tx_id: Option<i64>,
 }
 
 impl Reread {
-    /// Those of the values that the database still has.
+    /// Reads those values of the lookup that the database still has.
     pub async fn values(
         &mut self,
         connection: &mut Connection,
@@ -127,33 +143,43 @@ impl Reread {
         })
     }
 
-    /// Until queries see the transaction, they return the value from before its earlier changes.
+    /// Waits until queries see the transaction. Until then, they return the value from before its earlier
+    /// changes.
     pub async fn await_transaction(
         &mut self,
         connection: &mut Connection,
         tx_id: i64,
     ) -> Result<(), Failure> {
-        if self.visible != Some(tx_id) && !await_visibility(connection, tx_id).await? {
+        if self.visible_tx_id == Some(tx_id) {
+            return Ok(());
+        }
+        if !await_visibility(connection, tx_id).await? {
             return Err(Failure::transient(format!(
                 "queries do not yet see the transaction {tx_id}, which may wait for a synchronous standby"
             )));
         }
-        self.visible = Some(tx_id);
+        self.visible_tx_id = Some(tx_id);
         Ok(())
     }
 }
 
-/// A miss or an error counts only when the catalog confirms that the query fits the table.
+/// Runs the lookup. The table may have been altered since the change, so a missing row or an error counts
+/// only when the catalog confirms that the query fits the table. Otherwise the lookup is adapted and run
+/// again.
 async fn read(connection: &mut Connection, mut lookup: Lookup<'_>) -> Result<Values, Failure> {
     loop {
         let outcome = match lookup.row(connection).await {
-            Ok(Some(Row(values))) => return Ok(lookup.columns.iter().map(|it| it.0).zip(values).collect()),
+            Ok(Some(Row(values))) => {
+                let indexes = lookup.columns.iter().map(|(index, _)| *index);
+                return Ok(indexes.zip(values).collect());
+            }
             Err(error) if error.kind() == FailureKind::Transient => return Err(error.into()),
             Err(error) if error.kind() == FailureKind::Fatal => Err(error.into()),
             // A refused parameter is a key that its column's new type cannot hold.
             Ok(None) | Err(_) => Ok(Vec::new()),
         };
-        match lookup.adapted(&connection.query_with(DEFINITION, &[&lookup.oid.to_string()]).await?.rows) {
+        let definition = connection.query_with(DEFINITION, &[&lookup.oid.to_string()]).await?.rows;
+        match lookup.adapted(&definition) {
             None => return Ok(Vec::new()),
             Some(adapted) if adapted == lookup => return outcome,
             Some(adapted) => lookup = adapted,

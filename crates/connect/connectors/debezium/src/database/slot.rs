@@ -22,14 +22,14 @@ const END_OF_LOG: &str =
 
 pub enum Slot {
     Missing,
-    /// With the id of the server process that uses it.
+    /// The server process with this id uses the slot.
     Active(String),
-    /// With its confirmed position.
+    /// No client uses the slot, which has this confirmed position.
     Free(Lsn),
 }
 
 /// A new slot. Its snapshot can be imported until the connection is closed, which also drops a temporary slot.
-pub struct Created {
+pub struct CreatedSlot {
     pub connection: Connection,
     pub lsn: Lsn,
     pub snapshot: String,
@@ -49,34 +49,42 @@ pub async fn connect(
 }
 
 pub async fn state(connection: &mut Connection, options: &Options) -> Result<Slot, Failure> {
-    let Some(row) = connection.query_with(STATE, &[options.text(&SLOT)]).await?.rows.pop() else {
-        return Ok(Slot::Missing);
-    };
-    let problem = match (row.get(0), row.get(2)) {
-        _ if !row.is_true(1) => "it does not belong to this database; choose another slot.name".to_owned(),
-        _ if row.is_true(4) => {
-            "PostgreSQL has removed log that it needs; drop it with pg_drop_replication_slot, and delete \
-                                the connector's offsets or set snapshot.mode=when_needed"
-                .to_owned()
-        }
-        (Some("pgoutput"), Some(process)) => return Ok(Slot::Active(process.to_owned())),
-        (Some("pgoutput"), None) => return lsn(row.text(3)).map(Slot::Free),
-        _ => format!(
-            "it uses {}, and cannot be continued with pgoutput; choose another slot.name",
-            row.text(0)
-        ),
-    };
-    Err(named(options, Failure::fatal(problem)))
+    let mut rows = connection.query_with(STATE, &[options.text(&SLOT)]).await?.rows;
+    let Some(row) = rows.pop() else { return Ok(Slot::Missing) };
+    let plugin = row.text(0);
+    let is_in_this_database = row.is_true(1);
+    let active_process = row.get(2);
+    let confirmed = row.text(3);
+    let has_lost_log = row.is_true(4);
+    if !is_in_this_database {
+        let problem = "it does not belong to this database; choose another slot.name";
+        return Err(named(options, Failure::fatal(problem)));
+    }
+    if has_lost_log {
+        let problem = "PostgreSQL has removed log that it needs; drop it with pg_drop_replication_slot, \
+                       and delete the connector's offsets or set snapshot.mode=when_needed";
+        return Err(named(options, Failure::fatal(problem)));
+    }
+    if plugin != "pgoutput" {
+        let problem =
+            format!("it uses {plugin}, and cannot be continued with pgoutput; choose another slot.name");
+        return Err(named(options, Failure::fatal(problem)));
+    }
+    match active_process {
+        Some(process) => Ok(Slot::Active(process.to_owned())),
+        None => require_lsn(confirmed).map(Slot::Free),
+    }
 }
 
-/// The confirmed position, when no other client can change it any more; `None` if the slot does not exist.
+/// Waits until no other client uses the slot, and so can change it. Returns its confirmed position, or `None`
+/// if it does not exist.
 pub async fn confirmed(connection: &mut Connection, options: &Options) -> Result<Option<Lsn>, Failure> {
     let mut process = String::new();
     for _ in 0..RELEASE_ATTEMPTS {
         match state(connection, options).await? {
             Slot::Missing => return Ok(None),
             Slot::Free(lsn) => return Ok(Some(lsn)),
-            Slot::Active(user) => process = user,
+            Slot::Active(active_process) => process = active_process,
         }
         tokio::time::sleep(RELEASE_PAUSE).await;
     }
@@ -88,39 +96,42 @@ pub async fn confirmed(connection: &mut Connection, options: &Options) -> Result
 /// the slot. The failure is transient, because the next start decides from the stored offset.
 pub async fn check_start(connection: &mut Connection, options: &Options, start: Lsn) -> Result<(), Failure> {
     let rows = connection.query_with(STATE, &[options.text(&SLOT)]).await?.rows;
-    match rows.first().and_then(|row| parse_lsn(row.text(3))).filter(|confirmed| *confirmed > start) {
-        Some(confirmed) => {
-            let message = format!("it has advanced to {}; another client may use it", lsn_text(confirmed));
-            Err(named(options, Failure::transient(message)))
-        }
-        None => Ok(()),
+    let confirmed = rows.first().and_then(|row| parse_lsn(row.text(3)));
+    if let Some(confirmed) = confirmed
+        && confirmed > start
+    {
+        let message = format!("it has advanced to {}; another client may use it", lsn_text(confirmed));
+        return Err(named(options, Failure::transient(message)));
     }
+    Ok(())
 }
 
 /// Creates the connector's slot, or a temporary one. PostgreSQL first waits for the transactions that are running.
-pub async fn create(options: &Options, temporary: Option<&str>) -> Result<Created, Failure> {
+pub async fn create(options: &Options, temporary: Option<&str>) -> Result<CreatedSlot, Failure> {
     let mut connection = connect(options.connection()).await?;
     let name = quote_identifier(temporary.unwrap_or(options.text(&SLOT)));
     let kind = if temporary.is_some() { "TEMPORARY LOGICAL" } else { "LOGICAL" };
     let sql = format!("CREATE_REPLICATION_SLOT {name} {kind} pgoutput EXPORT_SNAPSHOT");
     let row = first_row(&mut connection, &sql).await.map_err(|failure| named(options, failure))?;
-    Ok(Created { connection, lsn: lsn(row.text(1))?, snapshot: row.text(2).to_owned() })
+    Ok(CreatedSlot { connection, lsn: require_lsn(row.text(1))?, snapshot: row.text(2).to_owned() })
 }
 
 pub async fn end_of_log(connection: &mut Connection) -> Result<Lsn, Failure> {
-    lsn(first_row(connection, END_OF_LOG).await?.text(0))
+    let row = first_row(connection, END_OF_LOG).await?;
+    require_lsn(row.text(0))
 }
 
 /// The size of the log that the slot keeps; `None` if it is unknown, or if the query is refused for good.
 pub async fn retained_bytes(connection: &mut Connection, options: &Options) -> Result<Option<f64>, Failure> {
     let sql = format!("SELECT ({END_OF_LOG}) - restart_lsn FROM pg_replication_slots WHERE slot_name = $1");
     match connection.query_with(&sql, &[options.text(&SLOT)]).await {
+        Ok(completion) => Ok(completion.rows.first().and_then(|row| row.text(0).parse().ok())),
         Err(error) if error.kind() == FailureKind::Transient => Err(error.into()),
-        result => Ok(result.ok().and_then(|it| it.rows.first()?.text(0).parse().ok())),
+        Err(_) => Ok(None),
     }
 }
 
-fn lsn(text: &str) -> Result<Lsn, Failure> {
+fn require_lsn(text: &str) -> Result<Lsn, Failure> {
     parse_lsn(text)
         .ok_or_else(|| Failure::fatal(format!("PostgreSQL has returned {text:?} instead of an LSN")))
 }

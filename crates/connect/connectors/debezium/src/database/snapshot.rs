@@ -3,22 +3,23 @@
 use std::rc::Rc;
 
 use klamm_connect_api::{Batch, Failure, Record};
-use klamm_connect_postgres::connection::{Connection, quote_identifier, quote_literal};
+use klamm_connect_postgres::connection::{Connection, Error, quote_identifier, quote_literal};
 use tokio::time::{Instant, timeout_at};
 
-use super::catalog::{Listed, describe, first_row, snapshot_tables};
+use super::catalog::{CapturedTable, describe, first_row, snapshot_tables};
 use super::clock::now_ns;
-use crate::events::{Copied, Events, Stamp, Table};
+use crate::events::{Events, SnapshotRecords, Stamp, Table};
 use crate::offset::{After, Lsn, Offset};
 use crate::settings::Options;
 use crate::settings::supported::LOCK_TIMEOUT;
 
 pub struct Snapshot {
     connection: Connection,
-    /// The tables that have not begun, the next one last.
-    waiting: Vec<Listed>,
+    /// The tables whose copy has not begun, in reverse order, so that `pop` returns the next one.
+    waiting: Vec<CapturedTable>,
+    /// The table whose `COPY` is running.
     current: Option<Table>,
-    copied: Copied,
+    copied: SnapshotRecords,
     options: Rc<Options>,
     /// The offset after the records so far. Streaming continues at its LSN.
     pub offset: Offset,
@@ -38,16 +39,19 @@ impl Snapshot {
         }
         // A policy that would hide rows is then an error.
         connection.query("SET LOCAL row_security = off").await?;
-        // An id of its own would make the creation of other slots wait for this transaction.
-        let tx_id = first_row(&mut connection, "SELECT txid_snapshot_xmax(txid_current_snapshot())").await?;
+        // The records get the next free transaction id. If this transaction took an id of its own, the
+        // creation of other slots would wait for it.
+        let row = first_row(&mut connection, "SELECT txid_snapshot_xmax(txid_current_snapshot())").await?;
+        let tx_id = row.text(0).parse().ok();
         let mut waiting = snapshot_tables(&mut connection, options).await?;
-        lock(&mut connection, options, &waiting).await.map_err(|failure| failure.context("snapshot"))?;
+        lock_tables(&mut connection, options, &waiting)
+            .await
+            .map_err(|failure| failure.context("snapshot"))?;
         waiting.reverse();
-        let tx_id = tx_id.text(0).parse().ok();
         let now_ns = now_ns();
         let offset =
             Offset { after: After::PartOfSnapshot, tx_id, time_us: now_ns / 1000, ..Offset::at(lsn) };
-        let copied = Copied::new(Stamp {
+        let copied = SnapshotRecords::new(Stamp {
             lsn,
             last_commit: None,
             tx_id,
@@ -66,17 +70,17 @@ impl Snapshot {
         while !self.options.is_batch_full(records.len(), bytes) {
             let Some(table) = &self.current else {
                 match self.waiting.pop() {
-                    Some(listed) => self.current = Some(self.begin_table(listed, events).await?),
+                    Some(captured) => self.current = Some(self.begin_table(captured, events).await?),
                     None => return self.end(records).await,
                 }
                 continue;
             };
+            // Rows that have already arrived need neither the clock nor a timer.
             let line = match self.connection.try_receive() {
                 Some(line) => Some(line),
                 None if Instant::now() >= deadline => break,
                 None => match timeout_at(deadline, self.connection.receive()).await {
-                    Ok(line) => line
-                        .map_err(|error| Failure::from(error).context(format!("snapshot of {}", table.id)))?,
+                    Ok(line) => line.map_err(|error| copy_failure(table, error))?,
                     Err(_) => return self.check_silence(),
                 },
             };
@@ -103,19 +107,18 @@ impl Snapshot {
         Ok(())
     }
 
-    async fn begin_table(&mut self, listed: Listed, events: &Events) -> Result<Table, Failure> {
-        let mut relation = listed.relation;
+    async fn begin_table(&mut self, captured: CapturedTable, events: &Events) -> Result<Table, Failure> {
+        let mut relation = captured.relation;
         let description = describe(&mut self.connection, &relation).await?;
-        relation.columns = description.columns.iter().map(|it| it.column.clone()).collect();
+        relation.columns = description.columns.iter().map(|known| known.column.clone()).collect();
         let table = events.table(relation, &description)?;
-        // The role needs no right on the columns that are left out.
-        let columns = table.relation.columns.iter().enumerate();
-        let list = columns
-            .map(|(index, it)| if table.uses(index) { quote_identifier(&it.name) } else { "NULL".into() });
-        let sql =
-            format!("COPY (SELECT {} FROM {}) TO STDOUT", list.collect::<Vec<_>>().join(", "), listed.quoted);
-        let outcome = self.connection.start_copy(&sql).await;
-        outcome.map_err(|error| Failure::from(error).context(format!("snapshot of {}", table.id)))?;
+        // NULL replaces each column that is left out, so that the role needs no right on it.
+        let mut selected = Vec::new();
+        for (index, column) in table.relation.columns.iter().enumerate() {
+            selected.push(if table.uses(index) { quote_identifier(&column.name) } else { "NULL".to_owned() });
+        }
+        let sql = format!("COPY (SELECT {} FROM {}) TO STDOUT", selected.join(", "), captured.quoted);
+        self.connection.start_copy(&sql).await.map_err(|error| copy_failure(&table, error))?;
         Ok(table)
     }
 
@@ -131,12 +134,24 @@ impl Snapshot {
     }
 }
 
-/// `TRUNCATE` and some forms of `ALTER TABLE` make a table look empty in older snapshots. The locks make them wait, and a
-/// table that has been rewritten before is recognized by its new file. `SELECT` locks with only the rights on columns.
-async fn lock(connection: &mut Connection, options: &Options, tables: &[Listed]) -> Result<(), Failure> {
-    let selects = tables.iter().map(|table| format!("SELECT FROM {} LIMIT 0;", table.quoted));
+fn copy_failure(table: &Table, error: Error) -> Failure {
+    Failure::from(error).context(format!("snapshot of {}", table.id))
+}
+
+/// Protects the snapshot from `TRUNCATE` and some forms of `ALTER TABLE`, which make a table look empty in
+/// older snapshots. The locks make them wait, and a table that has been rewritten before is recognized by its
+/// new file.
+///
+/// The locks are taken with `SELECT`, because that needs only the rights on columns.
+async fn lock_tables(
+    connection: &mut Connection,
+    options: &Options,
+    tables: &[CapturedTable],
+) -> Result<(), Failure> {
+    let selects: String =
+        tables.iter().map(|table| format!("SELECT FROM {} LIMIT 0;", table.quoted)).collect();
     let timeout = options.settings.number(&LOCK_TIMEOUT);
-    connection.query(&format!("SET LOCAL lock_timeout = {timeout}; {}", selects.collect::<String>())).await?;
+    connection.query(&format!("SET LOCAL lock_timeout = {timeout}; {selects}")).await?;
     let rewritten = "
         SELECT oid::regclass FROM pg_class WHERE relkind = 'r' AND relfilenode <> 0
         AND oid IN (SELECT relation FROM pg_locks WHERE pid = pg_backend_pid())

@@ -20,15 +20,16 @@ use crate::stream::{Capture, Frame, Message};
 
 pub struct Streaming {
     options: Rc<Options>,
-    /// For the catalog and `heartbeat.action.query`.
+    /// An ordinary connection, for the catalog, for large values and for `heartbeat.action.query`.
     connection: Connection,
     replication: Replication,
     capture: Capture,
+    /// `None` without `heartbeat.interval.ms`.
     next_heartbeat: Option<Instant>,
-    /// `None` if it is disabled.
+    /// `None` with `klamm.reread.unavailable.values=false`.
     reread: Option<Reread>,
     /// Number of changes that the metrics have not counted.
-    changes: usize,
+    uncounted_changes: usize,
 }
 
 impl Streaming {
@@ -38,13 +39,23 @@ impl Streaming {
         events: Events,
         start: Offset,
     ) -> Result<Streaming, Failure> {
+        let lsn = start.start();
         let replication =
-            Replication::start(&options, start.start()).await.map_err(|it| slot::named(&options, it))?;
-        slot::check_start(&mut connection, &options, start.start()).await?;
-        let next_heartbeat = (options.settings.number(&HEARTBEAT_INTERVAL) > 0).then(Instant::now);
+            Replication::start(&options, lsn).await.map_err(|failure| slot::named(&options, failure))?;
+        slot::check_start(&mut connection, &options, lsn).await?;
+        let has_heartbeats = options.settings.number(&HEARTBEAT_INTERVAL) > 0;
+        let next_heartbeat = has_heartbeats.then(Instant::now);
         let capture = Capture::new(options.clone(), events, start);
         let reread = options.settings.flag(&REREADS).then(Reread::default);
-        Ok(Streaming { options, connection, replication, capture, next_heartbeat, reread, changes: 0 })
+        Ok(Streaming {
+            options,
+            connection,
+            replication,
+            capture,
+            next_heartbeat,
+            reread,
+            uncounted_changes: 0,
+        })
     }
 
     /// Sets `records`, and returns the offset after them if it has changed.
@@ -54,14 +65,20 @@ impl Streaming {
         metrics: &mut TaskMetrics,
     ) -> Result<Option<Fields>, Failure> {
         metrics.watch_slot(&mut self.connection, &self.options).await?;
-        if !self.read().await? {
+        let may_end_batch = self.read().await?;
+        if !may_end_batch {
+            // The records so far stay in `capture` until the next poll.
             return Ok(None);
         }
-        if self.changes > 0 {
-            metrics.changes.add(std::mem::take(&mut self.changes));
-            metrics.behind_ms.set(((now_ns() / 1000 - self.capture.position.time_us()) / 1000).max(0) as f64);
+        if self.uncounted_changes > 0 {
+            metrics.changes.add(self.uncounted_changes);
+            self.uncounted_changes = 0;
+            let behind_us = now_ns() / 1000 - self.capture.position.time_us();
+            let behind_ms = behind_us.max(0) / 1000;
+            metrics.behind_ms.set(behind_ms as f64);
         }
         std::mem::swap(records, &mut self.capture.records);
+        // The next batch is likely to be as large as this one.
         self.capture.records.reserve(records.len());
         records.extend(self.heartbeat().await?);
         Ok(self.capture.take_offset())
@@ -69,10 +86,12 @@ impl Streaming {
 
     /// Reads until a batch is full, all that has arrived is read, or the time is over. Returns whether a batch may end there.
     async fn read(&mut self) -> Result<bool, Failure> {
-        let deadline = Instant::now() + Batch::WAIT;
+        let mut deadline = Instant::now() + Batch::WAIT;
+        if let Some(heartbeat) = self.next_heartbeat {
+            deadline = deadline.min(heartbeat);
+        }
         let mut bytes = 0;
         let mut time_ns = now_ns();
-        let deadline = self.next_heartbeat.map_or(deadline, |heartbeat| heartbeat.min(deadline));
         let mut has_waited = false;
         loop {
             let records = self.capture.records.len();
@@ -83,13 +102,16 @@ impl Streaming {
             if let Some(frame) = self.replication.frames.pop_front() {
                 bytes += frame.len();
                 self.handle(&frame, time_ns).await?;
-            } else if (may_end && records > 0) || (has_waited && Instant::now() >= deadline) {
-                return Ok(may_end);
-            } else {
-                self.replication.receive(deadline).await?;
-                has_waited = true;
-                time_ns = now_ns();
+                continue;
             }
+            let has_batch = may_end && records > 0;
+            // The socket is read at least once, even if a heartbeat is already due.
+            if has_batch || (has_waited && Instant::now() >= deadline) {
+                return Ok(may_end);
+            }
+            self.replication.receive(deadline).await?;
+            has_waited = true;
+            time_ns = now_ns();
         }
     }
 
@@ -100,10 +122,11 @@ impl Streaming {
                 if let Some(relation) = self.capture.needs_description(&message)? {
                     Box::pin(self.describe(relation)).await?;
                 }
-                self.changes +=
-                    usize::from(matches!(message, Message::Change { .. } | Message::Truncate { .. }));
+                if matches!(message, Message::Change { .. } | Message::Truncate { .. }) {
+                    self.uncounted_changes += 1;
+                }
                 match self.lookup(&message) {
-                    Some(lookup) => Box::pin(self.complete(lsn, message, lookup, now_ns)).await,
+                    Some(lookup) => Box::pin(self.reread_and_handle(lsn, message, lookup, now_ns)).await,
                     None => self.capture.handle(lsn, message, now_ns),
                 }
             }
@@ -114,18 +137,22 @@ impl Streaming {
         }
     }
 
+    /// Returns a lookup if the message is an update that lacks large values which have no placeholder.
     fn lookup<'a>(&self, message: &Message<'a>) -> Option<Lookup<'a>> {
         let Message::Change { oid, old, new: Some(new), is_update: true } = message else { return None };
         if self.reread.is_none() || !new.contains(&Cell::Unchanged) {
             return None;
         }
         let table = self.capture.table(*oid)?;
-        let indexes = Some(table.unavailable(new, old.as_deref())).filter(|it| !it.is_empty())?;
+        let indexes = table.unavailable(new, old.as_deref());
+        if indexes.is_empty() {
+            return None;
+        }
         Lookup::new(&table.relation, &indexes, new, old.as_deref())
     }
 
     /// Handles an update with the values that it lacks, if the database still has them.
-    async fn complete(
+    async fn reread_and_handle(
         &mut self,
         lsn: Lsn,
         message: Message<'_>,
@@ -156,21 +183,21 @@ impl Streaming {
         self.capture.describe(relation, &description)
     }
 
+    /// If a heartbeat is due, runs `heartbeat.action.query` and returns the heartbeat's record.
     async fn heartbeat(&mut self) -> Result<Option<Record>, Failure> {
         if self.next_heartbeat.is_none_or(|time| Instant::now() < time) {
             return Ok(None);
         }
         let sql = self.options.text(&HEARTBEAT_QUERY);
         if !sql.is_empty() {
-            self.connection
-                .query(sql)
-                .await
-                .map_err(|error| Failure::from(error).context(HEARTBEAT_QUERY.name))?;
+            let outcome = self.connection.query(sql).await;
+            outcome.map_err(|error| Failure::from(error).context(HEARTBEAT_QUERY.name))?;
         }
         self.next_heartbeat = Some(Instant::now() + self.options.settings.millis(&HEARTBEAT_INTERVAL));
         Ok(Some(self.capture.events.heartbeat(now_ns())))
     }
 
+    /// Advances the slot to an offset that the worker has stored.
     pub async fn committed(&self, offset: Offset) -> Result<(), Failure> {
         self.replication.confirm(offset.commit.unwrap_or(offset.lsn)).await
     }

@@ -12,6 +12,8 @@ use crate::settings::Options;
 const SYSTEM_ID: &str = "system_id";
 const TIMELINE: &str = "timeline";
 
+/// The identity of the server's log. A promotion of a standby begins a new timeline, which shares the log up
+/// to that point with the old one.
 pub struct Timeline {
     system_id: String,
     id: i64,
@@ -27,7 +29,8 @@ impl Timeline {
         let is_standby = first_row(&mut connection, "SELECT pg_is_in_recovery()").await?.is_true(0);
         let system = first_row(&mut connection, "IDENTIFY_SYSTEM").await?;
         let id = system.text(1).parse().unwrap_or(1);
-        let history = if id > 1 { history(&mut connection, id).await? } else { Vec::new() };
+        // The first timeline has no history file.
+        let history = if id > 1 { read_history(&mut connection, id).await? } else { Vec::new() };
         connection.close().await;
         Ok(Timeline { system_id: system.text(0).to_owned(), id, history, is_standby })
     }
@@ -39,22 +42,31 @@ impl Timeline {
 
     /// Whether the log up to `lsn`, the position of `offset`, is this server's. True if the offset names no server.
     pub fn contains(&self, offset: &Fields, lsn: Lsn) -> bool {
-        let is_shared = |id| id == self.id || self.history.iter().any(|&(old, end)| old == id && lsn <= end);
-        offset.get(SYSTEM_ID).and_then(Value::as_str).is_none_or(|id| id == self.system_id)
-            && offset.get(TIMELINE).and_then(Value::as_i64).is_none_or(is_shared)
+        if let Some(system_id) = offset.get(SYSTEM_ID).and_then(Value::as_str)
+            && system_id != self.system_id
+        {
+            return false;
+        }
+        let Some(timeline) = offset.get(TIMELINE).and_then(Value::as_i64) else { return true };
+        timeline == self.id || self.history.iter().any(|&(earlier, end)| earlier == timeline && lsn <= end)
     }
 }
 
-async fn history(connection: &mut Connection, id: i64) -> Result<Vec<(i64, Lsn)>, Failure> {
-    Ok(parse_history(first_row(connection, &format!("TIMELINE_HISTORY {id}")).await?.text(1)))
+async fn read_history(connection: &mut Connection, id: i64) -> Result<Vec<(i64, Lsn)>, Failure> {
+    let row = first_row(connection, &format!("TIMELINE_HISTORY {id}")).await?;
+    Ok(parse_history(row.text(1)))
 }
 
 fn parse_history(file: &str) -> Vec<(i64, Lsn)> {
-    let entry = |line: &str| {
-        let mut words = line.split_whitespace();
-        Some((words.next()?.parse().ok()?, parse_lsn(words.next()?)?))
-    };
-    file.lines().filter_map(entry).collect()
+    file.lines().filter_map(parse_history_line).collect()
+}
+
+/// A line has the id of a timeline, the position at which the server has left it, and a reason.
+fn parse_history_line(line: &str) -> Option<(i64, Lsn)> {
+    let mut words = line.split_whitespace();
+    let id = words.next()?.parse().ok()?;
+    let end = parse_lsn(words.next()?)?;
+    Some((id, end))
 }
 
 #[cfg(test)]

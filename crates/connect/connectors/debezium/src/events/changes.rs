@@ -30,10 +30,10 @@ enum Operation {
     Truncate,
 }
 
-/// In the order of [`Operation`].
+/// The values of the field `op`, in the order of [`Operation`].
 const CODES: [&str; 5] = ["r", "c", "u", "d", "t"];
 
-/// A record without the parts that all have.
+/// The parts of a record that depend on the changed row. [`Events::record`] adds the others.
 struct Change {
     operation: Operation,
     key: SchemaAndValue,
@@ -58,7 +58,9 @@ pub struct Events {
     source: SourceBlock,
     transactions: Transactions,
     notices: Notices,
+    /// The headers `__debezium.context.*`, which each change has.
     headers: Vec<Header>,
+    /// [`CODES`] as values, which all records share.
     codes: [Value; 5],
 }
 
@@ -68,18 +70,8 @@ impl Events {
         let source = SourceBlock::new(&options);
         let transactions = Transactions::new(&options);
         let notices = Notices::new(&options, blocks(&source, &transactions));
-        let header = |(name, value): (&str, &str)| Header {
-            key: format!("__debezium.context.{name}").into(),
-            value: SchemaAndValue::new(&Schema::required(Type::String), value),
-        };
-        let prefix = options.text(&TOPIC_PREFIX);
-        let context = [
-            ("connectorLogicalName", prefix),
-            ("taskId", "0"),
-            ("connectorName", "postgresql"),
-            ("runId", run_id),
-        ];
-        let headers = if options.settings.flag(&HEADERS) { context.map(header).into() } else { Vec::new() };
+        let headers =
+            if options.settings.flag(&HEADERS) { context_headers(&options, run_id) } else { Vec::new() };
         Events { options, source, transactions, notices, headers, codes: CODES.map(Value::from) }
     }
 
@@ -93,7 +85,8 @@ impl Events {
         Ok(self.record(table, Change::new(Operation::Read, key, Value::Null, after), stamp))
     }
 
-    /// Adds the records of an insert, update or delete. Returns 2 if the key has changed, and otherwise 1.
+    /// Adds the records of an insert, update or delete. Returns the number of events that it counts as in the
+    /// offset: 2 if the key has changed, and otherwise 1.
     pub fn change(
         &mut self,
         table: &Table,
@@ -103,13 +96,21 @@ impl Events {
         stamp: &Stamp,
         out: &mut Vec<Record>,
     ) -> Result<u64, Failure> {
-        let before = old.map(|row| table.read(row, None)).transpose()?;
-        let change = match (before, new.map(|row| table.read(row, old)).transpose()?) {
-            (None, Some((key, after))) if is_update => {
-                Change::new(Operation::Update, key, Value::Null, after)
+        let old_row = match old {
+            Some(cells) => Some(table.read(cells, None)?),
+            None => None,
+        };
+        let new_row = match new {
+            Some(cells) => Some(table.read(cells, old)?),
+            None => None,
+        };
+        let change = match (old_row, new_row) {
+            (None, Some((key, after))) => {
+                let operation = if is_update { Operation::Update } else { Operation::Create };
+                Change::new(operation, key, Value::Null, after)
             }
-            (None, Some((key, after))) => Change::new(Operation::Create, key, Value::Null, after),
             (Some((key, before)), None) => Change::new(Operation::Delete, key, before, Value::Null),
+            // A changed key becomes a delete and an insert. A header of each names the other's key.
             (Some((old_key, before)), Some((key, after))) if old_key != key => {
                 let delete = Change::new(Operation::Delete, old_key.clone(), before, Value::Null);
                 self.push(table, delete.with_header("__debezium.newkey", key.clone()), stamp, out);
@@ -117,47 +118,55 @@ impl Events {
                 self.push(table, create.with_header("__debezium.oldkey", old_key), stamp, out);
                 return Ok(2);
             }
-            (Some((_, before)), Some((key, after))) if !self.options.skips_unchanged || before != after => {
+            (Some((_, before)), Some((key, after))) => {
+                if self.options.skips_unchanged && before == after {
+                    return Ok(1);
+                }
                 Change::new(Operation::Update, key, before, after)
             }
-            _ => return Ok(1),
+            (None, None) => return Ok(1),
         };
         self.push(table, change, stamp, out);
         Ok(1)
     }
 
     pub fn truncate(&mut self, table: &Table, stamp: &Stamp, out: &mut Vec<Record>) {
-        self.push(
-            table,
-            Change::new(Operation::Truncate, SchemaAndValue::NULL, Value::Null, Value::Null),
-            stamp,
-            out,
-        );
+        let change = Change::new(Operation::Truncate, SchemaAndValue::NULL, Value::Null, Value::Null);
+        self.push(table, change, stamp, out);
     }
 
+    /// Adds the record of a change, and the tombstone of a delete, unless `skipped.operations` lists the
+    /// operation.
     fn push(&mut self, table: &Table, change: Change, stamp: &Stamp, out: &mut Vec<Record>) {
         let operation = change.operation;
-        if self.options.skipped.contains(&CODES[operation as usize].as_bytes()[0]) {
+        let code = CODES[operation as usize].as_bytes()[0];
+        if self.options.skipped.contains(&code) {
             return;
         }
         let mut record = self.record(table, change, stamp);
         if let Value::Struct(envelope) = &mut record.value.value {
             envelope.values_mut()[TRANSACTION_INDEX] = self.transactions.count(&table.id, stamp.lsn);
         }
-        let tombstone = (operation == Operation::Delete && self.options.has_tombstones).then(|| Record {
-            key: record.key.clone(),
-            headers: record.headers.clone(),
-            ..Record::new(table.topic.clone(), SchemaAndValue::NULL)
-        });
-        out.push(record);
-        out.extend(tombstone);
+        if operation == Operation::Delete && self.options.has_tombstones {
+            let tombstone = Record {
+                key: record.key.clone(),
+                headers: record.headers.clone(),
+                ..Record::new(table.topic.clone(), SchemaAndValue::NULL)
+            };
+            out.push(record);
+            out.push(tombstone);
+        } else {
+            out.push(record);
+        }
     }
 
     fn record(&mut self, table: &Table, change: Change, stamp: &Stamp) -> Record {
+        // The values are in the order of the fields in `table::envelope`.
         let values = vec![
             change.before,
             change.after,
             self.source.value(&table.names, stamp),
+            // The field `transaction`, which `push` fills. The rows of a snapshot have none.
             Value::Null,
             self.codes[change.operation as usize].clone(),
             (stamp.now_ns / 1_000_000).into(),
@@ -189,16 +198,14 @@ impl Events {
         stamp: &Stamp,
         out: &mut Vec<Record>,
     ) -> Result<(), Failure> {
-        if self.options.messages.allows(prefix)? {
-            let source = self.source.value(&["".into(), "".into()], stamp);
-            let blocks = [source, self.transactions.count(&"LOGICAL_DECODING_MESSAGE".into(), stamp.lsn)];
-            out.push(self.notices.message(
-                prefix,
-                self.options.modes.binary.value(content.into()),
-                blocks,
-                stamp.now_ns,
-            ));
+        if !self.options.messages.allows(prefix)? {
+            return Ok(());
         }
+        // A logical message belongs to no schema and no table.
+        let source = self.source.value(&["".into(), "".into()], stamp);
+        let transaction = self.transactions.count(&"LOGICAL_DECODING_MESSAGE".into(), stamp.lsn);
+        let content = self.options.modes.binary.value(content.into());
+        out.push(self.notices.message(prefix, content, source, transaction, stamp.now_ns));
         Ok(())
     }
 
@@ -207,6 +214,20 @@ impl Events {
     }
 }
 
+fn context_headers(options: &Options, run_id: &str) -> Vec<Header> {
+    let header = |name: &str, value: &str| Header {
+        key: format!("__debezium.context.{name}").into(),
+        value: SchemaAndValue::new(&Schema::required(Type::String), value),
+    };
+    vec![
+        header("connectorLogicalName", options.text(&TOPIC_PREFIX)),
+        header("taskId", "0"),
+        header("connectorName", "postgresql"),
+        header("runId", run_id),
+    ]
+}
+
+/// The fields `source` and `transaction`, which the records of rows and of logical messages have in common.
 fn blocks(source: &SourceBlock, transactions: &Transactions) -> [Field; 2] {
     [Field::new("source", source.schema.clone()), Field::new("transaction", transactions.block.clone())]
 }

@@ -17,6 +17,7 @@ pub struct Relation {
 pub struct RelationColumn {
     pub name: String,
     pub type_oid: u32,
+    /// PostgreSQL's `atttypmod`, such as the precision and scale of a `numeric`; -1 is none.
     pub modifier: i32,
     /// Whether it is in the index that is the replica identity.
     pub is_identity: bool,
@@ -31,13 +32,14 @@ pub struct Description {
 pub struct CatalogColumn {
     pub column: RelationColumn,
     pub is_required: bool,
+    /// The default as an SQL expression.
     pub default: Option<String>,
     /// Its place in the primary key, or else in the first unique index.
     pub key_place: Option<u32>,
 }
 
 impl Description {
-    /// From the results of the queries in `database::catalog`.
+    /// Reads the results of the queries `COLUMNS` and `TYPES` in `database::catalog`.
     pub fn new(columns: &[Row], types: &[Row]) -> Description {
         Description {
             columns: columns.iter().map(column).collect(),
@@ -46,7 +48,7 @@ impl Description {
     }
 
     pub fn column(&self, name: &str) -> Option<&CatalogColumn> {
-        self.columns.iter().find(|it| it.column.name == name)
+        self.columns.iter().find(|known| known.column.name == name)
     }
 }
 

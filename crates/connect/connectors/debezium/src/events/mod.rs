@@ -16,7 +16,7 @@ mod transactions;
 
 pub use changes::Events;
 pub use column::Cell;
-pub use copied::Copied;
+pub use copied::SnapshotRecords;
 pub use description::{Description, Relation, RelationColumn};
 pub use source::Stamp;
 pub use table::Table;

@@ -8,14 +8,17 @@ use crate::settings::Options;
 use crate::settings::supported::{HEARTBEAT_NAME, HEARTBEAT_PREFIX, TOPIC_PREFIX};
 use crate::types::{optional, required, semantic};
 
+/// The schema of a struct that is one of Debezium's semantic types.
 pub fn struct_schema(name: &str, fields: Vec<Field>) -> Schema {
     semantic(Type::Struct(fields), name).build()
 }
 
+/// A struct with these values for the fields of `schema`.
 pub fn with_schema(schema: &Schema, values: Vec<Value>) -> SchemaAndValue {
     SchemaAndValue::new(schema, Struct::new(schema.clone(), values))
 }
 
+/// Makes the records that belong to no table: heartbeats and logical messages.
 pub struct Notices {
     heartbeat_topic: Arc<str>,
     heartbeat_key: SchemaAndValue,
@@ -40,7 +43,8 @@ impl Notices {
         let body =
             struct_schema("connector.postgresql.Message", vec![optional("prefix", Type::String), content]);
         let mut fields = vec![required("op", Type::String), optional("ts_ms", Type::Int64)];
-        fields.extend(blocks.into_iter().chain([Field::new("message", body.clone())]));
+        fields.extend(blocks);
+        fields.push(Field::new("message", body.clone()));
         Notices {
             heartbeat_topic,
             heartbeat_key: with_schema(&server, vec![prefix.into()]),
@@ -68,7 +72,8 @@ impl Notices {
         &self,
         prefix: &str,
         content: Value,
-        [source, transaction]: [Value; 2],
+        source: Value,
+        transaction: Value,
         now_ns: i64,
     ) -> Record {
         let body = with_schema(&self.message_body, vec![prefix.into(), content]).value;

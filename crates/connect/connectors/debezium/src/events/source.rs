@@ -22,21 +22,24 @@ pub struct Stamp {
     pub lsn: Lsn,
     pub last_commit: Option<Lsn>,
     pub tx_id: Option<i64>,
-    /// Of the commit.
+    /// The time of the commit.
     pub time_us: i64,
+    /// The name and LSN of the origin, if the transaction is replicated from another server.
     pub origin: Option<(Arc<str>, Lsn)>,
-    /// When the task has read it.
+    /// The time at which the task has read the change.
     pub now_ns: i64,
 }
 
 pub struct SourceBlock {
     pub schema: Schema,
-    /// `version`, `connector`, `name` and `db`.
+    /// The values of `version`, `connector`, `name` and `db`, which are the same in all records.
     constants: [Value; 4],
-    /// A buffer for `sequence`.
-    text: Vec<u8>,
-    /// The last `sequence`, with its two positions.
-    last: (Option<(Option<Lsn>, Lsn)>, Value),
+    /// The buffer in which the field `sequence` is written.
+    sequence_buffer: Vec<u8>,
+    /// The last value of the field `sequence`.
+    sequence: Value,
+    /// The last commit and the LSN that `sequence` contains; `None` before the first record.
+    sequence_positions: Option<(Option<Lsn>, Lsn)>,
 }
 
 impl SourceBlock {
@@ -66,8 +69,9 @@ impl SourceBlock {
             schema: semantic(Type::Struct(fields), "connector.postgresql.Source").build(),
             constants: [VERSION, "postgresql", options.text(&TOPIC_PREFIX), options.text(&DATABASE)]
                 .map(Value::from),
-            text: Vec::new(),
-            last: (None, Value::Null),
+            sequence_buffer: Vec::new(),
+            sequence: Value::Null,
+            sequence_positions: None,
         }
     }
 
@@ -80,6 +84,7 @@ impl SourceBlock {
             connector,
             name,
             (stamp.time_us / 1000).into(),
+            // The field `snapshot`, which is filled later in the records of a snapshot.
             Value::Null,
             database,
             self.sequence(stamp),
@@ -89,6 +94,7 @@ impl SourceBlock {
             table,
             stamp.tx_id.into(),
             stamp.lsn.cast_signed().into(),
+            // The field `xmin`.
             Value::Null,
             stamp.origin.as_ref().map(|(name, _)| name.clone()).into(),
             stamp.origin.as_ref().map(|(_, lsn)| lsn.cast_signed()).into(),
@@ -96,22 +102,30 @@ impl SourceBlock {
         Struct::new(self.schema.clone(), values).into()
     }
 
-    /// `["commit","lsn"]`. The rows of a snapshot, and those of a page in a `COPY`, share one text.
+    /// The field `sequence`, which is the JSON text `["commit","lsn"]`. The last text is kept, because the
+    /// rows of a snapshot, and those of a page in a `COPY`, all have the same one.
     fn sequence(&mut self, stamp: &Stamp) -> Value {
-        if self.last.0 != Some((stamp.last_commit, stamp.lsn)) {
-            self.text.clear();
-            for (lsn, before) in [(stamp.last_commit, b'['), (Some(stamp.lsn), b',')] {
-                self.text.push(before);
-                self.text.extend_from_slice(if lsn.is_some() { b"\"" } else { b"null" });
-                if let Some(lsn) = lsn {
-                    write_integer(&mut self.text, lsn.cast_signed());
-                    self.text.push(b'"');
-                }
+        let positions = Some((stamp.last_commit, stamp.lsn));
+        if self.sequence_positions != positions {
+            let text = &mut self.sequence_buffer;
+            text.clear();
+            text.push(b'[');
+            match stamp.last_commit {
+                Some(last_commit) => write_quoted(text, last_commit),
+                None => text.extend_from_slice(b"null"),
             }
-            self.text.push(b']');
-            self.last =
-                (Some((stamp.last_commit, stamp.lsn)), str::from_utf8(&self.text).unwrap_or_default().into());
+            text.push(b',');
+            write_quoted(text, stamp.lsn);
+            text.push(b']');
+            self.sequence = str::from_utf8(&self.sequence_buffer).unwrap_or_default().into();
+            self.sequence_positions = positions;
         }
-        self.last.1.clone()
+        self.sequence.clone()
     }
+}
+
+fn write_quoted(text: &mut Vec<u8>, lsn: Lsn) {
+    text.push(b'"');
+    write_integer(text, lsn.cast_signed());
+    text.push(b'"');
 }

@@ -13,22 +13,30 @@ use crate::types::{optional, required};
 
 pub struct Table {
     pub relation: Relation,
-    /// `schema.table`.
+    /// The name in messages and in the metadata of transactions: `schema.table`.
     pub id: Arc<str>,
     /// The fields `schema` and `table` of the source block.
     pub names: [Value; 2],
     pub topic: Arc<str>,
+    /// The schema of the records' values.
     pub envelope: Schema,
-    key: Option<Part>,
-    row: Part,
+    /// `None` if the table has no key.
+    key: Option<ColumnStruct>,
+    row: ColumnStruct,
     /// The positions of the enums in `row`.
     enums: Vec<usize>,
 }
 
-/// A struct of columns.
-struct Part {
+/// The struct that some columns form: the key, or the row in `before` and `after`.
+struct ColumnStruct {
     schema: Schema,
     columns: Vec<Column>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Presence {
+    Required,
+    Optional,
 }
 
 impl Table {
@@ -43,31 +51,29 @@ impl Table {
         let parts = [options.text(&TOPIC_PREFIX), &relation.schema, &relation.name];
         let topic = options.topic(&parts);
         let named = |suffix| options.schema_names.of_schema(&format!("{topic}.{suffix}"));
-        let column = |index| Column::new(&relation, index, description, options);
         let mut columns = Vec::new();
-        for (index, it) in relation.columns.iter().enumerate() {
-            if options.columns.allows(&format!("{id}.{}", it.name))? {
-                columns.extend(column(index));
+        for (index, column) in relation.columns.iter().enumerate() {
+            if options.columns.allows(&format!("{id}.{}", column.name))? {
+                columns.extend(Column::new(&relation, index, description, options));
             }
         }
-        let row = Part::new(&named("Value"), columns, true)?;
+        // A row is optional, because an insert has no `before` and a delete no `after`.
+        let row = ColumnStruct::new(&named("Value"), columns, Presence::Optional)?;
         let indexes = key_indexes(&relation, description, options)?;
-        let key = match indexes.is_empty() {
-            true => None,
-            false => Some(Part::new(
-                &named("Key"),
-                key_columns(&relation, &indexes, description, options)?,
-                false,
-            )?),
+        let key = if indexes.is_empty() {
+            None
+        } else {
+            let columns = key_columns(&relation, &indexes, description, options)?;
+            Some(ColumnStruct::new(&named("Key"), columns, Presence::Required)?)
         };
+        let enums =
+            (0..row.columns.len()).filter(|index| row.columns[*index].codec.labels().is_some()).collect();
         Ok(Table {
             id: id.into(),
             names: [relation.schema.as_str().into(), relation.name.as_str().into()],
             envelope: envelope(&named("Envelope"), &row.schema, blocks),
             topic: topic.into(),
-            enums: (0..row.columns.len())
-                .filter(|index| row.columns[*index].codec.labels().is_some())
-                .collect(),
+            enums,
             key,
             row,
             relation,
@@ -76,7 +82,8 @@ impl Table {
 
     /// Whether a key or a value contains the column with this position.
     pub fn uses(&self, index: usize) -> bool {
-        self.key.iter().chain([&self.row]).flat_map(|part| &part.columns).any(|column| column.index == index)
+        let is_in_key = self.key.as_ref().is_some_and(|key| key.contains(index));
+        is_in_key || self.row.contains(index)
     }
 
     /// The labels of a row that the schemas of their enums lack, with the positions of their columns.
@@ -84,15 +91,20 @@ impl Table {
         self.enums.iter().map(|index| &self.row.columns[*index]).filter_map(|column| {
             let Some(Cell::Text(text)) = row.get(column.index) else { return None };
             let is_known = column.codec.labels().unwrap_or_default().iter().any(|label| label == text);
-            (!is_known).then(|| (column.index, (*text).to_owned()))
+            if is_known { None } else { Some((column.index, (*text).to_owned())) }
         })
     }
 
     /// The positions, in ascending order, of the unchanged values that `old` lacks too and that have no placeholder.
     pub fn unavailable(&self, row: &[Cell<'_>], old: Option<&[Cell<'_>]>) -> Vec<usize> {
-        let lacks =
-            |index: &usize| row.get(*index).is_some_and(|it| it.or_from(old, *index) == Cell::Unchanged);
-        self.row.columns.iter().filter(|it| it.unchanged.is_none()).map(|it| it.index).filter(lacks).collect()
+        let mut indexes = Vec::new();
+        for column in &self.row.columns {
+            let Some(cell) = row.get(column.index) else { continue };
+            if column.placeholder.is_none() && cell.or_from(old, column.index) == Cell::Unchanged {
+                indexes.push(column.index);
+            }
+        }
+        indexes
     }
 
     /// The key and the value of a row. Unchanged values are taken from `old`, which must have been read before.
@@ -115,19 +127,26 @@ impl Table {
     }
 }
 
-impl Part {
-    fn new(name: &str, columns: Vec<Column>, is_optional: bool) -> Result<Part, Failure> {
+impl ColumnStruct {
+    fn new(name: &str, columns: Vec<Column>, presence: Presence) -> Result<ColumnStruct, Failure> {
         let fields: Vec<Field> = columns.iter().map(|column| column.field.clone()).collect();
+        let is_optional = presence == Presence::Optional;
         let schema =
             SchemaBuilder { is_optional, ..SchemaBuilder::new(Type::Struct(fields)).named(name) }.build();
-        match schema.fields().iter().enumerate().find(|(index, it)| schema.index_of(&it.name) != Some(*index))
-        {
-            Some((_, field)) => Err(Failure::fatal(format!(
-                "{name} would have two fields named {}; use field.name.adjustment.mode=avro_unicode",
-                field.name
-            ))),
-            None => Ok(Part { schema, columns }),
+        // The adjustment of names can give two columns the same field name.
+        for (index, field) in schema.fields().iter().enumerate() {
+            if schema.index_of(&field.name) != Some(index) {
+                return Err(Failure::fatal(format!(
+                    "{name} would have two fields named {}; use field.name.adjustment.mode=avro_unicode",
+                    field.name
+                )));
+            }
         }
+        Ok(ColumnStruct { schema, columns })
+    }
+
+    fn contains(&self, index: usize) -> bool {
+        self.columns.iter().any(|column| column.index == index)
     }
 
     fn read(&self, row: &[Cell<'_>], old: Option<&[Cell<'_>]>) -> Result<Value, Failure> {
@@ -139,7 +158,8 @@ impl Part {
     }
 }
 
-/// None may be left out, because different rows would then have one key.
+/// The columns of the key. One of an unknown type is an error: if it were left out, different rows would have
+/// one key.
 fn key_columns(
     relation: &Relation,
     indexes: &[usize],
@@ -155,11 +175,12 @@ fn key_columns(
                 "The key column {path} is outside the replica identity, so deletes have wrong keys; set REPLICA IDENTITY FULL"
             );
         }
-        columns.push(Column::new(relation, index, description, options).ok_or_else(|| {
-            Failure::fatal(format!(
+        let Some(column) = Column::new(relation, index, description, options) else {
+            return Err(Failure::fatal(format!(
                 "the key column {path} has an unknown type; set include.unknown.datatypes=true"
-            ))
-        })?);
+            )));
+        };
+        columns.push(column);
     }
     Ok(columns)
 }
@@ -175,20 +196,36 @@ fn key_indexes(
     for pattern in &options.key_columns {
         for (index, column) in relation.columns.iter().enumerate() {
             let path = format!("{}.{}.{}", relation.schema, relation.name, column.name);
-            indexes.extend((pattern.matches(&path)? && !indexes.contains(&index)).then_some(index));
+            if pattern.matches(&path)? && !indexes.contains(&index) {
+                indexes.push(index);
+            }
         }
     }
     if !indexes.is_empty() {
         return Ok(indexes);
     }
-    let mut key: Vec<_> = description.columns.iter().filter(|it| it.key_place.is_some()).collect();
-    klamm_base::sorting::sort_by_key(&mut key, |it| it.key_place);
-    let found = key.iter().map(|it| relation.columns.iter().position(|column| column.name == it.column.name));
-    let identity =
-        || (0..relation.columns.len()).filter(|index| relation.columns[*index].is_identity).collect();
-    Ok(found.collect::<Option<Vec<_>>>().filter(|found| !found.is_empty()).unwrap_or_else(identity))
+    if let Some(indexes) = catalog_key_indexes(relation, description) {
+        return Ok(indexes);
+    }
+    Ok((0..relation.columns.len()).filter(|index| relation.columns[*index].is_identity).collect())
 }
 
+/// The positions of the columns of the catalog's key; `None` if there is no key, or if the rows lack one of
+/// its columns.
+fn catalog_key_indexes(relation: &Relation, description: &Description) -> Option<Vec<usize>> {
+    let mut key: Vec<_> = description.columns.iter().filter(|known| known.key_place.is_some()).collect();
+    if key.is_empty() {
+        return None;
+    }
+    klamm_base::sorting::sort_by_key(&mut key, |known| known.key_place);
+    let mut indexes = Vec::new();
+    for known in key {
+        indexes.push(relation.columns.iter().position(|column| column.name == known.column.name)?);
+    }
+    Some(indexes)
+}
+
+/// The schema of a record's value: the old row, the new row, and what describes the change.
 fn envelope(name: &str, row: &Schema, blocks: [Field; 2]) -> Schema {
     let mut fields = vec![Field::new("before", row.clone()), Field::new("after", row.clone())];
     fields.extend(blocks);

@@ -19,11 +19,17 @@ pub struct Transactions {
     key: Schema,
     value: Schema,
     topic: Arc<str>,
-    /// The id of the open transaction.
+    /// The id of the open transaction. It is always `None` if the metadata is not enabled.
     id: Option<i64>,
+    /// Number of changes in the open transaction.
     total: i64,
-    /// Number of changes of each table.
-    counts: Vec<(Arc<str>, i64)>,
+    counts: Vec<TableCount>,
+}
+
+/// Number of changes of one table in the open transaction.
+struct TableCount {
+    table: Arc<str>,
+    count: i64,
 }
 
 impl Transactions {
@@ -59,37 +65,45 @@ impl Transactions {
     }
 
     pub fn begin(&mut self, tx_id: i64, lsn: Lsn, time_us: i64) -> Option<Record> {
-        self.id = self.is_enabled.then_some(tx_id);
-        Some(self.record("BEGIN", id_at(self.id?, lsn), [Value::Null, Value::Null], time_us))
+        if !self.is_enabled {
+            return None;
+        }
+        self.id = Some(tx_id);
+        Some(self.record("BEGIN", id_at(tx_id, lsn), Value::Null, Value::Null, time_us))
     }
 
     /// Counts a change, and returns its field `transaction`.
     pub fn count(&mut self, table: &Arc<str>, lsn: Lsn) -> Value {
         let Some(id) = self.id else { return Value::Null };
-        let index = self.counts.iter().rposition(|(name, _)| name == table).unwrap_or_else(|| {
-            self.counts.push((table.clone(), 0));
-            self.counts.len() - 1
-        });
+        let index = match self.counts.iter().rposition(|entry| entry.table == *table) {
+            Some(index) => index,
+            None => {
+                self.counts.push(TableCount { table: table.clone(), count: 0 });
+                self.counts.len() - 1
+            }
+        };
         self.total += 1;
-        self.counts[index].1 += 1;
-        Struct::new(self.block.clone(), vec![id_at(id, lsn), self.total.into(), self.counts[index].1.into()])
-            .into()
+        self.counts[index].count += 1;
+        let values = vec![id_at(id, lsn), self.total.into(), self.counts[index].count.into()];
+        Struct::new(self.block.clone(), values).into()
     }
 
     pub fn end(&mut self, lsn: Lsn, time_us: i64) -> Option<Record> {
         let id = self.id.take()?;
+        let total = std::mem::take(&mut self.total);
         let counts = std::mem::take(&mut self.counts);
-        let mut tables: Vec<&str> = counts.iter().map(|(name, _)| &**name).collect();
+        // Debezium lists the tables in the order of Java's `HashMap`.
+        let mut tables: Vec<&str> = counts.iter().map(|entry| &*entry.table).collect();
         hash_order(&mut tables);
-        let collections = tables.iter().filter_map(|table| counts.iter().find(|(name, _)| **name == **table));
-        let collections = collections.map(|(name, count)| {
-            with_schema(&self.collection, vec![name.clone().into(), (*count).into()]).value
+        let entries = tables.iter().filter_map(|table| counts.iter().find(|entry| *entry.table == **table));
+        let collections = entries.map(|entry| {
+            with_schema(&self.collection, vec![entry.table.clone().into(), entry.count.into()]).value
         });
-        let totals = [std::mem::take(&mut self.total).into(), Value::Array(collections.collect())];
-        Some(self.record("END", id_at(id, lsn), totals, time_us))
+        let collections = Value::Array(collections.collect());
+        Some(self.record("END", id_at(id, lsn), total.into(), collections, time_us))
     }
 
-    fn record(&self, status: &str, id: Value, [total, collections]: [Value; 2], time_us: i64) -> Record {
+    fn record(&self, status: &str, id: Value, total: Value, collections: Value, time_us: i64) -> Record {
         let value = with_schema(
             &self.value,
             vec![status.into(), id.clone(), total, collections, (time_us / 1000).into()],
@@ -97,11 +111,14 @@ impl Transactions {
         Record { key: with_schema(&self.key, vec![id]), ..Record::new(self.topic.clone(), value) }
     }
 
-    pub fn with_counts(&self, offset: Fields) -> Fields {
+    /// Adds the id and the counts of the open transaction to an offset.
+    pub fn with_counts(&self, mut offset: Fields) -> Fields {
         let Some(id) = &self.id else { return offset };
-        self.counts.iter().fold(offset.with("transaction_id", id.to_string()), |offset, (table, count)| {
-            offset.with(&format!("transaction_data_collection_order_{table}"), *count)
-        })
+        offset = offset.with("transaction_id", id.to_string());
+        for TableCount { table, count } in &self.counts {
+            offset = offset.with(&format!("transaction_data_collection_order_{table}"), *count);
+        }
+        offset
     }
 }
 

@@ -9,12 +9,13 @@ pub struct Patterns(Vec<Pattern>);
 impl Patterns {
     /// Commas separate the expressions; `\,` is a comma within one.
     pub fn parse(list: &str) -> Result<Patterns, Failure> {
+        // A zero byte replaces each escaped comma while the list is split.
         let list = list.replace("\\,", "\0");
-        let entries = list.split(',').map(str::trim).filter(|entry| !entry.is_empty());
-        entries
-            .map(|entry| Pattern::ignoring_case(&entry.replace('\0', ",")))
-            .collect::<Result<_, _>>()
-            .map(Patterns)
+        let mut patterns = Vec::new();
+        for entry in list.split(',').map(str::trim).filter(|entry| !entry.is_empty()) {
+            patterns.push(Pattern::ignoring_case(&entry.replace('\0', ","))?);
+        }
+        Ok(Patterns(patterns))
     }
 
     /// The position of the first expression that matches.
@@ -40,7 +41,9 @@ pub struct Filter {
 }
 
 impl Filter {
-    pub fn new(settings: &Settings, [included, excluded]: &[Setting; 2]) -> Result<Filter, Failure> {
+    /// `lists` are the settings of the include list and of the exclude list.
+    pub fn new(settings: &Settings, lists: &[Setting; 2]) -> Result<Filter, Failure> {
+        let [included, excluded] = lists;
         let included = settings.text(included);
         let excluded = settings.text(excluded);
         Ok(Filter { included: Patterns::parse(included)?, excluded: Patterns::parse(excluded)? })
@@ -53,20 +56,24 @@ impl Filter {
 
 /// A problem for each pair of an include list and an exclude list that are both set.
 pub fn conflicts(settings: &Settings, pairs: &[[Setting; 2]]) -> Vec<Problem> {
-    let both = pairs.iter().filter(|pair| pair.iter().all(|list| !settings.text(list).is_empty()));
-    both.map(|[first, second]| {
-        Problem::new(second, format!("set only one of {} and {}", first.name, second.name))
-    })
-    .collect()
+    let mut problems = Vec::new();
+    for [included, excluded] in pairs {
+        if !settings.text(included).is_empty() && !settings.text(excluded).is_empty() {
+            let message = format!("set only one of {} and {}", included.name, excluded.name);
+            problems.push(Problem::new(excluded, message));
+        }
+    }
+    problems
 }
 
 /// The expressions of `message.key.columns`, each for `schema.table.column`, in the order of the keys' fields.
 pub fn key_columns(text: &str) -> Result<Vec<Pattern>, Failure> {
     let mut patterns = Vec::new();
     for entry in text.split(';').map(str::trim).filter(|entry| !entry.is_empty()) {
-        let parts = entry.split_once(':').filter(|(table, columns)| !table.is_empty() && !columns.is_empty());
-        let (table, columns) = parts
-            .ok_or_else(|| Failure::fatal(format!("{entry} does not have the form schema.table:columns")))?;
+        let (table, columns) = entry.split_once(':').unwrap_or_default();
+        if table.is_empty() || columns.is_empty() {
+            return Err(Failure::fatal(format!("{entry} does not have the form schema.table:columns")));
+        }
         for column in columns.split(',') {
             patterns.push(Pattern::ignoring_case(&format!("{table}.{}", column.trim()))?);
         }

@@ -7,33 +7,44 @@ const TOPIC_LENGTH_MAX: usize = 249;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Adjustment {
     None,
-    /// With an underscore.
+    /// An underscore replaces each of them.
     Avro,
-    /// With `_u` and the code of the character. Underscores are replaced too.
+    /// `_u` and the code of the character replace each of them. Underscores are replaced too.
     AvroUnicode,
+}
+
+/// The name of a schema may contain dots, and that of a field may not.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Dots {
+    Allowed,
+    Replaced,
 }
 
 impl Adjustment {
     pub fn of_schema(self, name: &str) -> String {
-        self.apply(name, true)
+        self.apply(name, Dots::Allowed)
     }
 
     pub fn of_field(self, name: &str) -> String {
-        self.apply(name, false)
+        self.apply(name, Dots::Replaced)
     }
 
-    fn apply(self, name: &str, allows_dots: bool) -> String {
+    fn apply(self, name: &str, dots: Dots) -> String {
         if self == Adjustment::None {
             return name.to_owned();
         }
         let mut adjusted = String::new();
+        // Debezium replaces Java's characters, which are UTF-16 units.
         for (index, unit) in name.encode_utf16().enumerate() {
             let character = char::from_u32(unit.into()).unwrap_or_default();
-            let may_follow = character.is_ascii_digit() || (allows_dots && character == '.');
+            let is_allowed_after_first =
+                character.is_ascii_digit() || (dots == Dots::Allowed && character == '.');
+            let is_allowed = character.is_ascii_alphabetic() || (index > 0 && is_allowed_after_first);
             match self {
-                _ if character.is_ascii_alphabetic() || (index > 0 && may_follow) => adjusted.push(character),
+                _ if is_allowed => adjusted.push(character),
                 Adjustment::AvroUnicode if unit < 0x100 => adjusted += &format!("_u00{unit:x}"),
                 Adjustment::AvroUnicode => adjusted += &format!("_u{unit:x}"),
+                // A digit at the beginning is kept, behind an underscore.
                 _ if character.is_ascii_digit() => adjusted.extend(['_', character]),
                 _ => adjusted.push('_'),
             }
@@ -48,11 +59,20 @@ fn is_allowed_in_topic(character: char) -> bool {
 
 /// A valid name of a topic: an underscore replaces each forbidden UTF-16 unit.
 pub fn topic_name(name: &str) -> String {
-    let units = name.encode_utf16().take(TOPIC_LENGTH_MAX).map(|unit| char::from_u32(unit.into()));
-    units.map(|character| character.filter(|it| is_allowed_in_topic(*it)).unwrap_or('_')).collect()
+    let mut topic = String::new();
+    for unit in name.encode_utf16().take(TOPIC_LENGTH_MAX) {
+        match char::from_u32(unit.into()) {
+            Some(character) if is_allowed_in_topic(character) => topic.push(character),
+            _ => topic.push('_'),
+        }
+    }
+    topic
 }
 
 pub fn invalid_in_topic(part: &str) -> Option<String> {
     let is_valid = !part.is_empty() && part.chars().all(is_allowed_in_topic);
-    (!is_valid).then(|| "it must consist of letters, digits, hyphens, dots and underscores".to_owned())
+    if is_valid {
+        return None;
+    }
+    Some("it must consist of letters, digits, hyphens, dots and underscores".to_owned())
 }

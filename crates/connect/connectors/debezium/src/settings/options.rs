@@ -14,7 +14,8 @@ use crate::types::{BinaryMode, DecimalMode, Modes, TimeMode, from_hex};
 /// Size of the rows after which a batch ends.
 const BATCH_BYTES: usize = 4 << 20;
 const ONE_DAY: Duration = Duration::from_secs(86_400);
-/// The text forms that `types` reads, and no timeout that would end a long snapshot.
+/// The settings of each session. They select the text forms that `types` reads, and turn off the timeouts
+/// that would end a long snapshot.
 const SESSION: [(&str, &str); 9] = [
     ("application_name", "Klamm change data capture"),
     ("DateStyle", "ISO"),
@@ -59,7 +60,7 @@ pub struct Options {
     pub messages: Filter,
     pub snapshot_tables: Patterns,
     pub key_columns: Vec<Pattern>,
-    /// The codes of the operations without records.
+    /// The codes in `skipped.operations`, such as `b't'`. These operations give no records.
     pub skipped: Vec<u8>,
     pub skips_unchanged: bool,
     pub has_tombstones: bool,
@@ -69,6 +70,7 @@ pub struct Options {
 impl Options {
     pub fn new(settings: &Settings) -> Result<Options, Failure> {
         use {PublicationMode as P, SnapshotMode as S};
+        // These lists are in the order of the choices of their settings.
         let adjustments = [Adjustment::None, Adjustment::Avro, Adjustment::AvroUnicode];
         let snapshot_modes = [S::Initial, S::NoData, S::InitialOnly, S::Always, S::WhenNeeded];
         let publication_modes = [P::AllTables, P::Filtered, P::NoTables, P::Disabled];
@@ -133,8 +135,8 @@ impl Options {
             key: given(&SSL_KEY).map(Into::into),
             key_password: given(&SSL_PASSWORD).map(Password::new),
         };
-        options.timeout =
-            Some(settings.millis(&QUERY_TIMEOUT)).filter(|time| !time.is_zero()).unwrap_or(ONE_DAY);
+        let timeout = settings.millis(&QUERY_TIMEOUT);
+        options.timeout = if timeout.is_zero() { ONE_DAY } else { timeout };
         options.keepalive = settings.flag(&TCP_KEEPALIVE);
         options
     }
@@ -148,21 +150,27 @@ fn chosen(settings: &Settings, setting: &Setting) -> usize {
 
 fn modes(settings: &Settings) -> Modes {
     use {BinaryMode as B, DecimalMode as D, TimeMode as T};
-    let times =
+    // These lists are in the order of the choices of their settings.
+    let decimal_modes = [D::Precise, D::Double, D::Text];
+    let time_modes =
         [T::Adaptive, T::AdaptiveTimeMicroseconds, T::Connect, T::IsoString, T::Microseconds, T::Nanoseconds];
-    let placeholder = settings.text(&PLACEHOLDER);
+    let binary_modes = [B::Bytes, B::Base64, B::Base64UrlSafe, B::Hex];
     Modes {
-        decimal: [D::Precise, D::Double, D::Text][chosen(settings, &DECIMAL_MODE)],
-        time: times[chosen(settings, &TIME_MODE)],
-        binary: [B::Bytes, B::Base64, B::Base64UrlSafe, B::Hex][chosen(settings, &BINARY_MODE)],
+        decimal: decimal_modes[chosen(settings, &DECIMAL_MODE)],
+        time: time_modes[chosen(settings, &TIME_MODE)],
+        binary: binary_modes[chosen(settings, &BINARY_MODE)],
         interval_is_text: settings.is(&INTERVAL_MODE, "string"),
         hstore_is_map: settings.is(&HSTORE_MODE, "map"),
         includes_unknown: settings.flag(&UNKNOWN_TYPES),
         money_scale: settings.number(&MONEY_DIGITS) as i32,
-        placeholder: placeholder
-            .strip_prefix("hex:")
-            .and_then(from_hex)
-            .unwrap_or_else(|| placeholder.into())
-            .into(),
+        placeholder: placeholder_bytes(settings.text(&PLACEHOLDER)).into(),
+    }
+}
+
+/// The bytes of the placeholder, which is given as text or as `hex:` and hexadecimal digits.
+fn placeholder_bytes(text: &str) -> Vec<u8> {
+    match text.strip_prefix("hex:").and_then(from_hex) {
+        Some(bytes) => bytes,
+        None => text.into(),
     }
 }

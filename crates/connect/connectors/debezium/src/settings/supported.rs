@@ -8,7 +8,7 @@ use super::filters::{invalid_key_columns, invalid_patterns};
 use super::names::invalid_in_topic;
 use crate::types::from_hex;
 
-/// One of `values`; the first is the default.
+/// A setting that must have one of `values`. The first is the default.
 const fn choice(name: &'static str, values: &'static [&'static str]) -> Setting {
     Setting::string(name).default(values[0]).rule(Rule::OneOfAnyCase(values))
 }
@@ -24,13 +24,23 @@ const fn topic_part(name: &'static str, doc: &'static str) -> Setting {
 fn invalid_slot_name(name: &str) -> Option<String> {
     let is_allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'_';
     let is_valid = (1..=63).contains(&name.len()) && name.bytes().all(is_allowed);
-    (!is_valid).then(|| "the name must have 1 to 63 lower-case letters, digits and underscores".to_owned())
+    if is_valid {
+        return None;
+    }
+    Some("the name must have 1 to 63 lower-case letters, digits and underscores".to_owned())
 }
 
 fn invalid_placeholder(text: &str) -> Option<String> {
-    from_hex(text.strip_prefix("hex:")?)
-        .is_none()
-        .then(|| "pairs of hexadecimal digits must follow hex:".to_owned())
+    let digits = text.strip_prefix("hex:")?;
+    match from_hex(digits) {
+        Some(_) => None,
+        None => Some("pairs of hexadecimal digits must follow hex:".to_owned()),
+    }
+}
+
+/// An empty name is valid: the topic is then named after the prefixes.
+fn invalid_heartbeat_topic(name: &str) -> Option<String> {
+    if name.is_empty() { None } else { invalid_in_topic(name) }
 }
 
 pub const HOSTNAME: Setting = Setting::string("database.hostname")
@@ -70,7 +80,7 @@ pub const HEARTBEAT_PREFIX: Setting =
     topic_part("topic.heartbeat.prefix", "First part of the topic of heartbeats.")
         .default("__debezium-heartbeat");
 pub const HEARTBEAT_NAME: Setting = Setting::string("topic.heartbeat.name")
-    .rule(Rule::Custom(|name| invalid_in_topic(name).filter(|_| !name.is_empty())))
+    .rule(Rule::Custom(invalid_heartbeat_topic))
     .doc("Whole name of the topic of heartbeats.");
 pub const HEARTBEAT_INTERVAL: Setting = Setting::int("heartbeat.interval.ms")
     .default("0")

@@ -4,10 +4,12 @@ use klamm_connect_api::Setting;
 
 use super::supported::*;
 
+/// A setting that is accepted but has no effect, for this reason.
 const fn ignored(name: &'static str, reason: &'static str) -> Setting {
     Setting::string(name).no_effect(reason)
 }
 
+/// Like [`ignored`], for all settings that begin with `prefix`.
 const fn all_ignored(prefix: &'static str, reason: &'static str) -> Setting {
     Setting::prefix(prefix).no_effect(reason)
 }
@@ -17,10 +19,12 @@ const fn only(name: &'static str, default: &'static str) -> Setting {
     Setting::string(name).default(default).unsupported()
 }
 
+/// A setting that must be missing.
 const fn refused(name: &'static str) -> Setting {
     Setting::string(name).unsupported()
 }
 
+/// Like [`refused`], for all settings that begin with `prefix`.
 const fn all_refused(prefix: &'static str) -> Setting {
     Setting::prefix(prefix).unsupported()
 }

@@ -12,14 +12,24 @@ use crate::events::{Cell, Description, Events, Relation, Stamp, Table};
 use crate::offset::{After, Lsn, Offset};
 use crate::settings::Options;
 
+/// A label of an enum that a row has, but the schema of its column lacks.
+#[derive(PartialEq, Eq, Hash)]
+struct UnknownLabel {
+    table_oid: u32,
+    column_index: usize,
+    label: String,
+}
+
 pub struct Capture {
     options: Rc<Options>,
     pub events: Events,
     pub position: Position,
-    /// By oid; `None` for a table that the filters exclude.
+    /// The tables that the stream has described, by oid. The value is `None` if the filters exclude the
+    /// table.
     tables: HashMap<u32, Option<Table>>,
-    /// The oid, column and label of each value of an enum that has needed the catalog. A renamed label is never there.
-    sought_labels: HashSet<(u32, usize, String)>,
+    /// The labels for which the catalog has been read. A label that has been renamed is never found there,
+    /// and without this set each row that has it would cost a query.
+    sought_labels: HashSet<UnknownLabel>,
     /// The name and LSN of the transaction's origin.
     origin: Option<(Arc<str>, Lsn)>,
     /// The records of the next batch.
@@ -44,26 +54,35 @@ impl Capture {
     ///
     /// No message announces a new label of an enum, so a row with an unknown one also needs the catalog.
     pub fn needs_description(&mut self, message: &Message<'_>) -> Result<Option<Relation>, Failure> {
-        Ok(match message {
-            Message::Relation(it) => self.options.captures(&it.schema, &it.name)?.then(|| it.clone()),
-            Message::Change { oid, new: Some(row), .. } => {
-                let Some(table) = table(&self.tables, *oid)? else { return Ok(None) };
-                let known = self.sought_labels.len();
-                self.sought_labels
-                    .extend(table.unknown_labels(row).map(|(column, label)| (*oid, column, label)));
-                (self.sought_labels.len() > known).then(|| table.relation.clone())
+        match message {
+            Message::Relation(relation) => {
+                let is_captured = self.options.captures(&relation.schema, &relation.name)?;
+                if is_captured { Ok(Some(relation.clone())) } else { Ok(None) }
             }
-            _ => None,
-        })
+            Message::Change { oid, new: Some(row), .. } => {
+                let Some(table) = described_table(&self.tables, *oid)? else { return Ok(None) };
+                let mut has_new_label = false;
+                for (column_index, label) in table.unknown_labels(row) {
+                    let unknown = UnknownLabel { table_oid: *oid, column_index, label };
+                    if self.sought_labels.insert(unknown) {
+                        has_new_label = true;
+                    }
+                }
+                if has_new_label { Ok(Some(table.relation.clone())) } else { Ok(None) }
+            }
+            _ => Ok(None),
+        }
     }
 
-    /// `None` if it is not captured.
+    /// Returns `None` if the table is not captured.
     pub fn table(&self, oid: u32) -> Option<&Table> {
         self.tables.get(&oid)?.as_ref()
     }
 
     pub fn describe(&mut self, relation: Relation, description: &Description) -> Result<(), Failure> {
-        self.tables.insert(relation.oid, Some(self.events.table(relation, description)?));
+        let oid = relation.oid;
+        let table = self.events.table(relation, description)?;
+        self.tables.insert(oid, Some(table));
         Ok(())
     }
 
@@ -71,13 +90,14 @@ impl Capture {
     pub fn handle(&mut self, lsn: Lsn, message: Message<'_>, now_ns: i64) -> Result<(), Failure> {
         let before = self.records.len();
         // Repeated records are made too, because they count in the transaction's metadata and in the offset.
-        if !self.apply(lsn, message, now_ns)? {
+        let is_new = self.apply(lsn, message, now_ns)?;
+        if !is_new {
             self.records.truncate(before);
         }
         Ok(())
     }
 
-    /// Returns whether the message is new.
+    /// Adds the records of a message and advances the position. Returns whether the message is new.
     fn apply(&mut self, lsn: Lsn, message: Message<'_>, now_ns: i64) -> Result<bool, Failure> {
         match message {
             Message::Begin { tx_id, time_us } => {
@@ -90,51 +110,73 @@ impl Capture {
                 self.origin = None;
             }
             Message::Origin { name, lsn } => self.origin = Some((name.into(), lsn)),
-            Message::Relation(it) if !self.options.captures(&it.schema, &it.name)? => {
-                self.tables.insert(it.oid, None);
+            Message::Relation(relation) => {
+                // A captured table has already been added by `describe`.
+                if !self.options.captures(&relation.schema, &relation.name)? {
+                    self.tables.insert(relation.oid, None);
+                }
             }
-            Message::Relation(_) | Message::Type => {}
+            Message::Type => {}
             Message::Change { oid, old, new, is_update } => {
-                return self.change(
-                    oid,
-                    (old.as_deref(), new.as_deref(), is_update),
-                    &self.stamp(lsn, now_ns),
-                );
+                let stamp = self.stamp(lsn, now_ns);
+                return self.change(oid, old.as_deref(), new.as_deref(), is_update, &stamp);
             }
-            Message::Truncate { oids } => return self.truncate(&oids, &self.stamp(lsn, now_ns)),
+            Message::Truncate { oids } => {
+                let stamp = self.stamp(lsn, now_ns);
+                return self.truncate(&oids, &stamp);
+            }
             Message::Logical { is_transactional, prefix, content } => {
                 if !is_transactional {
                     self.position.end(lsn, After::Message);
                 }
-                self.events.logical_message(prefix, content, &self.stamp(lsn, now_ns), &mut self.records)?;
+                let stamp = self.stamp(lsn, now_ns);
+                self.events.logical_message(prefix, content, &stamp, &mut self.records)?;
+                // A logical message does not count as an event.
                 return Ok(self.position.change(lsn, After::Message, 0));
             }
         }
         Ok(true)
     }
 
-    fn change(&mut self, oid: u32, (old, new, is_update): Rows<'_>, stamp: &Stamp) -> Result<bool, Failure> {
-        let after = match new {
-            _ if is_update => After::Update,
-            Some(_) => After::Insert,
-            None => After::Delete,
+    /// Handles an insert, an update or a delete. Returns whether it is new.
+    fn change(
+        &mut self,
+        oid: u32,
+        old: Option<&[Cell<'_>]>,
+        new: Option<&[Cell<'_>]>,
+        is_update: bool,
+        stamp: &Stamp,
+    ) -> Result<bool, Failure> {
+        let after = if is_update {
+            After::Update
+        } else if new.is_some() {
+            After::Insert
+        } else {
+            After::Delete
         };
-        let weight = match table(&self.tables, oid)? {
+        let event_count = match described_table(&self.tables, oid)? {
             Some(table) => self.events.change(table, old, new, is_update, stamp, &mut self.records)?,
             None => 1,
         };
-        Ok(self.position.change(stamp.lsn, after, weight))
+        Ok(self.position.change(stamp.lsn, after, event_count))
     }
 
+    /// Returns whether the truncate is new. One that gives no records does not move the position.
     fn truncate(&mut self, oids: &[u32], stamp: &Stamp) -> Result<bool, Failure> {
-        let mut weight = 0;
-        for oid in oids.iter().filter(|_| !self.options.skipped.contains(&b't')) {
-            if let Some(table) = table(&self.tables, *oid)? {
+        if self.options.skipped.contains(&b't') {
+            return Ok(true);
+        }
+        let mut event_count = 0;
+        for oid in oids {
+            if let Some(table) = described_table(&self.tables, *oid)? {
                 self.events.truncate(table, stamp, &mut self.records);
-                weight += 1;
+                event_count += 1;
             }
         }
-        Ok(weight == 0 || self.position.change(stamp.lsn, After::Truncate, weight))
+        if event_count == 0 {
+            return Ok(true);
+        }
+        Ok(self.position.change(stamp.lsn, After::Truncate, event_count))
     }
 
     fn stamp(&self, lsn: Lsn, now_ns: i64) -> Stamp {
@@ -142,8 +184,8 @@ impl Capture {
         Stamp {
             lsn,
             last_commit: self.position.last_commit,
-            tx_id: transaction.map(|it| it.id),
-            time_us: transaction.map_or(now_ns / 1000, |it| it.time_us),
+            tx_id: transaction.map(|transaction| transaction.id),
+            time_us: transaction.map_or(now_ns / 1000, |transaction| transaction.time_us),
             origin: self.origin.clone(),
             now_ns,
         }
@@ -151,15 +193,18 @@ impl Capture {
 
     /// The offset after `records`, if it has changed. Call it only where `Position::may_end_batch` allows it.
     pub fn take_offset(&mut self) -> Option<Fields> {
-        Some(self.events.with_transaction_counts(self.position.take_offset()?.to_fields()))
+        let offset = self.position.take_offset()?;
+        Some(self.events.with_transaction_counts(offset.to_fields()))
     }
 }
 
-/// The old and the new row of a change, and whether it is an update.
-type Rows<'a> = (Option<&'a [Cell<'a>]>, Option<&'a [Cell<'a>]>, bool);
-
-fn table(tables: &HashMap<u32, Option<Table>>, oid: u32) -> Result<Option<&Table>, Failure> {
-    let unknown =
-        || Failure::fatal(format!("PostgreSQL has sent a change of the table {oid} without its description"));
-    tables.get(&oid).map(Option::as_ref).ok_or_else(unknown)
+/// Returns `None` for a table that the filters exclude, and fails for one that the stream has not described.
+/// This is no method, so that callers can change other fields of [`Capture`] while they hold the table.
+fn described_table(tables: &HashMap<u32, Option<Table>>, oid: u32) -> Result<Option<&Table>, Failure> {
+    match tables.get(&oid) {
+        Some(table) => Ok(table.as_ref()),
+        None => Err(Failure::fatal(format!(
+            "PostgreSQL has sent a change of the table {oid} without its description"
+        ))),
+    }
 }

@@ -19,24 +19,29 @@ pub struct Position {
     offset: Offset,
     /// Whether `offset` differs from the last one that was taken.
     has_advanced: bool,
-    /// The offset at the start, if it is within a transaction.
+    /// The offset from which the task has started, if it is within a transaction. The server sends that
+    /// transaction again from its beginning.
     stored: Option<Offset>,
     transaction: Option<Transaction>,
     /// The end of the last transaction, whatever keepalives have followed.
     pub last_commit: Option<Lsn>,
 }
 
+/// The transaction whose messages are arriving.
 #[derive(Clone, Copy)]
 pub struct Transaction {
     pub id: i64,
+    /// The time of its commit.
     pub time_us: i64,
+    /// The position of its last message so far.
     lsn: Lsn,
+    /// Number of events so far at `lsn`.
     events: u64,
 }
 
 impl Position {
     pub fn new(start: Offset) -> Position {
-        let stored = Some(start).filter(Offset::is_in_transaction);
+        let stored = if start.is_in_transaction() { Some(start) } else { None };
         let after = if start.after == After::Snapshot { After::Start } else { start.after };
         // Without `lsn_commit`, Debezium would repeat transactions that have committed after the first change's LSN.
         let offset = Offset { after, commit: Some(start.start()), ..start };
@@ -48,50 +53,60 @@ impl Position {
         self.transaction
     }
 
-    /// Returns whether the message is new.
+    /// Begins a transaction. Returns whether the message is new.
     pub fn begin(&mut self, lsn: Lsn, id: i64, time_us: i64) -> bool {
         self.transaction = Some(Transaction { id, time_us, lsn, events: 0 });
         self.change(lsn, After::Begin, 0)
     }
 
-    /// Counts a message within a transaction that has this number of events. Returns whether it is new.
-    pub fn change(&mut self, lsn: Lsn, after: After, weight: u64) -> bool {
+    /// Counts a message within a transaction, which gives `event_count` events. Returns whether the message
+    /// is new, and not one that was delivered before the task started.
+    pub fn change(&mut self, lsn: Lsn, after: After, event_count: u64) -> bool {
         let Some(transaction) = &mut self.transaction else { return true };
-        transaction.events = weight + if lsn == transaction.lsn { transaction.events } else { 0 };
-        transaction.lsn = lsn;
-        let tx_id = Some(transaction.id);
-        let time_us = transaction.time_us;
-        let events = transaction.events;
-        // A logical message has the LSN of its end, so a change with the same LSN follows it.
-        let place = |lsn: Lsn, after: After, events: u64| (after != After::Begin).then_some((lsn, events));
-        let is_read =
-            |it: Offset| it.tx_id == tx_id && place(lsn, after, events) <= place(it.lsn, it.after, it.events);
-        if self.stored.is_some_and(is_read) {
+        if lsn != transaction.lsn {
+            transaction.lsn = lsn;
+            transaction.events = 0;
+        }
+        transaction.events += event_count;
+        let offset = Offset {
+            after,
+            lsn,
+            commit: self.offset.commit,
+            events: transaction.events,
+            tx_id: Some(transaction.id),
+            time_us: transaction.time_us,
+        };
+        if let Some(stored) = self.stored
+            && stored.tx_id == offset.tx_id
+            && place_in_transaction(offset) <= place_in_transaction(stored)
+        {
             return false;
         }
-        self.advance(Offset { after, lsn, commit: self.offset.commit, events, tx_id, time_us });
+        self.advance(offset);
         true
     }
 
     /// A transaction, or a logical message outside of one, ends at `end`.
     pub fn end(&mut self, end: Lsn, after: After) {
         let transaction = self.transaction.take();
-        let tx_id = transaction.map(|it| it.id);
-        let time_us = transaction.map_or(self.offset.time_us, |it| it.time_us);
+        let tx_id = transaction.map(|transaction| transaction.id);
+        let time_us = transaction.map_or(self.offset.time_us, |transaction| transaction.time_us);
         self.last_commit = Some(end);
         self.advance(Offset { after, lsn: end, commit: Some(end), events: 0, tx_id, time_us });
     }
 
+    /// The server has sent all transactions that have committed before `end`.
     pub fn keepalive(&mut self, end: Lsn) {
         if self.transaction.is_some() || end <= self.offset.start() {
             return;
         }
-        // The server may pass other transactions before it reaches the commit of the stored one.
-        let (after, lsn) = match self.offset.is_in_transaction() {
-            true => (self.offset.after, self.offset.lsn),
-            false => (After::Commit, end),
-        };
-        self.advance(Offset { after, lsn, commit: Some(end), ..self.offset });
+        if self.offset.is_in_transaction() {
+            // The server may pass other transactions before it reaches the commit of the stored one, so the
+            // place within that transaction is kept.
+            self.advance(Offset { commit: Some(end), ..self.offset });
+        } else {
+            self.advance(Offset { after: After::Commit, lsn: end, commit: Some(end), ..self.offset });
+        }
     }
 
     fn advance(&mut self, offset: Offset) {
@@ -110,8 +125,24 @@ impl Position {
 
     /// The offset, if it has changed since the last call.
     pub fn take_offset(&mut self) -> Option<Offset> {
-        std::mem::take(&mut self.has_advanced).then_some(self.offset)
+        if !self.has_advanced {
+            return None;
+        }
+        self.has_advanced = false;
+        Some(self.offset)
     }
+}
+
+/// A key that sorts the offsets of one transaction. That of the begin message is `None`, which is the
+/// smallest.
+///
+/// A logical message has the LSN of its end, so a change with the same LSN follows it. It sorts first because
+/// it has no events.
+fn place_in_transaction(offset: Offset) -> Option<(Lsn, u64)> {
+    if offset.after == After::Begin {
+        return None;
+    }
+    Some((offset.lsn, offset.events))
 }
 
 #[cfg(test)]

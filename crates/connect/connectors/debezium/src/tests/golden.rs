@@ -14,7 +14,7 @@ use serde_json::Value as Json;
 use super::render;
 use super::scenario::{MARKER, Run, SCENARIOS, Scenario};
 use super::server::{properties, settings};
-use crate::events::{Copied, Description, Events, Relation, Stamp};
+use crate::events::{Description, Events, Relation, SnapshotRecords, Stamp};
 use crate::offset::{After, Offset};
 use crate::settings::Options;
 use crate::stream::{Capture, Message};
@@ -56,7 +56,7 @@ impl Recording {
 
     fn snapshot(&self) -> Vec<Record> {
         let (mut events, mut records) = (Events::new(self.options.clone(), ""), Vec::new());
-        let mut copied = Copied::new(Stamp {
+        let mut copied = SnapshotRecords::new(Stamp {
             lsn: 1,
             last_commit: None,
             tx_id: Some(1),

@@ -6,7 +6,8 @@ use klamm_java::JavaHashMap;
 use super::form::Form;
 use super::{literals, numeric, temporal};
 
-/// The form of a column with its final schema, which values that are structs refer to.
+/// Reads the values of one column. It has the column's final schema, because each value that is a struct
+/// refers to its schema.
 #[derive(Clone, Debug)]
 pub struct Codec {
     pub form: Form,
@@ -38,7 +39,10 @@ fn read(form: &Form, schema: &Schema, text: &str) -> Option<Value> {
         Form::Float64 => text.parse().ok().map(Value::Float64),
         Form::Text | Form::Enum(_) => Some(text.into()),
         Form::Bits => Some(Value::Bytes(literals::bits(text).into())),
-        Form::Binary(mode) => literals::from_hex(text.strip_prefix("\\x")?).map(|bytes| mode.value(bytes)),
+        Form::Binary(mode) => {
+            let bytes = literals::from_hex(text.strip_prefix("\\x")?)?;
+            Some(mode.value(bytes))
+        }
         Form::Unknown(mode) => Some(mode.value(text.into())),
         Form::Numeric(mode, scale) => numeric::numeric(text, *mode, *scale, schema),
         Form::Money(mode, scale) => numeric::money(text, *mode, *scale),
@@ -61,26 +65,30 @@ fn read(form: &Form, schema: &Schema, text: &str) -> Option<Value> {
     }
 }
 
-fn array(form: &Form, schema: &Schema, text: &str) -> Option<Value> {
-    let Type::Array(schema) = &schema.kind else { return None };
-    let delimiter = if let Form::Shape(shape) = form { shape.delimiter() } else { ',' };
+fn array(element_form: &Form, schema: &Schema, text: &str) -> Option<Value> {
+    let Type::Array(element_schema) = &schema.kind else { return None };
+    let delimiter = if let Form::Shape(shape) = element_form { shape.delimiter() } else { ',' };
     let elements = literals::array_elements(text, delimiter)?;
     let values = elements.iter().map(|element| match element {
-        Some(text) => read(form, schema, text),
-        None => schema.is_optional.then_some(Value::Null),
+        Some(text) => read(element_form, element_schema, text),
+        None if element_schema.is_optional => Some(Value::Null),
+        None => None,
     });
     values.collect::<Option<_>>().map(Value::Array)
 }
 
-/// Reads `{1:0.5,3:2}/5`.
+/// Reads `{1:0.5,3:2}/5`: the elements that are not zero, and the number of dimensions. The elements get the
+/// order of Java's `HashMap`, as in Debezium.
 fn sparse_vector(text: &str, schema: &Schema) -> Option<Value> {
     let (entries, dimensions) = text.strip_prefix('{')?.split_once("}/")?;
     let mut numbers = JavaHashMap::with_capacity(entries.split_terminator(',').count());
     for entry in entries.split_terminator(',') {
         let (index, number) = entry.split_once(':')?;
-        numbers.insert(i32::from(index.parse::<i16>().ok()?), Value::Float64(number.parse().ok()?));
+        let index: i16 = index.parse().ok()?;
+        numbers.insert(i32::from(index), Value::Float64(number.parse().ok()?));
     }
-    let entries =
-        Value::Map(numbers.into_iter().map(|(index, it)| (Value::Int16(index as i16), it)).collect());
-    Some(Struct::new(schema.clone(), vec![Value::Int16(dimensions.parse().ok()?), entries]).into())
+    let entries = numbers.into_iter().map(|(index, number)| (Value::Int16(index as i16), number));
+    let vector = Value::Map(entries.collect());
+    let dimensions = Value::Int16(dimensions.parse().ok()?);
+    Some(Struct::new(schema.clone(), vec![dimensions, vector]).into())
 }

@@ -14,20 +14,21 @@ pub enum Form {
     Float32,
     Float64,
     Text,
-    /// With the labels.
+    /// An enum with these labels.
     Enum(Vec<String>),
     Bits,
     Binary(BinaryMode),
-    /// The bytes of the text form.
+    /// A type that Debezium does not know. Its value is the bytes of the text form.
     Unknown(BinaryMode),
-    /// With the scale, if the column has one.
+    /// The number is the scale, if the column has one.
     Numeric(DecimalMode, Option<i32>),
+    /// The number is the scale, from `money.fraction.digits`.
     Money(DecimalMode, i32),
     Date(Unit),
     Time(Unit),
     Timestamp(Unit),
     ZonedTime,
-    /// With the number of digits after the point.
+    /// The number is that of the digits after the point.
     ZonedTimestamp(usize),
     IntervalMicros,
     IntervalText,

@@ -8,6 +8,15 @@ use super::schemas::{documented, optional, required};
 /// In PostGIS's extended WKB, this bit of the type says that the id of a reference system follows.
 const HAS_SRID: u32 = 0x2000_0000;
 
+// The types of figures in WKB.
+const WKB_POINT: u32 = 1;
+const WKB_LINE_STRING: u32 = 2;
+const WKB_POLYGON: u32 = 3;
+
+// The first byte of WKB gives the order of the bytes in its numbers.
+const WKB_BIG_ENDIAN: u8 = 0;
+const WKB_LITTLE_ENDIAN: u8 = 1;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Shape {
     Point,
@@ -87,45 +96,57 @@ impl Shape {
             Shape::Geometry | Shape::Geography => extended_wkb(text)?,
             _ => self.fields(text, schema)?,
         };
+        // The remaining fields, such as `extensions`, are null.
         values.resize(schema.fields().len(), Value::Null);
         Some(Struct::new(schema.clone(), values).into())
     }
 
+    /// The values of the struct's fields for one of PostgreSQL's own types, whose text is a list of numbers
+    /// in brackets.
     fn fields(self, text: &str, schema: &Schema) -> Option<Vec<Value>> {
         let words = text.split(|character| "()[]{}<>,".contains(character)).filter(|word| !word.is_empty());
         let numbers: Vec<f64> = words.map(|word| word.parse().ok()).collect::<Option<_>>()?;
-        let count = numbers.len() as u32 / 2;
+        let point_count = numbers.len() as u32 / 2;
         Some(match (self, &numbers[..]) {
             (Shape::Point, &[x, y]) => point(x, y),
             (Shape::Circle, &[x, y, radius]) => {
-                vec![Struct::new(schema.fields().first()?.schema.clone(), point(x, y)).into(), radius.into()]
+                let center_schema = schema.fields().first()?.schema.clone();
+                vec![Struct::new(center_schema, point(x, y)).into(), radius.into()]
             }
             (Shape::Line, &[a, b, c]) => vec![a.into(), b.into(), c.into()],
             (Shape::Box, &[x1, y1, x2, y2]) => {
-                figure(wkb(&[3, 1, 5], &[x1, y1, x1, y2, x2, y2, x2, y1, x1, y1]), &[("type", "box")])
+                figure(polygon(&[x1, y1, x1, y2, x2, y2, x2, y1, x1, y1]), &[("type", "box")])
             }
-            (Shape::Segment, _) => figure(wkb(&[2, count], &numbers), &[("type", "lseg")]),
+            (Shape::Segment, _) => {
+                figure(wkb(&[WKB_LINE_STRING, point_count], &numbers), &[("type", "lseg")])
+            }
             // Only the text of `zero` has no brackets.
             (Shape::Path, _) if !text.starts_with(['(', '[']) => {
-                figure(wkb(&[2, count], &numbers), &[("type", "path")])
+                figure(wkb(&[WKB_LINE_STRING, point_count], &numbers), &[("type", "path")])
             }
             (Shape::Path, _) => {
                 let is_closed = if text.starts_with('(') { "true" } else { "false" };
-                figure(wkb(&[2, count], &numbers), &[("type", "path"), ("closed", is_closed)])
+                figure(
+                    wkb(&[WKB_LINE_STRING, point_count], &numbers),
+                    &[("type", "path"), ("closed", is_closed)],
+                )
             }
             (Shape::Polygon, &[x, y, ..]) => {
+                // In WKB, a ring ends with its first point.
                 let ring = if numbers.ends_with(&[x, y]) { numbers } else { [numbers, vec![x, y]].concat() };
-                figure(wkb(&[3, 1, ring.len() as u32 / 2], &ring), &[("type", "polygon")])
+                figure(polygon(&ring), &[("type", "polygon")])
             }
             _ => return None,
         })
     }
 }
 
+/// The fields `x`, `y`, `wkb` and `srid`.
 fn point(x: f64, y: f64) -> Vec<Value> {
-    vec![x.into(), y.into(), wkb(&[1], &[x, y]), Value::Null]
+    vec![x.into(), y.into(), wkb(&[WKB_POINT], &[x, y]), Value::Null]
 }
 
+/// The fields `wkb`, `srid` and `extensions`.
 fn figure(wkb: Value, extensions: &[(&str, &str)]) -> Vec<Value> {
     vec![
         wkb,
@@ -134,18 +155,28 @@ fn figure(wkb: Value, extensions: &[(&str, &str)]) -> Vec<Value> {
     ]
 }
 
-/// `head` is the type and the counts.
+/// The WKB of a polygon that consists of one ring, and so has no holes.
+fn polygon(ring: &[f64]) -> Value {
+    let ring_count = 1;
+    let point_count = ring.len() as u32 / 2;
+    wkb(&[WKB_POLYGON, ring_count, point_count], ring)
+}
+
+/// `head` is the type of the figure and its counts of rings and points.
 fn wkb(head: &[u32], coordinates: &[f64]) -> Value {
-    let mut bytes = vec![1];
+    let mut bytes = vec![WKB_LITTLE_ENDIAN];
     bytes.extend(head.iter().flat_map(|number| number.to_le_bytes()));
     bytes.extend(coordinates.iter().flat_map(|number| number.to_le_bytes()));
     Value::Bytes(bytes.into())
 }
 
+/// The fields `wkb` and `srid` of a value of PostGIS, whose text is its extended WKB in hexadecimal.
 fn extended_wkb(text: &str) -> Option<Vec<Value>> {
     let bytes = from_hex(text)?;
-    let read = if *bytes.first()? == 0 { u32::from_be_bytes } else { u32::from_le_bytes };
-    let number = |start: usize| bytes.get(start..)?.first_chunk().copied().map(read);
-    let srid = (number(1)? & HAS_SRID != 0).then_some(number(5)?.cast_signed());
+    let read = if *bytes.first()? == WKB_BIG_ENDIAN { u32::from_be_bytes } else { u32::from_le_bytes };
+    let number_at = |start: usize| bytes.get(start..)?.first_chunk().copied().map(read);
+    let figure_type = number_at(1)?;
+    let after_type = number_at(5)?;
+    let srid = if figure_type & HAS_SRID != 0 { Some(after_type.cast_signed()) } else { None };
     Some(vec![Value::Bytes(bytes.into()), srid.into()])
 }

@@ -14,6 +14,7 @@ const FIRST_USER_OID: u32 = 16_384;
 const DOMAINS_MAX: usize = 100;
 /// Debezium leaves out arrays of these types, even with `include.unknown.datatypes`.
 const WITHOUT_ARRAYS: [&str; 8] = ["money", "name", "interval", "bit", "varbit", "xml", "point", "refcursor"];
+/// The types whose values are their text, with a plain string as the schema.
 const TEXTS: [&str; 15] = [
     "text",
     "varchar",
@@ -43,7 +44,7 @@ pub struct TypeInfo {
     pub modifier: i32,
     /// For an array, the type of its elements; otherwise 0.
     pub element: u32,
-    /// For an enum.
+    /// For an enum, its labels in their order.
     pub labels: Option<Vec<String>>,
 }
 
@@ -52,28 +53,36 @@ type Mapping = (Form, SchemaBuilder);
 /// The form and schema of a column with this type and modifier; `None` if the column is left out.
 pub fn form_of(types: &[TypeInfo], oid: u32, modifier: i32, modes: &Modes) -> Option<Mapping> {
     let unknown = || modes.includes_unknown.then(|| (Form::Unknown(modes.binary), modes.binary.schema()));
-    let Some((info, modifier)) = below_domains(types, oid, modifier) else { return unknown() };
+    let Some((info, modifier)) = resolve_domains(types, oid, modifier) else { return unknown() };
     let Some(element) = types.iter().find(|element| element.oid == info.element) else {
         return scalar(info, modifier, modes).or_else(unknown);
     };
+    // The type is an array.
     if element.oid < FIRST_USER_OID && WITHOUT_ARRAYS.contains(&element.name.as_str()) {
         return None;
     }
     let (form, mut schema) = scalar(element, modifier, modes).or_else(unknown)?;
+    // As in Debezium, the elements of arrays may be null except for these types.
     let is_required = matches!(form, Form::Enum(_) | Form::Unknown(_) | Form::Vector(_) | Form::SparseVector)
         || ["tsvector", "isbn"].contains(&element.name.as_str());
-    schema.is_optional |= !is_required;
+    if !is_required {
+        schema.is_optional = true;
+    }
     Some((Form::Array(Box::new(form)), SchemaBuilder::new(Type::Array(schema.build()))))
 }
 
-fn below_domains(types: &[TypeInfo], mut oid: u32, mut modifier: i32) -> Option<(&TypeInfo, i32)> {
+/// Follows a domain to the type that it restricts, through any further domains. Returns that type, and the
+/// first modifier on the way to it.
+fn resolve_domains(types: &[TypeInfo], mut oid: u32, mut modifier: i32) -> Option<(&TypeInfo, i32)> {
     for _ in 0..DOMAINS_MAX {
         let info = types.iter().find(|info| info.oid == oid)?;
         if info.base == 0 {
             return Some((info, modifier));
         }
         oid = info.base;
-        modifier = if modifier < 0 { info.modifier } else { modifier };
+        if modifier < 0 {
+            modifier = info.modifier;
+        }
     }
     None
 }
@@ -84,6 +93,7 @@ fn scalar(info: &TypeInfo, modifier: i32, modes: &Modes) -> Option<Mapping> {
             let schema = semantic(Type::String, "data.Enum").with_parameter("allowed", &labels.join(","));
             Some((Form::Enum(labels.clone()), schema))
         }
+        // Only the element of an array can still be a domain here. It counts as an unknown type.
         None if info.base != 0 => None,
         None if info.oid >= FIRST_USER_OID => of_extension(&info.name, modes),
         None => built_in(&info.name, modifier, modes).or_else(|| temporal(&info.name, modifier, modes)),
@@ -116,10 +126,14 @@ fn built_in(name: &str, modifier: i32, modes: &Modes) -> Option<Mapping> {
             (Form::Money(modes.decimal, modes.money_scale), schema)
         }
         _ if TEXTS.contains(&name) => plain(Form::Text, Type::String),
-        _ => Shape::built_in(name).map(|shape| (Form::Shape(shape), shape.schema()))?,
+        _ => {
+            let shape = Shape::built_in(name)?;
+            (Form::Shape(shape), shape.schema())
+        }
     })
 }
 
+/// The schema of decimal numbers, unless the mode is `precise`, in which it depends on the column.
 fn inexact(mode: DecimalMode) -> Option<SchemaBuilder> {
     match mode {
         DecimalMode::Precise => None,
@@ -129,8 +143,7 @@ fn inexact(mode: DecimalMode) -> Option<SchemaBuilder> {
 }
 
 fn numeric(modifier: i32, mode: DecimalMode) -> Mapping {
-    // As in Debezium, a negative scale is read without its sign: -2 becomes 2046.
-    let size = (modifier >= 4).then(|| ((modifier - 4) >> 16, (modifier - 4) & 0xffff));
+    let size = precision_and_scale(modifier);
     let schema = inexact(mode).unwrap_or_else(|| match size {
         Some((precision, scale)) => {
             SchemaBuilder::decimal(scale).with_parameter("connect.decimal.precision", &precision.to_string())
@@ -143,7 +156,20 @@ fn numeric(modifier: i32, mode: DecimalMode) -> Mapping {
     (Form::Numeric(mode, size.map(|(_, scale)| scale)), schema)
 }
 
+/// Unpacks the modifier of a `numeric(precision, scale)`; `None` for a `numeric` without them.
+fn precision_and_scale(modifier: i32) -> Option<(i32, i32)> {
+    /// PostgreSQL adds this number to the packed values (`VARHDRSZ`).
+    const HEADER: i32 = 4;
+    if modifier < HEADER {
+        return None;
+    }
+    let packed = modifier - HEADER;
+    // As in Debezium, a negative scale is read without its sign: -2 becomes 2046.
+    Some((packed >> 16, packed & 0xffff))
+}
+
 fn temporal(name: &str, modifier: i32, modes: &Modes) -> Option<Mapping> {
+    // The modifier is the number of digits after the point. Without one, a type has the maximum of 6.
     let digits = usize::try_from(modifier).unwrap_or(6).min(6);
     let unit = match modes.time {
         TimeMode::Connect => Unit::Connect,
@@ -168,6 +194,7 @@ fn temporal(name: &str, modifier: i32, modes: &Modes) -> Option<Mapping> {
     })
 }
 
+/// The schema of a date, time or timestamp in this unit, with a name such as `io.debezium.time.MicroTime`.
 fn in_unit(logical: Logical, unit: Unit) -> SchemaBuilder {
     let (prefix, kind) = match unit {
         Unit::Connect => return SchemaBuilder::logical(logical),

@@ -31,7 +31,9 @@ pub fn without_trailing_zeros(number: &str) -> &str {
 /// Reads an amount in the form of the server's `lc_monetary`, such as `-$1,234.50`, `($3.00)` or `1.234,50 €`.
 pub fn money(text: &str, mode: DecimalMode, scale: i32) -> Option<Value> {
     let sign = if text.contains(['-', '(']) { "-" } else { "" };
-    let (whole, fraction) = split_amount(text.trim_matches(|it: char| !it.is_ascii_digit()), scale);
+    let number = text.trim_matches(|character: char| !character.is_ascii_digit());
+    let (whole, fraction) = split_amount(number, scale);
+    // The amount without the currency and the separators of thousands.
     let mut plain: String = sign.chars().chain(whole.chars().filter(char::is_ascii_digit)).collect();
     let unscaled: i128 = [&plain, fraction].concat().parse().ok()?;
     if !fraction.is_empty() {
@@ -42,24 +44,27 @@ pub fn money(text: &str, mode: DecimalMode, scale: i32) -> Option<Value> {
         DecimalMode::Text => Some(plain.into()),
         DecimalMode::Precise => {
             let digits = i32::try_from(fraction.len()).ok()?;
-            let divisor = 10_i128.checked_pow((digits - scale).max(0).unsigned_abs())?;
+            let excess_digits = i32::max(digits - scale, 0).unsigned_abs();
+            let divisor = 10_i128.checked_pow(excess_digits)?;
+            // Halves are rounded away from zero.
             let rounded = (unscaled + unscaled.signum() * (divisor / 2)) / divisor;
             Decimal::new(rounded, digits.min(scale)).with_scale(scale).map(Value::Decimal)
         }
     }
 }
 
-/// The whole part and the fraction. Before three digits, a separator can also be that of thousands, which `scale` decides.
+/// Splits an amount into its whole part and its fraction.
+///
+/// If exactly three digits follow the last separator, it can also be that of thousands. It then counts as the
+/// decimal point if the currency has three digits after the point, or if it is a `.` and the currency has
+/// any.
 fn split_amount(number: &str, scale: i32) -> (&str, &str) {
     let Some(index) = number.rfind(['.', ',']) else { return (number, "") };
     let whole = &number[..index];
     let fraction = &number[index + 1..];
     let is_point = number[index..].starts_with('.');
-    if fraction.len() != 3 || scale == 3 || (is_point && scale != 0) {
-        (whole, fraction)
-    } else {
-        (number, "")
-    }
+    let is_decimal_point = fraction.len() != 3 || scale == 3 || (is_point && scale != 0);
+    if is_decimal_point { (whole, fraction) } else { (number, "") }
 }
 
 #[cfg(test)]

@@ -35,8 +35,15 @@ pub fn default_of(codec: &Codec, type_name: &str, expression: &str) -> Option<Va
         }
         Form::Numeric(mode, scale) => {
             let exact = Decimal::parse(&text)?;
-            let scaled = scale.map_or(Some(exact.clone()), |scale| exact.with_scale(scale))?;
-            codec.read(&if mode == DecimalMode::Text { padded(&text, scaled.scale()) } else { text })
+            let scaled = match scale {
+                Some(scale) => exact.with_scale(scale)?,
+                None => exact,
+            };
+            if mode == DecimalMode::Text {
+                codec.read(&padded(&text, scaled.scale()))
+            } else {
+                codec.read(&text)
+            }
         }
         _ => codec.read(&text),
     }
@@ -44,7 +51,8 @@ pub fn default_of(codec: &Codec, type_name: &str, expression: &str) -> Option<Va
 
 /// Debezium reads an infinite default as Java's first or last moment, and leaves it out where that overflows.
 fn infinite_default(codec: &Codec, text: &str) -> Option<Value> {
-    match (&codec.form, text == "infinity") {
+    let is_positive = text == "infinity";
+    match (&codec.form, is_positive) {
         (Form::Date(_), true) => codec.read("999999999-12-31"),
         (Form::Date(_), false) => codec.read("1000000000-01-01 BC"),
         (Form::Timestamp(Unit::Micros), _) => codec.read(text),
@@ -54,23 +62,26 @@ fn infinite_default(codec: &Codec, text: &str) -> Option<Value> {
     }
 }
 
+/// Whether a default is a function call, or a keyword such as `CURRENT_DATE`, and so has no fixed value.
 fn is_generated(expression: &str) -> bool {
     let call = expression.strip_prefix('(').unwrap_or(expression);
-    let rest = call
-        .trim_start_matches(|character: char| character.is_ascii_alphanumeric() || "_.".contains(character));
-    (rest.len() < call.len() && rest.starts_with('(') && rest.contains(')'))
-        || CURRENT_TIMES.iter().any(|name| name.eq_ignore_ascii_case(expression))
+    let is_in_name = |character: char| character.is_ascii_alphanumeric() || "_.".contains(character);
+    let after_name = call.trim_start_matches(is_in_name);
+    let has_name = after_name.len() < call.len();
+    let is_call = has_name && after_name.starts_with('(') && after_name.contains(')');
+    is_call || CURRENT_TIMES.iter().any(|name| name.eq_ignore_ascii_case(expression))
 }
 
-/// The first quoted text of an expression, or else all of it.
+/// The first quoted text of an expression, or else all of it. Returns `None` for NULL.
 fn literal(expression: &str) -> Option<String> {
     let Some((_, mut rest)) = expression.split_once('\'') else {
-        return (!expression.starts_with("NULL::")).then(|| expression.to_owned());
+        return if expression.starts_with("NULL::") { None } else { Some(expression.to_owned()) };
     };
     let mut text = String::new();
     loop {
         let (part, after) = rest.split_once('\'')?;
         text += part;
+        // Two quotes in a row are a quote within the text.
         let Some(after) = after.strip_prefix('\'') else { return Some(text) };
         text.push('\'');
         rest = after;
@@ -106,26 +117,30 @@ pub fn zero_of(codec: &Codec) -> Value {
 
 /// What replaces a large value that an update has not changed; `None` if the type cannot hold the placeholder.
 pub fn placeholder_of(codec: &Codec, placeholder: &Bytes) -> Option<Value> {
-    let text = Value::from(&*String::from_utf8_lossy(placeholder));
+    let Form::Array(element_form) = &codec.form else { return scalar_placeholder(&codec.form, placeholder) };
+    let Type::Array(element_schema) = &codec.schema.kind else { return None };
+    // An array of numbers gets one element for each byte of the placeholder, as a signed byte of Java.
     let numbers = |make: fn(i8) -> Value| placeholder.iter().map(|byte| make(byte.cast_signed())).collect();
-    let single = |form: &Form| match form {
-        Form::Binary(BinaryMode::Bytes) | Form::Unknown(BinaryMode::Bytes) | Form::Bits => {
-            Some(Value::Bytes(placeholder.clone()))
-        }
-        Form::Text | Form::Enum(_) | Form::Binary(_) | Form::Unknown(_) => Some(text.clone()),
-        Form::Numeric(DecimalMode::Text, _) => Some(text.clone()),
-        Form::HstoreMap => Some(Value::Map(vec![(text.clone(), text.clone())])),
-        Form::HstoreJson => Some(json_object(&[(text.clone(), text.clone())]).into()),
-        _ => None,
-    };
-    let Form::Array(element) = &codec.form else { return single(&codec.form) };
-    let Type::Array(schema) = &codec.schema.kind else { return None };
-    Some(Value::Array(match (&schema.kind, schema.name.as_deref()) {
+    Some(Value::Array(match (&element_schema.kind, element_schema.name.as_deref()) {
         (_, Some("io.debezium.data.Uuid")) => vec![uuid_of(placeholder).into()],
         (Type::Int32, None | Some("io.debezium.time.Date")) => numbers(|byte| i32::from(byte).into()),
         (Type::Int64, None) => numbers(|byte| i64::from(byte).into()),
-        _ => vec![single(element)?],
+        _ => vec![scalar_placeholder(element_form, placeholder)?],
     }))
+}
+
+fn scalar_placeholder(form: &Form, placeholder: &Bytes) -> Option<Value> {
+    let text = Value::from(&*String::from_utf8_lossy(placeholder));
+    match form {
+        Form::Binary(BinaryMode::Bytes) | Form::Unknown(BinaryMode::Bytes) | Form::Bits => {
+            Some(Value::Bytes(placeholder.clone()))
+        }
+        Form::Text | Form::Enum(_) | Form::Binary(_) | Form::Unknown(_) => Some(text),
+        Form::Numeric(DecimalMode::Text, _) => Some(text),
+        Form::HstoreMap => Some(Value::Map(vec![(text.clone(), text)])),
+        Form::HstoreJson => Some(json_object(&[(text.clone(), text)]).into()),
+        _ => None,
+    }
 }
 
 /// The UUID of version 3 (Java: `UUID.nameUUIDFromBytes`).
@@ -135,6 +150,11 @@ fn uuid_of(name: &[u8]) -> String {
 
 /// The text of a UUID of this version, with the other bits from `bits`.
 pub fn uuid_text(bits: u128, version: u128) -> String {
-    let digits = format!("{:032x}", bits & !(0xf << 76 | 0b11 << 62) | version << 76 | 0b10 << 62);
+    const VERSION_SHIFT: u32 = 76;
+    const VARIANT_SHIFT: u32 = 62;
+    const RESERVED_BITS: u128 = (0xf << VERSION_SHIFT) | (0b11 << VARIANT_SHIFT);
+    const RFC_VARIANT: u128 = 0b10 << VARIANT_SHIFT;
+    let uuid = (bits & !RESERVED_BITS) | (version << VERSION_SHIFT) | RFC_VARIANT;
+    let digits = format!("{uuid:032x}");
     [&digits[..8], &digits[8..12], &digits[12..16], &digits[16..20], &digits[20..]].join("-")
 }
