@@ -17,7 +17,8 @@ pub fn tls_connector(options: &TlsOptions) -> Result<TlsConnector, Failure> {
         .map_err(|fault| Failure::fatal(format!("cannot set up TLS: {fault}")))
 }
 
-/// The failure of a request that has no response. The message leaves out the URL's query.
+/// The failure of a request that has got no response. The message leaves out the URL's query, which may
+/// contain a secret.
 pub fn no_response(url: &Url, fault: &FetchFault) -> Failure {
     let message = format!("the request to {url} has failed: {fault}");
     if fault.is_retriable() { Failure::transient(message) } else { Failure::fatal(message) }

@@ -24,8 +24,9 @@ pub struct Lines {
     buffer: Vec<u8>,
     /// Where the next line begins in the buffer.
     begin: usize,
-    /// Number of bytes from `begin` on that are known not to end a line.
+    /// Number of bytes from `begin` on that are known not to end a line. They are not searched again.
     searched: usize,
+    /// The position in the input of the byte at `begin`.
     position: u64,
     line_bytes_max: usize,
 }
@@ -47,11 +48,14 @@ impl Lines {
     }
 
     pub fn push(&mut self, bytes: &[u8]) {
-        self.buffer.drain(..std::mem::take(&mut self.begin));
+        // The lines before `begin` have been returned.
+        self.buffer.drain(..self.begin);
+        self.begin = 0;
         self.buffer.extend_from_slice(bytes);
     }
 
-    /// `None` until a line is complete. After a CR, it is complete only when the next byte is known.
+    /// Returns `None` until a line is complete. After a CR, it is complete only when the next byte is known,
+    /// which may be the LF of the same line end.
     pub fn next_line(&mut self) -> Result<Option<Line>, Failure> {
         let rest = &self.buffer[self.begin..];
         let found = memchr::memchr2(b'\n', b'\r', &rest[self.searched..]);
@@ -63,7 +67,7 @@ impl Lines {
                 self.position, self.line_bytes_max
             )));
         }
-        let size = match rest[length..] {
+        let length_with_end = match rest[length..] {
             [] | [b'\r'] => return Ok(None),
             [b'\r', b'\n', ..] => length + 2,
             _ => length + 1,
@@ -73,9 +77,9 @@ impl Lines {
             Err(_) => (String::from_utf8_lossy(&rest[..length]).into(), true),
         };
         let line = Line { text, begin: self.position, has_replacements };
-        self.begin = self.begin + size;
+        self.begin += length_with_end;
         self.searched = 0;
-        self.position = self.position + size as u64;
+        self.position += length_with_end as u64;
         Ok(Some(line))
     }
 }

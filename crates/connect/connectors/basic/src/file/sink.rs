@@ -19,7 +19,7 @@ const FILE: Setting = Setting::string("file")
 pub struct FileSink {
     /// `None` for standard output.
     output: Option<(Location, File)>,
-    /// The lines of one call.
+    /// A buffer for the lines of one call of `put`.
     text: Vec<u8>,
     needs_sync: bool,
 }
@@ -36,7 +36,10 @@ impl Connector for FileSink {
     }
 
     async fn open(settings: &Settings, context: &Context) -> Result<FileSink, Failure> {
-        let output = Location::of(settings, &FILE, context).map(open_file).transpose()?;
+        let output = match Location::from_settings(settings, &FILE, context) {
+            Some(location) => Some(open_file(location)?),
+            None => None,
+        };
         Ok(FileSink { output, text: Vec::new(), needs_sync: false })
     }
 }
@@ -59,11 +62,7 @@ impl Sink for FileSink {
         self.needs_sync = true;
         match &self.output {
             Some((location, file)) => {
-                let append = |mut file: &File| {
-                    end_last_line(file, &location.name)?;
-                    file.write_all(&self.text)
-                };
-                with_lock(file, &append).map_err(|error| location.failure("write", &error))
+                append(file, &location.name, &self.text).map_err(|error| location.failure("write", &error))
             }
             None => print(&self.text)
                 .map_err(|error| Failure::fatal(format!("cannot write standard output: {error}"))),
@@ -71,7 +70,9 @@ impl Sink for FileSink {
     }
 
     async fn flush(&mut self, _: &mut SinkOffsets) -> Result<(), Failure> {
-        if let Some((location, file)) = self.output.as_ref().filter(|_| self.needs_sync) {
+        if self.needs_sync
+            && let Some((location, file)) = &self.output
+        {
             file.sync_data().map_err(|error| location.failure("sync", &error))?;
         }
         self.needs_sync = false;
@@ -86,7 +87,8 @@ fn open_file(location: Location) -> Result<(Location, File), Failure> {
     Ok((location, file))
 }
 
-/// After a crash or a full disk, any task can leave a part of a line, which must not become the beginning of the next record.
+/// Ends the last line of the file if it is incomplete. After a crash or a full disk, any task can leave a
+/// part of a line, which must not become the beginning of the next record.
 fn end_last_line(mut file: &File, name: &str) -> io::Result<()> {
     let Some(position) = file.metadata()?.len().checked_sub(1) else { return Ok(()) };
     let mut last = [0];
@@ -98,10 +100,18 @@ fn end_last_line(mut file: &File, name: &str) -> io::Result<()> {
     file.write_all(b"\n")
 }
 
-/// Several tasks write to the same file, and none may see or interrupt a part of another one's line.
-fn with_lock(file: &File, action: &dyn Fn(&File) -> io::Result<()>) -> io::Result<()> {
+/// Appends lines under the file's lock. Several tasks write to the same file, and none may see or interrupt a
+/// part of another one's line.
+fn append(mut file: &File, name: &str, text: &[u8]) -> io::Result<()> {
     file.lock()?;
-    action(file).and(file.unlock())
+    let mut written = end_last_line(file, name);
+    if written.is_ok() {
+        written = file.write_all(text);
+    }
+    // The lock is released after a failure too.
+    let unlocked = file.unlock();
+    written?;
+    unlocked
 }
 
 fn print(text: &[u8]) -> io::Result<()> {

@@ -11,7 +11,7 @@ use klamm_connect_api::{
 use tokio::time::{sleep, timeout};
 use tracing::warn;
 
-use super::followed::Followed;
+use super::followed::FollowedFile;
 use super::lines::Line;
 use super::location::Location;
 use super::standard_input::{SharedInput, standard_input};
@@ -40,7 +40,7 @@ pub struct FileSource {
 }
 
 pub(super) enum Input {
-    File(Followed),
+    File(FollowedFile),
     Standard(SharedInput),
 }
 
@@ -48,6 +48,7 @@ pub(super) enum Input {
 struct Records {
     topic: Arc<str>,
     schema: Schema,
+    /// Maximum number of records in a batch.
     count_max: usize,
     /// The name of the input in messages.
     name: String,
@@ -73,26 +74,23 @@ impl Connector for FileSource {
                  for input and offsets are not tracked.",
             ));
         }
-        changes.iter().try_for_each(check_change).map_err(Failure::fatal)?;
+        for change in changes {
+            check_change(change).map_err(Failure::fatal)?;
+        }
         Ok(true)
     }
 
     async fn open(settings: &Settings, context: &Context) -> Result<FileSource, Failure> {
-        let Some(location) = Location::of(settings, &FILE, context) else {
+        let Some(location) = Location::from_settings(settings, &FILE, context) else {
             return Ok(FileSource::new(settings, Input::Standard(standard_input())));
         };
         let stored = context.offset(&partition(settings)).await?;
         let position = match stored.as_ref().and_then(|offset| offset.get(POSITION)) {
             None | Some(Value::Null) => 0,
-            Some(value) => {
-                value.as_i64().and_then(|position| u64::try_from(position).ok()).ok_or_else(|| {
-                    Failure::fatal(format!(
-                        "the stored offset {value} is not a position; stop the connector and alter it"
-                    ))
-                })?
-            }
+            Some(value) => parse_position(value)?,
         };
-        Ok(FileSource::new(settings, Input::File(Followed::new(location, position)?)))
+        let file = FollowedFile::new(location, position)?;
+        Ok(FileSource::new(settings, Input::File(file)))
     }
 }
 
@@ -111,7 +109,11 @@ impl Source for FileSource {
                 Value::Int64(file.position().cast_signed())
             }
             Input::Standard(input) => {
-                timeout(Batch::WAIT, self.records.fill_from_input(batch, input)).await.unwrap_or(Ok(()))?;
+                // If no line arrives in time, the batch stays empty.
+                if let Ok(outcome) = timeout(Batch::WAIT, self.records.fill_from_input(batch, input)).await {
+                    outcome?;
+                }
+                // Standard input has no position to continue from.
                 Value::Null
             }
         };
@@ -124,15 +126,15 @@ impl Source for FileSource {
 
 impl FileSource {
     pub(super) fn new(settings: &Settings, input: Input) -> FileSource {
+        let name = match settings.optional(&FILE) {
+            None | Some("") => "standard input",
+            Some(name) => name,
+        };
         let records = Records {
             topic: settings.text(&TOPIC).into(),
             schema: Schema::required(Type::String),
             count_max: settings.number(&BATCH_SIZE).max(1) as usize,
-            name: settings
-                .optional(&FILE)
-                .filter(|name| !name.is_empty())
-                .unwrap_or("standard input")
-                .to_owned(),
+            name: name.to_owned(),
             damaged: 0,
         };
         FileSource { input, partition: partition(settings), records }
@@ -142,7 +144,8 @@ impl FileSource {
 type NextLine<'a> = &'a mut dyn FnMut() -> Result<Option<Line>, Failure>;
 
 impl Records {
-    /// The lines before a failure are sent first: `next_line` repeats it in the next poll.
+    /// Adds lines until the batch is full or no further line is complete. The lines before a failure are sent
+    /// first; `next_line` repeats the failure in the next poll.
     fn fill(&mut self, batch: &mut Batch, next_line: NextLine<'_>) -> Result<(), Failure> {
         let timestamp_ms = Some(now_ms());
         let mut bytes = 0;
@@ -162,6 +165,7 @@ impl Records {
         Ok(())
     }
 
+    /// Waits until standard input has at least one line, and adds the lines that have arrived.
     async fn fill_from_input(&mut self, batch: &mut Batch, input: &SharedInput) -> Result<(), Failure> {
         let mut input = input.lock().await;
         loop {
@@ -186,12 +190,22 @@ impl Records {
     }
 }
 
-/// The name is the setting's text, not the resolved path, as in Java.
+fn parse_position(value: &Value) -> Result<u64, Failure> {
+    match value.as_i64() {
+        Some(position) if position >= 0 => Ok(position.cast_unsigned()),
+        _ => Err(Failure::fatal(format!(
+            "the stored offset {value} is not a position; stop the connector and alter it"
+        ))),
+    }
+}
+
+/// The source partition. As in Java, it has the setting's text as the file's name, not the resolved path.
 fn partition(settings: &Settings) -> Fields {
     Fields::default().with(FILENAME, settings.optional(&FILE))
 }
 
-/// Returns Kafka's message. Any offset may be removed, also one of a malformed partition.
+/// Checks a change of the offsets, and fails with Kafka's message. Any offset may be removed, also one of a
+/// malformed partition.
 fn check_change(change: &SourceOffset) -> Result<(), &'static str> {
     let Some(offset) = &change.offset else { return Ok(()) };
     let position =
@@ -199,10 +213,9 @@ fn check_change(change: &SourceOffset) -> Result<(), &'static str> {
     match position.as_i64() {
         None => Err("The value for the 'position' key in the offset is expected to be a Long value"),
         Some(..0) => Err("The value for the 'position' key in the offset should be a non-negative value"),
-        Some(_) => change
-            .partition
-            .get(FILENAME)
-            .map(drop)
-            .ok_or("Partition objects should contain the key 'filename'"),
+        Some(_) if change.partition.get(FILENAME).is_none() => {
+            Err("Partition objects should contain the key 'filename'")
+        }
+        Some(_) => Ok(()),
     }
 }

@@ -20,10 +20,11 @@ pub struct Input {
     lines: Lines,
     /// Why reading has stopped; every later task gets it too.
     failure: Option<Failure>,
+    /// Whether the end of the input has been logged.
     has_ended: bool,
 }
 
-/// The thread starts with the first call.
+/// Returns the process's only reader of standard input. Its thread starts with the first call.
 pub fn standard_input() -> SharedInput {
     static INPUT: LazyLock<SharedInput> = LazyLock::new(|| Input::start(Box::new(std::io::stdin())));
     INPUT.clone()
@@ -39,26 +40,32 @@ impl Input {
         Arc::new(Mutex::new(Input { reads, lines: Lines::new(0, LINE_BYTES_MAX), failure, has_ended: false }))
     }
 
-    /// `None` if no further line has arrived.
+    /// Returns `None` if no further line has arrived.
     pub fn next_line(&mut self) -> Result<Option<Line>, Failure> {
         loop {
             let line = self.lines.next_line().map_err(|failure| failure.context("standard input"))?;
             if line.is_some() {
                 return Ok(line);
             }
-            match self.reads.try_recv() {
-                Ok(read) => self.add(read),
-                Err(_) => return self.failure.clone().map_or(Ok(None), Err),
+            if let Ok(read) = self.reads.try_recv() {
+                self.add(read);
+                continue;
             }
+            return match &self.failure {
+                Some(failure) => Err(failure.clone()),
+                None => Ok(None),
+            };
         }
     }
 
     /// Waits for more bytes, and forever after the end of the input.
     pub async fn wait(&mut self) {
         if let Some(read) = self.reads.recv().await {
-            return self.add(read);
+            self.add(read);
+            return;
         }
-        if !std::mem::replace(&mut self.has_ended, true) {
+        if !self.has_ended {
+            self.has_ended = true;
             match self.lines.end() - self.lines.position() {
                 0 => info!("standard input has ended"),
                 count => warn!("standard input has ended inside a line, whose {count} bytes are not sent"),
@@ -75,6 +82,7 @@ impl Input {
     }
 }
 
+/// Runs on the reading thread, and sends each read to the tasks until the input ends or fails.
 fn forward(mut reader: Box<dyn Read + Send>, sender: &mpsc::Sender<Result<Vec<u8>, Failure>>) {
     let mut buffer = vec![0; READ_BYTES];
     loop {

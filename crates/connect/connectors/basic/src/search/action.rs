@@ -9,7 +9,7 @@ use serde_json::Value as Json;
 
 use super::bulk::Item;
 use super::document::Documents;
-use super::options::{Ids, OnNull, Options, Routing};
+use super::options::{IdSource, OnNull, Options, Routing};
 use super::outcome::Operation;
 
 /// The server refuses a whole request for one id that is empty or longer.
@@ -19,14 +19,14 @@ const TIMESTAMP_FIELD: &str = "@timestamp";
 /// Where and how the records of a topic are written.
 pub struct Target {
     pub index: String,
-    pub ids: Ids,
+    pub ids: IdSource,
     pub ignores_schema: bool,
 }
 
 /// Why a record has no action.
 #[derive(Debug, PartialEq)]
 pub enum Unfit {
-    /// `drop.invalid.message` applies.
+    /// The record cannot be converted, so `drop.invalid.message` applies.
     Invalid(Failure),
     /// The server would refuse the document, so `behavior.on.malformed.documents` applies.
     Malformed(String),
@@ -40,7 +40,8 @@ impl From<Failure> for Unfit {
 
 pub struct Actions {
     documents: Documents,
-    /// The document of the current record, which precedes its action because the routing may be in it.
+    /// The document of the current record. It is made before its action, because the routing may be a field
+    /// of it.
     document: Vec<u8>,
 }
 
@@ -49,11 +50,13 @@ impl Actions {
         Actions { documents: Documents::new(options.has_compact_maps), document: Vec::new() }
     }
 
-    /// Appends the lines of a record, or nothing if it is a tombstone without an effect or unfit. The item's record is 0.
+    /// Appends the lines of a record, and returns their item, whose field `record` the caller must set.
+    /// Nothing is appended for a tombstone without an effect, or for an unfit record.
     pub fn write(
         &mut self,
         out: &mut Vec<u8>,
-        (mut record, origin): (Record, &Origin),
+        mut record: Record,
+        origin: &Origin,
         target: &Target,
         options: &Options,
     ) -> Result<Option<Item>, Unfit> {
@@ -65,20 +68,23 @@ impl Actions {
         let id = id(&record, origin, target.ids)?;
         let routing = self.routing(&record, &options.routing)?;
         // Upserts have the server's versions, which cannot be compared with offsets.
-        let has_version = target.ids == Ids::Key && !options.is_upsert && operation != Operation::Create;
-        let version = has_version.then(|| version(&record, origin, options)).transpose()?;
+        let has_version = target.ids == IdSource::Key && !options.is_upsert && operation != Operation::Create;
+        let version = if has_version { Some(version(&record, origin, options)?) } else { None };
 
         let begin = out.len();
         out.extend_from_slice(opening(operation));
         let address_begin = out.len();
         write_string(out, &target.index);
-        for (name, text) in [(&br#","_id":"#[..], &id), (br#","routing":"#, &routing)] {
-            if let Some(text) = text {
-                out.extend_from_slice(name);
-                write_string(out, text);
-            }
+        if let Some(id) = &id {
+            out.extend_from_slice(br#","_id":"#);
+            write_string(out, id);
         }
-        let document = id.map(|_| address_begin..out.len());
+        if let Some(routing) = &routing {
+            out.extend_from_slice(br#","routing":"#);
+            write_string(out, routing);
+        }
+        // Index, id and routing identify the document, unless the server chooses the id.
+        let document = if id.is_some() { Some(address_begin..out.len()) } else { None };
         self.write_rest(out, operation, version, options);
         Ok(Some(Item { record: 0, operation, version, lines: begin..out.len(), document }))
     }
@@ -89,9 +95,9 @@ impl Actions {
         target: &Target,
         options: &Options,
     ) -> Result<(), Unfit> {
-        let stream =
-            options.destination.data_stream.as_ref().filter(|it| it.timestamp_field == TIMESTAMP_FIELD);
-        let lacks_timestamp = stream.is_some() && record.value.value.get(TIMESTAMP_FIELD).is_none();
+        let data_stream = options.destination.data_stream.as_ref();
+        let needs_timestamp = data_stream.is_some_and(|stream| stream.timestamp_field == TIMESTAMP_FIELD);
+        let lacks_timestamp = needs_timestamp && record.value.value.get(TIMESTAMP_FIELD).is_none();
         let type_name = record.value.value.type_name();
         self.documents.write(&mut self.document, std::mem::take(&mut record.value), target.ignores_schema)?;
         if !self.document.starts_with(b"{") {
@@ -102,6 +108,7 @@ impl Actions {
         if lacks_timestamp {
             let timestamp =
                 record.timestamp_ms.ok_or_else(|| Failure::bad_record("a data stream needs a timestamp"))?;
+            // The field is added at the end of the object, in place of its closing brace.
             self.document.pop();
             let comma = if self.document.len() > 1 { "," } else { "" };
             // Writing to a vector cannot fail.
@@ -110,9 +117,11 @@ impl Actions {
         Ok(())
     }
 
+    /// Appends what follows the address in the line of the action, and then the line of the document.
     fn write_rest(&self, out: &mut Vec<u8>, operation: Operation, version: Option<i64>, options: &Options) {
         if let Some(version) = version {
-            // A change by another client adds 1 to the version, which may be the offset of the key's next record.
+            // A change by another client adds 1 to the version, which may be the offset of the key's next
+            // record. With `external_gte`, that record is written all the same.
             let kind = if options.version_header.is_some() { "external" } else { "external_gte" };
             let _ = write!(out, r#","version":{version},"version_type":"{kind}""#);
         }
@@ -123,7 +132,9 @@ impl Actions {
             }
             Operation::Index | Operation::Create => [b"}}\n", &self.document, b"\n"],
         };
-        parts.iter().for_each(|part| out.extend_from_slice(part));
+        for part in parts {
+            out.extend_from_slice(part);
+        }
     }
 
     fn routing<'a>(&self, record: &'a Record, routing: &Routing) -> Result<Option<Cow<'a, str>>, Failure> {
@@ -132,7 +143,8 @@ impl Actions {
             Routing::Key => return key_text(&record.key.value).map(Some),
             Routing::Value(pointer) => pointer,
         };
-        match serde_json::from_slice::<Json>(&self.document).unwrap_or_default().pointer(pointer) {
+        let document: Json = serde_json::from_slice(&self.document).unwrap_or_default();
+        match document.pointer(pointer) {
             Some(Json::String(text)) if !text.is_empty() => Ok(Some(text.clone().into())),
             Some(Json::Number(number)) => Ok(Some(number.to_string().into())),
             _ => Err(Failure::bad_record(format!(
@@ -142,17 +154,22 @@ impl Actions {
     }
 }
 
+/// Returns `None` for a tombstone without an effect.
 fn operation(record: &Record, target: &Target, options: &Options) -> Result<Option<Operation>, Failure> {
-    match options.on_null {
-        _ if !record.value.value.is_null() => Ok(Some(match options.destination.data_stream {
+    let is_tombstone = record.value.value.is_null();
+    if !is_tombstone {
+        let operation = match options.destination.data_stream {
             Some(_) => Operation::Create,
             None if options.is_upsert => Operation::Update,
             None => Operation::Index,
-        })),
+        };
+        return Ok(Some(operation));
+    }
+    match options.on_null {
         OnNull::Fail => {
             Err(Failure::bad_record("the value is null; set behavior.on.null.values to ignore or delete"))
         }
-        OnNull::Delete if target.ids == Ids::Key && !record.key.value.is_null() => {
+        OnNull::Delete if target.ids == IdSource::Key && !record.key.value.is_null() => {
             Ok(Some(Operation::Delete))
         }
         // Only a key can identify an earlier document.
@@ -160,6 +177,7 @@ fn operation(record: &Record, target: &Target, options: &Options) -> Result<Opti
     }
 }
 
+/// The beginning of an action's line, up to the name of the index.
 fn opening(operation: Operation) -> &'static [u8] {
     match operation {
         Operation::Index => br#"{"index":{"_index":"#,
@@ -169,12 +187,13 @@ fn opening(operation: Operation) -> &'static [u8] {
     }
 }
 
-fn id<'a>(record: &'a Record, origin: &Origin, ids: Ids) -> Result<Option<Cow<'a, str>>, Unfit> {
+/// The id of a record's document; `None` if the server chooses it.
+fn id<'a>(record: &'a Record, origin: &Origin, ids: IdSource) -> Result<Option<Cow<'a, str>>, Unfit> {
     let partition = record.partition.unwrap_or(origin.partition.partition);
     let id = match ids {
-        Ids::Server => return Ok(None),
-        Ids::Key => key_text(&record.key.value)?,
-        Ids::Position => format!("{}+{partition}+{}", record.topic, origin.offset).into(),
+        IdSource::Server => return Ok(None),
+        IdSource::Key => key_text(&record.key.value)?,
+        IdSource::Position => format!("{}+{partition}+{}", record.topic, origin.offset).into(),
     };
     match id.len() {
         1..=ID_BYTES_MAX => Ok(Some(id)),
@@ -198,11 +217,23 @@ fn key_text(key: &Value) -> Result<Cow<'_, str>, Failure> {
     }
 }
 
+/// The external version of a record's document: its offset, or the value of `external.version.header`.
 fn version(record: &Record, origin: &Origin, options: &Options) -> Result<i64, Failure> {
     let Some(name) = &options.version_header else { return Ok(origin.offset) };
-    let value = record.headers.iter().rfind(|header| *header.key == **name).map(|header| &header.value.value);
-    let version = value.and_then(|value| value.as_i64().or_else(|| value.as_str()?.parse().ok()));
-    let missing =
-        || Failure::bad_record(format!("the header {name} is missing, or is not an integer of at least 0"));
-    version.filter(|version| *version >= 0).ok_or_else(missing)
+    match integer_header(record, name) {
+        Some(version) if version >= 0 => Ok(version),
+        _ => Err(Failure::bad_record(format!(
+            "the header {name} is missing, or is not an integer of at least 0"
+        ))),
+    }
+}
+
+/// The value of the last header with this name, if it is an integer or the text of one.
+fn integer_header(record: &Record, name: &str) -> Option<i64> {
+    let header = record.headers.iter().rfind(|header| *header.key == *name)?;
+    let value = &header.value.value;
+    if let Some(number) = value.as_i64() {
+        return Some(number);
+    }
+    value.as_str()?.parse().ok()
 }

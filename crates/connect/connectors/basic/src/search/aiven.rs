@@ -4,12 +4,12 @@ use klamm_connect_api::settings::Rule;
 use klamm_connect_api::{Problem, Setting, Settings};
 
 use super::options::{
-    Behavior, DataStream, Destination, Dialect, Ids, OnNull, Options, OwnSettings, Routing, Topics,
+    Behavior, ClassSettings, DataStream, Destination, Dialect, IdSource, OnNull, Options, Routing, Topics,
     existing_resources,
 };
 use super::settings::*;
 
-const OWN: OwnSettings = OwnSettings {
+const CLASS: ClassSettings = ClassSettings {
     flush_timeout: FLUSH_TIMEOUT_MS.default("10000"),
     on_null: ON_NULL_VALUES.default("ignore"),
     write_method: Setting { name: "index.write.method", ..WRITE_METHOD },
@@ -57,7 +57,7 @@ const TABLE: &[Setting] = &[
     BULK_SIZE_BYTES,
     MAX_RETRIES,
     RETRY_BACKOFF_MS,
-    OWN.flush_timeout,
+    CLASS.flush_timeout,
     MAX_IN_FLIGHT,
     MAX_BUFFERED,
     LINGER_MS,
@@ -67,9 +67,9 @@ const TABLE: &[Setting] = &[
     SCHEMA_IGNORE,
     TOPIC_SCHEMA_IGNORE,
     COMPACT_MAP_ENTRIES,
-    OWN.write_method,
+    CLASS.write_method,
     DROP_INVALID,
-    OWN.on_null,
+    CLASS.on_null,
     ON_MALFORMED,
     ON_CONFLICT,
     ROUTING_TYPE,
@@ -80,7 +80,7 @@ const TABLE: &[Setting] = &[
     STREAM_TEMPLATE,
     EXISTING_TYPE,
     EXISTING,
-    OWN.tls,
+    CLASS.tls,
     Setting::password("connection.ssl.keystore.password").doc("Password of the key store."),
     Setting::password("connection.ssl.keystore.key").doc("Private key of the client, as PEM."),
     Setting::password("connection.ssl.key.password").doc("Password of the private key."),
@@ -91,10 +91,10 @@ const TABLE: &[Setting] = &[
     Setting::password("aws.secret_access_key").unsupported(),
 ];
 
-/// `OpenSearchSinkConnector`, from version 4.
+/// The class `OpenSearchSinkConnector`, which the connector has from version 4 on.
 pub struct Aiven;
 
-/// `OpensearchSinkConnector`, up to version 3.
+/// The class `OpensearchSinkConnector`, which the connector had up to version 3.
 pub struct Aiven3;
 
 impl Dialect for Aiven {
@@ -109,16 +109,12 @@ impl Dialect for Aiven3 {
     const SETTINGS: &'static [Setting] = TABLE;
 
     fn options(settings: &Settings) -> Result<Options, Problem> {
-        let ids = [("none", Ids::Server), ("record.key", Ids::Key)];
         let mut options = Options {
-            ids_without_key: ids
-                .iter()
-                .find(|(name, _)| settings.is(&ID_STRATEGY, name))
-                .map_or(Ids::Position, |it| it.1),
+            ids_without_key: id_strategy(settings),
             routing: routing(settings)?,
             destination: destination(settings)?,
-            on_conflict: Behavior::of(settings, &ON_CONFLICT),
-            ..Options::common(settings, &OWN)?
+            on_conflict: Behavior::from_settings(settings, &ON_CONFLICT),
+            ..Options::common(settings, &CLASS)?
         };
         // A data stream has no versions, so a later record of a key looks like a repeated one.
         if options.destination.data_stream.is_some() && !settings.is_set(&ON_CONFLICT) {
@@ -131,17 +127,29 @@ impl Dialect for Aiven3 {
     }
 }
 
-fn routing(settings: &Settings) -> Result<Routing, Problem> {
-    match settings.text(&ROUTING_PATH) {
-        _ if settings.is(&ROUTING_TYPE, "none") => Ok(Routing::Id),
-        _ if settings.is(&ROUTING_TYPE, "key") => Ok(Routing::Key),
-        pointer if pointer.starts_with('/') => Ok(Routing::Value(pointer.to_owned())),
-        other => Err(Problem::invalid(
-            &ROUTING_PATH,
-            other,
-            "routing.type=value needs a JSON pointer, such as /user/id",
-        )),
+fn id_strategy(settings: &Settings) -> IdSource {
+    if settings.is(&ID_STRATEGY, "none") {
+        IdSource::Server
+    } else if settings.is(&ID_STRATEGY, "record.key") {
+        IdSource::Key
+    } else {
+        IdSource::Position
     }
+}
+
+fn routing(settings: &Settings) -> Result<Routing, Problem> {
+    if settings.is(&ROUTING_TYPE, "none") {
+        return Ok(Routing::Id);
+    }
+    if settings.is(&ROUTING_TYPE, "key") {
+        return Ok(Routing::Key);
+    }
+    let pointer = settings.text(&ROUTING_PATH);
+    if !pointer.starts_with('/') {
+        let reason = "routing.type=value needs a JSON pointer, such as /user/id";
+        return Err(Problem::invalid(&ROUTING_PATH, pointer, reason));
+    }
+    Ok(Routing::Value(pointer.to_owned()))
 }
 
 fn destination(settings: &Settings) -> Result<Destination, Problem> {
@@ -159,23 +167,26 @@ fn destination(settings: &Settings) -> Result<Destination, Problem> {
     Ok(Destination { existing, data_stream })
 }
 
+/// Finds settings that exclude each other. Returns the one to report, and the reason.
 fn contradiction(options: &Options) -> Option<(Setting, &'static str)> {
     let is_stream = options.destination.data_stream.is_some();
     let deletes = options.on_null == OnNull::Delete;
     let lacks_ids = match options.ids_without_key {
-        Ids::Key => false,
-        Ids::Position => matches!(options.ignores_key, Topics::All),
-        Ids::Server => !options.ignores_key.is_empty(),
+        IdSource::Key => false,
+        IdSource::Position => matches!(options.ignores_key, Topics::All),
+        IdSource::Server => !options.ignores_key.is_empty(),
     };
-    let rules = [
-        (is_stream && options.is_upsert, OWN.write_method, "a data stream does not allow updates"),
-        (is_stream && deletes, OWN.on_null, "a data stream does not allow deletes"),
-        (options.is_upsert && lacks_ids, ID_STRATEGY, "an upsert needs the record's key as its id"),
-        (
-            deletes && matches!(options.routing, Routing::Value(_)),
-            ROUTING_TYPE,
-            "a tombstone has no value to route by",
-        ),
-    ];
-    rules.into_iter().find(|rule| rule.0).map(|(_, setting, reason)| (setting, reason))
+    if is_stream && options.is_upsert {
+        return Some((CLASS.write_method, "a data stream does not allow updates"));
+    }
+    if is_stream && deletes {
+        return Some((CLASS.on_null, "a data stream does not allow deletes"));
+    }
+    if options.is_upsert && lacks_ids {
+        return Some((ID_STRATEGY, "an upsert needs the record's key as its id"));
+    }
+    if deletes && matches!(options.routing, Routing::Value(_)) {
+        return Some((ROUTING_TYPE, "a tombstone has no value to route by"));
+    }
+    None
 }

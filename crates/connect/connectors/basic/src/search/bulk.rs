@@ -20,18 +20,27 @@ pub struct Item {
     /// The index of its record.
     pub record: usize,
     pub operation: Operation,
+    /// The external version of its document, if it has one.
     pub version: Option<i64>,
     pub lines: Range<usize>,
-    /// Index, id and routing, which are equal for the items of one document. `None` if the server chooses the id.
+    /// The part of the lines with index, id and routing, which is equal for the items of one document. `None`
+    /// if the server chooses the id.
     pub document: Option<Range<usize>>,
+}
+
+#[derive(Clone, Copy)]
+pub struct RequestLimits {
+    /// Maximum number of items in a request.
+    pub count: usize,
+    /// Maximum size of a request. A larger item is sent alone.
+    pub bytes: usize,
 }
 
 pub struct Bulk {
     /// The lines of all items.
     pub text: Vec<u8>,
     pending: VecDeque<Item>,
-    /// Maximum number of items, and of bytes, in a request. A larger item is sent alone.
-    limits: (usize, usize),
+    limits: RequestLimits,
     /// The current maximum number of items, which is lower after a request was refused as a whole.
     count_max: usize,
 }
@@ -39,17 +48,17 @@ pub struct Bulk {
 /// What the caller must do after a response.
 #[derive(Debug, Default, PartialEq)]
 pub struct Settled {
-    /// The records that the server has refused for good.
+    /// The index and the outcome of each record that the server has refused for good.
     pub refused: Vec<(usize, Outcome)>,
-    /// Why the caller must pause before the next request.
+    /// If an item must be retried, the first reason. The caller then pauses before the next request.
     pub retry: Option<Failure>,
     /// Whether fewer items are pending than before.
     pub has_progress: bool,
 }
 
 impl Bulk {
-    pub fn new(limits: (usize, usize)) -> Bulk {
-        Bulk { text: Vec::new(), pending: VecDeque::new(), limits, count_max: limits.0 }
+    pub fn new(limits: RequestLimits) -> Bulk {
+        Bulk { text: Vec::new(), pending: VecDeque::new(), limits, count_max: limits.count }
     }
 
     pub fn push(&mut self, item: Item) {
@@ -61,18 +70,24 @@ impl Bulk {
         let mut items = Vec::new();
         let mut bytes = 0;
         for item in self.pending.iter().take(self.count_max) {
-            if !items.is_empty() && bytes + item.lines.len() > self.limits.1 {
+            if !items.is_empty() && bytes + item.lines.len() > self.limits.bytes {
                 break;
             }
             bytes += item.lines.len();
             items.push(item);
         }
+        if items.is_empty() {
+            return None;
+        }
         let mut body = Vec::with_capacity(bytes);
-        items.iter().for_each(|item| body.extend_from_slice(&self.text[item.lines.clone()]));
-        (!items.is_empty()).then_some((items, body))
+        for item in &items {
+            body.extend_from_slice(&self.text[item.lines.clone()]);
+        }
+        Some((items, body))
     }
 
-    /// A request of `count` items was refused as a whole. Smaller ones find the cause.
+    /// Halves the next request after one of `count` items was refused as a whole. The requests shrink until
+    /// the item that is the cause is sent alone.
     pub fn halve(&mut self, count: usize) {
         self.count_max = count.div_ceil(2);
     }
@@ -80,42 +95,51 @@ impl Bulk {
     /// Applies an outcome for each item of the last request.
     pub fn settle(&mut self, outcomes: Vec<Outcome>) -> Settled {
         let sent: Vec<Item> = self.pending.drain(..outcomes.len()).collect();
-        self.count_max = self.count_max.saturating_mul(2).min(self.limits.0);
+        // After `halve`, the requests grow back to their limit.
+        self.count_max = self.count_max.saturating_mul(2).min(self.limits.count);
         if outcomes.iter().all(|outcome| *outcome == Outcome::Done) {
             return Settled { has_progress: true, ..Settled::default() };
         }
-        let (again, settled) = divide(&self.text, &sent, outcomes);
-        again.into_iter().rev().for_each(|item| self.pending.push_front(item));
+        let (again, settled) = apply_outcomes(&self.text, &sent, outcomes);
+        for item in again.into_iter().rev() {
+            self.pending.push_front(item);
+        }
         settled
     }
 }
 
-/// Returns the items to send again, in their order.
-fn divide(text: &[u8], sent: &[Item], outcomes: Vec<Outcome>) -> (Vec<Item>, Settled) {
-    let document = |item: &Item| item.document.clone().map(|range| &text[range]);
+/// Follows the table at the top of this file. Returns the items to send again, in their order, and what the
+/// caller must do.
+fn apply_outcomes(text: &[u8], sent: &[Item], outcomes: Vec<Outcome>) -> (Vec<Item>, Settled) {
+    let document_of = |item: &Item| item.document.clone().map(|range| &text[range]);
     let mut written_versions = HashMap::new();
-    for (item, _) in sent.iter().zip(&outcomes).filter(|(_, outcome)| **outcome == Outcome::Done) {
-        written_versions.insert(document(item), item.version);
+    for (item, outcome) in sent.iter().zip(&outcomes) {
+        if *outcome == Outcome::Done {
+            written_versions.insert(document_of(item), item.version);
+        }
     }
     let mut again = Vec::new();
-    let mut delayed = HashSet::new();
+    let mut retried_documents: HashSet<&[u8]> = HashSet::new();
     let mut settled = Settled::default();
     for (item, outcome) in sent.iter().zip(outcomes) {
-        let is_obsolete =
-            item.version.is_some() && written_versions.get(&document(item)) >= Some(&item.version);
+        let document = document_of(item);
+        let written_version = written_versions.get(&document).copied().flatten();
+        let is_obsolete = match (item.version, written_version) {
+            (Some(version), Some(written)) => written >= version,
+            _ => false,
+        };
+        // Without a version, the server keeps the change that arrives last. A create never replaces a
+        // document.
         let is_ordered_by_arrival = item.version.is_none() && item.operation != Operation::Create;
+        let follows_retry = document.is_some_and(|document| retried_documents.contains(document));
         match outcome {
             Outcome::Retry(_) if is_obsolete => {}
             Outcome::Retry(failure) => {
-                delayed.extend(document(item));
+                retried_documents.extend(document);
                 again.push(item.clone());
                 settled.retry.get_or_insert(failure);
             }
-            Outcome::Done
-                if is_ordered_by_arrival && document(item).is_some_and(|it| delayed.contains(it)) =>
-            {
-                again.push(item.clone());
-            }
+            Outcome::Done if is_ordered_by_arrival && follows_retry => again.push(item.clone()),
             Outcome::Done => {}
             refusal => settled.refused.push((item.record, refusal)),
         }

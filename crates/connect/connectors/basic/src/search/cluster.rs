@@ -23,17 +23,18 @@ const RESPONSE_BYTES_MAX: usize = 64 << 20;
 /// Maximum time of a request that makes progress, in addition to `read.timeout.ms`.
 const TRANSFER_TIME_MAX: Duration = Duration::from_secs(120);
 
+/// Sends requests. It joins a task's options with the state of its connections.
 pub struct Cluster<'a> {
     connection: &'a Connection,
     retries: Retries,
-    state: &'a Servers,
+    servers: &'a Servers,
 }
 
 /// What a task keeps between requests.
 pub struct Servers {
     pool: Pool,
     tls: Option<TlsConnector>,
-    /// Counts the changes of the server; it selects the next URL.
+    /// Selects the URL of the next request. It grows by one when a server fails.
     turn: Cell<usize>,
 }
 
@@ -44,13 +45,16 @@ impl Servers {
         Ok(Servers { pool: Pool::new(connection.idle_time_max), tls, turn: Cell::new(task as usize) })
     }
 
-    pub fn with<'a>(&'a self, options: &'a Options) -> Cluster<'a> {
-        Cluster { connection: &options.connection, retries: options.retries, state: self }
+    pub fn cluster<'a>(&'a self, options: &'a Options) -> Cluster<'a> {
+        Cluster { connection: &options.connection, retries: options.retries, servers: self }
     }
 }
 
 impl Cluster<'_> {
-    /// Tries each server at most once. A status that may change by itself is a transient failure; others are returned.
+    /// Sends a request, and tries each server at most once. `body` is the content type and the content.
+    ///
+    /// A status that may change by itself is a transient failure; responses with any other status are
+    /// returned.
     pub async fn send(
         &self,
         method: Method,
@@ -58,14 +62,14 @@ impl Cluster<'_> {
         body: Option<(&str, Bytes)>,
     ) -> Result<Fetched, Failure> {
         let urls = &self.connection.urls;
-        let turn = &self.state.turn;
+        let turn = &self.servers.turn;
         let mut attempts_left = urls.len();
         loop {
-            let url =
-                Url::parse(&format!("{}{path}", urls[turn.get() % urls.len()])).map_err(Failure::fatal)?;
+            let server = &urls[turn.get() % urls.len()];
+            let url = Url::parse(&format!("{server}{path}")).map_err(Failure::fatal)?;
             let failure = match self.send_to(method, &url, body.clone()).await {
                 Ok(response) if !web::is_temporary(response.status) => return Ok(response),
-                Ok(response) => ServerError::of(&response).failure().context(&url),
+                Ok(response) => ServerError::from_response(&response).failure().context(&url),
                 Err(failure) => failure,
             };
             turn.set(turn.get().wrapping_add(1));
@@ -92,10 +96,14 @@ impl Cluster<'_> {
             }
         };
         if response.status >= 300 {
-            return Ok(Err(ServerError::of(&response)));
+            return Ok(Err(ServerError::from_response(&response)));
         }
-        let invalid = |_| Failure::fatal(format!("the response to {path} is not JSON; check connection.url"));
-        serde_json::from_slice(&response.body).map(Ok).map_err(invalid)
+        match serde_json::from_slice::<Json>(&response.body) {
+            Ok(json) => Ok(Ok(json)),
+            Err(_) => {
+                Err(Failure::fatal(format!("the response to {path} is not JSON; check connection.url")))
+            }
+        }
     }
 
     async fn send_to(
@@ -109,20 +117,27 @@ impl Cluster<'_> {
         if let Some((content_type, body)) = body {
             fetch = fetch.with_body(content_type, body);
         }
-        fetch.fields.extend(authorization.clone().map(|value| ("Authorization", value)));
-        fetch.tls = self.state.tls.clone();
-        fetch.proxy = proxy.clone().or(fetch.proxy.take());
+        if let Some(authorization) = authorization {
+            fetch.fields.push(("Authorization", authorization.clone()));
+        }
+        fetch.tls = self.servers.tls.clone();
+        if proxy.is_some() {
+            fetch.proxy = proxy.clone();
+        }
         fetch.connect_timeout = *connect_timeout;
         fetch.timeout = *read_timeout + TRANSFER_TIME_MAX;
         fetch.body_bytes_max = RESPONSE_BYTES_MAX;
         let sending = Sending { silence_max: *read_timeout, needs_new_connection: false };
-        self.state.pool.send(&fetch, sending).await.map_err(|fault| web::no_response(url, &fault))
+        self.servers.pool.send(&fetch, sending).await.map_err(|fault| web::no_response(url, &fault))
     }
 }
 
 /// Waits before the next attempt. Returns the failure if it is not transient, or no retry is left.
 pub async fn pause_after(failure: Failure, retries: &mut Retries) -> Result<(), Failure> {
-    let Some(pause) = retries.next_pause().filter(|_| failure.kind == Transient) else { return Err(failure) };
+    let Some(pause) = retries.next_pause() else { return Err(failure) };
+    if failure.kind != Transient {
+        return Err(failure);
+    }
     warn!("{failure}; trying again in {} ms", pause.as_millis());
     sleep(pause).await;
     Ok(())

@@ -11,6 +11,7 @@ use klamm_connect_converters::json;
 /// Converts values, and keeps what it has derived from their schemas.
 pub struct Documents {
     has_compact_maps: bool,
+    /// The schema of the documents for each schema of the records.
     schemas: SchemaCache<Schema>,
 }
 
@@ -26,7 +27,7 @@ impl Documents {
         mut data: SchemaAndValue,
         ignores_schema: bool,
     ) -> Result<(), Failure> {
-        if let Some(schema) = data.schema.as_ref().filter(|_| !ignores_schema) {
+        if !ignores_schema && let Some(schema) = data.schema.as_ref() {
             let target =
                 self.schemas.get_or_derive(schema, || Ok(document_schema(schema, self.has_compact_maps)))?;
             data = SchemaAndValue::new(target, convert(data.value, schema, target));
@@ -35,31 +36,35 @@ impl Documents {
     }
 }
 
-/// The schema itself if its values need no change. A changed one has no default: [`convert`] inserts it.
+/// The schema of the documents for a schema of records. It is the same schema if the values need no change. A
+/// changed one has no default: [`convert`] inserts it.
 fn document_schema(schema: &Schema, has_compact_maps: bool) -> Schema {
-    let of = |schema| document_schema(schema, has_compact_maps);
+    let nested = |schema| document_schema(schema, has_compact_maps);
     let kind = match &schema.kind {
         _ if schema.logical() == Some(Logical::Decimal) => Type::Float64,
-        Type::Array(element) => Type::Array(of(element)),
+        Type::Array(element) => Type::Array(nested(element)),
         Type::Map(key, value) if has_compact_maps && key.kind == Type::String => {
-            Type::Map(key.clone(), of(value))
+            Type::Map(key.clone(), nested(value))
         }
-        Type::Map(key, value) => Type::Array(Schema::required(Type::Struct(vec![
-            Field::new("key", of(key)),
-            Field::new("value", of(value)),
-        ]))),
+        Type::Map(key, value) => {
+            let entry =
+                Type::Struct(vec![Field::new("key", nested(key)), Field::new("value", nested(value))]);
+            Type::Array(Schema::required(entry))
+        }
         Type::Struct(fields) => {
-            Type::Struct(fields.iter().map(|it| Field::new(it.name.clone(), of(&it.schema))).collect())
+            let converted = fields.iter().map(|field| Field::new(field.name.clone(), nested(&field.schema)));
+            Type::Struct(converted.collect())
         }
         other => other.clone(),
     };
-    match kind == schema.kind {
-        true => schema.clone(),
-        false => SchemaBuilder { is_optional: schema.is_optional, ..SchemaBuilder::new(kind) }.build(),
+    if kind == schema.kind {
+        return schema.clone();
     }
+    SchemaBuilder { is_optional: schema.is_optional, ..SchemaBuilder::new(kind) }.build()
 }
 
-/// A value that does not fit `from` is returned as it is, and the JSON writer refuses it.
+/// Converts a value of the schema `from` to its [`document_schema`] `to`. A value that does not fit `from` is
+/// returned as it is, and the JSON writer refuses it.
 fn convert(value: Value, from: &Schema, to: &Schema) -> Value {
     if from == to {
         return value;
@@ -73,10 +78,13 @@ fn convert(value: Value, from: &Schema, to: &Schema) -> Value {
         (Value::Map(entries), Type::Map(_, from), Type::Map(_, to)) => {
             Value::Map(entries.into_iter().map(|(key, value)| (key, convert(value, from, to))).collect())
         }
-        (Value::Map(entries), Type::Map(keys, values), Type::Array(entry)) => {
-            let entry_of =
-                |(key, value)| convert_fields(vec![key, value], &mut [keys, values].into_iter(), entry);
-            Value::Array(entries.into_iter().map(entry_of).collect())
+        (Value::Map(entries), Type::Map(key_schema, value_schema), Type::Array(entry_schema)) => {
+            let mut structs = Vec::with_capacity(entries.len());
+            for (key, value) in entries {
+                let mut schemas = [key_schema, value_schema].into_iter();
+                structs.push(convert_fields(vec![key, value], &mut schemas, entry_schema));
+            }
+            Value::Array(structs)
         }
         (Value::Struct(values), Type::Struct(fields), _) if values.schema() == from => {
             convert_fields(values.into_values(), &mut fields.iter().map(|field| &field.schema), to)
@@ -85,8 +93,10 @@ fn convert(value: Value, from: &Schema, to: &Schema) -> Value {
     }
 }
 
+/// Makes a struct of the schema `to`. `from` has the schema of each of the values.
 fn convert_fields(values: Vec<Value>, from: &mut dyn Iterator<Item = &Schema>, to: &Schema) -> Value {
-    let converted = values.into_iter().zip(from).zip(to.fields());
-    Struct::new(to.clone(), converted.map(|((value, from), to)| convert(value, from, &to.schema)).collect())
-        .into()
+    let sources = values.into_iter().zip(from);
+    let converted =
+        sources.zip(to.fields()).map(|((value, schema), field)| convert(value, schema, &field.schema));
+    Struct::new(to.clone(), converted.collect()).into()
 }

@@ -12,17 +12,18 @@ use super::options::{DataStream, Destination, Options};
 use super::outcome::ServerError;
 
 const NAME_BYTES_MAX: usize = 255;
-/// Above that of the servers' own templates.
+/// The priority of the index templates that the task creates. It is above that of the servers' own templates.
 const TEMPLATE_PRIORITY: u32 = 200;
 
 /// What a record needs of its index.
 #[derive(Clone, Copy)]
 pub enum Need<'a> {
-    /// A delete, which would otherwise create the index. The next document supplies the mapping.
+    /// A delete needs only that the index exists; the server would otherwise create it. The next document
+    /// supplies the mapping.
     Existence,
-    /// A document whose schema is ignored.
+    /// A document whose schema is ignored needs no particular mapping.
     AnyMapping,
-    /// A document, with its schema if it has one.
+    /// Any other document needs a mapping. A missing one is derived from this schema, if the record has one.
     Mapping(Option<&'a Schema>),
 }
 
@@ -43,14 +44,12 @@ pub fn name_of(topic: &str, destination: &Destination) -> Result<String, Failure
                 "the topic {topic} is not in the list of existing resources"
             )));
         }
-        None => prefix.map(|prefix| format!("{prefix}-")).unwrap_or_default() + &index_name(topic),
+        None => match prefix {
+            Some(prefix) => format!("{prefix}-{}", index_name(topic)),
+            None => index_name(topic),
+        },
     };
-    // Some of these would select several indices, or another API.
-    let is_forbidden = |character: char| character.is_control() || r#"\/*?"<>| ,#:"#.contains(character);
-    if ["", ".", ".."].contains(&name.as_str())
-        || name.starts_with(['_', '-', '+'])
-        || name.contains(is_forbidden)
-    {
+    if !is_valid_name(&name) {
         return Err(Failure::fatal(format!(
             "{name:?} for the topic {topic:?} is not a valid index name; rename it with the transform RegexRouter"
         )));
@@ -58,6 +57,15 @@ pub fn name_of(topic: &str, destination: &Destination) -> Result<String, Failure
     Ok(name)
 }
 
+/// Some of the forbidden names would select several indices, or another API.
+fn is_valid_name(name: &str) -> bool {
+    let is_forbidden = |character: char| character.is_control() || r#"\/*?"<>| ,#:"#.contains(character);
+    let is_reserved = ["", ".", ".."].contains(&name);
+    let has_forbidden_start = name.starts_with(['_', '-', '+']);
+    !is_reserved && !has_forbidden_start && !name.contains(is_forbidden)
+}
+
+/// Adapts the name of a topic to the rules for the names of indices.
 fn index_name(topic: &str) -> String {
     let name = topic.to_lowercase().replace(':', "_");
     let name = &name[..name.floor_char_boundary(NAME_BYTES_MAX)];
@@ -77,33 +85,30 @@ pub struct Index<'a> {
 impl Index<'_> {
     /// Creates the index if it is missing, and its mapping if it has none. An existing mapping is never changed.
     pub async fn prepare(&self, need: Need<'_>) -> Result<(), Failure> {
-        let prepare = async {
-            let state = match self.state().await? {
-                State::Missing => self.create(need).await?,
-                state => state,
-            };
-            match need {
-                Need::Mapping(schema) if state == State::Unmapped => self.put_mapping(schema).await,
-                _ => Ok(()),
-            }
-        };
-        prepare
-            .await
-            .map_err(|failure: Failure| failure.context(format!("cannot prepare the index {}", self.name)))
+        let outcome = self.create_and_map(need).await;
+        outcome.map_err(|failure| failure.context(format!("cannot prepare the index {}", self.name)))
+    }
+
+    async fn create_and_map(&self, need: Need<'_>) -> Result<(), Failure> {
+        let mut state = self.state().await?;
+        if state == State::Missing {
+            state = self.create(need).await?;
+        }
+        match need {
+            Need::Mapping(schema) if state == State::Unmapped => self.put_mapping(schema).await,
+            _ => Ok(()),
+        }
     }
 
     async fn state(&self) -> Result<State, Failure> {
-        let is_mapped =
-            |index: &Json| index["mappings"].as_object().is_some_and(|mapping| !mapping.is_empty());
         match self.cluster.call(Get, &self.path(""), None).await? {
-            Ok(indices) if indices.as_object().is_some_and(|all| all.values().any(is_mapped)) => {
-                Ok(State::Mapped)
-            }
+            Ok(indices) if has_mapping(&indices) => Ok(State::Mapped),
             Ok(_) => Ok(State::Unmapped),
             Err(error) if error.status == 404 => Ok(State::Missing),
             // Aiven's version 4 never reads an index, so its user may lack the permission.
             Err(error) if error.status == 403 && self.options.maps_at_creation => {
-                Ok(if self.options.destination.existing.is_empty() { State::Missing } else { State::Mapped })
+                let must_exist = !self.options.destination.existing.is_empty();
+                Ok(if must_exist { State::Mapped } else { State::Missing })
             }
             Err(error) => Err(error.failure()),
         }
@@ -124,24 +129,36 @@ impl Index<'_> {
             Need::AnyMapping if self.options.maps_at_creation => Some(json!({ "dynamic": "true" })),
             _ => None,
         };
-        let body = mapping.as_ref().map_or(json!({}), |mapping| json!({ "mappings": mapping }));
+        let body = match &mapping {
+            Some(mapping) => json!({ "mappings": mapping }),
+            None => json!({}),
+        };
         self.put_unless_exists(&self.path(""), &body).await?;
+        if mapping.is_some() {
+            return Ok(State::Mapped);
+        }
         // A template may have supplied a mapping.
-        if mapping.is_some() { Ok(State::Mapped) } else { self.state().await }
+        self.state().await
     }
 
+    /// The server creates a data stream only from an index template, so a missing one is created first.
     async fn create_stream(&self, stream: &DataStream) -> Result<State, Failure> {
-        let own_template = format!("{}-connector-data-stream-template", self.name);
-        let template =
-            format!("/_index_template/{}", encode_segment(stream.template.as_ref().unwrap_or(&own_template)));
-        let exists = match self.cluster.call(Get, &template, None).await? {
-            Err(error) if error.status != 404 => return Err(error.failure()),
-            response => response.is_ok(),
+        let default_template = format!("{}-connector-data-stream-template", self.name);
+        let template = stream.template.as_ref().unwrap_or(&default_template);
+        let template_path = format!("/_index_template/{}", encode_segment(template));
+        let has_template = match self.cluster.call(Get, &template_path, None).await? {
+            Ok(_) => true,
+            Err(error) if error.status == 404 => false,
+            Err(error) => return Err(error.failure()),
         };
-        if !exists {
+        if !has_template {
             let data_stream = json!({ "timestamp_field": { "name": stream.timestamp_field } });
-            let body = json!({ "index_patterns": [self.name], "priority": TEMPLATE_PRIORITY, "data_stream": data_stream });
-            self.put_unless_exists(&template, &body).await?;
+            let body = json!({
+                "index_patterns": [self.name],
+                "priority": TEMPLATE_PRIORITY,
+                "data_stream": data_stream
+            });
+            self.put_unless_exists(&template_path, &body).await?;
         }
         let created =
             self.cluster.call(Put, &format!("/_data_stream/{}", encode_segment(self.name)), None).await?;
@@ -153,8 +170,11 @@ impl Index<'_> {
     }
 
     async fn put_mapping(&self, schema: Option<&Schema>) -> Result<(), Failure> {
-        let response = self.cluster.call(Put, &self.path("/_mapping"), Some(&self.mapping(schema)?)).await?;
-        response.map(drop).map_err(|error| error.failure())
+        let mapping = self.mapping(schema)?;
+        match self.cluster.call(Put, &self.path("/_mapping"), Some(&mapping)).await? {
+            Ok(_) => Ok(()),
+            Err(error) => Err(error.failure()),
+        }
     }
 
     async fn put_unless_exists(&self, path: &str, body: &Json) -> Result<(), Failure> {
@@ -165,11 +185,17 @@ impl Index<'_> {
     }
 
     fn mapping(&self, schema: Option<&Schema>) -> Result<Json, Failure> {
-        let remedy = "the record has no schema to derive a mapping from; set schema.ignore=true, or create the mapping";
-        let mut mapping = mapping(schema.ok_or_else(|| Failure::fatal(remedy))?);
-        let properties = mapping.get_mut("properties").and_then(Json::as_object_mut);
-        if let Some((properties, stream)) = properties.zip(self.options.destination.data_stream.as_ref()) {
-            // The data stream has mapped it as a date.
+        let Some(schema) = schema else {
+            return Err(Failure::fatal(
+                "the record has no schema to derive a mapping from; set schema.ignore=true, or create the \
+                 mapping",
+            ));
+        };
+        let mut mapping = mapping(schema);
+        if let Some(stream) = &self.options.destination.data_stream
+            && let Some(properties) = mapping.get_mut("properties").and_then(Json::as_object_mut)
+        {
+            // The data stream has already mapped this field as a date.
             properties.remove(&stream.timestamp_field);
         }
         Ok(mapping)
@@ -178,6 +204,13 @@ impl Index<'_> {
     fn path(&self, rest: &str) -> String {
         format!("/{}{rest}", encode_segment(self.name))
     }
+}
+
+/// Whether one of the indices in a response has a mapping. An alias or a data stream can have several
+/// indices.
+fn has_mapping(indices: &Json) -> bool {
+    let Some(indices) = indices.as_object() else { return false };
+    indices.values().any(|index| index["mappings"].as_object().is_some_and(|mapping| !mapping.is_empty()))
 }
 
 fn exists_already(error: &ServerError) -> bool {

@@ -21,13 +21,16 @@ pub fn mapping(schema: &Schema) -> Json {
             let keyword = json!({ "type": "keyword", "ignore_above": KEYWORD_CHARS_MAX });
             return json!({ "type": "text", "fields": { "keyword": keyword } });
         }
+        // The server has no type for arrays: each field may have several values.
         (Type::Array(element), _) => return mapping(element),
         (Type::Map(key, value), _) => {
             return json!({ "properties": { "key": mapping(key), "value": mapping(value) } });
         }
         (Type::Struct(fields), _) => {
             let mut properties = Map::new();
-            properties.extend(fields.iter().map(|field| (field.name.to_string(), mapping(&field.schema))));
+            for field in fields {
+                properties.insert(field.name.to_string(), mapping(&field.schema));
+            }
             return json!({ "properties": properties });
         }
     };
@@ -37,7 +40,8 @@ pub fn mapping(schema: &Schema) -> Json {
     }
 }
 
-/// The server allows none for text and bytes.
+/// A field's default as `null_value`, which the server indexes in place of null. It allows none for text and
+/// bytes.
 fn null_value(default: &Value) -> Option<Json> {
     let number = |number: f64| serde_json::Number::from_f64(number).map(Json::Number);
     match default {

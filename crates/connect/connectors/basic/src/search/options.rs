@@ -7,6 +7,7 @@ use klamm_config::settings::security::tls::TlsOptions;
 use klamm_connect_api::{Problem, Setting, Settings};
 use klamm_http::client::Url;
 
+use super::bulk::RequestLimits;
 use super::retries::Retries;
 use super::settings::*;
 use crate::web;
@@ -14,7 +15,7 @@ use crate::web;
 /// A timeout of 0 is no limit in Java. Here every wait has one.
 const TIMEOUT_FOR_ZERO: Duration = Duration::from_secs(300);
 
-/// A connector class.
+/// The settings of one connector class, and their translation into [`Options`].
 pub trait Dialect: 'static {
     const SETTINGS: &'static [Setting];
 
@@ -24,11 +25,10 @@ pub trait Dialect: 'static {
 pub struct Options {
     pub connection: Connection,
     pub retries: Retries,
-    /// Maximum number of records, and of bytes, in a request.
-    pub request_limits: (usize, usize),
-    /// The topics whose ids are `ids_without_key`.
+    pub request_limits: RequestLimits,
+    /// The topics whose documents get their ids from `ids_without_key` instead of the key.
     pub ignores_key: Topics,
-    pub ids_without_key: Ids,
+    pub ids_without_key: IdSource,
     pub ignores_schema: Topics,
     pub has_compact_maps: bool,
     pub is_upsert: bool,
@@ -45,12 +45,13 @@ pub struct Options {
 }
 
 pub struct Connection {
-    /// Without a slash at the end.
+    /// The URLs of the servers, without a slash at the end.
     pub urls: Vec<String>,
-    /// The value of the header field.
+    /// The value of the header field `Authorization`.
     pub authorization: Option<String>,
-    /// `None` for `http`.
+    /// `None` if the URLs begin with `http://`.
     pub tls: Option<TlsOptions>,
+    /// The host and port of an HTTP proxy.
     pub proxy: Option<(String, u16)>,
     pub connect_timeout: Duration,
     pub read_timeout: Duration,
@@ -64,10 +65,11 @@ pub enum Topics {
 
 /// Where the id of a document comes from.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Ids {
+pub enum IdSource {
     Key,
-    /// `topic+partition+offset`
+    /// The id is `topic+partition+offset`.
     Position,
+    /// The server chooses the id.
     Server,
 }
 
@@ -104,13 +106,13 @@ pub enum OnNull {
 pub enum Behavior {
     Ignore,
     Warn,
-    /// It is a bad record.
+    /// The record is reported as a bad record, so `errors.tolerance` applies.
     Report,
     Fail,
 }
 
 /// The settings that each class names or presets in its own way.
-pub struct OwnSettings {
+pub struct ClassSettings {
     pub flush_timeout: Setting,
     pub on_null: Setting,
     pub write_method: Setting,
@@ -120,74 +122,83 @@ pub struct OwnSettings {
 
 impl Options {
     /// Reads the settings that all classes have.
-    pub fn common(settings: &Settings, own: &OwnSettings) -> Result<Options, Problem> {
+    pub fn common(settings: &Settings, class: &ClassSettings) -> Result<Options, Problem> {
         let retries = settings.number(&MAX_RETRIES) as u32;
         let backoff = settings.millis(&RETRY_BACKOFF_MS);
+        // -1 means that there is no limit.
         let bytes_max = usize::try_from(settings.number(&BULK_SIZE_BYTES)).unwrap_or(usize::MAX);
-        let on_null = [("ignore", OnNull::Ignore), ("delete", OnNull::Delete)];
         Ok(Options {
-            connection: Connection::of(settings, &own.tls)?,
-            retries: Retries::new(retries, backoff, settings.millis(&own.flush_timeout)),
-            request_limits: (settings.number(&BATCH_SIZE) as usize, bytes_max),
-            ignores_key: Topics::of(settings, &KEY_IGNORE, &TOPIC_KEY_IGNORE),
-            ids_without_key: Ids::Position,
-            ignores_schema: Topics::of(settings, &SCHEMA_IGNORE, &TOPIC_SCHEMA_IGNORE),
+            connection: Connection::from_settings(settings, &class.tls)?,
+            retries: Retries::new(retries, backoff, settings.millis(&class.flush_timeout)),
+            request_limits: RequestLimits { count: settings.number(&BATCH_SIZE) as usize, bytes: bytes_max },
+            ignores_key: Topics::from_settings(settings, &KEY_IGNORE, &TOPIC_KEY_IGNORE),
+            ids_without_key: IdSource::Position,
+            ignores_schema: Topics::from_settings(settings, &SCHEMA_IGNORE, &TOPIC_SCHEMA_IGNORE),
             has_compact_maps: settings.flag(&COMPACT_MAP_ENTRIES),
-            is_upsert: settings.is(&own.write_method, "upsert"),
+            is_upsert: settings.is(&class.write_method, "upsert"),
             version_header: None,
             routing: Routing::Id,
             destination: Destination::default(),
             maps_at_creation: false,
             drops_invalid: settings.flag(&DROP_INVALID),
-            on_null: on_null
-                .iter()
-                .find(|(name, _)| settings.is(&own.on_null, name))
-                .map_or(OnNull::Fail, |it| it.1),
-            on_malformed: Behavior::of(settings, &ON_MALFORMED),
+            on_null: OnNull::from_settings(settings, &class.on_null),
+            on_malformed: Behavior::from_settings(settings, &ON_MALFORMED),
             on_conflict: Behavior::Warn,
         })
     }
 
-    pub fn ids_of(&self, topic: &str) -> Ids {
-        if self.ignores_key.contains(topic) { self.ids_without_key } else { Ids::Key }
+    pub fn ids_of(&self, topic: &str) -> IdSource {
+        if self.ignores_key.contains(topic) { self.ids_without_key } else { IdSource::Key }
     }
 }
 
 impl Connection {
     /// The messages do not quote the URLs, which may contain a password by mistake.
-    fn of(settings: &Settings, tls: &Setting) -> Result<Connection, Problem> {
+    fn from_settings(settings: &Settings, tls: &Setting) -> Result<Connection, Problem> {
         let problem = |reason: &str| Problem::new(&URLS, format!("{}: {reason}", URLS.name));
         let mut urls = Vec::new();
-        let mut encrypted = 0;
+        let mut https_count = 0;
         for text in settings.list(&URLS) {
             let text = if text.contains("://") { text.to_owned() } else { format!("http://{text}") };
             let url = Url::parse(&text).map_err(|fault| problem(&fault.to_string()))?;
             if text.contains(['?', '#']) {
                 return Err(problem("a URL must not have a query or a fragment"));
             }
-            encrypted += usize::from(url.is_https());
+            if url.is_https() {
+                https_count += 1;
+            }
             urls.push(url.to_string().trim_end_matches('/').to_owned());
         }
-        if encrypted != 0 && encrypted != urls.len() {
+        let is_encrypted = https_count != 0;
+        if is_encrypted && https_count != urls.len() {
             return Err(problem("either all URLs or none must begin with https://"));
         }
-        if encrypted == 0 && settings.with_prefix(tls.name).iter().any(|(_, value)| !value.is_empty()) {
+        let has_tls_settings = settings.with_prefix(tls.name).iter().any(|(_, value)| !value.is_empty());
+        if has_tls_settings && !is_encrypted {
             return Err(problem(&format!("the URLs must begin with https://, because {}* is set", tls.name)));
         }
-        let prefix = tls.name.trim_end_matches("ssl.");
-        let tls_options = || web::tls_options(settings, prefix).map_err(|failure| Problem::new(tls, failure));
-        let timeout =
-            |setting| Some(settings.millis(setting)).filter(|it| !it.is_zero()).unwrap_or(TIMEOUT_FOR_ZERO);
+        let authorization = authorization(settings)?;
+        let tls_options = if is_encrypted {
+            let prefix = tls.name.trim_end_matches("ssl.");
+            Some(web::tls_options(settings, prefix).map_err(|failure| Problem::new(tls, failure))?)
+        } else {
+            None
+        };
         Ok(Connection {
             urls,
-            authorization: authorization(settings)?,
-            tls: (encrypted != 0).then(tls_options).transpose()?,
+            authorization,
+            tls: tls_options,
             proxy: None,
-            connect_timeout: timeout(&CONNECTION_TIMEOUT_MS),
-            read_timeout: timeout(&READ_TIMEOUT_MS),
+            connect_timeout: timeout(settings, &CONNECTION_TIMEOUT_MS),
+            read_timeout: timeout(settings, &READ_TIMEOUT_MS),
             idle_time_max: Duration::from_secs(60),
         })
     }
+}
+
+fn timeout(settings: &Settings, setting: &Setting) -> Duration {
+    let timeout = settings.millis(setting);
+    if timeout.is_zero() { TIMEOUT_FOR_ZERO } else { timeout }
 }
 
 fn authorization(settings: &Settings) -> Result<Option<String>, Problem> {
@@ -197,17 +208,19 @@ fn authorization(settings: &Settings) -> Result<Option<String>, Problem> {
             Err(Problem::new(&USERNAME, "set both connection.username and connection.password, or neither"))
         }
         (user, Some(password)) => {
-            Ok(Some(format!("Basic {}", base64::encode(format!("{user}:{password}").as_bytes()))))
+            let credentials = format!("{user}:{password}");
+            Ok(Some(format!("Basic {}", base64::encode(credentials.as_bytes()))))
         }
     }
 }
 
 impl Topics {
-    fn of(settings: &Settings, all: &Setting, only: &Setting) -> Topics {
-        match settings.flag(all) {
-            true => Topics::All,
-            false => Topics::Only(settings.list(only).into_iter().map(str::to_owned).collect()),
+    /// Reads a flag for all topics, and else a list of some.
+    fn from_settings(settings: &Settings, all: &Setting, only: &Setting) -> Topics {
+        if settings.flag(all) {
+            return Topics::All;
         }
+        Topics::Only(settings.list(only).into_iter().map(str::to_owned).collect())
     }
 
     pub fn contains(&self, topic: &str) -> bool {
@@ -222,37 +235,56 @@ impl Topics {
     }
 }
 
-impl Behavior {
-    pub fn of(settings: &Settings, setting: &Setting) -> Behavior {
-        let all = [("ignore", Behavior::Ignore), ("warn", Behavior::Warn), ("fail", Behavior::Fail)];
-        all.iter().find(|(name, _)| settings.is(setting, name)).map_or(Behavior::Report, |found| found.1)
+impl OnNull {
+    fn from_settings(settings: &Settings, setting: &Setting) -> OnNull {
+        if settings.is(setting, "ignore") {
+            OnNull::Ignore
+        } else if settings.is(setting, "delete") {
+            OnNull::Delete
+        } else {
+            OnNull::Fail
+        }
     }
 }
 
-/// Reads a list of `topic:name`. It must be empty exactly if `kind` has its default.
+impl Behavior {
+    pub fn from_settings(settings: &Settings, setting: &Setting) -> Behavior {
+        if settings.is(setting, "ignore") {
+            Behavior::Ignore
+        } else if settings.is(setting, "warn") {
+            Behavior::Warn
+        } else if settings.is(setting, "fail") {
+            Behavior::Fail
+        } else {
+            Behavior::Report
+        }
+    }
+}
+
+/// Reads `setting`, a list of `topic:name`. `kind` is the setting that says what the names are. The list must
+/// be empty if `kind` has its default, and must have entries otherwise.
 pub fn existing_resources(
     settings: &Settings,
     setting: &Setting,
     kind: &Setting,
 ) -> Result<Vec<(String, String)>, Problem> {
-    if settings.is(kind, kind.default.unwrap_or_default()) {
-        return match settings.list(setting).is_empty() {
-            true => Ok(Vec::new()),
-            false => {
-                Err(Problem::invalid(setting, settings.text(setting), format!("it needs {}", kind.name)))
-            }
-        };
+    let is_disabled = settings.is(kind, kind.default.unwrap_or_default());
+    if is_disabled {
+        if !settings.list(setting).is_empty() {
+            return Err(Problem::invalid(setting, settings.text(setting), format!("it needs {}", kind.name)));
+        }
+        return Ok(Vec::new());
     }
     let invalid = |reason| Problem::invalid(setting, settings.text(setting), reason);
     let mut resources: Vec<(String, String)> = Vec::new();
     for entry in settings.list(setting) {
         let parts: Vec<_> = entry.split(':').map(str::trim).collect();
         match parts[..] {
-            [topic, _] if resources.iter().any(|known| known.0 == topic) => {
+            [topic, _] if resources.iter().any(|(known_topic, _)| known_topic == topic) => {
                 return Err(invalid("a topic is listed twice"));
             }
             // The offsets of different topics cannot be compared as versions.
-            [_, name] if resources.iter().any(|known| known.1 == name) => {
+            [_, name] if resources.iter().any(|(_, known_name)| known_name == name) => {
                 return Err(invalid("a name is listed for two topics"));
             }
             [topic, name] if !topic.is_empty() && !name.is_empty() => {

@@ -34,7 +34,7 @@ pub enum Outcome {
     Done,
     /// It may succeed later.
     Retry(Failure),
-    /// The index has this version of the document.
+    /// The index already has this version of the document, so the record was delivered before.
     Repeated,
     /// The index has a higher version, or a data stream has the id.
     Conflict(String),
@@ -54,19 +54,21 @@ pub struct ServerError {
 }
 
 impl ServerError {
-    pub fn of(response: &Fetched) -> ServerError {
+    pub fn from_response(response: &Fetched) -> ServerError {
         let body: Json = serde_json::from_slice(&response.body).unwrap_or_default();
-        ServerError::of_json(response.status, &body["error"])
+        ServerError::from_json(response.status, &body["error"])
     }
 
-    pub fn of_json(status: u16, error: &Json) -> ServerError {
-        let reasons = [error, &error["reason"], &error["caused_by"]["reason"]];
-        let reason = reasons.iter().filter_map(|reason| reason.as_str()).collect::<Vec<_>>().join(": ");
-        let reason = reason.chars().take(REASON_CHARS_MAX).collect::<String>().replace(char::is_control, " ");
+    pub fn from_json(status: u16, error: &Json) -> ServerError {
+        // The error is a text, or an object with a reason and perhaps a cause.
+        let candidates = [error, &error["reason"], &error["caused_by"]["reason"]];
+        let reasons: Vec<&str> = candidates.iter().filter_map(|reason| reason.as_str()).collect();
+        let shortened: String = reasons.join(": ").chars().take(REASON_CHARS_MAX).collect();
+        let reason = shortened.replace(char::is_control, " ");
         ServerError { status, kind: error["type"].as_str().unwrap_or_default().to_owned(), reason }
     }
 
-    /// Never a bad record.
+    /// The error as a transient or a fatal failure. It is never a bad record.
     pub fn failure(&self) -> Failure {
         let message = self.describe();
         match self.status {
@@ -78,35 +80,45 @@ impl ServerError {
     }
 
     /// Whether one document may have caused the refusal of a whole request.
-    pub fn may_be_of_document(&self) -> bool {
+    pub fn may_be_caused_by_one_document(&self) -> bool {
         self.status == 413 || (self.status == 400 && SYNTAX_ERRORS.contains(&self.kind.as_str()))
     }
 
     pub fn describe(&self) -> String {
-        let parts =
-            [&format!("the server has responded with status {}", self.status), &self.kind, &self.reason];
-        parts.map(String::as_str).into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(": ")
+        let mut message = format!("the server has responded with status {}", self.status);
+        for part in [&self.kind, &self.reason] {
+            if !part.is_empty() {
+                message.push_str(": ");
+                message.push_str(part);
+            }
+        }
+        message
     }
 
     /// What the error of an item means. `version` is the item's external version.
     pub fn outcome(&self, operation: Operation, version: Option<i64>) -> Outcome {
-        match (self.kind.as_str(), operation, version) {
-            ("version_conflict_engine_exception", _, Some(version))
-                if self.reason.contains(&format!("current version [{version}]")) =>
-            {
-                Outcome::Repeated
-            }
-            ("version_conflict_engine_exception", Operation::Create, _)
-            | ("version_conflict_engine_exception", _, Some(_)) => Outcome::Conflict(self.reason.clone()),
-            // Another writer was faster, and this change is not applied.
-            ("version_conflict_engine_exception", ..) => Outcome::Retry(Failure::transient(self.describe())),
-            ("index_not_found_exception", Operation::Delete, _) => Outcome::Done,
+        match self.kind.as_str() {
+            "version_conflict_engine_exception" => self.conflict_outcome(operation, version),
+            "index_not_found_exception" if operation == Operation::Delete => Outcome::Done,
             // The next task creates the index again.
-            ("index_not_found_exception", ..) => Outcome::Stop(Failure::transient(self.describe())),
+            "index_not_found_exception" => Outcome::Stop(Failure::transient(self.describe())),
             _ if self.is_temporary() => Outcome::Retry(self.failure()),
             _ if self.is_malformed() => Outcome::Malformed(self.describe()),
             _ => Outcome::Stop(self.failure()),
         }
+    }
+
+    fn conflict_outcome(&self, operation: Operation, version: Option<i64>) -> Outcome {
+        if let Some(version) = version
+            && self.reason.contains(&format!("current version [{version}]"))
+        {
+            return Outcome::Repeated;
+        }
+        if version.is_some() || operation == Operation::Create {
+            return Outcome::Conflict(self.reason.clone());
+        }
+        // Another writer was faster, and this change is not applied.
+        Outcome::Retry(Failure::transient(self.describe()))
     }
 
     /// Blocks have the status 403, 429 or 503, and end when a disk has room again or an operator removes them.
@@ -119,30 +131,30 @@ impl ServerError {
     /// counts only if its words, without the names in brackets, concern a field.
     fn is_malformed(&self) -> bool {
         let kind = self.kind.as_str();
-        let mut words = self.reason.split(['[', ']']).step_by(2);
-        let is_of_field =
-            words.any(|text| ["field", "mapper", "mapping"].iter().any(|word| text.contains(word)));
-        let is_of_document = MAPPING_ERRORS.contains(&kind) || SYNTAX_ERRORS.contains(&kind);
-        self.status == 400 && (is_of_document || (kind == "illegal_argument_exception" && is_of_field))
+        let mut outside_brackets = self.reason.split(['[', ']']).step_by(2);
+        let concerns_field = outside_brackets
+            .any(|text| ["field", "mapper", "mapping"].iter().any(|word| text.contains(word)));
+        let concerns_document = MAPPING_ERRORS.contains(&kind) || SYNTAX_ERRORS.contains(&kind);
+        self.status == 400 && (concerns_document || (kind == "illegal_argument_exception" && concerns_field))
     }
 }
 
-/// The error of each item of a successful bulk request, in their order. `None` if the body is not its response.
+/// Reads the response to a successful bulk request of `count` items. Returns for each item its error, or
+/// `None` if it has succeeded. The whole result is `None` if the body is not such a response.
 pub fn item_errors(body: &[u8], count: usize) -> Option<Vec<Option<ServerError>>> {
+    // The usual response has no errors, and need not be parsed.
     if body.starts_with(br#"{"errors":false"#) {
         return Some((0..count).map(|_| None).collect());
     }
     let response: Json = serde_json::from_slice(body).ok()?;
     let items = response["items"].as_array().filter(|items| items.len() == count)?;
-    let error_of = |item: &Json| {
+    let mut errors = Vec::with_capacity(count);
+    for item in items {
+        // An item is an object with one field, which has the name of its operation.
         let result = item.as_object()?.values().next()?;
         let status = u16::try_from(result["status"].as_u64()?).ok()?;
-        Some(
-            result
-                .get("error")
-                .filter(|error| !error.is_null())
-                .map(|error| ServerError::of_json(status, error)),
-        )
-    };
-    items.iter().map(error_of).collect()
+        let error = result.get("error").filter(|error| !error.is_null());
+        errors.push(error.map(|error| ServerError::from_json(status, error)));
+    }
+    Some(errors)
 }

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use klamm_connect_api::{Context, Failure, Origin};
 use tracing::{debug, warn};
 
-use super::options::{Behavior, Ids, Options};
+use super::options::{Behavior, IdSource, Options};
 use super::outcome::Outcome;
 
 /// Minimum time between two warnings about conflicts.
@@ -24,35 +24,40 @@ impl Refusals {
         Refusals { context: context.clone(), conflicts: 0, last_warning: None }
     }
 
-    /// A record that cannot be converted.
+    /// Handles a record that cannot be converted.
     pub async fn invalid(&self, origin: &Origin, failure: Failure, options: &Options) -> Result<(), Failure> {
-        match options.drops_invalid {
-            true => self.follow(Behavior::Warn, origin, failure.message).await,
-            false => self.context.reject(origin, failure).await,
+        if options.drops_invalid {
+            self.apply(Behavior::Warn, origin, failure.message).await
+        } else {
+            self.context.reject(origin, failure).await
         }
     }
 
-    /// An outcome that [`Bulk::settle`](super::bulk::Bulk::settle) has reported, for a record with these `ids`.
+    /// Handles an outcome that [`Bulk::settle`](super::bulk::Bulk::settle) has reported. `ids` says where the
+    /// id of the record's document is from.
     pub async fn refused(
         &mut self,
         origin: &Origin,
-        ids: Ids,
+        ids: IdSource,
         outcome: Outcome,
         options: &Options,
     ) -> Result<(), Failure> {
-        self.conflicts += u64::from(matches!(outcome, Outcome::Repeated | Outcome::Conflict(_)));
+        if matches!(outcome, Outcome::Repeated | Outcome::Conflict(_)) {
+            self.conflicts += 1;
+        }
         let is_strict = matches!(options.on_conflict, Behavior::Report | Behavior::Fail);
         match outcome {
-            Outcome::Malformed(reason) => self.follow(options.on_malformed, origin, reason).await,
-            // No other record has the id of a position.
-            Outcome::Conflict(reason) if is_strict && ids == Ids::Key => {
+            Outcome::Malformed(reason) => self.apply(options.on_malformed, origin, reason).await,
+            // Only a key can be the id of different records. With the position as the id, a conflict means
+            // that the same record was delivered again.
+            Outcome::Conflict(reason) if is_strict && ids == IdSource::Key => {
                 let reason = match options.destination.data_stream {
                     Some(_) => {
                         format!("{reason}; a data stream takes each key once, consider key.ignore=true")
                     }
                     None => reason,
                 };
-                self.follow(options.on_conflict, origin, reason).await
+                self.apply(options.on_conflict, origin, reason).await
             }
             Outcome::Stop(failure) | Outcome::Retry(failure) => Err(failure.context(place(origin))),
             Outcome::Done | Outcome::Repeated | Outcome::Conflict(_) => Ok(()),
@@ -61,9 +66,11 @@ impl Refusals {
 
     /// Logs the number of conflicts if it has grown, but not too often.
     pub fn warn_about_conflicts(&mut self, options: &Options) {
-        let (reported, is_due) =
-            self.last_warning.map_or((0, true), |(count, time)| (count, time.elapsed() >= WARNING_INTERVAL));
-        if self.conflicts > reported && is_due && options.on_conflict != Behavior::Ignore {
+        let is_due = match self.last_warning {
+            Some((reported, time)) => self.conflicts > reported && time.elapsed() >= WARNING_INTERVAL,
+            None => self.conflicts > 0,
+        };
+        if is_due && options.on_conflict != Behavior::Ignore {
             warn!(
                 "connector {}: {} records since the task's start were not written, because their documents have the same \
                  or a higher version. That is normal after a restart or a rebalance. If the number keeps growing, a topic \
@@ -74,7 +81,7 @@ impl Refusals {
         }
     }
 
-    async fn follow(&self, behavior: Behavior, origin: &Origin, reason: String) -> Result<(), Failure> {
+    async fn apply(&self, behavior: Behavior, origin: &Origin, reason: String) -> Result<(), Failure> {
         let connector = &self.context.connector;
         match behavior {
             Behavior::Ignore => debug!("connector {connector} skips {}: {reason}", place(origin)),

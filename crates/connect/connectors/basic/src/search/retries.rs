@@ -5,25 +5,30 @@ use std::time::Duration;
 /// The retries that are left. Copy a fresh value for each request.
 #[derive(Clone, Copy)]
 pub struct Retries {
-    count: u32,
+    count_left: u32,
     next_pause: Duration,
-    time: Duration,
+    /// Maximum total time of the remaining pauses.
+    time_left: Duration,
 }
 
 impl Retries {
-    /// At most `count` pauses, which take at most `time` together.
+    /// Allows at most `count` pauses, which take at most `time` together. Each is twice as long as the one
+    /// before it.
     pub fn new(count: u32, first_pause: Duration, time: Duration) -> Retries {
-        Retries { count, next_pause: first_pause.max(Duration::from_millis(1)), time }
+        // A pause of zero would mean that the time is used up.
+        let next_pause = first_pause.max(Duration::from_millis(1));
+        Retries { count_left: count, next_pause, time_left: time }
     }
 
-    /// The pause before the next attempt; `None` if there is none.
+    /// The pause before the next attempt; `None` if no attempt is left.
     pub fn next_pause(&mut self) -> Option<Duration> {
-        let pause = Some(self.next_pause.min(self.time)).filter(|pause| !pause.is_zero())?;
-        *self = Retries {
-            count: self.count.checked_sub(1)?,
-            next_pause: pause.saturating_mul(2),
-            time: self.time - pause,
-        };
+        let pause = self.next_pause.min(self.time_left);
+        if self.count_left == 0 || pause.is_zero() {
+            return None;
+        }
+        self.count_left -= 1;
+        self.time_left -= pause;
+        self.next_pause = pause.saturating_mul(2);
         Some(pause)
     }
 }

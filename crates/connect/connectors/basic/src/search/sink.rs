@@ -22,12 +22,18 @@ impl<D: Dialect> Connector for SearchSink<D> {
     const SETTINGS: &'static [Setting] = D::SETTINGS;
 
     fn check(settings: &Settings) -> Vec<Problem> {
-        D::options(settings).err().into_iter().collect()
+        match D::options(settings) {
+            Ok(_) => Vec::new(),
+            Err(problem) => vec![problem],
+        }
     }
 
     async fn probe(settings: &Settings, _: &Context) -> Vec<Problem> {
         let Ok(options) = D::options(settings) else { return Vec::new() };
-        log_in(&options).await.err().into_iter().collect()
+        match log_in(&options).await {
+            Ok(()) => Vec::new(),
+            Err(problem) => vec![problem],
+        }
     }
 
     async fn open(settings: &Settings, context: &Context) -> Result<SearchSink<D>, Failure> {
@@ -47,9 +53,9 @@ impl<D: Dialect> Sink for SearchSink<D> {
 fn log_in(options: &Options) -> LocalFuture<'_, Result<(), Problem>> {
     Box::pin(async move {
         let servers = Servers::new(&options.connection, 0).map_err(|failure| Problem::new(&URLS, failure))?;
-        match servers.with(options).send(Method::Get, "/", None).await {
+        match servers.cluster(options).send(Method::Get, "/", None).await {
             Ok(response) if response.status == 401 => {
-                Err(Problem::new(&USERNAME, ServerError::of(&response).failure()))
+                Err(Problem::new(&USERNAME, ServerError::from_response(&response).failure()))
             }
             Err(failure) if failure.kind == FailureKind::Fatal => Err(Problem::new(&URLS, failure)),
             _ => Ok(()),

@@ -11,7 +11,7 @@ use super::action::{Actions, Target, Unfit};
 use super::bulk::{Bulk, Item};
 use super::cluster::{Servers, pause_after};
 use super::index::{Index, Need, name_of};
-use super::options::{Ids, Options};
+use super::options::{IdSource, Options};
 use super::outcome::{Operation, Outcome, ServerError, item_errors};
 use super::refusals::Refusals;
 
@@ -24,11 +24,16 @@ pub struct Writer {
     options: Options,
     servers: Servers,
     actions: Actions,
-    targets: HashMap<Arc<str>, (Target, Prepared)>,
+    topics: HashMap<Arc<str>, TopicState>,
     pub refusals: Refusals,
 }
 
-/// For what an index is known to be ready.
+struct TopicState {
+    target: Target,
+    prepared: Prepared,
+}
+
+/// For what an index is known to be ready. Each variant includes those before it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd)]
 enum Prepared {
     Nothing,
@@ -36,11 +41,12 @@ enum Prepared {
     Documents,
 }
 
-/// The records of one call.
+/// The records of one call of [`Writer::put`].
 struct Work {
     bulk: Bulk,
-    /// For each item.
-    origins: Vec<(Origin, Ids)>,
+    /// Where each record is from, and where the id of its document is from. [`Item::record`] is an index into
+    /// this list.
+    origins: Vec<(Origin, IdSource)>,
 }
 
 impl Writer {
@@ -48,7 +54,7 @@ impl Writer {
         let servers = Servers::new(&options.connection, context.task.unwrap_or_default())?;
         let actions = Actions::new(&options);
         let refusals = Refusals::new(context);
-        Ok(Writer { options, servers, actions, targets: HashMap::new(), refusals })
+        Ok(Writer { options, servers, actions, topics: HashMap::new(), refusals })
     }
 
     pub fn put(&mut self, records: Vec<SinkRecord>) -> LocalFuture<'_, Result<(), Failure>> {
@@ -64,18 +70,20 @@ impl Writer {
                     break;
                 }
             }
-            // An operator who skips the failed record must not lose those before it.
+            // The records before a failed one are sent all the same: an operator who skips the failed record
+            // must not lose them.
             self.send(work).await?;
             self.refusals.warn_about_conflicts(&self.options);
             added
         })
     }
 
+    /// Adds the item of a record, and prepares its index if that is needed.
     async fn add(&mut self, record: Record, origin: Origin, work: &mut Work) -> Result<(), Failure> {
         let options = &self.options;
         let schema = record.value.schema.clone();
-        let (target, prepared) = target_of(&mut self.targets, &record.topic, options)?;
-        let item = match self.actions.write(&mut work.bulk.text, (record, &origin), target, options) {
+        let TopicState { target, prepared } = topic_state(&mut self.topics, &record.topic, options)?;
+        let item = match self.actions.write(&mut work.bulk.text, record, &origin, target, options) {
             Ok(Some(item)) => item,
             Ok(None) => return Ok(()),
             Err(Unfit::Invalid(failure)) => return self.refusals.invalid(&origin, failure, options).await,
@@ -89,7 +97,7 @@ impl Writer {
             _ => (Need::Mapping(schema.as_ref()), Prepared::Documents),
         };
         if *prepared < needed {
-            let index = Index { name: &target.index, cluster: self.servers.with(options), options };
+            let index = Index { name: &target.index, cluster: self.servers.cluster(options), options };
             Box::pin(index.prepare(need)).await?;
             *prepared = needed;
         }
@@ -98,7 +106,10 @@ impl Writer {
         Ok(())
     }
 
-    async fn send(&mut self, Work { mut bulk, origins }: Work) -> Result<(), Failure> {
+    /// Sends requests until each item is written or refused. The retries begin again whenever a request makes
+    /// progress.
+    async fn send(&mut self, work: Work) -> Result<(), Failure> {
+        let Work { mut bulk, origins } = work;
         let mut retries = self.options.retries;
         while let Some((items, body)) = bulk.next_request() {
             let count = items.len();
@@ -127,44 +138,54 @@ impl Writer {
         Ok(())
     }
 
-    /// The outcome of each item. `None` if one of several may have caused the refusal of all.
+    /// Sends one request, and returns the outcome of each item. Returns `None` if one of several items may
+    /// have caused the refusal of all.
     async fn request(&self, items: &[&Item], body: Vec<u8>) -> Result<Option<Vec<Outcome>>, Failure> {
         let body = Some(("application/x-ndjson", body.into()));
-        let response = self.servers.with(&self.options).send(Method::Post, BULK_PATH, body).await?;
+        let response = self.servers.cluster(&self.options).send(Method::Post, BULK_PATH, body).await?;
         if response.status != 200 {
-            let error = ServerError::of(&response);
-            return match error.may_be_of_document() {
-                true => Ok((items.len() == 1).then(|| vec![Outcome::Malformed(error.describe())])),
-                false => Err(error.failure().context("a bulk request has failed")),
-            };
+            let error = ServerError::from_response(&response);
+            if !error.may_be_caused_by_one_document() {
+                return Err(error.failure().context("a bulk request has failed"));
+            }
+            if items.len() == 1 {
+                return Ok(Some(vec![Outcome::Malformed(error.describe())]));
+            }
+            return Ok(None);
         }
         let errors = item_errors(&response.body, items.len()).ok_or_else(|| {
             Failure::fatal("the response to a bulk request does not list its items; check connection.url")
         })?;
-        let outcome = |(item, error): (&&Item, Option<ServerError>)| {
-            error.map_or(Outcome::Done, |error| error.outcome(item.operation, item.version))
-        };
-        Ok(Some(items.iter().zip(errors).map(outcome).collect()))
+        let mut outcomes = Vec::with_capacity(items.len());
+        for (item, error) in items.iter().zip(errors) {
+            outcomes.push(match error {
+                Some(error) => error.outcome(item.operation, item.version),
+                None => Outcome::Done,
+            });
+        }
+        Ok(Some(outcomes))
     }
 }
 
-fn target_of<'a>(
-    targets: &'a mut HashMap<Arc<str>, (Target, Prepared)>,
+/// Returns the state of a topic, and adds it if it is new. Forgetting a state is harmless: its index is only
+/// checked again.
+fn topic_state<'a>(
+    topics: &'a mut HashMap<Arc<str>, TopicState>,
     topic: &Arc<str>,
     options: &Options,
-) -> Result<&'a mut (Target, Prepared), Failure> {
-    if targets.len() >= TOPICS_MAX {
-        targets.clear();
+) -> Result<&'a mut TopicState, Failure> {
+    if topics.len() >= TOPICS_MAX {
+        topics.clear();
     }
-    Ok(match targets.entry(topic.clone()) {
-        Entry::Occupied(entry) => entry.into_mut(),
+    match topics.entry(topic.clone()) {
+        Entry::Occupied(entry) => Ok(entry.into_mut()),
         Entry::Vacant(entry) => {
-            let index = name_of(topic, &options.destination)?;
-            let ids = options.ids_of(topic);
-            entry.insert((
-                Target { index, ids, ignores_schema: options.ignores_schema.contains(topic) },
-                Prepared::Nothing,
-            ))
+            let target = Target {
+                index: name_of(topic, &options.destination)?,
+                ids: options.ids_of(topic),
+                ignores_schema: options.ignores_schema.contains(topic),
+            };
+            Ok(entry.insert(TopicState { target, prepared: Prepared::Nothing }))
         }
-    })
+    }
 }

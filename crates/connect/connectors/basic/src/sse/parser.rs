@@ -8,7 +8,7 @@
 //! | `retry` | [`Item::Retry`] if the value has only digits |
 //! | a comment, another field | none |
 //!
-//! An event that the stream ends in has no effect, nor has its id.
+//! If the stream ends within an event, that event has no effect, nor has its id.
 
 #[cfg(test)]
 mod tests;
@@ -23,10 +23,11 @@ const NAME_BYTES: usize = 16;
 /// The type of events that name none.
 pub const DEFAULT_TYPE: &str = "message";
 
-/// What the stream has said. An id is the last one so far, and empty if there is none.
+/// What the parser has read. An id is the last one in the stream so far, and empty if there is none.
 #[derive(Debug, PartialEq)]
 pub enum Item {
     Event {
+        /// `None` for the default type.
         kind: Option<Arc<str>>,
         data: Arc<str>,
         id: Arc<str>,
@@ -42,13 +43,16 @@ pub enum Item {
 /// The state of one connection.
 pub struct Parser {
     event_bytes_max: usize,
-    /// The current line; of one that is too long, the beginning.
+    /// The current line. If it is too long, only its beginning is kept, and `is_line_cut` is set.
     line: Vec<u8>,
     is_line_cut: bool,
+    /// Only the first line may begin with a byte order mark.
     is_first_line: bool,
     /// Whether the last byte was CR, so that an LF belongs to the same line end.
     follows_cr: bool,
+    /// The data of the current event, with a line feed after each of its lines.
     data: Vec<u8>,
+    /// Whether [`Item::TooLarge`] has been reported for the current event.
     is_too_large: bool,
     /// `None` for the default type.
     kind: Option<Arc<str>>,
@@ -71,13 +75,16 @@ impl Parser {
         }
     }
 
+    /// Reads the next bytes of the stream, and appends the items that they complete.
     pub fn push(&mut self, mut bytes: &[u8], items: &mut VecDeque<Item>) {
         while !bytes.is_empty() {
-            if std::mem::take(&mut self.follows_cr) {
+            if self.follows_cr {
+                self.follows_cr = false;
                 bytes = bytes.strip_prefix(b"\n").unwrap_or(bytes);
             }
             let Some(end) = memchr::memchr2(b'\n', b'\r', bytes) else {
-                return self.extend_line(bytes, items);
+                self.extend_line(bytes, items);
+                return;
             };
             self.extend_line(&bytes[..end], items);
             self.end_line(items);
@@ -91,55 +98,66 @@ impl Parser {
         self.line.extend_from_slice(&bytes[..bytes.len().min(room)]);
         if bytes.len() > room {
             self.is_line_cut = true;
-            if matches!(self.field(&self.line).0, b"data" | b"event" | b"id") {
-                self.exceed(items);
+            // A comment or another field is not part of the event, so it may be longer than the limit.
+            let (name, _) = self.split_field(&self.line);
+            if matches!(name, b"data" | b"event" | b"id") {
+                self.discard_as_too_large(items);
             }
         }
     }
 
     fn end_line(&mut self, items: &mut VecDeque<Item>) {
+        // The line is taken out of `self` while it is read, and put back to keep its allocation.
         let line = std::mem::take(&mut self.line);
-        match self.field(&line) {
-            _ if self.is_line_cut => {}
-            (b"", None) => self.end_event(items),
-            (name, value) => self.set(name, value.unwrap_or_default(), items),
+        if !self.is_line_cut {
+            match self.split_field(&line) {
+                (b"", None) => self.end_event(items),
+                (name, value) => self.set_field(name, value.unwrap_or_default(), items),
+            }
         }
         self.line = line;
+        self.line.clear();
         self.is_line_cut = false;
         self.is_first_line = false;
-        self.line.clear();
     }
 
-    /// The name, and the value if the line has a colon.
-    fn field<'a>(&self, line: &'a [u8]) -> (&'a [u8], Option<&'a [u8]>) {
-        let line = line.strip_prefix(BYTE_ORDER_MARK).filter(|_| self.is_first_line).unwrap_or(line);
+    /// Returns the name of a line's field, and its value if the line has a colon.
+    fn split_field<'a>(&self, mut line: &'a [u8]) -> (&'a [u8], Option<&'a [u8]>) {
+        if self.is_first_line {
+            line = line.strip_prefix(BYTE_ORDER_MARK).unwrap_or(line);
+        }
         let Some(colon) = memchr::memchr(b':', line) else { return (line, None) };
         let value = &line[colon + 1..];
         (&line[..colon], Some(value.strip_prefix(b" ").unwrap_or(value)))
     }
 
-    fn set(&mut self, name: &[u8], value: &[u8], items: &mut VecDeque<Item>) {
+    fn set_field(&mut self, name: &[u8], value: &[u8], items: &mut VecDeque<Item>) {
         match name {
             b"data" if self.is_too_large || self.data.len() + value.len() > self.event_bytes_max => {
-                self.exceed(items)
+                self.discard_as_too_large(items);
             }
             b"data" => {
                 self.data.extend_from_slice(value);
                 self.data.push(b'\n');
             }
             b"event" => {
-                self.kind = (!value.is_empty() && value != DEFAULT_TYPE.as_bytes()).then(|| text(value))
+                let is_default = value.is_empty() || value == DEFAULT_TYPE.as_bytes();
+                self.kind = if is_default { None } else { Some(text(value)) };
             }
             b"id" if !value.contains(&0) => self.id = text(value),
             b"retry" if !value.is_empty() && value.iter().all(u8::is_ascii_digit) => {
-                items.push_back(Item::Retry(Duration::from_millis(text(value).parse().unwrap_or(u64::MAX))));
+                // The value has only digits, so parsing fails only if the number is too large.
+                let millis = text(value).parse().unwrap_or(u64::MAX);
+                items.push_back(Item::Retry(Duration::from_millis(millis)));
             }
             _ => {}
         }
     }
 
-    fn exceed(&mut self, items: &mut VecDeque<Item>) {
-        if !std::mem::replace(&mut self.is_too_large, true) {
+    /// Drops the data of the current event, and reports the event once.
+    fn discard_as_too_large(&mut self, items: &mut VecDeque<Item>) {
+        if !self.is_too_large {
+            self.is_too_large = true;
             items.push_back(Item::TooLarge);
         }
         self.data.clear();
@@ -159,5 +177,8 @@ impl Parser {
 
 /// The standard replaces bytes that are not UTF-8 by U+FFFD.
 fn text(bytes: &[u8]) -> Arc<str> {
-    str::from_utf8(bytes).map_or_else(|_| String::from_utf8_lossy(bytes).into(), Arc::from)
+    match str::from_utf8(bytes) {
+        Ok(text) => Arc::from(text),
+        Err(_) => String::from_utf8_lossy(bytes).into(),
+    }
 }

@@ -16,7 +16,8 @@ const EVENT_STREAM: &str = "text/event-stream";
 /// How the stream is requested.
 pub struct Request {
     pub url: Url,
-    /// Only the origin of `url` receives them.
+    /// The fields of the setting `headers`. They may contain a token, so only the origin of `url` receives
+    /// them, and not the target of a redirect elsewhere.
     secret_fields: Vec<(String, String)>,
     user_agent: String,
     tls: TlsOptions,
@@ -24,20 +25,23 @@ pub struct Request {
 }
 
 impl Request {
-    /// The messages do not quote the URL, which may contain a secret.
-    pub fn of(settings: &Settings) -> Result<Request, Problem> {
+    /// The messages of problems do not quote the URL, which may contain a secret.
+    pub fn from_settings(settings: &Settings) -> Result<Request, Problem> {
+        let url =
+            Url::parse(settings.text(&URL)).map_err(|fault| Problem::new(&URL, format!("url: {fault}")))?;
+        let secret_fields =
+            header_fields(settings.text(&HEADERS)).map_err(|reason| Problem::new(&HEADERS, reason))?;
         Ok(Request {
-            url: Url::parse(settings.text(&URL))
-                .map_err(|fault| Problem::new(&URL, format!("url: {fault}")))?,
-            secret_fields: header_fields(settings.text(&HEADERS))
-                .map_err(|reason| Problem::new(&HEADERS, reason))?,
+            url,
+            secret_fields,
             user_agent: settings.text(&USER_AGENT).to_owned(),
             tls: web::tls_options(settings, "").map_err(|failure| Problem::new(&TLS, failure))?,
             timeout: settings.millis(&CONNECTION_TIMEOUT_MS),
         })
     }
 
-    /// The events after `last_id`, which may be empty. `None` if the server says with status 204 that it has no more.
+    /// Asks for the events after `last_id`, which may be empty. Returns `None` if the server says with status
+    /// 204 that it has no more.
     pub async fn send(&self, last_id: &str) -> Result<Option<StreamedBody>, Failure> {
         let mut url = self.url.clone();
         for _ in 0..=REDIRECTS_MAX {
@@ -46,7 +50,10 @@ impl Request {
             url = match head.status {
                 204 => return Ok(None),
                 301..=303 | 307 | 308 => redirected(&url, head.field("location").unwrap_or_default())?,
-                _ => return check_stream(&url, &head).map(|()| Some(body)),
+                _ => {
+                    check_stream(&url, &head)?;
+                    return Ok(Some(body));
+                }
             };
         }
         Err(Failure::fatal(format!("{} redirects more than {REDIRECTS_MAX} times", self.url)))
@@ -56,9 +63,8 @@ impl Request {
         let mut fetch = Fetch::get(url.clone());
         fetch.connect_timeout = self.timeout;
         fetch.timeout = self.timeout;
-        fetch.tls = url.is_https().then(|| web::tls_connector(&self.tls)).transpose()?;
-        let origin = |url: &Url| (url.is_https(), url.host().to_ascii_lowercase(), url.port());
-        if origin(url) == origin(&self.url) {
+        fetch.tls = if url.is_https() { Some(web::tls_connector(&self.tls)?) } else { None };
+        if is_same_origin(url, &self.url) {
             fetch.custom_fields.clone_from(&self.secret_fields);
         }
         let usual = [
@@ -69,9 +75,9 @@ impl Request {
             ("Last-Event-ID", last_id),
         ];
         for (name, value) in usual {
-            if !value.is_empty()
-                && !fetch.custom_fields.iter().any(|(given, _)| given.eq_ignore_ascii_case(name))
-            {
+            let is_set_by_user =
+                fetch.custom_fields.iter().any(|(given, _)| given.eq_ignore_ascii_case(name));
+            if !value.is_empty() && !is_set_by_user {
                 fetch.custom_fields.push((name.to_owned(), value.to_owned()));
             }
         }
@@ -79,10 +85,15 @@ impl Request {
     }
 }
 
+fn is_same_origin(a: &Url, b: &Url) -> bool {
+    a.is_https() == b.is_https() && a.host().eq_ignore_ascii_case(b.host()) && a.port() == b.port()
+}
+
+/// Fails unless the response is an event stream.
 fn check_stream(url: &Url, head: &Fetched) -> Result<(), Failure> {
     let status = head.status;
-    let media_type =
-        head.field("content-type").unwrap_or_default().split(';').next().unwrap_or_default().trim();
+    let content_type = head.field("content-type").unwrap_or_default();
+    let media_type = content_type.split(';').next().unwrap_or_default().trim();
     let is_compressed =
         head.field("content-encoding").is_some_and(|coding| !coding.eq_ignore_ascii_case("identity"));
     let refusal = match status {
@@ -101,15 +112,17 @@ pub fn redirected(from: &Url, location: &str) -> Result<Url, Failure> {
     let scheme = if from.is_https() { "https" } else { "http" };
     let authority = from.authority();
     let path = from.target().split('?').next().unwrap_or_default();
+    let has_scheme = location.split(['/', '?', '#']).next().is_some_and(|first| first.contains(':'));
     let absolute = match location.as_bytes() {
         [] => return Err(Failure::fatal(format!("{from} redirects without a location"))),
         [b'/', b'/', ..] => format!("{scheme}:{location}"),
         [b'/', ..] => format!("{scheme}://{authority}{location}"),
         [b'?', ..] => format!("{scheme}://{authority}{path}{location}"),
-        _ if location.split(['/', '?', '#']).next().is_some_and(|first| first.contains(':')) => {
-            location.to_owned()
+        _ if has_scheme => location.to_owned(),
+        _ => {
+            let (folder, _) = path.rsplit_once('/').unwrap_or_default();
+            format!("{scheme}://{authority}{folder}/{location}")
         }
-        _ => format!("{scheme}://{authority}{}/{location}", path.rsplit_once('/').unwrap_or_default().0),
     };
     let to =
         Url::parse(&absolute).map_err(|fault| Failure::fatal(format!("{from} redirects to an {fault}")))?;

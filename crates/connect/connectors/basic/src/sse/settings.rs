@@ -3,8 +3,8 @@
 use klamm_connect_api::settings::Rule;
 use klamm_connect_api::{Importance, Setting};
 
-/// Fields that the client writes itself.
-const OWN_FIELDS: [&str; 6] =
+/// The header fields that the client writes itself, and that the setting `headers` may not contain.
+const RESERVED_FIELDS: [&str; 6] =
     ["host", "connection", "content-length", "transfer-encoding", "last-event-id", "accept-encoding"];
 
 pub const URL: Setting =
@@ -63,22 +63,32 @@ pub const TABLE: &[Setting] = &[
 
 /// The fields of [`HEADERS`], or why they are invalid. The reason quotes nothing, because any part may be a secret.
 pub fn header_fields(text: &str) -> Result<Vec<(String, String)>, String> {
-    let is_token = |name: &str| {
-        !name.is_empty()
-            && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"!#$%&'*+-.^_`|~".contains(&byte))
-    };
-    let lines = text.lines().map(str::trim).enumerate().filter(|(_, line)| !line.is_empty());
-    let field = |(index, line): (usize, &str)| {
-        let number = index + 1;
-        let (name, value) = (line.split_once(':'))
-            .filter(|(name, value)| is_token(name) && !value.trim().contains(char::is_control))
-            .ok_or_else(|| format!("line {number} of headers is not of the form Name: value"))?;
-        match OWN_FIELDS.iter().find(|own| own.eq_ignore_ascii_case(name)) {
-            Some(own) => {
-                Err(format!("line {number} of headers sets {own}, which only the connector may set"))
-            }
-            None => Ok((name.to_owned(), value.trim().to_owned())),
+    let mut fields = Vec::new();
+    for (index, line) in text.lines().enumerate() {
+        let line = line.trim();
+        if line.is_empty() {
+            continue;
         }
-    };
-    lines.map(field).collect()
+        let number = index + 1;
+        let Some((name, value)) = split_header(line) else {
+            return Err(format!("line {number} of headers is not of the form Name: value"));
+        };
+        if let Some(reserved) = RESERVED_FIELDS.iter().find(|reserved| reserved.eq_ignore_ascii_case(name)) {
+            return Err(format!(
+                "line {number} of headers sets {reserved}, which only the connector may set"
+            ));
+        }
+        fields.push((name.to_owned(), value.to_owned()));
+    }
+    Ok(fields)
+}
+
+/// Splits `Name: value`. Returns `None` if HTTP does not allow the name or the value.
+fn split_header(line: &str) -> Option<(&str, &str)> {
+    let (name, value) = line.split_once(':')?;
+    let value = value.trim();
+    let is_token_byte = |byte: u8| byte.is_ascii_alphanumeric() || b"!#$%&'*+-.^_`|~".contains(&byte);
+    let is_valid_name = !name.is_empty() && name.bytes().all(is_token_byte);
+    let is_valid_value = !value.contains(char::is_control);
+    if is_valid_name && is_valid_value { Some((name, value)) } else { None }
 }

@@ -26,15 +26,18 @@ const PAUSE_MIN: Duration = Duration::from_millis(10);
 const PAUSE_MAX: Duration = Duration::from_secs(3600);
 /// While connections bring no events, the pause doubles up to this time.
 const BACKOFF_MAX: Duration = Duration::from_secs(30);
+/// Maximum number of doublings. Even [`PAUSE_MIN`] is above [`BACKOFF_MAX`] after them.
+const DOUBLINGS_MAX: u32 = 16;
 
 pub struct SseSource {
     request: Rc<Request>,
-    link: Link,
+    connection: ConnectionState,
     /// What has been parsed and is not in a batch yet.
     items: VecDeque<Item>,
     partition: Fields,
     /// The id after the last item in a batch; empty if there is none.
     last_id: Arc<str>,
+    /// The pause before a new connection: `retry.ms`, until the server sends the field `retry`.
     retry: Duration,
     /// Number of connections that have ended since the last event.
     empty_connections: u32,
@@ -44,7 +47,7 @@ pub struct SseSource {
 struct Options {
     topic: Arc<str>,
     schema: Schema,
-    /// Empty for all.
+    /// The types of the events to send. If the list is empty, all are sent.
     event_types: Vec<String>,
     event_bytes_max: usize,
     skips_oversized: bool,
@@ -52,12 +55,13 @@ struct Options {
 }
 
 /// The state of the connection. It outlasts a poll, whose future is dropped after [`Batch::WAIT`].
-enum Link {
-    /// The pause before a request, and the request.
+enum ConnectionState {
+    /// This future waits for the pause before a request, and then for the response.
     Connecting(LocalFuture<'static, Result<Option<StreamedBody>, Failure>>),
     Open {
         body: Box<StreamedBody>,
         parser: Parser,
+        /// The time at which the server has been silent for `idle.timeout.ms`.
         deadline: Instant,
     },
     /// The server has no more events.
@@ -68,7 +72,10 @@ impl Connector for SseSource {
     const SETTINGS: &'static [Setting] = TABLE;
 
     fn check(settings: &Settings) -> Vec<Problem> {
-        Request::of(settings).err().into_iter().collect()
+        match Request::from_settings(settings) {
+            Ok(_) => Vec::new(),
+            Err(problem) => vec![problem],
+        }
     }
 
     async fn alter_offsets(
@@ -76,7 +83,7 @@ impl Connector for SseSource {
         _: &Context,
         changes: &[SourceOffset],
     ) -> Result<bool, Failure> {
-        let request = Request::of(settings)?;
+        let request = Request::from_settings(settings)?;
         for change in changes {
             let Some(offset) = &change.offset else { continue };
             stored_id(offset)?;
@@ -88,10 +95,12 @@ impl Connector for SseSource {
     }
 
     async fn open(settings: &Settings, context: &Context) -> Result<SseSource, Failure> {
-        let request = Rc::new(Request::of(settings)?);
+        let request = Rc::new(Request::from_settings(settings)?);
         let partition = partition(&request);
-        let last_id =
-            context.offset(&partition).await?.as_ref().map(stored_id).transpose()?.unwrap_or_default();
+        let last_id = match context.offset(&partition).await? {
+            Some(offset) => stored_id(&offset)?,
+            None => Arc::default(),
+        };
         let options = Options {
             topic: settings.text(&TOPIC).into(),
             schema: Schema::required(Type::String),
@@ -100,11 +109,11 @@ impl Connector for SseSource {
             skips_oversized: settings.is(&ON_OVERSIZED, "warn"),
             idle_timeout: settings.millis(&IDLE_TIMEOUT_MS),
         };
-        let link = connect(&request, &last_id, Duration::ZERO);
+        let connection = connect(&request, &last_id, Duration::ZERO);
         let retry = settings.millis(&RETRY_MS);
         Ok(SseSource {
             request,
-            link,
+            connection,
             items: VecDeque::new(),
             partition,
             last_id,
@@ -117,8 +126,11 @@ impl Connector for SseSource {
 
 impl Source for SseSource {
     async fn poll(&mut self, batch: &mut Batch) -> Result<(), Failure> {
-        if self.items.is_empty() {
-            timeout(Batch::WAIT, self.advance()).await.unwrap_or(Ok(()))?;
+        // If the time runs out, the next poll continues the same step.
+        if self.items.is_empty()
+            && let Ok(outcome) = timeout(Batch::WAIT, self.advance()).await
+        {
+            outcome?;
         }
         let id_before = self.last_id.clone();
         self.fill(batch)?;
@@ -130,46 +142,48 @@ impl Source for SseSource {
 }
 
 impl SseSource {
-    /// Waits for one step of the connection. No item is waiting, so `last_id` is where a new one must begin.
+    /// Waits for one step of the connection. Call it only when no item is waiting, so that `last_id` is where
+    /// a new connection must begin.
     async fn advance(&mut self) -> Result<(), Failure> {
         let idle_timeout = self.options.idle_timeout;
-        match &mut self.link {
-            Link::Finished => std::future::pending().await,
-            Link::Connecting(response) => {
+        match &mut self.connection {
+            ConnectionState::Finished => std::future::pending().await,
+            ConnectionState::Connecting(response) => {
                 let response = response.await;
-                self.link = Link::Finished;
-                self.begin(response?);
+                // The completed future must not be polled again, even if the request has failed.
+                self.connection = ConnectionState::Finished;
+                self.begin_stream(response?);
             }
-            Link::Open { body, parser, deadline } => match timeout_at(*deadline, body.next_part()).await {
-                Ok(Ok(Some(bytes))) => {
-                    parser.push(&bytes, &mut self.items);
-                    *deadline = Instant::now() + idle_timeout;
+            ConnectionState::Open { body, parser, deadline } => {
+                match timeout_at(*deadline, body.next_part()).await {
+                    Ok(Ok(Some(bytes))) => {
+                        parser.push(&bytes, &mut self.items);
+                        *deadline = Instant::now() + idle_timeout;
+                    }
+                    Ok(Ok(None)) => self.connect_again("the server has ended the stream"),
+                    Ok(Err(fault)) => self.connect_again(&fault.to_string()),
+                    Err(_) => self.connect_again("the server has sent nothing for idle.timeout.ms"),
                 }
-                Ok(Ok(None)) => self.connect_again("the server has ended the stream"),
-                Ok(Err(fault)) => self.connect_again(&fault.to_string()),
-                Err(_) => self.connect_again("the server has sent nothing for idle.timeout.ms"),
-            },
+            }
         }
         Ok(())
     }
 
-    fn begin(&mut self, body: Option<StreamedBody>) {
+    fn begin_stream(&mut self, body: Option<StreamedBody>) {
         let Some(body) = body else {
-            return warn!(
-                "{} has no more events (status 204); restart the task to ask again",
-                self.request.url
-            );
+            warn!("{} has no more events (status 204); restart the task to ask again", self.request.url);
+            return;
         };
         let parser = Parser::new(self.last_id.clone(), self.options.event_bytes_max);
-        self.link =
-            Link::Open { body: Box::new(body), parser, deadline: Instant::now() + self.options.idle_timeout };
+        let deadline = Instant::now() + self.options.idle_timeout;
+        self.connection = ConnectionState::Open { body: Box::new(body), parser, deadline };
     }
 
     fn connect_again(&mut self, cause: &str) {
         let pause = pause(self.retry, self.empty_connections);
         self.empty_connections = self.empty_connections.saturating_add(1);
         info!("{}: {cause}; connecting again in {} ms", self.request.url, pause.as_millis());
-        self.link = connect(&self.request, &self.last_id, pause);
+        self.connection = connect(&self.request, &self.last_id, pause);
     }
 
     fn fill(&mut self, batch: &mut Batch) -> Result<(), Failure> {
@@ -183,23 +197,23 @@ impl SseSource {
                 Item::Position(id) => self.last_id = id,
                 Item::Retry(retry) => self.retry = retry,
                 Item::TooLarge if self.options.skips_oversized => {
-                    warn!("{}, and is skipped", self.oversized())
+                    warn!("{}, and is skipped", self.describe_oversized())
                 }
-                // A failure would drop the events before it.
+                // A failure would drop the events before it, so they are sent first, and the next poll fails.
                 Item::TooLarge if !batch.records.is_empty() => {
                     self.items.push_front(Item::TooLarge);
                     break;
                 }
                 Item::TooLarge => {
                     let remedy = "raise the limit, or set behavior.on.oversized.events=warn";
-                    return Err(Failure::fatal(format!("{}; {remedy}", self.oversized())));
+                    return Err(Failure::fatal(format!("{}; {remedy}", self.describe_oversized())));
                 }
             }
         }
         Ok(())
     }
 
-    fn oversized(&self) -> String {
+    fn describe_oversized(&self) -> String {
         let url = &self.request.url;
         let id = &self.last_id;
         let limit = self.options.event_bytes_max;
@@ -208,23 +222,28 @@ impl SseSource {
 }
 
 impl Options {
-    /// `None` for a type that is not wanted.
+    /// The record of an event; `None` if `event.types` leaves out its type.
     fn record(&self, kind: Option<Arc<str>>, data: Arc<str>) -> Option<Record> {
         let name = kind.as_deref().unwrap_or(DEFAULT_TYPE);
-        if !self.event_types.is_empty() && !self.event_types.iter().any(|wanted| wanted == name) {
+        let is_wanted = self.event_types.is_empty() || self.event_types.iter().any(|wanted| wanted == name);
+        if !is_wanted {
             return None;
         }
-        let header = kind
-            .map(|kind| Header { key: TYPE_HEADER.into(), value: SchemaAndValue::new(&self.schema, kind) });
+        let headers = match kind {
+            Some(kind) => {
+                vec![Header { key: TYPE_HEADER.into(), value: SchemaAndValue::new(&self.schema, kind) }]
+            }
+            None => Vec::new(),
+        };
         let record = Record::new(self.topic.clone(), SchemaAndValue::new(&self.schema, data));
-        Some(Record { timestamp_ms: Some(now_ms()), headers: header.into_iter().collect(), ..record })
+        Some(Record { timestamp_ms: Some(now_ms()), headers, ..record })
     }
 }
 
-fn connect(request: &Rc<Request>, last_id: &Arc<str>, pause: Duration) -> Link {
+fn connect(request: &Rc<Request>, last_id: &Arc<str>, pause: Duration) -> ConnectionState {
     let request = request.clone();
     let last_id = last_id.clone();
-    Link::Connecting(Box::pin(async move {
+    ConnectionState::Connecting(Box::pin(async move {
         sleep(pause).await;
         request.send(&last_id).await
     }))
@@ -233,10 +252,12 @@ fn connect(request: &Rc<Request>, last_id: &Arc<str>, pause: Duration) -> Link {
 /// The time before the next connection.
 pub(super) fn pause(retry: Duration, empty_connections: u32) -> Duration {
     let retry = retry.clamp(PAUSE_MIN, PAUSE_MAX);
-    retry.saturating_mul(1 << empty_connections.min(16)).min(BACKOFF_MAX).max(retry)
+    let backoff = retry.saturating_mul(1 << empty_connections.min(DOUBLINGS_MAX));
+    // The limit applies only to the doubling: a longer `retry` is kept.
+    backoff.min(BACKOFF_MAX).max(retry)
 }
 
-/// The URL's query is left out, because it may contain a secret.
+/// The source partition. The URL's query is left out, because it may contain a secret.
 fn partition(request: &Request) -> Fields {
     Fields::default().with("url", request.url.to_string())
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use klamm_base::rng::{Rng, SeededRng};
 use klamm_connect_api::Failure;
 
-use super::super::bulk::{Bulk, Item};
+use super::super::bulk::{Bulk, Item, RequestLimits};
 use super::super::outcome::{Operation, Outcome};
 
 /// The documents of a server: for each id its version, and for each field the record that has set it.
@@ -33,8 +33,9 @@ impl Model {
 fn retries_keep_the_order_of_each_key_randomized() {
     for seed in klamm_testing::random::seeds(0..400) {
         let (mut random, is_upsert) = (SeededRng::new(seed), seed % 2 == 0);
-        let (mut bulk, mut expected, mut server) =
-            (Bulk::new((1 + random.below(20) as usize, 15)), Model::default(), Model::default());
+        let mut bulk = Bulk::new(RequestLimits { count: 1 + random.below(20) as usize, bytes: 15 });
+        let mut expected = Model::default();
+        let mut server = Model::default();
         bulk.text = b"abcd".to_vec();
         for record in 0..30 {
             let (key, write) =
