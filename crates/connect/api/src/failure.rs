@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-/// What follows a [`Failure`].
+/// The kind of a [`Failure`], which decides how the worker reacts to it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FailureKind {
     /// This record can never be processed, and others can. `errors.tolerance` decides whether it is skipped.
@@ -44,9 +44,11 @@ impl Failure {
 
     /// Appends what the user can do, as a further clause of the message's last sentence.
     pub fn remedy(self, what: impl fmt::Display) -> Failure {
-        let cause = self.message.trim_end();
-        // Three dots show that a quotation is cut.
-        let cause = cause.strip_suffix('.').filter(|rest| !rest.ends_with('.')).unwrap_or(cause);
+        let mut cause = self.message.trim_end();
+        // The full stop is removed. Several dots stay, because they show that a quotation is cut.
+        if !cause.ends_with("..") {
+            cause = cause.strip_suffix('.').unwrap_or(cause);
+        }
         Failure { kind: self.kind, message: format!("{cause}; {what}") }
     }
 }

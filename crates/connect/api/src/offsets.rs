@@ -9,9 +9,11 @@ use crate::data::Value;
 
 /// A flat map of strings, numbers, booleans and nulls: a source's partition or offset.
 ///
-/// The order of the entries does not count for equality, but they are stored in it. Java compares stored partitions as bytes,
-/// so a connector that replaces a Java one must use the order of that one's map. After loading, integers are [`Value::Int64`]
-/// and other numbers [`Value::Float64`].
+/// Two maps are equal whatever the order of their entries, but the worker stores the entries in their order.
+/// Java compares stored partitions as bytes, so a connector that replaces a Java one must use the order of
+/// that one's map.
+///
+/// After loading, integers are [`Value::Int64`] and other numbers [`Value::Float64`].
 #[derive(Clone, Debug, Default)]
 pub struct Fields(pub Vec<(Arc<str>, Value)>);
 
@@ -29,9 +31,18 @@ impl Fields {
 
 impl PartialEq for Fields {
     fn eq(&self, other: &Fields) -> bool {
-        let is_same = |a: &Value, b: &Value| a == b || a.as_i64().is_some_and(|a| b.as_i64() == Some(a));
-        self.0.len() == other.0.len()
-            && self.0.iter().all(|(name, value)| other.get(name).is_some_and(|other| is_same(value, other)))
+        if self.0.len() != other.0.len() {
+            return false;
+        }
+        self.0.iter().all(|(name, value)| other.get(name).is_some_and(|other| is_same_value(value, other)))
+    }
+}
+
+/// Compares integers without their sizes, because every integer is loaded as [`Value::Int64`].
+fn is_same_value(a: &Value, b: &Value) -> bool {
+    match (a.as_i64(), b.as_i64()) {
+        (Some(a), Some(b)) => a == b,
+        _ => a == b,
     }
 }
 
@@ -52,7 +63,8 @@ pub struct SinkOffset {
     pub metadata: String,
 }
 
-/// Positions by the partitions that the records were read from, whatever transforms have made of them.
+/// The position of a sink in each partition. The keys are the partitions that the records were read from,
+/// also if a transform has given the records another topic.
 pub type SinkOffsets = BTreeMap<TopicPartition, SinkOffset>;
 
 #[cfg(test)]

@@ -7,7 +7,7 @@ use std::hash::Hash;
 use super::Schema;
 use crate::failure::Failure;
 
-/// Maximum number of keys. A cache that has them begins again.
+/// Maximum number of keys. A full cache is cleared.
 const KEYS_MAX: usize = 10_000;
 
 /// A value for each key that was seen. Each lookup clones its key.
@@ -26,7 +26,7 @@ impl<K: Clone + Eq + Hash, T> Cache<K, T> {
     /// The value for `key`; `derive` computes it if the cache lacks it.
     ///
     /// # Errors
-    /// That of `derive`, which is not kept.
+    /// The failure of `derive`. It is not cached, so the next call tries again.
     pub fn get_or_derive(
         &mut self,
         key: &K,

@@ -7,12 +7,13 @@ use std::sync::Arc;
 const DIGITS_MAX: usize = 150_000;
 /// Maximum size of the binary form, whose conversion takes quadratic time. It holds [`DIGITS_MAX`] digits.
 const BYTES_MAX: usize = 64 << 10;
+/// The base in which nine decimal digits are converted at once.
 const BILLION: u64 = 1_000_000_000;
 
 /// An integer of up to 150,000 digits, divided by ten to the power of the scale. 1.0 and 1.00 are different.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Decimal {
-    /// Without leading zeros.
+    /// The digits of the unscaled number, without sign and leading zeros.
     digits: Arc<str>,
     /// Never true for zero.
     is_negative: bool,
@@ -33,18 +34,24 @@ impl Decimal {
 
     /// From the unscaled number in two's complement, with the highest byte first; `None` if it is empty or too long.
     pub fn from_bytes(unscaled: &[u8], scale: i32) -> Option<Decimal> {
-        let is_negative = *unscaled.first().filter(|_| unscaled.len() <= BYTES_MAX)? >= 0x80;
+        if unscaled.is_empty() || unscaled.len() > BYTES_MAX {
+            return None;
+        }
+        let is_negative = unscaled[0] >= 0x80;
         let mut magnitude = unscaled.to_vec();
         if is_negative {
             negate(&mut magnitude);
         }
+        // The number in groups of nine decimal digits, the lowest first.
         let mut groups = Vec::new();
         for chunk in magnitude.chunks(4) {
             let number = chunk.iter().fold(0, |number, byte| number << 8 | u64::from(*byte));
             multiply_and_add(&mut groups, BILLION, 1 << (8 * chunk.len()), number);
         }
         let mut digits = String::new();
-        groups.iter().rev().try_for_each(|group| write!(digits, "{group:09}")).ok()?;
+        for group in groups.iter().rev() {
+            write!(digits, "{group:09}").ok()?;
+        }
         Some(Decimal::of_digits(&digits, is_negative, scale))
     }
 
@@ -54,10 +61,13 @@ impl Decimal {
         let unsigned = number.strip_prefix(['+', '-']).unwrap_or(number);
         let (whole, fraction) = unsigned.split_once('.').unwrap_or((unsigned, ""));
         let digits = [whole, fraction].concat();
-        if !(1..=DIGITS_MAX).contains(&digits.len()) || !digits.bytes().all(|byte| byte.is_ascii_digit()) {
+        let has_valid_length = (1..=DIGITS_MAX).contains(&digits.len());
+        if !has_valid_length || !digits.bytes().all(|byte| byte.is_ascii_digit()) {
             return None;
         }
-        let scale = i32::try_from(fraction.len()).ok()?.checked_sub(exponent.parse().ok()?)?;
+        let fraction_digits = i32::try_from(fraction.len()).ok()?;
+        let exponent: i32 = exponent.parse().ok()?;
+        let scale = fraction_digits.checked_sub(exponent)?;
         Some(Decimal::of_digits(&digits, number.starts_with('-'), scale))
     }
 
@@ -73,18 +83,22 @@ impl Decimal {
 
     /// The unscaled number in two's complement, in as few bytes as possible.
     pub fn to_bytes(&self) -> Vec<u8> {
+        // The number in words of 32 bits, the lowest first.
         let mut words = Vec::new();
         for chunk in self.digits.as_bytes().chunks(9) {
             let number = chunk.iter().fold(0, |number, digit| number * 10 + u64::from(digit - b'0'));
             multiply_and_add(&mut words, 1 << 32, 10_u64.pow(chunk.len() as u32), number);
         }
+        // The first byte makes room for the sign.
         let mut bytes = vec![0];
         bytes.extend(words.iter().rev().flat_map(|word| word.to_be_bytes()));
         if self.is_negative {
             negate(&mut bytes);
         }
+        // A leading byte is not needed if it only repeats the sign bit of the next one.
         let is_only_sign = |pair: &&[u8]| matches!(pair, [0, ..0x80] | [0xff, 0x80..=0xff]);
-        bytes.split_off(bytes.windows(2).take_while(is_only_sign).count())
+        let needless_bytes = bytes.windows(2).take_while(is_only_sign).count();
+        bytes.split_off(needless_bytes)
     }
 
     /// The nearest floating-point number.
@@ -94,10 +108,14 @@ impl Decimal {
 
     /// The lowest 64 bits of the part before the point (Java: `longValue`).
     pub fn wrapping_i64(&self) -> i64 {
-        let whole = &self.digits[..self.digits.len().saturating_sub(self.scale.max(0) as usize)];
-        let low =
-            whole.bytes().fold(0_i64, |low, digit| low.wrapping_mul(10).wrapping_add((digit - b'0').into()));
-        let low = low.wrapping_mul(10_i64.wrapping_pow(self.scale.min(0).unsigned_abs()));
+        let fraction_digits = self.scale.max(0) as usize;
+        let whole = &self.digits[..self.digits.len().saturating_sub(fraction_digits)];
+        let mut low = 0_i64;
+        for digit in whole.bytes() {
+            low = low.wrapping_mul(10).wrapping_add(i64::from(digit - b'0'));
+        }
+        let trailing_zeros = self.scale.min(0).unsigned_abs();
+        low = low.wrapping_mul(10_i64.wrapping_pow(trailing_zeros));
         if self.is_negative { low.wrapping_neg() } else { low }
     }
 
@@ -107,16 +125,25 @@ impl Decimal {
         if change == 0 || &*self.digits == "0" {
             return Some(Decimal { scale, ..self.clone() });
         }
-        let zeros = (change <= DIGITS_MAX).then(|| "0".repeat(change))?;
-        let digits = match scale > self.scale {
-            true => &[&self.digits, zeros.as_str()].concat(),
-            false => self.digits.strip_suffix(&zeros)?,
+        if change > DIGITS_MAX {
+            return None;
+        }
+        let zeros = "0".repeat(change);
+        let extended: String;
+        let digits: &str = if scale > self.scale {
+            extended = [&*self.digits, zeros.as_str()].concat();
+            &extended
+        } else {
+            self.digits.strip_suffix(&zeros)?
         };
-        (digits.len() <= DIGITS_MAX).then(|| Decimal::of_digits(digits, self.is_negative, scale))
+        if digits.len() > DIGITS_MAX {
+            return None;
+        }
+        Some(Decimal::of_digits(digits, self.is_negative, scale))
     }
 }
 
-/// Changes the sign of a number in two's complement.
+/// Changes the sign of a number in two's complement: inverts all bits, and adds one.
 fn negate(bytes: &mut [u8]) {
     let mut carries = true;
     for byte in bytes.iter_mut().rev() {
@@ -124,7 +151,7 @@ fn negate(bytes: &mut [u8]) {
     }
 }
 
-/// `places` are those of a number in `base`, the lowest first.
+/// Multiplies a number by `factor`, and adds `carry`. `places` are its digits in `base`, the lowest first.
 fn multiply_and_add(places: &mut Vec<u32>, base: u64, factor: u64, mut carry: u64) {
     for place in places.iter_mut() {
         let sum = u64::from(*place) * factor + carry;
@@ -152,7 +179,8 @@ impl fmt::Display for Decimal {
             Ok(scale) if exponent >= -6 => write!(f, "{sign}0.{}{digits}", "0".repeat(scale - digits.len())),
             _ => {
                 let (first, rest) = digits.split_at(1);
-                write!(f, "{sign}{first}{}{rest}E{exponent:+}", if rest.is_empty() { "" } else { "." })
+                let point = if rest.is_empty() { "" } else { "." };
+                write!(f, "{sign}{first}{point}{rest}E{exponent:+}")
             }
         }
     }

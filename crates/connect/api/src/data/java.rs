@@ -10,12 +10,21 @@ use klamm_java::{java_array, java_string_hash};
 use super::Value;
 use super::number_text::{write_f32, write_f64};
 
+const DAY_MS: i64 = 86_400_000;
+
+/// 15 October 1582, the first day of the Gregorian calendar, in days since 1970.
+const FIRST_GREGORIAN_DAY: i64 = -141_427;
+
+/// Number of days in four years, after which the Julian calendar repeats.
+const JULIAN_CYCLE_DAYS: i64 = 1461;
+
 /// The entries as a new `HashMap` returns them after they were put into it: a repeated key keeps its last value.
 ///
 /// Java hashes byte arrays, schemas and so structs by their addresses. Such keys, and decimals, keep the order of their arrival.
 pub fn in_hash_order(mut entries: Vec<(Value, Value)>) -> Vec<(Value, Value)> {
+    // The hash of each key, with the index of its entry.
     let mut order: Vec<(u32, usize)> =
-        entries.iter().map(|entry| spread(hash_code(&entry.0))).zip(0..).collect();
+        entries.iter().enumerate().map(|(index, (key, _))| (spread(hash_code(key)), index)).collect();
     order.sort_unstable();
     let mut is_repeated = vec![false; entries.len()];
     for same_hash in order.chunk_by(|a, b| a.0 == b.0).filter(|run| run.len() > 1) {
@@ -24,7 +33,11 @@ pub fn in_hash_order(mut entries: Vec<(Value, Value)>) -> Vec<(Value, Value)> {
         for &(_, index) in same_hash {
             let earlier = by_text.entry(entries[index].0.to_string()).or_default();
             match earlier.iter().find(|other| is_same_key(&entries[**other].0, &entries[index].0)) {
-                Some(&first) => (entries[first].1, is_repeated[index]) = (take(&mut entries[index].1), true),
+                // The key keeps its first place, and gets the later value.
+                Some(&first) => {
+                    entries[first].1 = take(&mut entries[index].1);
+                    is_repeated[index] = true;
+                }
                 None => earlier.push(index),
             }
         }
@@ -32,17 +45,22 @@ pub fn in_hash_order(mut entries: Vec<(Value, Value)>) -> Vec<(Value, Value)> {
     order.retain(|(_, index)| !is_repeated[*index]);
     // The table has 16 buckets, and doubles when more than three quarters of that number are used.
     let buckets = (order.len() * 4).div_ceil(3).next_power_of_two().max(16);
-    order.iter_mut().for_each(|(hash, _)| *hash &= (buckets - 1) as u32);
+    // The lowest bits of a hash select the bucket. Within a bucket, the entries keep their order.
+    for (hash, _) in &mut order {
+        *hash &= (buckets - 1) as u32;
+    }
     order.sort_unstable();
     order.into_iter().map(|(_, index)| take(&mut entries[index])).collect()
 }
 
-/// For keys with the same text. In Java, NaN equals itself.
+/// Whether two keys with the same text are equal in Java, where NaN equals itself.
 fn is_same_key(a: &Value, b: &Value) -> bool {
+    // In Rust, only a value that contains NaN differs from itself.
     let has_nan = |key: &Value| !key.eq(key);
     a == b || (has_nan(a) && has_nan(b))
 }
 
+/// Mixes the upper half of a hash into the lower one (Java: `HashMap.hash`).
 fn spread(hash: i32) -> u32 {
     hash.cast_unsigned() ^ (hash.cast_unsigned() >> 16)
 }
@@ -62,7 +80,7 @@ pub fn hash_code(value: &Value) -> i32 {
         Value::Float64(number) => of_long(number.to_bits().cast_signed()),
         Value::String(text) => java_string_hash(text),
         Value::Array(values) => {
-            values.iter().fold(1, |hash, it| hash.wrapping_mul(31).wrapping_add(hash_code(it)))
+            values.iter().fold(1, |hash, element| hash.wrapping_mul(31).wrapping_add(hash_code(element)))
         }
         Value::Map(entries) => {
             entries.iter().fold(0, |hash, (key, value)| hash.wrapping_add(hash_code(key) ^ hash_code(value)))
@@ -81,26 +99,20 @@ impl fmt::Display for Value {
             Value::Int16(number) => write!(f, "{number}"),
             Value::Int32(number) => write!(f, "{number}"),
             Value::Int64(number) => write!(f, "{number}"),
-            Value::Float32(number) => written(f, &|out| write_f32(out, *number)),
-            Value::Float64(number) => written(f, &|out| write_f64(out, *number)),
+            Value::Float32(number) => display_bytes(f, &|out| write_f32(out, *number)),
+            Value::Float64(number) => display_bytes(f, &|out| write_f64(out, *number)),
             Value::String(text) => f.write_str(text),
             Value::Bytes(bytes) => f.write_str(&java_array(bytes)),
             Value::Decimal(number) => write!(f, "{number}"),
             Value::Array(values) => write!(f, "[{}]", joined(&mut values.iter().map(Value::to_string), ", ")),
             Value::Map(entries) => {
-                write!(
-                    f,
-                    "{{{}}}",
-                    joined(&mut entries.iter().map(|(key, value)| format!("{key}={value}")), ", ")
-                )
+                let mut texts = entries.iter().map(|(key, value)| format!("{key}={value}"));
+                write!(f, "{{{}}}", joined(&mut texts, ", "))
             }
             Value::Struct(fields) => {
-                let set = fields.iter().filter(|(_, value)| !value.is_null());
-                write!(
-                    f,
-                    "Struct{{{}}}",
-                    joined(&mut set.map(|(field, value)| format!("{}={value}", field.name)), ",")
-                )
+                let not_null = fields.iter().filter(|(_, value)| !value.is_null());
+                let mut texts = not_null.map(|(field, value)| format!("{}={value}", field.name));
+                write!(f, "Struct{{{}}}", joined(&mut texts, ","))
             }
             Value::Date(_) | Value::Time(_) | Value::Timestamp(_) => {
                 f.write_str(&date_text(self.as_millis().unwrap_or_default()))
@@ -109,7 +121,8 @@ impl fmt::Display for Value {
     }
 }
 
-fn written(f: &mut fmt::Formatter<'_>, write: &dyn Fn(&mut Vec<u8>)) -> fmt::Result {
+/// Displays the text that `write` appends to a vector.
+fn display_bytes(f: &mut fmt::Formatter<'_>, write: &dyn Fn(&mut Vec<u8>)) -> fmt::Result {
     let mut text = Vec::new();
     write(&mut text);
     f.write_str(&String::from_utf8_lossy(&text))
@@ -117,17 +130,21 @@ fn written(f: &mut fmt::Formatter<'_>, write: &dyn Fn(&mut Vec<u8>)) -> fmt::Res
 
 /// Before 15 October 1582, Java uses the Julian calendar, and counts the years before 1 backwards.
 fn date_text(millis: i64) -> String {
-    let days = millis.div_euclid(86_400_000);
+    let days = millis.div_euclid(DAY_MS);
     let text = java_date(millis);
-    if days >= -141_427 {
+    if days >= FIRST_GREGORIAN_DAY {
         return text;
     }
-    // The Julian calendar repeats after 1461 days, and equals the Gregorian one in the years 200 to 299.
-    let cycles = (days - klamm_base::calendar::days_of_date(204, 1, 1)).div_euclid(1461);
-    let days = days - cycles * 1461;
-    let time = millis.rem_euclid(86_400_000);
-    let year = klamm_base::calendar::date_of_days(days).0 + 4 * cycles;
-    format!("{}{}{}", &text[..4], &java_date(days * 86_400_000 + time)[4..24], year.max(1 - year))
+    // Both calendars are equal in the years 200 to 299, so the date is moved there by whole cycles.
+    let cycles = (days - klamm_base::calendar::days_of_date(204, 1, 1)).div_euclid(JULIAN_CYCLE_DAYS);
+    let moved_days = days - cycles * JULIAN_CYCLE_DAYS;
+    let moved_text = java_date(moved_days * DAY_MS + millis.rem_euclid(DAY_MS));
+    let (moved_year, _, _) = klamm_base::calendar::date_of_days(moved_days);
+    let year = moved_year + 4 * cycles;
+    // Both texts have the form `Thu Jan 01 00:00:00 UTC 1970`. The weekday does not depend on the calendar.
+    let weekday = &text[..4];
+    let day_and_time = &moved_text[4..24];
+    format!("{weekday}{day_and_time}{}", year.max(1 - year))
 }
 
 fn joined(texts: &mut dyn Iterator<Item = String>, separator: &str) -> String {

@@ -23,21 +23,30 @@ pub fn write_f32(out: &mut Vec<u8>, number: f32) {
     write_floating(out, number.into(), &text);
 }
 
-/// `shortest` comes from serde_json, which takes the even one of two equally near texts, as Java does. `Display` does not.
+/// Appends a number in Java's format. `shortest` is the shortest text of its absolute value.
+///
+/// That text comes from serde_json, which takes the even one of two equally near texts, as Java does. Rust's
+/// `Display` does not.
 fn write_floating(out: &mut Vec<u8>, number: f64, shortest: &[u8; TEXT_BYTES]) {
     if number.is_nan() {
-        return out.extend_from_slice(b"NaN");
+        out.extend_from_slice(b"NaN");
+        return;
     }
     if number.is_sign_negative() {
         out.push(b'-');
     }
-    if number.is_infinite() || number == 0.0 {
-        return out.extend_from_slice(if number == 0.0 { b"0.0" } else { b"Infinity" });
+    if number.is_infinite() {
+        out.extend_from_slice(b"Infinity");
+        return;
     }
-    let mut digits = Digits::of(shortest);
+    if number == 0.0 {
+        out.extend_from_slice(b"0.0");
+        return;
+    }
+    let mut digits = Digits::parse(shortest);
     // Java prints at least two digits, and takes the nearest. The second one can differ from 0 only in subnormal numbers.
     if digits.count == 1 && digits.exponent < -40 {
-        digits = Digits::of(format!("{:.1e}", number.abs()).as_bytes());
+        digits = Digits::parse(format!("{:.1e}", number.abs()).as_bytes());
     }
     digits.write(out);
 }
@@ -51,8 +60,8 @@ struct Digits {
 }
 
 impl Digits {
-    /// `text` ends at its first zero byte.
-    fn of(text: &[u8]) -> Digits {
+    /// Reads a text such as `0.05` or `1.5e-7`, which ends at its first zero byte.
+    fn parse(text: &[u8]) -> Digits {
         let mut parts = text.split(|byte| matches!(byte, b'e' | 0));
         let mantissa = parts.next().unwrap_or_default();
         let power = parts.next().unwrap_or_default();
@@ -75,6 +84,7 @@ impl Digits {
     }
 
     fn write(&self, out: &mut Vec<u8>) {
+        // Java prints an exponent only for numbers below 0.001, and from 10,000,000 on.
         match self.exponent {
             -3..0 => {
                 out.extend_from_slice(&b"0.00"[..(1 - self.exponent) as usize]);
@@ -89,6 +99,7 @@ impl Digits {
         }
     }
 
+    /// Writes `whole` digits before the point, and at least one after it.
     fn write_with_point(&self, out: &mut Vec<u8>, whole: usize) {
         out.extend_from_slice(&self.digits[..whole]);
         out.push(b'.');

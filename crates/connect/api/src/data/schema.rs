@@ -105,7 +105,6 @@ pub struct SchemaBuilder {
 impl SchemaBuilder {
     /// A required value without a name.
     pub fn new(kind: Type) -> SchemaBuilder {
-        let parameters = Vec::new();
         SchemaBuilder {
             kind,
             is_optional: false,
@@ -113,7 +112,7 @@ impl SchemaBuilder {
             name: None,
             version: None,
             doc: None,
-            parameters,
+            parameters: Vec::new(),
         }
     }
 
@@ -139,8 +138,10 @@ impl SchemaBuilder {
         SchemaBuilder { version: Some(version), ..self }
     }
 
+    /// Sets the default. [`Value::Null`] removes it.
     pub fn with_default(self, default: Value) -> SchemaBuilder {
-        SchemaBuilder { default: Some(default).filter(|default| !default.is_null()), ..self }
+        let default = if default.is_null() { None } else { Some(default) };
+        SchemaBuilder { default, ..self }
     }
 
     /// Adds a parameter, or replaces it in its place.
@@ -175,13 +176,18 @@ impl SchemaBuilder {
         match &self.kind {
             Type::Array(element) => element.hash(&mut hasher),
             Type::Map(key, value) => (key, value).hash(&mut hasher),
-            _ => self.fields().iter().for_each(|field| (&field.name, &field.schema).hash(&mut hasher)),
+            _ => {
+                for field in self.fields() {
+                    (&field.name, &field.schema).hash(&mut hasher);
+                }
+            }
         }
         let logical = Logical::ALL.into_iter().find(|logical| self.name.as_deref() == Some(logical.name()));
         Schema(Arc::new(Built { properties: self, logical, hash: hasher.finish() }))
     }
 }
 
+/// The properties of a schema, with what is derived from them once instead of for each record.
 struct Built {
     properties: SchemaBuilder,
     logical: Option<Logical>,
@@ -229,7 +235,10 @@ impl Deref for Schema {
 
 impl PartialEq for Schema {
     fn eq(&self, other: &Schema) -> bool {
-        Arc::ptr_eq(&self.0, &other.0) || (self.0.hash == other.0.hash && **self == **other)
+        if Arc::ptr_eq(&self.0, &other.0) {
+            return true;
+        }
+        self.0.hash == other.0.hash && self.0.properties == other.0.properties
     }
 }
 

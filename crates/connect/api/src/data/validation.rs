@@ -1,42 +1,54 @@
 //! Whether a value fits a schema (Kafka: `ConnectSchema.validateValue`).
 
-use super::{Logical, Schema, Type, Value};
+use super::{Logical, Schema, Struct, Type, Value};
 use crate::failure::Failure;
 
 impl Schema {
     /// # Errors
     /// A bad record, with the path of the first field whose value has another type, or is required and missing.
     pub fn validate(&self, value: &Value) -> Result<(), Failure> {
-        match (&self.kind, value) {
-            (_, Value::Null) if self.is_optional => Ok(()),
-            (_, Value::Null) => {
-                Err(Failure::bad_record(format!("null used for a required {}", self.type_name())))
+        if value.is_null() {
+            if self.is_optional {
+                return Ok(());
             }
-            _ if self.type_name() != value.type_name() => Err(Failure::bad_record(format!(
-                "{} used instead of {}",
-                value.type_name(),
-                self.type_name()
-            ))),
-            (Type::Array(element), Value::Array(values)) => {
-                values.iter().try_for_each(|it| element.validate(it))
-            }
-            (Type::Map(keys, values), Value::Map(entries)) => entries
-                .iter()
-                .try_for_each(|(key, value)| keys.validate(key).and_then(|()| values.validate(value))),
-            (Type::Struct(_), Value::Struct(fields)) if fields.schema() != self => {
-                Err(Failure::bad_record("the struct has another schema"))
-            }
-            (Type::Struct(_), Value::Struct(fields)) => fields
-                .iter()
-                .filter(|(field, value)| !value.is_null() || field.schema.default.is_none())
-                .try_for_each(|(field, value)| {
-                    field
-                        .schema
-                        .validate(value)
-                        .map_err(|failure| failure.context(format!("field {}", field.name)))
-                }),
-            _ => Ok(()),
+            return Err(Failure::bad_record(format!("null used for a required {}", self.type_name())));
         }
+        if self.type_name() != value.type_name() {
+            let message = format!("{} used instead of {}", value.type_name(), self.type_name());
+            return Err(Failure::bad_record(message));
+        }
+        match (&self.kind, value) {
+            (Type::Array(element_schema), Value::Array(elements)) => {
+                for element in elements {
+                    element_schema.validate(element)?;
+                }
+            }
+            (Type::Map(key_schema, value_schema), Value::Map(entries)) => {
+                for (key, value) in entries {
+                    key_schema.validate(key)?;
+                    value_schema.validate(value)?;
+                }
+            }
+            (Type::Struct(_), Value::Struct(fields)) => self.validate_struct(fields)?,
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn validate_struct(&self, fields: &Struct) -> Result<(), Failure> {
+        if fields.schema() != self {
+            return Err(Failure::bad_record("the struct has another schema"));
+        }
+        for (field, value) in fields.iter() {
+            let takes_default = value.is_null() && field.schema.default.is_some();
+            if takes_default {
+                continue;
+            }
+            if let Err(failure) = field.schema.validate(value) {
+                return Err(failure.context(format!("field {}", field.name)));
+            }
+        }
+        Ok(())
     }
 
     /// The name of the logical type, or else of the stored one.

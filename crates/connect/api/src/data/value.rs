@@ -139,7 +139,10 @@ impl Struct {
     /// The value of a field, or the field's default instead of null; `None` without such a field.
     pub fn get(&self, name: &str) -> Option<&Value> {
         let (field, value) = self.iter().find(|(field, _)| *field.name == *name)?;
-        Some(field.schema.default.as_ref().filter(|_| value.is_null()).unwrap_or(value))
+        match &field.schema.default {
+            Some(default) if value.is_null() => Some(default),
+            _ => Some(value),
+        }
     }
 }
 

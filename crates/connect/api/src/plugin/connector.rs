@@ -12,7 +12,8 @@ use crate::settings::{Problem, Properties, Setting, Settings};
 /// [`Connector::close`] follows.
 #[expect(async_fn_in_trait, reason = "the futures stay on one thread")]
 pub trait Connector: Sized + 'static {
-    /// Its own settings. Those of all connectors, such as `topics` and `transforms`, are the worker's.
+    /// The settings of this connector. The worker defines those that all connectors have, such as
+    /// `transforms`, and `topics` for sinks.
     const SETTINGS: &'static [Setting];
 
     /// Checks rules that concern several settings, without I/O.

@@ -12,7 +12,8 @@ use crate::record::Origin;
 /// A future that stays on its thread.
 pub type LocalFuture<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;
 
-/// The worker's side of a [`Context`], whose functions describe these.
+/// The worker's side of a [`Context`]. Each function is described at the function of [`Context`] that has
+/// its name.
 pub trait Host {
     fn offsets<'a>(
         &'a self,
@@ -36,7 +37,7 @@ pub struct Context {
     pub is_exactly_once: bool,
     /// The folders in which the worker allows connectors to read and write data.
     pub file_folders: Vec<PathBuf>,
-    /// The series that it publishes.
+    /// The metrics that the connector or the task publishes.
     pub metrics: Metrics,
     host: Rc<dyn Host>,
 }
@@ -66,7 +67,8 @@ impl Context {
     /// # Errors
     /// The offset cannot be read.
     pub async fn offset(&self, partition: &Fields) -> Result<Option<Fields>, Failure> {
-        Ok(self.offsets(std::slice::from_ref(partition)).await?.pop().flatten())
+        let mut offsets = self.offsets(std::slice::from_ref(partition)).await?;
+        Ok(offsets.pop().flatten())
     }
 
     /// For a sink: reports a record that it can never write. The worker skips it, and writes it to the dead letter queue.

@@ -51,7 +51,7 @@ impl ConnectorFunctions {
             supports_exactly_once: T::supports_exactly_once,
             defines_transactions: T::DEFINES_TRANSACTIONS,
         };
-        ConnectorFunctions::of::<T>(
+        ConnectorFunctions::of_connector::<T>(
             |settings, context, tasks| Box::pin(T::plan(settings, context, tasks)),
             direction,
         )
@@ -64,13 +64,13 @@ impl ConnectorFunctions {
             },
             flushes_cheaply: T::FLUSHES_CHEAPLY,
         };
-        ConnectorFunctions::of::<T>(
+        ConnectorFunctions::of_connector::<T>(
             |settings, context, tasks| Box::pin(T::plan(settings, context, tasks)),
             direction,
         )
     }
 
-    fn of<T: Connector>(plan: Plan, direction: Direction) -> ConnectorFunctions {
+    fn of_connector<T: Connector>(plan: Plan, direction: Direction) -> ConnectorFunctions {
         ConnectorFunctions {
             check: T::check,
             probe: |settings, context| Box::pin(T::probe(settings, context)),

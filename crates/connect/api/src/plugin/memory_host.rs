@@ -15,7 +15,7 @@ pub struct MemoryHost {
     pub source_offsets: RefCell<Vec<SourceOffset>>,
     /// What a sink has committed itself.
     pub sink_offsets: RefCell<SinkOffsets>,
-    /// As `errors.tolerance=all`.
+    /// Whether rejected records are skipped, as with `errors.tolerance=all`.
     pub skips_bad_records: Cell<bool>,
     /// The records that were skipped.
     pub rejected: RefCell<Vec<(Origin, Failure)>>,
@@ -27,8 +27,12 @@ impl Host for MemoryHost {
         partitions: &'a [Fields],
     ) -> LocalFuture<'a, Result<Vec<Option<Fields>>, Failure>> {
         let stored = self.source_offsets.borrow();
-        let last = |partition: &Fields| stored.iter().rfind(|it| it.partition == *partition)?.offset.clone();
-        Box::pin(ready(Ok(partitions.iter().map(last).collect())))
+        let mut offsets = Vec::new();
+        for partition in partitions {
+            let latest = stored.iter().rfind(|entry| entry.partition == *partition);
+            offsets.push(latest.and_then(|entry| entry.offset.clone()));
+        }
+        Box::pin(ready(Ok(offsets)))
     }
 
     fn reject<'a>(&'a self, origin: &'a Origin, cause: Failure) -> LocalFuture<'a, Result<(), Failure>> {

@@ -21,9 +21,21 @@ pub struct Metrics(Arc<Mutex<Table>>);
 
 #[derive(Default)]
 struct Table {
-    /// Whether it is a counter, and the bits of its value.
-    series: BTreeMap<Key, (bool, Weak<AtomicU64>)>,
+    series: BTreeMap<Key, Series>,
+    /// Number of handles that were not published because the table was full.
     refused: u64,
+}
+
+struct Series {
+    kind: SeriesKind,
+    /// The bits of an `f64`. The handles own the value, so the series ends with the last of them.
+    bits: Weak<AtomicU64>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum SeriesKind {
+    Counter,
+    Gauge,
 }
 
 /// A value that can rise and fall. The default one is not published.
@@ -51,8 +63,12 @@ impl Gauge {
 
 impl Counter {
     pub fn add(&self, count: u64) {
-        let _ =
-            self.0.fetch_update(Relaxed, Relaxed, |it| Some((f64::from_bits(it) + count as f64).to_bits()));
+        let increased = |bits: u64| {
+            let sum = f64::from_bits(bits) + count as f64;
+            Some(sum.to_bits())
+        };
+        // The update fails only if the function returns `None`.
+        let _ = self.0.fetch_update(Relaxed, Relaxed, increased);
     }
 }
 
@@ -62,26 +78,30 @@ impl Metrics {
 
     /// The same name and labels give the same series.
     pub fn gauge(&self, name: &str, labels: &[(&str, &str)]) -> Gauge {
-        Gauge(self.series(key(name, labels), false))
+        Gauge(self.get_or_add(key(name, labels), SeriesKind::Gauge))
     }
 
     /// The same name and labels give the same series.
     pub fn counter(&self, name: &str, labels: &[(&str, &str)]) -> Counter {
-        Counter(self.series(key(name, labels), true))
+        Counter(self.get_or_add(key(name, labels), SeriesKind::Counter))
     }
 
     /// `None` if no such series is published.
     pub fn value(&self, name: &str, labels: &[(&str, &str)]) -> Option<f64> {
-        read(&self.0.lock().series.get(&key(name, labels))?.1)
+        let table = self.0.lock();
+        table.series.get(&key(name, labels))?.value()
     }
 
     /// All series, in the order of their names and labels.
     pub fn samples(&self) -> Vec<Sample> {
-        let sample = |((name, labels), (is_counter, value)): (&Key, &(bool, Weak<AtomicU64>))| {
-            let value = read(value)?;
-            Some(Sample { name: name.clone(), labels: labels.clone(), is_counter: *is_counter, value })
-        };
-        self.0.lock().series.iter().filter_map(sample).collect()
+        let table = self.0.lock();
+        let mut samples = Vec::new();
+        for ((name, labels), series) in &table.series {
+            let Some(value) = series.value() else { continue };
+            let is_counter = series.kind == SeriesKind::Counter;
+            samples.push(Sample { name: name.clone(), labels: labels.clone(), is_counter, value });
+        }
+        samples
     }
 
     /// How many handles were not published because of [`Metrics::SERIES_MAX`].
@@ -94,35 +114,46 @@ impl Metrics {
         self.0.lock().compact();
     }
 
-    fn series(&self, key: Key, is_counter: bool) -> Arc<AtomicU64> {
+    /// The value of the series with this key, for a new handle.
+    fn get_or_add(&self, key: Key, kind: SeriesKind) -> Arc<AtomicU64> {
         let table = &mut *self.0.lock();
-        if let Some(known) = table.series.get(&key).and_then(|(_, value)| value.upgrade()) {
+        if let Some(known) = table.series.get(&key).and_then(|series| series.bits.upgrade()) {
             return known;
         }
-        if table.series.len() >= Metrics::SERIES_MAX && table.refused.is_multiple_of(REFUSALS_PER_SEARCH) {
+        // The search visits every series, so it is not repeated for each refused handle.
+        if table.is_full() && table.refused.is_multiple_of(REFUSALS_PER_SEARCH) {
             table.compact();
         }
-        let value = Arc::default();
-        if table.series.len() < Metrics::SERIES_MAX {
-            table.series.insert(key, (is_counter, Arc::downgrade(&value)));
-        } else {
+        let bits: Arc<AtomicU64> = Arc::default();
+        if table.is_full() {
             table.refused += 1;
+        } else {
+            table.series.insert(key, Series { kind, bits: Arc::downgrade(&bits) });
         }
-        value
+        bits
     }
 }
 
 impl Table {
+    fn is_full(&self) -> bool {
+        self.series.len() >= Metrics::SERIES_MAX
+    }
+
     fn compact(&mut self) {
-        self.series.retain(|_, (_, value)| value.strong_count() > 0);
+        self.series.retain(|_, series| series.bits.strong_count() > 0);
     }
 }
 
-fn read(value: &Weak<AtomicU64>) -> Option<f64> {
-    Some(f64::from_bits(value.upgrade()?.load(Relaxed)))
+impl Series {
+    /// `None` if the last handle was dropped.
+    fn value(&self) -> Option<f64> {
+        let bits = self.bits.upgrade()?;
+        Some(f64::from_bits(bits.load(Relaxed)))
+    }
 }
 
-/// One invalid name or repeated label would make Prometheus refuse all metrics of the worker.
+/// Makes the names valid and the labels distinct, also from those that the worker adds. One invalid name or
+/// repeated label would make Prometheus refuse all metrics of the worker.
 fn key(name: &str, labels: &[(&str, &str)]) -> Key {
     let mut valid: Vec<(String, String)> = Vec::new();
     for (name, value) in labels {
@@ -136,9 +167,11 @@ fn key(name: &str, labels: &[(&str, &str)]) -> Key {
     (identifier(name), valid)
 }
 
+/// A name that Prometheus accepts: it has only letters, digits and `_`, and does not begin with a digit.
 fn identifier(name: &str) -> String {
-    let start = if name.starts_with(|it: char| it.is_ascii_alphabetic() || it == '_') { "" } else { "_" };
-    start.to_owned() + &name.replace(|it: char| !it.is_ascii_alphanumeric(), "_")
+    let has_valid_start = name.starts_with(|first: char| first.is_ascii_alphabetic() || first == '_');
+    let prefix = if has_valid_start { "" } else { "_" };
+    prefix.to_owned() + &name.replace(|character: char| !character.is_ascii_alphanumeric(), "_")
 }
 
 #[cfg(test)]

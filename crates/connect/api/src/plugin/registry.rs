@@ -10,8 +10,8 @@ use crate::settings::{Setting, Settings};
 type MakeConverter = fn(&Settings, Role) -> Result<Box<dyn Converter>, Failure>;
 type Make<T> = fn(&Settings) -> Result<Box<T>, Failure>;
 
-/// Makes the instances of a class. Those of converters, transforms and predicates do no I/O but reading files, so validation
-/// calls them too.
+/// Makes the instances of a class. Validation also calls the factories of converters, transforms and
+/// predicates, so these do no I/O except reading files.
 #[derive(Clone, Copy)]
 pub enum Factory {
     Connector(ConnectorFunctions),
@@ -47,7 +47,8 @@ impl Plugins {
         self.with(class, T::SETTINGS, Factory::Connector(ConnectorFunctions::of_sink::<T>()))
     }
 
-    /// Names the class of the Java tasks that the connector added last replaces. By default it is the connector's name.
+    /// Sets [`Class::task_class`] of the connector that was added last: the class of the Java tasks that it
+    /// replaces. By default it is the connector's name.
     pub fn with_task_class(mut self, task_class: &'static str) -> Plugins {
         if let Some(last) = self.0.last_mut() {
             last.task_class = task_class;

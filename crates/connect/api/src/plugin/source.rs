@@ -31,8 +31,9 @@ pub trait Source: Connector {
     /// [`Batch::WAIT`]. After a failure, the batch is dropped; a bad record is fatal here.
     async fn poll(&mut self, batch: &mut Batch) -> Result<(), Failure>;
 
-    /// The records of [`Batch::push_tracked`] that the broker has acknowledged, in the order in which they were added. With
-    /// exactly-once delivery, their transaction is committed. Records that were filtered or skipped have no receipt.
+    /// Reports the records of [`Batch::push_tracked`] that the broker has acknowledged, in the order in which
+    /// they were added. With exactly-once delivery, their transaction is committed. Records that were
+    /// filtered or skipped have no receipt.
     async fn delivered(&mut self, _receipts: &[Receipt]) -> Result<(), Failure> {
         Ok(())
     }
@@ -63,7 +64,7 @@ pub enum Paused {
 #[non_exhaustive]
 pub struct Batch {
     pub records: Vec<Record>,
-    /// At most one for each partition.
+    /// The offsets after the records, at most one for each partition.
     pub offsets: Vec<SourceOffset>,
     /// The index in `records` and the token of each record that gets a receipt.
     pub tracked: Vec<(usize, u64)>,

@@ -36,15 +36,17 @@ pub trait Converter {
     /// Appends the bytes of a value to `out`. Returns false, and appends nothing, if the result is null.
     ///
     /// # Errors
-    /// The caller removes what was appended.
+    /// The value cannot be converted, or needs a lookup. The caller then removes what was appended.
     fn encode(&mut self, topic: &str, data: &SchemaAndValue, out: &mut Vec<u8>)
     -> Result<bool, ConvertFault>;
 
+    /// Converts bytes from Kafka to a value. `None` is a null key, value or header.
+    ///
     /// # Errors
     /// Mostly a bad record.
     fn decode(&mut self, topic: &str, bytes: Option<&Bytes>) -> Result<SchemaAndValue, ConvertFault>;
 
-    /// Gets what the last call has lacked; see [`ConvertFault::MustLookUp`].
+    /// Fetches the schema or the id that the last call has lacked; see [`ConvertFault::MustLookUp`].
     fn look_up(&mut self) -> LocalFuture<'_, Result<(), Failure>> {
         Box::pin(ready(Err(Failure::fatal("the converter asks for a lookup, but has no registry"))))
     }

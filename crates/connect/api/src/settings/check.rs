@@ -37,33 +37,38 @@ impl From<Problem> for Failure {
 
 /// Returns the settings that are missing, invalid or not supported.
 pub fn check(table: &[Setting], properties: &Properties) -> Vec<Problem> {
-    let single = table.iter().filter(|setting| setting.kind != Kind::Prefix);
-    let mut problems: Vec<Problem> =
-        single.filter_map(|setting| problem_of(setting, properties.get(setting.name))).collect();
+    let mut problems = Vec::new();
+    for setting in table.iter().filter(|setting| setting.kind != Kind::Prefix) {
+        let problem = match properties.get(setting.name) {
+            Some(value) => check_value(setting, java_trim(value)),
+            None => check_missing(setting),
+        };
+        problems.extend(problem);
+    }
+    // A prefix has no value of its own. If it is not supported, each property below it is a problem.
     for name in properties.keys() {
-        if Setting::find(table, name)
-            .is_some_and(|row| row.kind == Kind::Prefix && row.support == Support::DefaultOnly)
-        {
-            problems.push(Problem {
-                name: name.clone(),
-                message: format!("{name} is not supported by Klamm; remove it"),
-            });
+        let Some(row) = Setting::find(table, name) else { continue };
+        if row.kind == Kind::Prefix && row.support == Support::DefaultOnly {
+            let message = format!("{name} is not supported by Klamm; remove it");
+            problems.push(Problem { name: name.clone(), message });
         }
     }
     problems
 }
 
-/// Returns the properties that have no effect: those that the table says so of, and those that it lacks.
+/// Returns the properties that have no effect: those that the table marks with [`Support::NoEffect`], and
+/// those that it lacks.
 pub fn remarks(table: &[Setting], properties: &Properties) -> Vec<Problem> {
-    let remark = |name: &String| {
+    let mut remarks = Vec::new();
+    for name in properties.keys() {
         let message = match Setting::find(table, name).map(|row| row.support) {
             None => format!("{name} is not a known setting, and has no effect"),
             Some(Support::NoEffect(reason)) => format!("{name} has no effect: {reason}"),
-            Some(_) => return None,
+            Some(_) => continue,
         };
-        Some(Problem { name: name.clone(), message })
-    };
-    properties.keys().filter_map(remark).collect()
+        remarks.push(Problem { name: name.clone(), message });
+    }
+    remarks
 }
 
 /// The entries of a list, without empty ones.
@@ -71,24 +76,24 @@ pub(super) fn entries(list: &str) -> impl Iterator<Item = &str> {
     list.split(',').map(java_trim).filter(|entry| !entry.is_empty())
 }
 
-fn problem_of(setting: &Setting, given: Option<&String>) -> Option<Problem> {
+/// A setting may be left out unless it is required, or Klamm does not support its default.
+fn check_missing(setting: &Setting) -> Option<Problem> {
     let name = setting.name;
-    let Some(value) = given.map(|value| java_trim(value)) else {
-        if setting.is_required {
-            return Some(Problem::new(
-                setting,
-                format!("Missing required configuration \"{name}\" which has no default value."),
-            ));
-        }
-        let default = setting.default?;
-        let reason = unsupported(setting, default)?;
-        return Some(Problem::new(
-            setting,
-            format!("{name} must be set, because its default is {default}: {reason}"),
-        ));
-    };
-    let reason = wrong_type(setting.kind, value).or_else(|| broken_rule(setting, value));
-    reason.or_else(|| unsupported(setting, value)).map(|reason| Problem::invalid(setting, value, reason))
+    if setting.is_required {
+        let message = format!("Missing required configuration \"{name}\" which has no default value.");
+        return Some(Problem::new(setting, message));
+    }
+    let default = setting.default?;
+    let reason = unsupported(setting, default)?;
+    Some(Problem::new(setting, format!("{name} must be set, because its default is {default}: {reason}")))
+}
+
+/// Returns the first problem of a value. Each of the three checks returns why the value is invalid, if it is.
+fn check_value(setting: &Setting, value: &str) -> Option<Problem> {
+    let reason = wrong_type(setting.kind, value)
+        .or_else(|| broken_rule(setting, value))
+        .or_else(|| unsupported(setting, value))?;
+    Some(Problem::invalid(setting, value, reason))
 }
 
 fn wrong_type(kind: Kind, value: &str) -> Option<String> {
@@ -102,34 +107,38 @@ fn wrong_type(kind: Kind, value: &str) -> Option<String> {
         Kind::Double => value.parse::<f64>().is_ok(),
         _ => return None,
     };
-    (!is_number).then(|| format!("Not a number of type {}", kind.name()))
+    if is_number { None } else { Some(format!("Not a number of type {}", kind.name())) }
 }
 
 fn broken_rule(setting: &Setting, value: &str) -> Option<String> {
     match (setting.kind, setting.rule) {
-        (Kind::List, Rule::NotEmpty) => entries(value).next().is_none().then(|| "Empty list".to_owned()),
+        (Kind::List, Rule::NotEmpty) if entries(value).next().is_none() => Some("Empty list".to_owned()),
+        (Kind::List, Rule::NotEmpty) => None,
         (Kind::List, Rule::OneOf(_) | Rule::OneOfAnyCase(_) | Rule::Pattern) => {
             entries(value).find_map(|entry| broken_by(setting.rule, entry))
         }
-        // The reason may quote the value.
+        // The reason is replaced, because it may quote the password.
         (Kind::Password, rule) => broken_by(rule, value).map(|_| "the value is not valid".to_owned()),
         (_, rule) => broken_by(rule, value),
     }
 }
 
+/// Why a single value, or one entry of a list, breaks a rule.
 fn broken_by(rule: Rule, value: &str) -> Option<String> {
     match rule {
-        Rule::Any => None,
-        Rule::NotEmpty => value.is_empty().then(|| "String must be non-empty".to_owned()),
+        Rule::NotEmpty if value.is_empty() => Some("String must be non-empty".to_owned()),
+        Rule::OneOf(values) if !values.contains(&value) => {
+            Some(format!("String must be one of: {}", values.join(", ")))
+        }
+        Rule::OneOfAnyCase(values) if !is_among(values, value) => {
+            Some(format!("String must be one of (case insensitive): {}", values.join(", ")))
+        }
+        Rule::Any | Rule::NotEmpty | Rule::OneOf(_) | Rule::OneOfAnyCase(_) => None,
         Rule::Range(minimum, maximum) => match value.parse::<i64>().ok()? {
             number if number < minimum => Some(format!("Value must be at least {minimum}")),
-            number => (number > maximum).then(|| format!("Value must be no more than {maximum}")),
+            number if number > maximum => Some(format!("Value must be no more than {maximum}")),
+            _ => None,
         },
-        Rule::OneOf(values) => {
-            (!values.contains(&value)).then(|| format!("String must be one of: {}", values.join(", ")))
-        }
-        Rule::OneOfAnyCase(values) => (!is_among(values, value))
-            .then(|| format!("String must be one of (case insensitive): {}", values.join(", "))),
         Rule::Pattern => Pattern::new(value).err().map(|failure| failure.message),
         Rule::Custom(reason) => reason(value),
     }
@@ -142,12 +151,16 @@ fn unsupported(setting: &Setting, value: &str) -> Option<String> {
         Support::Only(values) => values,
         Support::DefaultOnly => &default,
     };
-    (!is_among(supported, value)).then(|| match supported {
-        [""] => "Klamm does not support this setting; remove it".to_owned(),
-        _ => format!("Klamm supports only {}", supported.join(", ")),
-    })
+    if is_among(supported, value) {
+        return None;
+    }
+    match supported {
+        [""] => Some("Klamm does not support this setting; remove it".to_owned()),
+        _ => Some(format!("Klamm supports only {}", supported.join(", "))),
+    }
 }
 
+/// Whether `value` is one of `values`, in upper or lower case.
 fn is_among(values: &[&str], value: &str) -> bool {
     values.iter().any(|other| other.eq_ignore_ascii_case(value))
 }

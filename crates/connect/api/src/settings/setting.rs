@@ -64,7 +64,7 @@ pub enum Support {
     Full,
     /// The setting cannot change the output. It is accepted, and this reason is logged.
     NoEffect(&'static str),
-    /// Only these values are supported, in any case. The default is checked too.
+    /// Only these values are supported, in upper or lower case. The default is checked too.
     Only(&'static [&'static str]),
     /// Only the default is supported.
     DefaultOnly,
@@ -174,7 +174,7 @@ impl Setting {
         Setting { is_internal: true, ..self }
     }
 
-    /// The row of a table that defines the property `name`.
+    /// The row of a table that defines the property `name`. Of several, the longest name counts.
     pub fn find<'a>(table: &'a [Setting], name: &str) -> Option<&'a Setting> {
         let defines =
             |row: &&Setting| row.name == name || (row.kind == Kind::Prefix && name.starts_with(row.name));

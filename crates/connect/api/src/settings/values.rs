@@ -52,7 +52,7 @@ impl Settings {
         self.optional(setting).unwrap_or_default()
     }
 
-    /// Whether the value is `choice`, in any case.
+    /// Whether the value is `choice`, in upper or lower case.
     pub fn is(&self, setting: &Setting, choice: &str) -> bool {
         self.text(setting).eq_ignore_ascii_case(choice)
     }
@@ -85,11 +85,13 @@ impl Settings {
         entries(self.text(setting)).collect()
     }
 
-    /// The properties whose names begin with `prefix`, without it.
+    /// The properties whose names begin with `prefix`, which is removed from the names.
     pub fn with_prefix(&self, prefix: &str) -> Properties {
         let mut found = Properties::new();
         for (name, value) in &self.0 {
-            found.extend(name.strip_prefix(prefix).map(|rest| (rest.to_owned(), value.clone())));
+            if let Some(rest) = name.strip_prefix(prefix) {
+                found.insert(rest.to_owned(), value.clone());
+            }
         }
         found
     }
