@@ -14,18 +14,22 @@ use crate::instance::restarts::Job;
 use crate::offsets::connector::ConnectorOffsets;
 use crate::setup::Setup;
 
-pub struct Planner(pub Setup);
+/// The job of a connector: it calls the plug-in's `plan`, and reports the tasks that this sets.
+pub struct Planner {
+    pub setup: Setup,
+}
 
 impl Job for Planner {
     fn attempt(&mut self) -> Attempt<'_> {
         Box::pin(async {
-            let instance = &self.0.instance;
+            let instance = &self.setup.instance;
             let mut interrupted = std::pin::pin!(instance.until(|command| command != Command::STARTED));
             tokio::select! {
                 biased;
                 _ = &mut interrupted => return Ok(()),
                 planned = self.plan() => planned?,
             }
+            // The plan is complete, but the connector counts as running until it is paused or stopped.
             interrupted.await;
             Ok(())
         })
@@ -34,15 +38,17 @@ impl Job for Planner {
 
 impl Planner {
     async fn plan(&self) -> Result<(), Failure> {
-        let Setup { environment, instance, .. } = &self.0;
-        let (config, remarks) = self.0.configure()?;
-        // After a failure, only the result shows that the cause is gone.
+        let Setup { environment, instance, .. } = &self.setup;
+        let (config, remarks) = self.setup.configure()?;
+        // After a failure, the connector stays RESTARTING until a plan shows that the cause is gone.
         if instance.state() != State::Restarting {
-            remarks.iter().for_each(|remark| instance.warn(&remark.message));
+            for remark in &remarks {
+                instance.warn(&remark.message);
+            }
             instance.report(State::Running, None);
         }
         let offsets = ConnectorOffsets::open(&config, environment.offsets.clone(), config.name()).await?;
-        let context = self.0.context(&config, Rc::new(offsets));
+        let context = self.setup.context(&config, Rc::new(offsets));
         let (sender, mut plans) = mpsc::unbounded_channel();
         let tasks = Tasks::new(config.tasks_max(), Box::new(move |additions| drop(sender.send(additions))));
         let mut planning = (config.functions.plan)(&config.settings, &context, &tasks);
@@ -51,10 +57,13 @@ impl Planner {
                 biased;
                 Some(additions) = plans.recv() => self.publish(&config, additions)?,
                 planned = &mut planning => {
+                    // The plug-in may have set its tasks just before it has returned.
                     while let Ok(additions) = plans.try_recv() {
                         self.publish(&config, additions)?;
                     }
-                    return planned.map(|()| instance.report(State::Running, None));
+                    planned?;
+                    instance.report(State::Running, None);
+                    return Ok(());
                 }
             }
         }
@@ -62,16 +71,20 @@ impl Planner {
 
     fn publish(&self, config: &ConnectorConfig<'_>, additions: Vec<Properties>) -> Result<(), Failure> {
         config.check_task_count(additions.len())?;
-        self.0.instance.report(State::Running, None);
-        self.0.instance.report_tasks(additions.into_iter().map(|added| task_config(config, added)).collect());
+        self.setup.instance.report(State::Running, None);
+        let configs = additions.into_iter().map(|added| task_config(config, added)).collect();
+        self.setup.instance.report_tasks(configs);
         Ok(())
     }
 }
 
-/// A setting that the connector has only repeated keeps its placeholder.
+/// The configuration of a task: that of the connector, and the properties that the plug-in has added.
+///
+/// A property that only repeats the connector's resolved value keeps its placeholder, so that the secret does
+/// not reach the config topic.
 fn task_config(config: &ConnectorConfig<'_>, mut added: Properties) -> Properties {
     let resolved = config.settings.properties();
-    added.retain(|name, value| resolved.get(name).is_none_or(|own| own.trim() != value.trim()));
+    added.retain(|name, value| resolved.get(name).is_none_or(|known| known.trim() != value.trim()));
     let mut properties = config.raw.clone();
     properties.append(&mut added);
     properties.insert(TASK_CLASS.name.to_owned(), config.class.task_class.to_owned());

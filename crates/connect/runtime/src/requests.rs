@@ -13,50 +13,56 @@ use crate::config::clients::Client;
 use crate::config::common::CONNECTOR_CLASS;
 use crate::config::connector::ConnectorConfig;
 use crate::config::refused;
-use crate::errors::kinds::of_request;
-use crate::instance::thread::{Work, once};
+use crate::errors::kinds::request_failure;
+use crate::instance::thread::{Work, run_request};
 use crate::offsets::connector::ConnectorOffsets;
 use crate::offsets::fault::OffsetsFault;
 use crate::offsets::rest;
 use crate::setup::Environment;
 use crate::validation::{self, Validation};
 
+/// Maximum time for checking a configuration against the connector's system.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// It is shorter than the 90 s of a REST request, so that the response names the cause.
+/// Maximum time for a request other than a validation. It is shorter than the 90 s of a REST request, so that
+/// the response names the cause.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(80);
 
 pub fn validate(
     environment: Arc<Environment>,
     raw: Properties,
-    probes: bool,
+    should_probe: bool,
 ) -> BoxFuture<'static, Result<Validation, String>> {
     let work: Work<Result<Validation, Failure>> = Box::new(move || {
         Box::pin(async move {
             let config = environment.resolve(&raw)?;
             let mut validation = validation::validate(&config, Vec::new());
             validation.refuse_misspellings();
-            let probed = match probes && validation.problems().is_empty() {
-                true => probe(&environment, &config).await,
-                false => Vec::new(),
-            };
-            Ok(if probed.is_empty() { validation } else { validation::validate(&config, probed) })
+            if should_probe && validation.problems().is_empty() {
+                let probed = probe(&environment, &config).await;
+                if !probed.is_empty() {
+                    return Ok(validation::validate(&config, probed));
+                }
+            }
+            Ok(validation)
         })
     });
-    let result = once("the validation", PROBE_TIMEOUT * 2, work);
+    let result = run_request("the validation", PROBE_TIMEOUT * 2, work);
     Box::pin(async { result.await.flatten().map_err(|failure| failure.message) })
 }
 
 async fn probe(environment: &Environment, config: &ConnectorConfig<'_>) -> Vec<Problem> {
-    let context = config
-        .context(None, Rc::new(ConnectorOffsets::of_worker(config.name(), environment.offsets.clone())));
-    tokio::time::timeout(PROBE_TIMEOUT, (config.functions.probe)(&config.settings, &context))
-        .await
-        .unwrap_or_else(|_| {
-            let message =
-                format!("the connector's system has not answered within {} s", PROBE_TIMEOUT.as_secs());
+    let offsets = ConnectorOffsets::of_worker(config.name(), environment.offsets.clone());
+    let context = config.context(None, Rc::new(offsets));
+    let probing = (config.functions.probe)(&config.settings, &context);
+    match tokio::time::timeout(PROBE_TIMEOUT, probing).await {
+        Ok(problems) => problems,
+        Err(_) => {
+            let seconds = PROBE_TIMEOUT.as_secs();
+            let message = format!("the connector's system has not answered within {seconds} s");
             vec![Problem::new(&CONNECTOR_CLASS, message)]
-        })
+        }
+    }
 }
 
 pub fn fence(
@@ -67,19 +73,19 @@ pub fn fence(
     let work: Work<Result<(), Failure>> = Box::new(move || {
         Box::pin(async move {
             let config = resolved(&environment, &raw)?;
-            let admin = config
-                .client(Client::Admin, &format!("connector-worker-adminclient-{}", config.name()))?
-                .admin()?;
-            for id in (0..).take(task_count).map(|task| config.transactional_id(task)) {
-                let fenced = terminate_transaction(&admin, &id).await;
-                fenced.map_err(|fault| {
-                    config.secrets.hide_in(of_request(&fault).context(format!("cannot fence {id}")))
-                })?;
+            let client_id = format!("connector-worker-adminclient-{}", config.name());
+            let admin = config.client(Client::Admin, &client_id)?.admin()?;
+            for task in (0_u32..).take(task_count) {
+                let id = config.transactional_id(task);
+                if let Err(fault) = terminate_transaction(&admin, &id).await {
+                    let failure = request_failure(&fault).context(format!("cannot fence {id}"));
+                    return Err(config.secrets.hide_in(failure));
+                }
             }
             Ok(())
         })
     });
-    let result = once("the fencing", REQUEST_TIMEOUT, work);
+    let result = run_request("the fencing", REQUEST_TIMEOUT, work);
     Box::pin(async { result.await.flatten() })
 }
 
@@ -90,10 +96,11 @@ pub fn offsets(
     let work: Work<Result<Value, OffsetsFault>> = Box::new(move || {
         Box::pin(async move {
             let config = resolved(&environment, &raw)?;
-            rest::read(&config, environment.offsets.clone()).await.map_err(|fault| hidden(&config, fault))
+            let read = rest::read(&config, environment.offsets.clone()).await;
+            read.map_err(|fault| without_secrets(&config, fault))
         })
     });
-    let result = once("the reading of offsets", REQUEST_TIMEOUT, work);
+    let result = run_request("the reading of offsets", REQUEST_TIMEOUT, work);
     Box::pin(async { result.await? })
 }
 
@@ -105,12 +112,11 @@ pub fn modify_offsets(
     let work: Work<Result<String, OffsetsFault>> = Box::new(move || {
         Box::pin(async move {
             let config = resolved(&environment, &raw)?;
-            rest::modify(&config, environment.offsets.clone(), request.as_ref())
-                .await
-                .map_err(|it| hidden(&config, it))
+            let modified = rest::modify(&config, environment.offsets.clone(), request.as_ref()).await;
+            modified.map_err(|fault| without_secrets(&config, fault))
         })
     });
-    let result = once("the change of offsets", REQUEST_TIMEOUT, work);
+    let result = run_request("the change of offsets", REQUEST_TIMEOUT, work);
     Box::pin(async { result.await? })
 }
 
@@ -124,7 +130,7 @@ fn resolved<'a>(environment: &'a Environment, raw: &'a Properties) -> Result<Con
     }
 }
 
-fn hidden(config: &ConnectorConfig<'_>, mut fault: OffsetsFault) -> OffsetsFault {
+fn without_secrets(config: &ConnectorConfig<'_>, mut fault: OffsetsFault) -> OffsetsFault {
     let (OffsetsFault::BadRequest(message) | OffsetsFault::Failed(message)) = &mut fault;
     *message = config.secrets.hide(message);
     fault

@@ -22,7 +22,8 @@ pub struct Environment {
 }
 
 impl Environment {
-    /// Reads the values of the placeholders. The calling thread must belong to this connector, whose secrets it then hides.
+    /// Reads the values of the placeholders, and hides them in what the calling thread logs from now on. So
+    /// the thread must belong to this connector.
     pub fn resolve<'a>(&'a self, raw: &'a Properties) -> Result<ConnectorConfig<'a>, Failure> {
         let config = ConnectorConfig::new(&self.config, &self.plugins, raw, Placeholders::Resolve)?;
         hide_on_this_thread(config.secrets.clone());
@@ -30,6 +31,7 @@ impl Environment {
     }
 }
 
+/// What one connector or task needs in each of its attempts.
 pub struct Setup {
     pub environment: Arc<Environment>,
     pub instance: Arc<Instance>,
@@ -38,7 +40,8 @@ pub struct Setup {
 }
 
 impl Setup {
-    /// The valid configuration and its remarks. Each attempt reads the secrets again.
+    /// Resolves and validates the configuration, and returns it with its remarks. Each attempt calls this, so
+    /// it reads the secrets again.
     pub fn configure(&self) -> Result<(ConnectorConfig<'_>, Vec<Problem>), Failure> {
         let config = self.environment.resolve(&self.raw)?;
         self.instance.set_secrets(config.secrets.clone());

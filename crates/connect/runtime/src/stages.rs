@@ -28,6 +28,8 @@ pub struct FoundConverter {
     role: Role,
 }
 
+/// Finds the class of a converter for a part of the records, and checks its settings.
+///
 /// # Errors
 /// The class is unknown or cannot convert this part, or its settings are invalid.
 pub fn find_converter(
@@ -40,8 +42,10 @@ pub fn find_converter(
     let owner = if choice.is_default { "the worker's " } else { "" };
     let invalid =
         |why: &str| Failure::fatal(format!("Invalid value {name} for {owner}configuration {setting}: {why}"));
-    let converters = || names(plugins, &|factory| matches!(factory, Factory::Converter { .. }));
-    let class = find_class(plugins, name).ok_or_else(|| invalid(&not_found(&converters(), name)))?;
+    let Some(class) = find_class(plugins, name) else {
+        let converters = names(plugins, &|factory| matches!(factory, Factory::Converter { .. }));
+        return Err(invalid(&not_found(&converters, name)));
+    };
     match class.factory {
         Factory::Converter { make, roles } if roles.contains(&role) => {
             let settings = Settings::new(class.settings, choice.properties.clone());
@@ -49,7 +53,8 @@ pub fn find_converter(
                 settings.map_err(|problems| refused(&problems).context(format!("{owner}{setting}")))?;
             Ok(FoundConverter { setting, class: class.name, make, settings, role })
         }
-        _ => Err(invalid(if role == Role::Header { "Not a HeaderConverter" } else { "Not a Converter" })),
+        _ if role == Role::Header => Err(invalid("Not a HeaderConverter")),
+        _ => Err(invalid("Not a Converter")),
     }
 }
 
@@ -117,7 +122,10 @@ impl Conversion {
         }
     }
 
-    /// Returns if another attempt follows. It is boxed, so that the futures of the usual case stay small.
+    /// Prepares the next attempt after a fault: makes the lookup that the converter asks for, or waits as the
+    /// policy says. Returns `Ok` if another attempt follows.
+    ///
+    /// The future is boxed, so that the futures of the usual case stay small.
     fn recover<'a>(
         &'a mut self,
         fault: ConvertFault,
@@ -131,26 +139,41 @@ impl Conversion {
                 ConvertFault::MustLookUp if attempts.lookups == LOOKUPS_MAX => {
                     Failure::fatal(format!("the converter still lacks a schema after {LOOKUPS_MAX} lookups"))
                 }
-                ConvertFault::MustLookUp => {
-                    let Err(failure) = self.converter.look_up().await else {
+                ConvertFault::MustLookUp => match self.converter.look_up().await {
+                    Ok(()) => {
                         attempts.lookups += 1;
                         return Ok(());
-                    };
-                    failure
-                }
+                    }
+                    Err(failure) => failure,
+                },
             };
+            let earlier_retries = attempts.retries;
             attempts.retries += 1;
-            let retried = policy.retry(failure, attempts.retries - 1, first_failure.elapsed()).await;
+            let retried = policy.retry(failure, earlier_retries, first_failure.elapsed()).await;
             retried.map_err(|failure| Fault { stage: self.stage, failure })
         })
     }
 }
 
+/// One transform of a task.
 struct Step {
     stage: Stage,
     transform: Box<dyn Transform>,
-    /// With the result for which the transform applies.
-    predicate: Option<(Box<dyn Predicate>, bool)>,
+    /// Without a condition, the transform applies to all records.
+    condition: Option<Condition>,
+}
+
+/// Selects the records that a transform applies to.
+struct Condition {
+    predicate: Box<dyn Predicate>,
+    is_negated: bool,
+}
+
+impl Condition {
+    fn selects(&mut self, record: &Record) -> Result<bool, Failure> {
+        let matches = self.predicate.test(record)?;
+        Ok(if self.is_negated { !matches } else { matches })
+    }
 }
 
 /// The transforms of a task, in their order.
@@ -159,10 +182,10 @@ pub struct Transforms(Vec<Step>);
 impl Transforms {
     /// `origin` is `None` in a source.
     pub fn apply(&mut self, record: &mut Record, origin: Option<&Origin>) -> Result<Verdict, Fault> {
-        for Step { stage, transform, predicate } in &mut self.0 {
+        for Step { stage, transform, condition } in &mut self.0 {
             let fault = |failure| Fault { stage: *stage, failure };
-            if let Some((predicate, wanted)) = predicate
-                && predicate.test(record).map_err(fault)? != *wanted
+            if let Some(condition) = condition
+                && !condition.selects(record).map_err(fault)?
             {
                 continue;
             }
@@ -186,8 +209,11 @@ impl Stages {
     /// The configuration must be valid.
     pub fn new(config: &ConnectorConfig<'_>) -> Result<Stages, Failure> {
         let make = |role| find_converter(config.plugins, &config.converter(role), role)?.make();
-        let steps = config.settings.list(&TRANSFORMS).into_iter().map(|alias| step(config, alias));
-        let transforms = Transforms(steps.collect::<Result<_, _>>()?);
+        let mut steps = Vec::new();
+        for alias in config.settings.list(&TRANSFORMS) {
+            steps.push(make_step(config, alias)?);
+        }
+        let transforms = Transforms(steps);
         Ok(Stages {
             key: make(Role::Key)?,
             value: make(Role::Value)?,
@@ -197,20 +223,24 @@ impl Stages {
     }
 }
 
-fn step(config: &ConnectorConfig<'_>, alias: &str) -> Result<Step, Failure> {
-    let find = |prefix: String| {
-        let settings = unchecked(config.settings.with_prefix(&prefix));
-        (find_class(config.plugins, settings.text(&TYPE)).map(|class| (class.name, class.factory)), settings)
-    };
+/// Makes the transform with this alias, and its predicate.
+fn make_step(config: &ConnectorConfig<'_>, alias: &str) -> Result<Step, Failure> {
     let unknown =
         || Failure::fatal(format!("the class of the transform {alias} or of its predicate is unknown"));
-    let (Some((class, Factory::Transform(make))), settings) = find(format!("transforms.{alias}.")) else {
-        return Err(unknown());
-    };
-    let predicate = match settings.optional(&PREDICATE).map(|alias| find(format!("predicates.{alias}."))) {
-        None => None,
-        Some((Some((_, Factory::Predicate(make))), own)) => Some((make(&own)?, !settings.flag(&NEGATE))),
-        Some(_) => return Err(unknown()),
-    };
-    Ok(Step { stage: Stage { name: "TRANSFORMATION", class }, transform: make(&settings)?, predicate })
+    let settings = unchecked(config.settings.with_prefix(&format!("transforms.{alias}.")));
+    let class = find_class(config.plugins, settings.text(&TYPE)).ok_or_else(unknown)?;
+    let Factory::Transform(make_transform) = class.factory else { return Err(unknown()) };
+
+    let mut condition = None;
+    if let Some(predicate_alias) = settings.optional(&PREDICATE) {
+        let prefix = format!("predicates.{predicate_alias}.");
+        let predicate_settings = unchecked(config.settings.with_prefix(&prefix));
+        let predicate_class =
+            find_class(config.plugins, predicate_settings.text(&TYPE)).ok_or_else(unknown)?;
+        let Factory::Predicate(make_predicate) = predicate_class.factory else { return Err(unknown()) };
+        let predicate = make_predicate(&predicate_settings)?;
+        condition = Some(Condition { predicate, is_negated: settings.flag(&NEGATE) });
+    }
+    let stage = Stage { name: "TRANSFORMATION", class: class.name };
+    Ok(Step { stage, transform: make_transform(&settings)?, condition })
 }

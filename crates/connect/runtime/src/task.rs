@@ -15,7 +15,7 @@ use crate::{sink, source};
 pub struct TaskStart {
     pub id: TaskId,
     pub connector_config: Properties,
-    /// It takes precedence over the connector's.
+    /// Its properties take precedence over those of `connector_config`.
     pub task_config: Properties,
     /// Number of the connector's tasks, for `tasks.max.enforce`.
     pub task_count: usize,
@@ -24,10 +24,12 @@ pub struct TaskStart {
     pub hooks: Option<Arc<dyn Hooks>>,
 }
 
+/// A task, with what it keeps from one attempt to the next.
 pub(crate) struct TaskJob {
     pub setup: Setup,
     pub id: TaskId,
-    pub count: usize,
+    /// Number of the connector's tasks.
+    pub task_count: usize,
     pub hooks: Option<Arc<dyn Hooks>>,
     /// The producer of a source. A transactional one serves all attempts.
     pub output: Option<Output>,
@@ -36,9 +38,10 @@ pub(crate) struct TaskJob {
 impl Job for TaskJob {
     fn attempt(&mut self) -> Attempt<'_> {
         Box::pin(async {
-            let TaskJob { setup, id, count, hooks, output } = self;
-            let (config, _) = setup.configure()?;
-            config.check_task_count(*count)?;
+            let TaskJob { setup, id, task_count, hooks, output } = self;
+            // The connector logs the remarks, so its tasks do not repeat them.
+            let (config, _remarks) = setup.configure()?;
+            config.check_task_count(*task_count)?;
             match config.functions.direction {
                 Direction::Source { open, .. } => {
                     source::run(setup, &config, id, open, hooks.as_deref(), output).await

@@ -20,7 +20,8 @@ use crate::config::worker::{Mode, WorkerConfig};
 use crate::config::worker_table::{GRACEFUL_TIMEOUT, OFFSET_FILE};
 use crate::event::{Event, State, Target, TaskId};
 use crate::instance::restarts::supervise;
-use crate::instance::{Instance, Lease, thread};
+use crate::instance::thread::{self, Work};
+use crate::instance::{Instance, Lease};
 use crate::offsets::fault::OffsetsFault;
 use crate::offsets::store::Store;
 use crate::planner::Planner;
@@ -31,7 +32,7 @@ use crate::topics::access::{Access, InternalTopic};
 use crate::validation::Validation;
 use crate::{metrics, requests};
 
-/// The name of a connector, and the number of a task.
+/// The name of a connector, and the number of a task. The connector itself has no number.
 type Key = (String, Option<u32>);
 
 /// The connectors and tasks of this process. No function blocks.
@@ -45,13 +46,15 @@ struct Shared {
     events: UnboundedSender<Event>,
     runtime: Handle,
     lease: Lease,
-    /// Includes those that are stopping.
+    /// The connectors and tasks, including those that are stopping.
     instances: Mutex<SortedMap<Key, Arc<Instance>>>,
 }
 
 impl Drop for Shared {
     fn drop(&mut self) {
-        self.instances.lock().values().for_each(|instance| instance.abandon());
+        for instance in self.instances.lock().values() {
+            instance.abandon();
+        }
     }
 }
 
@@ -74,15 +77,14 @@ impl Worker {
                 Mode::Distributed => Store::in_topic(Access::new(&config, InternalTopic::Offsets)).await,
             };
             let offsets = Arc::new(store.map_err(|failure| secrets.hide_in(failure))?);
-            let environment = Arc::new(Environment { config, plugins, offsets });
-            let runtime = Handle::current();
-            Ok(Worker(Arc::new(Shared {
-                environment,
+            let shared = Shared {
+                environment: Arc::new(Environment { config, plugins, offsets }),
                 events,
-                runtime,
+                runtime: Handle::current(),
                 lease: Lease::default(),
                 instances: Mutex::new(SortedMap::default()),
-            })))
+            };
+            Ok(Worker(Arc::new(shared)))
         })
     }
 
@@ -107,32 +109,39 @@ impl Worker {
         requests::validate(self.0.environment.clone(), connector_config, probe)
     }
 
-    /// The result is an event, also for an invalid configuration. An earlier connector with this name is abandoned.
+    /// Starts a connector on a thread of its own. An [`Event`] reports the result, also for an invalid
+    /// configuration. An earlier connector with this name is abandoned.
     pub fn start_connector(&self, name: &str, config: Properties, target: Target) {
         let setup = self.register(name, None, config, target);
         let instance = setup.instance.clone();
-        thread::spawn(
-            instance.clone(),
-            Box::new(move || Box::pin(async move { supervise(&instance, &mut Planner(setup)).await })),
-        );
+        let work: Work<()> = Box::new(move || {
+            Box::pin(async move {
+                let instance = setup.instance.clone();
+                let mut job = Planner { setup };
+                supervise(&instance, &mut job).await;
+            })
+        });
+        thread::spawn(instance, work);
     }
 
-    /// The result is an event, also for an invalid configuration. An earlier task with this id is abandoned.
+    /// Starts a task on a thread of its own. An [`Event`] reports the result, also for an invalid
+    /// configuration. An earlier task with this id is abandoned.
     pub fn start_task(&self, start: TaskStart) {
-        let TaskStart { id, mut connector_config, mut task_config, task_count: count, target, hooks } = start;
+        let TaskStart { id, mut connector_config, mut task_config, task_count, target, hooks } = start;
         connector_config.append(&mut task_config);
         let setup = self.register(&id.connector, Some(id.task), connector_config, target);
         let instance = setup.instance.clone();
-        thread::spawn(
-            instance.clone(),
-            Box::new(move || {
-                Box::pin(async move {
-                    supervise(&instance, &mut TaskJob { setup, id, count, hooks, output: None }).await
-                })
-            }),
-        );
+        let work: Work<()> = Box::new(move || {
+            Box::pin(async move {
+                let instance = setup.instance.clone();
+                let mut job = TaskJob { setup, id, task_count, hooks, output: None };
+                supervise(&instance, &mut job).await;
+            })
+        });
+        thread::spawn(instance, work);
     }
 
+    /// Adds an instance to the worker, and abandons the one that it replaces.
     fn register(&self, name: &str, task: Option<u32>, config: Properties, target: Target) -> Setup {
         let kind = connector_type(self.plugins(), &config);
         let mut instance = Instance::new(name, task, kind, target, self.0.events.clone());
@@ -144,19 +153,22 @@ impl Worker {
         Setup { environment: self.0.environment.clone(), instance, raw: named(name, config) }
     }
 
-    /// For the connector and its tasks on this worker. A connector reports its tasks each time that it is started or resumed.
+    /// Sets the target state of a connector and its tasks on this worker. A connector reports its tasks each
+    /// time that it is started or resumed.
     pub fn set_target(&self, connector: &str, target: Target) {
-        self.select(&|it| it.connector == connector).iter().for_each(|instance| instance.set_target(target));
+        for instance in self.select(&|instance| instance.connector == connector) {
+            instance.set_target(target);
+        }
     }
 
     /// The stop begins with the call. The future ends after `task.shutdown.graceful.timeout.ms` at the latest.
     pub fn stop_connector(&self, name: &str) -> BoxFuture<'static, ()> {
-        self.stop(&|it| it.connector == name && it.task.is_none())
+        self.stop(&|instance| instance.connector == name && instance.task.is_none())
     }
 
     /// As [`Worker::stop_connector`]. A task that has not stopped in time is abandoned: it can no longer write or commit.
     pub fn stop_task(&self, id: &TaskId) -> BoxFuture<'static, ()> {
-        self.stop(&|it| it.connector == id.connector && it.task == Some(id.task))
+        self.stop(&|instance| instance.connector == id.connector && instance.task == Some(id.task))
     }
 
     /// Stops all connectors and tasks at the same time.
@@ -167,7 +179,9 @@ impl Worker {
     /// Ends all connectors and tasks at once, without a commit, a call of `close` or a further event. They must still be stopped,
     /// which waits for their threads.
     pub fn abandon_all(&self) {
-        self.select(&|_| true).iter().for_each(|instance| instance.abandon());
+        for instance in self.select(&|_| true) {
+            instance.abandon();
+        }
     }
 
     /// Says for how long from now no other worker can get the tasks. After that time, they neither write nor commit.
@@ -180,7 +194,10 @@ impl Worker {
         let stopping = self.select(is_wanted);
         let grace = self.config().duration(&GRACEFUL_TIMEOUT);
         let deadline = tokio::time::Instant::now() + grace;
-        stopping.iter().for_each(|instance| instance.stop(grace));
+        for instance in &stopping {
+            instance.stop(grace);
+        }
+        // A spawned task does the waiting, so the stop is completed even if the caller drops the future.
         let stopped = self.0.runtime.spawn(async move {
             for instance in stopping {
                 if tokio::time::timeout_at(deadline, instance.ended()).await.is_err() {
@@ -198,18 +215,21 @@ impl Worker {
 
     /// The connectors that were started and not stopped, including failed ones.
     pub fn connectors(&self) -> Vec<String> {
-        let running = self.select(&|it| it.task.is_none() && !it.command().is_stop());
+        let running = self.select(&|instance| instance.task.is_none() && !instance.command().is_stop());
         running.iter().map(|instance| instance.connector.clone()).collect()
     }
 
     /// The tasks that were started and not stopped, including failed ones.
     pub fn tasks(&self) -> Vec<TaskId> {
-        self.select(&|it| !it.command().is_stop()).iter().filter_map(|instance| instance.id()).collect()
+        let running = self.select(&|instance| !instance.command().is_stop());
+        running.iter().filter_map(|instance| instance.id()).collect()
     }
 
     /// Lets the connector's tasks report their topics again.
     pub fn forget_topics(&self, connector: &str) {
-        self.select(&|it| it.connector == connector).iter().for_each(|instance| instance.forget_topics());
+        for instance in self.select(&|instance| instance.connector == connector) {
+            instance.forget_topics();
+        }
     }
 
     fn select(&self, is_wanted: &dyn Fn(&Instance) -> bool) -> Vec<Arc<Instance>> {
@@ -257,12 +277,16 @@ impl Worker {
     }
 }
 
+/// Makes each default converter once, so that an invalid one fails the start of the worker.
 fn check_converters(config: &WorkerConfig, plugins: &Plugins) -> Result<(), Failure> {
-    let check =
-        |role| find_converter(plugins, &ConverterChoice::of_worker(config, role), role)?.make().map(drop);
-    [Role::Key, Role::Value, Role::Header].into_iter().try_for_each(check)
+    for role in [Role::Key, Role::Value, Role::Header] {
+        let choice = ConverterChoice::of_worker(config, role);
+        find_converter(plugins, &choice, role)?.make()?;
+    }
+    Ok(())
 }
 
+/// Sets the property `name` of a connector's configuration.
 fn named(name: &str, mut config: Properties) -> Properties {
     config.insert(NAME.name.to_owned(), name.to_owned());
     config

@@ -35,15 +35,19 @@ impl ConnectorType {
 /// `Transformation` or `Predicate`. An alias of several classes finds none.
 pub fn find_class<'a>(plugins: &'a Plugins, name: &str) -> Option<&'a Class> {
     let name = name.trim();
-    plugins.get(name).or_else(|| {
-        let mut found = plugins.classes().iter().filter(|class| has_alias(class, name));
-        found.next().filter(|_| found.next().is_none())
-    })
+    if let Some(class) = plugins.get(name) {
+        return Some(class);
+    }
+    let mut with_alias = plugins.classes().iter().filter(|class| has_alias(class, name));
+    let first = with_alias.next()?;
+    let is_ambiguous = with_alias.next().is_some();
+    if is_ambiguous { None } else { Some(first) }
 }
 
 /// The type of the class in `connector.class`; `None` if the class is unknown.
 pub fn connector_type(plugins: &Plugins, config: &Properties) -> Option<ConnectorType> {
-    find_connector(plugins, config).ok().map(|(_, functions)| ConnectorType::of(&functions))
+    let (_, functions) = find_connector(plugins, config).ok()?;
+    Some(ConnectorType::of(&functions))
 }
 
 /// The class in `connector.class`, or Java's message.
@@ -52,23 +56,26 @@ pub(crate) fn find_connector(
     config: &Properties,
 ) -> Result<(Class, ConnectorFunctions), String> {
     let name = config.get(CONNECTOR_CLASS.name).ok_or("Connector config contains no connector type")?;
-    if let Some(class @ Class { factory: Factory::Connector(functions), .. }) = find_class(plugins, name) {
-        return Ok((*class, *functions));
+    if let Some(class) = find_class(plugins, name)
+        && let Factory::Connector(functions) = class.factory
+    {
+        return Ok((*class, functions));
     }
     let classes = names(plugins, &|factory| matches!(factory, Factory::Connector(_)));
     let all = classes.join(", ");
-    let question =
-        meant_class(&classes, name).map(|meant| format!(". Did you mean {meant}?")).unwrap_or_default();
-    Err(match plugins.classes().iter().filter(|class| has_alias(class, name)).count() {
-        0 | 1 => format!(
-            "Failed to find any class that implements Connector and which name matches {name}, available \
-             connectors are: {all}{question}"
-        ),
-        _ => format!(
+    let with_alias = plugins.classes().iter().filter(|class| has_alias(class, name)).count();
+    if with_alias > 1 {
+        return Err(format!(
             "More than one connector matches alias {name}. Please use full package and class name instead. \
              Classes found: {all}"
-        ),
-    })
+        ));
+    }
+    let question =
+        meant_class(&classes, name).map(|meant| format!(". Did you mean {meant}?")).unwrap_or_default();
+    Err(format!(
+        "Failed to find any class that implements Connector and which name matches {name}, available \
+         connectors are: {all}{question}"
+    ))
 }
 
 /// Java's message for a converter, a transform or a predicate that is not among `classes`, with the closest of these.
@@ -83,7 +90,11 @@ pub(crate) fn names(plugins: &Plugins, is_wanted: &dyn Fn(&Factory) -> bool) -> 
     classes.map(|class| class.name.to_owned()).collect()
 }
 
+/// Whether `alias` is the simple name of a class, with or without the suffix of its kind.
 fn has_alias(class: &Class, alias: &str) -> bool {
+    if alias.is_empty() {
+        return false;
+    }
     let simple = class.name.rsplit(['.', '$']).next().unwrap_or_default();
     let suffixes: &[&str] = match class.factory {
         Factory::Connector(_) => &["Connector"],
@@ -91,6 +102,6 @@ fn has_alias(class: &Class, alias: &str) -> bool {
         Factory::Transform(_) => &["Transformation"],
         Factory::Predicate(_) => &["Predicate"],
     };
-    let rest = simple.strip_prefix(alias).filter(|_| !alias.is_empty());
-    rest.is_some_and(|rest| rest.is_empty() || suffixes.contains(&rest))
+    let Some(rest) = simple.strip_prefix(alias) else { return false };
+    rest.is_empty() || suffixes.contains(&rest)
 }

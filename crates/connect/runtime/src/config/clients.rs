@@ -60,7 +60,7 @@ impl ClientProperties {
         self
     }
 
-    /// The properties of a producer that is transactional only with this id.
+    /// Makes a producer transactional with this id. `None` also removes an id that the user has set.
     pub fn with_transactional_id(self, id: Option<&str>) -> ClientProperties {
         match id {
             Some(id) => self.with(&[("transactional.id", id), ("enable.idempotence", "true")]),
@@ -85,29 +85,29 @@ impl ClientProperties {
     }
 
     pub fn admin(&self) -> Result<Cluster, Failure> {
-        let (security, plain) = self.split()?;
+        let (security, plain) = self.split_security()?;
         let settings = properties::admin(&plain).map_err(|fault| self.refused(&fault))?;
         Ok(Cluster::with_security(settings.cluster, security))
     }
 
     pub fn producer(&self) -> Result<(Cluster, ProducerOptions), Failure> {
-        let (security, plain) = self.split()?;
+        let (security, plain) = self.split_security()?;
         let settings = properties::producer(&plain).map_err(|fault| self.refused(&fault))?;
         Ok((Cluster::with_security(settings.cluster, security), settings.producer))
     }
 
     pub fn consumer(&self) -> Result<(Consumer, Option<GroupOptions>), Failure> {
-        let (security, plain) = self.split()?;
+        let (security, plain) = self.split_security()?;
         let settings = properties::consumer(&plain).map_err(|fault| self.refused(&fault))?;
-        Ok((
-            Consumer::new(Cluster::with_security(settings.cluster, security), settings.consumer),
-            settings.group,
-        ))
+        let cluster = Cluster::with_security(settings.cluster, security);
+        Ok((Consumer::new(cluster, settings.consumer), settings.group))
     }
 
-    fn split(&self) -> Result<(Security, Properties), Failure> {
+    /// Reads the settings of TLS and SASL, and returns them with the remaining properties.
+    fn split_security(&self) -> Result<(Security, Properties), Failure> {
         let mut plain = self.properties.clone();
-        Ok((Security::take(&mut plain).map_err(|fault| self.refused(&fault))?, plain))
+        let security = Security::take(&mut plain).map_err(|fault| self.refused(&fault))?;
+        Ok((security, plain))
     }
 
     fn refused(&self, fault: &PropertiesFault) -> Failure {
@@ -120,7 +120,8 @@ pub fn is_security(name: &str) -> bool {
 }
 
 /// Whether only other kinds of clients have this property.
-fn is_foreign(client: Client, name: &str, value: &str) -> bool {
+fn is_of_other_client(client: Client, name: &str, value: &str) -> bool {
+    // The properties are only parsed, so no connection is made to this address.
     let mut properties = Properties::new();
     set(&mut properties, &[("bootstrap.servers", "broker.invalid:9092"), (name, value)]);
     let notes = match client {
@@ -128,7 +129,8 @@ fn is_foreign(client: Client, name: &str, value: &str) -> bool {
         Client::Admin => properties::admin(&properties).map(|settings| settings.notes),
         Client::Consumer => properties::consumer(&properties).map(|settings| settings.notes),
     };
-    notes.iter().flatten().any(|note| matches!(note, PropertiesNote::Unused { .. }))
+    let Ok(notes) = notes else { return false };
+    notes.iter().any(|note| matches!(note, PropertiesNote::Unused { .. }))
 }
 
 /// A remark if the client does not apply the property `name`, which was written with a prefix.
@@ -137,7 +139,7 @@ pub fn remark(client: Client, prefix: &str, name: &str, value: &str) -> Option<P
         ("enable.auto.commit", _) if value.trim() != "false" => "a sink commits only what it has written",
         ("transactional.id", _) => "the worker chooses the ids of transactions",
         _ if name.starts_with(PROVIDERS) => "only the worker's file defines providers",
-        (_, Effect::Applied) if !is_security(name) && is_foreign(client, name, value) => {
+        (_, Effect::Applied) if !is_security(name) && is_of_other_client(client, name, value) => {
             "it is a setting of another kind of client"
         }
         (_, Effect::Applied) => return None,

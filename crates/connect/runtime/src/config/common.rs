@@ -102,20 +102,31 @@ pub const fn version(name: &'static str) -> Setting {
         .doc("Version of the plug-in.")
 }
 
+/// A list of aliases, each of which may appear only once.
 const fn aliases(name: &'static str) -> Setting {
-    Setting::list(name).default("").importance(Low).rule(Rule::Custom(|list| {
-        let all: Vec<&str> = list.split(',').map(str::trim).filter(|alias| !alias.is_empty()).collect();
-        let has_duplicate = (0..all.len()).any(|index| all[..index].contains(&all[index]));
-        has_duplicate.then(|| "Duplicate alias provided.".to_owned())
-    }))
+    Setting::list(name).default("").importance(Low).rule(Rule::Custom(duplicate_alias))
+}
+
+fn duplicate_alias(list: &str) -> Option<String> {
+    let mut earlier: Vec<&str> = Vec::new();
+    for alias in list.split(',').map(str::trim).filter(|alias| !alias.is_empty()) {
+        if earlier.contains(&alias) {
+            return Some("Duplicate alias provided.".to_owned());
+        }
+        earlier.push(alias);
+    }
+    None
 }
 
 fn invalid_name(name: &str) -> Option<String> {
     if name.is_empty() {
         return Some("String may not be empty".to_owned());
     }
-    let codes: Vec<String> =
-        name.chars().filter(|it| it.is_control()).map(|it| u32::from(it).to_string()).collect();
+    let controls = name.chars().filter(|character| character.is_control());
+    let codes: Vec<String> = controls.map(|character| u32::from(character).to_string()).collect();
+    if codes.is_empty() {
+        return None;
+    }
     let message = "String may not contain control sequences but had the following ASCII chars";
-    (!codes.is_empty()).then(|| format!("{message}: {}", codes.join(", ")))
+    Some(format!("{message}: {}", codes.join(", ")))
 }

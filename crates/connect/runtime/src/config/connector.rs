@@ -19,7 +19,7 @@ use super::worker_table;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Placeholders {
     Resolve,
-    /// No file is read, and their settings are not judged.
+    /// No file is read, and the settings with placeholders are not validated.
     Keep,
 }
 
@@ -36,7 +36,7 @@ pub struct ConnectorConfig<'a> {
     pub settings: Settings,
     /// The settings whose placeholders have no value.
     pub unresolved: Vec<Problem>,
-    /// Includes those of the worker.
+    /// The secrets of the connector and those of the worker.
     pub secrets: Arc<Secrets>,
 }
 
@@ -46,7 +46,7 @@ pub struct ConverterChoice {
     pub setting: &'static str,
     pub class: String,
     pub properties: Properties,
-    /// It is the worker's, because the connector names none.
+    /// Whether it is the worker's converter, because the connector names none.
     pub is_default: bool,
 }
 
@@ -121,8 +121,9 @@ impl<'a> ConnectorConfig<'a> {
 
     /// As in Java, the connector's settings of a converter count only together with its class.
     pub fn converter(&self, role: Role) -> ConverterChoice {
-        let own = ConverterChoice::of(&self.settings, role);
-        if self.raw.contains_key(own.setting) { own } else { ConverterChoice::of_worker(self.worker, role) }
+        let choice = ConverterChoice::of(&self.settings, role);
+        let names_class = self.raw.contains_key(choice.setting);
+        if names_class { choice } else { ConverterChoice::of_worker(self.worker, role) }
     }
 
     /// # Errors
@@ -154,9 +155,16 @@ impl<'a> ConnectorConfig<'a> {
 
 /// Whether a setting is a password of some plug-in, with any prefix.
 pub fn is_password(plugins: &Plugins, name: &str) -> bool {
-    let mut passwords =
-        plugins.classes().iter().flat_map(|class| class.settings).filter(|it| it.kind == Kind::Password);
-    is_named_as_password(name)
-        || passwords
-            .any(|it| name.strip_suffix(it.name).is_some_and(|rest| rest.is_empty() || rest.ends_with('.')))
+    if is_named_as_password(name) {
+        return true;
+    }
+    for setting in plugins.classes().iter().flat_map(|class| class.settings) {
+        if setting.kind == Kind::Password
+            && let Some(prefix) = name.strip_suffix(setting.name)
+            && (prefix.is_empty() || prefix.ends_with('.'))
+        {
+            return true;
+        }
+    }
+    false
 }

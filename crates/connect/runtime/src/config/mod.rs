@@ -30,7 +30,7 @@ pub fn refused(problems: &[Problem]) -> Failure {
     Failure::fatal(messages.join("\n"))
 }
 
-/// Sets these properties.
+/// Inserts these names and values, which replace earlier ones.
 pub fn set(properties: &mut Properties, pairs: &[(&str, &str)]) {
     for (name, value) in pairs {
         properties.insert((*name).to_owned(), (*value).to_owned());

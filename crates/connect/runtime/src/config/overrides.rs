@@ -15,6 +15,8 @@ pub fn prefix(client: Client) -> String {
 }
 
 impl ConnectorConfig<'_> {
+    /// The properties of one of the connector's clients. Those of a producer have no transactional id yet.
+    ///
     /// # Errors
     /// The worker's policy forbids an override.
     pub fn client(&self, client: Client, client_id: &str) -> Result<ClientProperties, Failure> {
@@ -41,15 +43,17 @@ impl ConnectorConfig<'_> {
             _ => Vec::new(),
         };
         let prefix = prefix(client);
-        let names =
-            self.settings.with_prefix(&prefix).into_keys().filter(|name| !allowed.contains(&name.as_str()));
-        let problem = |name| Problem {
-            name: format!("{prefix}{name}"),
-            message: format!(
+        let mut problems = Vec::new();
+        for name in self.settings.with_prefix(&prefix).into_keys() {
+            if allowed.contains(&name.as_str()) {
+                continue;
+            }
+            let message = format!(
                 "The '{policy}' policy does not allow '{name}' to be overridden in the connector configuration."
-            ),
-        };
-        names.map(problem).collect()
+            );
+            problems.push(Problem { name: format!("{prefix}{name}"), message });
+        }
+        problems
     }
 
     /// The id of the transactions of a task.
@@ -57,6 +61,7 @@ impl ConnectorConfig<'_> {
         format!("{}-{}-{task}", self.worker.group_id(), self.name())
     }
 
+    /// The properties that Java's worker gives a client before it applies any prefix or override.
     fn defaults(&self, client: Client) -> Properties {
         let mut properties = Properties::new();
         match client {

@@ -1,6 +1,8 @@
 //! Replaces placeholders such as `${file:PATH:KEY}` with the providers of the worker's file (Kafka:
 //! `WorkerConfigTransformer`).
 
+use std::ops::Range;
+
 use klamm_client_core::properties::Resolved;
 use klamm_connect_api::{Problem, Properties};
 
@@ -16,14 +18,14 @@ impl Providers {
     /// # Errors
     /// A provider is unknown, or has an invalid parameter.
     pub fn new(worker: &Properties) -> Result<Providers, String> {
-        let mut own = worker.clone();
-        own.retain(|name, _| name.starts_with(PROVIDERS));
-        Resolved::of(&own)?;
-        Ok(Providers(own))
+        let mut settings = worker.clone();
+        settings.retain(|name, _| name.starts_with(PROVIDERS));
+        Resolved::of(&settings)?;
+        Ok(Providers(settings))
     }
 
     pub fn has_placeholder(&self, value: &str) -> bool {
-        self.split(value).is_some()
+        self.find_placeholder(value).is_some()
     }
 
     /// Replaces all placeholders, and adds their values to `secrets`. Returns the settings that keep a placeholder.
@@ -41,16 +43,20 @@ impl Providers {
     fn resolve_one(&self, name: &str, written: &str, secrets: &mut Secrets) -> Result<String, String> {
         let mut resolved = String::new();
         let mut rest = written;
-        while let Some((before, placeholder, after)) = self.split(rest) {
+        while let Some(place) = self.find_placeholder(rest) {
+            let placeholder = &rest[place.start..place.end];
+            // Each placeholder is resolved alone, so that its value is known and can be hidden.
             let mut alone = self.0.clone();
             alone.insert(name.to_owned(), placeholder.to_owned());
             let value = Resolved::of(&alone)?.properties.remove(name).unwrap_or_default();
+            secrets.add(&value, placeholder);
             // Messages show the entries of lists one by one.
-            std::iter::once(value.as_str())
-                .chain(value.split(','))
-                .for_each(|part| secrets.add(part, placeholder));
-            resolved = resolved + before + &value;
-            rest = after;
+            for entry in value.split(',') {
+                secrets.add(entry, placeholder);
+            }
+            resolved.push_str(&rest[..place.start]);
+            resolved.push_str(&value);
+            rest = &rest[place.end..];
         }
         resolved.push_str(rest);
         if resolved != written {
@@ -59,14 +65,17 @@ impl Providers {
         Ok(resolved)
     }
 
-    /// The text before the first placeholder, the placeholder, and the rest.
-    fn split<'a>(&self, value: &'a str) -> Option<(&'a str, &'a str, &'a str)> {
+    /// The place of the first placeholder, with its `${` and `}`. It must name one of the providers.
+    fn find_placeholder(&self, value: &str) -> Option<Range<usize>> {
         let names = self.0.get(PROVIDERS)?;
-        value.match_indices("${").find_map(|(start, _)| {
-            let end = start + value[start..].find('}')?;
-            let (provider, _) = value[start + 2..end].split_once(':')?;
-            let is_known = names.split(',').any(|name| name.trim() == provider);
-            is_known.then(|| (&value[..start], &value[start..=end], &value[end + 1..]))
-        })
+        for (start, _) in value.match_indices("${") {
+            let Some(length) = value[start..].find('}') else { continue };
+            let closing = start + length;
+            let Some((provider, _)) = value[start + 2..closing].split_once(':') else { continue };
+            if names.split(',').any(|name| name.trim() == provider) {
+                return Some(start..closing + 1);
+            }
+        }
+        None
     }
 }

@@ -1,4 +1,4 @@
-//! Removes passwords and the values of placeholders from messages.
+//! Removes passwords and the values of placeholders from messages (invariant 69).
 
 use std::cell::RefCell;
 use std::sync::Arc;
@@ -33,17 +33,20 @@ pub fn hide_on_this_thread(secrets: Arc<Secrets>) {
     OF_THREAD.set(Some(secrets));
 }
 
-/// Each secret with the text that replaces it, the longest first.
+/// Each secret with the text that replaces it. The longest come first, so that a secret is hidden as a whole
+/// even if it begins with another one.
 #[derive(Clone, Default)]
 pub struct Secrets(Vec<(String, String)>);
 
 impl Secrets {
     pub fn add(&mut self, secret: &str, shown: &str) {
         let secret = secret.trim();
-        if !secret.is_empty() && self.0.iter().all(|(known, _)| known != secret) {
-            let place = self.0.partition_point(|(known, _)| known.len() >= secret.len());
-            self.0.insert(place, (secret.to_owned(), shown.to_owned()));
+        let is_known = self.0.iter().any(|(known, _)| known == secret);
+        if secret.is_empty() || is_known {
+            return;
         }
+        let place = self.0.partition_point(|(known, _)| known.len() >= secret.len());
+        self.0.insert(place, (secret.to_owned(), shown.to_owned()));
     }
 
     /// Adds the values of passwords, and the passwords inside URLs and JAAS configurations.
@@ -52,8 +55,10 @@ impl Secrets {
             if is_password(name) {
                 self.add(value, HIDDEN);
             }
-            if name.ends_with("user.info") {
-                self.add(value.split_once(':').map_or("", |(_, password)| password), HIDDEN);
+            if name.ends_with("user.info")
+                && let Some((_user, password)) = value.split_once(':')
+            {
+                self.add(password, HIDDEN);
             }
             for password in embedded_passwords(value) {
                 self.add(password, HIDDEN);
@@ -61,6 +66,8 @@ impl Secrets {
         }
     }
 
+    /// Replaces the secrets in a message, and cuts it after 16 KiB. It reads the message once, so a
+    /// replacement is not replaced again.
     pub fn hide(&self, message: &str) -> String {
         let mut shown = String::new();
         let mut at = 0;
@@ -87,32 +94,40 @@ impl Secrets {
     }
 }
 
-/// Whether a setting is a password, for those without a definition.
+/// Whether the name of a setting looks like that of a password. It also finds those that no table defines.
 pub fn is_named_as_password(name: &str) -> bool {
     const ENDS: [&str; 7] =
         ["password", "secret", "jaas.config", "keystore.key", "private.key", "access.key", "user.info"];
     ENDS.iter().any(|end| name.ends_with(end))
 }
 
+/// Whether `secret` begins at this byte of the message, and has to be hidden there.
 fn is_at(message: &str, at: usize, secret: &str) -> bool {
     let (before, rest) = message.split_at(at);
-    rest.strip_prefix(secret).is_some_and(|after| {
-        secret.len() >= ANYWHERE_BYTES_MIN
-            || !(before.ends_with(char::is_alphanumeric) || after.starts_with(char::is_alphanumeric))
-    })
+    let Some(after) = rest.strip_prefix(secret) else { return false };
+    let is_inside_word = before.ends_with(char::is_alphanumeric) || after.starts_with(char::is_alphanumeric);
+    secret.len() >= ANYWHERE_BYTES_MIN || !is_inside_word
 }
 
+/// The passwords inside a value: after `password=` or `Secret=`, and in the login part of a URL.
 fn embedded_passwords(value: &str) -> Vec<&str> {
     let mut found = Vec::new();
-    for rest in ["password=", "Secret="].iter().flat_map(|name| value.split(name).skip(1)) {
-        found.extend(match rest.chars().next() {
-            Some(quote @ ('"' | '\'')) => rest[1..].split(quote).next(),
-            _ => rest.split(['&', ';', ' ']).next(),
-        });
+    for key in ["password=", "Secret="] {
+        for rest in value.split(key).skip(1) {
+            let password = match rest.chars().next() {
+                Some(quote @ ('"' | '\'')) => rest[1..].split(quote).next(),
+                _ => rest.split(['&', ';', ' ']).next(),
+            };
+            found.extend(password);
+        }
     }
     for rest in value.split("://").skip(1) {
-        let login = rest.split('/').next().and_then(|authority| authority.rsplit_once('@'));
-        found.extend(login.and_then(|(login, _)| login.split_once(':')).map(|(_, password)| password));
+        let authority = rest.split('/').next().unwrap_or_default();
+        if let Some((login, _host)) = authority.rsplit_once('@')
+            && let Some((_user, password)) = login.split_once(':')
+        {
+            found.push(password);
+        }
     }
     found
 }

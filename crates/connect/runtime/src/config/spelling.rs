@@ -14,23 +14,42 @@ pub fn meant_setting(table: &[Setting], properties: &Properties, name: &str) -> 
     if name == OFFSET_TOPIC.name {
         return None;
     }
-    let is_candidate = |row: &&Setting| {
-        !row.is_internal && matches!(row.support, Support::Full | Support::Only(_)) && !is_vague(table, row)
-    };
-    let corrected = |row: &Setting, edits| {
-        let end = match row.kind {
-            Kind::Prefix => name.match_indices('.').nth(row.name.matches('.').count().checked_sub(1)?)?.0 + 1,
-            _ => name.len(),
-        };
-        let meant = format!("{}{}", row.name, &name[end..]);
-        let is_close = is_within(&plain(&name[..end]), &plain(row.name), edits);
-        (is_close && !properties.contains_key(&meant)).then_some(meant)
-    };
-    (0..=1).find_map(|edits| table.iter().filter(is_candidate).find_map(|row| corrected(row, edits)))
+    for edits in 0..=1 {
+        for row in table {
+            if may_be_suggested(table, row)
+                && let Some(meant) = corrected(name, row, edits)
+                && !properties.contains_key(&meant)
+            {
+                return Some(meant);
+            }
+        }
+    }
+    None
 }
 
-/// A prefix of one word is close to other real ones, as `ssl.` is to `sasl.`. That of a list of aliases, such as `transforms.`,
-/// is not.
+fn may_be_suggested(table: &[Setting], row: &Setting) -> bool {
+    let has_effect = matches!(row.support, Support::Full | Support::Only(_));
+    has_effect && !row.is_internal && !is_vague(table, row)
+}
+
+/// `name` in the spelling of `row`, if this number of edits is enough for that.
+fn corrected(name: &str, row: &Setting, edits: usize) -> Option<String> {
+    let mut end = name.len();
+    if row.kind == Kind::Prefix {
+        // A prefix is compared with the beginning of the name that has the same number of dots.
+        let dots = row.name.matches('.').count();
+        let (last_dot, _) = name.match_indices('.').nth(dots.checked_sub(1)?)?;
+        end = last_dot + 1;
+    }
+    let (compared, rest) = name.split_at(end);
+    if !is_within(&normalized(compared), &normalized(row.name), edits) {
+        return None;
+    }
+    Some(format!("{}{rest}", row.name))
+}
+
+/// Whether a row is a prefix of one word. Such a prefix is close to other real ones, as `ssl.` is to `sasl.`.
+/// The prefix of a list of aliases, such as `transforms.`, is an exception.
 fn is_vague(table: &[Setting], row: &Setting) -> bool {
     let word = row.name.trim_end_matches('.');
     row.kind == Kind::Prefix && !word.contains('.') && table.iter().all(|other| other.name != word)
@@ -39,42 +58,69 @@ fn is_vague(table: &[Setting], row: &Setting) -> bool {
 /// The class whose name without the package is closest to that of `name`. Each four letters allow one edit, up to three.
 pub fn meant_class<'a>(classes: &'a [String], name: &str) -> Option<&'a str> {
     let name = name.trim();
-    let written = short(name);
-    let is_close = |class: &str, edits| {
-        let outer = class.split('$').next().unwrap_or_default();
-        [class, outer].into_iter().any(|known| is_within(&written, &short(known), edits))
-    };
-    let shared = |class: &&String| class.bytes().zip(name.bytes()).take_while(|(a, b)| a == b).count();
-    let closest = |edits| classes.iter().rev().filter(|class| is_close(class, edits)).max_by_key(shared);
-    (0..=(written.len() / 4).min(3)).find_map(closest).map(String::as_str)
+    let written = short_name(name);
+    let edits_max = (written.len() / 4).min(3);
+    for edits in 0..=edits_max {
+        // Of several close classes, the one that shares the longest beginning with `name` is meant. Among
+        // equal ones `max_by_key` takes the last, so they are reversed to get the first.
+        let close = classes.iter().rev().filter(|class| is_close_class(&written, class, edits));
+        let best = close.max_by_key(|class| shared_beginning(class.as_bytes(), name.as_bytes()));
+        if let Some(class) = best {
+            return Some(class.as_str());
+        }
+    }
+    None
 }
 
-/// Without the package, and without the suffix that all classes of a kind have, even if that is misspelt.
-fn short(class: &str) -> Vec<u8> {
-    let mut name = plain(class.rsplit('.').next().unwrap_or_default());
-    let is_suffix =
-        |rest: &[u8]| [b"connector", b"converter"].iter().any(|suffix| is_within(rest, *suffix, 1));
-    let starts = [9, 8, 10].into_iter().filter_map(|length| name.len().checked_sub(length));
-    let end = starts.into_iter().find(|start| name[*start] == b'c' && is_suffix(&name[*start..]));
-    name.truncate(end.unwrap_or(name.len()));
+/// A nested class such as `Cast$Key` is also close to the name of its outer class.
+fn is_close_class(written: &[u8], class: &str, edits: usize) -> bool {
+    let outer = class.split('$').next().unwrap_or_default();
+    is_within(written, &short_name(class), edits) || is_within(written, &short_name(outer), edits)
+}
+
+/// The name of a class without its package, and without the suffix that all classes of a kind have, even if
+/// that is misspelt.
+fn short_name(class: &str) -> Vec<u8> {
+    let mut name = normalized(class.rsplit('.').next().unwrap_or_default());
+    // Both suffixes have nine letters. A misspelt one may have one less or one more.
+    for length in [9, 8, 10] {
+        let Some(start) = name.len().checked_sub(length) else { continue };
+        let end = &name[start..];
+        let is_suffix = is_within(end, b"connector", 1) || is_within(end, b"converter", 1);
+        if is_suffix && end[0] == b'c' {
+            name.truncate(start);
+            break;
+        }
+    }
     name
 }
 
-fn plain(name: &str) -> Vec<u8> {
+/// The name in lower case, with dots as its only separators.
+fn normalized(name: &str) -> Vec<u8> {
     name.to_ascii_lowercase().replace(['_', '-'], ".").into_bytes()
 }
 
-/// An edit changes, inserts or deletes a letter, or swaps it with the next one.
+/// Number of bytes at the beginning that are equal in both texts.
+fn shared_beginning(one: &[u8], other: &[u8]) -> usize {
+    one.iter().zip(other).take_while(|(a, b)| a == b).count()
+}
+
+/// Whether at most this number of edits turns one text into the other. An edit changes, inserts or deletes a
+/// letter, or swaps it with the next one.
 fn is_within(one: &[u8], other: &[u8], edits: usize) -> bool {
-    let shared = one.iter().zip(other).take_while(|(a, b)| a == b).count();
+    let shared = shared_beginning(one, other);
     let one = &one[shared..];
     let other = &other[shared..];
     if edits == 0 || one.is_empty() || other.is_empty() {
         return one.len().max(other.len()) <= edits;
     }
+    // The first letters differ, so one edit is spent on them: a change, an insertion, a deletion or a swap.
+    let edits_left = edits - 1;
     let is_swapped = one.get(1) == other.first() && other.get(1) == one.first();
-    let mut steps = [(1, 1), (0, 1), (1, 0)].into_iter().chain(is_swapped.then_some((2, 2)));
-    steps.any(|(a, b)| is_within(&one[a..], &other[b..], edits - 1))
+    is_within(&one[1..], &other[1..], edits_left)
+        || is_within(one, &other[1..], edits_left)
+        || is_within(&one[1..], other, edits_left)
+        || (is_swapped && is_within(&one[2..], &other[2..], edits_left))
 }
 
 #[cfg(test)]

@@ -15,6 +15,9 @@ const EXCLUDE: Setting = Setting::list("exclude").rule(Rule::Pattern);
 const PARTITIONS: Setting = partitions("partitions");
 const REPLICAS: Setting = replicas("replication.factor");
 
+/// The settings of a group that the worker reads. All others are settings of the new topic.
+const GROUP_SETTINGS: &[Setting] = &[INCLUDE, EXCLUDE, REPLICAS, PARTITIONS];
+
 /// A topic to be created.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NewTopic {
@@ -30,6 +33,7 @@ pub struct NewTopic {
 
 /// The groups of topics. The first one that matches counts.
 pub struct TopicCreation {
+    /// The alias and the settings of each group except the default one.
     groups: Vec<(String, Settings)>,
     default: Settings,
 }
@@ -44,19 +48,20 @@ impl TopicCreation {
             return Ok(None);
         }
         let mut problems = Vec::new();
-        let mut group = |alias: &str, table: &[Setting]| {
-            let prefix = format!("{PREFIX}{alias}.");
-            let properties = settings.with_prefix(&prefix);
-            problems.extend(check(table, &properties).into_iter().map(|problem| prefixed(&prefix, problem)));
-            unchecked(properties)
-        };
-        let default = group("default", &[REPLICAS.required(), PARTITIONS.required()]);
-        let aliases = settings.list(&CREATION_GROUPS).into_iter().filter(|alias| *alias != "default");
-        let table = [INCLUDE, EXCLUDE, REPLICAS, PARTITIONS];
-        let groups = aliases.map(|alias| (alias.to_owned(), group(alias, &table))).collect();
+        let default_table = [REPLICAS.required(), PARTITIONS.required()];
+        let default = read_group(settings, "default", &default_table, &mut problems);
+        let mut groups = Vec::new();
+        for alias in settings.list(&CREATION_GROUPS) {
+            if alias != "default" {
+                groups.push((alias.to_owned(), read_group(settings, alias, GROUP_SETTINGS, &mut problems)));
+            }
+        }
         if problems.is_empty() { Ok(Some(TopicCreation { groups, default })) } else { Err(problems) }
     }
 
+    /// The settings of a new topic. Its group inherits only the numbers of partitions and replicas from the
+    /// default group.
+    ///
     /// # Errors
     /// A regular expression needs too many steps for this name.
     pub fn topic(&self, name: &str) -> Result<NewTopic, Failure> {
@@ -73,7 +78,7 @@ impl TopicCreation {
             group.optional_number(setting).unwrap_or_else(|| self.default.number(setting))
         };
         let mut configs = group.properties().clone();
-        configs.retain(|name, _| Setting::find(&[INCLUDE, EXCLUDE, REPLICAS, PARTITIONS], name).is_none());
+        configs.retain(|name, _| Setting::find(GROUP_SETTINGS, name).is_none());
         Ok(NewTopic {
             name: name.to_owned(),
             partitions: number(&PARTITIONS),
@@ -84,18 +89,39 @@ impl TopicCreation {
     }
 }
 
+/// Returns the settings of the group with this alias, and adds what is wrong with them to `problems`.
+fn read_group(settings: &Settings, alias: &str, table: &[Setting], problems: &mut Vec<Problem>) -> Settings {
+    let prefix = format!("{PREFIX}{alias}.");
+    let properties = settings.with_prefix(&prefix);
+    for problem in check(table, &properties) {
+        problems.push(prefixed(&prefix, problem));
+    }
+    unchecked(properties)
+}
+
 /// A problem of a setting below `prefix`, with the whole name also in its message.
-pub fn prefixed(prefix: &str, Problem { name, message }: Problem) -> Problem {
-    let places = [format!("configuration {name}:"), format!("configuration \"{name}\"")];
-    let start =
-        places.iter().find_map(|place| message.find(place).and_then(|at| Some(at + place.rfind(&name)?)));
-    let message = match start.or_else(|| message.starts_with(&format!("{name} ")).then_some(0)) {
-        Some(start) => format!("{}{prefix}{}", &message[..start], &message[start..]),
-        None => message,
-    };
+pub fn prefixed(prefix: &str, problem: Problem) -> Problem {
+    let Problem { name, mut message } = problem;
+    if let Some(start) = find_name(&message, &name) {
+        message.insert_str(start, prefix);
+    }
     Problem { name: format!("{prefix}{name}"), message }
 }
 
+/// Where a message names its setting: after the word "configuration" as in Kafka's messages, or as its first
+/// word.
+fn find_name(message: &str, name: &str) -> Option<usize> {
+    for phrase in [format!("configuration {name}:"), format!("configuration \"{name}\"")] {
+        if let Some(phrase_start) = message.find(phrase.as_str())
+            && let Some(start_in_phrase) = phrase.rfind(name)
+        {
+            return Some(phrase_start + start_in_phrase);
+        }
+    }
+    if message.starts_with(&format!("{name} ")) { Some(0) } else { None }
+}
+
+/// Whether one of the regular expressions in a list of the group matches the topic.
 fn matches(group: &Settings, list: &Setting, topic: &str) -> Result<bool, Failure> {
     for pattern in group.list(list) {
         if Pattern::new(pattern)?.matches(topic)? {

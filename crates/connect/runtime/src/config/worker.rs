@@ -71,9 +71,10 @@ impl WorkerConfig {
             return Err(secrets.hide_in(refused(&problems)));
         }
         let settings = unchecked(properties);
-        let file_folders = match settings.is_set(&table::FILE_FOLDERS) {
-            true => settings.list(&table::FILE_FOLDERS).into_iter().map(PathBuf::from).collect(),
-            false => default_file_folders,
+        let file_folders = if settings.is_set(&table::FILE_FOLDERS) {
+            settings.list(&table::FILE_FOLDERS).into_iter().map(PathBuf::from).collect()
+        } else {
+            default_file_folders
         };
         Ok(WorkerConfig { settings, providers, secrets: Arc::new(secrets), file_folders, mode })
     }
@@ -95,11 +96,18 @@ impl WorkerConfig {
             rows.push(table::EXACTLY_ONCE.no_effect("it needs distributed mode"));
         }
         let mut found = remarks(&rows, self.properties());
-        found.retain(|it| Setting::find(&rows, &it.name).is_some() || effect(&it.name) != Effect::Applied);
-        for (client, prefix) in Client::ALL.map(|client| (client, client.prefix())) {
+        // The table lacks the settings of Kafka's clients, but the clients of the internal topics apply them.
+        found.retain(|remark| {
+            let is_in_table = Setting::find(&rows, &remark.name).is_some();
+            is_in_table || effect(&remark.name) != Effect::Applied
+        });
+        for client in Client::ALL {
+            let prefix = client.prefix();
             for (name, value) in self.settings.with_prefix(prefix) {
-                let is_callers = Setting::find(other, &format!("{prefix}{name}")).is_some();
-                found.extend(clients::remark(client, prefix, &name, &value).filter(|_| !is_callers));
+                let is_read_by_caller = Setting::find(other, &format!("{prefix}{name}")).is_some();
+                if !is_read_by_caller {
+                    found.extend(clients::remark(client, prefix, &name, &value));
+                }
             }
         }
         found
@@ -129,7 +137,7 @@ impl WorkerConfig {
     /// # Errors
     /// A fatal failure: a property is invalid, or a key store cannot be read.
     pub fn cluster(&self, client_id: &str) -> Result<Cluster, Failure> {
-        self.own_client(Client::Admin, client_id).admin()
+        self.internal_client(Client::Admin, client_id).admin()
     }
 
     /// A producer for internal topics, which keeps the order of records. It must be made on a tokio runtime.
@@ -137,14 +145,15 @@ impl WorkerConfig {
     /// # Errors
     /// As [`WorkerConfig::cluster`].
     pub fn producer(&self, client_id: &str, transactional_id: Option<&str>) -> Result<Producer, Failure> {
-        let properties = self.own_client(Client::Producer, client_id).with_transactional_id(transactional_id);
+        let properties =
+            self.internal_client(Client::Producer, client_id).with_transactional_id(transactional_id);
         let (cluster, mut options) = properties.producer()?;
         options.create_topics = false;
         Ok(Producer::start(cluster, options))
     }
 
     /// The properties of a client for the internal topics.
-    pub(crate) fn own_client(&self, client: Client, client_id: &str) -> ClientProperties {
+    pub(crate) fn internal_client(&self, client: Client, client_id: &str) -> ClientProperties {
         let mut properties = self.properties().clone();
         properties.retain(|name, _| clients::is_security(name) || effect(name) == Effect::Applied);
         let properties =
@@ -160,15 +169,17 @@ impl WorkerConfig {
         }
     }
 
-    /// Time between two commits of a task.
-    pub(crate) fn commit_interval(&self, is_cheap: bool) -> Duration {
-        match is_cheap && !self.settings.is_set(&table::FLUSH_INTERVAL) {
-            true => Duration::from_secs(1),
-            false => self.duration(&table::FLUSH_INTERVAL),
+    /// Time between two commits of a task whose commits are cheap: one second instead of Java's default,
+    /// unless `offset.flush.interval.ms` is set.
+    pub(crate) fn cheap_commit_interval(&self) -> Duration {
+        if self.settings.is_set(&table::FLUSH_INTERVAL) {
+            self.duration(&table::FLUSH_INTERVAL)
+        } else {
+            Duration::from_secs(1)
         }
     }
 
-    /// A time of at most a year, which can be added to the current time.
+    /// The time in a setting. It is limited to a year, so that adding it to the current time cannot overflow.
     pub(crate) fn duration(&self, setting: &Setting) -> Duration {
         self.settings.millis(setting).min(Duration::from_secs(365 * 24 * 3600))
     }

@@ -53,7 +53,7 @@ pub const OVERRIDE_POLICY: Setting = Setting::string("connector.client.config.ov
     .default("All")
     .rule(Rule::Custom(|name| {
         let is_known = ["All", "None", "Principal", "Allowlist"].contains(&policy_name(name));
-        (!is_known).then(|| "Klamm supports only All, None, Principal, Allowlist".to_owned())
+        if is_known { None } else { Some("Klamm supports only All, None, Principal, Allowlist".to_owned()) }
     }))
     .doc("Which settings of clients a connector may override.");
 pub const OVERRIDE_ALLOWLIST: Setting = Setting::list("connector.client.config.override.allowlist")
@@ -131,7 +131,7 @@ pub fn policy_name(name: &str) -> &str {
 pub const fn partitions(name: &'static str) -> Setting {
     Setting::int(name).doc("Number of partitions of the new topic.").rule(Rule::Custom(|value| {
         let message = "Number of partitions must be positive, or -1 to use the broker's default";
-        (!is_count(value)).then(|| message.to_owned())
+        if is_count(value) { None } else { Some(message.to_owned()) }
     }))
 }
 
@@ -140,10 +140,11 @@ pub const fn replicas(name: &'static str) -> Setting {
     Setting::new(name, Kind::Short).doc("Number of replicas of the new topic.").rule(Rule::Custom(|value| {
         let message = "Replication factor must be positive and not larger than the number of brokers in the \
                        Kafka cluster, or -1 to use the broker's default";
-        (!is_count(value)).then(|| message.to_owned())
+        if is_count(value) { None } else { Some(message.to_owned()) }
     }))
 }
 
+/// Whether a value is positive, or -1 for the broker's default.
 fn is_count(value: &str) -> bool {
     value.parse::<i32>().is_ok_and(|count| count == -1 || count > 0)
 }

@@ -3,12 +3,12 @@
 use klamm_base::ErrorCode;
 use klamm_client_core::producer::{ProduceFault, TransactionFault};
 use klamm_client_core::{AuthenticationFault, ClientFault};
-use klamm_connect_api::Failure;
+use klamm_connect_api::{Failure, FailureKind};
 
-/// Never a bad record.
-pub fn of_request(fault: &ClientFault) -> Failure {
+/// Classifies the fault of a request as transient or fatal. It is never a bad record.
+pub fn request_failure(fault: &ClientFault) -> Failure {
     use ErrorCode::*;
-    let passes = matches!(
+    let may_pass_after_restart = matches!(
         fault.error_code(),
         Some(
             RebalanceInProgress
@@ -26,22 +26,23 @@ pub fn of_request(fault: &ClientFault) -> Failure {
     );
     // The fault does not tell whether the issuer is down or has refused the client.
     let lacks_token = matches!(fault.authentication(), Some(AuthenticationFault::Token { .. }));
-    if passes || lacks_token || fault.is_retriable() {
+    if may_pass_after_restart || lacks_token || fault.is_retriable() {
         Failure::transient(fault)
     } else {
         Failure::fatal(fault)
     }
 }
 
-pub fn of_record(fault: &ProduceFault) -> Failure {
+/// Classifies why a record was not written. It is a bad record only if the record itself is the cause.
+pub fn produce_failure(fault: &ProduceFault) -> Failure {
     use ErrorCode::{InvalidRecord, InvalidTimestamp, MessageTooLarge};
     match fault {
         ProduceFault::Client(inner) => match inner.error_code() {
             Some(InvalidRecord | InvalidTimestamp | MessageTooLarge) => Failure::bad_record(fault),
-            _ => of_request(inner),
+            _ => request_failure(inner),
         },
         ProduceFault::TooLarge { .. } | ProduceFault::LargerThanMemory { .. } => Failure::bad_record(fault),
-        ProduceFault::Transaction(inner) => of_transaction(inner),
+        ProduceFault::Transaction(inner) => transaction_failure(inner),
         ProduceFault::NoMetadata { .. } => {
             Failure::transient(fault).remedy("no broker can be reached, or the topic must be created")
         }
@@ -53,10 +54,11 @@ pub fn of_record(fault: &ProduceFault) -> Failure {
     }
 }
 
-/// Never a bad record: a transaction cannot be committed without one of its records.
-pub fn of_transaction(fault: &TransactionFault) -> Failure {
+/// Classifies the fault of a transaction. It is never a bad record, because a transaction cannot be committed
+/// without one of its records.
+pub fn transaction_failure(fault: &TransactionFault) -> Failure {
     match fault {
-        TransactionFault::Abortable(cause) => unskippable(of_record(cause)),
+        TransactionFault::Abortable(cause) => unskippable(produce_failure(cause)),
         TransactionFault::TimedOut { .. } | TransactionFault::Unfinished { .. } => Failure::transient(fault),
         TransactionFault::Fatal(cause) if is_fenced(cause) => Failure::fatal(format!(
             "the producer was fenced, because the task has been started elsewhere or its transaction has timed out; \
@@ -66,10 +68,10 @@ pub fn of_transaction(fault: &TransactionFault) -> Failure {
     }
 }
 
-/// A bad record becomes fatal.
+/// Makes a bad record fatal, for the places where a record must not be skipped.
 pub fn unskippable(failure: Failure) -> Failure {
     match failure.kind {
-        klamm_connect_api::FailureKind::BadRecord => Failure::fatal(failure.message),
+        FailureKind::BadRecord => Failure::fatal(failure.message),
         _ => failure,
     }
 }
@@ -95,8 +97,11 @@ mod tests {
     fn a_missing_token_is_transient_and_a_refused_login_is_fatal() {
         let kind = |fault: AuthenticationFault| {
             let source = Arc::new(std::io::Error::new(std::io::ErrorKind::PermissionDenied, fault));
-            of_request(&ClientFault::Unreachable { address: "broker.invalid:9092".parse().unwrap(), source })
-                .kind
+            request_failure(&ClientFault::Unreachable {
+                address: "broker.invalid:9092".parse().unwrap(),
+                source,
+            })
+            .kind
         };
         let (error, cause) = (ErrorCode::SaslAuthenticationFailed, String::new());
         assert_eq!(kind(AuthenticationFault::Token { cause: "HTTP status 503".to_owned() }), Transient);
@@ -118,7 +123,7 @@ mod tests {
             (in_transaction(ErrorCode::NotEnoughReplicas), Transient),
             (TransactionFault::Fatal(Arc::new(refused(ErrorCode::InvalidProducerEpoch))).into(), Fatal),
         ] {
-            assert_eq!(of_record(&fault).kind, kind, "{fault}");
+            assert_eq!(produce_failure(&fault).kind, kind, "{fault}");
         }
     }
 }

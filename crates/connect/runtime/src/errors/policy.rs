@@ -9,6 +9,7 @@ use klamm_connect_api::{Failure, FailureKind, Settings};
 use crate::config::common::{LOG_ERRORS, LOG_RECORDS, RETRY_DELAY_MAX, RETRY_TIMEOUT, TOLERANCE};
 use crate::instance::{Command, Instance};
 
+/// The pause before the first retry. Each further one doubles it.
 const FIRST_DELAY: Duration = Duration::from_millis(300);
 
 /// Where a record has failed, with Java's names.
@@ -34,55 +35,62 @@ pub struct Fault {
 /// The settings `errors.*` of a task.
 pub struct Policy {
     instance: Arc<Instance>,
+    /// Whether bad records are skipped.
     is_tolerant: bool,
     /// `None` is no limit.
     retry_timeout: Option<Duration>,
     delay_max: Duration,
-    logs: bool,
+    logs_errors: bool,
+    /// Whether the log line of an error shows the record's content.
     logs_records: bool,
 }
 
 impl Policy {
     pub fn new(instance: Arc<Instance>, settings: &Settings) -> Policy {
+        let has_retry_timeout = settings.number(&RETRY_TIMEOUT) >= 0;
         Policy {
             instance,
             is_tolerant: settings.is(&TOLERANCE, "all"),
-            retry_timeout: (settings.number(&RETRY_TIMEOUT) >= 0).then(|| settings.millis(&RETRY_TIMEOUT)),
+            retry_timeout: has_retry_timeout.then(|| settings.millis(&RETRY_TIMEOUT)),
             delay_max: settings.millis(&RETRY_DELAY_MAX).max(Duration::from_millis(1)),
-            logs: settings.flag(&LOG_ERRORS),
+            logs_errors: settings.flag(&LOG_ERRORS),
             logs_records: settings.flag(&LOG_RECORDS),
         }
     }
 
-    /// Waits before the next attempt.
+    /// Waits before the next attempt to process a record. `retries` is the number of earlier retries, and
+    /// `elapsed` the time since the first failure.
     ///
     /// # Errors
     /// The same failure, if no attempt follows.
     pub async fn retry(&self, failure: Failure, retries: u32, elapsed: Duration) -> Result<(), Failure> {
-        let Some(delay) = self.delay(retries, elapsed).filter(|_| failure.kind == FailureKind::Transient)
-        else {
+        if failure.kind != FailureKind::Transient {
             return Err(failure);
-        };
+        }
+        let Some(delay) = self.delay(retries, elapsed) else { return Err(failure) };
         self.instance.counters.failures.add(1);
         self.instance.counters.retries.add(1);
         self.instance.warn(&format!("tries a record again in {} ms: {failure}", delay.as_millis()));
-        match tokio::time::timeout(delay, self.instance.until(Command::is_stop)).await {
-            Ok(_) => Err(failure),
-            Err(_) => Ok(()),
-        }
+        let has_to_stop = tokio::time::timeout(delay, self.instance.until(Command::is_stop)).await.is_ok();
+        if has_to_stop { Err(failure) } else { Ok(()) }
     }
 
+    /// The pause before the next retry; `None` if `errors.retry.timeout` is over.
     fn delay(&self, retries: u32, elapsed: Duration) -> Option<Duration> {
         let left = self.retry_timeout.map_or(Duration::MAX, |timeout| timeout.saturating_sub(elapsed));
-        let delay = (FIRST_DELAY * (1 << retries.min(20))).min(self.delay_max);
-        (!left.is_zero()).then(|| delay.min(left))
+        if left.is_zero() {
+            return None;
+        }
+        let doubled: Duration = FIRST_DELAY * (1 << retries.min(20));
+        Some(doubled.min(self.delay_max).min(left))
     }
 
-    /// Returns if the record is skipped. `place` says which record it is, and `content` what it contains.
+    /// Counts and logs the failure of a record, and returns `Ok` if the record is skipped. `place` says which
+    /// record it is, and `content` what it contains.
     ///
     /// # Errors
     /// The failure of the task, which is never a bad record.
-    pub fn judge(
+    pub fn skip_or_fail(
         &self,
         fault: &Fault,
         place: &dyn Fn() -> String,
@@ -94,14 +102,15 @@ impl Policy {
         counters.errors.add(1);
         counters.last_error_ms.set(now_ms().unsigned_abs());
         let message = || format!("{}: stage {} with {}: {failure}", place(), stage.name, stage.class);
-        if self.logs {
+        if self.logs_errors {
             counters.logged.add(1);
             let content = if self.logs_records { format!(" ({})", content()) } else { String::new() };
             tracing::error!("{}: {}", self.instance, self.instance.hide(&(message() + &content)));
         }
         match failure.kind {
             FailureKind::BadRecord if self.is_tolerant => {
-                if !self.logs && counters.skipped.get() == 0 {
+                // The first skipped record is logged even without `errors.log.enable`.
+                if !self.logs_errors && counters.skipped.get() == 0 {
                     let skipped = Failure::bad_record(message())
                         .remedy("set errors.log.enable=true to log further ones");
                     self.instance.warn(&format!("skips {skipped}"));
@@ -143,7 +152,7 @@ mod tests {
     #[test]
     fn the_remedy_follows_a_sentence_without_its_full_stop() {
         let fault = Fault { stage: Stage::PUT, failure: Failure::bad_record("Check your configuration.") };
-        let message = policy(&[]).judge(&fault, &String::new, &String::new).unwrap_err().message;
+        let message = policy(&[]).skip_or_fail(&fault, &String::new, &String::new).unwrap_err().message;
         assert!(message.contains("your configuration; set errors.tolerance=all"), "{message}");
     }
 
@@ -151,8 +160,11 @@ mod tests {
     fn only_bad_records_are_skipped_and_only_with_tolerance() {
         let judge = |tolerance, failure| {
             let fault = Fault { stage: Stage::PUT, failure };
-            let judged =
-                policy(&[("errors.tolerance", tolerance)]).judge(&fault, &|| "here".into(), &String::new);
+            let judged = policy(&[("errors.tolerance", tolerance)]).skip_or_fail(
+                &fault,
+                &|| "here".into(),
+                &String::new,
+            );
             judged.map_err(|failure| failure.kind)
         };
         assert_eq!(judge("all", Failure::bad_record("x")), Ok(()));

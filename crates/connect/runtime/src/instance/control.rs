@@ -26,17 +26,19 @@ const RENEWAL_CHECK_INTERVAL: Duration = Duration::from_millis(20);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Command {
     Run(Target),
-    /// At `overdue_at`, it gives up its work, so that time is left for closing.
+    /// The instance finishes its work and ends. At `overdue_at` it gives up the work, so that time is left
+    /// for closing the plug-in.
     Stop {
         overdue_at: Instant,
     },
-    /// It must not write or commit any more.
+    /// The instance ends at once, and must not write or commit any more.
     Abandon,
 }
 
 impl Command {
     pub const STARTED: Command = Command::Run(Target::Started);
 
+    /// Whether the instance has to end, by stopping or by being abandoned.
     pub fn is_stop(self) -> bool {
         !matches!(self, Command::Run(_))
     }
@@ -45,7 +47,7 @@ impl Command {
 /// The time until which no other worker can get the jobs of this one; `None` is no limit.
 pub type Lease = Arc<Mutex<Option<Instant>>>;
 
-/// A connector or a task.
+/// A connector or a task. The worker sets its command, and its thread reports its state.
 pub struct Instance {
     pub connector: String,
     pub task: Option<u32>,
@@ -59,10 +61,11 @@ pub struct Instance {
 }
 
 struct Reports {
-    /// `None` after the last event.
+    /// `None` after the last event, so that nothing more is sent.
     events: Option<UnboundedSender<Event>>,
     state: State,
     trace: Option<String>,
+    /// The topics that the task has already reported.
     topics: SortedSet<String>,
     secrets: Arc<Secrets>,
 }
@@ -75,7 +78,6 @@ impl Instance {
         target: Target,
         events: UnboundedSender<Event>,
     ) -> Instance {
-        let (topics, secrets) = Default::default();
         Instance {
             connector: connector.to_owned(),
             task,
@@ -88,8 +90,8 @@ impl Instance {
                 events: Some(events),
                 state: State::Unassigned,
                 trace: None,
-                topics,
-                secrets,
+                topics: SortedSet::default(),
+                secrets: Arc::default(),
             }),
         }
     }
@@ -103,15 +105,15 @@ impl Instance {
     }
 
     pub fn set_target(&self, target: Target) {
-        self.replace_run(Command::Run(target));
+        self.command_unless_stopping(Command::Run(target));
     }
 
-    /// Lets it end within `grace`.
+    /// Tells the instance to end within `grace`. The last fifth of that time is for closing the plug-in.
     pub fn stop(&self, grace: Duration) {
-        self.replace_run(Command::Stop { overdue_at: Instant::now() + grace.mul_f64(0.8) });
+        self.command_unless_stopping(Command::Stop { overdue_at: Instant::now() + grace.mul_f64(0.8) });
     }
 
-    fn replace_run(&self, next: Command) {
+    fn command_unless_stopping(&self, next: Command) {
         self.command.send_modify(|command| {
             if !command.is_stop() {
                 *command = next;
@@ -119,15 +121,17 @@ impl Instance {
         });
     }
 
-    /// Ends its writes and its events.
+    /// Forbids all further writes of the instance, and ends its events.
     pub fn abandon(&self) {
         self.command.send_replace(Command::Abandon);
         self.reports.lock().events = None;
     }
 
+    /// A task calls this before each write that another thread performs: after the process was frozen, the
+    /// task may run before the herder has abandoned it.
+    ///
     /// # Errors
-    /// It is abandoned, or its lease is over. A task asks before each write that another thread performs: after the process
-    /// was frozen, it may run before the herder has abandoned it.
+    /// The instance is abandoned, or the worker's lease is over.
     pub fn check_not_abandoned(&self) -> Result<(), Failure> {
         match self.command() {
             Command::Abandon => Err(Failure::fatal("the task was abandoned")),
@@ -138,8 +142,9 @@ impl Instance {
         }
     }
 
-    /// Never returns if it is abandoned, so that its thread drops its work without another call of the plug-in. After the end
-    /// of the lease, it waits until the herder has abandoned it or renewed the lease.
+    /// Never returns if the instance is abandoned, so that its thread drops its work without another call of
+    /// the plug-in. After the end of the lease, it waits until the herder has abandoned the instance or
+    /// renewed the lease.
     pub async fn halt_if_abandoned(&self) {
         while self.check_not_abandoned().is_err() {
             tokio::time::sleep(RENEWAL_CHECK_INTERVAL).await;
@@ -152,12 +157,16 @@ impl Instance {
         if is_ending { configured.min(LEASE_END_COMMIT_INTERVAL) } else { configured }
     }
 
+    /// Waits until the command meets a condition, and returns it. The current command counts too.
     pub async fn until(&self, is_wanted: impl Fn(Command) -> bool) -> Command {
         let mut commands = self.command.subscribe();
-        commands.wait_for(|command| is_wanted(*command)).await.map_or(Command::Abandon, |command| *command)
+        match commands.wait_for(|command| is_wanted(*command)).await {
+            Ok(command) => *command,
+            Err(_) => Command::Abandon,
+        }
     }
 
-    /// Waits until it should have stopped.
+    /// Waits until the instance should have stopped, and returns the failure that ends its work then.
     pub async fn overdue(&self) -> Failure {
         if let Command::Stop { overdue_at } = self.until(Command::is_stop).await {
             tokio::time::sleep_until(overdue_at).await;
@@ -165,7 +174,7 @@ impl Instance {
         Failure::fatal("it has not finished its work within task.shutdown.graceful.timeout.ms")
     }
 
-    /// Reports the state of a pause, and waits for its end. Returns false if it has to stop instead.
+    /// Reports the state of a pause, and waits for its end. Returns false if the instance has to end instead.
     pub async fn wait_until_started(&self) -> bool {
         loop {
             let command = self.command();
@@ -206,12 +215,16 @@ impl Instance {
         self.reports.lock().state
     }
 
-    /// Logs and sends a state that differs from the last one. [`State::Unassigned`] is the last event.
+    /// Logs and sends a state, unless it repeats the previous one. [`State::Unassigned`] is the last event.
     pub fn report(&self, state: State, trace: Option<&str>) {
         let trace = trace.map(|trace| self.hide(trace));
         let reports = &mut *self.reports.lock();
-        let is_new = state == State::Unassigned || (state, &trace) != (reports.state, &reports.trace);
-        let Some(events) = reports.events.as_ref().filter(|_| is_new) else { return };
+        let has_changed = state != reports.state || trace != reports.trace;
+        let is_last = state == State::Unassigned;
+        if !has_changed && !is_last {
+            return;
+        }
+        let Some(events) = &reports.events else { return };
         match (state, &trace) {
             (State::Failed, Some(trace)) => tracing::error!("{self} has failed: {trace}"),
             (_, Some(trace)) => tracing::warn!("{self} restarts after a pause: {trace}"),
@@ -219,12 +232,15 @@ impl Instance {
         }
         reports.state = state;
         reports.trace = trace.clone();
-        // Without a receiver, the worker is ending.
-        let _ = events.send(match self.id() {
+        let event = match self.id() {
             Some(id) => Event::Task { id, state, trace },
             None => Event::Connector { name: self.connector.clone(), state, trace },
-        });
-        reports.events.take_if(|_| state == State::Unassigned);
+        };
+        // Without a receiver, the worker is ending.
+        let _ = events.send(event);
+        if is_last {
+            reports.events = None;
+        }
     }
 
     pub fn report_tasks(&self, configs: Vec<Properties>) {
@@ -233,14 +249,16 @@ impl Instance {
         }
     }
 
+    /// Reports a topic that the task uses, unless it has done so before.
     pub fn report_topic(&self, topic: &str) {
         let reports = &mut *self.reports.lock();
-        if !reports.topics.contains(topic)
-            && let (Some(events), Some(id)) = (&reports.events, self.id())
-        {
-            reports.topics.insert(topic.to_owned());
-            let _ = events.send(Event::TopicUsed { id, topic: topic.to_owned() });
+        if reports.topics.contains(topic) {
+            return;
         }
+        let Some(events) = &reports.events else { return };
+        let Some(id) = self.id() else { return };
+        reports.topics.insert(topic.to_owned());
+        let _ = events.send(Event::TopicUsed { id, topic: topic.to_owned() });
     }
 
     pub fn forget_topics(&self) {

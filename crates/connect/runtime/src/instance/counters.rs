@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 use klamm_connect_api::Metrics;
 
-/// A number that only the task's thread changes.
+/// A number that only the task's thread changes, so an addition need not be atomic.
 #[derive(Default)]
 pub struct Counter(AtomicU64);
 
@@ -22,7 +22,7 @@ impl Counter {
     }
 }
 
-/// They continue after a transient failure.
+/// The metrics of a task. They are kept when the task restarts after a transient failure.
 #[derive(Default)]
 pub struct Counters {
     /// Records before the transforms.
@@ -31,6 +31,7 @@ pub struct Counters {
     pub sent: Counter,
     /// Records of a source that wait for their acknowledgement.
     pub active: Counter,
+    /// Partitions that are assigned to a sink's task.
     pub partitions: Counter,
     /// The largest lag of a sink's partitions at its last commit.
     pub lag_max: Counter,
@@ -42,6 +43,7 @@ pub struct Counters {
     pub errors: Counter,
     pub skipped: Counter,
     pub retries: Counter,
+    /// Errors that were logged because of `errors.log.enable`.
     pub logged: Counter,
     pub dead_letters: Counter,
     pub failed_dead_letters: Counter,

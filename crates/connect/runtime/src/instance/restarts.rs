@@ -20,7 +20,7 @@ use crate::event::State;
 const FIRST_PAUSE: Duration = Duration::from_millis(250);
 const PAUSE_MAX: Duration = Duration::from_secs(30);
 
-/// After an attempt that has lasted as long, the pauses begin again with the shortest one.
+/// After an attempt that has lasted at least this long, the pauses begin again with [`FIRST_PAUSE`].
 const RECOVERED_AFTER: Duration = Duration::from_secs(60);
 
 /// What an instance does, with the state that it keeps between attempts.
@@ -36,6 +36,7 @@ struct Pauses {
 }
 
 impl Pauses {
+    /// The pause after an attempt that has lasted for this time.
     fn after(&mut self, attempt: Duration) -> Duration {
         let doubled = if attempt >= RECOVERED_AFTER { Duration::ZERO } else { self.last * 2 };
         self.last = doubled.clamp(FIRST_PAUSE, PAUSE_MAX);
@@ -43,22 +44,27 @@ impl Pauses {
     }
 }
 
+/// Runs attempts of a job until the instance stops or fails, as the table above says.
 pub async fn supervise(instance: &Instance, job: &mut dyn Job) {
     let mut pauses = Pauses::default();
     while instance.wait_until_started().await {
         let began = Instant::now();
         // The local tasks of the plug-in end with the attempt.
-        let Err(failure) = LocalSet::new().run_until(job.attempt()).await else { continue };
+        let outcome = LocalSet::new().run_until(job.attempt()).await;
+        let Err(failure) = outcome else { continue };
         if instance.command().is_stop() {
-            return instance.warn(&format!("while stopping: {failure}"));
+            instance.warn(&format!("while stopping: {failure}"));
+            return;
         }
         if failure.kind != FailureKind::Transient {
-            return instance.report(State::Failed, Some(&failure.message));
+            instance.report(State::Failed, Some(&failure.message));
+            return;
         }
         instance.counters.restarts.add(1);
         instance.report(State::Restarting, Some(&failure.message));
         let interrupted = instance.until(|command| command != Command::STARTED);
-        let _ = tokio::time::timeout(pauses.after(began.elapsed()), interrupted).await;
+        let pause = pauses.after(began.elapsed());
+        let _ = tokio::time::timeout(pause, interrupted).await;
     }
 }
 

@@ -17,7 +17,7 @@ use tokio::task::LocalSet;
 use super::{Command, Instance};
 use crate::event::State;
 
-/// Makes a future on the thread that runs it.
+/// Makes a future on the thread that runs it, because the futures of plug-ins are not `Send`.
 pub type Work<T> = Box<dyn FnOnce() -> LocalFuture<'static, T> + Send>;
 
 /// Maximum time for the step of [`set_last_step`].
@@ -34,24 +34,31 @@ pub fn set_last_step(step: Option<LocalFuture<'static, ()>>) {
 
 /// Runs the work of an instance until it ends, panics or is abandoned.
 pub fn spawn(instance: Arc<Instance>, work: Work<()>) {
-    let fail = |instance: &Instance, outcome: Result<(), String>| {
-        if let Err(trace) = outcome {
-            instance.report(State::Failed, Some(&trace));
-        }
-        instance.note_end();
-    };
-    let own = instance.clone();
     let watched = instance.clone();
     let guarded: Work<()> = Box::new(move || Box::pin(unless_abandoned(watched, work())));
     // The name of a thread cannot contain a null character.
-    let thread = std::thread::Builder::new().name(instance.to_string().replace('\0', ""));
-    if let Err(error) = thread.spawn(move || fail(&own, block_on(guarded))) {
-        fail(&instance, Err(format!("cannot start a thread: {error}")));
+    let name = instance.to_string().replace('\0', "");
+    let running = instance.clone();
+    let spawned = std::thread::Builder::new().name(name).spawn(move || {
+        let outcome = block_on(guarded);
+        report_end(&running, outcome);
+    });
+    if let Err(error) = spawned {
+        report_end(&instance, Err(format!("cannot start a thread: {error}")));
     }
 }
 
-/// Runs work for a request. `what` names it in messages.
-pub fn once<T: Send + 'static>(
+fn report_end(instance: &Instance, outcome: Result<(), String>) {
+    if let Err(trace) = outcome {
+        instance.report(State::Failed, Some(&trace));
+    }
+    instance.note_end();
+}
+
+/// Runs the work of a request on a new thread. `what` names it in messages.
+///
+/// The work is dropped when the caller no longer waits for its result.
+pub fn run_request<T: Send + 'static>(
     what: &'static str,
     timeout: Duration,
     work: Work<T>,
@@ -71,7 +78,8 @@ pub fn once<T: Send + 'static>(
         thread.map_err(|error| Failure::transient(format!("cannot start a thread for {what}: {error}")))?;
         match tokio::time::timeout(timeout, receiver).await {
             Ok(Ok(result)) => Ok(result),
-            // The message of a panic may contain secrets.
+            // The sender was dropped without a result. The message of the panic is left out, because it may
+            // contain secrets.
             Ok(Err(_)) => {
                 Err(Failure::fatal(format!("{what} has panicked; see the worker's standard error")))
             }
@@ -80,11 +88,12 @@ pub fn once<T: Send + 'static>(
     })
 }
 
+/// Runs work on a new runtime. The error says that it has panicked, or that the runtime could not start.
 fn block_on(work: Work<()>) -> Result<(), String> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.map_err(|error| format!("cannot start a runtime: {error}"))?;
     let outcome = catch_unwind(AssertUnwindSafe(|| runtime.block_on(async { work().await })));
-    // A panic has left the step, whose clients must end on their runtime.
+    // After a panic the last step is still set, and its clients must be dropped on their runtime.
     runtime.block_on(async { set_last_step(None) });
     // A blocking call of the plug-in may never return.
     runtime.shutdown_background();
@@ -92,11 +101,16 @@ fn block_on(work: Work<()>) -> Result<(), String> {
 }
 
 fn text_of(panic: &(dyn Any + Send)) -> &str {
-    let owned = panic.downcast_ref::<String>().map(String::as_str);
-    owned.or_else(|| panic.downcast_ref::<&str>().copied()).unwrap_or("no message")
+    if let Some(text) = panic.downcast_ref::<String>() {
+        return text;
+    }
+    panic.downcast_ref::<&str>().copied().unwrap_or("no message")
 }
 
-/// Also asks after each poll, which may have blocked: the runtime then ends before the producer sends what was appended.
+/// Runs `work` until it ends or the instance is abandoned, and then the step of [`set_last_step`].
+///
+/// The command is also checked after each poll, because the poll may have blocked for a long time. The
+/// runtime then ends before the producer sends the records that the poll has appended.
 async fn unless_abandoned(instance: Arc<Instance>, mut work: LocalFuture<'static, ()>) {
     let mut abandoned = pin!(instance.until(|command| command == Command::Abandon));
     poll_fn(|context| {

@@ -16,51 +16,67 @@ use klamm_connect_api::{Failure, Fields, Origin, SinkOffsets};
 use super::json::{self, Entry};
 use super::store::Store;
 use crate::config::classes::ConnectorType;
-use crate::config::clients::Client;
+use crate::config::clients::{Client, ClientProperties};
 use crate::config::common::OFFSETS_TOPIC;
 use crate::config::connector::ConnectorConfig;
 use crate::config::worker_table::BOOTSTRAP_SERVERS;
-use crate::errors::kinds::{of_record, of_transaction, unskippable};
+use crate::errors::kinds::{produce_failure, transaction_failure, unskippable};
 use crate::topics::access::{Access, InternalTopic};
 use crate::topics::follower::Follower;
 use crate::topics::writer;
 
-/// It is also the host of contexts other than those of sink tasks.
+/// The stores in which the offsets of one connector are. It is also the [`Host`] of every context except
+/// those of sink tasks.
 pub struct ConnectorOffsets {
     connector: String,
-    worker: Arc<Store>,
-    own: Option<Store>,
-    /// It ends with the attempt or request, so that an offset that it could not write cannot replace a successor's later.
+    worker_store: Arc<Store>,
+    /// The connector's own topic of offsets, if it has one.
+    connector_store: Option<Store>,
+    /// The producer that writes the offsets. It ends with the attempt or request, so that an offset that it
+    /// could not write cannot later replace the offset of a successor.
     producer: OnceCell<Producer>,
 }
 
+/// The offset of one partition of a source.
+pub struct StoredOffset {
+    pub key: Bytes,
+    /// The partition in the key.
+    pub partition: serde_json::Value,
+    pub value: Bytes,
+}
+
 impl ConnectorOffsets {
-    /// Ignores the connector's own topic.
-    pub fn of_worker(connector: &str, worker: Arc<Store>) -> ConnectorOffsets {
-        ConnectorOffsets { connector: connector.to_owned(), worker, own: None, producer: OnceCell::new() }
+    /// Uses only the worker's store, even if the connector has its own topic.
+    pub fn of_worker(connector: &str, worker_store: Arc<Store>) -> ConnectorOffsets {
+        ConnectorOffsets {
+            connector: connector.to_owned(),
+            worker_store,
+            connector_store: None,
+            producer: OnceCell::new(),
+        }
     }
 
     /// Creates and reads the connector's own topic, if it has one. `owner` is the end of the ids of its clients.
     pub async fn open(
         config: &ConnectorConfig<'_>,
-        worker: Arc<Store>,
+        worker_store: Arc<Store>,
         owner: &str,
     ) -> Result<ConnectorOffsets, Failure> {
-        let mut offsets = ConnectorOffsets::of_worker(config.name(), worker);
-        let Some(shared) = offsets.worker.topic().filter(|_| config.kind() == ConnectorType::Source) else {
+        let mut offsets = ConnectorOffsets::of_worker(config.name(), worker_store);
+        if config.kind() != ConnectorType::Source {
             return Ok(offsets);
-        };
-        // A transaction can write offsets only to the cluster of its records.
-        let Some(topic) =
-            config.settings.optional(&OFFSETS_TOPIC).or(config.is_exactly_once().then_some(shared))
-        else {
-            return Ok(offsets);
+        }
+        // A standalone worker keeps all offsets in its file.
+        let Some(worker_topic) = offsets.worker_store.topic() else { return Ok(offsets) };
+        let topic = match config.settings.optional(&OFFSETS_TOPIC) {
+            Some(topic) => topic,
+            // A transaction can write offsets only to the cluster of its records. If that is not the worker's
+            // cluster, the connector needs its own topic there.
+            None if config.is_exactly_once() => worker_topic,
+            None => return Ok(offsets),
         };
         let producer = config.client(Client::Producer, &format!("connector-offset-producer-{owner}"))?;
-        let mut servers: Vec<&str> = producer.get(BOOTSTRAP_SERVERS.name).split(',').map(str::trim).collect();
-        let mut workers = config.worker.settings.list(&BOOTSTRAP_SERVERS);
-        [&mut servers, &mut workers].into_iter().for_each(|list| klamm_base::sorting::sort(list));
-        if topic != shared || servers != workers {
+        if topic != worker_topic || !has_brokers_of_worker(&producer, config) {
             let mut access = Access {
                 setting: OFFSETS_TOPIC.name,
                 admin: config.client(Client::Admin, &format!("connector-adminclient-{owner}"))?,
@@ -69,14 +85,19 @@ impl ConnectorOffsets {
                 ..Access::new(config.worker, InternalTopic::Offsets)
             };
             topic.clone_into(&mut access.topic.name);
-            offsets.own = Some(Store::in_topic(access).await?);
+            offsets.connector_store = Some(Store::in_topic(access).await?);
         }
         Ok(offsets)
     }
 
-    /// The store that counts, and then the one for partitions that it lacks.
+    /// The stores in the order in which an offset is looked up: the connector's, then the worker's.
     fn stores(&self) -> impl Iterator<Item = &Store> {
-        self.own.iter().chain([&*self.worker])
+        self.connector_store.iter().chain([&*self.worker_store])
+    }
+
+    /// The store in which an offset must be before it counts as committed.
+    fn primary_store(&self) -> &Store {
+        self.connector_store.as_ref().unwrap_or(&self.worker_store)
     }
 
     async fn refresh(&self) -> Result<(), Failure> {
@@ -88,23 +109,25 @@ impl ConnectorOffsets {
 
     async fn read(&self, partitions: &[Fields]) -> Result<Vec<Option<Fields>>, Failure> {
         self.refresh().await?;
-        let read = |partition| {
-            let key = json::key(&self.connector, partition)?;
-            match self.stores().find_map(|store| store.table().get(&key)) {
-                Some(value) => json::fields(&json::parse(&value)?),
-                None => Ok(None),
-            }
-        };
-        partitions.iter().map(read).collect()
+        partitions.iter().map(|partition| self.look_up(partition)).collect()
     }
 
-    /// The key, the partition and the value of each stored offset.
-    pub async fn all(&self) -> Result<Vec<(Bytes, serde_json::Value, Bytes)>, Failure> {
+    fn look_up(&self, partition: &Fields) -> Result<Option<Fields>, Failure> {
+        let key = json::key(&self.connector, partition)?;
+        match self.stores().find_map(|store| store.table().get(&key)) {
+            Some(value) => json::fields(&json::parse(&value)?),
+            None => Ok(None),
+        }
+    }
+
+    /// Reads the stores to their ends, and returns all offsets of the connector.
+    pub async fn all(&self) -> Result<Vec<StoredOffset>, Failure> {
         self.refresh().await?;
         let mut found = SortedMap::default();
         for (key, value) in self.stores().flat_map(|store| store.table().entries()) {
             if let Some(partition) = json::partition_of(&key, &self.connector) {
-                found.entry(json::canonical(&key)).or_insert((key, partition, value));
+                let canonical = json::canonical(&key);
+                found.entry(canonical).or_insert(StoredOffset { key, partition, value });
             }
         }
         Ok(found.into_values().collect())
@@ -115,55 +138,77 @@ impl ConnectorOffsets {
         self.stores().find_map(|store| store.table().spellings(&key).pop()).unwrap_or(key)
     }
 
+    /// Stores offsets without a transaction.
     pub async fn write(&self, entries: Vec<Entry>) -> Result<(), Failure> {
         let copies = self.remove_copies(&entries).await?;
-        let store = self.own.as_ref().unwrap_or(&self.worker);
-        match store.follower().filter(|_| !entries.is_empty()) {
-            Some(follower) => {
-                let entries = store.table().complete(entries);
+        let store = self.primary_store();
+        match store.follower() {
+            Some(follower) if !entries.is_empty() => {
+                let entries = store.table().with_tombstones_of_other_spellings(entries);
                 follower.write_with(self.producer(follower)?, entries).await?;
             }
-            None => store.write(entries).await?,
+            _ => store.write(entries).await?,
         }
-        drop(self.worker.write(copies));
+        self.write_copies(copies);
         Ok(())
     }
 
+    /// The producer of offsets, which the first call starts.
     fn producer(&self, follower: &Follower) -> Result<&Producer, Failure> {
-        match self.producer.get() {
-            Some(producer) => Ok(producer),
-            None => follower.new_producer().map(|new| self.producer.get_or_init(|| new)),
+        if let Some(producer) = self.producer.get() {
+            return Ok(producer);
         }
+        let producer = follower.new_producer()?;
+        Ok(self.producer.get_or_init(|| producer))
     }
 
     /// Adds offsets to the open transaction, and commits it. Its result must be known, so this waits as long as an outage lasts.
     pub async fn commit_with(&self, producer: &mut Producer, entries: Vec<Entry>) -> Result<(), Failure> {
         let copies = self.remove_copies(&entries).await?;
-        let store = self.own.as_ref().unwrap_or(&self.worker);
+        let store = self.primary_store();
         let topic = store.topic().ok_or_else(|| Failure::fatal("transactions need a topic of offsets"))?;
-        let entries = store.table().complete(entries);
-        // The results of the records are also that of the transaction.
-        drop(writer::send(topic, producer, entries).await.map_err(|fault| unskippable(of_record(&fault)))?);
+        let entries = store.table().with_tombstones_of_other_spellings(entries);
+        let sent = writer::send(topic, producer, entries).await;
+        let deliveries = sent.map_err(|fault| unskippable(produce_failure(&fault)))?;
+        // If one of these records fails, the commit fails too, so their own results are not needed.
+        drop(deliveries);
         while let Err(fault) = producer.commit_transaction().await {
             match fault {
                 TransactionFault::TimedOut { .. } => {
                     tracing::warn!("connector {} still waits for a commit", self.connector)
                 }
-                _ => return Err(of_transaction(&fault)),
+                _ => return Err(transaction_failure(&fault)),
             }
         }
-        drop(self.worker.write(copies));
+        self.write_copies(copies);
         Ok(())
     }
 
-    /// With an own topic, removes offsets from the worker's store first, where they would take effect otherwise. Returns the
-    /// other entries for that store, whose failure is harmless.
+    /// If the connector has its own topic, writes the tombstones among `entries` to the worker's store. They
+    /// must be there first, because the copy of a removed offset would take effect otherwise.
+    ///
+    /// Returns the other entries for the worker's store, which [`ConnectorOffsets::write_copies`] takes.
     async fn remove_copies(&self, entries: &[Entry]) -> Result<Vec<Entry>, Failure> {
-        let copies = entries.iter().filter(|_| self.own.is_some()).cloned();
-        let (removed, written) = copies.partition(|(_, value)| value.is_none());
-        self.worker.write(removed).await?;
-        Ok(written)
+        let copies: &[Entry] = if self.connector_store.is_some() { entries } else { &[] };
+        let (tombstones, values): (Vec<Entry>, Vec<Entry>) =
+            copies.iter().cloned().partition(|(_, value)| value.is_none());
+        self.worker_store.write(tombstones).await?;
+        Ok(values)
     }
+
+    /// Does not wait for the result: a failure is harmless, because the connector's topic takes precedence.
+    fn write_copies(&self, copies: Vec<Entry>) {
+        drop(self.worker_store.write(copies));
+    }
+}
+
+/// Whether a client has the same `bootstrap.servers` as the worker, in any order.
+fn has_brokers_of_worker(client: &ClientProperties, config: &ConnectorConfig<'_>) -> bool {
+    let mut of_client: Vec<&str> = client.get(BOOTSTRAP_SERVERS.name).split(',').map(str::trim).collect();
+    let mut of_worker = config.worker.settings.list(&BOOTSTRAP_SERVERS);
+    klamm_base::sorting::sort(&mut of_client);
+    klamm_base::sorting::sort(&mut of_worker);
+    of_client == of_worker
 }
 
 impl Host for ConnectorOffsets {

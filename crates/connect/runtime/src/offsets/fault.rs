@@ -7,9 +7,9 @@ use klamm_connect_api::Failure;
 /// Why offsets were not read or changed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum OffsetsFault {
-    /// The status is 400.
+    /// The request is invalid. The REST API answers with status 400.
     BadRequest(String),
-    /// The status is 500.
+    /// The connector or the store has failed. The REST API answers with status 500.
     Failed(String),
 }
 
@@ -28,6 +28,6 @@ impl fmt::Display for OffsetsFault {
 
 impl std::error::Error for OffsetsFault {}
 
-pub(super) fn bad(message: impl Into<String>) -> OffsetsFault {
+pub(super) fn bad_request(message: impl Into<String>) -> OffsetsFault {
     OffsetsFault::BadRequest(message.into())
 }

@@ -40,15 +40,21 @@ pub fn save(path: &Path, entries: &[(Bytes, Bytes)]) -> io::Result<()> {
     file.write_all(&encode(entries))?;
     file.sync_all()?;
     fs::rename(&temporary, path)?;
-    let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
-    File::open(folder.unwrap_or(Path::new(".")))?.sync_all()
+    // The new name is durable only when the folder is synced.
+    let folder = match path.parent() {
+        Some(folder) if !folder.as_os_str().is_empty() => folder,
+        _ => Path::new("."),
+    };
+    File::open(folder)?.sync_all()
 }
 
 pub fn encode(entries: &[(Bytes, Bytes)]) -> Vec<u8> {
     let number = |count: usize| u32::try_from(count).unwrap_or(u32::MAX).to_be_bytes();
+    // A `HashMap` has at least 16 buckets, and grows when its entries exceed three quarters of that number.
     let buckets = (entries.len() * 4).div_ceil(3).next_power_of_two().max(16);
+    let threshold = buckets / 4 * 3;
     let sizes = [number(buckets), number(entries.len())].concat();
-    let mut bytes = [HEAD, &LOAD_FACTOR.to_be_bytes(), &number(buckets / 4 * 3), SIZES, &sizes].concat();
+    let mut bytes = [HEAD, &LOAD_FACTOR.to_be_bytes(), &number(threshold), SIZES, &sizes].concat();
     for (index, array) in entries.iter().flat_map(|(key, value)| [key, value]).enumerate() {
         bytes.extend_from_slice(if index == 0 { FIRST_ARRAY } else { LATER_ARRAY });
         bytes.extend_from_slice(&number(array.len()));
@@ -60,30 +66,38 @@ pub fn encode(entries: &[(Bytes, Bytes)]) -> Vec<u8> {
 
 /// Leaves out the entries with null, which Java keeps for removed offsets.
 pub fn decode(bytes: &[u8]) -> Option<Vec<(Bytes, Bytes)>> {
-    // The load factor, the threshold and the number of buckets do not matter.
-    let mut rest = bytes.strip_prefix(HEAD)?.get(8..)?.strip_prefix(SIZES)?.get(4..)?;
+    let mut rest = bytes.strip_prefix(HEAD)?;
+    // The load factor and the threshold do not matter.
+    rest = rest.get(8..)?;
+    rest = rest.strip_prefix(SIZES)?;
+    // Nor does the number of buckets.
+    rest = rest.get(4..)?;
+    let count = read_number(&mut rest)?;
     let mut entries = Vec::new();
-    for _ in 0..number(&mut rest)? {
-        let key = array(&mut rest)?;
-        let value = array(&mut rest)?;
-        entries.extend(key.zip(value));
+    for _ in 0..count {
+        let key = read_array(&mut rest)?;
+        let value = read_array(&mut rest)?;
+        if let (Some(key), Some(value)) = (key, value) {
+            entries.push((key, value));
+        }
     }
-    (rest == END).then_some(entries)
+    if rest == END { Some(entries) } else { None }
 }
 
-fn number(rest: &mut &[u8]) -> Option<usize> {
+fn read_number(rest: &mut &[u8]) -> Option<usize> {
     let (bytes, after) = rest.split_first_chunk()?;
     *rest = after;
     usize::try_from(u32::from_be_bytes(*bytes)).ok()
 }
 
-/// `Some(None)` is Java's null.
-fn array(rest: &mut &[u8]) -> Option<Option<Bytes>> {
+/// `Some(None)` is Java's null, and `None` means that the file is damaged.
+fn read_array(rest: &mut &[u8]) -> Option<Option<Bytes>> {
     if let Some(after) = rest.strip_prefix(NULL) {
         *rest = after;
         return Some(None);
     }
     *rest = rest.strip_prefix(FIRST_ARRAY).or_else(|| rest.strip_prefix(LATER_ARRAY))?;
-    let length = number(rest)?;
-    Some(Some(Bytes::copy_from_slice(rest.split_off(..length)?)))
+    let length = read_number(rest)?;
+    let content = rest.split_off(..length)?;
+    Some(Some(Bytes::copy_from_slice(content)))
 }

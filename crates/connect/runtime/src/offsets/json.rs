@@ -9,7 +9,7 @@ use serde_json::Value as Json;
 /// A key with its value; `None` removes it.
 pub type Entry = (Bytes, Option<Bytes>);
 
-/// `["connector",{partition}]`
+/// The key of a partition's offset: `["connector",{partition}]`.
 pub fn key(connector: &str, partition: &Fields) -> Result<Bytes, Failure> {
     let mut text = String::from("[");
     push_string(&mut text, connector);
@@ -37,7 +37,7 @@ pub fn partition_of(key: &[u8], connector: &str) -> Option<Json> {
     (name == connector).then_some(partition)
 }
 
-/// A stored value.
+/// Parses the stored value of an offset.
 pub fn parse(value: &[u8]) -> Result<Json, Failure> {
     serde_json::from_slice(value).map_err(|error| {
         Failure::fatal(format!(
@@ -46,7 +46,7 @@ pub fn parse(value: &[u8]) -> Result<Json, Failure> {
     })
 }
 
-/// `None` for null.
+/// The fields of a partition or an offset; `None` for null.
 pub fn fields(json: &Json) -> Result<Option<Fields>, Failure> {
     let entries = match json {
         Json::Null => return Ok(None),
@@ -58,7 +58,10 @@ pub fn fields(json: &Json) -> Result<Option<Fields>, Failure> {
         let value = match json {
             Json::Null => Value::Null,
             Json::Bool(flag) => Value::Boolean(*flag),
-            Json::Number(number) => number.as_i64().map_or_else(|| number.as_f64().into(), Value::Int64),
+            Json::Number(number) => match number.as_i64() {
+                Some(integer) => Value::Int64(integer),
+                None => number.as_f64().into(),
+            },
             Json::String(text) => text.as_str().into(),
             Json::Array(_) => return Err(not_primitive(name, "ARRAY")),
             Json::Object(_) => return Err(not_primitive(name, "MAP")),
@@ -77,7 +80,9 @@ fn not_primitive(name: &str, kind: &str) -> Failure {
 fn push_fields(text: &mut String, fields: &Fields) -> Result<(), Failure> {
     text.push('{');
     for (index, (name, value)) in fields.0.iter().enumerate() {
-        text.push_str(if index == 0 { "" } else { "," });
+        if index > 0 {
+            text.push(',');
+        }
         push_string(text, name);
         text.push(':');
         match value {
@@ -88,7 +93,8 @@ fn push_fields(text: &mut String, fields: &Fields) -> Result<(), Failure> {
             Value::Float32(number) => push_float(text, number.is_finite(), &|out| write_f32(out, *number)),
             Value::Float64(number) => push_float(text, number.is_finite(), &|out| write_f64(out, *number)),
             _ => {
-                text.push_str(&value.as_i64().ok_or_else(|| not_primitive(name, "another type"))?.to_string())
+                let Some(integer) = value.as_i64() else { return Err(not_primitive(name, "another type")) };
+                text.push_str(&integer.to_string());
             }
         }
     }
@@ -96,6 +102,7 @@ fn push_fields(text: &mut String, fields: &Fields) -> Result<(), Failure> {
     Ok(())
 }
 
+/// JSON has no numbers for NaN and the infinities, so these become strings.
 fn push_float(text: &mut String, is_finite: bool, write: &dyn Fn(&mut Vec<u8>)) {
     let mut bytes = Vec::new();
     write(&mut bytes);

@@ -14,24 +14,28 @@ use super::table::Table;
 use crate::topics::access::Access;
 use crate::topics::follower::{Follower, OnRecord, READ_TIMEOUT};
 
+/// The entries of a file have no timestamps. If all have the same one, the last that is applied counts.
+const FILE_TIMESTAMP_MS: i64 = 0;
+
 enum Backing {
     File(PathBuf),
     Topic(Follower),
 }
 
+/// The offsets in one file or topic. They are read from `table`, which follows the file or topic.
 pub struct Store {
     table: Arc<Mutex<Table>>,
     backing: Backing,
 }
 
 impl Store {
-    /// Also writes the file, so that a missing folder or right shows at the start.
+    /// Loads the file. It also writes it, so that a missing folder or permission shows at the start.
     pub fn in_file(path: &Path) -> Result<Store, Failure> {
         let failed =
             |error| Failure::fatal(format!("cannot use the file of offsets {}: {error}", path.display()));
         let mut table = Table::default();
         for (key, value) in file::load(path).map_err(failed)? {
-            table.apply(&key, Some(&value), 0);
+            table.apply(&key, Some(&value), FILE_TIMESTAMP_MS);
         }
         file::save(path, &table.entries()).map_err(failed)?;
         Ok(Store { table: Arc::new(Mutex::new(table)), backing: Backing::File(path.to_owned()) })
@@ -40,10 +44,10 @@ impl Store {
     /// Does not wait for the end of the topic: a killed task may have left a transaction there, which its successor aborts.
     pub async fn in_topic(access: Access) -> Result<Store, Failure> {
         let table = Arc::new(Mutex::new(Table::default()));
-        let own = table.clone();
+        let followed_table = table.clone();
         let on_record: OnRecord = Box::new(move |record| {
             if let Some(key) = &record.key {
-                own.lock().apply(key, record.value.as_deref(), record.timestamp_ms);
+                followed_table.lock().apply(key, record.value.as_deref(), record.timestamp_ms);
             }
         });
         Ok(Store { table, backing: Backing::Topic(Follower::open(access, on_record).await?) })
@@ -74,16 +78,22 @@ impl Store {
         self.table.lock()
     }
 
-    /// Writes also if the future is dropped. For a file, the call blocks.
+    /// Stores entries, even if the future is dropped. For a file, the call blocks until they are written.
     pub fn write(&self, entries: Vec<Entry>) -> BoxFuture<'static, Result<(), Failure>> {
         let mut table = self.table();
+        if entries.is_empty() {
+            return Box::pin(ready(Ok(())));
+        }
         match &self.backing {
-            _ if entries.is_empty() => Box::pin(ready(Ok(()))),
-            Backing::Topic(follower) => follower.write(table.complete(entries)),
+            // The table gets these entries when the follower reads them from the topic.
+            Backing::Topic(follower) => follower.write(table.with_tombstones_of_other_spellings(entries)),
             Backing::File(path) => {
-                entries.iter().for_each(|(key, value)| table.apply(key, value.as_deref(), 0));
+                for (key, value) in &entries {
+                    table.apply(key, value.as_deref(), FILE_TIMESTAMP_MS);
+                }
                 let failed = |error| Failure::transient(format!("cannot write {}: {error}", path.display()));
-                Box::pin(ready(file::save(path, &table.entries()).map_err(failed)))
+                let saved = file::save(path, &table.entries()).map_err(failed);
+                Box::pin(ready(saved))
             }
         }
     }

@@ -1,62 +1,82 @@
 //! The latest offset of each partition, whatever the order of the fields in its key.
+//!
+//! A key is JSON, so the same partition can be written with different bytes: with its fields in another
+//! order, with spaces or with escapes. Each of these keys is a *spelling* of the partition. Compaction treats
+//! them as different keys, so a topic may keep a record of each.
 
 use bytes::Bytes;
 use klamm_base::SortedMap;
 
 use super::json::{Entry, canonical};
 
-/// By canonical key, the last record of each spelling, the latest last.
+/// Maps the canonical key of each partition to its records. The list has the last record of each spelling,
+/// ordered by timestamp, so its last element is the partition's offset.
 #[derive(Default)]
 pub struct Table(SortedMap<Vec<u8>, Vec<Stored>>);
 
 struct Stored {
     key: Bytes,
+    /// `None` is a tombstone.
     value: Option<Bytes>,
     timestamp_ms: i64,
 }
 
 impl Table {
-    /// Two spellings may be in different partitions, which are read in any order, so their timestamps decide.
+    /// Adds a record of the store. Two spellings may be in different partitions of the topic, which are read
+    /// in any order, so their timestamps decide which is the later one.
     ///
     /// Copies the bytes, which may be a small part of a large response.
     pub fn apply(&mut self, key: &[u8], value: Option<&[u8]>, timestamp_ms: i64) {
         let canonical = canonical(key);
-        let mut all = self.0.remove(&canonical).unwrap_or_default();
-        all.retain(|other| other.key != key);
-        // With one field there is no other order, so its tombstone need not be kept.
+        let mut records = self.0.remove(&canonical).unwrap_or_default();
+        records.retain(|other| other.key != key);
+        // A tombstone is kept, because an older record with another spelling may still be read. With one
+        // field there is no other order, and the key's only comma is that after the connector's name.
         let may_have_several_fields = canonical.iter().filter(|byte| **byte == b',').count() > 1;
-        if value.is_some() || may_have_several_fields || !all.is_empty() {
-            let place = all.partition_point(|other| other.timestamp_ms <= timestamp_ms);
+        let has_other_spellings = !records.is_empty();
+        if value.is_some() || may_have_several_fields || has_other_spellings {
+            let place = records.partition_point(|other| other.timestamp_ms <= timestamp_ms);
             let key = Bytes::copy_from_slice(key);
             let value = value.map(Bytes::copy_from_slice);
-            all.insert(place, Stored { key, value, timestamp_ms });
-            self.0.insert(canonical, all);
+            records.insert(place, Stored { key, value, timestamp_ms });
+            self.0.insert(canonical, records);
         }
     }
 
+    /// The offset of the partition with this key, in whatever spelling it was stored.
     pub fn get(&self, key: &[u8]) -> Option<Bytes> {
-        self.0.get(&canonical(key))?.last()?.value.clone()
+        let latest = self.0.get(&canonical(key))?.last()?;
+        latest.value.clone()
     }
 
-    /// The keys of the same partition that have a value in the store, the latest last.
+    /// The spellings of a key that have a value in the store, from the oldest to the latest.
     pub fn spellings(&self, key: &[u8]) -> Vec<Bytes> {
-        let all = self.0.get(&canonical(key)).into_iter().flatten();
-        all.filter(|stored| stored.value.is_some()).map(|stored| stored.key.clone()).collect()
+        let Some(records) = self.0.get(&canonical(key)) else { return Vec::new() };
+        records.iter().filter(|stored| stored.value.is_some()).map(|stored| stored.key.clone()).collect()
     }
 
     /// The latest key and the value of each partition.
     pub fn entries(&self) -> Vec<(Bytes, Bytes)> {
-        let latest = self.0.values().filter_map(|all| all.last());
-        latest.filter_map(|stored| Some((stored.key.clone(), stored.value.clone()?))).collect()
+        let mut entries = Vec::new();
+        for records in self.0.values() {
+            if let Some(latest) = records.last()
+                && let Some(value) = &latest.value
+            {
+                entries.push((latest.key.clone(), value.clone()));
+            }
+        }
+        entries
     }
 
     /// Adds tombstones for the other spellings of removed keys, whose values would return after compaction.
-    pub fn complete(&self, mut entries: Vec<Entry>) -> Vec<Entry> {
+    pub fn with_tombstones_of_other_spellings(&self, mut entries: Vec<Entry>) -> Vec<Entry> {
         let mut others = Vec::new();
         for (key, _) in entries.iter().filter(|(_, value)| value.is_none()) {
-            others.extend(
-                self.spellings(key).into_iter().filter(|other| other != key).map(|other| (other, None)),
-            );
+            for spelling in self.spellings(key) {
+                if spelling != *key {
+                    others.push((spelling, None));
+                }
+            }
         }
         others.append(&mut entries);
         others
@@ -79,7 +99,10 @@ mod tests {
         assert_eq!(table.get(FIRST), Some("2".into()));
         assert_eq!(table.get(br#"["c",{"a":"1","b":"x"}]"#), None);
         assert_eq!(table.entries(), [(SECOND.into(), "2".into()), ("not JSON".into(), "3".into())]);
-        assert_eq!(table.complete(vec![(FIRST.into(), None)]), [(SECOND.into(), None), (FIRST.into(), None)]);
+        assert_eq!(
+            table.with_tombstones_of_other_spellings(vec![(FIRST.into(), None)]),
+            [(SECOND.into(), None), (FIRST.into(), None)]
+        );
         table.apply(FIRST, None, 0);
         assert_eq!(table.get(SECOND), None);
     }

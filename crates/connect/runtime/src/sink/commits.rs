@@ -3,6 +3,7 @@
 use klamm_connect_api::SinkOffsets;
 
 /// Keeps those of `flushed` that change the committed ones, and are not beyond the positions of the consumer.
+/// Committing a later offset would lose the records before it, which the sink has never got.
 ///
 /// The same offset without metadata is no change, so that metadata which the sink has committed stays.
 pub fn select(positions: &SinkOffsets, committed: &SinkOffsets, mut flushed: SinkOffsets) -> SinkOffsets {

@@ -11,7 +11,7 @@ use crate::config::clients::Client;
 use crate::config::common::{DEAD_LETTER_HEADERS, DEAD_LETTER_REPLICAS, DEAD_LETTER_TOPIC};
 use crate::config::connector::ConnectorConfig;
 use crate::config::topic_creation::NewTopic;
-use crate::errors::kinds::{of_record, unskippable};
+use crate::errors::kinds::{produce_failure, unskippable};
 use crate::errors::policy::Fault;
 use crate::event::TaskId;
 use crate::instance::Instance;
@@ -23,12 +23,15 @@ const WAITING_MAX: usize = 1000;
 /// Java's class for bad records, which tools expect in a header.
 const EXCEPTION: &str = "org.apache.kafka.connect.errors.DataException";
 
+/// The dead letter queue of one task.
 pub struct DeadLetters {
     instance: Arc<Instance>,
     id: TaskId,
     topic: String,
+    /// Whether each record gets headers with its place and its error.
     has_context: bool,
     producer: Producer,
+    /// The records whose acknowledgements have not been awaited yet.
     waiting: Mutex<Vec<Delivery>>,
 }
 
@@ -43,7 +46,7 @@ impl DeadLetters {
         if topic.is_empty() {
             return Ok(None);
         }
-        let new = NewTopic {
+        let new_topic = NewTopic {
             name: topic.clone(),
             partitions: 1,
             replicas: config.settings.number(&DEAD_LETTER_REPLICAS),
@@ -51,7 +54,7 @@ impl DeadLetters {
             configs: Properties::new(),
         };
         let admin = config.client(Client::Admin, &format!("connector-dlq-adminclient-{id}"))?.admin()?;
-        create_if_missing(&admin, &new).await?;
+        create_if_missing(&admin, &new_topic).await?;
         let (cluster, options) =
             config.client(Client::Producer, &format!("connector-dlq-producer-{id}"))?.producer()?;
         Ok(Some(DeadLetters {
@@ -64,14 +67,14 @@ impl DeadLetters {
         }))
     }
 
-    /// Sends a record as it was read. [`DeadLetters::settle`] waits for the acknowledgement.
+    /// Sends a record as it was read. [`DeadLetters::wait_until_written`] waits for the acknowledgement.
     pub async fn send(&self, origin: &Origin, fault: &Fault) -> Result<(), Failure> {
         let context = if self.has_context { self.context(origin, fault) } else { Vec::new() };
-        let own = origin.headers.iter().map(|(key, value)| HeaderRef { key, value: value.as_deref() });
+        let original = origin.headers.iter().map(|(key, value)| HeaderRef { key, value: value.as_deref() });
         let added = context
             .iter()
             .map(|(key, value)| HeaderRef { key: key.as_bytes(), value: Some(value.as_bytes()) });
-        let headers: Vec<HeaderRef<'_>> = own.chain(added).collect();
+        let headers: Vec<HeaderRef<'_>> = original.chain(added).collect();
         let record = RecordRef {
             partition: None,
             key: origin.key.as_deref(),
@@ -82,15 +85,19 @@ impl DeadLetters {
         };
         let mut waiting = self.waiting.lock().await;
         self.instance.counters.dead_letters.add(1);
-        waiting.push(
-            self.producer.send_one(&self.topic, record, |_| None).await.map_err(|it| self.failed(&it))?,
-        );
-        if waiting.len() >= WAITING_MAX { self.wait_for(&mut waiting).await } else { Ok(()) }
+        let sent = self.producer.send_one(&self.topic, record, |_| None).await;
+        let delivery = sent.map_err(|fault| self.failed(&fault))?;
+        waiting.push(delivery);
+        if waiting.len() >= WAITING_MAX {
+            self.wait_for(&mut waiting).await?;
+        }
+        Ok(())
     }
 
     /// Waits until all records are acknowledged.
-    pub async fn settle(&self) -> Result<(), Failure> {
-        self.wait_for(&mut *self.waiting.lock().await).await
+    pub async fn wait_until_written(&self) -> Result<(), Failure> {
+        let mut waiting = self.waiting.lock().await;
+        self.wait_for(&mut waiting).await
     }
 
     /// After a failure the list stays, so that each later commit fails too.
@@ -104,9 +111,11 @@ impl DeadLetters {
 
     fn failed(&self, fault: &ProduceFault) -> Failure {
         self.instance.counters.failed_dead_letters.add(1);
-        unskippable(of_record(fault)).context(format!("cannot write to the dead letter queue {}", self.topic))
+        unskippable(produce_failure(fault))
+            .context(format!("cannot write to the dead letter queue {}", self.topic))
     }
 
+    /// The names and values of the headers that describe a record's place and its error.
     fn context(&self, origin: &Origin, fault: &Fault) -> Vec<(String, String)> {
         let message = self.instance.hide(&fault.failure.message);
         let trace = format!("{EXCEPTION}: {message}\n");

@@ -13,14 +13,15 @@ use klamm_connect_api::{Failure, Fields, Origin, SinkOffsets};
 use super::dead_letters::DeadLetters;
 use super::member::Member;
 use crate::config::connector::ConnectorConfig;
-use crate::errors::kinds::of_request;
+use crate::errors::kinds::request_failure;
 use crate::errors::policy::{Fault, Policy, Stage};
 use crate::event::TaskId;
 use crate::instance::Instance;
 
 /// Maximum time for a commit that the sink asks for. It is long, because a failure restarts the task.
-const OWN_COMMIT_TIMEOUT: Duration = Duration::from_secs(60);
+const SINK_COMMIT_TIMEOUT: Duration = Duration::from_secs(60);
 
+/// The part of a task that both the session and the sink call, the latter through its context.
 pub struct SinkHost {
     pub member: Rc<Member>,
     pub policy: Policy,
@@ -45,7 +46,10 @@ impl SinkHost {
         })
     }
 
-    /// Returns if the record is skipped.
+    /// Skips a record that has failed, and sends it to the dead letter queue.
+    ///
+    /// # Errors
+    /// The policy does not allow skipping it, or the dead letter cannot be sent. The task must stop.
     pub async fn skip(&self, origin: &Origin, fault: &Fault) -> Result<(), Failure> {
         let Origin { partition, offset, timestamp_ms, .. } = origin;
         let place = || {
@@ -54,38 +58,46 @@ impl SinkHost {
                 partition.topic, partition.partition
             )
         };
-        self.policy.judge(fault, &place, &|| format!("timestamp {}", timestamp_ms.unwrap_or(-1)))?;
-        match &self.dead_letters {
-            Some(dead_letters) => {
-                dead_letters.send(origin, fault).await.map_err(|failure| failure.context(place()))
-            }
-            None => Ok(()),
+        let content = || format!("timestamp {}", timestamp_ms.unwrap_or(-1));
+        self.policy.skip_or_fail(fault, &place, &content)?;
+        if let Some(dead_letters) = &self.dead_letters {
+            dead_letters.send(origin, fault).await.map_err(|failure| failure.context(place()))?;
         }
+        Ok(())
     }
 
     /// # Errors
     /// A record that the sink has rejected was not skipped.
-    pub fn check(&self) -> Result<(), Failure> {
-        self.refusal.borrow().clone().map_or(Ok(()), Err)
+    pub fn check_rejections(&self) -> Result<(), Failure> {
+        match self.refusal.borrow().as_ref() {
+            Some(failure) => Err(failure.clone()),
+            None => Ok(()),
+        }
     }
 
-    /// Waits until all dead letters are written. No commit may follow a failure.
-    pub async fn settle(&self) -> Result<(), Failure> {
+    /// Waits until all dead letters are written, and checks that the task may still write and commit. If this
+    /// fails, no commit may follow.
+    pub async fn wait_for_dead_letters(&self) -> Result<(), Failure> {
         if let Some(dead_letters) = &self.dead_letters {
-            dead_letters.settle().await?;
+            dead_letters.wait_until_written().await?;
         }
-        self.check()?;
+        self.check_rejections()?;
         self.instance.check_not_abandoned()
     }
 
-    /// Must follow [`SinkHost::settle`].
+    /// Commits offsets to the group. For offsets after records that the sink has got, the caller must first
+    /// await [`SinkHost::wait_for_dead_letters`].
     pub async fn store(&self, offsets: &SinkOffsets, limit: Duration) -> Result<(), Failure> {
         let stored = match tokio::time::timeout(limit, self.member.commit(offsets)).await {
-            Ok(stored) => stored.map_err(|fault| of_request(&fault)),
+            Ok(stored) => stored.map_err(|fault| request_failure(&fault)),
             Err(_) => Err(Failure::transient(format!("no result in {} ms", limit.as_millis()))),
         };
         let counters = &self.instance.counters;
-        if stored.is_ok() { &counters.commits } else { &counters.failed_commits }.add(1);
+        if stored.is_ok() {
+            counters.commits.add(1);
+        } else {
+            counters.failed_commits.add(1);
+        }
         stored.map_err(|failure| failure.context("cannot commit offsets"))
     }
 }
@@ -98,16 +110,18 @@ impl Host for SinkHost {
     fn reject<'a>(&'a self, origin: &'a Origin, failure: Failure) -> Attempt<'a> {
         Box::pin(async move {
             let skipped = self.skip(origin, &Fault { stage: Stage::PUT, failure }).await;
-            skipped.inspect_err(|failure| {
+            if let Err(failure) = &skipped {
+                // The first refusal is kept, because it names the record that has stopped the task.
                 self.refusal.borrow_mut().get_or_insert_with(|| failure.clone());
-            })
+            }
+            skipped
         })
     }
 
     fn commit<'a>(&'a self, offsets: &'a SinkOffsets) -> Attempt<'a> {
         Box::pin(async move {
-            self.settle().await?;
-            if offsets.is_empty() { Ok(()) } else { self.store(offsets, OWN_COMMIT_TIMEOUT).await }
+            self.wait_for_dead_letters().await?;
+            if offsets.is_empty() { Ok(()) } else { self.store(offsets, SINK_COMMIT_TIMEOUT).await }
         })
     }
 }

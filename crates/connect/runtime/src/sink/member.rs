@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use klamm_base::{SortedSet, TopicPartition, lock};
 use klamm_client_core::ClientFault;
-use klamm_client_core::consumer::{ConsumedRecord, OffsetSpec, StartAt};
+use klamm_client_core::consumer::{ConsumedRecord, OffsetSpec, ReadFault, StartAt};
 use klamm_client_core::group::{
     Committed, GroupConsumer, RebalanceListener, RebalancingMember, Subscription,
 };
@@ -23,7 +23,7 @@ use tokio::time::Instant;
 use crate::config::clients::Client;
 use crate::config::common::{TOPICS, TOPICS_REGEX};
 use crate::config::connector::ConnectorConfig;
-use crate::errors::kinds::of_request;
+use crate::errors::kinds::request_failure;
 use crate::event::TaskId;
 
 /// If the consumer still has released partitions after this time, the group has changed its plan, and the sink gets them again.
@@ -34,12 +34,14 @@ type Held = Arc<lock::Mutex<SortedSet<TopicPartition>>>;
 
 /// The result of a poll.
 pub enum Arrival {
-    /// May be none.
+    /// The next records. The list may be empty.
     Records(Vec<ConsumedRecord>),
-    /// Call [`Member::hold`] before the next poll.
+    /// The group has assigned these partitions. Call [`Member::hold`] before the next poll.
     Assigned(Vec<TopicPartition>),
-    /// Call [`Member::release`] before the next poll. Offsets of lost partitions cannot be committed.
-    Revoked { partitions: Vec<TopicPartition>, are_lost: bool },
+    /// The group takes these partitions away. Commit, and call [`Member::release`] before the next poll.
+    Revoked(Vec<TopicPartition>),
+    /// Like [`Arrival::Revoked`], but the offsets of these partitions can no longer be committed.
+    Lost(Vec<TopicPartition>),
 }
 
 struct Listener {
@@ -48,11 +50,20 @@ struct Listener {
 }
 
 impl Listener {
-    async fn interrupt(&self, revoked: &BTreeSet<TopicPartition>, are_lost: bool) {
-        let partitions: Vec<_> =
-            revoked.iter().filter(|it| self.held.lock().contains(*it)).cloned().collect();
-        if !partitions.is_empty() && self.revocations.send(Arrival::Revoked { partitions, are_lost }).is_ok()
-        {
+    /// If the sink holds some of these partitions, tells [`Member::poll`] and never returns. That poll then
+    /// drops this future.
+    async fn interrupt(
+        &self,
+        revoked: &BTreeSet<TopicPartition>,
+        to_arrival: fn(Vec<TopicPartition>) -> Arrival,
+    ) {
+        let partitions: Vec<TopicPartition> =
+            revoked.iter().filter(|partition| self.held.lock().contains(*partition)).cloned().collect();
+        if partitions.is_empty() {
+            return;
+        }
+        let is_sent = self.revocations.send(to_arrival(partitions)).is_ok();
+        if is_sent {
             pending::<()>().await;
         }
     }
@@ -60,11 +71,11 @@ impl Listener {
 
 impl RebalanceListener for Listener {
     async fn revoked(&mut self, _: &mut RebalancingMember<'_>, partitions: &BTreeSet<TopicPartition>) {
-        self.interrupt(partitions, false).await;
+        self.interrupt(partitions, Arrival::Revoked).await;
     }
 
     async fn lost(&mut self, _: &mut RebalancingMember<'_>, partitions: &BTreeSet<TopicPartition>) {
-        self.interrupt(partitions, true).await;
+        self.interrupt(partitions, Arrival::Lost).await;
     }
 
     async fn assigned(&mut self, member: &mut RebalancingMember<'_>, partitions: &BTreeSet<TopicPartition>) {
@@ -74,17 +85,20 @@ impl RebalanceListener for Listener {
     }
 }
 
+/// A task as a member of its connector's consumer group.
 pub struct Member {
-    /// It is not locked while the sink is called, which may commit.
+    /// It is not locked while the sink is called, because the sink may commit.
     consumer: Mutex<GroupConsumer>,
     revocations: Mutex<mpsc::UnboundedReceiver<Arrival>>,
     held: Held,
+    /// The time of the last call of [`Member::release`].
     released_at: Cell<Instant>,
     polled_at: Cell<Instant>,
     /// After this time without a poll, the consumer leaves its group.
     poll_interval_max: Duration,
-    /// The partitions that begin where `auto.offset.reset` says at the moment, and have no committed offset yet.
-    unanchored: RefCell<SortedSet<TopicPartition>>,
+    /// The partitions without a committed offset whose start depends on the time at which it is looked up, as
+    /// with `auto.offset.reset=latest`.
+    with_moving_start: RefCell<SortedSet<TopicPartition>>,
     /// The offsets that the group has for the held partitions.
     pub committed: RefCell<SinkOffsets>,
 }
@@ -117,7 +131,7 @@ impl Member {
             released_at: Cell::new(Instant::now()),
             polled_at: Cell::new(Instant::now()),
             poll_interval_max,
-            unanchored: RefCell::default(),
+            with_moving_start: RefCell::default(),
             committed: RefCell::default(),
         })
     }
@@ -130,21 +144,23 @@ impl Member {
         tokio::select! {
             biased;
             Some(revoked) = revocations.recv() => return Ok(revoked),
-            waited = consumer.wait(timeout) => waited.map_err(|read| {
-                let place = read.partition.map_or_else(|| "its topics".to_owned(), |it| format!("the topic {}", it.topic));
-                of_request(&read.fault).context(format!("cannot read {place}"))
-            })?,
+            waited = consumer.wait(timeout) => waited.map_err(read_failure)?,
         };
         self.polled_at.set(Instant::now());
         let held = self.held.lock();
-        let is_leaving = |partition| {
+        // The consumer still owns a partition that the sink has released, until the rebalance goes on.
+        let is_leaving = |partition: &TopicPartition| {
             consumer.consumer().paused().contains(partition)
                 && self.released_at.get().elapsed() < RELEASE_TIMEOUT
         };
-        let new: Vec<_> =
-            consumer.owned().iter().filter(|it| !held.contains(*it) && !is_leaving(*it)).cloned().collect();
-        if !new.is_empty() {
-            return Ok(Arrival::Assigned(new));
+        let mut assigned = Vec::new();
+        for partition in consumer.owned() {
+            if !held.contains(partition) && !is_leaving(partition) {
+                assigned.push(partition.clone());
+            }
+        }
+        if !assigned.is_empty() {
+            return Ok(Arrival::Assigned(assigned));
         }
         let mut records = Vec::new();
         let max = consumer.consumer().options().max_poll_records;
@@ -157,7 +173,7 @@ impl Member {
 
     /// # Errors
     /// The last poll is so long ago that another task may have written later records of the held partitions.
-    pub fn check_not_expelled(&self) -> Result<(), Failure> {
+    pub fn check_poll_interval(&self) -> Result<(), Failure> {
         if self.polled_at.get().elapsed() <= self.poll_interval_max {
             return Ok(());
         }
@@ -167,13 +183,15 @@ impl Member {
         ))
     }
 
-    /// The first offsets of the partitions that would begin later in the next attempt. `polled` is the result of the last poll.
-    pub async fn unanchored_starts(&self, polled: &[ConsumedRecord]) -> SinkOffsets {
-        if self.unanchored.borrow().is_empty() {
+    /// The offsets at which reading has begun, for the partitions that would begin later in the next attempt
+    /// unless these offsets are committed. `polled` is the result of the last poll.
+    pub async fn uncommitted_starts(&self, polled: &[ConsumedRecord]) -> SinkOffsets {
+        if self.with_moving_start.borrow().is_empty() {
             return SinkOffsets::new();
         }
         let (mut starts, _) = self.positions().await;
-        starts.retain(|partition, _| self.unanchored.borrow().contains(partition));
+        starts.retain(|partition, _| self.with_moving_start.borrow().contains(partition));
+        // The positions are after the polled records. Going backwards leaves each partition's first offset.
         for record in polled.iter().rev() {
             if let Some(start) = starts.get_mut(&record.partition) {
                 start.offset = record.offset;
@@ -190,12 +208,12 @@ impl Member {
     pub async fn load_committed(&self, partitions: &[TopicPartition]) -> Result<SinkOffsets, Failure> {
         let found = self.consumer.lock().await.committed_offsets().await;
         let mut found =
-            found.map_err(|fault| of_request(&fault).context("cannot read the committed offsets"))?;
+            found.map_err(|fault| request_failure(&fault).context("cannot read the committed offsets"))?;
         let mut offsets = SinkOffsets::new();
-        for (partition, Committed { offset, metadata, .. }) in
-            partitions.iter().filter_map(|it| found.remove_entry(it))
-        {
-            offsets.insert(partition, SinkOffset { offset, metadata });
+        for partition in partitions {
+            if let Some((partition, Committed { offset, metadata, .. })) = found.remove_entry(partition) {
+                offsets.insert(partition, SinkOffset { offset, metadata });
+            }
         }
         self.committed.borrow_mut().extend(offsets.clone());
         Ok(offsets)
@@ -205,41 +223,47 @@ impl Member {
     pub async fn hold(&self, partitions: Vec<TopicPartition>, offsets: &SinkOffsets) {
         let mut consumer = self.consumer.lock().await;
         for partition in partitions {
-            let start = offsets.get(&partition).map(|at| StartAt::Offset(at.offset));
             let reset = consumer.consumer().reset();
-            if start.is_none() && !matches!(reset, None | Some(OffsetSpec::Earliest)) {
-                self.unanchored.borrow_mut().insert(partition.clone());
-            }
-            if let Some(start) = start.or(reset.map(StartAt::Spec)) {
-                consumer.seek(&partition, start);
+            if let Some(start) = offsets.get(&partition) {
+                consumer.seek(&partition, StartAt::Offset(start.offset));
+            } else if let Some(reset) = reset {
+                if !matches!(reset, OffsetSpec::Earliest) {
+                    self.with_moving_start.borrow_mut().insert(partition.clone());
+                }
+                consumer.seek(&partition, StartAt::Spec(reset));
             }
             self.held.lock().insert(partition);
         }
     }
 
-    /// The consumer resumes a partition when it gives it up.
+    /// Takes partitions from the sink, and pauses them so that no poll returns their records. The consumer
+    /// resumes a partition when it gives it up.
     pub async fn release(&self, partitions: &[TopicPartition]) {
         let mut consumer = self.consumer.lock().await;
         self.released_at.set(Instant::now());
         for partition in partitions {
             consumer.set_paused(partition, true);
             self.held.lock().remove(partition);
-            self.unanchored.borrow_mut().remove(partition);
+            self.with_moving_start.borrow_mut().remove(partition);
             self.committed.borrow_mut().remove(partition);
         }
     }
 
-    /// Lets records count as unread again.
-    pub async fn unread(&self, records: Vec<(TopicPartition, i64)>) {
+    /// Moves the positions back, so that the records with these partitions and offsets count as unread again.
+    pub async fn rewind(&self, records: Vec<(TopicPartition, i64)>) {
         let mut consumer = self.consumer.lock().await;
+        // A partition may have several runs of records. Going backwards leaves the position at its first one.
         for run in records.chunk_by(|a, b| a.0 == b.0).rev() {
-            consumer.seek(&run[0].0, StartAt::Offset(run[0].1));
+            let (partition, first_offset) = &run[0];
+            consumer.seek(partition, StartAt::Offset(*first_offset));
         }
     }
 
     pub async fn set_paused(&self, is_paused: bool) {
         let mut consumer = self.consumer.lock().await;
-        self.held().iter().for_each(|partition| consumer.set_paused(partition, is_paused));
+        for partition in self.held() {
+            consumer.set_paused(&partition, is_paused);
+        }
     }
 
     /// The offsets after the records that polls have returned, and the largest lag.
@@ -249,7 +273,8 @@ impl Member {
         let mut lag_max = 0;
         for partition in self.held() {
             if let Some((Some(offset), progress)) = consumer.consumer().progress(&partition) {
-                lag_max = lag_max.max(progress.ends.map_or(0, |ends| ends.readable - offset));
+                let lag = progress.ends.map_or(0, |ends| ends.readable - offset);
+                lag_max = lag_max.max(lag);
                 positions.insert(partition, SinkOffset { offset, metadata: String::new() });
             }
         }
@@ -259,15 +284,13 @@ impl Member {
     pub async fn commit(&self, offsets: &SinkOffsets) -> Result<(), ClientFault> {
         let mut request = BTreeMap::new();
         for (partition, SinkOffset { offset, metadata }) in offsets {
-            request.insert(
-                partition.clone(),
-                Committed { offset: *offset, leader_epoch: -1, metadata: metadata.clone() },
-            );
-            // After a failure, the group may have either offset.
+            let committed = Committed { offset: *offset, leader_epoch: -1, metadata: metadata.clone() };
+            request.insert(partition.clone(), committed);
+            // The known offset is forgotten first, because after a failure the group may have either one.
             self.committed.borrow_mut().remove(partition);
         }
         self.consumer.lock().await.commit_between_rounds(request).await?;
-        self.unanchored.borrow_mut().retain(|partition| !offsets.contains_key(partition));
+        self.with_moving_start.borrow_mut().retain(|partition| !offsets.contains_key(partition));
         self.committed.borrow_mut().extend(offsets.clone());
         Ok(())
     }
@@ -279,4 +302,12 @@ impl Member {
             tracing::debug!(error = ?fault.error_code(), "cannot leave the group");
         }
     }
+}
+
+fn read_failure(read: ReadFault) -> Failure {
+    let place = match &read.partition {
+        Some(partition) => format!("the topic {}", partition.topic),
+        None => "its topics".to_owned(),
+    };
+    request_failure(&read.fault).context(format!("cannot read {place}"))
 }

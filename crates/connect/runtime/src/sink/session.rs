@@ -16,7 +16,7 @@ use super::commits::select;
 use super::host::SinkHost;
 use super::member::Arrival;
 use crate::config::connector::ConnectorConfig;
-use crate::config::worker_table::{FLUSH_TIMEOUT, GRACEFUL_TIMEOUT};
+use crate::config::worker_table::{FLUSH_INTERVAL, FLUSH_TIMEOUT, GRACEFUL_TIMEOUT};
 use crate::errors::policy::Fault;
 use crate::event::{State, TaskId};
 use crate::instance::{Command, Instance, thread};
@@ -26,7 +26,7 @@ use crate::stages::Stages;
 /// Maximum time between two calls of `put`.
 const TICK: Duration = Duration::from_secs(1);
 
-/// Keeps an idle task from spinning.
+/// Minimum time between two periodic commits. It keeps an idle task from spinning.
 const COMMIT_INTERVAL_MIN: Duration = Duration::from_millis(10);
 
 type Open = for<'a> fn(&'a Settings, &'a Context) -> Attempt<'a, Box<dyn SinkTask>>;
@@ -40,6 +40,7 @@ struct Session<'a> {
     commit_interval: Duration,
     commit_timeout: Duration,
     committed_at: Instant,
+    /// When `put` is called even if no record has arrived.
     next_tick: Instant,
     is_paused: bool,
 }
@@ -68,12 +69,14 @@ async fn attempt(
     let opening = async {
         let stages = Stages::new(config)?;
         let host = Rc::new(SinkHost::open(config, instance, id).await?);
-        // Otherwise the successors of an abandoned task would get its partitions only after the consumer's session.
+        // An abandoned task still leaves its group. Otherwise its successors would get its partitions only
+        // after the consumer's session has timed out.
         let member = host.member.clone();
         thread::set_last_step(Some(Box::pin(async move { member.leave().await })));
-        let commit_interval = config.worker.commit_interval(flushes_cheaply).max(COMMIT_INTERVAL_MIN);
+        let commit_interval = commit_interval(config, flushes_cheaply);
+        let task = open(&config.settings, &setup.context(config, host.clone())).await?;
         Ok::<_, Failure>(Session {
-            task: open(&config.settings, &setup.context(config, host.clone())).await?,
+            task,
             instance,
             host,
             stages,
@@ -100,8 +103,18 @@ async fn attempt(
     if timeout(config.worker.duration(&GRACEFUL_TIMEOUT), closing).await.is_err() {
         instance.warn("it has not closed within task.shutdown.graceful.timeout.ms");
     }
-    // The sink may have replaced the failure that names the record.
-    session.host.check().and(worked)
+    // A rejection takes precedence: the sink may have replaced that failure, which names the record.
+    session.host.check_rejections()?;
+    worked
+}
+
+fn commit_interval(config: &ConnectorConfig<'_>, flushes_cheaply: bool) -> Duration {
+    let interval = if flushes_cheaply {
+        config.worker.cheap_commit_interval()
+    } else {
+        config.worker.duration(&FLUSH_INTERVAL)
+    };
+    interval.max(COMMIT_INTERVAL_MIN)
 }
 
 impl Session<'_> {
@@ -110,14 +123,17 @@ impl Session<'_> {
         loop {
             let command = self.instance.command();
             if command.is_stop() {
-                return self.revoke(self.host.member.held(), false).await;
+                return self.commit_and_release(self.host.member.held()).await;
             }
-            if self.is_paused == (command == Command::STARTED) {
-                self.toggle_pause().await?;
+            let should_pause = command != Command::STARTED;
+            if self.is_paused != should_pause {
+                self.set_paused(should_pause).await?;
             }
-            let wait = match self.is_paused {
-                true => TICK,
-                false => self.next_commit().min(self.next_tick).saturating_duration_since(Instant::now()),
+            let wait = if self.is_paused {
+                TICK
+            } else {
+                let deadline = self.next_commit().min(self.next_tick);
+                deadline.saturating_duration_since(Instant::now())
             };
             let arrival = tokio::select! {
                 biased;
@@ -128,7 +144,8 @@ impl Session<'_> {
                 Arrival::Records(records) if self.is_paused && records.is_empty() => {}
                 Arrival::Records(records) => self.deliver(records).await?,
                 Arrival::Assigned(partitions) => self.assign(partitions).await?,
-                Arrival::Revoked { partitions, are_lost } => self.revoke(partitions, are_lost).await?,
+                Arrival::Revoked(partitions) => self.commit_and_release(partitions).await?,
+                Arrival::Lost(partitions) => self.release(partitions).await?,
             }
             if !self.is_paused && Instant::now() >= self.next_commit() {
                 self.commit().await?;
@@ -140,14 +157,16 @@ impl Session<'_> {
         self.committed_at + self.instance.commit_interval(self.commit_interval)
     }
 
-    /// A paused task stays in its group.
-    async fn toggle_pause(&mut self) -> Result<(), Failure> {
-        self.is_paused = !self.is_paused;
-        self.host.member.set_paused(self.is_paused).await;
-        if self.is_paused {
+    /// Pauses or resumes the task. A paused task stays in its group.
+    async fn set_paused(&mut self, is_paused: bool) -> Result<(), Failure> {
+        self.is_paused = is_paused;
+        self.host.member.set_paused(is_paused).await;
+        if is_paused {
             self.commit().await?;
+            self.instance.report(State::Paused, None);
+        } else {
+            self.instance.report(State::Running, None);
         }
-        self.instance.report(if self.is_paused { State::Paused } else { State::Running }, None);
         Ok(())
     }
 
@@ -161,40 +180,54 @@ impl Session<'_> {
         Ok(())
     }
 
-    async fn revoke(&mut self, partitions: Vec<TopicPartition>, are_lost: bool) -> Result<(), Failure> {
-        if !are_lost {
-            self.commit().await?;
-        }
+    async fn commit_and_release(&mut self, partitions: Vec<TopicPartition>) -> Result<(), Failure> {
+        self.commit().await?;
+        self.release(partitions).await
+    }
+
+    /// Takes partitions away from the sink.
+    async fn release(&mut self, partitions: Vec<TopicPartition>) -> Result<(), Failure> {
         self.host.member.release(&partitions).await;
         self.instance.counters.partitions.set(self.host.member.held().len() as u64);
         if partitions.is_empty() { Ok(()) } else { self.task.revoked(&partitions).await }
     }
 
-    /// The records before one that stops the task are written and committed, so that the group's offset is that of this record.
+    /// Converts and transforms the records of a poll, and passes them to the sink.
+    ///
+    /// If a record stops the task, those before it are written and committed, so that the group's offset is
+    /// that of this record.
     async fn deliver(&mut self, consumed: Vec<ConsumedRecord>) -> Result<(), Failure> {
-        // Otherwise a restart would apply `auto.offset.reset` again, and skip what has arrived since.
-        let starts = self.host.member.unanchored_starts(&consumed).await;
-        if !self.store(&starts).await? {
-            self.host.member.unread(consumed.into_iter().map(|it| (it.partition, it.offset)).collect()).await;
+        // The start of a new partition is committed before the sink gets its records. Otherwise a restart
+        // would apply `auto.offset.reset` again, and skip what has arrived since.
+        let starts = self.host.member.uncommitted_starts(&consumed).await;
+        let are_starts_committed = self.store(&starts).await?;
+        if !are_starts_committed {
+            let unread = consumed.into_iter().map(|record| (record.partition, record.offset));
+            self.host.member.rewind(unread.collect()).await;
             return Ok(());
         }
-        self.note(&consumed);
+        self.count_and_report_topics(&consumed);
         // Lets the consumer send its next request.
         tokio::task::yield_now().await;
         let mut records = Vec::with_capacity(consumed.len());
         let mut rest = consumed.into_iter().map(origin_of);
         while let Some(origin) = rest.next() {
             match self.convert(&origin).await {
-                Ok(record) => records.extend(record.map(|record| SinkRecord { record, origin })),
+                Ok(Some(record)) => records.push(SinkRecord { record, origin }),
+                Ok(None) => {}
                 Err(fault) => {
-                    let Err(failure) = Box::pin(self.host.skip(&origin, &fault)).await else { continue };
-                    let unread = std::iter::once(origin).chain(rest).map(|it| (it.partition, it.offset));
-                    self.host.member.unread(unread.collect()).await;
-                    return self.end_before(records, failure).await;
+                    let skipped = Box::pin(self.host.skip(&origin, &fault)).await;
+                    if let Err(failure) = skipped {
+                        let unread = std::iter::once(origin).chain(rest);
+                        let places = unread.map(|origin| (origin.partition, origin.offset));
+                        self.host.member.rewind(places.collect()).await;
+                        return self.end_before(records, failure).await;
+                    }
                 }
             }
         }
-        if records.is_empty() && Instant::now() < self.next_tick { Ok(()) } else { self.put(records).await }
+        let is_put_due = !records.is_empty() || Instant::now() >= self.next_tick;
+        if is_put_due { self.put(records).await } else { Ok(()) }
     }
 
     /// Writes and commits the last records of the attempt, and returns `failure`.
@@ -202,22 +235,23 @@ impl Session<'_> {
         self.put(records).await?;
         // After a transient failure, the next attempt gets the records that the sink still keeps.
         if failure.kind != FailureKind::Transient {
-            self.host.member.check_not_expelled()?;
+            self.host.member.check_poll_interval()?;
             self.task.drain().await?;
         }
         self.commit().await?;
         Err(failure)
     }
 
-    fn note(&self, consumed: &[ConsumedRecord]) {
+    fn count_and_report_topics(&self, consumed: &[ConsumedRecord]) {
         self.instance.counters.received.add(consumed.len());
         if self.tracks_topics {
-            let runs = consumed.chunk_by(|a, b| a.partition.topic == b.partition.topic);
-            runs.for_each(|run| self.instance.report_topic(&run[0].partition.topic));
+            for run in consumed.chunk_by(|a, b| a.partition.topic == b.partition.topic) {
+                self.instance.report_topic(&run[0].partition.topic);
+            }
         }
     }
 
-    /// `None` if a transform drops the record.
+    /// Applies the converters and the transforms to a record; `None` if a transform drops it.
     async fn convert(&mut self, origin: &Origin) -> Result<Option<Record>, Fault> {
         let stages = &mut self.stages;
         let policy = &self.host.policy;
@@ -234,30 +268,34 @@ impl Session<'_> {
             let value = stages.header.decode(topic, value.as_ref(), policy).await?;
             record.headers.push(Header { key: Arc::from(String::from_utf8_lossy(key)), value });
         }
-        Ok((stages.transforms.apply(&mut record, Some(origin))? == Verdict::Keep).then_some(record))
+        match stages.transforms.apply(&mut record, Some(origin))? {
+            Verdict::Keep => Ok(Some(record)),
+            Verdict::Drop => Ok(None),
+        }
     }
 
     async fn put(&mut self, records: Vec<SinkRecord>) -> Result<(), Failure> {
         // A sink that stores offsets with its data must not get past a record whose dead letter may still be lost.
-        self.host.settle().await?;
-        self.host.member.check_not_expelled()?;
+        self.host.wait_for_dead_letters().await?;
+        self.host.member.check_poll_interval()?;
         let count = records.len();
         self.task.put(records).await?;
         self.instance.counters.sent.add(count);
         self.next_tick = Instant::now() + TICK;
-        self.host.check()
+        self.host.check_rejections()
     }
 
-    /// If only the group's coordinator fails, the next commit repeats it.
+    /// Flushes the sink, and commits the offsets that it confirms. A transient failure of the group's
+    /// coordinator does not end the task, because the next commit stores these offsets or later ones.
     async fn commit(&mut self) -> Result<(), Failure> {
         self.instance.check_not_abandoned()?;
         let (positions, lag_max) = self.host.member.positions().await;
         self.instance.counters.lag_max.set(lag_max.unsigned_abs());
         if !positions.is_empty() {
-            self.host.member.check_not_expelled()?;
+            self.host.member.check_poll_interval()?;
             let mut flushed = positions.clone();
             self.task.flush(&mut flushed).await?;
-            self.host.settle().await?;
+            self.host.wait_for_dead_letters().await?;
             let offsets = select(&positions, &self.host.member.committed.borrow(), flushed);
             self.store(&offsets).await?;
         }
@@ -265,7 +303,7 @@ impl Session<'_> {
         Ok(())
     }
 
-    /// Returns false after a transient failure, which it logs.
+    /// Commits offsets to the group. Returns false after a transient failure, which it logs.
     async fn store(&self, offsets: &SinkOffsets) -> Result<bool, Failure> {
         if offsets.is_empty() {
             return Ok(true);
@@ -276,7 +314,8 @@ impl Session<'_> {
                 self.instance.warn(&failure.message);
                 Ok(false)
             }
-            stored => stored.map(|()| true),
+            Err(failure) => Err(failure),
+            Ok(()) => Ok(true),
         }
     }
 }

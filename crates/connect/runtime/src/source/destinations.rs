@@ -16,35 +16,37 @@ use crate::instance::Instance;
 use crate::setup::Setup;
 use crate::topics::admin::create_if_missing;
 
+/// The topics of one task.
 pub struct Destinations {
-    /// `None` if topics are not tracked.
+    /// The instance to which topics are reported; `None` if they are not tracked.
     tracker: Option<Arc<Instance>>,
+    /// The settings of new topics, and the client that creates them; `None` if the task creates none.
     creation: Option<(TopicCreation, Cluster)>,
+    /// The topics that are known to exist.
     existing: SortedSet<Arc<str>>,
 }
 
 impl Destinations {
     pub fn new(setup: &Setup, config: &ConnectorConfig<'_>, id: &TaskId) -> Result<Destinations, Failure> {
         let mut creation = None;
-        if config.worker.settings.flag(&TOPIC_CREATION)
-            && let Some(groups) =
-                TopicCreation::new(&config.settings).map_err(|problems| refused(&problems))?
-        {
-            creation = Some((
-                groups,
-                config.client(Client::Admin, &format!("connector-adminclient-{id}"))?.admin()?,
-            ));
+        if config.worker.settings.flag(&TOPIC_CREATION) {
+            let groups = TopicCreation::new(&config.settings).map_err(|problems| refused(&problems))?;
+            if let Some(groups) = groups {
+                let admin = config.client(Client::Admin, &format!("connector-adminclient-{id}"))?.admin()?;
+                creation = Some((groups, admin));
+            }
         }
         let tracker = setup.tracks_topics().then(|| setup.instance.clone());
         Ok(Destinations { tracker, creation, existing: SortedSet::default() })
     }
 
-    /// Is called before records are sent to a topic.
+    /// Creates a topic if necessary, and reports it. Call it before records are sent to the topic.
     pub async fn prepare(&mut self, topic: &Arc<str>) -> Result<(), Failure> {
         if let Some((groups, cluster)) = &self.creation
             && !self.existing.contains(topic)
         {
-            Box::pin(create_if_missing(cluster, &groups.topic(topic)?)).await?;
+            let new_topic = groups.topic(topic)?;
+            Box::pin(create_if_missing(cluster, &new_topic)).await?;
             self.existing.insert(topic.clone());
         }
         if let Some(tracker) = &self.tracker {

@@ -14,23 +14,28 @@ use crate::stages::{Conversion, Stages};
 /// A part of the buffer; `None` is null.
 type Part = Option<Range<usize>>;
 
+/// The records of one poll. The same buffers serve the next poll.
 #[derive(Default)]
 pub struct Encoded {
+    /// The headers, keys and values of all records.
     bytes: Vec<u8>,
+    /// The places of the key and the value of each header in `bytes`.
     headers: Vec<(Range<usize>, Part)>,
-    pub records: Vec<Placed>,
+    pub records: Vec<EncodedRecord>,
 }
 
 /// A record whose bytes are in the buffer.
-pub struct Placed {
+pub struct EncodedRecord {
     pub topic: Arc<str>,
-    /// For its receipt.
+    /// The token for its receipt, if the source wants one.
     pub token: Option<u64>,
+    /// Number of bytes of its headers, key and value.
     pub size: usize,
     partition: Option<i32>,
     timestamp_ms: Option<i64>,
     key: Part,
     value: Part,
+    /// Its headers, as indexes into those of the [`Encoded`].
     headers: Range<usize>,
 }
 
@@ -51,16 +56,19 @@ impl Encoded {
         self.records.clear();
         let mut tracked = batch.tracked.iter().peekable();
         for (index, mut record) in batch.records.drain(..).enumerate() {
-            let token = tracked.next_if(|(tracked, _)| *tracked == index).map(|(_, token)| *token);
+            // The tokens are in the order of their records, so only the next one can be that of this record.
+            let entry = tracked.next_if(|(tracked_index, _)| *tracked_index == index);
+            let token = entry.map(|(_, token)| *token);
             if let Err(fault) = self.push(&mut record, token, stages, policy).await {
                 let content = || format!("key {}, value {}", record.key.value, record.value.value);
-                policy.judge(&fault, &|| place(&record.topic, &batch.offsets), &content)?;
+                policy.skip_or_fail(&fault, &|| place(&record.topic, &batch.offsets), &content)?;
             }
         }
         Ok(())
     }
 
-    /// After a fault, no record refers to what was appended.
+    /// Transforms and converts one record. After a fault its bytes stay in the buffer, but no record refers
+    /// to them.
     async fn push(
         &mut self,
         record: &mut Record,
@@ -72,7 +80,9 @@ impl Encoded {
             return Ok(());
         }
         // -1 is Kafka's "no timestamp".
-        if let Some(timestamp) = record.timestamp_ms.filter(|timestamp| *timestamp < -1) {
+        if let Some(timestamp) = record.timestamp_ms
+            && timestamp < -1
+        {
             let failure = Failure::bad_record(format!("Invalid record timestamp {timestamp}"));
             return Err(Fault { stage: Stage::PRODUCE, failure });
         }
@@ -87,7 +97,7 @@ impl Encoded {
         }
         let key = self.append(&mut stages.key, topic, &record.key, policy).await?;
         let value = self.append(&mut stages.value, topic, &record.value, policy).await?;
-        self.records.push(Placed {
+        self.records.push(EncodedRecord {
             topic: topic.clone(),
             token,
             size: self.bytes.len() - start,
@@ -100,6 +110,7 @@ impl Encoded {
         Ok(())
     }
 
+    /// Converts a key, a value or a header into the buffer, and returns its place there.
     async fn append(
         &mut self,
         conversion: &mut Conversion,
@@ -120,14 +131,14 @@ impl Encoded {
             .collect()
     }
 
-    pub fn record<'a>(&'a self, placed: &Placed, headers: &'a [HeaderRef<'a>]) -> RecordRef<'a> {
+    pub fn record<'a>(&'a self, encoded: &EncodedRecord, headers: &'a [HeaderRef<'a>]) -> RecordRef<'a> {
         RecordRef {
-            partition: placed.partition,
-            key: self.part(&placed.key),
-            value: self.part(&placed.value),
+            partition: encoded.partition,
+            key: self.part(&encoded.key),
+            value: self.part(&encoded.value),
             shared_value: None,
-            headers: &headers[placed.headers.clone()],
-            timestamp_ms: placed.timestamp_ms,
+            headers: &headers[encoded.headers.clone()],
+            timestamp_ms: encoded.timestamp_ms,
         }
     }
 
@@ -141,11 +152,9 @@ pub fn place(topic: &str, offsets: &[SourceOffset]) -> String {
     let text = |fields| String::from_utf8_lossy(&json::value(fields).unwrap_or_default()).into_owned();
     match offsets {
         [SourceOffset { partition, offset: Some(offset) }] => {
-            format!(
-                "a record for the topic {topic}, before the offset {} of {}",
-                text(offset),
-                text(partition)
-            )
+            let offset = text(offset);
+            let partition = text(partition);
+            format!("a record for the topic {topic}, before the offset {offset} of {partition}")
         }
         _ => format!("a record for the topic {topic}"),
     }

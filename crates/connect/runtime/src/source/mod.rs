@@ -5,13 +5,13 @@
 //! ```
 //!
 //! - `session`: the loop; `encoded`: the bytes of a batch; `destinations`: its topics
-//! - `output`: the producer and its transactions; `ledger`: what is acknowledged
+//! - `output`: the producer and its transactions; `submitted`: what is acknowledged
 
 mod destinations;
 mod encoded;
-mod ledger;
 mod output;
 mod session;
+mod submitted;
 
 pub use output::{Hooks, Output};
 pub use session::run;

@@ -1,7 +1,7 @@
 //! The producer of a source, and its transactions.
 //!
 //! A task initialises a transactional producer only once, and keeps it after a transient failure. A second initialisation would
-//! fence the task's successor, if the task has been started elsewhere meanwhile.
+//! fence the task's successor, if the task has been started elsewhere meanwhile (invariant 37).
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use tokio::time::Instant;
 use crate::config::clients::Client;
 use crate::config::common::{BOUNDARY, BOUNDARY_INTERVAL};
 use crate::config::connector::ConnectorConfig;
-use crate::errors::kinds::of_transaction;
+use crate::errors::kinds::transaction_failure;
 use crate::event::TaskId;
 use crate::instance::Instance;
 use crate::offsets::connector::ConnectorOffsets;
@@ -35,19 +35,24 @@ pub trait Hooks: Send + Sync {
 /// When offsets are committed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Boundary {
-    /// Without transactions.
+    /// The task has no transactions, and commits its offsets at this interval.
     Periodic(Duration),
+    /// Each poll with records or offsets is one transaction.
     Poll,
+    /// A transaction ends when it has been open for this time.
     Interval(Duration),
+    /// The connector says when a transaction ends.
     Connector,
 }
 
 impl Boundary {
     fn of(config: &ConnectorConfig<'_>) -> Boundary {
         let settings = &config.settings;
-        let interval = config.worker.commit_interval(true);
+        let interval = config.worker.cheap_commit_interval();
+        if !config.is_exactly_once() {
+            return Boundary::Periodic(interval);
+        }
         match settings.text(&BOUNDARY).to_ascii_lowercase().as_str() {
-            _ if !config.is_exactly_once() => Boundary::Periodic(interval),
             "interval" if settings.is_set(&BOUNDARY_INTERVAL) => {
                 Boundary::Interval(settings.millis(&BOUNDARY_INTERVAL))
             }
@@ -67,13 +72,15 @@ impl Boundary {
     }
 }
 
+/// The producer of a source's task, with the state of its transaction.
 pub struct Output {
     pub producer: Producer,
     /// Maximum size of the records without a result. It is so far below `buffer.memory` that sending seldom waits for memory.
     pub waiting_bytes_max: usize,
     boundary: Boundary,
-    /// The beginning of the open transaction. Without transactions, the time of the last commit.
-    since: Option<Instant>,
+    /// With transactions, the beginning of the open one, or `None` if none is open. Without transactions, the
+    /// time of the last commit, which is never `None`.
+    uncommitted_since: Option<Instant>,
 }
 
 impl Output {
@@ -84,16 +91,20 @@ impl Output {
         id: &TaskId,
         hooks: Option<&dyn Hooks>,
     ) -> Result<&'a mut Output, Failure> {
-        let hooks = hooks.filter(|_| config.is_exactly_once());
+        let hooks = if config.is_exactly_once() { hooks } else { None };
         if let Some(hooks) = hooks {
             hooks.fence_earlier().await?;
             hooks.check_current().await?;
         }
-        let output = match kept.take().filter(Output::is_transactional) {
-            Some(output) => kept.insert(output),
-            // After a failure it is dropped, so that its initialisation does not go on.
-            None => kept.insert(Output::start(config, id).await?),
+        let transactional = kept.take().filter(Output::is_transactional);
+        let output = match transactional {
+            Some(output) => output,
+            // A new producer is kept only after its start. If that fails, the producer is dropped, so that
+            // its initialisation does not go on.
+            None => Output::start(config, id).await?,
         };
+        let output = kept.insert(output);
+        // The previous attempt may have left a transaction open.
         output.abort().await?;
         if let Some(hooks) = hooks {
             hooks.check_current().await?;
@@ -108,10 +119,10 @@ impl Output {
         let waiting_bytes_max = options.buffer_memory / 4;
         let mut producer = Producer::start(cluster, options);
         if transactional_id.is_some() {
-            producer.init_transactions().await.map_err(|fault| of_transaction(&fault))?;
+            producer.init_transactions().await.map_err(|fault| transaction_failure(&fault))?;
         }
-        let since = transactional_id.is_none().then(Instant::now);
-        Ok(Output { producer, waiting_bytes_max, boundary: Boundary::of(config), since })
+        let uncommitted_since = if transactional_id.is_some() { None } else { Some(Instant::now()) };
+        Ok(Output { producer, waiting_bytes_max, boundary: Boundary::of(config), uncommitted_since })
     }
 
     pub fn is_transactional(&self) -> bool {
@@ -120,7 +131,7 @@ impl Output {
 
     /// Whether a commit is possible now. Only the connector ends its own transactions.
     pub fn may_commit(&self) -> bool {
-        self.boundary != Boundary::Connector || self.since.is_none()
+        self.boundary != Boundary::Connector || self.uncommitted_since.is_none()
     }
 
     pub fn is_commit_due(&self, instance: &Instance, connector_ends: bool) -> bool {
@@ -128,39 +139,39 @@ impl Output {
             Boundary::Periodic(interval) => Boundary::Periodic(instance.commit_interval(interval)),
             transactional => transactional,
         };
-        self.since.is_some_and(|since| boundary.is_due(since.elapsed(), connector_ends))
+        self.uncommitted_since.is_some_and(|since| boundary.is_due(since.elapsed(), connector_ends))
     }
 
     /// Without transactions, begins the next interval.
     pub fn note_commit(&mut self) {
-        self.since = Some(Instant::now());
+        self.uncommitted_since = Some(Instant::now());
     }
 
     /// Begins a transaction, if one is needed and none is open.
     pub fn begin(&mut self) -> Result<(), Failure> {
-        if self.since.is_none() {
-            self.producer.begin_transaction().map_err(|fault| of_transaction(&fault))?;
-            self.since = Some(Instant::now());
+        if self.uncommitted_since.is_none() {
+            self.producer.begin_transaction().map_err(|fault| transaction_failure(&fault))?;
+            self.uncommitted_since = Some(Instant::now());
         }
         Ok(())
     }
 
     pub fn is_in_transaction(&self) -> bool {
-        self.is_transactional() && self.since.is_some()
+        self.is_transactional() && self.uncommitted_since.is_some()
     }
 
     /// Commits the open transaction with these offsets.
     pub async fn commit(&mut self, offsets: &ConnectorOffsets, entries: Vec<Entry>) -> Result<(), Failure> {
         offsets.commit_with(&mut self.producer, entries).await?;
-        self.since = None;
+        self.uncommitted_since = None;
         Ok(())
     }
 
     /// Aborts the transaction, if one is open. After a timeout it can be called again.
     pub async fn abort(&mut self) -> Result<(), Failure> {
         if self.is_in_transaction() {
-            self.producer.abort_transaction().await.map_err(|fault| of_transaction(&fault))?;
-            self.since = None;
+            self.producer.abort_transaction().await.map_err(|fault| transaction_failure(&fault))?;
+            self.uncommitted_since = None;
         }
         Ok(())
     }

@@ -12,11 +12,11 @@ use tokio::time::timeout;
 
 use super::destinations::Destinations;
 use super::encoded::{Encoded, place};
-use super::ledger::{Ledger, Run};
 use super::output::{Hooks, Output};
+use super::submitted::{Run, SubmittedRecords};
 use crate::config::connector::ConnectorConfig;
 use crate::config::worker_table::{FLUSH_TIMEOUT, GRACEFUL_TIMEOUT};
-use crate::errors::kinds::{of_record, unskippable};
+use crate::errors::kinds::{produce_failure, unskippable};
 use crate::errors::policy::{Fault, Policy, Stage};
 use crate::event::{State, TaskId};
 use crate::instance::{Command, Instance};
@@ -36,11 +36,13 @@ struct Session<'a> {
     policy: Policy,
     destinations: Destinations,
     encoded: Encoded,
-    ledger: Ledger,
+    submitted: SubmittedRecords,
     task: Box<dyn SourceTask>,
 }
 
 /// Returns without a failure only when the task has to stop, or wants to be closed during a pause.
+///
+/// `kept` has the transactional producer of an earlier attempt, if there is one, and keeps it for the next.
 pub async fn run(
     setup: &Setup,
     config: &ConnectorConfig<'_>,
@@ -54,12 +56,10 @@ pub async fn run(
         let stages = Stages::new(config)?;
         let destinations = Destinations::new(setup, config, id)?;
         let output = Output::prepare(kept, config, id, hooks).await?;
-        let offsets = Rc::new(
-            ConnectorOffsets::open(config, setup.environment.offsets.clone(), &id.to_string()).await?,
-        );
+        let worker_store = setup.environment.offsets.clone();
+        let offsets = Rc::new(ConnectorOffsets::open(config, worker_store, &id.to_string()).await?);
         let task = open(&config.settings, &setup.context(config, offsets.clone())).await?;
         let policy = Policy::new(Arc::clone(instance), &config.settings);
-        let (encoded, ledger) = Default::default();
         Ok::<_, Failure>(Session {
             config,
             instance,
@@ -68,8 +68,8 @@ pub async fn run(
             stages,
             policy,
             destinations,
-            encoded,
-            ledger,
+            encoded: Encoded::default(),
+            submitted: SubmittedRecords::default(),
             task,
         })
     };
@@ -88,7 +88,9 @@ pub async fn run(
         instance.warn("it has not closed within task.shutdown.graceful.timeout.ms");
     }
     // The records of a plain producer must not arrive after those of the next attempt.
-    kept.take_if(|output| !output.is_transactional());
+    if kept.as_ref().is_some_and(|output| !output.is_transactional()) {
+        *kept = None;
+    }
     result
 }
 
@@ -98,13 +100,16 @@ impl Session<'_> {
         loop {
             let command = self.instance.command();
             if command != Command::STARTED && self.output.may_commit() {
-                self.settle_all().await?;
+                self.flush_and_wait().await?;
                 self.commit().await?;
-                if !self.pause().await? {
+                let is_resumed = self.pause().await?;
+                if !is_resumed {
                     return Ok(());
                 }
                 self.instance.report(State::Running, None);
             } else if command.is_stop() {
+                // The connector has not ended its transaction, so `Session::end` aborts it. For a pause, the
+                // polls go on instead, until the connector ends it.
                 return Ok(());
             }
             let mut batch = Batch::default();
@@ -116,7 +121,7 @@ impl Session<'_> {
             self.send(&mut batch).await?;
             // The producer runs on this thread, and a source with a backlog may never wait.
             tokio::task::yield_now().await;
-            self.settle(self.output.waiting_bytes_max).await?;
+            self.wait_for_acknowledgements(self.output.waiting_bytes_max).await?;
             if self.output.is_commit_due(self.instance, batch.ends_transaction) {
                 self.commit().await?;
             } else if !self.output.is_transactional() {
@@ -129,11 +134,14 @@ impl Session<'_> {
     async fn pause(&mut self) -> Result<bool, Failure> {
         loop {
             let command = self.instance.command();
-            if command == Command::STARTED || command.is_stop() {
-                return Ok(!command.is_stop());
+            if command.is_stop() {
+                return Ok(false);
+            }
+            if command == Command::STARTED {
+                return Ok(true);
             }
             // A new task would repeat the records whose offsets could not be stored yet.
-            let is_committed = self.ledger.offsets.is_empty();
+            let is_committed = self.submitted.offsets.is_empty();
             if is_committed && self.task.paused().await? == Paused::Close {
                 return Ok(false);
             }
@@ -145,6 +153,7 @@ impl Session<'_> {
         }
     }
 
+    /// Passes the records of a batch to the producer, and notes its offsets after them.
     async fn send(&mut self, batch: &mut Batch) -> Result<(), Failure> {
         self.instance.counters.received.add(batch.records.len());
         self.encoded.fill(batch, &mut self.stages, &self.policy).await?;
@@ -152,81 +161,102 @@ impl Session<'_> {
             self.output.begin()?;
         }
         let headers = self.encoded.headers();
-        for placed in self.encoded.records.chunk_by(|a, b| a.topic == b.topic) {
-            let topic = placed[0].topic.clone();
+        for of_topic in self.encoded.records.chunk_by(|a, b| a.topic == b.topic) {
+            let topic = of_topic[0].topic.clone();
             self.destinations.prepare(&topic).await?;
             let records: Vec<RecordRef<'_>> =
-                placed.iter().map(|it| self.encoded.record(it, &headers)).collect();
+                of_topic.iter().map(|record| self.encoded.record(record, &headers)).collect();
             let sent = self.output.producer.send_all(&topic, &records).await;
-            let sent = sent.map_err(|it| {
-                unskippable(of_record(&it)).context(format!("cannot write to the topic {topic}"))
+            let sent = sent.map_err(|fault| {
+                unskippable(produce_failure(&fault)).context(format!("cannot write to the topic {topic}"))
             })?;
-            let tokens =
-                placed.iter().enumerate().filter_map(|(index, it)| Some((index, it.token?))).collect();
-            let bytes = placed.iter().map(|placed| placed.size).sum();
-            self.ledger.push_records(Run {
-                topic,
-                count: placed.len(),
-                bytes,
-                tokens,
-                results: sent.results(),
-            });
+            let mut tokens = Vec::new();
+            for (index, record) in of_topic.iter().enumerate() {
+                if let Some(token) = record.token {
+                    tokens.push((index, token));
+                }
+            }
+            let bytes = of_topic.iter().map(|record| record.size).sum();
+            let run = Run { topic, count: of_topic.len(), bytes, tokens, results: sent.results() };
+            self.submitted.push_records(run);
         }
-        let with_key = |offset: SourceOffset| Ok((json::key(self.config.name(), &offset.partition)?, offset));
-        let offsets = batch.offsets.drain(..).map(with_key).collect::<Result<_, Failure>>()?;
-        self.ledger.push_offsets(offsets);
+        let mut offsets = Vec::new();
+        for offset in batch.offsets.drain(..) {
+            let key = json::key(self.config.name(), &offset.partition)?;
+            offsets.push((key, offset));
+        }
+        self.submitted.push_offsets(offsets);
         Ok(())
     }
 
-    /// Takes the acknowledgements, and waits while more than `bytes_max` lack theirs.
-    async fn settle(&mut self, bytes_max: usize) -> Result<(), Failure> {
-        let judge = |topic: &str, fault: &ProduceFault| {
-            let failure =
-                if self.output.is_transactional() { unskippable(of_record(fault)) } else { of_record(fault) };
+    /// Takes the acknowledgements that have arrived, and waits while records of more than `bytes_max` bytes
+    /// lack theirs.
+    async fn wait_for_acknowledgements(&mut self, bytes_max: usize) -> Result<(), Failure> {
+        let skip_or_fail = |topic: &str, fault: &ProduceFault| {
+            let mut failure = produce_failure(fault);
+            // A transaction cannot be committed without one of its records.
+            if self.output.is_transactional() {
+                failure = unskippable(failure);
+            }
             let content = || "its content is no longer known".to_owned();
-            self.policy.judge(&Fault { stage: Stage::PRODUCE, failure }, &|| place(topic, &[]), &content)
+            self.policy.skip_or_fail(
+                &Fault { stage: Stage::PRODUCE, failure },
+                &|| place(topic, &[]),
+                &content,
+            )
         };
         poll_fn(|context| {
-            let polled = self.ledger.poll(context, bytes_max, &judge);
-            self.instance.counters.sent.add(take(&mut self.ledger.written));
-            self.instance.counters.active.set(self.ledger.active as u64);
+            let polled = self.submitted.poll(context, bytes_max, &skip_or_fail);
+            self.instance.counters.sent.add(take(&mut self.submitted.written));
+            self.instance.counters.active.set(self.submitted.active as u64);
             polled
         })
         .await
     }
 
-    async fn settle_all(&mut self) -> Result<(), Failure> {
+    async fn flush_and_wait(&mut self) -> Result<(), Failure> {
         self.output.producer.flush().await;
-        self.settle(0).await
+        self.wait_for_acknowledgements(0).await
     }
 
     async fn deliver_receipts(&mut self) -> Result<(), Failure> {
-        let receipts = take(&mut self.ledger.receipts);
+        let receipts = take(&mut self.submitted.receipts);
         if receipts.is_empty() { Ok(()) } else { self.task.delivered(&receipts).await }
     }
 
+    /// Commits the offsets before which all records are acknowledged, with the open transaction if there is
+    /// one. Then it tells the source.
     async fn commit(&mut self) -> Result<(), Failure> {
         if self.output.is_in_transaction() {
-            self.settle_all().await?;
+            self.flush_and_wait().await?;
             let entries = self.entries()?;
             self.output.commit(&self.offsets, entries).await?;
             self.instance.counters.commits.add(1);
         }
         self.deliver_receipts().await?;
-        if !self.output.is_transactional() && !self.store_offsets().await? {
-            return Ok(());
+        if !self.output.is_transactional() {
+            let is_stored = self.store_offsets().await?;
+            if !is_stored {
+                return Ok(());
+            }
         }
-        let committed: Vec<SourceOffset> = take(&mut self.ledger.offsets).into_values().collect();
+        let committed: Vec<SourceOffset> = take(&mut self.submitted.offsets).into_values().collect();
         if committed.is_empty() { Ok(()) } else { self.task.committed(&committed).await }
     }
 
+    /// The keys and values of the offsets that can be committed. It fails if the task may no longer commit.
     fn entries(&self) -> Result<Vec<Entry>, Failure> {
         self.instance.check_not_abandoned()?;
-        let offsets = self.ledger.offsets.iter();
-        offsets.map(|(key, it)| Ok((key.clone(), it.offset.as_ref().map(json::value).transpose()?))).collect()
+        let mut entries = Vec::new();
+        for (key, position) in &self.submitted.offsets {
+            let value = position.offset.as_ref().map(json::value).transpose()?;
+            entries.push((key.clone(), value));
+        }
+        Ok(entries)
     }
 
-    /// Without transactions. Returns false if the next commit has to repeat it.
+    /// Stores the offsets of a task without transactions. Returns false after a transient failure; the next
+    /// commit then repeats the write.
     async fn store_offsets(&mut self) -> Result<bool, Failure> {
         let entries = self.entries()?;
         let counters = &self.instance.counters;
@@ -234,15 +264,19 @@ impl Session<'_> {
         let written = timeout(self.config.worker.duration(&FLUSH_TIMEOUT), self.offsets.write(entries)).await;
         self.output.note_commit();
         match written.unwrap_or_else(|_| Err(Failure::transient("offset.flush.timeout.ms is over"))) {
-            Ok(()) => counters.commits.add(usize::from(has_offsets)),
+            Ok(()) => {
+                if has_offsets {
+                    counters.commits.add(1);
+                }
+                Ok(true)
+            }
             Err(failure) if failure.kind == FailureKind::Transient => {
                 counters.failed_commits.add(1);
                 self.instance.warn(&format!("cannot commit offsets: {failure}"));
-                return Ok(false);
+                Ok(false)
             }
-            Err(failure) => return Err(failure),
+            Err(failure) => Err(failure),
         }
-        Ok(true)
     }
 
     /// Aborts the open transaction, or stores what was acknowledged before a failure. The source is not called any more.
@@ -250,8 +284,9 @@ impl Session<'_> {
         let instance = self.instance;
         let limit = self.config.worker.duration(&FLUSH_TIMEOUT);
         if self.output.is_transactional() {
-            // If it is not complete, the next attempt waits for it.
+            // If the abort is not complete in time, the next attempt waits for it.
             let aborted = timeout(limit, self.output.abort()).await;
+            // A fatal failure of the abort ends the task, unless the work has already failed for good.
             let is_final = worked.as_ref().is_err_and(|failure| failure.kind != FailureKind::Transient);
             return match aborted {
                 Ok(Err(failure)) if failure.kind == FailureKind::Fatal && !is_final => Err(failure),
@@ -261,7 +296,7 @@ impl Session<'_> {
         if worked.is_err() {
             tokio::select! {
                 biased;
-                _ = timeout(limit, self.settle(0)) => {}
+                _ = timeout(limit, self.wait_for_acknowledgements(0)) => {}
                 _ = instance.overdue() => {}
             }
             if let Err(failure) = self.store_offsets().await {

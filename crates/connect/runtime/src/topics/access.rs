@@ -1,7 +1,7 @@
 //! The settings and clients of a compacted topic.
 
 use klamm_client_core::Cluster;
-use klamm_connect_api::Failure;
+use klamm_connect_api::{Failure, Setting};
 
 use super::admin::{check_compacted, create, partition_count};
 use crate::config::clients::{Client, ClientProperties};
@@ -17,6 +17,44 @@ pub enum InternalTopic {
     Statuses,
 }
 
+/// The worker's settings for one of its internal topics.
+struct TopicSettings {
+    name: Setting,
+    /// `None` if the topic must have exactly one partition.
+    partitions: Option<Setting>,
+    replicas: Setting,
+    /// The end of the ids of the topic's clients.
+    purpose: &'static str,
+}
+
+impl TopicSettings {
+    fn of(topic: InternalTopic) -> TopicSettings {
+        match topic {
+            InternalTopic::Configs => TopicSettings {
+                name: table::CONFIG_TOPIC,
+                partitions: None,
+                replicas: table::CONFIG_REPLICAS,
+                purpose: "configs",
+            },
+            InternalTopic::Offsets => TopicSettings {
+                name: table::OFFSET_TOPIC,
+                partitions: Some(table::OFFSET_PARTITIONS),
+                replicas: table::OFFSET_REPLICAS,
+                purpose: "offsets",
+            },
+            InternalTopic::Statuses => TopicSettings {
+                name: table::STATUS_TOPIC,
+                partitions: Some(table::STATUS_PARTITIONS),
+                replicas: table::STATUS_REPLICAS,
+                purpose: "statuses",
+            },
+        }
+    }
+}
+
+/// The settings below a prefix such as `offset.storage.` that the worker reads. All others are for the topic.
+const READ_BY_WORKER: [&str; 4] = ["topic", "partitions", "replication.factor", "file.filename"];
+
 /// A topic, and the clients that reach it.
 pub(crate) struct Access {
     pub topic: NewTopic,
@@ -31,22 +69,14 @@ pub(crate) struct Access {
 
 impl Access {
     pub fn new(config: &WorkerConfig, topic: InternalTopic) -> Access {
-        let (name, partitions, replicas, purpose) = match topic {
-            InternalTopic::Configs => (table::CONFIG_TOPIC, None, table::CONFIG_REPLICAS, "configs"),
-            InternalTopic::Offsets => {
-                (table::OFFSET_TOPIC, Some(table::OFFSET_PARTITIONS), table::OFFSET_REPLICAS, "offsets")
-            }
-            InternalTopic::Statuses => {
-                (table::STATUS_TOPIC, Some(table::STATUS_PARTITIONS), table::STATUS_REPLICAS, "statuses")
-            }
-        };
+        let TopicSettings { name, partitions, replicas, purpose } = TopicSettings::of(topic);
         let settings = &config.settings;
-        let mut configs = settings.with_prefix(name.name.trim_end_matches("topic"));
-        configs.retain(|name, _| {
-            !["topic", "partitions", "replication.factor", "file.filename"].contains(&&**name)
-        });
+        // For `offset.storage.topic`, the prefix is `offset.storage.`.
+        let prefix = name.name.trim_end_matches("topic");
+        let mut configs = settings.with_prefix(prefix);
+        configs.retain(|name, _| !READ_BY_WORKER.contains(&name.as_str()));
         configs.insert("cleanup.policy".to_owned(), "compact".to_owned());
-        let client = |client| config.own_client(client, &format!("{}-{purpose}", config.group_id()));
+        let client = |client| config.internal_client(client, &format!("{}-{purpose}", config.group_id()));
         Access {
             topic: NewTopic {
                 name: settings.text(&name).to_owned(),

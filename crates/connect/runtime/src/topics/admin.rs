@@ -9,9 +9,9 @@ use klamm_client_core::{ClientFault, Cluster};
 use klamm_connect_api::Failure;
 
 use crate::config::topic_creation::NewTopic;
-use crate::errors::kinds::of_request;
+use crate::errors::kinds::request_failure;
 
-/// Kafka's default.
+/// Maximum number of partitions in one response that describes a topic. It is Kafka's default.
 const PARTITIONS_PER_RESPONSE: i32 = 2000;
 
 /// `None` if the topic does not exist.
@@ -20,7 +20,7 @@ pub async fn partition_count(cluster: &Cluster, name: &str) -> Result<Option<usi
     match described.and_then(|mut topics| topics.remove(name).transpose()) {
         Ok(topic) => Ok(topic.map(|topic| topic.partitions.len())),
         Err(fault) if fault.error_code() == Some(ErrorCode::UnknownTopicOrPartition) => Ok(None),
-        Err(fault) => Err(of_request(&fault).context(format!("cannot describe the topic {name}"))),
+        Err(fault) => Err(request_failure(&fault).context(format!("cannot describe the topic {name}"))),
     }
 }
 
@@ -45,7 +45,8 @@ pub async fn create(cluster: &Cluster, topic: &NewTopic) -> Result<(), Failure> 
         configs: topic.configs.iter().map(config).collect(),
         ..CreatableTopic::default()
     };
-    let created = create_topics(cluster, vec![request], false).await;
+    let validate_only = false;
+    let created = create_topics(cluster, vec![request], validate_only).await;
     let Err(fault) = created.and_then(|mut topics| topics.remove(&topic.name).transpose()) else {
         return Ok(());
     };
@@ -56,10 +57,11 @@ pub async fn create(cluster: &Cluster, topic: &NewTopic) -> Result<(), Failure> 
         }
         _ => String::new(),
     };
-    Err(of_request(&fault).context(format!("cannot create the topic {}{remedy}", topic.name)))
+    Err(request_failure(&fault).context(format!("cannot create the topic {}{remedy}", topic.name)))
 }
 
-/// As in Java, a topic whose settings may not be read passes. `setting` has named the topic.
+/// Checks that a topic is only compacted. As in Java, it passes if the worker may not read its settings.
+/// `setting` is the setting that names the topic.
 pub async fn check_compacted(cluster: &Cluster, name: &str, setting: &str) -> Result<(), Failure> {
     let resource = Resource { kind: ResourceType::Topic, name: name.to_owned() };
     let described = describe_configs(cluster, std::slice::from_ref(&resource)).await;
@@ -67,17 +69,19 @@ pub async fn check_compacted(cluster: &Cluster, name: &str, setting: &str) -> Re
         Ok(configs) => configs.unwrap_or_default(),
         Err(ClientFault::Refused { error: ErrorCode::TopicAuthorizationFailed, .. }) => return Ok(()),
         Err(fault) => {
-            return Err(of_request(&fault).context(format!("cannot read the settings of the topic {name}")));
+            return Err(
+                request_failure(&fault).context(format!("cannot read the settings of the topic {name}"))
+            );
         }
     };
-    match configs.into_iter().find(|config| config.name == "cleanup.policy").and_then(|config| config.value) {
-        Some(policy) if policy.split(',').any(|entry| entry.trim() != "compact") => {
-            Err(Failure::fatal(format!(
-                "Topic '{name}' supplied via the '{setting}' property is required to have 'cleanup.policy=compact', but \
-             found the topic currently has 'cleanup.policy={policy}'. The broker would delete records that are still \
-             needed; change the topic's policy, or use another topic."
-            )))
-        }
-        _ => Ok(()),
+    let config = configs.into_iter().find(|config| config.name == "cleanup.policy");
+    let Some(policy) = config.and_then(|config| config.value) else { return Ok(()) };
+    if policy.split(',').all(|entry| entry.trim() == "compact") {
+        return Ok(());
     }
+    Err(Failure::fatal(format!(
+        "Topic '{name}' supplied via the '{setting}' property is required to have 'cleanup.policy=compact', \
+         but found the topic currently has 'cleanup.policy={policy}'. The broker would delete records that \
+         are still needed; change the topic's policy, or use another topic."
+    )))
 }

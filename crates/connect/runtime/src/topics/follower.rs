@@ -21,7 +21,7 @@ use super::reader::{Reader, Waiter};
 use super::writer::{self, Write};
 use crate::config::clients::ClientProperties;
 use crate::config::worker::WorkerConfig;
-use crate::errors::kinds::{of_record, of_request, unskippable};
+use crate::errors::kinds::{produce_failure, request_failure, unskippable};
 
 /// Maximum time for reading a topic from its beginning, or for waiting until an open transaction has timed out.
 pub(crate) const READ_TIMEOUT: Duration = Duration::from_secs(300);
@@ -40,10 +40,11 @@ pub struct Follower(Arc<Shared>);
 struct Shared {
     topic: String,
     cluster: Cluster,
-    /// For hiding secrets.
+    /// The consumer's properties, which are kept only to hide their secrets in messages.
     properties: ClientProperties,
     producer: ClientProperties,
     runtime: Handle,
+    /// The reader's position in partition 0.
     position: Arc<AtomicI64>,
     waiters: mpsc::UnboundedSender<Waiter>,
     writes: mpsc::Sender<Write>,
@@ -128,18 +129,13 @@ impl Follower {
     /// Transient after `limit`; fatal if access is refused.
     pub fn read_to_end(&self, limit: Duration) -> BoxFuture<'static, Result<(), Failure>> {
         let shared = self.0.clone();
-        let own = self.0.clone();
-        // A connection is driven by the runtime that has opened it.
-        let reading = self.0.runtime.spawn(async move { timeout(limit, own.read_to_end()).await });
+        let spawned = self.0.clone();
+        // A connection is driven by the runtime that has opened it, so the requests are made there.
+        let reading = self.0.runtime.spawn(async move { timeout(limit, spawned.read_to_end()).await });
         Box::pin(async move {
-            let late = |cause: String| {
-                Err(Failure::transient(format!("no result in {} ms{cause}", limit.as_millis())))
-            };
             let read = match reading.await {
                 Ok(Ok(read)) => read,
-                Ok(Err(_)) => {
-                    late(shared.cluster.unreachable().map(|it| format!(": {it}")).unwrap_or_default())
-                }
+                Ok(Err(_)) => Err(shared.timed_out(limit)),
                 Err(_) => Err(ended()),
             };
             read.map_err(|failure| shared.failed("read the end of", failure))
@@ -157,7 +153,7 @@ impl Follower {
         let is_queued = shared.writes.try_send(Write { records, done }).is_ok();
         Box::pin(async move {
             let written = match result.await {
-                Ok(written) => written.map_err(|fault| unskippable(of_record(&fault))),
+                Ok(written) => written.map_err(|fault| unskippable(produce_failure(&fault))),
                 Err(_) if is_queued => Err(ended()),
                 Err(_) => Err(Failure::transient("too many records are waiting for a broker")),
             };
@@ -176,8 +172,9 @@ impl Follower {
         producer: &Producer,
         records: Vec<(Bytes, Option<Bytes>)>,
     ) -> Result<(), Failure> {
-        let written = writer::acknowledged(writer::send(&self.0.topic, producer, records).await).await;
-        written.map_err(|fault| self.0.failed("write to", unskippable(of_record(&fault))))
+        let sent = writer::send(&self.0.topic, producer, records).await;
+        let written = writer::acknowledged(sent).await;
+        written.map_err(|fault| self.0.failed("write to", unskippable(produce_failure(&fault))))
     }
 
     /// Waits until all earlier writes have a result, at most for `limit`.
@@ -193,7 +190,7 @@ impl Shared {
             match self.high_watermarks().await {
                 Ok(ends) => break ends,
                 Err(fault) if fault.is_retriable() => tokio::time::sleep(RETRY_PAUSE).await,
-                Err(fault) => return Err(of_request(&fault)),
+                Err(fault) => return Err(request_failure(&fault)),
             }
         };
         let (done, result) = oneshot::channel();
@@ -203,13 +200,22 @@ impl Shared {
 
     async fn high_watermarks(&self) -> Result<Vec<(TopicPartition, i64)>, ClientFault> {
         let mut wanted = BTreeMap::new();
-        for leader in &self.cluster.topic(&self.topic, false).await?.partitions {
+        let may_create = false;
+        for leader in &self.cluster.topic(&self.topic, may_create).await?.partitions {
             wanted.insert(TopicPartition::new(self.topic.as_str(), leader.index), OffsetSpec::Latest);
         }
+        // With `read_committed`, the answer would be the last stable offsets, before any open transaction.
         let found = list_offsets(&self.cluster, &wanted, IsolationLevel::ReadUncommitted).await;
         found.into_iter().map(|(partition, found)| Ok((partition, found?.offset))).collect()
     }
 
+    /// The failure after a timeout. If no broker can be reached, it says why.
+    fn timed_out(&self, limit: Duration) -> Failure {
+        let cause = self.cluster.unreachable().map(|fault| format!(": {fault}")).unwrap_or_default();
+        Failure::transient(format!("no result in {} ms{cause}", limit.as_millis()))
+    }
+
+    /// Adds what was being done to a failure, and hides the secrets in it.
     fn failed(&self, verb: &str, failure: Failure) -> Failure {
         let message = self.properties.hide(&format!("cannot {verb} the topic {}: {failure}", self.topic));
         Failure { kind: failure.kind, message }

@@ -11,7 +11,7 @@ use klamm_connect_api::{Failure, FailureKind};
 use tokio::sync::{mpsc, oneshot};
 
 use crate::config::clients::ClientProperties;
-use crate::errors::kinds::of_request;
+use crate::errors::kinds::request_failure;
 
 /// Receives the records of a topic. Those of a partition are in their order.
 pub type OnRecord = Box<dyn FnMut(ConsumedRecord) + Send>;
@@ -51,7 +51,7 @@ impl Reader {
                 polled = self.consumer.poll(timeout) => match polled {
                     Ok(records) => records.into_iter().for_each(&mut self.on_record),
                     Err(fault) => {
-                        self.fail(of_request(&fault));
+                        self.fail(request_failure(&fault));
                         tokio::time::sleep(PAUSE_AFTER_FAULT).await;
                     }
                 },
@@ -60,27 +60,36 @@ impl Reader {
         }
     }
 
+    /// Adds a waiter, and begins to read those of its partitions that are not read yet.
     fn add(&mut self, waiter: Waiter) {
-        let read = self.consumer.positions();
-        if waiter.ends.iter().any(|(partition, _)| !read.contains_key(partition)) {
-            let mut all: Vec<TopicPartition> =
-                waiter.ends.iter().map(|(partition, _)| partition.clone()).collect();
-            all.retain(|partition| !read.contains_key(partition));
-            all.extend(read.into_keys());
-            self.consumer
-                .assign(all.into_iter().map(|partition| (partition, StartAt::Spec(OffsetSpec::Earliest))));
+        let assigned = self.consumer.positions();
+        let mut partitions: Vec<TopicPartition> = Vec::new();
+        for (partition, _) in &waiter.ends {
+            if !assigned.contains_key(partition) {
+                partitions.push(partition.clone());
+            }
+        }
+        if !partitions.is_empty() {
+            partitions.extend(assigned.into_keys());
+            let starts =
+                partitions.into_iter().map(|partition| (partition, StartAt::Spec(OffsetSpec::Earliest)));
+            self.consumer.assign(starts);
         }
         self.waiters.push(waiter);
     }
 
+    /// Logs the failure of a poll. Unless it is transient, the waiters get it too.
     fn fail(&mut self, failure: Failure) {
         let failure = failure.context(format!("cannot read the topic {}", self.topic));
         tracing::warn!("{}", self.properties.hide(&failure.message));
         if failure.kind != FailureKind::Transient {
-            self.waiters.drain(..).for_each(|waiter| drop(waiter.done.send(Err(failure.clone()))));
+            for waiter in self.waiters.drain(..) {
+                let _ = waiter.done.send(Err(failure.clone()));
+            }
         }
     }
 
+    /// Publishes the position, and removes the waiters whose offsets are reached or whose callers are gone.
     fn release_waiters(&mut self) {
         let consumer = &self.consumer;
         let position =
@@ -92,6 +101,8 @@ impl Reader {
             waiter.done.is_closed()
                 || waiter.ends.iter().all(|(partition, end)| position(partition).unwrap_or(0) >= *end)
         };
-        self.waiters.extract_if(.., is_over).for_each(|waiter| drop(waiter.done.send(Ok(()))));
+        for waiter in self.waiters.extract_if(.., is_over) {
+            let _ = waiter.done.send(Ok(()));
+        }
     }
 }

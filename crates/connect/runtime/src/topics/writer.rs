@@ -6,7 +6,7 @@ use klamm_client_core::producer::partitioner::partition_for_key;
 use klamm_client_core::producer::{Delivery, ProduceFault, RecordRef};
 use tokio::sync::{mpsc, oneshot};
 
-/// Keys and values to be written. Without any, it waits for the earlier ones.
+/// Keys and values to be written. A write without any is complete when all earlier writes are.
 pub(super) struct Write {
     pub records: Vec<(Bytes, Option<Bytes>)>,
     pub done: oneshot::Sender<Result<(), ProduceFault>>,
@@ -19,12 +19,17 @@ pub(super) async fn run(topic: String, producer: Producer, mut writes: mpsc::Rec
             producer.flush().await;
         }
         let sent = send(&topic, &producer, records).await;
-        tokio::spawn(async move { drop(done.send(acknowledged(sent).await)) });
+        // Another task waits for the acknowledgements, so that the next write can be sent meanwhile.
+        tokio::spawn(async move {
+            let written = acknowledged(sent).await;
+            let _ = done.send(written);
+        });
     }
     producer.flush().await;
 }
 
-/// The key selects the partition, whatever partitioner the producer has: only there does a value replace the earlier ones.
+/// Passes records to a producer. The key selects the partition, whatever partitioner the producer has,
+/// because compaction replaces the earlier values of a key only within one partition.
 pub(crate) async fn send(
     topic: &str,
     producer: &Producer,
@@ -49,6 +54,7 @@ pub(crate) async fn send(
     Ok(deliveries)
 }
 
+/// Waits until the records of a call of [`send`] are acknowledged.
 pub(super) async fn acknowledged(sent: Result<Vec<Delivery>, ProduceFault>) -> Result<(), ProduceFault> {
     for delivery in sent? {
         delivery.await?;

@@ -4,7 +4,7 @@ use klamm_connect_api::settings::{Kind, check, remarks};
 use klamm_connect_api::{Problem, Properties, Setting};
 
 use super::definitions::{common, listed};
-use super::report::{Definition, Validation};
+use super::report::{Definition, Row, Validation};
 use crate::config::common::{CONNECTOR_CLASS, TASK_CLASS, TOPICS, TOPICS_REGEX};
 use crate::config::connector::{ConnectorConfig, Placeholders, is_password};
 use crate::config::providers::PROVIDERS;
@@ -12,8 +12,8 @@ use crate::config::secrets::HIDDEN;
 use crate::config::spelling::meant_setting;
 use crate::config::topic_creation::prefixed;
 
-/// Properties that other parts of the validation judge.
-const JUDGED_ELSEWHERE: &[Setting] = &[
+/// Properties that other parts of the validation check.
+const CHECKED_ELSEWHERE: &[Setting] = &[
     Setting::prefix("transforms."),
     Setting::prefix("predicates."),
     Setting::prefix("key.converter."),
@@ -27,6 +27,7 @@ const JUDGED_ELSEWHERE: &[Setting] = &[
     TASK_CLASS,
 ];
 
+/// A validation while its rows are being added.
 pub(super) struct Checker<'a> {
     pub config: &'a ConnectorConfig<'a>,
     pub report: Validation,
@@ -38,13 +39,16 @@ impl<'a> Checker<'a> {
         Checker { config, report: Validation { class, ..Validation::default() } }
     }
 
+    /// Adds and checks the settings that all sources or all sinks have.
     pub fn add_common(&mut self) {
         let definitions = common(self.config.kind());
         let table: Vec<Setting> = definitions.iter().map(|definition| definition.setting).collect();
-        definitions.into_iter().for_each(|definition| self.define("", definition));
+        for definition in definitions {
+            self.define("", definition);
+        }
         let properties = self.config.settings.properties();
         self.add_errors(check(&table, properties));
-        let mut known = [&table[..], JUDGED_ELSEWHERE, self.config.class.settings].concat();
+        let mut known = [&table[..], CHECKED_ELSEWHERE, self.config.class.settings].concat();
         // A pattern takes the place of `topics`, which must then not be suggested.
         if self.config.settings.is_set(&TOPICS_REGEX) && !properties.contains_key(TOPICS.name) {
             known.retain(|setting| setting.name != TOPICS.name);
@@ -56,7 +60,7 @@ impl<'a> Checker<'a> {
     pub fn add_unused(&mut self, prefix: &str, table: &[Setting], properties: &Properties) {
         for remark in remarks(table, properties) {
             let is_unknown = Setting::find(table, &remark.name).is_none();
-            let meant = is_unknown.then(|| meant_setting(table, properties, &remark.name)).flatten();
+            let meant = if is_unknown { meant_setting(table, properties, &remark.name) } else { None };
             let mut remark = prefixed(prefix, remark);
             if let Some(meant) = meant {
                 let name = remark.name.clone();
@@ -69,21 +73,29 @@ impl<'a> Checker<'a> {
         }
     }
 
-    /// Returns whether the settings of the class are valid.
+    /// Adds and checks the settings of the connector's class. Returns whether each of them is valid.
     pub fn add_class(&mut self) -> bool {
         let config = self.config;
-        listed(config.class.settings).into_iter().for_each(|definition| self.define("", definition));
+        for definition in listed(config.class.settings) {
+            self.define("", definition);
+        }
         let mut table = config.class.settings.to_vec();
         table.retain(|setting| !setting.is_internal || config.settings.is_set(setting));
         let problems = check(&table, config.settings.properties());
-        let is_valid = problems.is_empty();
-        self.add_errors(if is_valid { (config.functions.check)(&config.settings) } else { problems });
-        is_valid
+        if !problems.is_empty() {
+            self.add_errors(problems);
+            return false;
+        }
+        // The connector's own check may read its settings, so it gets only valid ones.
+        self.add_errors((config.functions.check)(&config.settings));
+        true
     }
 
     /// Adds the row of a setting below `prefix`, with its value as Java shows it.
     pub fn define(&mut self, prefix: &str, definition: Definition) {
-        if let Some(group) = definition.group.as_ref().filter(|group| !self.report.groups.contains(group)) {
+        if let Some(group) = &definition.group
+            && !self.report.groups.contains(group)
+        {
             self.report.groups.push(group.clone());
         }
         let name = format!("{prefix}{}", definition.setting.name);
@@ -112,28 +124,12 @@ impl<'a> Checker<'a> {
         self.config.placeholders == Placeholders::Keep && names.any(|name| self.config.has_placeholder(name))
     }
 
+    /// Adds the problems that a probe has found, and removes the secrets from all rows.
     pub fn finish(mut self, probed: Vec<Problem>) -> Validation {
         let config = self.config;
         self.add_errors(probed);
         for row in &mut self.report.rows {
-            let raw = config.raw.get(&row.name);
-            if config.has_placeholder(&row.name) {
-                row.value = raw.cloned();
-                if config.placeholders == Placeholders::Keep {
-                    row.errors.clear();
-                }
-                for error in row.errors.iter_mut().filter(|error| error.starts_with("Invalid value")) {
-                    *error = format!(
-                        "Invalid value for configuration '{}': the value resolved from the config provider reference \
-                         failed validation",
-                        row.name
-                    );
-                }
-            } else if row.definition.is_none() {
-                row.value = raw
-                    .map(|raw| if is_password(config.plugins, &row.name) { HIDDEN } else { raw }.to_owned());
-            }
-            row.errors = row.errors.iter().map(|error| config.secrets.hide(error)).collect();
+            remove_secrets(config, row);
         }
         for Problem { name, message } in &config.unresolved {
             let row = self.report.row(name);
@@ -142,6 +138,37 @@ impl<'a> Checker<'a> {
         }
         self.report
     }
+}
+
+/// Whether the name of a property begins with one of these aliases and a dot.
+pub(super) fn is_below_alias(name: &str, aliases: &[&str]) -> bool {
+    aliases.iter().any(|alias| name.strip_prefix(*alias).is_some_and(|rest| rest.starts_with('.')))
+}
+
+fn remove_secrets(config: &ConnectorConfig<'_>, row: &mut Row) {
+    let raw = config.raw.get(&row.name);
+    if config.has_placeholder(&row.name) {
+        row.value = raw.cloned();
+        if config.placeholders == Placeholders::Keep {
+            // The errors are about the placeholder's own text, because its value was not read.
+            row.errors.clear();
+        }
+        // These messages quote the resolved value.
+        for error in row.errors.iter_mut().filter(|error| error.starts_with("Invalid value")) {
+            *error = format!(
+                "Invalid value for configuration '{}': the value resolved from the config provider reference \
+                 failed validation",
+                row.name
+            );
+        }
+    } else if row.definition.is_none() {
+        // Without a definition, only the name tells whether the value is a password.
+        row.value = match raw {
+            Some(_) if is_password(config.plugins, &row.name) => Some(HIDDEN.to_owned()),
+            _ => raw.cloned(),
+        };
+    }
+    row.errors = row.errors.iter().map(|error| config.secrets.hide(error)).collect();
 }
 
 /// A value as Java prints it after parsing; `None` if it has another type.

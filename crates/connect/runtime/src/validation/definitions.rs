@@ -9,14 +9,14 @@ use super::report::Definition;
 use crate::config::classes::ConnectorType;
 use crate::config::common::*;
 
-/// A setting with its group, its place there, its width and its label.
-type Placed = (Setting, &'static str, i32, &'static str, &'static str);
+/// A row of the tables below: a setting, its group, its place in the group, its width and its label.
+type CommonRow = (Setting, &'static str, i32, &'static str, &'static str);
 
 const COMMON: &str = "Common";
 const ERRORS: &str = "Error Handling";
 const EXACTLY_ONCE: &str = "Exactly Once Support";
 
-const OF_ALL: &[Placed] = &[
+const OF_ALL: &[CommonRow] = &[
     (NAME, COMMON, 1, "MEDIUM", "Connector name"),
     (CONNECTOR_CLASS, COMMON, 2, "LONG", "Connector class"),
     (
@@ -44,7 +44,7 @@ const OF_ALL: &[Placed] = &[
     (LOG_RECORDS, ERRORS, 5, "SHORT", "Log Error Details"),
 ];
 
-const OF_SINKS: &[Placed] = &[
+const OF_SINKS: &[CommonRow] = &[
     (TOPICS, COMMON, 4, "LONG", "Topics"),
     (TOPICS_REGEX, COMMON, 4, "LONG", "Topics regex"),
     (DEAD_LETTER_TOPIC, ERRORS, 6, "MEDIUM", "Dead Letter Queue Topic Name"),
@@ -52,7 +52,7 @@ const OF_SINKS: &[Placed] = &[
     (DEAD_LETTER_HEADERS, ERRORS, 8, "MEDIUM", "Enable Error Context Headers"),
 ];
 
-const OF_SOURCES: &[Placed] = &[
+const OF_SOURCES: &[CommonRow] = &[
     (CREATION_GROUPS, "Topic Creation", 1, "LONG", "Topic Creation Groups"),
     (EXACTLY_ONCE_SUPPORT, EXACTLY_ONCE, 2, "SHORT", "Exactly once support"),
     (BOUNDARY, EXACTLY_ONCE, 3, "SHORT", "Transaction Boundary"),
@@ -62,20 +62,21 @@ const OF_SOURCES: &[Placed] = &[
 
 /// The settings that all connectors of this type have.
 pub(super) fn common(kind: ConnectorType) -> Vec<Definition> {
-    let own = if kind == ConnectorType::Source { OF_SOURCES } else { OF_SINKS };
-    let definition = |&(setting, group, order, width, label): &Placed| Definition {
+    let of_kind = if kind == ConnectorType::Source { OF_SOURCES } else { OF_SINKS };
+    let definition = |&(setting, group, order, width, label): &CommonRow| Definition {
         group: Some(group.to_owned()),
         order,
         width,
         display_name: label.to_owned(),
         ..Definition::plain(&setting)
     };
-    OF_ALL.iter().chain(own).map(definition).collect()
+    OF_ALL.iter().chain(of_kind).map(definition).collect()
 }
 
 /// The settings of a table that users see.
 pub(super) fn listed(table: &[Setting]) -> Vec<Definition> {
-    table.iter().filter(|it| it.kind != Kind::Prefix && !it.is_internal).map(Definition::plain).collect()
+    let visible = table.iter().filter(|setting| setting.kind != Kind::Prefix && !setting.is_internal);
+    visible.map(Definition::plain).collect()
 }
 
 /// The response to `GET /connector-plugins/{class}/config`.
@@ -83,7 +84,8 @@ pub fn definitions_json(class: &Class) -> Value {
     let mut all = listed(class.settings);
     if let Factory::Connector(functions) = &class.factory {
         let mut common = common(ConnectorType::of(functions));
-        common.retain(|other| all.iter().all(|own| own.setting.name != other.setting.name));
+        // The definition of the class replaces a common one with the same name.
+        common.retain(|shared| all.iter().all(|of_class| of_class.setting.name != shared.setting.name));
         all.extend(common);
     }
     all.iter().map(|definition| definition.to_json(definition.setting.name)).collect()

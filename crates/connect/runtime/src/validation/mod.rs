@@ -19,7 +19,7 @@ use crate::config::refused;
 use crate::config::worker::WorkerConfig;
 use checker::Checker;
 
-/// Validates a configuration without I/O. Values with placeholders are not judged.
+/// Validates a configuration without I/O. Values with placeholders are not checked.
 ///
 /// # Errors
 /// Java's message, if `connector.class` is missing or unknown.
@@ -29,7 +29,8 @@ pub fn check(
     connector_config: &Properties,
 ) -> Result<Validation, String> {
     let config = ConnectorConfig::new(config, plugins, connector_config, Placeholders::Keep);
-    Ok(validate(&config.map_err(|failure| failure.message)?, Vec::new()))
+    let config = config.map_err(|failure| failure.message)?;
+    Ok(validate(&config, Vec::new()))
 }
 
 /// Validates a configuration, and adds the problems that a probe has found.

@@ -22,9 +22,10 @@ pub struct Definition {
 impl Definition {
     /// A setting without a group.
     pub(super) fn plain(setting: &Setting) -> Definition {
-        let default =
-            setting.default.map(|default| if setting.kind == Kind::Password { HIDDEN } else { default });
-        let default = default.map(str::to_owned);
+        let default = match setting.default {
+            Some(_) if setting.kind == Kind::Password => Some(HIDDEN.to_owned()),
+            default => default.map(str::to_owned),
+        };
         let display_name = setting.name.to_owned();
         Definition { setting: *setting, default, group: None, order: -1, width: "NONE", display_name }
     }
@@ -79,9 +80,9 @@ impl Validation {
     pub fn problems(&self) -> Vec<Problem> {
         let mut problems = Vec::new();
         for row in &self.rows {
-            problems.extend(
-                row.errors.iter().map(|error| Problem { name: row.name.clone(), message: error.clone() }),
-            );
+            for error in &row.errors {
+                problems.push(Problem { name: row.name.clone(), message: error.clone() });
+            }
         }
         problems
     }
@@ -104,14 +105,16 @@ impl Validation {
     /// Java's message for a request that stores this configuration; `None` if it is valid.
     pub fn refusal(&self) -> Option<String> {
         let errors: Vec<String> = self.problems().into_iter().map(|problem| problem.message).collect();
-        (!errors.is_empty()).then(|| {
-            format!(
-                "Connector configuration is invalid and contains the following {} error(s):\n{}\nYou can also find \
-                 the above list of errors at the endpoint `/connector-plugins/{{connectorType}}/config/validate`",
-                errors.len(),
-                errors.join("\n")
-            )
-        })
+        if errors.is_empty() {
+            return None;
+        }
+        Some(format!(
+            "Connector configuration is invalid and contains the following {} error(s):\n{}\nYou can also \
+             find the above list of errors at the endpoint \
+             `/connector-plugins/{{connectorType}}/config/validate`",
+            errors.len(),
+            errors.join("\n")
+        ))
     }
 
     /// The response to `PUT /connector-plugins/{class}/config/validate`.
@@ -134,10 +137,13 @@ impl Validation {
 
     /// The row with this name, which is appended if it is missing.
     pub(super) fn row(&mut self, name: &str) -> &mut Row {
-        let index = self.rows.iter().position(|row| row.name == name).unwrap_or_else(|| {
-            self.rows.push(Row { name: name.to_owned(), ..Row::default() });
-            self.rows.len() - 1
-        });
+        let index = match self.rows.iter().position(|row| row.name == name) {
+            Some(index) => index,
+            None => {
+                self.rows.push(Row { name: name.to_owned(), ..Row::default() });
+                self.rows.len() - 1
+            }
+        };
         &mut self.rows[index]
     }
 }

@@ -3,9 +3,9 @@
 use klamm_base::sorting::sort_by_key;
 use klamm_connect_api::plugin::{Class, Factory};
 use klamm_connect_api::settings::check;
-use klamm_connect_api::{Importance, Problem, Properties, Role, Setting};
+use klamm_connect_api::{Importance, Problem, Properties, Role, Setting, Settings};
 
-use super::checker::Checker;
+use super::checker::{Checker, is_below_alias};
 use super::definitions::listed;
 use super::report::Definition;
 use crate::config::classes::{find_class, names, not_found};
@@ -19,11 +19,15 @@ const VERSION: Setting = version("plugin.version").importance(Importance::High);
 
 /// What differs between transforms and predicates.
 struct Family {
+    /// The setting that lists the aliases.
     list: Setting,
+    /// The beginning of the names of the groups of rows.
     group: &'static str,
+    /// The name of Java's interface, which the labels of rows show.
     interface: &'static str,
     /// The settings below an alias that the worker reads.
-    own: &'static [Setting],
+    worker_settings: &'static [Setting],
+    /// Whether a class belongs to the family.
     contains: fn(&Factory) -> bool,
 }
 
@@ -32,14 +36,14 @@ const FAMILIES: [Family; 2] = [
         list: TRANSFORMS,
         group: "Transforms",
         interface: "Transformation",
-        own: &[PREDICATE, NEGATE],
+        worker_settings: &[PREDICATE, NEGATE],
         contains: |factory| matches!(factory, Factory::Transform(_)),
     },
     Family {
         list: PREDICATES,
         group: "Predicates",
         interface: "Predicate",
-        own: &[],
+        worker_settings: &[],
         contains: |factory| matches!(factory, Factory::Predicate(_)),
     },
 ];
@@ -56,18 +60,18 @@ pub(super) fn add_transforms_and_predicates(checker: &mut Checker<'_>) {
         for alias in &aliases {
             let prefix = format!("{list}.{alias}.");
             let group = format!("{}: {alias}", family.group);
-            // The rows of an alias that the configuration does not spell out would show the value of the placeholder.
-            if config.has_placeholder(list) && !config.raw.contains_key(&format!("{prefix}{}", TYPE.name)) {
-                checker
-                    .report
-                    .add_error(list, format!("{list} resolves to an alias without {list}.ALIAS.type"));
+            // The rows of an alias that the configuration does not spell out would show the value of the
+            // placeholder.
+            let has_type = config.raw.contains_key(&format!("{prefix}{}", TYPE.name));
+            if config.has_placeholder(list) && !has_type {
+                let message = format!("{list} resolves to an alias without {list}.ALIAS.type");
+                checker.report.add_error(list, message);
             } else if let Some(class) = add_type(checker, family, alias, &prefix, &group) {
                 add_settings(checker, family, &class, &prefix, &group);
             }
         }
         for name in settings.with_prefix(&format!("{list}.")).keys() {
-            if !aliases.iter().any(|alias| name.strip_prefix(alias).is_some_and(|rest| rest.starts_with('.')))
-            {
+            if !is_below_alias(name, &aliases) {
                 checker.remark(&format!("{list}.{name}"), &format!("its alias is not listed in {list}"));
             }
         }
@@ -85,17 +89,16 @@ fn add_type(
     for (order, setting, what) in [(0, TYPE, "type"), (1, VERSION, "version")] {
         let group = Some(group.to_owned());
         let display_name = format!("{} {what} for {alias}", family.interface);
-        checker.define(
-            prefix,
-            Definition { group, order, width: "LONG", display_name, ..Definition::plain(&setting) },
-        );
+        let definition =
+            Definition { group, order, width: "LONG", display_name, ..Definition::plain(&setting) };
+        checker.define(prefix, definition);
     }
     let config = checker.config;
     let name = format!("{prefix}{}", TYPE.name);
     let Some(written) = config.settings.properties().get(&name) else {
-        checker.add_errors(
-            check(&[TYPE], &Properties::new()).into_iter().map(|it| prefixed(prefix, it)).collect(),
-        );
+        // Checking no properties gives Kafka's message for the missing type.
+        let problems = check(&[TYPE], &Properties::new());
+        checker.add_errors(problems.into_iter().map(|problem| prefixed(prefix, problem)).collect());
         return None;
     };
     let class = find_class(config.plugins, written).filter(|class| (family.contains)(&class.factory));
@@ -109,17 +112,21 @@ fn add_type(
     class.copied()
 }
 
+/// Adds and checks the settings of one transform or predicate.
 fn add_settings(checker: &mut Checker<'_>, family: &Family, class: &Class, prefix: &str, group: &str) {
-    let table = [family.own, class.settings].concat();
+    let table = [family.worker_settings, class.settings].concat();
     let mut definitions = listed(&table);
-    sort_by_key(&mut definitions, |it| {
-        (!it.setting.is_required, it.setting.importance as u8, it.setting.name)
+    // The required settings come first, then the important ones. The places 0 and 1 are those of `add_type`.
+    sort_by_key(&mut definitions, |definition| {
+        let setting = &definition.setting;
+        (!setting.is_required, setting.importance as u8, setting.name)
     });
     for (order, definition) in (2..).zip(definitions) {
         checker.define(prefix, Definition { group: Some(group.to_owned()), order, ..definition });
     }
     let settings = unchecked(checker.config.settings.with_prefix(prefix));
-    checker.add_unused(prefix, &[&table[..], &[TYPE, VERSION]].concat(), settings.properties());
+    let known = [&table[..], &[TYPE, VERSION]].concat();
+    checker.add_unused(prefix, &known, settings.properties());
     let mut problems = check(&table, settings.properties());
     if problems.is_empty() && !checker.lacks_values(prefix) {
         let made = match class.factory {
@@ -127,23 +134,32 @@ fn add_settings(checker: &mut Checker<'_>, family: &Family, class: &Class, prefi
             Factory::Predicate(make) => make(&settings).map(drop),
             Factory::Connector(_) | Factory::Converter { .. } => Ok(()),
         };
-        problems.extend(made.err().map(|failure| Problem::new(&TYPE, format!("{prefix}*: {failure}"))));
-    }
-    match settings.optional(&PREDICATE) {
-        _ if family.own.is_empty() => {}
-        None if settings.is_set(&NEGATE) => problems.push(Problem::new(
-            &TYPE,
-            format!(
-                "Config '{prefix}negate' was provided but there is no config '{prefix}predicate' defining a predicate \
-                 to be negated."
-            ),
-        )),
-        Some(alias) if !checker.config.settings.list(&PREDICATES).contains(&alias) => {
-            problems.push(Problem::invalid(&PREDICATE, alias, "the alias is not listed in predicates"));
+        if let Err(failure) = made {
+            problems.push(Problem::new(&TYPE, format!("{prefix}*: {failure}")));
         }
-        _ => {}
+    }
+    let may_have_predicate = !family.worker_settings.is_empty();
+    if may_have_predicate {
+        problems.extend(check_predicate(&checker.config.settings, &settings, prefix));
     }
     checker.add_errors(problems.into_iter().map(|problem| prefixed(prefix, problem)).collect());
+}
+
+/// Checks `predicate` and `negate` in the settings of a transform, which are below `prefix`.
+fn check_predicate(connector: &Settings, transform: &Settings, prefix: &str) -> Option<Problem> {
+    match transform.optional(&PREDICATE) {
+        None if transform.is_set(&NEGATE) => {
+            let message = format!(
+                "Config '{prefix}negate' was provided but there is no config '{prefix}predicate' defining a \
+                 predicate to be negated."
+            );
+            Some(Problem::new(&TYPE, message))
+        }
+        Some(alias) if !connector.list(&PREDICATES).contains(&alias) => {
+            Some(Problem::invalid(&PREDICATE, alias, "the alias is not listed in predicates"))
+        }
+        _ => None,
+    }
 }
 
 pub(super) fn add_converters(checker: &mut Checker<'_>) {
@@ -157,44 +173,42 @@ pub(super) fn add_converters(checker: &mut Checker<'_>) {
         row.recommended = names(config.plugins, &has_role);
         row.value = class.map(|class| class.name.to_owned());
         if let Some(definition) = &mut row.definition {
-            definition.default =
-                Some(config.worker.hide(&ConverterChoice::of_worker(config.worker, role).class));
+            let of_worker = ConverterChoice::of_worker(config.worker, role);
+            definition.default = Some(config.worker.hide(&of_worker.class));
         }
         let prefix = format!("{}.", choice.setting);
-        let is_complete = match class {
-            Some(class) if !choice.is_default => {
-                add_converter_settings(checker, class, &prefix, &choice.properties)
-            }
-            _ => true,
-        };
+        let mut has_valid_settings = true;
         if choice.is_default {
+            let reason = format!("the connector does not set {}", choice.setting);
             for name in config.settings.with_prefix(&prefix).keys().filter(|name| *name != VERSION.name) {
-                checker.remark(
-                    &format!("{prefix}{name}"),
-                    &format!("the connector does not set {}", choice.setting),
-                );
+                checker.remark(&format!("{prefix}{name}"), &reason);
             }
+        } else if let Some(class) = class {
+            has_valid_settings = add_converter_settings(checker, class, &prefix, &choice.properties);
         }
         let made =
             find_converter(config.plugins, &choice, role).and_then(|found| match config.placeholders {
                 Placeholders::Resolve => found.make().map(drop),
-                // A converter may read its key stores.
+                // This validation does no I/O, and making a converter may read its key stores.
                 Placeholders::Keep => Ok(()),
             });
-        if let (true, Err(failure)) = (is_complete, made) {
+        // Invalid settings already have their errors, which this one would repeat.
+        if has_valid_settings && let Err(failure) = made {
             checker.report.add_error(choice.setting, failure.message);
         }
     }
 }
 
-/// Returns whether the settings are valid.
+/// Adds and checks the settings of a converter. Returns whether they are valid.
 fn add_converter_settings(
     checker: &mut Checker<'_>,
     class: &Class,
     prefix: &str,
     properties: &Properties,
 ) -> bool {
-    listed(class.settings).into_iter().for_each(|definition| checker.define(prefix, definition));
+    for definition in listed(class.settings) {
+        checker.define(prefix, definition);
+    }
     checker.add_unused(prefix, class.settings, properties);
     let problems = check(class.settings, properties);
     // Java's messages lack the prefix here.

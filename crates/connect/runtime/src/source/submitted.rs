@@ -2,7 +2,7 @@
 //!
 //! | The oldest entry | Next |
 //! |---|---|
-//! | records without all their results | the ledger waits |
+//! | records without all their results | all later entries wait |
 //! | records that are acknowledged or skipped | their receipts are ready |
 //! | records with another failure | all later entries are dropped, so that no later offset is committed |
 //! | offsets | they can be committed |
@@ -31,11 +31,12 @@ pub struct Run {
 
 enum Entry {
     Records(Run),
-    /// With their keys.
+    /// The offsets after the records so far, each with its key in the store.
     Offsets(Vec<(Bytes, SourceOffset)>),
 }
 
 impl Entry {
+    /// An estimate of the entry's memory, in bytes.
     fn weight(&self) -> usize {
         match self {
             Entry::Records(run) => run.bytes + run.count * OVERHEAD_BYTES,
@@ -44,11 +45,12 @@ impl Entry {
     }
 }
 
-/// Returns if a record of this topic is skipped after this fault.
-pub type Judge<'a> = &'a dyn Fn(&str, &ProduceFault) -> Result<(), Failure>;
+/// Decides about a record of this topic that was not written. `Ok` means that it is skipped.
+pub type SkipOrFail<'a> = &'a dyn Fn(&str, &ProduceFault) -> Result<(), Failure>;
 
+/// The records that the producer has got, and the offsets between them, in the order of the polls.
 #[derive(Default)]
-pub struct Ledger {
+pub struct SubmittedRecords {
     waiting: VecDeque<Entry>,
     /// The weight of `waiting`.
     weight: usize,
@@ -61,13 +63,13 @@ pub struct Ledger {
     pub offsets: SortedMap<Bytes, SourceOffset>,
 }
 
-impl Ledger {
+impl SubmittedRecords {
     pub fn push_records(&mut self, run: Run) {
         self.active += run.count;
         self.push(Entry::Records(run));
     }
 
-    /// They follow all records so far.
+    /// Adds offsets that can be committed when all records so far are acknowledged.
     pub fn push_offsets(&mut self, offsets: Vec<(Bytes, SourceOffset)>) {
         if !offsets.is_empty() {
             self.push(Entry::Offsets(offsets));
@@ -84,7 +86,7 @@ impl Ledger {
         &mut self,
         context: &mut Context<'_>,
         bytes_max: usize,
-        judge: Judge<'_>,
+        skip_or_fail: SkipOrFail<'_>,
     ) -> Poll<Result<(), Failure>> {
         while let Some(entry) = self.waiting.pop_front() {
             let weight = entry.weight();
@@ -95,7 +97,7 @@ impl Ledger {
                         self.waiting.push_front(Entry::Records(run));
                         return if self.weight <= bytes_max { Poll::Ready(Ok(())) } else { Poll::Pending };
                     };
-                    if let Err(failure) = self.take(&run, &results, judge) {
+                    if let Err(failure) = self.apply_results(&run, &results, skip_or_fail) {
                         self.waiting = VecDeque::new();
                         self.weight = 0;
                         self.active = 0;
@@ -108,16 +110,16 @@ impl Ledger {
         Poll::Ready(Ok(()))
     }
 
-    fn take(
+    fn apply_results(
         &mut self,
         run: &Run,
         results: &[Result<Delivered, ProduceFault>],
-        judge: Judge<'_>,
+        skip_or_fail: SkipOrFail<'_>,
     ) -> Result<(), Failure> {
         for result in results {
             match result {
                 Ok(_) => self.written += 1,
-                Err(fault) => judge(&run.topic, fault)?,
+                Err(fault) => skip_or_fail(&run.topic, fault)?,
             }
         }
         for &(index, token) in &run.tokens {
@@ -142,10 +144,10 @@ mod tests {
     type Answer = oneshot::Sender<Result<Delivered, ProduceFault>>;
 
     /// Adds a record with this token, and the same number as the offset after it.
-    fn send(ledger: &mut Ledger, number: u64) -> Answer {
+    fn send(submitted: &mut SubmittedRecords, number: u64) -> Answer {
         let (answer, result) = oneshot::channel();
         let results = Box::pin(async { vec![result.await.unwrap()] });
-        ledger.push_records(Run {
+        submitted.push_records(Run {
             topic: "t".into(),
             count: 1,
             bytes: 1000,
@@ -153,7 +155,7 @@ mod tests {
             results,
         });
         let offset = Some(Fields::default().with("n", number as i64));
-        ledger.push_offsets(vec![("key".into(), SourceOffset { partition: Fields::default(), offset })]);
+        submitted.push_offsets(vec![("key".into(), SourceOffset { partition: Fields::default(), offset })]);
         answer
     }
 
@@ -162,38 +164,39 @@ mod tests {
     }
 
     /// The outcome, the offset that can be committed, and the tokens of the receipts.
-    fn poll(ledger: &mut Ledger, bytes_max: usize) -> (Poll<bool>, Option<i64>, Vec<u64>) {
-        let judge: Judge<'_> = &|_, fault| match fault {
+    fn poll(submitted: &mut SubmittedRecords, bytes_max: usize) -> (Poll<bool>, Option<i64>, Vec<u64>) {
+        let skip_or_fail: SkipOrFail<'_> = &|_, fault| match fault {
             ProduceFault::TooLarge { .. } => Ok(()),
             _ => Err(Failure::transient(fault)),
         };
-        let polled =
-            ledger.poll(&mut Context::from_waker(Waker::noop()), bytes_max, judge).map(|it| it.is_ok());
-        let offset = ledger.offsets.values().next().and_then(|it| it.offset.as_ref()?.get("n")?.as_i64());
-        (polled, offset, ledger.receipts.iter().map(|receipt| receipt.token).collect())
+        let polled = submitted
+            .poll(&mut Context::from_waker(Waker::noop()), bytes_max, skip_or_fail)
+            .map(|it| it.is_ok());
+        let offset = submitted.offsets.values().next().and_then(|it| it.offset.as_ref()?.get("n")?.as_i64());
+        (polled, offset, submitted.receipts.iter().map(|receipt| receipt.token).collect())
     }
 
     #[test]
     fn only_the_acknowledged_prefix_is_committed() {
-        let mut ledger = Ledger::default();
-        let [first, second, third] = [1, 2, 3].map(|number| send(&mut ledger, number));
+        let mut submitted = SubmittedRecords::default();
+        let [first, second, third] = [1, 2, 3].map(|number| send(&mut submitted, number));
         acknowledge(third);
-        assert_eq!(poll(&mut ledger, 3000), (Poll::Pending, None, vec![]));
+        assert_eq!(poll(&mut submitted, 3000), (Poll::Pending, None, vec![]));
         acknowledge(first);
-        assert_eq!(poll(&mut ledger, 3000), (Poll::Ready(true), Some(1), vec![1]));
-        assert_eq!((poll(&mut ledger, 0).0, ledger.active), (Poll::Pending, 2));
+        assert_eq!(poll(&mut submitted, 3000), (Poll::Ready(true), Some(1), vec![1]));
+        assert_eq!((poll(&mut submitted, 0).0, submitted.active), (Poll::Pending, 2));
         second.send(Err(ProduceFault::TooLarge { size: 2, max: 1 })).unwrap();
-        assert_eq!(poll(&mut ledger, 0), (Poll::Ready(true), Some(3), vec![1, 3]));
-        assert_eq!((ledger.weight, ledger.active, ledger.written), (0, 0, 2));
+        assert_eq!(poll(&mut submitted, 0), (Poll::Ready(true), Some(3), vec![1, 3]));
+        assert_eq!((submitted.weight, submitted.active, submitted.written), (0, 0, 2));
     }
 
     #[test]
     fn no_offset_after_a_lost_record_is_committed() {
-        let mut ledger = Ledger::default();
-        let [first, second, third] = [1, 2, 3].map(|number| send(&mut ledger, number));
+        let mut submitted = SubmittedRecords::default();
+        let [first, second, third] = [1, 2, 3].map(|number| send(&mut submitted, number));
         [first, third].into_iter().for_each(acknowledge);
         second.send(Err(ProduceFault::Closed)).unwrap();
-        assert_eq!(poll(&mut ledger, 0), (Poll::Ready(false), Some(1), vec![1]));
-        assert_eq!(poll(&mut ledger, 0), (Poll::Ready(true), Some(1), vec![1]));
+        assert_eq!(poll(&mut submitted, 0), (Poll::Ready(false), Some(1), vec![1]));
+        assert_eq!(poll(&mut submitted, 0), (Poll::Ready(true), Some(1), vec![1]));
     }
 }
