@@ -57,11 +57,13 @@ pub fn start(config: &WorkerConfig) -> Result<Option<Rc<dyn Access>>, String> {
     Ok(Some(guard))
 }
 
+/// Reads the settings that protect the API; `None` if it is open. Unknown settings and those without effect
+/// are refused, because such a mistake would leave the API open.
 fn options(properties: &Properties, security: &Security) -> Result<Option<AccessOptions>, String> {
     let SettingNames { method, mechanisms, subject_claim, super_users, allow_everyone, .. } = NAMES;
     let known = [method, mechanisms, subject_claim, super_users, allow_everyone, APPLIES_ACLS, MAPPING_RULES];
-    let mut given = properties.keys().filter(|name| name.starts_with(PREFIX));
-    if let Some(name) = given.clone().find(|name| !known.contains(&name.as_str())) {
+    let given: Vec<&String> = properties.keys().filter(|name| name.starts_with(PREFIX)).collect();
+    if let Some(name) = given.iter().find(|name| !known.contains(&name.as_str())) {
         return Err(format!(
             "{name} is not a setting; those that protect the REST API are {}",
             known.join(", ")
@@ -70,17 +72,16 @@ fn options(properties: &Properties, security: &Security) -> Result<Option<Access
     let mechanisms = NAMES.mechanisms(properties, security)?;
     let applies_acls = match properties.get(APPLIES_ACLS) {
         None => !mechanisms.is_empty(),
-        Some(text) => text
-            .trim()
-            .to_lowercase()
-            .parse()
-            .map_err(|_| format!("{APPLIES_ACLS} is neither true nor false"))?,
+        Some(text) => {
+            let parsed = text.trim().to_lowercase().parse::<bool>();
+            parsed.map_err(|_| format!("{APPLIES_ACLS} is neither true nor false"))?
+        }
     };
     if mechanisms.is_empty() && !applies_acls {
-        return match given.find(|name| ![method, APPLIES_ACLS].contains(&name.as_str())) {
-            Some(name) => Err(format!("{name} has no effect without {method} or {APPLIES_ACLS}")),
-            None => Ok(None),
-        };
+        if let Some(name) = given.iter().find(|name| ![method, APPLIES_ACLS].contains(&name.as_str())) {
+            return Err(format!("{name} has no effect without {method} or {APPLIES_ACLS}"));
+        }
+        return Ok(None);
     }
     let rules = PrincipalRules::parse(properties.get(MAPPING_RULES).map_or("DEFAULT", |text| text.trim()));
     let rules = rules.map_err(|fault| format!("{MAPPING_RULES}: {fault}"))?;
@@ -94,6 +95,7 @@ fn options(properties: &Properties, security: &Security) -> Result<Option<Access
     }))
 }
 
+/// Gives each request the rights in the table above.
 struct Guard(klamm_access::Access);
 
 impl Access for Guard {
@@ -103,7 +105,8 @@ impl Access for Guard {
             let allows = |operation| caller.allows(operation, (ResourceType::Cluster, CLUSTER_NAME));
             if allows(Operation::Alter) {
                 return Ok(Rights::Full);
-            } else if allows(Operation::Describe) {
+            }
+            if allows(Operation::Describe) {
                 return Ok(Rights::ReadOnly);
             }
             let text = format!(
@@ -117,11 +120,8 @@ impl Access for Guard {
 }
 
 fn refusal_with(status: Status, text: &str) -> Response {
-    Response::new(
-        status,
-        "application/json",
-        json!({"error_code": status as u16, "message": text}).to_string(),
-    )
+    let body = json!({"error_code": status as u16, "message": text});
+    Response::new(status, "application/json", body.to_string())
 }
 
 #[cfg(test)]

@@ -2,8 +2,8 @@
 
 use std::io::Write;
 
-use klamm_connect_api::Plugins;
 use klamm_connect_api::settings::Support;
+use klamm_connect_api::{Plugins, Problem};
 use klamm_connect_runtime::{self as runtime, Validation, WorkerConfig};
 use klamm_connect_worker::{StoredConnector, read_connectors};
 use klamm_process::java_options;
@@ -17,6 +17,8 @@ pub struct Report {
     pub all_can_move: bool,
 }
 
+/// Reads the cluster's config topic, and validates each of its connectors for this worker.
+///
 /// # Errors
 /// One line: the worker's settings are invalid, or its config topic cannot be read.
 pub fn run(arguments: &WorkerArguments, plugins: &Plugins) -> Result<Report, String> {
@@ -41,19 +43,13 @@ fn report(config: &WorkerConfig, plugins: &Plugins, connectors: &[StoredConnecto
     let mut lines = Vec::new();
     let mut movable = 0;
     for connector in connectors {
-        let (obstacles, notes) = match runtime::check(config, plugins, &connector.config) {
-            Ok(validation) => (obstacles(&validation), validation.remarks),
-            Err(message) => match connector.config.get("connector.class") {
-                Some(class) => (vec![format!("this worker has no connector {class}")], Vec::new()),
-                None => (vec![message], Vec::new()),
-            },
-        };
-        movable += usize::from(obstacles.is_empty());
-        lines.push(format!(
-            "{}: {}",
-            connector.name,
-            if obstacles.is_empty() { "can move" } else { "cannot move" }
-        ));
+        let Findings { obstacles, notes } = examine(config, plugins, connector);
+        if obstacles.is_empty() {
+            movable += 1;
+            lines.push(format!("{}: can move", connector.name));
+        } else {
+            lines.push(format!("{}: cannot move", connector.name));
+        }
         lines.extend(obstacles.iter().map(|obstacle| format!("  {obstacle}")));
         lines.extend(notes.iter().map(|note| format!("  note: {}", note.message)));
     }
@@ -63,14 +59,39 @@ fn report(config: &WorkerConfig, plugins: &Plugins, connectors: &[StoredConnecto
     Report { text, all_can_move: movable == connectors.len() }
 }
 
-/// For a value that is not supported, adds the setting's description: another value may not continue the connector's work.
+/// What the check says about one connector.
+struct Findings {
+    /// The reasons why it cannot move.
+    obstacles: Vec<String>,
+    /// Its settings that would have no effect.
+    notes: Vec<Problem>,
+}
+
+fn examine(config: &WorkerConfig, plugins: &Plugins, connector: &StoredConnector) -> Findings {
+    match runtime::check(config, plugins, &connector.config) {
+        Ok(validation) => Findings { obstacles: obstacles(&validation), notes: validation.remarks },
+        // The class is missing or unknown.
+        Err(message) => {
+            let obstacle = match connector.config.get("connector.class") {
+                Some(class) => format!("this worker has no connector {class}"),
+                None => message,
+            };
+            Findings { obstacles: vec![obstacle], notes: Vec::new() }
+        }
+    }
+}
+
+/// The errors of a validation. For a value that is not supported, it adds the setting's description, because
+/// with another value the connector may not continue its work.
 fn obstacles(validation: &Validation) -> Vec<String> {
     let mut lines = Vec::new();
     for row in validation.rows.iter().filter(|row| !row.errors.is_empty()) {
         lines.extend(row.errors.iter().cloned());
-        let setting = row.definition.as_ref().map(|definition| &definition.setting);
-        let limited = setting.filter(|it| matches!(it.support, Support::Only(_)) && !it.doc.is_empty());
-        lines.extend(limited.map(|setting| format!("{}: {}", setting.name, setting.doc)));
+        let Some(definition) = &row.definition else { continue };
+        let setting = &definition.setting;
+        if matches!(setting.support, Support::Only(_)) && !setting.doc.is_empty() {
+            lines.push(format!("{}: {}", setting.name, setting.doc));
+        }
     }
     lines
 }

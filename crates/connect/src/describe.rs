@@ -6,22 +6,22 @@ use klamm_connect_api::settings::{Kind, Support};
 use klamm_connect_api::{Plugins, Setting};
 use klamm_connect_runtime::find_class;
 
+/// The settings of a class, or the list of all classes if none is named.
+///
 /// # Errors
 /// There is no such class.
 pub fn text(plugins: &Plugins, class: Option<&str>) -> Result<String, String> {
-    let Some(name) = class else {
-        return Ok(plugins
-            .classes()
-            .iter()
-            .map(|class| format!("{:<10} {}\n", kind(&class.factory), class.name))
-            .collect());
+    let Some(name) = class else { return Ok(list_classes(plugins)) };
+    let Some(class) = find_class(plugins, name) else {
+        return Err(format!("{name} is not the name of one class; klamm-connect plugins lists them"));
     };
-    let class = find_class(plugins, name);
-    let class = class
-        .ok_or_else(|| format!("{name} is not the name of one class; klamm-connect plugins lists them"))?;
     let settings: String =
         class.settings.iter().filter(|setting| !setting.is_internal).map(described).collect();
     Ok(format!("{}\n{settings}", class.name))
+}
+
+fn list_classes(plugins: &Plugins) -> String {
+    plugins.classes().iter().map(|class| format!("{:<10} {}\n", kind(&class.factory), class.name)).collect()
 }
 
 fn kind(factory: &Factory) -> &'static str {
@@ -35,7 +35,7 @@ fn kind(factory: &Factory) -> &'static str {
 }
 
 fn described(setting: &Setting) -> String {
-    let more = if setting.kind == Kind::Prefix { "*" } else { "" };
+    let wildcard = if setting.kind == Kind::Prefix { "*" } else { "" };
     let default = match setting.default {
         _ if setting.is_required => ", required".to_owned(),
         None | Some("") => String::new(),
@@ -48,10 +48,6 @@ fn described(setting: &Setting) -> String {
         Support::DefaultOnly => "Must not be changed.".to_owned(),
     };
     let text = [setting.doc, &support].join(" ");
-    format!(
-        "\n{}{more} ({}{default})\n    {}\n",
-        setting.name,
-        setting.kind.name().to_lowercase(),
-        text.trim()
-    )
+    let type_name = setting.kind.name().to_lowercase();
+    format!("\n{}{wildcard} ({type_name}{default})\n    {}\n", setting.name, text.trim())
 }

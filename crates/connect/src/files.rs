@@ -15,15 +15,16 @@ pub fn worker(
     overrides: &Overrides,
     variables: &BTreeMap<String, String>,
 ) -> Result<Properties, String> {
-    let mut properties = file.map_or_else(|| Ok(service_properties(variables, "CONNECT_")), properties)?;
-    properties.extend(overrides.pairs.iter().cloned());
-    match file.is_none() && properties.is_empty() {
-        true => {
-            Err("name the worker's properties file, or set CONNECT_BOOTSTRAP_SERVERS and other variables"
-                .to_owned())
-        }
-        false => Ok(properties),
+    let mut merged = match file {
+        Some(file) => properties(file)?,
+        None => service_properties(variables, "CONNECT_"),
+    };
+    merged.extend(overrides.pairs.iter().cloned());
+    if file.is_none() && merged.is_empty() {
+        let line = "name the worker's properties file, or set CONNECT_BOOTSTRAP_SERVERS and other variables";
+        return Err(line.to_owned());
     }
+    Ok(merged)
 }
 
 pub fn properties(file: &Path) -> Result<Properties, String> {
@@ -36,11 +37,14 @@ pub fn connector(file: &Path) -> Result<NewConnector, String> {
 }
 
 fn parse_connector(text: &[u8]) -> Result<NewConnector, String> {
-    if text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text).trim_ascii_start().starts_with(b"{") {
+    let without_byte_order_mark = text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text);
+    let is_json = without_byte_order_mark.trim_ascii_start().starts_with(b"{");
+    if is_json {
         return NewConnector::from_json(text);
     }
     let config = parse_properties(text).map_err(|fault| fault.to_string())?;
-    let name = config.get("name").ok_or("the connector has no name; add a line name=...")?.trim().to_owned();
+    let name = config.get("name").ok_or("the connector has no name; add a line name=...")?;
+    let name = name.trim().to_owned();
     Ok(NewConnector { name, config, initial_state: None })
 }
 

@@ -101,7 +101,7 @@ const FAULT: u8 = 2;
 
 /// The connectors, converters, transforms and predicates of `klamm-connect`.
 pub fn built_in() -> Plugins {
-    let crates = [
+    let registrations = [
         klamm_connect_converters::register,
         klamm_connect_transforms::register,
         klamm_connect_basic::register,
@@ -110,34 +110,49 @@ pub fn built_in() -> Plugins {
         klamm_connect_mirror::register,
         klamm_connect_s3::register,
     ];
-    crates.into_iter().fold(Plugins::default(), |plugins, register| register(plugins))
+    let mut plugins = Plugins::default();
+    for register in registrations {
+        plugins = register(plugins);
+    }
+    plugins
 }
 
 /// Runs the command line of `klamm-connect` with these plug-ins. Call it outside any async runtime.
 pub fn main(plugins: Plugins) -> ExitCode {
-    let result = match Command::parse() {
-        Command::Distributed(worker) => serve::distributed(&worker, &plugins),
-        Command::Standalone { file, connectors, overrides } => {
-            serve::standalone(&file, &connectors, &overrides, &plugins)
+    match run(Command::parse(), &plugins) {
+        Ok(code) => code,
+        Err(line) => {
+            let _ = writeln!(std::io::stderr(), "klamm-connect: {line}");
+            ExitCode::from(FAULT)
         }
-        Command::MirrorMaker { file, clusters } => serve::mirror_maker(&file, &clusters, &plugins),
-        Command::Check(worker) => {
-            check::run(&worker, &plugins).and_then(|report| print(&report.text, report.all_can_move))
-        }
-        Command::Plugins { class } => {
-            describe::text(&plugins, class.as_deref()).and_then(|text| print(&text, true))
-        }
-    };
-    result.unwrap_or_else(|line| {
-        let _ = writeln!(std::io::stderr(), "klamm-connect: {line}");
-        ExitCode::from(FAULT)
-    })
+    }
 }
 
-/// Prints the result of a command, and returns its exit code.
-fn print(text: &str, is_success: bool) -> Result<ExitCode, String> {
+/// Runs a command. The error is one line for the user.
+fn run(command: Command, plugins: &Plugins) -> Result<ExitCode, String> {
+    match command {
+        Command::Distributed(worker) => serve::distributed(&worker, plugins),
+        Command::Standalone { file, connectors, overrides } => {
+            serve::standalone(&file, &connectors, &overrides, plugins)
+        }
+        Command::MirrorMaker { file, clusters } => serve::mirror_maker(&file, &clusters, plugins),
+        Command::Check(worker) => {
+            let report = check::run(&worker, plugins)?;
+            print(&report.text)?;
+            Ok(if report.all_can_move { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+        }
+        Command::Plugins { class } => {
+            let text = describe::text(plugins, class.as_deref())?;
+            print(&text)?;
+            Ok(ExitCode::SUCCESS)
+        }
+    }
+}
+
+/// Prints the result of a command. It is no error if the reader has closed the pipe, as `head` does.
+fn print(text: &str) -> Result<(), String> {
     match std::io::stdout().write_all(text.as_bytes()) {
         Err(error) if error.kind() != std::io::ErrorKind::BrokenPipe => Err(format!("cannot print: {error}")),
-        _ => Ok(if is_success { ExitCode::SUCCESS } else { ExitCode::FAILURE }),
+        _ => Ok(()),
     }
 }

@@ -19,15 +19,23 @@ const LOGGERS: [(&str, &str); 6] = [
     ("klamm_client_core", "org.apache.kafka.clients"),
 ];
 
-/// The loggers by name, each with the filter of its level.
-type ByName = BTreeMap<String, (Level, LoggerLevel)>;
+struct Logger {
+    /// The level by which log lines are filtered.
+    filter: Level,
+    /// The logger as the REST API shows it.
+    shown: LoggerLevel,
+}
 
+type ByName = BTreeMap<String, Logger>;
+
+/// The loggers of the process. The log reads their levels, and the REST API changes them.
 #[derive(Clone)]
 pub struct Loggers(Arc<RwLock<ByName>>);
 
 impl Loggers {
     /// Starts the log of the process with the levels of `CONNECT_LOG4J_*` or `KAFKA_LOG4J_*`.
     pub fn start(variables: &BTreeMap<String, String>) -> Loggers {
+        // A variable with `CONNECT_` takes precedence over the same one with `KAFKA_`.
         let variable =
             |name: &str| variables.get(&name.replacen("KAFKA_", "CONNECT_", 1)).or(variables.get(name));
         let levels = Levels::of_variables(|name| variable(name).map(String::as_str));
@@ -47,59 +55,68 @@ impl Loggers {
                 level: level.to_string().to_uppercase(),
                 last_modified: None,
             };
-            loggers.insert(name.to_owned(), (level, shown));
+            loggers.insert(name.to_owned(), Logger { filter: level, shown });
         }
         Loggers(Arc::new(RwLock::new(loggers)))
     }
 
     fn level_of(&self, module: &str) -> Level {
-        let name =
-            LOGGERS.iter().find(|(start, _)| module.starts_with(start)).map_or(module, |(_, name)| name);
+        let name = logger_name(module);
         let loggers = self.0.read().unwrap_or_else(PoisonError::into_inner);
-        nearest(&loggers, name).map_or(Level::INFO, |(level, _)| *level)
+        nearest(&loggers, name).map_or(Level::INFO, |logger| logger.filter)
     }
 }
 
 impl LogLevels for Loggers {
     fn list(&self) -> Vec<LoggerLevel> {
-        self.0
-            .read()
-            .unwrap_or_else(PoisonError::into_inner)
-            .values()
-            .map(|(_, shown)| shown.clone())
-            .collect()
+        let loggers = self.0.read().unwrap_or_else(PoisonError::into_inner);
+        loggers.values().map(|logger| logger.shown.clone()).collect()
     }
 
+    /// Sets the level of a logger and of all below it, and returns the names of those that have changed.
     fn set(&self, name: &str, level: &str) -> Vec<String> {
         let Some(filter) = parse_level(level) else { return Vec::new() };
         let name = if name.eq_ignore_ascii_case(ROOT) { ROOT } else { name };
         let mut loggers = self.0.write().unwrap_or_else(PoisonError::into_inner);
         let mut names = vec![name.to_owned()];
-        names.extend(loggers.keys().filter(|other| *other != name && is_over(name, other)).cloned());
+        names.extend(loggers.keys().filter(|other| *other != name && includes(name, other)).cloned());
         // As in Java, a new logger has the level of its parent at first, and only those that change are returned.
-        if let Some((filter, parent)) = nearest(&loggers, name).filter(|_| !loggers.contains_key(name)) {
+        if !loggers.contains_key(name)
+            && let Some(parent) = nearest(&loggers, name)
+        {
             let shown =
-                LoggerLevel { name: name.to_owned(), level: parent.level.clone(), last_modified: None };
-            let inherited = (*filter, shown);
+                LoggerLevel { name: name.to_owned(), level: parent.shown.level.clone(), last_modified: None };
+            let inherited = Logger { filter: parent.filter, shown };
             loggers.insert(name.to_owned(), inherited);
         }
-        names.retain(|name| loggers.get(name).is_none_or(|(_, old)| old.level != level));
+        names.retain(|name| loggers.get(name).is_none_or(|old| old.shown.level != level));
         for name in &names {
             let shown =
                 LoggerLevel { name: name.clone(), level: level.to_owned(), last_modified: Some(now_ms()) };
-            loggers.insert(name.clone(), (filter, shown));
+            loggers.insert(name.clone(), Logger { filter, shown });
         }
         names
     }
 }
 
-/// The logger with this name, or else its nearest parent.
-fn nearest<'a>(loggers: &'a ByName, name: &str) -> Option<&'a (Level, LoggerLevel)> {
-    let over = loggers.iter().filter(|(parent, _)| is_over(parent, name));
-    over.max_by_key(|(parent, _)| (*parent != ROOT, parent.len())).map(|(_, logger)| logger)
+/// The name of Java's logger for one of our modules. Any other module is a logger of its own.
+fn logger_name(module: &str) -> &str {
+    match LOGGERS.iter().find(|(start, _)| module.starts_with(start)) {
+        Some(&(_, name)) => name,
+        None => module,
+    }
 }
 
-fn is_over(parent: &str, name: &str) -> bool {
+/// The logger with this name, or else its nearest parent.
+fn nearest<'a>(loggers: &'a ByName, name: &str) -> Option<&'a Logger> {
+    let candidates = loggers.iter().filter(|(parent, _)| includes(parent, name));
+    // The longest name is the nearest, but the root is the farthest even if another name is shorter.
+    let (_, logger) = candidates.max_by_key(|(parent, _)| (*parent != ROOT, parent.len()))?;
+    Some(logger)
+}
+
+/// Whether the logger `name` is `parent` itself or below it. Java's names have dots, and Rust's have `::`.
+fn includes(parent: &str, name: &str) -> bool {
     parent == ROOT
         || name.strip_prefix(parent).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', ':']))
 }

@@ -27,13 +27,15 @@ impl Monitor {
         let unbound = |error| format!("cannot listen on {address}: {error}; set {LISTENER}=HOST:PORT");
         let socket = TcpListener::bind(&address).await.map_err(unbound)?;
         info!("the metrics are at http://{}/metrics", socket.local_addr().map_err(unbound)?);
-        let options = klamm_http::Options::new(address.rsplit_once(':').unwrap_or_default().0);
+        let (host, _port) = address.rsplit_once(':').unwrap_or_default();
+        let options = klamm_http::Options::new(host);
         let handler = async move |request: Request| respond(&flows, request).await;
         spawn_local(klamm_http::serve(socket, Rc::new(options), Rc::new(handler)));
         Ok(())
     }
 }
 
+/// Passes a request to the worker of each flow, and combines their answers.
 async fn respond(flows: &[(String, LocalApi)], request: Request) -> Response {
     let combine = match request.head.path.as_str() {
         "/metrics" => metrics,
@@ -41,15 +43,24 @@ async fn respond(flows: &[(String, LocalApi)], request: Request) -> Response {
         _ => return Response::text(Status::NotFound, "This listener has only /metrics and /health."),
     };
     // A worker may wait for its brokers or its group, so all are asked at once.
-    let ask = |api: &LocalApi| Some(spawn_local(api.get()?(Request::new(request.head.clone(), ""))));
+    let mut pending = Vec::new();
+    for (name, api) in flows {
+        // A worker that has not started yet has no handler.
+        let task = api.get().map(|handler| spawn_local(handler(Request::new(request.head.clone(), ""))));
+        pending.push((name.as_str(), task));
+    }
     let mut answers = Vec::new();
-    for (name, asked) in Vec::from_iter(flows.iter().map(|(name, api)| (name.as_str(), ask(api)))) {
-        let answer = if let Some(asked) = asked { asked.await.ok() } else { None };
+    for (name, task) in pending {
+        let answer = match task {
+            Some(task) => task.await.ok(),
+            None => None,
+        };
         answers.push((name, answer.unwrap_or_else(|| Response::text(Status::ServiceUnavailable, ""))));
     }
     combine(&answers)
 }
 
+/// The listener is healthy if all flows are. The body has the answer of each flow under its name.
 fn health(answers: &[(&str, Response)]) -> Response {
     let is_healthy = answers.iter().all(|(_, answer)| answer.status == Status::Ok);
     let mut bodies = Map::new();
@@ -71,17 +82,21 @@ fn metrics(answers: &[(&str, Response)]) -> Response {
                 comments.extend([line, "\n"]);
                 continue;
             }
-            let (name, rest) = line.split_at(line.find(['{', ' ']).unwrap_or_default());
-            let (joint, rest) = rest.strip_prefix('{').map_or(("}", rest), |labels| (",", labels));
-            let family = families.entry(name.to_owned()).or_insert(std::mem::take(&mut comments));
-            family.extend([name, "{flow=\"", &flow, "\"", joint, rest, "\n"]);
+            let name_end = line.find(['{', ' ']).unwrap_or_default();
+            let (name, rest) = line.split_at(name_end);
+            // The new label comes before the labels of the line, or gets its own braces if there are none.
+            let (separator, rest) = match rest.strip_prefix('{') {
+                Some(labels_and_value) => (",", labels_and_value),
+                None => ("}", rest),
+            };
+            // Only the first flow with this name contributes its comments.
+            let preceding_comments = std::mem::take(&mut comments);
+            let family = families.entry(name.to_owned()).or_insert(preceding_comments);
+            family.extend([name, "{flow=\"", &flow, "\"", separator, rest, "\n"]);
         }
     }
-    Response::new(
-        Status::Ok,
-        "text/plain; version=0.0.4; charset=utf-8",
-        String::from_iter(families.into_values()),
-    )
+    let text: String = families.into_values().collect();
+    Response::new(Status::Ok, "text/plain; version=0.0.4; charset=utf-8", text)
 }
 
 #[cfg(test)]

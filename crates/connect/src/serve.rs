@@ -37,7 +37,7 @@ pub fn distributed(arguments: &WorkerArguments, plugins: &Plugins) -> Result<Exi
     serve(vec![Planned { mode: Mode::Distributed, properties, file_folders: Vec::new() }], None, plugins)
 }
 
-/// Its connectors may use the files below the working directory.
+/// Runs a standalone worker. Its connectors may use the files below the working directory.
 pub fn standalone(
     file: &Path,
     connectors: &[PathBuf],
@@ -46,24 +46,19 @@ pub fn standalone(
 ) -> Result<ExitCode, String> {
     let properties = files::worker(Some(file), overrides, &BTreeMap::new())?;
     let connectors = connectors.iter().map(|file| files::connector(file)).collect::<Result<_, _>>()?;
-    // Services and containers often run in the root, which would allow every file.
-    let file_folders =
-        std::env::current_dir().into_iter().filter(|folder| folder.parent().is_some()).collect();
+    let mut file_folders = Vec::new();
+    // The root has no parent. Services and containers often run there, which would allow every file.
+    if let Ok(folder) = std::env::current_dir()
+        && folder.parent().is_some()
+    {
+        file_folders.push(folder);
+    }
     serve(vec![Planned { mode: Mode::Standalone(connectors), properties, file_folders }], None, plugins)
 }
 
 /// Runs a worker for each flow. They coordinate through their topics alone, so they need no listeners.
 pub fn mirror_maker(file: &Path, clusters: &[String], plugins: &Plugins) -> Result<ExitCode, String> {
     let properties = files::properties(file)?;
-    let mut apis = Vec::new();
-    let planned = |Flow { source, target, worker, connectors }| {
-        let api = LocalApi::default();
-        apis.push((format!("{source}->{target}"), api.clone()));
-        let connectors =
-            connectors.into_iter().map(|(name, config)| NewConnector { name, config, initial_state: None });
-        let mode = Mode::Dedicated { connectors: connectors.collect(), api };
-        Planned { mode, properties: worker, file_folders: Vec::new() }
-    };
     let flows = flows(&properties, clusters).map_err(|failure| format!("{}: {failure}", file.display()))?;
     if flows.is_empty() {
         return Err(format!("{} has no flow to run; set clusters=A,B and A->B.enabled=true", file.display()));
@@ -74,17 +69,27 @@ pub fn mirror_maker(file: &Path, clusters: &[String], plugins: &Plugins) -> Resu
             "klamm-connect: {INTERNAL_REST} has no effect: MirrorMaker needs no listener"
         );
     }
-    let workers = flows.into_iter().map(planned).collect();
-    let address =
-        properties.get(LISTENER).map(|address| address.trim()).filter(|address| !address.is_empty());
-    serve(workers, address.map(|address| Monitor { address: address.to_owned(), flows: apis }), plugins)
+    let mut workers = Vec::new();
+    let mut apis = Vec::new();
+    for Flow { source, target, worker, connectors } in flows {
+        let api = LocalApi::default();
+        apis.push((format!("{source}->{target}"), api.clone()));
+        let connectors =
+            connectors.into_iter().map(|(name, config)| NewConnector { name, config, initial_state: None });
+        let mode = Mode::Dedicated { connectors: connectors.collect(), api };
+        workers.push(Planned { mode, properties: worker, file_folders: Vec::new() });
+    }
+    let address = properties.get(LISTENER).map_or("", |address| address.trim());
+    let monitor =
+        if address.is_empty() { None } else { Some(Monitor { address: address.to_owned(), flows: apis }) };
+    serve(workers, monitor, plugins)
 }
 
 /// Runs a future that may spawn local tasks.
 pub fn block_on<T>(work: impl Future<Output = Result<T, String>>) -> Result<T, String> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(system)?;
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(system_error)?;
     let result = LocalSet::new().block_on(&runtime, work);
-    // A lookup of a name may still hang.
+    // The shutdown does not wait for blocking threads, because the lookup of a host name may still hang.
     runtime.shutdown_background();
     result
 }
@@ -96,17 +101,22 @@ fn serve(workers: Vec<Planned>, monitor: Option<Monitor>, plugins: &Plugins) -> 
     if let Some(folder) = variables.get("LOG_DIR").filter(|folder| !folder.is_empty()) {
         let opened = std::fs::create_dir_all(folder)
             .and_then(|()| logging::also_to(Path::new(folder).join("connect.log")));
-        opened.unwrap_or_else(|error| warn!("cannot write connect.log in {folder}: {error}"));
+        if let Err(error) = opened {
+            warn!("cannot write connect.log in {folder}: {error}");
+        }
     }
     java_options::apply(workers.iter().flat_map(|worker| worker.properties.values()), None)?;
     block_on(async {
-        let signals = StopSignals::catch().map_err(system)?;
+        let signals = StopSignals::catch().map_err(system_error)?;
         tokio::task::spawn_local(heap::trim_after_work());
         if let Some(monitor) = monitor {
             monitor.start().await?;
         }
-        let options = workers.into_iter().map(|worker| options(worker, plugins, &loggers));
-        run_all(options.collect::<Result<_, _>>()?, signals).await
+        let mut all_options = Vec::new();
+        for worker in workers {
+            all_options.push(options(worker, plugins, &loggers)?);
+        }
+        run_all(all_options, signals).await
     })
 }
 
@@ -122,7 +132,9 @@ fn options(worker: Planned, plugins: &Plugins, loggers: &Loggers) -> Result<Opti
     let plugins = plugins.clone();
     let log_levels = Rc::new(loggers.clone());
     let on_ready = Box::new(|url: Option<String>| {
-        url.inspect(|url| info!("the REST API is at {url}"));
+        if let Some(url) = url {
+            info!("the REST API is at {url}");
+        }
         // Scripts wait for this line of Java's worker.
         info!("Kafka Connect started");
     });
@@ -131,6 +143,7 @@ fn options(worker: Planned, plugins: &Plugins, loggers: &Loggers) -> Result<Opti
 
 /// Stops all workers when a signal comes, or one of them cannot go on.
 async fn run_all(workers: Vec<Options>, mut signals: StopSignals) -> Result<ExitCode, String> {
+    // Nothing is sent on this channel. Dropping its sender tells all workers to stop.
     let stop = watch::Sender::new(());
     let mut running = JoinSet::new();
     for options in workers {
@@ -146,6 +159,7 @@ async fn run_all(workers: Vec<Options>, mut signals: StopSignals) -> Result<Exit
         _ = signals.next() => info!("Kafka Connect stopping"),
     }
     drop(stop);
+    // A further signal ends the process without waiting for the workers.
     while let Some(result) = signals.or_exit_on_signal(running.join_next()).await {
         results.push(result);
     }
@@ -161,6 +175,6 @@ async fn run_all(workers: Vec<Options>, mut signals: StopSignals) -> Result<Exit
     Ok(ExitCode::from(signals.stopped_by().exit_code()))
 }
 
-fn system(error: std::io::Error) -> String {
+fn system_error(error: std::io::Error) -> String {
     format!("operating system error: {error}")
 }
