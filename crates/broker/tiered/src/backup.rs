@@ -4,8 +4,9 @@
 //! {prefix}klamm-backup/{id}/cluster.json              topics, ACLs and the next producer id
 //! {prefix}klamm-backup/{id}/offsets-{partition}.json  the offsets in one partition of __consumer_offsets
 //! ```
-//! The id is that of the topic `__remote_log_metadata`, so a new cluster overwrites nothing even if it has the same cluster
-//! id. Each object is `{"version":1,"time_ms":...,"content":{...}}`. Readers ignore unknown members.
+//! The id is that of the topic `__remote_log_metadata`, so a new cluster overwrites nothing even if it has
+//! the same cluster id. Each object is `{"version":1,"time_ms":...,"content":{...}}`. Readers ignore unknown
+//! members.
 
 use std::fmt;
 
@@ -19,7 +20,8 @@ use serde_json::{Map, Value, json};
 use crate::objects::Layout;
 
 const VERSION: i64 = 1;
-/// Time after which an object is written although it has not changed. Its age shows whether the cluster still runs.
+/// Time after which an object is written although it has not changed. Its age shows whether the cluster still
+/// runs.
 pub const REFRESH_MS: i64 = 3_600_000;
 pub const CLUSTER_OBJECT: &str = "cluster.json";
 
@@ -42,9 +44,8 @@ pub fn offsets_object(partition: i32) -> String {
 }
 
 pub fn is_offsets_object(name: &str) -> bool {
-    name.strip_prefix("offsets-")
-        .and_then(|rest| rest.strip_suffix(".json"))
-        .is_some_and(|it| it.parse::<u32>().is_ok())
+    let partition = name.strip_prefix("offsets-").and_then(|rest| rest.strip_suffix(".json"));
+    partition.is_some_and(|digits| digits.parse::<u32>().is_ok())
 }
 
 /// The content of `cluster.json`.
@@ -64,12 +65,12 @@ pub struct SavedTopic {
     pub id: Uuid,
     pub partitions: i32,
     pub replication_factor: i16,
-    /// The highest of all partitions.
+    /// The highest leader epoch among its partitions.
     pub leader_epoch: i32,
     pub is_tiered: bool,
-    /// Its own settings.
+    /// The settings that override the defaults of the brokers.
     pub settings: SortedMap<String, String>,
-    /// With the defaults of the brokers.
+    /// The retention that is in effect, whether it comes from `settings` or from the defaults.
     pub retention: Retention,
 }
 
@@ -111,20 +112,20 @@ pub struct Document {
 }
 
 impl Document {
-    fn of(content: &Value) -> Document {
+    fn new(content: &Value) -> Document {
         let content = content.to_string();
         Document { checksum: crc32c(content.as_bytes()), content }
     }
 
-    /// The object.
-    pub fn at(self, time_ms: i64) -> Bytes {
+    /// The bytes to store: the content, wrapped with the version and the time of the backup.
+    pub fn into_object(self, time_ms: i64) -> Bytes {
         format!("{{\"version\":{VERSION},\"time_ms\":{time_ms},\"content\":{}}}\n", self.content).into()
     }
 }
 
 impl SavedCluster {
     pub fn encode(&self) -> Document {
-        Document::of(&json!({
+        Document::new(&json!({
             "cluster_id": self.cluster_id,
             "next_producer_id": self.next_producer_id,
             "schemas_topic": self.schemas_topic,
@@ -138,8 +139,9 @@ impl SavedCluster {
     /// # Errors
     /// [`BackupFault`]
     pub fn decode(object: &[u8]) -> Result<(SavedCluster, i64), BackupFault> {
-        let (content, time_ms) = open(object)?;
-        Ok((SavedCluster::from_json(&content).ok_or(BackupFault::Malformed)?, time_ms))
+        let (content, time_ms) = decode_envelope(object)?;
+        let cluster = SavedCluster::from_json(&content).ok_or(BackupFault::Malformed)?;
+        Ok((cluster, time_ms))
     }
 
     fn from_json(json: &Value) -> Option<SavedCluster> {
@@ -215,6 +217,7 @@ impl SavedAcl {
 
 impl SavedOffsets {
     pub fn add(&mut self, group: &str, topic_id: Uuid, offset: SavedOffset) {
+        // `entry` alone would copy the name of the group for each offset.
         let topics = match self.0.get_mut(group) {
             Some(topics) => topics,
             None => self.0.entry(group.to_owned()).or_default(),
@@ -224,12 +227,19 @@ impl SavedOffsets {
 
     /// `{"groups":{GROUP:{TOPIC ID:[[partition,offset,metadata],...]}}}`
     pub fn encode(&self) -> Document {
-        let row = |it: &SavedOffset| json!([it.partition, it.offset, it.metadata]);
-        let topics = |topics: &SortedMap<Uuid, Vec<SavedOffset>>| {
-            object(topics.iter().map(|(id, offsets)| (id.to_string(), offsets.iter().map(row).collect())))
-        };
-        let groups = object(self.0.iter().map(|(group, offsets)| (group.clone(), topics(offsets))));
-        Document::of(&object([("groups".to_owned(), groups)].into_iter()))
+        let row = |saved: &SavedOffset| json!([saved.partition, saved.offset, saved.metadata]);
+        let mut groups = Map::new();
+        for (group, topics) in &self.0 {
+            let mut rows_by_topic = Map::new();
+            for (topic_id, offsets) in topics {
+                let rows = Value::Array(offsets.iter().map(row).collect());
+                rows_by_topic.insert(topic_id.to_string(), rows);
+            }
+            groups.insert(group.clone(), Value::Object(rows_by_topic));
+        }
+        let mut content = Map::new();
+        content.insert("groups".to_owned(), Value::Object(groups));
+        Document::new(&Value::Object(content))
     }
 
     /// The content and the time of an object.
@@ -237,8 +247,9 @@ impl SavedOffsets {
     /// # Errors
     /// [`BackupFault`]
     pub fn decode(object: &[u8]) -> Result<(SavedOffsets, i64), BackupFault> {
-        let (content, time_ms) = open(object)?;
-        Ok((SavedOffsets::from_json(&content).ok_or(BackupFault::Malformed)?, time_ms))
+        let (content, time_ms) = decode_envelope(object)?;
+        let offsets = SavedOffsets::from_json(&content).ok_or(BackupFault::Malformed)?;
+        Ok((offsets, time_ms))
     }
 
     fn from_json(json: &Value) -> Option<SavedOffsets> {
@@ -257,7 +268,8 @@ impl SavedOffsets {
     }
 }
 
-fn open(object: &[u8]) -> Result<(Value, i64), BackupFault> {
+/// Checks the version of an object, and returns its members `content` and `time_ms`.
+fn decode_envelope(object: &[u8]) -> Result<(Value, i64), BackupFault> {
     let mut json: Value = serde_json::from_slice(object).map_err(|_| BackupFault::Malformed)?;
     match (json["version"].as_i64(), json["time_ms"].as_i64()) {
         (Some(VERSION), Some(time_ms)) => Ok((json["content"].take(), time_ms)),

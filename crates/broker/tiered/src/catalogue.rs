@@ -21,22 +21,24 @@ pub struct Catalogue {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RemoteSegments {
     pub partition: RemotePartition,
-    /// Ascending by end.
+    /// Sorted by [`RemoteSegment::end`].
     all: VecDeque<RemoteSegment>,
     /// The largest end of the readable segments whose deletion has begun; 0 without one.
     pub deleted_end: i64,
-    /// A broker has written a record. Until then, the topic may be one that `klamm restore` has yet to create.
+    /// Whether a broker has written one of the records. Until then, the topic may be one that `klamm restore`
+    /// has yet to create.
     pub is_claimed: bool,
 }
 
 impl Catalogue {
-    /// Applies a record. As in Kafka, changes of unknown segments and invalid changes of the state have no effect.
+    /// Applies a record. As in Kafka, changes of unknown segments and invalid changes of the state have no
+    /// effect.
     pub fn replay(&mut self, event: Event) {
         match event {
             Event::Added(partition, segment) => {
-                let segments = self.partitions.entry(partition.id);
-                Arc::make_mut(segments.or_insert_with(|| Arc::new(RemoteSegments::new(partition))))
-                    .add(segment);
+                let entry = self.partitions.entry(partition.id);
+                let segments = entry.or_insert_with(|| Arc::new(RemoteSegments::new(partition)));
+                Arc::make_mut(segments).add(segment);
             }
             Event::Changed(partition, change) => {
                 if let Some(segments) = self.partitions.get_mut(&partition.id) {
@@ -46,6 +48,7 @@ impl Catalogue {
         }
     }
 
+    /// The segments of a partition; `None` if no record has added one.
     pub fn of(&self, id: TopicIdPartition) -> Option<&Arc<RemoteSegments>> {
         self.partitions.get(&id)
     }
@@ -91,17 +94,19 @@ impl RemoteSegments {
     }
 
     fn add(&mut self, segment: RemoteSegment) {
-        let behind = self.all.partition_point(|other| other.end <= segment.end);
-        let mut same_end = self.all.range(..behind).rev().take_while(|other| other.end == segment.end);
-        if segment.state != SegmentState::Copying || same_end.any(|other| other.id == segment.id) {
+        let index = self.all.partition_point(|other| other.end <= segment.end);
+        let mut same_end = self.all.range(..index).rev().take_while(|other| other.end == segment.end);
+        let is_repeated = same_end.any(|other| other.id == segment.id);
+        if segment.state != SegmentState::Copying || is_repeated {
             return;
         }
+        // The records of `klamm restore` have the broker id -1.
         self.is_claimed |= segment.broker_id >= 0;
         // Doubling would waste up to half of the memory of a large catalogue.
         if self.all.len() == self.all.capacity() {
             self.all.reserve_exact(1 + self.all.len() / 8);
         }
-        self.all.insert(behind, segment);
+        self.all.insert(index, segment);
     }
 
     fn change(&mut self, change: Change) {
@@ -119,7 +124,9 @@ impl RemoteSegments {
             _ => {}
         }
         segment.state = change.state;
-        segment.custom_metadata = change.custom_metadata.or(segment.custom_metadata.take());
+        if change.custom_metadata.is_some() {
+            segment.custom_metadata = change.custom_metadata;
+        }
         if change.state == SegmentState::Deleted {
             self.all.remove(index);
             if self.all.len() <= self.all.capacity() / 4 {

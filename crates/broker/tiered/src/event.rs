@@ -17,12 +17,21 @@ use crate::segment::{Epochs, RemotePartition, RemoteSegment, SegmentState};
 
 pub const METADATA_TOPIC: &str = "__remote_log_metadata";
 
-/// The partition of [`METADATA_TOPIC`] that has the records about a partition.
+const FRAME_VERSION: u32 = 1;
+/// The types of records: `RemoteLogSegmentMetadataRecord` and `RemoteLogSegmentMetadataUpdateRecord`.
+const TYPE_ADDED: u32 = 0;
+const TYPE_CHANGED: u32 = 1;
+
+/// The partition of [`METADATA_TOPIC`] that has the records about a partition. Brokers of Kafka must choose
+/// the same one, so this computes Java's `Objects.hash` of the halves of the topic id and the partition's
+/// number.
 pub fn metadata_partition(id: TopicIdPartition, count: i32) -> i32 {
-    let of_long = |value: u64| (value ^ (value >> 32)) as i32;
+    let hash_of_long = |value: u64| (value ^ (value >> 32)) as i32;
     let (most, least) = id.topic_id.halves();
-    let parts = [of_long(least), of_long(most), id.partition];
-    let hash = parts.into_iter().fold(1i32, |hash, part| hash.wrapping_mul(31).wrapping_add(part));
+    let mut hash = 1i32;
+    for part in [hash_of_long(least), hash_of_long(most), id.partition] {
+        hash = hash.wrapping_mul(31).wrapping_add(part);
+    }
     (murmur2(&hash.to_be_bytes()) & i32::MAX) % count.max(1)
 }
 
@@ -77,21 +86,31 @@ impl Event {
     /// [`EventFault`]
     pub fn decode(value: Bytes) -> Result<Option<Event>, EventFault> {
         let reader = &mut Reader::new(value);
-        match (reader.unsigned_varint()?, reader.unsigned_varint()?, reader.unsigned_varint()?) {
-            (1, 0, 0) => read_added(Message::decode(reader, 0)?).ok_or(EventFault::InvalidValue).map(Some),
-            (1, 1, 0) => read_changed(Message::decode(reader, 0)?).ok_or(EventFault::InvalidValue).map(Some),
-            (1, 2 | 3, _) => Ok(None),
-            (frame, kind, version) => Err(EventFault::UnknownFormat { frame, kind, version }),
+        let frame = reader.unsigned_varint()?;
+        let kind = reader.unsigned_varint()?;
+        let version = reader.unsigned_varint()?;
+        let event = match (frame, kind, version) {
+            (FRAME_VERSION, TYPE_ADDED, 0) => read_added(Message::decode(reader, 0)?),
+            (FRAME_VERSION, TYPE_CHANGED, 0) => read_changed(Message::decode(reader, 0)?),
+            (FRAME_VERSION, 2 | 3, _) => return Ok(None),
+            _ => return Err(EventFault::UnknownFormat { frame, kind, version }),
+        };
+        match event {
+            Some(event) => Ok(Some(event)),
+            None => Err(EventFault::InvalidValue),
         }
     }
 
     /// The value of the record.
     pub fn encode(&self) -> Vec<u8> {
         let (kind, message) = match self {
-            Event::Added(partition, segment) => (0, write_added(partition, segment).to_bytes(0)),
-            Event::Changed(partition, change) => (1, write_changed(partition, change).to_bytes(0)),
+            Event::Added(partition, segment) => (TYPE_ADDED, write_added(partition, segment).to_bytes(0)),
+            Event::Changed(partition, change) => (TYPE_CHANGED, write_changed(partition, change).to_bytes(0)),
         };
-        [&[1, kind, 0], &*message.expect("version 0 has all fields, and topic names are short")].concat()
+        let message = message.expect("version 0 has all fields, and topic names are short");
+        // These numbers are below 128, so each varint is one byte.
+        let header: &[u8] = &[FRAME_VERSION as u8, kind as u8, 0];
+        [header, &*message].concat()
     }
 }
 
@@ -100,7 +119,7 @@ fn partition_of(name: String, topic_id: Uuid, partition: i32) -> RemotePartition
 }
 
 fn read_added(record: added::RemoteLogSegmentMetadataRecord) -> Option<Event> {
-    let added::RemoteLogSegmentIdEntry { topic_id_partition: of, id } = record.remote_log_segment_id;
+    let added::RemoteLogSegmentIdEntry { topic_id_partition: owner, id } = record.remote_log_segment_id;
     let entry =
         |it: &added::SegmentLeaderEpochEntry| EpochEntry { epoch: it.leader_epoch, start_offset: it.offset };
     let mut epochs: Epochs = record.segment_leader_epochs.iter().map(entry).collect();
@@ -118,11 +137,14 @@ fn read_added(record: added::RemoteLogSegmentMetadataRecord) -> Option<Event> {
         epochs,
         custom_metadata: record.custom_metadata.as_deref().map(Box::from),
     };
-    segment.is_valid().then(|| Event::Added(partition_of(of.name, of.id, of.partition), segment))
+    if !segment.is_valid() {
+        return None;
+    }
+    Some(Event::Added(partition_of(owner.name, owner.id, owner.partition), segment))
 }
 
 fn read_changed(record: changed::RemoteLogSegmentMetadataUpdateRecord) -> Option<Event> {
-    let changed::RemoteLogSegmentIdEntry { topic_id_partition: of, id } = record.remote_log_segment_id;
+    let changed::RemoteLogSegmentIdEntry { topic_id_partition: owner, id } = record.remote_log_segment_id;
     let change = Change {
         segment_id: id,
         state: SegmentState::from_code(record.remote_log_segment_state)?,
@@ -130,14 +152,17 @@ fn read_changed(record: changed::RemoteLogSegmentMetadataUpdateRecord) -> Option
         time_ms: record.event_timestamp_ms,
         custom_metadata: record.custom_metadata.as_deref().map(Box::from),
     };
-    Some(Event::Changed(partition_of(of.name, of.id, of.partition), change))
+    Some(Event::Changed(partition_of(owner.name, owner.id, owner.partition), change))
 }
 
-fn write_added(of: &RemotePartition, segment: &RemoteSegment) -> added::RemoteLogSegmentMetadataRecord {
+fn write_added(
+    partition: &RemotePartition,
+    segment: &RemoteSegment,
+) -> added::RemoteLogSegmentMetadataRecord {
     let topic_id_partition = added::TopicIdPartitionEntry {
-        name: of.topic.to_string(),
-        id: of.id.topic_id,
-        partition: of.id.partition,
+        name: partition.topic.to_string(),
+        id: partition.id.topic_id,
+        partition: partition.id.partition,
     };
     let entry =
         |it: &EpochEntry| added::SegmentLeaderEpochEntry { leader_epoch: it.epoch, offset: it.start_offset };
@@ -156,11 +181,14 @@ fn write_added(of: &RemotePartition, segment: &RemoteSegment) -> added::RemoteLo
     }
 }
 
-fn write_changed(of: &RemotePartition, change: &Change) -> changed::RemoteLogSegmentMetadataUpdateRecord {
+fn write_changed(
+    partition: &RemotePartition,
+    change: &Change,
+) -> changed::RemoteLogSegmentMetadataUpdateRecord {
     let topic_id_partition = changed::TopicIdPartitionEntry {
-        name: of.topic.to_string(),
-        id: of.id.topic_id,
-        partition: of.id.partition,
+        name: partition.topic.to_string(),
+        id: partition.id.topic_id,
+        partition: partition.id.partition,
     };
     changed::RemoteLogSegmentMetadataUpdateRecord {
         remote_log_segment_id: changed::RemoteLogSegmentIdEntry { topic_id_partition, id: change.segment_id },

@@ -1,8 +1,8 @@
 //! Every decision of a leader that gives up records or deletes remote segments (Kafka: `RLMExpirationTask`).
 //!
-//! Retention only raises the log start. A segment is deleted in a second step, when the new start is durable. A leader may
-//! have been replaced without knowing it, so it never deletes a segment of a later epoch than its own, and no segment only
-//! because it does not recognise it.
+//! Retention only raises the log start. A segment is deleted in a second step, when the new start is durable.
+//! A leader may have been replaced without knowing it, so it never deletes a segment of a later epoch than
+//! its own, and no segment only because it does not recognise it (invariant 74).
 
 use std::ops::Range;
 
@@ -12,8 +12,8 @@ use crate::catalogue::RemoteSegments;
 use crate::history::{Extent, History};
 use crate::segment::{RemoteSegment, SegmentState};
 
-/// Time after which a request to the store that was given up is assumed to have no effect any more. It includes the
-/// difference between the clocks of brokers.
+/// Time after which a request to the store that was given up is assumed to have no effect any more. It
+/// includes the difference between the clocks of brokers.
 pub const UPLOAD_GRACE_MS: i64 = 120_000;
 
 /// A leader's view of its partition.
@@ -23,6 +23,7 @@ pub struct Expiry<'a> {
     pub history: &'a History,
     pub leader_epoch: i32,
     pub log_start: i64,
+    /// The first offset on the leader's disk.
     pub local_start: i64,
     pub retention: Retention,
     pub now_ms: i64,
@@ -32,52 +33,70 @@ impl<'a> Expiry<'a> {
     /// The log start after retention. `uncopied_bytes` is the size of the local segments from
     /// [`History::copied_end`] on.
     pub fn retained_start(&self, uncopied_bytes: u64) -> i64 {
-        let above = |kept| (uncopied_bytes + self.copied_bytes()).saturating_sub(kept);
-        let mut excess = u64::try_from(self.retention.bytes).map_or(0, above);
+        // A negative `retention.bytes` means that there is no limit.
+        let mut excess_bytes = match u64::try_from(self.retention.bytes) {
+            Ok(bytes_max) => (uncopied_bytes + self.copied_bytes()).saturating_sub(bytes_max),
+            Err(_) => 0,
+        };
         let mut start = self.known_start();
         for extent in self.extents() {
             // The records in a gap may be on this disk only.
-            let skips_local = extent.offsets.start > start.max(self.local_start);
-            let is_too_much = excess > 0 && excess >= size_of(&extent);
-            if skips_local || !(is_too_much || self.is_too_old(extent.segment)) {
+            let skips_local_records = extent.offsets.start > start.max(self.local_start);
+            if skips_local_records {
                 break;
             }
-            excess = excess.saturating_sub(size_of(&extent));
+            let bytes = estimated_bytes(&extent);
+            let is_within_excess = excess_bytes > 0 && excess_bytes >= bytes;
+            let has_expired = is_within_excess || self.is_too_old(extent.segment);
+            if !has_expired {
+                break;
+            }
+            excess_bytes = excess_bytes.saturating_sub(bytes);
             start = start.max(extent.offsets.end);
         }
         start
     }
 
-    /// Later records count as local ones, even if the store has some of them.
+    /// The size of the log below [`History::copied_end`]. Later records count as local ones, even if the
+    /// store has some of them.
     fn copied_bytes(&self) -> u64 {
         let end = self.history.copied_end(self.segments, self.local_start);
-        let copied = self.extents().take_while(|extent| extent.offsets.start < end);
-        copied.map(|it| size_of(&Extent { offsets: it.offsets.start..it.offsets.end.min(end), ..it })).sum()
+        let mut bytes = 0;
+        for mut extent in self.extents().take_while(|extent| extent.offsets.start < end) {
+            extent.offsets.end = extent.offsets.end.min(end);
+            bytes += estimated_bytes(&extent);
+        }
+        bytes
     }
 
-    /// The log start, raised over records that an earlier leader has deleted or that never were in this log. It never
-    /// passes a record that can be read, and stays if the catalogue has merely lost its segments.
+    /// The log start, raised over records that an earlier leader has deleted or that never were in this log.
+    /// It never passes a record that can be read, and stays if the catalogue has merely lost its segments.
     fn known_start(&self) -> i64 {
         let first_valid = self.extents().next().map_or(self.local_start, |extent| extent.offsets.start);
         if first_valid <= self.log_start {
             return self.log_start;
         }
-        let first_of_any = self.segments.readable_after(self.log_start).map(|it| it.start).min();
-        let first_epoch = self.history.epochs.first().map_or(self.local_start, |entry| entry.start_offset);
-        let never_had = first_epoch.min(first_of_any.unwrap_or(i64::MAX));
-        self.segments.deleted_end.max(never_had).min(first_valid).min(self.local_start).max(self.log_start)
+        let first_of_any_history =
+            self.segments.readable_after(self.log_start).map(|segment| segment.start).min();
+        let first_epoch_start =
+            self.history.epochs.first().map_or(self.local_start, |entry| entry.start_offset);
+        let never_had_below = first_epoch_start.min(first_of_any_history.unwrap_or(i64::MAX));
+        let gone_below = self.segments.deleted_end.max(never_had_below);
+        let first_readable = first_valid.min(self.local_start);
+        gone_below.min(first_readable).max(self.log_start)
     }
 
     /// The first offsets of the log that are neither in the store nor on this disk.
     pub fn first_gap(&self) -> Option<Range<i64>> {
-        let mut end = self.log_start;
+        let mut gap = self.log_start..self.local_start;
         for extent in self.extents() {
-            if extent.offsets.start > end {
-                return Some(end..extent.offsets.start.min(self.local_start)).filter(|gap| !gap.is_empty());
+            if extent.offsets.start > gap.start {
+                gap.end = extent.offsets.start.min(self.local_start);
+                break;
             }
-            end = extent.offsets.end;
+            gap.start = extent.offsets.end;
         }
-        Some(end..self.local_start).filter(|gap| !gap.is_empty())
+        if gap.is_empty() { None } else { Some(gap) }
     }
 
     /// The segments to delete, oldest first.
@@ -89,19 +108,23 @@ impl<'a> Expiry<'a> {
         if segment.state == SegmentState::Deleting {
             return true;
         }
+        // A later leader has copied it, so this one has been replaced (invariant 74).
         if segment.last_epoch() > self.leader_epoch {
             return false;
         }
-        let is_of_other_history = || {
-            let is_needed = self.history.valid_end(segment).is_some_and(|end| end > self.log_start);
-            !is_needed && segment.last_epoch() < self.leader_epoch
-        };
         segment.end <= self.log_start
-            || (self.is_too_old(segment) && is_of_other_history())
+            || (self.is_too_old(segment) && self.is_of_other_history(segment))
             || self.is_replaced_upload(segment)
     }
 
-    /// Whether an unfinished upload is old and other segments have its records. If it finishes just now, nothing is lost.
+    /// Whether the segment ends in an earlier leader epoch, and has no record of this log from its start on.
+    fn is_of_other_history(&self, segment: &RemoteSegment) -> bool {
+        let is_needed = self.history.valid_end(segment).is_some_and(|end| end > self.log_start);
+        !is_needed && segment.last_epoch() < self.leader_epoch
+    }
+
+    /// Whether an unfinished upload is old and other segments have its records. If it finishes just now,
+    /// nothing is lost.
     fn is_replaced_upload(&self, segment: &RemoteSegment) -> bool {
         segment.state == SegmentState::Copying
             && self.now_ms.saturating_sub(segment.upload_ms) > UPLOAD_GRACE_MS
@@ -118,20 +141,21 @@ impl<'a> Expiry<'a> {
     }
 }
 
-/// Whether a segment may be forgotten after its objects were deleted at `now_ms`. Before, a late upload could bring them
-/// back, so they are deleted once more.
+/// Whether a segment may be forgotten after its objects were deleted at `now_ms`. Before, a late upload could
+/// bring them back, so they are deleted once more.
 pub fn is_settled(segment: &RemoteSegment, now_ms: i64) -> bool {
     now_ms.saturating_sub(segment.upload_ms) > UPLOAD_GRACE_MS
 }
 
 /// The share of a segment's bytes, by the number of offsets, so that overlaps do not count twice.
-fn size_of(extent: &Extent<'_>) -> u64 {
+fn estimated_bytes(extent: &Extent<'_>) -> u64 {
     let segment = extent.segment;
     let count = extent.offsets.end - extent.offsets.start;
-    if count == segment.end - segment.start {
+    let segment_count = segment.end - segment.start;
+    if count == segment_count {
         return segment.size.into();
     }
-    (i128::from(segment.size) * i128::from(count) / i128::from(segment.end - segment.start)) as u64
+    (i128::from(segment.size) * i128::from(count) / i128::from(segment_count)) as u64
 }
 
 #[cfg(test)]

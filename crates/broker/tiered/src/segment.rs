@@ -75,9 +75,9 @@ pub struct RemoteSegment {
     /// The broker that copies it; -1 if `klamm restore` has found it in the store.
     pub broker_id: i32,
     pub state: SegmentState,
-    /// It is known to have no transaction index (KIP-1058).
+    /// Whether the segment is known to have no transaction index (KIP-1058).
     pub has_no_aborts: bool,
-    /// Ascending, with the first offset of each epoch in this segment.
+    /// The leader epochs in ascending order, each with its first offset in this segment.
     pub epochs: Epochs,
     /// Bytes that a plug-in of Kafka keeps with the segment.
     pub custom_metadata: Option<Box<[u8]>>,
@@ -100,11 +100,14 @@ impl RemoteSegment {
 
     /// Whether its offsets, size and epochs are possible. Everything else relies on that.
     pub(crate) fn is_valid(&self) -> bool {
+        let has_offsets = (0..self.end).contains(&self.start);
+        // Records have the size as an int32.
+        let has_valid_size = i32::try_from(self.size).is_ok();
         let ascend = |a: &EpochEntry, b: &EpochEntry| a.epoch < b.epoch && a.start_offset <= b.start_offset;
-        (0..self.end).contains(&self.start)
-            && i32::try_from(self.size).is_ok()
-            && self.epochs.first().is_none_or(|first| first.epoch >= 0 && first.start_offset >= 0)
-            && self.epochs.is_sorted_by(ascend)
+        let has_valid_epochs =
+            self.epochs.first().is_none_or(|first| first.epoch >= 0 && first.start_offset >= 0)
+                && self.epochs.is_sorted_by(ascend);
+        has_offsets && has_valid_size && has_valid_epochs
     }
 
     pub fn is_readable(&self) -> bool {

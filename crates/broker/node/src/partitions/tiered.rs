@@ -1,7 +1,8 @@
 //! What a partition knows about its remote segments, and the steps of `tiering` that need its lock.
 //!
-//! A leader without any record or epoch may have lost them all, or be part of a restored cluster. It is *held*: it serves
-//! no client until the catalogue shows where the log ends, because it would otherwise assign offsets a second time.
+//! A leader without any record or epoch may have lost them all, or be part of a restored cluster. It is
+//! *held*: it serves no client until the catalogue shows where the log ends, because it would otherwise
+//! assign offsets a second time.
 
 use klamm_base::Mono;
 use klamm_log::{ClosedSegment, LogConfig, LogView};
@@ -12,7 +13,7 @@ use super::Partition;
 use super::partition::State;
 use crate::waiting::gather::Wakes;
 
-/// A replica at one moment.
+/// A copy of a replica's state at one moment, with which its task works without the partition's lock.
 pub struct Tiered {
     pub role: TieredRole,
     pub leader_epoch: i32,
@@ -20,7 +21,7 @@ pub struct Tiered {
     pub log_start: i64,
     pub high_watermark: i64,
     pub last_stable: i64,
-    /// The store has the local records below it.
+    /// The store has all local records below this offset.
     pub copied_end: i64,
     pub config: LogConfig,
     pub view: LogView,
@@ -28,8 +29,9 @@ pub struct Tiered {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TieredRole {
-    /// With the epoch in which its leadership began.
+    /// A leader that serves clients, with the epoch in which its leadership began.
     Leader(i32),
+    /// A leader that serves no clients until the catalogue shows where its log ends.
     HeldLeader,
     /// A follower whose next records are only in the store.
     Bootstrapping,
@@ -44,8 +46,8 @@ impl Partition {
         let (role, leader_epoch) = match (state.replica.role(), &state.tiering.held) {
             (_, Some(term)) => (TieredRole::HeldLeader, term.leader_epoch),
             (Role::Leader(leader), _) => (TieredRole::Leader(leader.first_epoch()), leader.leader_epoch()),
-            (Role::Follower(it), _) if it.is_bootstrapping() => {
-                (TieredRole::Bootstrapping, it.term().leader_epoch)
+            (Role::Follower(follower), _) if follower.is_bootstrapping() => {
+                (TieredRole::Bootstrapping, follower.term().leader_epoch)
             }
             _ => (TieredRole::Other, -1),
         };
@@ -64,10 +66,14 @@ impl Partition {
 
     /// Applies the catalogue: completes the epochs, and lets local retention delete what the store has.
     pub fn apply_catalogue(&self, segments: &RemoteSegments) {
-        let (mut history, ends, truncations) = {
-            let state = self.lock();
-            (state.history(), state.log.ends(), state.log.truncations())
-        };
+        // The segments are searched without the lock. The results count only if the log was not truncated
+        // meanwhile.
+        let state = self.lock();
+        let mut history = state.history();
+        let ends = state.log.ends();
+        let truncations = state.log.truncations();
+        drop(state);
+
         let missing = history.missing_epochs(segments, ends.log_start);
         if !missing.is_empty() {
             let mut state = self.lock();
@@ -93,10 +99,10 @@ impl Partition {
     /// Begins to raise the log start for remote retention, if this broker still leads in that epoch.
     pub fn claim_log_start(&self, offset: i64, leader_epoch: i32) {
         let mut state = self.lock();
-        if let Ok(high_watermark) = state.replica.leader(leader_epoch).map(|it| it.high_watermark().offset) {
-            state.claimed_start = state.claimed_start.max(offset.min(high_watermark));
-            self.directory.claim_start();
-        }
+        let Ok(leader) = state.replica.leader(leader_epoch) else { return };
+        let high_watermark = leader.high_watermark().offset;
+        state.claimed_start = state.claimed_start.max(offset.min(high_watermark));
+        self.directory.claim_start();
     }
 
     /// A held leader or a bootstrapping follower of this epoch continues with its log as it is.
@@ -126,13 +132,21 @@ impl Partition {
         }
         let view = state.log.view();
         let local_start = state.log.ends().local_log_start;
-        let pending = view.closed_segments().filter(|it| it.end > state.tiering.copied_end.max(local_start));
-        pending.fold((0, 0), |(count, bytes), it| (count + 1, bytes + u64::from(it.size)))
+        let copied_end = state.tiering.copied_end.max(local_start);
+        let mut count = 0;
+        let mut bytes = 0;
+        for segment in view.closed_segments().filter(|segment| segment.end > copied_end) {
+            count += 1;
+            bytes += u64::from(segment.size);
+        }
+        (count, bytes)
     }
 
     /// Wakes the task of a tiered partition.
     pub fn wake_tiering(&self, wakes: &mut Wakes) {
-        self.remote.get().into_iter().for_each(|log| log.changed.raise(wakes));
+        if let Some(log) = self.remote.get() {
+            log.changed.raise(wakes);
+        }
     }
 }
 

@@ -1,7 +1,8 @@
 //! Saves what `klamm restore` needs besides segments; `klamm_remote::backup` has the format.
 //!
-//! The leader of partition 0 of `__remote_log_metadata` saves topics and ACLs, and each broker the offsets of the groups that
-//! it coordinates. The objects are independent of each other, and each is replaced atomically.
+//! The leader of partition 0 of `__remote_log_metadata` saves topics and ACLs, and each broker the offsets of
+//! the groups that it coordinates. The objects are independent of each other, and each is replaced
+//! atomically.
 
 use std::sync::Arc;
 
@@ -27,8 +28,16 @@ struct Backup {
     replicas: Arc<ReplicaManager>,
     coordinators: Arc<Coordinators>,
     storage: Arc<RemoteStorage>,
-    /// By key: the leadership in which this broker has last written an object, its checksum, and the time.
-    written: SortedMap<String, (i32, u32, Mono)>,
+    /// This broker's last successful write of each object, by key.
+    written: SortedMap<String, Written>,
+}
+
+struct Written {
+    /// The epoch in which this broker's leadership began. Under another leadership, another broker may have
+    /// replaced the object meanwhile.
+    led_since: i32,
+    checksum: u32,
+    at: Mono,
 }
 
 pub async fn run(
@@ -51,28 +60,41 @@ impl Backup {
         let image = common.image.get().into_inner();
         let settings = common.settings();
         let Some(id) = image.topics.id(METADATA_TOPIC) else { return };
-        let Some(any) = self.led(METADATA_TOPIC).chain(self.led(GROUP_METADATA_TOPIC)).next() else { return };
-        let all = image.clone();
-        let own = settings.clone();
-        let tiered = Arc::new(any.directory.reads.run_own(move || tiered_topics(&all, &own)).await);
-        if let Some(first) = self.led(METADATA_TOPIC).find(|it| it.id.partition == 0) {
+        let Some(any_led) =
+            self.led_partitions(METADATA_TOPIC).chain(self.led_partitions(GROUP_METADATA_TOPIC)).next()
+        else {
+            return;
+        };
+        // This visits every topic, so it runs on a thread for reads. That of any directory will do.
+        let find_tiered = {
+            let image = image.clone();
+            let settings = settings.clone();
+            move || tiered_topics(&image, &settings)
+        };
+        let tiered = Arc::new(any_led.directory.reads.run_own(find_tiered).await);
+        if let Some(first) = self.led_partitions(METADATA_TOPIC).find(|partition| partition.id.partition == 0)
+        {
             let cluster_id = common.cluster_id.clone();
-            let content = Box::new(move || Some(cluster(cluster_id, &image, &settings).encode()));
+            let content = Box::new(move || Some(saved_cluster(cluster_id, &image, &settings).encode()));
             self.save(&first, backup::key(&self.storage.layout, id, backup::CLUSTER_OBJECT), content).await;
         }
-        for partition in self.led(GROUP_METADATA_TOPIC) {
+        for partition in self.led_partitions(GROUP_METADATA_TOPIC) {
             let index = partition.id.partition;
             let coordinators = self.coordinators.clone();
             let tiered = tiered.clone();
             let content =
-                Box::new(move || Some(offsets(&coordinators.groups, index, &tiered).ok()?.encode()));
+                Box::new(move || Some(saved_offsets(&coordinators.groups, index, &tiered).ok()?.encode()));
             let key = backup::key(&self.storage.layout, id, &backup::offsets_object(index));
             self.save(&partition, key, content).await;
         }
     }
 
-    fn led(&self, topic: &str) -> impl Iterator<Item = Arc<Partition>> + use<> {
-        self.replicas.partitions.of_topic(topic).into_iter().filter(|it| it.led_since().is_some())
+    fn led_partitions(&self, topic: &str) -> impl Iterator<Item = Arc<Partition>> + use<> {
+        self.replicas
+            .partitions
+            .of_topic(topic)
+            .into_iter()
+            .filter(|partition| partition.led_since().is_some())
     }
 
     /// Writes the object that the leader of a partition is responsible for, unless the store has it.
@@ -81,22 +103,36 @@ impl Backup {
         let common = &self.replicas.common;
         let now = common.host.clock.mono();
         let time_ms = common.host.clock.wall_ms();
-        let stored =
-            self.written.get(&key).filter(|it| it.0 == led_since && now < it.2.plus_ms(backup::REFRESH_MS));
-        let stored = stored.map(|(_, checksum, _)| *checksum);
-        let changed = move || {
-            content().filter(|it| Some(it.checksum) != stored).map(|it| (it.checksum, it.at(time_ms)))
+        let stored_checksum = match self.written.get(&key) {
+            Some(written)
+                if written.led_since == led_since && now < written.at.plus_ms(backup::REFRESH_MS) =>
+            {
+                Some(written.checksum)
+            }
+            _ => None,
         };
-        let Some((checksum, object)) = partition.directory.reads.run_own(changed).await else { return };
+        let build_if_changed = move || {
+            let document = content()?;
+            let checksum = document.checksum;
+            if Some(checksum) == stored_checksum {
+                return None;
+            }
+            Some((checksum, document.into_object(time_ms)))
+        };
+        let Some((checksum, object)) = partition.directory.reads.run_own(build_if_changed).await else {
+            return;
+        };
         // A leader that has missed its replacement would overwrite newer content.
         if partition.led_since() != Some(led_since) || !common.has_current_image() {
             return;
         }
         // A write that fails may still take effect.
         self.written.remove(&key);
-        match self.storage.store.call(StoreRequest::Put { key: key.clone(), content: Box::new(object) }).await
-        {
-            Ok(_) => drop(self.written.insert(key, (led_since, checksum, now))),
+        let request = StoreRequest::Put { key: key.clone(), content: Box::new(object) };
+        match self.storage.store.call(request).await {
+            Ok(_) => {
+                self.written.insert(key, Written { led_since, checksum, at: now });
+            }
             Err(fault) => self.storage.report(RemoteEvent::BackupFailed(fault)),
         }
     }
@@ -110,7 +146,7 @@ fn tiered_topics(image: &MetadataImage, settings: &Settings) -> SortedMap<Arc<st
     image.topics.iter().filter(is_tiered).map(|topic| (topic.name.clone(), topic.id)).collect()
 }
 
-fn cluster(cluster_id: String, image: &MetadataImage, settings: &Settings) -> SavedCluster {
+fn saved_cluster(cluster_id: String, image: &MetadataImage, settings: &Settings) -> SavedCluster {
     let topics =
         image.topics.iter().filter(|topic| !is_internal(&topic.name) && &*topic.name != METADATA_TOPIC);
     let acls = image.acls.iter().map(|acl| SavedAcl {
@@ -126,51 +162,56 @@ fn cluster(cluster_id: String, image: &MetadataImage, settings: &Settings) -> Sa
         cluster_id,
         next_producer_id: image.producer_ids.next_producer_id(),
         schemas_topic: settings.registry.topic.clone(),
-        topics: topics.map(|it| topic(it, image, settings)).collect(),
+        topics: topics.map(|topic| saved_topic(topic, image, settings)).collect(),
         acls: acls.collect(),
     }
 }
 
-fn topic(topic: &TopicImage, image: &MetadataImage, settings: &Settings) -> SavedTopic {
-    let own = image.configs.topic(&topic.name);
-    let config = settings.topic_config(own);
+fn saved_topic(topic: &TopicImage, image: &MetadataImage, settings: &Settings) -> SavedTopic {
+    let overrides = image.configs.topic(&topic.name);
+    let config = settings.topic_config(overrides);
     // A partition that is being moved has additional replicas.
-    let replicas =
-        topic.partitions().map(|(_, it)| it.replicas.len().saturating_sub(it.removing_replicas.len()));
-    let mut saved = SortedMap::from_iter(own.iter().map(|(name, value)| (name.clone(), value.clone())));
+    let replica_counts = topic
+        .partitions()
+        .map(|(_, partition)| partition.replicas.len().saturating_sub(partition.removing_replicas.len()));
+    let mut saved = SortedMap::from_iter(overrides.iter().map(|(name, value)| (name.clone(), value.clone())));
     // The default of the new cluster must not delete what that of this one keeps.
     if !config.cleanup_delete || config.cleanup_compact {
-        let policies = [("compact", config.cleanup_compact), ("delete", config.cleanup_delete)];
-        let policy = Vec::from_iter(policies.into_iter().filter(|it| it.1).map(|it| it.0)).join(",");
-        saved.entry("cleanup.policy".to_owned()).or_insert(policy);
+        let mut policies = Vec::new();
+        if config.cleanup_compact {
+            policies.push("compact");
+        }
+        if config.cleanup_delete {
+            policies.push("delete");
+        }
+        saved.entry("cleanup.policy".to_owned()).or_insert(policies.join(","));
     }
     SavedTopic {
         name: topic.name.to_string(),
         id: topic.id,
         partitions: topic.num_partitions() as i32,
-        replication_factor: replicas.max().unwrap_or(1) as i16,
-        leader_epoch: topic.partitions().map(|(_, it)| it.leader_epoch).fold(0, i32::max),
+        replication_factor: replica_counts.max().unwrap_or(1) as i16,
+        leader_epoch: topic.partitions().map(|(_, partition)| partition.leader_epoch).fold(0, i32::max),
         is_tiered: config.tiering.is_enabled,
         settings: saved,
         retention: Retention { ms: config.retention_ms, bytes: config.retention_bytes },
     }
 }
 
-fn offsets(
+fn saved_offsets(
     groups: &GroupCoordinators,
     partition: i32,
     tiered: &SortedMap<Arc<str>, Uuid>,
 ) -> Result<SavedOffsets, ErrorCode> {
     let mut saved = SavedOffsets::default();
     groups.visit_offsets(partition, &mut |key, stored| {
-        let is_current = |id: &&Uuid| stored.topic_id.is_zero() || stored.topic_id == **id;
-        if let Some(id) = tiered.get(key.topic).filter(is_current) {
+        let Some(id) = tiered.get(key.topic) else { return };
+        // An offset with another topic id belongs to an earlier topic of this name.
+        let is_current = stored.topic_id.is_zero() || stored.topic_id == *id;
+        if is_current {
             let metadata = stored.metadata().to_owned();
-            saved.add(
-                key.group_id,
-                *id,
-                SavedOffset { partition: key.partition, offset: stored.offset, metadata },
-            );
+            let offset = SavedOffset { partition: key.partition, offset: stored.offset, metadata };
+            saved.add(key.group_id, *id, offset);
         }
     })?;
     Ok(saved)

@@ -1,8 +1,8 @@
 //! A replica continues after a remote segment, with the leader epochs and the producers that were stored with it (Kafka:
-//! `TierStateMachine`).
+//! `TierStateMachine`; invariant 73).
 //!
-//! A follower does so when the leader has its next records only in the store, and a held leader when the store has records
-//! after its end.
+//! A follower does so when the leader has its next records only in the store, and a held leader when the
+//! store has records after its end.
 
 use std::sync::Arc;
 
@@ -37,10 +37,12 @@ const BOOTSTRAPS_PER_THREAD: usize = 16;
 pub async fn run(context: &Context, partition: &Arc<Partition>, replica: &Tiered) -> Result<(), RemoteFault> {
     let replicas = &context.replicas;
     let is_leader = replica.role == TieredRole::HeldLeader;
-    let beginning = match is_leader {
-        _ if !replica.config.is_tiered => None,
-        true => Box::pin(for_leader(context, replica)).await?,
-        false => Box::pin(for_follower(context, replica)).await?,
+    let beginning = if !replica.config.is_tiered {
+        None
+    } else if is_leader {
+        Box::pin(for_leader(context, replica)).await?
+    } else {
+        Box::pin(for_follower(context, replica)).await?
     };
     let mut wakes = Wakes::default();
     match beginning {
@@ -78,18 +80,22 @@ async fn for_leader(context: &Context, replica: &Tiered) -> Result<Option<LogBeg
         return Ok(None);
     }
     let segments = context.read_catalogue().await?;
-    let Some(last) = newest_segment(&segments).filter(|it| it.end > replica.history.log_end) else {
+    let Some(last) = newest_segment(&segments) else { return Ok(None) };
+    if last.end <= replica.history.log_end {
         return Ok(None);
-    };
+    }
+    // This leader has written nothing yet, so another one has had this epoch or a later one.
     if last.last_epoch() >= replica.leader_epoch {
         return Err(RemoteFault::Outdated);
     }
     let mut beginning = read_state(context, last).await?;
     let history = History { epochs: std::mem::take(&mut beginning.epochs), log_end: last.end };
-    let first =
-        history.extents(&segments, replica.log_start).next().map_or(last.start, |it| it.offsets.start);
-    let log_start =
-        first.max(history.epochs.first().map_or(0, |it| it.start_offset)).clamp(replica.log_start, last.end);
+    let first_readable = history
+        .extents(&segments, replica.log_start)
+        .next()
+        .map_or(last.start, |extent| extent.offsets.start);
+    let first_epoch_start = history.epochs.first().map_or(0, |entry| entry.start_offset);
+    let log_start = first_readable.max(first_epoch_start).clamp(replica.log_start, last.end);
     if !segments.is_claimed {
         // From now on, the segments are deleted with the topic.
         context.write(&[context.change(last, SegmentState::Copied)]).await?;
@@ -103,10 +109,10 @@ async fn for_follower(context: &Context, replica: &Tiered) -> Result<Option<LogB
         return Err(RemoteFault::Outdated);
     };
     let leader = PartitionLeader { context, peer, epoch: replica.leader_epoch };
+    // The follower will fetch the records from about this offset on, and leave the earlier ones in the store.
     let mut first = leader.offset(EARLIEST_LOCAL).await?;
-    if replica.log_start == replica.history.log_end
-        && context.storage().settings().follower_starts_at_remote_end
-    {
+    let is_empty = replica.log_start == replica.history.log_end;
+    if is_empty && context.storage().settings().follower_starts_at_remote_end {
         first = first.max(leader.offset(EARLIEST_PENDING_UPLOAD).await?);
     }
     // A new leader may not have learnt the last log start.
@@ -116,11 +122,15 @@ async fn for_follower(context: &Context, replica: &Tiered) -> Result<Option<LogB
     }
     let segments = context.read_catalogue().await?;
     let candidates: Vec<_> =
-        segments.readable_after(first - 1).filter(|it| it.start <= first).cloned().collect();
+        segments.readable_after(first - 1).filter(|segment| segment.start <= first).cloned().collect();
+    // While the list is shared, each change of the catalogue would have to copy it.
     drop(segments);
     let mut epoch_ends = SortedMap::new();
-    for segment in candidates.iter().filter(|it| (0..=replica.leader_epoch).contains(&it.last_epoch())) {
+    for segment in &candidates {
         let epoch = segment.last_epoch();
+        if !(0..=replica.leader_epoch).contains(&epoch) {
+            continue;
+        }
         if !epoch_ends.contains_key(&epoch) {
             epoch_ends.insert(epoch, leader.end_of(epoch).await?);
         }
@@ -138,18 +148,20 @@ async fn read_state(context: &Context, segment: &RemoteSegment) -> Result<LogBeg
     let _permit = storage.bootstraps.acquire(storage.settings().bootstraps_max * BOOTSTRAPS_PER_THREAD).await;
     context.log.counts.lock().bootstrap_requests += 1;
     let layout = &storage.layout;
-    let of = (&context.log.partition, segment);
+    let partition = &context.log.partition;
     let manifest = match layout.implied_manifest(segment) {
         Some(manifest) => manifest,
-        None => match load(context, Some(layout.manifest_load(of.0, segment))).await? {
+        None => match load(context, Some(layout.manifest_load(partition, segment))).await? {
             Loaded::Manifest(manifest) => manifest,
             Loaded::Bytes(_) => unreachable!("a manifest is loaded as one"),
         },
     };
-    let epochs = load(context, layout.index_load(of, &manifest, IndexKind::Epochs)).await?.into_bytes();
-    let snapshot = load(context, layout.index_load(of, &manifest, IndexKind::Producers)).await?.into_bytes();
-    // The load has checked both.
-    let epochs = leader_epoch_checkpoint::decode(&epochs).ok().filter(|it| !it.is_empty());
+    let epochs_load = layout.index_load((partition, segment), &manifest, IndexKind::Epochs);
+    let epochs = load(context, epochs_load).await?.into_bytes();
+    let snapshot_load = layout.index_load((partition, segment), &manifest, IndexKind::Producers);
+    let snapshot = load(context, snapshot_load).await?.into_bytes();
+    // The loads have checked both. Without a checkpoint, only the epochs within the segment are known.
+    let epochs = leader_epoch_checkpoint::decode(&epochs).ok().filter(|epochs| !epochs.is_empty());
     Ok(LogBeginning {
         epochs: epochs.unwrap_or_else(|| segment.epochs.to_vec()),
         snapshot: (!snapshot.is_empty()).then(|| snapshot.to_vec()),
@@ -157,9 +169,12 @@ async fn read_state(context: &Context, segment: &RemoteSegment) -> Result<LogBeg
     })
 }
 
+/// Reads a part from the store, without the cache. `None` stands for an index that does not exist, and gives
+/// no bytes.
 async fn load(context: &Context, load: Option<Load>) -> Result<Loaded, RemoteFault> {
     let Some(load) = load else { return Ok(Loaded::Bytes(Default::default())) };
-    let loaded = context.storage().store.call(load.request()).await.and_then(|bytes| load.decode(bytes));
+    let response = context.storage().store.call(load.request()).await;
+    let loaded = response.and_then(|bytes| load.decode(bytes));
     context.log.counts.lock().bootstrap_errors += u64::from(loaded.is_err());
     Ok(loaded?)
 }
@@ -175,12 +190,12 @@ impl PartitionLeader<'_> {
     async fn offset(&self, timestamp: i64) -> Result<i64, RemoteFault> {
         let common = &self.context.replicas.common;
         let name = &self.context.log.partition;
-        let asked = ListOffsetsPartition {
+        let query = ListOffsetsPartition {
             partition_index: name.id.partition,
             current_leader_epoch: self.epoch,
             timestamp,
         };
-        metadata_topic::list_offset(common, (&self.peer, common.node_id), &name.topic, asked)
+        metadata_topic::list_offset(common, &self.peer, common.node_id, &name.topic, query)
             .await
             .map_err(RemoteFault::Leader)
     }
@@ -189,16 +204,16 @@ impl PartitionLeader<'_> {
     async fn end_of(&self, leader_epoch: i32) -> Result<i64, RemoteFault> {
         let common = &self.context.replicas.common;
         let name = &self.context.log.partition;
-        let asked = OffsetForLeaderPartition {
+        let query = OffsetForLeaderPartition {
             partition: name.id.partition,
             current_leader_epoch: self.epoch,
             leader_epoch,
         };
-        let topics = vec![OffsetForLeaderTopic { topic: name.topic.to_string(), partitions: vec![asked] }];
+        let topics = vec![OffsetForLeaderTopic { topic: name.topic.to_string(), partitions: vec![query] }];
         let request = OffsetForLeaderEpochRequest { replica_id: common.node_id, topics };
         let response =
             common.host.peers.call((self.peer.clone(), Channel::RemoteCatalogue), TIMEOUT_MS, request).await;
-        let found = response.ok().and_then(|mut it| it.topics.pop()?.partitions.pop());
+        let found = response.ok().and_then(|mut response| response.topics.pop()?.partitions.pop());
         let found = found.ok_or(RemoteFault::Leader(ErrorCode::NetworkException))?;
         match ErrorCode::from_code(found.error_code) {
             ErrorCode::None => Ok(if found.leader_epoch == leader_epoch { found.end_offset } else { -1 }),

@@ -10,8 +10,9 @@ use crate::host::events::{RemoteFault, RemoteWork};
 use crate::partitions::remote::{RemoteLog, RemoteStorage};
 use crate::waiting::gather::Wakes;
 
-/// How long and how often a task waits for something that takes milliseconds.
-const PATIENCE_MS: i64 = 2_000;
+/// Maximum time for which a task waits for something that usually takes milliseconds.
+const WAIT_MS_MAX: i64 = 2_000;
+/// Interval at which it checks meanwhile.
 const POLL_MS: i64 = 10;
 
 /// The work that has failed, and why.
@@ -29,9 +30,10 @@ impl Context {
 
     /// The segments of the partition, with all records that were committed before this call.
     pub async fn read_catalogue(&self) -> Result<Arc<RemoteSegments>, RemoteFault> {
-        let feed = metadata_topic::feed_of(&self.replicas, self.storage(), self.log.partition.id).await?;
-        *self.log.feed.lock() = Some(feed.clone());
-        metadata_topic::catch_up(&self.replicas, &feed).await.map_err(RemoteFault::Metadata)?;
+        let reader =
+            metadata_topic::reader_for(&self.replicas, self.storage(), self.log.partition.id).await?;
+        *self.log.catalogue_reader.lock() = Some(reader.clone());
+        metadata_topic::catch_up(&self.replicas, &reader).await.map_err(RemoteFault::Metadata)?;
         let mut wakes = Wakes::default();
         self.log.loaded.raise(&mut wakes);
         wakes.wake_all();
@@ -40,8 +42,9 @@ impl Context {
 
     /// Commits records about the partition. After an error, they may still be committed.
     pub async fn write(&self, events: &[Event]) -> Result<(), RemoteFault> {
-        let feed = metadata_topic::feed_of(&self.replicas, self.storage(), self.log.partition.id).await?;
-        metadata_topic::append(&self.replicas, feed.id, events).await.map_err(RemoteFault::Metadata)
+        let reader =
+            metadata_topic::reader_for(&self.replicas, self.storage(), self.log.partition.id).await?;
+        metadata_topic::append(&self.replicas, reader.id, events).await.map_err(RemoteFault::Metadata)
     }
 
     /// The record that gives a segment another state now.
@@ -58,14 +61,15 @@ impl Context {
         Ok(Default::default())
     }
 
-    /// Waits until this broker has the newest metadata. Without that, another broker may lead with other settings.
+    /// Waits until this broker has the newest metadata. Without that, another broker may lead with other
+    /// settings.
     pub async fn confirm_metadata(&self) -> Result<(), RemoteFault> {
         self.wait_until(&|| self.replicas.common.has_current_image()).await
     }
 
     /// Waits a short time for a condition.
     pub async fn wait_until(&self, is_reached: &(dyn Fn() -> bool + Sync)) -> Result<(), RemoteFault> {
-        for _ in 0..PATIENCE_MS / POLL_MS {
+        for _ in 0..WAIT_MS_MAX / POLL_MS {
             if is_reached() {
                 return Ok(());
             }

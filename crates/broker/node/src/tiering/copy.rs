@@ -3,8 +3,8 @@
 //! ```text
 //! commit Copying ─► upload the objects ─► commit Copied ─► the next round reads it back ─► local retention may delete it
 //! ```
-//! After a failure, the same leader repeats the upload with the same id and content. An outage of the store therefore adds
-//! neither records nor objects.
+//! After a failure, the same leader repeats the upload with the same id and content. An outage of the store
+//! therefore adds neither records nor objects.
 
 use std::sync::Arc;
 
@@ -25,20 +25,21 @@ const QUOTA_POLL_MS: i64 = 50;
 /// An upload whose objects may exist, and whose record is committed.
 pub struct Attempt {
     segment: RemoteSegment,
-    /// The leadership that may repeat it; `None` once it is given up.
+    /// The first epoch of the leadership that may repeat the upload; `None` once it is given up.
     led_since: Option<i32>,
-    /// The record that it is complete was sent.
+    /// Whether the record with the state `Copied` was sent. It may be committed even if the write has failed.
     may_be_complete: bool,
 }
 
-/// Forgets an upload that is complete. If another broker has given it up, deletes what it may have written after that.
+/// Forgets an upload that is complete. If another broker has given it up, deletes what it may have written
+/// after that.
 pub async fn clean_up(
     context: &Context,
     segments: &RemoteSegments,
     attempt: &mut Option<Attempt>,
 ) -> Result<(), RemoteFault> {
     let Some(Attempt { segment, led_since, may_be_complete }) = attempt else { return Ok(()) };
-    match segments.get(segment.id).map(|it| it.state) {
+    match segments.get(segment.id).map(|known| known.state) {
         Some(SegmentState::Copying) => return Ok(()),
         Some(SegmentState::Copied) => {}
         // A catalogue that is behind lacks the segment too, and the newest one may have it as complete.
@@ -69,6 +70,7 @@ pub async fn next(
     {
         common.sleep(QUOTA_POLL_MS).await;
     }
+    // The log or the leadership may have changed during the waits.
     let Some((range, led_since)) = due_segment(partition, common.host.clock.wall_ms()).await else {
         return Ok(false);
     };
@@ -105,25 +107,38 @@ async fn due_segment(partition: &Partition, now_ms: i64) -> Option<(SegmentRange
     let replica = partition.tiered()?;
     let tiering = partition.config().tiering;
     let TieredRole::Leader(led_since) = replica.role else { return None };
-    let range = replica.view.closed_segments().find(|it| it.end > replica.copied_end)?;
+    let range = replica.view.closed_segments().find(|segment| segment.end > replica.copied_end)?;
     // A transaction that is still open could be aborted after the segment with its first records was copied.
     if !tiering.copies || range.end > replica.last_stable {
         return None;
     }
-    let is_due = tiering.copy_lag_ms == 0
-        || tiering.copy_lag_bytes == 0
-        || partition.directory.reads.run_own(move || has_lag(&replica.view, range, tiering, now_ms)).await;
-    is_due.then_some((range, led_since))
+    let is_delayed = tiering.copy_lag_ms != 0 && tiering.copy_lag_bytes != 0;
+    if is_delayed {
+        let check = move || has_lag(&replica.view, range, tiering, now_ms);
+        let is_due = partition.directory.reads.run_own(check).await;
+        if !is_due {
+            return None;
+        }
+    }
+    Some((range, led_since))
 }
 
-/// Whether a segment is old enough, or has enough bytes after it (KIP-1241). One of unknown or negative age is copied.
+/// Whether a segment is old enough, or has enough bytes after it (KIP-1241). One of unknown or negative age
+/// is copied.
 fn has_lag(view: &LogView, range: SegmentRange, tiering: TopicTiering, now_ms: i64) -> bool {
-    let is_young = || {
-        let timestamp = view.largest_timestamp_at(range.start).ok().flatten();
-        timestamp.is_some_and(|it| (0..tiering.copy_lag_ms).contains(&now_ms.saturating_sub(it)))
-    };
-    u64::try_from(tiering.copy_lag_bytes).is_ok_and(|lag| view.bytes_from(range.end) >= lag)
-        || (tiering.copy_lag_ms > 0 && !is_young())
+    // A negative lag switches its condition off.
+    if let Ok(lag_bytes) = u64::try_from(tiering.copy_lag_bytes)
+        && view.bytes_from(range.end) >= lag_bytes
+    {
+        return true;
+    }
+    if tiering.copy_lag_ms <= 0 {
+        return false;
+    }
+    let Ok(Some(timestamp)) = view.largest_timestamp_at(range.start) else { return true };
+    let age_ms = now_ms.saturating_sub(timestamp);
+    let is_young = (0..tiering.copy_lag_ms).contains(&age_ms);
+    !is_young
 }
 
 async fn copy(
@@ -135,14 +150,17 @@ async fn copy(
 ) -> Result<(), RemoteFault> {
     let common = &context.replicas.common;
     let name = &context.log.partition;
-    let is_same = |it: &Attempt| {
-        (it.led_since, it.segment.start, it.segment.end) == (Some(led_since), local.start, local.end)
+    let is_same_upload = |earlier: &Attempt| {
+        earlier.led_since == Some(led_since)
+            && earlier.segment.start == local.start
+            && earlier.segment.end == local.end
     };
-    let Attempt { segment, may_be_complete, .. } = match attempt.take().filter(is_same) {
+    let repeated = attempt.take().filter(is_same_upload);
+    let Attempt { segment, may_be_complete, .. } = match repeated {
         Some(earlier) => attempt.insert(earlier),
         None => {
             let id = random_uuid(&mut common.host.rng.clone());
-            let segment = new_segment(local, id, (common.node_id, common.host.clock.wall_ms()));
+            let segment = new_segment(local, id, common.node_id, common.host.clock.wall_ms());
             if segment.last_epoch() < 0 {
                 return Err(RemoteFault::NoEpoch(local.start));
             }
@@ -151,8 +169,9 @@ async fn copy(
         }
     };
     // Only a follower truncates its log, so the files are unchanged while the leadership lasts.
-    let own = Arc::downgrade(partition);
-    let is_leader = move || own.upgrade().is_some_and(|it| it.led_since() == Some(led_since));
+    let weak_partition = Arc::downgrade(partition);
+    let is_leader =
+        move || weak_partition.upgrade().is_some_and(|partition| partition.led_since() == Some(led_since));
     let upload = Upload::new(&context.storage().layout, name, segment, local);
     context.storage().store.call(upload.batches(Box::new(is_leader.clone()))).await?;
     let others = upload.others().map_err(|error| StoreFault {

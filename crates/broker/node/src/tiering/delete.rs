@@ -16,8 +16,9 @@ use crate::partitions::Partition;
 use crate::partitions::tiered::{Tiered, TieredRole};
 use crate::waiting::tasks::join_all;
 
-/// Maximum number of segments in one round, and of those whose objects are deleted at the same time.
+/// Maximum number of segments that are deleted in one round.
 const ROUND_MAX: usize = 128;
+/// Maximum number of segments whose objects are deleted at the same time.
 const CONCURRENT_MAX: usize = 8;
 /// Maximum number of records in a batch, which stays below the default of `max.message.bytes`.
 const RECORDS_MAX: usize = 1_000;
@@ -25,18 +26,22 @@ const RECORDS_MAX: usize = 1_000;
 /// What a task remembers about its deletions.
 #[derive(Default)]
 pub struct Deletions {
-    /// Segments whose objects were deleted, and must be deleted once more.
+    /// Segments whose objects were deleted, and must be deleted once more because a late upload may bring
+    /// them back (invariant 75).
     unsettled: SortedSet<Uuid>,
-    /// Records that may still be committed. Until they are, the catalogue may show segments that are about to go.
+    /// Records that may still be committed. Until they are, the catalogue may show segments that are about to
+    /// go.
     unconfirmed: Vec<Event>,
-    /// The leadership in the last round.
+    /// The epoch in which this broker's leadership began, as of the last round; `None` if it did not lead.
     led_since: Option<i32>,
 }
 
 impl Deletions {
     /// Repeats the records whose write has failed, unless another leader may rely on their segments by now.
     pub async fn resume(&mut self, context: &Context, led_since: Option<i32>) -> Result<(), RemoteFault> {
-        if std::mem::replace(&mut self.led_since, led_since) != led_since || led_since.is_none() {
+        let is_same_leadership = led_since.is_some() && led_since == self.led_since;
+        self.led_since = led_since;
+        if !is_same_leadership {
             self.unconfirmed = Vec::new();
         }
         if !self.unconfirmed.is_empty() {
@@ -45,6 +50,7 @@ impl Deletions {
         self.confirm(context).await
     }
 
+    /// Commits the unconfirmed records. After a failure they stay, for [`Deletions::resume`].
     async fn confirm(&mut self, context: &Context) -> Result<(), RemoteFault> {
         for events in self.unconfirmed.chunks(RECORDS_MAX) {
             context.write(events).await?;
@@ -54,9 +60,9 @@ impl Deletions {
     }
 }
 
-/// Records that all readable segments and uploads are to be deleted, if `is_wanted` holds with the newest metadata. That
-/// needs no store, and any broker can finish it. The newest come first: a broker of Kafka takes a gap before the others for
-/// the log start.
+/// Records that all readable segments and uploads are to be deleted, if `is_wanted` holds with the newest
+/// metadata. That needs no store, and any broker can finish it. The newest come first: a broker of Kafka
+/// takes a gap before the others for the log start.
 pub async fn give_up_all(
     context: &Context,
     all: &RemoteSegments,
@@ -65,8 +71,8 @@ pub async fn give_up_all(
 ) -> Result<(), RemoteFault> {
     context.confirm_metadata().await?;
     if is_wanted() {
-        let kept = all.iter().rev().filter(|it| it.state != SegmentState::Deleting);
-        deletions.unconfirmed = kept.map(|it| context.change(it, SegmentState::Deleting)).collect();
+        let kept = all.iter().rev().filter(|segment| segment.state != SegmentState::Deleting);
+        deletions.unconfirmed = kept.map(|segment| context.change(segment, SegmentState::Deleting)).collect();
     }
     deletions.confirm(context).await
 }
@@ -78,9 +84,10 @@ pub async fn expired(
     all: Arc<RemoteSegments>,
     deletions: &mut Deletions,
 ) -> Result<bool, RemoteFault> {
-    let Some(replica) = partition.tiered().filter(|it| matches!(it.role, TieredRole::Leader(_))) else {
+    let Some(replica) = partition.tiered() else { return Ok(false) };
+    if !matches!(replica.role, TieredRole::Leader(_)) {
         return Ok(false);
-    };
+    }
     let Tiered { leader_epoch, log_start, high_watermark, .. } = replica;
     let local_start = replica.view.log_start();
     let now_ms = context.replicas.common.host.clock.wall_ms();
@@ -96,7 +103,7 @@ pub async fn expired(
     };
     let is_unchanged = || {
         partition.leader_epoch() == Ok(leader_epoch)
-            && partition.tiered().is_some_and(|it| it.config == replica.config)
+            && partition.tiered().is_some_and(|current| current.config == replica.config)
     };
     // A truncation may have reset `replica.copied_end`, which would count copied segments twice.
     let uncopied_bytes = replica.view.bytes_from(replica.history.copied_end(&all, local_start));
@@ -113,32 +120,63 @@ pub async fn expired(
         context.storage().report(RemoteEvent::Gap { partition: context.log.partition.clone(), offsets });
     }
     let deletable = Vec::from_iter(expiry.deletable());
-    count(context, &all, &deletable, &deletions.unsettled);
+    update_gauges(context, &all, &deletable, &deletions.unsettled);
     let next = select(context, &mut deletable.into_iter(), deletions);
-    // If an abandoned upload finishes just now, it displaces the segments with its offsets in Kafka's catalogue. Repeating
-    // their records brings them back.
-    let uploads = next.iter().filter(|it| it.state == SegmentState::Copying);
-    let covering = uploads.flat_map(|upload| {
-        replica
-            .history
-            .extents(&all, upload.start.max(log_start))
-            .take_while(|it| it.offsets.start < upload.end)
-    });
-    let repeated = covering.map(|it| context.change(it.segment, SegmentState::Copied)).collect();
+    let repeated = records_of_covering_segments(context, &expiry, &next);
+    // While the list is shared, each change of the catalogue would have to copy it.
     drop(all);
-    segments(context, (next, repeated), &is_unchanged, deletions).await
+    segments(context, next, repeated, &is_unchanged, deletions).await
 }
 
-fn count(context: &Context, all: &RemoteSegments, deletable: &[&RemoteSegment], unsettled: &SortedSet<Uuid>) {
-    let sum = |(count, bytes): (u64, u64), it: &RemoteSegment| {
-        (count + 1, bytes + if it.state == SegmentState::Copying { 0 } else { u64::from(it.size) })
-    };
-    let exists = |it: &&RemoteSegment| !unsettled.contains(&it.id);
-    let all = all.iter().filter(exists).fold((0, 0), sum);
-    let lag = deletable.iter().copied().filter(exists).fold((0, 0), sum);
-    let counts = &mut *context.log.counts.lock();
-    (counts.segments, counts.bytes) = all;
-    (counts.delete_lag_segments, counts.delete_lag_bytes) = lag;
+/// If an abandoned upload finishes just now, it displaces the segments with its offsets in Kafka's catalogue.
+/// Repeating their records brings them back.
+fn records_of_covering_segments(
+    context: &Context,
+    expiry: &Expiry<'_>,
+    deleted: &[RemoteSegment],
+) -> Vec<Event> {
+    let mut records = Vec::new();
+    for upload in deleted.iter().filter(|segment| segment.state == SegmentState::Copying) {
+        let extents = expiry.history.extents(expiry.segments, upload.start.max(expiry.log_start));
+        for extent in extents.take_while(|extent| extent.offsets.start < upload.end) {
+            records.push(context.change(extent.segment, SegmentState::Copied));
+        }
+    }
+    records
+}
+
+fn update_gauges(
+    context: &Context,
+    all: &RemoteSegments,
+    deletable: &[&RemoteSegment],
+    unsettled: &SortedSet<Uuid>,
+) {
+    let (segments, bytes) = count_and_bytes(&mut all.iter(), unsettled);
+    let (lag_segments, lag_bytes) = count_and_bytes(&mut deletable.iter().copied(), unsettled);
+    let mut counts = context.log.counts.lock();
+    counts.segments = segments;
+    counts.bytes = bytes;
+    counts.delete_lag_segments = lag_segments;
+    counts.delete_lag_bytes = lag_bytes;
+}
+
+/// Leaves out the segments whose objects are gone already, and the bytes of unfinished uploads.
+fn count_and_bytes(
+    segments: &mut dyn Iterator<Item = &RemoteSegment>,
+    unsettled: &SortedSet<Uuid>,
+) -> (u64, u64) {
+    let mut count = 0;
+    let mut bytes = 0;
+    for segment in segments {
+        if unsettled.contains(&segment.id) {
+            continue;
+        }
+        count += 1;
+        if segment.state != SegmentState::Copying {
+            bytes += u64::from(segment.size);
+        }
+    }
+    (count, bytes)
 }
 
 /// The segments for one round, without those that wait for their second deletion.
@@ -148,15 +186,17 @@ pub fn select(
     deletions: &Deletions,
 ) -> Vec<RemoteSegment> {
     let now_ms = context.replicas.common.host.clock.wall_ms();
-    let is_due = |it: &&RemoteSegment| !deletions.unsettled.contains(&it.id) || is_settled(it, now_ms);
+    let is_due =
+        |segment: &&RemoteSegment| !deletions.unsettled.contains(&segment.id) || is_settled(segment, now_ms);
     deletable.filter(is_due).take(ROUND_MAX).cloned().collect()
 }
 
-/// Deletes segments if `is_wanted` holds with the newest metadata; false if there are none. The records follow those that
-/// begin the deletion.
+/// Deletes segments if `is_wanted` holds with the newest metadata; false if there are none. `further_records`
+/// are written after the records that begin the deletion.
 pub async fn segments(
     context: &Context,
-    (segments, further): (Vec<RemoteSegment>, Vec<Event>),
+    segments: Vec<RemoteSegment>,
+    further_records: Vec<Event>,
     is_wanted: &(dyn Fn() -> bool + Sync),
     deletions: &mut Deletions,
 ) -> Result<bool, RemoteFault> {
@@ -169,8 +209,10 @@ pub async fn segments(
     if !is_wanted() {
         return Ok(true);
     }
-    let new = segments.iter().filter(|it| it.state != SegmentState::Deleting);
-    deletions.unconfirmed = new.map(|it| context.change(it, SegmentState::Deleting)).chain(further).collect();
+    let not_begun = segments.iter().filter(|segment| segment.state != SegmentState::Deleting);
+    deletions.unconfirmed =
+        not_begun.map(|segment| context.change(segment, SegmentState::Deleting)).collect();
+    deletions.unconfirmed.extend(further_records);
     deletions.confirm(context).await?;
     let now_ms = context.replicas.common.host.clock.wall_ms();
     let (deleted, fault) = delete_objects(context, &segments).await;
@@ -178,9 +220,10 @@ pub async fn segments(
     let mut count = 0;
     let mut bytes = 0;
     for segment in deleted {
-        if deletions.unsettled.insert(segment.id) {
-            count = count + 1;
-            bytes = bytes + u64::from(segment.size);
+        let is_first_deletion = deletions.unsettled.insert(segment.id);
+        if is_first_deletion {
+            count += 1;
+            bytes += u64::from(segment.size);
         }
         if segment.state != SegmentState::Copying && is_settled(segment, now_ms) {
             deletions.unsettled.remove(&segment.id);
@@ -192,7 +235,10 @@ pub async fn segments(
         context.replicas.common.log(RemoteEvent::Deleted { partition, segments: count, bytes });
     }
     context.write(&ended).await?;
-    fault.map_or(Ok(true), |fault| Err(fault.into()))
+    match fault {
+        Some(fault) => Err(fault.into()),
+        None => Ok(true),
+    }
 }
 
 /// Returns the segments whose objects are gone, and the fault that has ended the work.
@@ -202,10 +248,13 @@ async fn delete_objects<'a>(
 ) -> (Vec<&'a RemoteSegment>, Option<StoreFault>) {
     let mut deleted = Vec::new();
     let mut fault = None;
-    for some in segments.chunks(CONCURRENT_MAX) {
-        let delete =
-            |it| Box::pin(context.call_all(context.storage().layout.deletions(&context.log.partition, it)));
-        for (segment, response) in some.iter().zip(join_all(some.iter().map(delete).collect()).await) {
+    for chunk in segments.chunks(CONCURRENT_MAX) {
+        let delete = |segment| {
+            let requests = context.storage().layout.deletions(&context.log.partition, segment);
+            Box::pin(context.call_all(requests))
+        };
+        let responses = join_all(chunk.iter().map(delete).collect()).await;
+        for (segment, response) in chunk.iter().zip(responses) {
             let mut counts = context.log.counts.lock();
             counts.delete_requests += 1;
             counts.delete_errors += u64::from(response.is_err());

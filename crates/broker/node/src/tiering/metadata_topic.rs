@@ -1,8 +1,8 @@
 //! Reads and writes `__remote_log_metadata` (Kafka: `TopicBasedRemoteLogMetadataManager`).
 //!
-//! A partition is read when a task asks for it, up to its high watermark. Tasks that ask at the same time share one reading.
+//! A partition is read when a task asks for it, up to its high watermark. Tasks that ask at the same time
+//! share one read.
 
-use std::cmp::Ordering;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -21,7 +21,7 @@ use crate::broker::{Common, ReplicaManager};
 use crate::host::events::{RemoteEvent, RemoteFault};
 use crate::host::peers::{Channel, Peer};
 use crate::partitions::internal_topics::creatable;
-use crate::partitions::remote::{Feed, RemoteStorage};
+use crate::partitions::remote::{CatalogueReader, RemoteStorage};
 use crate::partitions::{ListOffset, OffsetSpec, Partition, Read};
 
 /// Maximum bytes that are applied at a time, which takes the background thread a few milliseconds.
@@ -41,31 +41,35 @@ pub fn topic(common: &Common) -> Option<(klamm_base::Uuid, i32)> {
     common.image.get().topic(METADATA_TOPIC).map(|topic| (topic.id, topic.num_partitions() as i32))
 }
 
-/// The catalogue with the segments of a partition. Creates the topic if it is missing.
-pub async fn feed_of(
+/// The reader of the catalogue that has the segments of a partition. Creates the topic if it is missing.
+pub async fn reader_for(
     replicas: &ReplicaManager,
     storage: &RemoteStorage,
-    of: TopicIdPartition,
-) -> Result<Arc<Feed>, RemoteFault> {
+    partition: TopicIdPartition,
+) -> Result<Arc<CatalogueReader>, RemoteFault> {
     let common = &replicas.common;
     if topic(common).is_none() {
         Box::pin(create(common, storage)).await.map_err(RemoteFault::NoMetadataTopic)?;
     }
     let (topic_id, count) = topic(common).ok_or(RemoteFault::Metadata(ErrorCode::UnknownTopicOrPartition))?;
-    Ok(storage.feed(TopicIdPartition { topic_id, partition: metadata_partition(of, count) }))
+    let id = TopicIdPartition { topic_id, partition: metadata_partition(partition, count) };
+    Ok(storage.catalogue_reader(id))
 }
 
 /// Requests the topic. All tasks share a request, and its result for a while.
 async fn create(common: &Common, storage: &RemoteStorage) -> Result<(), String> {
-    let _alone = storage.creating.acquire(1).await;
-    let recent = storage.last_creation.lock().clone().filter(|(until, _)| common.host.clock.mono() < *until);
-    if let Some((_, result)) = recent {
+    let _permit = storage.creating.acquire(1).await;
+    let last_creation = storage.last_creation.lock().clone();
+    if let Some((valid_until, result)) = last_creation
+        && common.host.clock.mono() < valid_until
+    {
         return result;
     }
     let created = own_requests::create_topic(common, creatable(METADATA_TOPIC, &common.settings())).await;
-    let result = created.map_err(|it| it.message.unwrap_or_else(|| it.error.name().to_owned()));
-    *storage.last_creation.lock() =
-        Some((common.host.clock.mono().plus_ms(CREATION_PAUSE_MS), result.clone()));
+    let result =
+        created.map_err(|refusal| refusal.message.unwrap_or_else(|| refusal.error.name().to_owned()));
+    let valid_until = common.host.clock.mono().plus_ms(CREATION_PAUSE_MS);
+    *storage.last_creation.lock() = Some((valid_until, result.clone()));
     result
 }
 
@@ -88,33 +92,37 @@ pub async fn append(
 }
 
 /// Applies all records that were committed before this call.
-pub async fn catch_up(replicas: &ReplicaManager, feed: &Feed) -> Result<(), ErrorCode> {
-    let begun_before = feed.state.lock().begun;
-    let _alone = feed.reading.acquire(1).await;
+pub async fn catch_up(replicas: &ReplicaManager, reader: &CatalogueReader) -> Result<(), ErrorCode> {
+    let begun_before = reader.state.lock().reads_begun;
+    let _permit = reader.read_permit.acquire(1).await;
     let number = {
-        let mut state = feed.state.lock();
-        if let Some((_, result)) = state.ended.filter(|(number, _)| *number > begun_before) {
+        let mut state = reader.state.lock();
+        // A read that began after this call has covered the same records, so its result is shared.
+        if let Some((number, result)) = state.last_read
+            && number > begun_before
+        {
             return result;
         }
-        state.begun += 1;
-        state.begun
+        state.reads_begun += 1;
+        state.reads_begun
     };
-    if number == 1 {
-        Box::pin(snapshots::load(replicas, feed, leader_epoch(&replicas.common, feed.id))).await;
+    let is_first_read = number == 1;
+    if is_first_read {
+        Box::pin(snapshots::load(replicas, reader, leader_epoch(&replicas.common, reader.id))).await;
     }
-    let result = Box::pin(read_to_end(replicas, feed)).await;
+    let result = Box::pin(read_to_end(replicas, reader)).await;
     if result.is_ok() {
-        snapshots::save(replicas, feed);
+        snapshots::save(replicas, reader);
     }
-    let mut state = feed.state.lock();
-    state.ended = Some((number, result));
+    let mut state = reader.state.lock();
+    state.last_read = Some((number, result));
     state.is_loaded |= result.is_ok();
     result
 }
 
-async fn read_to_end(replicas: &ReplicaManager, feed: &Feed) -> Result<(), ErrorCode> {
+async fn read_to_end(replicas: &ReplicaManager, reader: &CatalogueReader) -> Result<(), ErrorCode> {
     let common = &*replicas.common;
-    let id = feed.id;
+    let id = reader.id;
     let source = match leader_of(common, id) {
         Leader::Here => replicas.partitions.by_id(id.topic_id, id.partition).map(Source::Here),
         Leader::Elsewhere(peer) => Some(Source::Elsewhere(peer)),
@@ -123,33 +131,38 @@ async fn read_to_end(replicas: &ReplicaManager, feed: &Feed) -> Result<(), Error
     let source = source.ok_or(ErrorCode::LeaderNotAvailable)?;
     // Unlike a fetch, this fails while the high watermark of a new leader may be behind.
     let end = source.list_offset(common, id, LATEST).await?;
-    let lost = |offsets| common.log(RemoteEvent::LostEvents { metadata_partition: id.partition, offsets });
-    if feed.state.lock().is_from_snapshot {
+    let report_lost =
+        |offsets| common.log(RemoteEvent::LostEvents { metadata_partition: id.partition, offsets });
+    if reader.state.lock().is_from_snapshot {
         // Records that only the snapshot has are lost for other brokers.
         let start = source.list_offset(common, id, EARLIEST).await?;
-        let mut state = feed.state.lock();
+        let mut state = reader.state.lock();
         state.is_from_snapshot = false;
         if (1..=state.position).contains(&start) {
-            lost(0..start);
+            report_lost(0..start);
         }
     }
     loop {
         let (position, last_epoch) = {
-            let state = feed.state.lock();
+            let state = reader.state.lock();
             (state.position, state.last_epoch.unwrap_or(-1))
         };
-        let fetched = match end.cmp(&position) {
-            Ordering::Less => Fetched::Diverged(end),
-            _ if end == position && !has_new_leader(common, id, last_epoch) => return Ok(()),
-            _ => source.fetch(common, id, (position, last_epoch)).await?,
+        // Even at the end, a fetch is needed after an election: it lets the new leader compare the epochs.
+        if end == position && !has_new_leader(common, id, last_epoch) {
+            return Ok(());
+        }
+        let fetched = if end < position {
+            Fetched::Diverged(end)
+        } else {
+            source.fetch(common, id, position, last_epoch).await?
         };
         let next = match fetched {
-            Fetched::Records(records) => replay(common, feed, &records, position)?,
+            Fetched::Records(records) => replay(common, reader, &records, position)?,
             Fetched::OutOfRange => match source.list_offset(common, id, EARLIEST).await? {
                 start if start > position => {
-                    lost(position..start);
+                    report_lost(position..start);
                     // The lost records may have deleted segments that are known.
-                    snapshots::reset(replicas, feed, start);
+                    snapshots::reset(replicas, reader, start);
                     start
                 }
                 _ => position,
@@ -157,14 +170,16 @@ async fn read_to_end(replicas: &ReplicaManager, feed: &Feed) -> Result<(), Error
             // A leader that has missed its replacement answers with an old end.
             Fetched::Diverged(_) if !common.has_current_image() => return Err(ErrorCode::OffsetNotAvailable),
             Fetched::Diverged(common_end) => {
-                lost(common_end.min(position - 1)..position);
-                snapshots::reset(replicas, feed, 0);
+                report_lost(common_end.min(position - 1)..position);
+                snapshots::reset(replicas, reader, 0);
                 continue;
             }
         };
         if next >= end {
             return Ok(());
-        } else if next <= position {
+        }
+        // Without progress, the loop would never end.
+        if next <= position {
             return Err(ErrorCode::OffsetNotAvailable);
         }
     }
@@ -176,7 +191,12 @@ fn has_new_leader(common: &Common, id: TopicIdPartition, last_epoch: i32) -> boo
 }
 
 /// Applies the records from `position` on, and returns the offset after them.
-fn replay(common: &Common, feed: &Feed, bytes: &Bytes, mut position: i64) -> Result<i64, ErrorCode> {
+fn replay(
+    common: &Common,
+    reader: &CatalogueReader,
+    bytes: &Bytes,
+    mut position: i64,
+) -> Result<i64, ErrorCode> {
     let mut scratch = Scratch::default();
     let mut events = Vec::new();
     let mut last_epoch = None;
@@ -190,22 +210,29 @@ fn replay(common: &Common, feed: &Feed, bytes: &Bytes, mut position: i64) -> Res
                 view.records(&mut scratch, &Limits::default()).map_err(|_| ErrorCode::CorruptMessage)?;
             while let Some(record) = records.next() {
                 let record = record.map_err(|_| ErrorCode::CorruptMessage)?;
-                let metadata_partition = feed.id.partition;
                 let offset = record.offset;
-                match record.value.filter(|_| offset >= position).map(|it| Event::decode(shared(bytes, it))) {
-                    Some(Ok(event)) => events.extend(event),
-                    Some(Err(fault)) => {
-                        common.log(RemoteEvent::UnreadableEvent { metadata_partition, offset, fault })
+                // A fetch returns whole batches, so the first may have records that were applied before.
+                if offset < position {
+                    continue;
+                }
+                let Some(value) = record.value else { continue };
+                match Event::decode(shared(bytes, value)) {
+                    Ok(Some(event)) => events.push(event),
+                    Ok(None) => {}
+                    Err(fault) => {
+                        let metadata_partition = reader.id.partition;
+                        common.log(RemoteEvent::UnreadableEvent { metadata_partition, offset, fault });
                     }
-                    None => {}
                 }
             }
         }
         position = position.max(batch.last_offset() + 1);
         last_epoch = Some(batch.header().partition_leader_epoch);
     }
-    let mut state = feed.state.lock();
-    events.into_iter().for_each(|event| state.catalogue.replay(event));
+    let mut state = reader.state.lock();
+    for event in events {
+        state.catalogue.replay(event);
+    }
     state.position = position;
     state.last_epoch = last_epoch.or(state.last_epoch);
     Ok(position)
@@ -213,10 +240,8 @@ fn replay(common: &Common, feed: &Feed, bytes: &Bytes, mut position: i64) -> Res
 
 /// A value of a record in `batches`. Only that of a compressed batch is copied.
 fn shared(batches: &Bytes, value: &[u8]) -> Bytes {
-    match batches.as_ptr_range().contains(&value.as_ptr()) {
-        true => batches.slice_ref(value),
-        false => Bytes::copy_from_slice(value),
-    }
+    let is_within_batches = batches.as_ptr_range().contains(&value.as_ptr());
+    if is_within_batches { batches.slice_ref(value) } else { Bytes::copy_from_slice(value) }
 }
 
 enum Fetched {
@@ -243,18 +268,18 @@ impl Source {
         match self {
             Source::Here(partition) => {
                 let spec = if timestamp == LATEST { OffsetSpec::Latest } else { OffsetSpec::Earliest };
-                let ask = ListOffset {
+                let query = ListOffset {
                     spec,
                     current_leader_epoch,
                     bound: ReadBound::HighWatermark,
                     is_for_debugging: false,
                 };
-                partition.list_offset(&ask, &mut 0).map(|found| found.offset)
+                partition.list_offset(&query, &mut 0).map(|found| found.offset)
             }
             Source::Elsewhere(peer) => {
-                let asked =
+                let query =
                     ListOffsetsPartition { partition_index: id.partition, current_leader_epoch, timestamp };
-                list_offset(common, (peer, CONSUMER), METADATA_TOPIC, asked).await
+                list_offset(common, peer, CONSUMER, METADATA_TOPIC, query).await
             }
         }
     }
@@ -263,9 +288,10 @@ impl Source {
         &self,
         common: &Common,
         id: TopicIdPartition,
-        (fetch_offset, last_fetched_epoch): (i64, i32),
+        fetch_offset: i64,
+        last_fetched_epoch: i32,
     ) -> Result<Fetched, ErrorCode> {
-        let asked = FetchPartition {
+        let query = FetchPartition {
             partition: id.partition,
             current_leader_epoch: leader_epoch(common, id),
             fetch_offset,
@@ -275,18 +301,21 @@ impl Source {
         };
         let fetched = match self {
             Source::Here(partition) => {
-                let own = partition.clone();
-                partition.directory.reads.run_own(move || read_here(&own, &asked)).await
+                let local = partition.clone();
+                partition.directory.reads.run_own(move || read_here(&local, &query)).await
             }
-            Source::Elsewhere(peer) => fetch_from(common, peer, id, asked).await,
+            Source::Elsewhere(peer) => fetch_from(common, peer, id, query).await,
         };
-        if matches!(fetched, Err(ErrorCode::OffsetOutOfRange)) { Ok(Fetched::OutOfRange) } else { fetched }
+        match fetched {
+            Err(ErrorCode::OffsetOutOfRange) => Ok(Fetched::OutOfRange),
+            other => other,
+        }
     }
 }
 
 /// Blocks on the disk.
-fn read_here(partition: &Partition, asked: &FetchPartition) -> Result<Fetched, ErrorCode> {
-    let FetchPartition { fetch_offset, current_leader_epoch, last_fetched_epoch, .. } = *asked;
+fn read_here(partition: &Partition, query: &FetchPartition) -> Result<Fetched, ErrorCode> {
+    let FetchPartition { fetch_offset, current_leader_epoch, last_fetched_epoch, .. } = *query;
     let bound = ReadBound::HighWatermark;
     let max_bytes = READ_BYTES.unsigned_abs();
     let read = Read {
@@ -299,27 +328,30 @@ fn read_here(partition: &Partition, asked: &FetchPartition) -> Result<Fetched, E
         min_one_batch: true,
     };
     let found = partition.read(&read, None)?;
-    let bytes = found
-        .slice
-        .map_or(Ok(Vec::new()), |slice| slice.to_vec())
-        .map_err(|_| ErrorCode::KafkaStorageError)?;
-    Ok(found.diverging_epoch.map_or(Fetched::Records(bytes.into()), |(_, end)| Fetched::Diverged(end)))
+    let bytes = match found.slice {
+        Some(slice) => slice.to_vec().map_err(|_| ErrorCode::KafkaStorageError)?,
+        None => Vec::new(),
+    };
+    match found.diverging_epoch {
+        Some((_, end)) => Ok(Fetched::Diverged(end)),
+        None => Ok(Fetched::Records(bytes.into())),
+    }
 }
 
 async fn fetch_from(
     common: &Common,
     peer: &Peer,
     id: TopicIdPartition,
-    asked: FetchPartition,
+    query: FetchPartition,
 ) -> Result<Fetched, ErrorCode> {
     let topics =
-        vec![FetchTopic { topic: METADATA_TOPIC.to_owned(), topic_id: id.topic_id, partitions: vec![asked] }];
+        vec![FetchTopic { topic: METADATA_TOPIC.to_owned(), topic_id: id.topic_id, partitions: vec![query] }];
     let request = FetchRequest { max_bytes: READ_BYTES, topics, ..FetchRequest::default() };
     let response =
         common.host.peers.call((peer.clone(), Channel::RemoteCatalogue), TIMEOUT_MS, request).await;
     let data = response
         .ok()
-        .and_then(|mut it| it.responses.pop()?.partitions.pop())
+        .and_then(|mut response| response.responses.pop()?.partitions.pop())
         .ok_or(ErrorCode::NetworkException)?;
     match (ErrorCode::from_code(data.error_code), data.records) {
         (ErrorCode::None, _) if data.diverging_epoch.epoch >= 0 => {
@@ -334,17 +366,18 @@ async fn fetch_from(
 /// Asks another broker for one offset, as a consumer or as the replica with this id.
 pub async fn list_offset(
     common: &Common,
-    (peer, replica_id): (&Peer, i32),
+    peer: &Peer,
+    replica_id: i32,
     topic: &str,
-    asked: ListOffsetsPartition,
+    query: ListOffsetsPartition,
 ) -> Result<i64, ErrorCode> {
-    let topics = vec![ListOffsetsTopic { name: topic.to_owned(), partitions: vec![asked] }];
+    let topics = vec![ListOffsetsTopic { name: topic.to_owned(), partitions: vec![query] }];
     let request = ListOffsetsRequest { replica_id, topics, ..Default::default() };
     let response =
         common.host.peers.call((peer.clone(), Channel::RemoteCatalogue), TIMEOUT_MS, request).await;
     let found = response
         .ok()
-        .and_then(|mut it| it.topics.pop()?.partitions.pop())
+        .and_then(|mut response| response.topics.pop()?.partitions.pop())
         .ok_or(ErrorCode::NetworkException)?;
     match ErrorCode::from_code(found.error_code) {
         ErrorCode::None => Ok(found.offset),
@@ -353,5 +386,10 @@ pub async fn list_offset(
 }
 
 fn leader_epoch(common: &Common, id: TopicIdPartition) -> i32 {
-    common.image.get().topics.partition(id.topic_id, id.partition).map_or(-1, |it| it.leader_epoch)
+    common
+        .image
+        .get()
+        .topics
+        .partition(id.topic_id, id.partition)
+        .map_or(-1, |partition| partition.leader_epoch)
 }

@@ -6,8 +6,8 @@
 //!                           ├► held, behind   continues after a remote segment
 //!                           └► topic gone     deletes all its remote segments
 //! ```
-//! A round follows each change of the role or the settings, and each `remote.log.manager.task.interval.ms`. What a task
-//! writes to `__remote_log_metadata` counts only when it has read it back.
+//! A round follows each change of the role or the settings, and each `remote.log.manager.task.interval.ms`.
+//! What a task writes to `__remote_log_metadata` counts only when it has read it back.
 //!
 //! * `task` – the rounds of a replica; `sweep` – finishes deletions of topics; `backup` – saves settings and offsets
 //! * `copy`, `delete`, `bootstrap` – the steps
@@ -41,9 +41,13 @@ pub fn start(replicas: &Arc<ReplicaManager>, coordinators: &Arc<Coordinators>) {
     }
 }
 
-/// Gives a partition its task if it is tiered or may have remote segments left. Call it before the partition gets a role.
+/// Gives a partition its task if it is tiered or may have remote segments left. Call it before the partition
+/// gets a role.
 pub fn attach(replicas: &Arc<ReplicaManager>, partition: &Partition) {
-    let Some(storage) = replicas.remote.as_ref().filter(|_| partition.remote.get().is_none()) else { return };
+    let Some(storage) = &replicas.remote else { return };
+    if partition.remote.get().is_some() {
+        return;
+    }
     let tiering = partition.config().tiering;
     if tiering.is_enabled || tiering.deletes_on_disable {
         let name = RemotePartition { topic: partition.topic.clone(), id: partition.id };

@@ -1,8 +1,9 @@
 //! Finishes the deletion of topics whose replicas could not, because they or the store have failed. Kafka leaves such
-//! segments in the store forever. Each broker looks at the partitions of `__remote_log_metadata` that it leads.
+//! segments in the store forever. Each broker looks at the partitions of `__remote_log_metadata` that it
+//! leads.
 //!
-//! A topic that is merely missing may come back, for example when the controllers are recovered. So only segments whose
-//! deletion a replica has begun are deleted, and the others are reported.
+//! A topic that is merely missing may come back, for example when the controllers are recovered. So only
+//! segments whose deletion a replica has begun are deleted, and the others are reported.
 
 use std::sync::Arc;
 
@@ -15,12 +16,13 @@ use crate::host::events::RemoteEvent;
 use crate::partitions::remote::RemoteStorage;
 
 const INTERVAL_MS: i64 = 30_000;
-/// Number of intervals that are left to the replicas of a topic.
-const PATIENCE: u32 = 5;
+/// Number of intervals for which the deletion is left to the replicas of the topic.
+const GRACE_INTERVALS: u32 = 5;
 
 /// Also frees the parts of the cache that are not used.
 pub async fn run(replicas: Arc<ReplicaManager>, storage: Arc<RemoteStorage>) {
     let common = &replicas.common;
+    // For each partition, the number of consecutive intervals in which its topic was unknown.
     let mut intervals = SortedMap::<TopicIdPartition, u32>::new();
     loop {
         common.sleep(INTERVAL_MS).await;
@@ -30,12 +32,13 @@ pub async fn run(replicas: Arc<ReplicaManager>, storage: Arc<RemoteStorage>) {
             let partition = segments.partition.clone();
             let count = before.get(&partition.id).map_or(1, |count| count.saturating_add(1));
             intervals.insert(partition.id, count);
-            let kept = segments.iter().filter(|it| it.state != SegmentState::Deleting).count();
+            let kept = segments.iter().filter(|segment| segment.state != SegmentState::Deleting).count();
+            let has_begun_deletion = kept < segments.iter().len();
             // An unclaimed topic is one that `klamm restore` has yet to create.
-            if count == PATIENCE && kept > 0 && segments.is_claimed {
+            if count == GRACE_INTERVALS && kept > 0 && segments.is_claimed {
                 storage.report(RemoteEvent::UnknownTopic { partition: partition.clone(), segments: kept });
             }
-            if count >= PATIENCE && kept < segments.iter().len() {
+            if count >= GRACE_INTERVALS && has_begun_deletion {
                 task::start(&replicas, &storage, partition);
             }
         }
@@ -45,16 +48,20 @@ pub async fn run(replicas: Arc<ReplicaManager>, storage: Arc<RemoteStorage>) {
 /// The segments of partitions whose topics are not in the image.
 async fn of_unknown_topics(replicas: &ReplicaManager, storage: &RemoteStorage) -> Vec<Arc<RemoteSegments>> {
     let mut unknown = Vec::new();
-    for led in replicas.partitions.of_topic(METADATA_TOPIC).into_iter().filter(|it| it.led_since().is_some())
-    {
-        let feed = storage.feed(led.id);
+    for partition in replicas.partitions.of_topic(METADATA_TOPIC) {
+        if partition.led_since().is_none() {
+            continue;
+        }
+        let reader = storage.catalogue_reader(partition.id);
         // The tasks of the partitions log why a catalogue cannot be read.
-        if metadata_topic::catch_up(replicas, &feed).await.is_ok() {
+        if metadata_topic::catch_up(replicas, &reader).await.is_ok() {
             let image = replicas.common.image.get();
-            let state = feed.state.lock();
-            let is_unknown =
-                |it: &&Arc<RemoteSegments>| image.topics.by_id(it.partition.id.topic_id).is_none();
-            unknown.extend(state.catalogue.partitions().filter(is_unknown).cloned());
+            let state = reader.state.lock();
+            for segments in state.catalogue.partitions() {
+                if image.topics.by_id(segments.partition.id.topic_id).is_none() {
+                    unknown.push(segments.clone());
+                }
+            }
         }
     }
     unknown

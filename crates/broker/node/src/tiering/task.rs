@@ -12,7 +12,7 @@ use super::{bootstrap, delete, metadata_topic};
 use crate::broker::ReplicaManager;
 use crate::host::events::{RemoteEvent, RemoteWork};
 use crate::partitions::Partition;
-use crate::partitions::remote::{RemoteCounts, RemoteLog, RemoteStorage};
+use crate::partitions::remote::{RemoteLog, RemoteStorage};
 use crate::partitions::tiered::TieredRole;
 use crate::waiting::gather::Gather;
 
@@ -26,6 +26,7 @@ const FOLLOWER_DELAY_MS: i64 = 15_000;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Next {
     AtOnce,
+    /// At the next multiple of `remote.log.manager.task.interval.ms`.
     Interval,
     /// When the role or the settings change.
     Change,
@@ -35,14 +36,16 @@ enum Next {
 
 struct Task {
     context: Context,
-    /// When this task gives up the segments if the topic is deleted; `None` if it only finishes what another has begun.
+    /// Time between the deletion of the topic and the moment at which this task begins to delete its
+    /// segments. `None` if it only finishes what another task has begun.
     give_up_delay_ms: Option<i64>,
+    /// The last upload, until the catalogue shows what has become of it.
     attempt: Option<Attempt>,
     deletions: Deletions,
 }
 
-/// The remote part of a partition; starts its task unless it has one. Without a replica on this broker, the task finishes the
-/// deletion of a topic.
+/// The remote part of a partition; starts its task unless it has one. Without a replica on this broker, the
+/// task finishes the deletion of a topic.
 pub fn start(
     replicas: &Arc<ReplicaManager>,
     storage: &Arc<RemoteStorage>,
@@ -81,34 +84,41 @@ impl Task {
                 Ok(next) => {
                     failing_since = None;
                     failures = 0;
-                    if std::mem::take(&mut has_reported) {
+                    if has_reported {
+                        has_reported = false;
                         log.storage.report(RemoteEvent::Recovered { partition: log.partition.clone() });
                     }
                     match next {
-                        Next::End if self.end() => return,
-                        Next::AtOnce | Next::End => now,
+                        Next::End => {
+                            if self.try_end() {
+                                return;
+                            }
+                            now
+                        }
+                        Next::AtOnce => now,
                         Next::Interval => next_tick(now, settings.task_interval_ms),
                         Next::Change => Mono::NEVER,
                     }
                 }
                 Err((work, fault)) => {
-                    if failing_since.get_or_insert(now).plus_ms(QUIET_MS) <= now || !fault.is_usual() {
-                        log.storage.report(RemoteEvent::Failed {
-                            partition: log.partition.clone(),
-                            work,
-                            fault,
-                        });
+                    let quiet_until = failing_since.get_or_insert(now).plus_ms(QUIET_MS);
+                    if quiet_until <= now || !fault.is_usual() {
+                        let partition = log.partition.clone();
+                        log.storage.report(RemoteEvent::Failed { partition, work, fault });
                         has_reported = true;
                     }
                     failures += 1;
-                    let pause_ms = settings.retry_backoff_ms.saturating_mul(1 << (failures - 1).min(20));
+                    let doublings = (failures - 1).min(20);
+                    let pause_ms = settings.retry_backoff_ms.saturating_mul(1 << doublings);
                     now.plus_ms(pause_ms.min(settings.retry_backoff_max_ms).min(settings.task_interval_ms))
                 }
             };
             let gather = Gather::new(1);
-            let due = if log.changed.register(&gather) == changes { due } else { now };
+            let has_changed_during_round = log.changed.register(&gather) != changes;
+            let due = if has_changed_during_round { now } else { due };
             // Also a timer that is due at once lets other work run.
-            let _timer = (due < Mono::NEVER).then(|| common.host.timers.arm(due, gather.clone()));
+            let _timer =
+                if due < Mono::NEVER { Some(common.host.timers.arm(due, gather.clone())) } else { None };
             gather.wait().await;
         }
     }
@@ -118,10 +128,14 @@ impl Task {
         self.context.replicas.partitions.by_id(id.topic_id, id.partition)
     }
 
-    /// Returns false if the broker has a replica again.
-    fn end(&self) -> bool {
+    /// Removes the partition from the broker's remote logs. Returns false if the broker has a replica again.
+    fn try_end(&self) -> bool {
+        // `start` takes the same lock, so a new replica either keeps this task or gets a new one.
         let mut logs = self.context.replicas.remote_logs.lock();
-        let has_ended = self.partition().is_none() && logs.remove(&self.context.log.partition.id).is_some();
+        if self.partition().is_some() {
+            return false;
+        }
+        let has_ended = logs.remove(&self.context.log.partition.id).is_some();
         if has_ended {
             let counts = *self.context.log.counts.lock();
             self.context.replicas.remote_counts_of_ended.lock().add_counters(&counts);
@@ -142,14 +156,12 @@ impl Task {
             context.storage().report(RemoteEvent::NotCompacted { topic: partition.topic.clone() });
         }
         if !is_leader || !tiering.is_enabled {
+            // Only the leader of a tiered partition reports these gauges.
             let mut counts = context.log.counts.lock();
-            *counts = RemoteCounts {
-                segments: 0,
-                bytes: 0,
-                delete_lag_segments: 0,
-                delete_lag_bytes: 0,
-                ..*counts
-            };
+            counts.segments = 0;
+            counts.bytes = 0;
+            counts.delete_lag_segments = 0;
+            counts.delete_lag_bytes = 0;
         }
         match replica.role {
             TieredRole::HeldLeader | TieredRole::Bootstrapping => {
@@ -160,11 +172,11 @@ impl Task {
             }
             _ if tiering.is_enabled => self.while_tiered(&partition).await,
             TieredRole::Leader(since) if tiering.deletes_on_disable => {
-                let is_off = || {
+                let is_switched_off = || {
                     let tiering = partition.config().tiering;
                     partition.led_since() == Some(since) && tiering.deletes_on_disable && !tiering.is_enabled
                 };
-                Ok(self.delete_all(&is_off).await?.unwrap_or(Next::Change))
+                Ok(self.delete_all(&is_switched_off).await?.unwrap_or(Next::Change))
             }
             TieredRole::Leader(_) | TieredRole::Other => Ok(Next::Change),
         }
@@ -210,7 +222,9 @@ impl Task {
         if !is_gone() {
             return Ok(Next::End);
         }
-        if let Some(delay_ms @ 1..) = self.give_up_delay_ms {
+        if let Some(delay_ms) = self.give_up_delay_ms
+            && delay_ms > 0
+        {
             common.sleep(delay_ms).await;
             self.give_up_delay_ms = Some(0);
         }
@@ -225,24 +239,27 @@ impl Task {
             return Ok(None);
         }
         let all = context.read_catalogue().await.map_err(|fault| (RemoteWork::LoadCatalogue, fault))?;
-        if self.give_up_delay_ms.is_some() && all.iter().any(|it| it.state != SegmentState::Deleting) {
+        let may_give_up = self.give_up_delay_ms.is_some();
+        if may_give_up && all.iter().any(|segment| segment.state != SegmentState::Deleting) {
             delete::give_up_all(context, &all, is_wanted, &mut self.deletions).await.map_err(failed)?;
             return Ok(Some(Next::AtOnce));
         }
-        let given_up = || all.iter().filter(|it| it.state == SegmentState::Deleting);
+        let given_up = || all.iter().filter(|segment| segment.state == SegmentState::Deleting);
         if given_up().next().is_none() {
             return Ok(None);
         }
         let next = delete::select(context, &mut given_up(), &self.deletions);
-        let has_deleted = delete::segments(context, (next, Vec::new()), &|| true, &mut self.deletions)
+        // The deletion of these segments has begun, so it is finished even if `is_wanted` holds no longer.
+        let has_deleted = delete::segments(context, next, Vec::new(), &|| true, &mut self.deletions)
             .await
             .map_err(failed)?;
         Ok(Some(if has_deleted { Next::AtOnce } else { Next::Interval }))
     }
 }
 
-/// The rounds of all partitions begin together, so that they share the readings of the catalogues.
+/// The rounds of all partitions begin together, so that they share the reads of the catalogues.
 fn next_tick(now: Mono, interval_ms: i64) -> Mono {
-    let interval = interval_ms.max(1).unsigned_abs().saturating_mul(1_000);
-    Mono((now.0 / interval + 1).saturating_mul(interval))
+    let interval_micros = interval_ms.max(1).unsigned_abs().saturating_mul(1_000);
+    let ticks = now.0 / interval_micros + 1;
+    Mono(ticks.saturating_mul(interval_micros))
 }

@@ -55,7 +55,7 @@ fn passed_parts_go_first_and_then_the_least_recently_used() {
     (0..4).for_each(|number| load(&mut cache, number));
     cache.get(key(0), START);
     cache.peek(key(1));
-    cache.pass(key(3));
+    cache.mark_passed(key(3));
     for (number, expected) in [(4, [0, 1, 2, 4]), (5, [0, 2, 4, 5]), (6, [0, 4, 5, 6]), (7, [4, 5, 6, 7])] {
         load(&mut cache, number);
         assert_eq!(numbers(&cache), expected);
@@ -82,9 +82,9 @@ fn a_failed_or_damaged_part_is_loaded_again_after_a_second() {
     assert!(matches!(cache.get(key(0), early), Lookup::Failed(_)));
     assert!(matches!(cache.get(key(0), due), Lookup::Missing));
     load(&mut cache, 0);
-    cache.distrust(key(0), early);
+    cache.invalidate(key(0), early);
     assert_eq!(numbers(&cache), [0]);
-    cache.distrust(key(0), due);
+    cache.invalidate(key(0), due);
     assert_eq!(cache.usage(), (0, 0));
 }
 
@@ -127,8 +127,8 @@ fn the_limits_hold_and_all_counts_return_to_zero_randomized() {
                 0..4 => _ = cache.begin(key, len, rng.below(2) as u32, now),
                 4..8 => cache.fill(key, if len % 5 == 0 { failure() } else { bytes(len) }, now),
                 8 => _ = cache.get(key, now),
-                9 => cache.pass(key),
-                10 => cache.distrust(key, now),
+                9 => cache.mark_passed(key),
+                10 => cache.invalidate(key, now),
                 _ => cache.expire(now),
             }
             let sum = |bytes: fn(&Entry) -> usize| cache.entries.values().map(bytes).sum::<usize>();

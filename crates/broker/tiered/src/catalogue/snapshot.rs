@@ -17,9 +17,9 @@ use klamm_log::epochs::EpochEntry;
 use klamm_records::crc::crc32c;
 
 use super::{Catalogue, RemoteSegments};
-use crate::segment::{RemotePartition, RemoteSegment, SegmentState};
+use crate::segment::{Epochs, RemotePartition, RemoteSegment, SegmentState};
 
-/// It must also rise when records are decoded or replayed in another way.
+/// Raise it when the format changes, and also when records are decoded or replayed in another way.
 const VERSION: u8 = 0;
 /// Size of a segment without epochs and custom metadata.
 const SEGMENT_BYTES_MIN: usize = 63;
@@ -27,6 +27,7 @@ const SEGMENT_BYTES_MIN: usize = 63;
 /// The result of replaying a partition of the metadata topic up to an offset.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Snapshot {
+    /// The partition of the metadata topic.
     pub of: TopicIdPartition,
     /// Offset of the next record.
     pub position: i64,
@@ -47,7 +48,9 @@ impl Snapshot {
             out.put_i64(segments.deleted_end);
             out.put_u8(segments.is_claimed.into());
             out.put_u32(segments.all.len() as u32);
-            segments.all.iter().for_each(|segment| put_segment(&mut out, segment));
+            for segment in &segments.all {
+                put_segment(&mut out, segment);
+            }
         }
         out.put_u32(crc32c(&out));
         out
@@ -56,8 +59,10 @@ impl Snapshot {
     /// `None` if the file is incomplete or damaged, or has another version.
     pub fn decode(file: &[u8]) -> Option<Snapshot> {
         let (content, checksum) = file.split_last_chunk::<4>()?;
-        let input =
-            &mut content.strip_prefix(&[VERSION]).filter(|_| crc32c(content).to_be_bytes() == *checksum)?;
+        if crc32c(content).to_be_bytes() != *checksum {
+            return None;
+        }
+        let input = &mut content.strip_prefix(&[VERSION])?;
         let of = get_id(input)?;
         let position = input.try_get_i64().ok()?;
         let last_epoch = input.try_get_i32().ok()?;
@@ -87,14 +92,17 @@ fn put_segment(out: &mut Vec<u8>, segment: &RemoteSegment) {
     }
     out.put_u32(segment.size);
     out.put_i32(segment.broker_id);
-    out.put_slice(&[segment.state as u8, segment.has_no_aborts.into()]);
+    out.put_u8(segment.state as u8);
+    out.put_u8(segment.has_no_aborts.into());
     out.put_u32(segment.epochs.len() as u32);
     for entry in &segment.epochs {
         out.put_i32(entry.epoch);
         out.put_i64(entry.start_offset);
     }
     out.put_u8(segment.custom_metadata.is_some().into());
-    segment.custom_metadata.iter().for_each(|bytes| put_bytes(out, bytes));
+    if let Some(custom_metadata) = &segment.custom_metadata {
+        put_bytes(out, custom_metadata);
+    }
 }
 
 fn get_uuid(input: &mut &[u8]) -> Option<Uuid> {
@@ -111,23 +119,36 @@ fn get_bytes<'a>(input: &mut &'a [u8]) -> Option<&'a [u8]> {
 }
 
 fn get_partition(input: &mut &[u8]) -> Option<RemoteSegments> {
-    let partition =
-        RemotePartition { topic: str::from_utf8(get_bytes(input)?).ok()?.into(), id: get_id(input)? };
+    let topic = str::from_utf8(get_bytes(input)?).ok()?;
+    let partition = RemotePartition { topic: topic.into(), id: get_id(input)? };
     let deleted_end = input.try_get_i64().ok()?;
     let is_claimed = input.try_get_u8().ok()? != 0;
     let count = input.try_get_u32().ok()? as usize;
+    // A wrong count must not reserve more memory than the rest of the file can fill.
     let mut all = VecDeque::<RemoteSegment>::with_capacity(count.min(input.len() / SEGMENT_BYTES_MIN));
     for _ in 0..count {
         let last_end = all.back().map_or(0, |last| last.end);
-        all.push_back(get_segment(input).filter(|it| it.is_valid() && it.end >= last_end)?);
+        let segment = get_segment(input)?;
+        if !segment.is_valid() || segment.end < last_end {
+            return None;
+        }
+        all.push_back(segment);
     }
     Some(RemoteSegments { partition, all, deleted_end, is_claimed })
 }
 
+fn get_epochs(input: &mut &[u8]) -> Option<Epochs> {
+    let count = input.try_get_u32().ok()?;
+    let mut epochs = Epochs::new();
+    for _ in 0..count {
+        let epoch = input.try_get_i32().ok()?;
+        let start_offset = input.try_get_i64().ok()?;
+        epochs.push(EpochEntry { epoch, start_offset });
+    }
+    Some(epochs)
+}
+
 fn get_segment(input: &mut &[u8]) -> Option<RemoteSegment> {
-    let entry = |input: &mut &[u8]| {
-        Some(EpochEntry { epoch: input.try_get_i32().ok()?, start_offset: input.try_get_i64().ok()? })
-    };
     Some(RemoteSegment {
         id: get_uuid(input)?,
         start: input.try_get_i64().ok()?,
@@ -138,7 +159,7 @@ fn get_segment(input: &mut &[u8]) -> Option<RemoteSegment> {
         broker_id: input.try_get_i32().ok()?,
         state: SegmentState::from_code(input.try_get_i8().ok()?)?,
         has_no_aborts: input.try_get_u8().ok()? != 0,
-        epochs: (0..input.try_get_u32().ok()?).map(|_| entry(input)).collect::<Option<_>>()?,
+        epochs: get_epochs(input)?,
         custom_metadata: match input.try_get_u8().ok()? {
             0 => None,
             _ => Some(get_bytes(input)?.into()),

@@ -12,8 +12,9 @@ use std::io;
 
 use klamm_base::base64;
 
-/// Maximum number of chunks of a segment, and the size of a table that is enough for them.
+/// Maximum number of chunks of a segment.
 pub(super) const COUNT_MAX: u32 = 1 << 20;
+/// Maximum size of a table, which is enough for that number of chunks.
 const TABLE_BYTES_MAX: usize = 4 << 20;
 
 pub(super) fn compress(chunk: &[u8]) -> io::Result<Vec<u8>> {
@@ -28,11 +29,15 @@ pub(super) fn decompress(frames: &[u8], len: usize) -> Option<Vec<u8>> {
 pub(super) fn encode_sizes(sizes: &[u32]) -> io::Result<String> {
     let mut table = (sizes.len() as u32).to_be_bytes().to_vec();
     if let Some((last, others)) = sizes.split_last() {
-        if let Some((base, most)) = others.iter().min().zip(others.iter().max()) {
-            let width = (4 - (most - base).leading_zeros() as usize / 8).max(1);
+        if let (Some(base), Some(largest)) = (others.iter().min(), others.iter().max()) {
+            let unused_bytes = (largest - base).leading_zeros() as usize / 8;
+            let width = (4 - unused_bytes).max(1);
             table.extend(base.to_be_bytes());
             table.push(width as u8);
-            others.iter().for_each(|size| table.extend(&(size - base).to_be_bytes()[4 - width..]));
+            for size in others {
+                let difference = (size - base).to_be_bytes();
+                table.extend_from_slice(&difference[4 - width..]);
+            }
         }
         table.extend(last.to_be_bytes());
     }
@@ -42,18 +47,31 @@ pub(super) fn encode_sizes(sizes: &[u32]) -> io::Result<String> {
 pub(super) fn decode_sizes(text: &str) -> Option<Vec<u32>> {
     let frame = base64::decode(text)?;
     let len = zstd::zstd_safe::get_frame_content_size(&frame).ok()??;
-    let table = decompress(&frame, usize::try_from(len).ok().filter(|len| *len <= TABLE_BYTES_MAX)?)?;
-    let number = |bytes: &[u8]| bytes.iter().fold(0u32, |number, byte| (number << 8) | u32::from(*byte));
+    let len = usize::try_from(len).ok()?;
+    if len > TABLE_BYTES_MAX {
+        return None;
+    }
+    let table = decompress(&frame, len)?;
     let (count, rest) = table.split_at_checked(4)?;
     let sizes = match rest {
         [] => Vec::new(),
-        [_, _, _, _] => vec![number(rest)],
-        [a, b, c, d, width @ 1..=4, values @ ..] => {
-            let (others, last) = values.split_at_checked(values.len().checked_sub(4)?)?;
-            let size = |bytes| number(bytes).checked_add(number(&[*a, *b, *c, *d]));
-            others.chunks((*width).into()).map(size).chain([Some(number(last))]).collect::<Option<_>>()?
+        [_, _, _, _] => vec![big_endian(rest)],
+        [_, _, _, _, width @ 1..=4, values @ ..] => {
+            let base = big_endian(&rest[..4]);
+            let (differences, last) = values.split_last_chunk::<4>()?;
+            let mut sizes = Vec::new();
+            for difference in differences.chunks(usize::from(*width)) {
+                sizes.push(base.checked_add(big_endian(difference))?);
+            }
+            sizes.push(u32::from_be_bytes(*last));
+            sizes
         }
         _ => return None,
     };
-    (sizes.len() == number(count) as usize).then_some(sizes)
+    if sizes.len() == big_endian(count) as usize { Some(sizes) } else { None }
+}
+
+/// Reads a number of at most four bytes.
+fn big_endian(bytes: &[u8]) -> u32 {
+    bytes.iter().fold(0, |number: u32, byte| (number << 8) | u32::from(*byte))
 }

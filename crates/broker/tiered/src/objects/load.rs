@@ -50,20 +50,22 @@ pub struct Load {
     part: Part,
     /// Size of the result, if it is known.
     pub len: Option<usize>,
-    /// Checking it takes too long for a thread that others wait for.
+    /// If so, [`Load::decode`] takes too long for a thread that others wait for.
     pub is_compressed: bool,
     /// A larger result is refused, because the cache would evict it before it is used.
     pub(crate) size_max: usize,
     checksum: Option<u32>,
-    /// First offset and size of the segment.
-    segment: (i64, u32),
+    segment_start: i64,
+    segment_size: u32,
 }
 
 impl Layout {
     /// The manifest of a layout that stores none.
     pub fn implied_manifest(&self, segment: &RemoteSegment) -> Option<Arc<Manifest>> {
-        (self.settings == LayoutSettings::LocalTieredStorage)
-            .then(|| Arc::new(Manifest { size: segment.size, ..Manifest::default() }))
+        if self.settings != LayoutSettings::LocalTieredStorage {
+            return None;
+        }
+        Some(Arc::new(Manifest { size: segment.size, ..Manifest::default() }))
     }
 
     pub fn manifest_load(&self, partition: &RemotePartition, segment: &RemoteSegment) -> Load {
@@ -79,9 +81,13 @@ impl Layout {
     ) -> Option<Load> {
         let whole = |suffix| self.whole(self.key(partition, segment, suffix), Part::Index(kind), segment);
         if self.settings == LayoutSettings::LocalTieredStorage {
-            return (kind != IndexKind::Transactions || !segment.has_no_aborts).then(|| whole(kind.suffix()));
+            let is_absent = kind == IndexKind::Transactions && segment.has_no_aborts;
+            return if is_absent { None } else { Some(whole(kind.suffix())) };
         }
-        let range = Some(manifest.indexes[kind as usize].clone()).filter(|range| !range.is_empty())?;
+        let range = manifest.indexes[kind as usize].clone();
+        if range.is_empty() {
+            return None;
+        }
         let len = Some((range.end - range.start) as usize);
         let checksum = manifest.checksums.map(|all| all[kind as usize]);
         Some(Load { range: Some(range), len, checksum, ..whole(INDEXES) })
@@ -89,7 +95,8 @@ impl Layout {
 
     pub fn block_load(
         &self,
-        (partition, segment): (&RemotePartition, &RemoteSegment),
+        partition: &RemotePartition,
+        segment: &RemoteSegment,
         manifest: &Manifest,
         number: u32,
     ) -> Load {
@@ -102,9 +109,9 @@ impl Layout {
         }
     }
 
+    /// A load of a whole object.
     fn whole(&self, key: String, part: Part, segment: &RemoteSegment) -> Load {
         let location = format!("{}{key}", self.root);
-        let segment = (segment.start, segment.size);
         Load {
             key,
             location,
@@ -114,7 +121,8 @@ impl Layout {
             is_compressed: false,
             size_max: usize::MAX,
             checksum: None,
-            segment,
+            segment_start: segment.start,
+            segment_size: segment.size,
         }
     }
 }
@@ -127,12 +135,14 @@ impl Load {
     /// Decodes the response. Batches are checked when they are read.
     ///
     /// # Errors
-    /// [`StoreFaultKind::Damaged`]; [`StoreFaultKind::Refused`] if the part is encrypted, or too large for the cache.
+    /// [`StoreFaultKind::Damaged`]; [`StoreFaultKind::Refused`] if the part is encrypted, or too large for
+    /// the cache.
     pub fn decode(&self, bytes: Bytes) -> Result<Loaded, StoreFault> {
-        match self.check(bytes)? {
-            loaded if loaded.size() > self.size_max => Err(too_large(&self.location, loaded.size())),
-            loaded => Ok(loaded),
+        let loaded = self.check(bytes)?;
+        if loaded.size() > self.size_max {
+            return Err(too_large(&self.location, loaded.size()));
         }
+        Ok(loaded)
     }
 
     fn check(&self, bytes: Bytes) -> Result<Loaded, StoreFault> {
@@ -155,7 +165,7 @@ impl Load {
 
     fn decode_manifest(&self, bytes: &[u8]) -> Result<Loaded, StoreFault> {
         match Manifest::parse(bytes) {
-            Ok(manifest) if manifest.size == self.segment.1 => Ok(Loaded::Manifest(Arc::new(manifest))),
+            Ok(manifest) if manifest.size == self.segment_size => Ok(Loaded::Manifest(Arc::new(manifest))),
             Ok(_) | Err(ManifestFault::Malformed) => Err(damaged(&self.location, "is not the manifest of this segment")),
             Err(ManifestFault::Encrypted) => Err(StoreFault {
                 kind: StoreFaultKind::Refused,
@@ -177,19 +187,24 @@ impl Load {
             IndexKind::Epochs => leader_epoch_checkpoint::decode(&bytes).is_ok(),
             IndexKind::Transactions => {
                 bytes.len().is_multiple_of(transaction_index::ENTRY_BYTES)
-                    && transaction_index::decode(&bytes, self.segment.0).is_ok()
+                    && transaction_index::decode(&bytes, self.segment_start).is_ok()
             }
         };
-        is_valid.then_some(bytes)
+        if is_valid { Some(bytes) } else { None }
     }
 }
 
-/// The entries of an index if they ascend, which big-endian bytes do like their numbers.
+/// Cuts off the entries of zeros at the end of an index. `None` unless it has whole entries in ascending
+/// order.
 fn without_zeros(bytes: Bytes, entry_bytes: usize) -> Option<Bytes> {
-    let used =
-        bytes.iter().rposition(|byte| *byte != 0).map_or(0, |last| (last + 1).next_multiple_of(entry_bytes));
-    let entries = bytes.get(..used).filter(|_| bytes.len().is_multiple_of(entry_bytes))?;
-    entries.chunks_exact(entry_bytes).is_sorted().then(|| bytes.slice(..used))
+    if !bytes.len().is_multiple_of(entry_bytes) {
+        return None;
+    }
+    let last_nonzero = bytes.iter().rposition(|byte| *byte != 0);
+    let used = last_nonzero.map_or(0, |last| (last + 1).next_multiple_of(entry_bytes));
+    // Big-endian bytes have the same order as their numbers, so the entries need not be decoded.
+    let is_ascending = bytes.get(..used)?.chunks_exact(entry_bytes).is_sorted();
+    if is_ascending { Some(bytes.slice(..used)) } else { None }
 }
 
 /// The fault of a read that needs more bytes at the same time than the cache can keep.

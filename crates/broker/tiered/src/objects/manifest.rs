@@ -1,7 +1,7 @@
 //! The `.rsm-manifest` of Aiven's plug-in, a JSON document.
 //!
-//! The plug-in fails on unknown members at the top, but ignores those in `remoteLogSegmentMetadata`. Klamm adds the
-//! CRC-32C of each index there, as `klammIndexChecksums`.
+//! The plug-in fails on unknown members at the top, but ignores those in `remoteLogSegmentMetadata`. Klamm
+//! adds the CRC-32C of each index there, as `klammIndexChecksums`.
 
 use std::fmt::Write;
 use std::io;
@@ -39,24 +39,39 @@ impl IndexKind {
 
     /// The suffix of its file in `LocalTieredStorage`.
     pub fn suffix(self) -> &'static str {
-        ["index", "timeindex", "snapshot", "leader_epoch_checkpoint", "txnindex"][self as usize]
+        match self {
+            IndexKind::Offset => "index",
+            IndexKind::Time => "timeindex",
+            IndexKind::Producers => "snapshot",
+            IndexKind::Epochs => "leader_epoch_checkpoint",
+            IndexKind::Transactions => "txnindex",
+        }
     }
 
+    /// Its name in the member `segmentIndexes` of a manifest.
     fn member(self) -> &'static str {
-        ["offset", "timestamp", "producerSnapshot", "leaderEpoch", "transaction"][self as usize]
+        match self {
+            IndexKind::Offset => "offset",
+            IndexKind::Time => "timestamp",
+            IndexKind::Producers => "producerSnapshot",
+            IndexKind::Epochs => "leaderEpoch",
+            IndexKind::Transactions => "transaction",
+        }
     }
 }
 
 /// Where the parts of a segment are in its objects.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Manifest {
-    /// Bytes of the segment, and of each chunk but the last.
+    /// Size of the segment, before compression.
     pub size: u32,
+    /// Size of each chunk but the last, before compression.
     pub chunk_bytes: u32,
     /// If the chunks are compressed: where each one ends in the object.
     pub chunk_ends: Option<Vec<u64>>,
-    /// By [`IndexKind`]; empty for one that does not exist.
+    /// Where each [`IndexKind`] is in the object `.indexes`. The range is empty if that index does not exist.
     pub indexes: [Range<u64>; 5],
+    /// The CRC-32C of each [`IndexKind`]; `None` if the plug-in has written the manifest.
     pub checksums: Option<[u32; 5]>,
 }
 
@@ -72,10 +87,10 @@ impl Manifest {
     /// [`ManifestFault`]
     pub fn parse(bytes: &[u8]) -> Result<Manifest, ManifestFault> {
         let json: Value = serde_json::from_slice(bytes).map_err(|_| ManifestFault::Malformed)?;
-        match json["encryption"].is_null() {
-            true => Manifest::from_json(&json).ok_or(ManifestFault::Malformed),
-            false => Err(ManifestFault::Encrypted),
+        if !json["encryption"].is_null() {
+            return Err(ManifestFault::Encrypted);
         }
+        Manifest::from_json(&json).ok_or(ManifestFault::Malformed)
     }
 
     fn from_json(json: &Value) -> Option<Manifest> {
@@ -94,24 +109,24 @@ impl Manifest {
             manifest.chunk_ends = Some(ends_of(&sizes));
         }
         for kind in IndexKind::ALL {
-            // If damage could hide the transaction index, aborted records would seem committed.
+            // Each member must exist, and only that of the transaction index may be null. If damage could
+            // hide that index, aborted records would seem committed.
             let place = json["segmentIndexes"].get(kind.member())?;
-            if !place.is_null() || kind != IndexKind::Transactions {
-                let start = u64::from(number(&place["position"])?);
-                manifest.indexes[kind as usize] = start..start + u64::from(number(&place["size"])?);
+            if kind == IndexKind::Transactions && place.is_null() {
+                continue;
             }
+            let start = u64::from(number(&place["position"])?);
+            let len = u64::from(number(&place["size"])?);
+            manifest.indexes[kind as usize] = start..start + len;
         }
         if let Some(checksums) = json["remoteLogSegmentMetadata"]["klammIndexChecksums"].as_array() {
-            let checksums: [u32; 5] =
-                checksums.iter().map(number).collect::<Option<Vec<_>>>()?.try_into().ok()?;
-            // An empty index is not loaded, so its checksum is compared here.
-            if manifest
-                .indexes
-                .iter()
-                .zip(checksums)
-                .any(|(place, checksum)| place.is_empty() && checksum != 0)
-            {
-                return None;
+            let checksums = checksums.iter().map(number).collect::<Option<Vec<u32>>>()?;
+            let checksums: [u32; 5] = checksums.try_into().ok()?;
+            // An empty index is not loaded, so its checksum is compared here. That of no bytes is 0.
+            for (place, checksum) in manifest.indexes.iter().zip(checksums) {
+                if place.is_empty() && checksum != 0 {
+                    return None;
+                }
             }
             manifest.checksums = Some(checksums);
         }
@@ -133,7 +148,8 @@ impl Manifest {
                 )
             }
             None => {
-                let last = size - size.saturating_sub(1) / chunk_bytes * chunk_bytes;
+                let chunks_before_last = size.saturating_sub(1) / chunk_bytes;
+                let last = size - chunks_before_last * chunk_bytes;
                 format!(
                     r#""type":"fixed",{sizes},"transformedChunkSize":{chunk_bytes},"finalTransformedChunkSize":{last}"#
                 )
@@ -172,21 +188,29 @@ impl Manifest {
         let position =
             |number: u32| (u64::from(number) * u64::from(self.block_bytes())).min(self.size.into());
         let original = position(number)..position(number + 1);
-        let stored =
-            |position: u64| match (&self.chunk_ends, position.div_ceil(self.chunk_bytes.max(1).into())) {
-                (Some(ends), chunks @ 1..) => ends[chunks as usize - 1],
-                _ => position,
-            };
-        (original.clone(), stored(original.start)..stored(original.end))
+        let stored = self.stored_position(original.start)..self.stored_position(original.end);
+        (original, stored)
+    }
+
+    /// Translates a position in the segment, at the start or the end of a chunk, into that in the object.
+    fn stored_position(&self, position: u64) -> u64 {
+        let chunks_before = position.div_ceil(self.chunk_bytes.max(1).into());
+        match &self.chunk_ends {
+            Some(ends) if chunks_before > 0 => ends[chunks_before as usize - 1],
+            _ => position,
+        }
     }
 }
 
+/// Where each of consecutive chunks with these sizes ends.
 pub(super) fn ends_of(sizes: &[u32]) -> Vec<u64> {
-    let add = |end: &mut u64, size: &u32| {
-        *end += u64::from(*size);
-        Some(*end)
-    };
-    sizes.iter().scan(0, add).collect()
+    let mut ends = Vec::new();
+    let mut end = 0;
+    for size in sizes {
+        end += u64::from(*size);
+        ends.push(end);
+    }
+    ends
 }
 
 fn number(value: &Value) -> Option<u32> {
@@ -203,11 +227,11 @@ fn describe(partition: &RemotePartition, segment: &RemoteSegment) -> String {
         segment.epochs.iter().map(|it| format!(r#""{}":{}"#, it.epoch, it.start_offset)).collect();
     let last = segment.end - 1;
     let epochs = epochs.join(",");
-    let of =
+    let topic_id_partition =
         format!(r#"{{"topicId":"{topic_id}","topicPartition":{{"topic":{topic},"partition":{index}}}}}"#);
     let offsets = format!(r#""startOffset":{start},"endOffset":{last},"maxTimestampMs":{max_timestamp}"#);
     format!(
-        r#""remoteLogSegmentId":{{"topicIdPartition":{of},"id":"{id}"}},{offsets},"brokerId":{broker_id},"eventTimestampMs":{upload_ms},"segmentLeaderEpochs":{{{epochs}}},"txnIdxEmpty":{has_no_aborts}"#
+        r#""remoteLogSegmentId":{{"topicIdPartition":{topic_id_partition},"id":"{id}"}},{offsets},"brokerId":{broker_id},"eventTimestampMs":{upload_ms},"segmentLeaderEpochs":{{{epochs}}},"txnIdxEmpty":{has_no_aborts}"#
     )
 }
 
@@ -216,7 +240,7 @@ pub fn described_segment(bytes: &[u8]) -> Option<(RemotePartition, RemoteSegment
     let json: Value = serde_json::from_slice(bytes).ok()?;
     let metadata = &json["remoteLogSegmentMetadata"];
     let id = &metadata["remoteLogSegmentId"]["id"];
-    let of = &metadata["remoteLogSegmentId"]["topicIdPartition"];
+    let topic_id_partition = &metadata["remoteLogSegmentId"]["topicIdPartition"];
     let entry = |(epoch, start): (&String, &Value)| {
         Some(EpochEntry { epoch: epoch.parse().ok()?, start_offset: start.as_i64()? })
     };
@@ -237,9 +261,12 @@ pub fn described_segment(bytes: &[u8]) -> Option<(RemotePartition, RemoteSegment
         custom_metadata: None,
     };
     let id = klamm_base::TopicIdPartition {
-        topic_id: of["topicId"].as_str()?.parse().ok()?,
-        partition: of["topicPartition"]["partition"].as_i64()?.try_into().ok()?,
+        topic_id: topic_id_partition["topicId"].as_str()?.parse().ok()?,
+        partition: topic_id_partition["topicPartition"]["partition"].as_i64()?.try_into().ok()?,
     };
-    let topic = of["topicPartition"]["topic"].as_str().filter(|name| name.len() <= TOPIC_BYTES_MAX)?;
-    segment.is_valid().then(|| (RemotePartition { topic: topic.into(), id }, segment))
+    let topic = topic_id_partition["topicPartition"]["topic"].as_str()?;
+    if topic.len() > TOPIC_BYTES_MAX || !segment.is_valid() {
+        return None;
+    }
+    Some((RemotePartition { topic: topic.into(), id }, segment))
 }

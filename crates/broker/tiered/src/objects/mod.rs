@@ -4,7 +4,8 @@
 //! Aiven               {prefix}{topic}-{topic id}/{partition}/{start}-{segment id}.{log,indexes,rsm-manifest}
 //! LocalTieredStorage  kafka-tiered-storage/{topic}-{partition}-{topic id}/{start}-{segment id}.{log,index,...}
 //! ```
-//! The start has 20 digits. The last object of an upload is the first to be deleted, so it shows that the others exist.
+//! The start has 20 digits. The last object of an upload is the first to be deleted, so it shows that the
+//! others exist.
 //!
 //! * [`manifest`] – where the indexes and the compressed chunks are; `chunks` – compression
 //! * [`upload`] – the requests that copy a segment; [`load`] – those that read a part of it
@@ -56,11 +57,14 @@ impl Layout {
         let LayoutSettings::Aiven { key_prefix, .. } = &self.settings else {
             return format!("{LOCAL_PREFIX}{topic}-{index}-{topic_id}/{name}.{suffix}");
         };
-        // Metadata that another plug-in has written names no objects.
-        let [prefix, path] =
-            segment.custom_metadata.as_deref().and_then(|it| stored_names(it).ok()).unwrap_or_default();
-        let path = path.unwrap_or_else(|| format!("{topic}-{topic_id}/{index}/{name}"));
-        format!("{}{path}.{suffix}", prefix.as_ref().unwrap_or(key_prefix))
+        let stored = match &segment.custom_metadata {
+            // Metadata that another plug-in has written cannot be decoded, and names no objects.
+            Some(custom_metadata) => stored_names(custom_metadata).unwrap_or_default(),
+            None => StoredNames::default(),
+        };
+        let prefix = stored.prefix.as_ref().unwrap_or(key_prefix);
+        let path = stored.path.unwrap_or_else(|| format!("{topic}-{topic_id}/{index}/{name}"));
+        format!("{prefix}{path}.{suffix}")
     }
 
     /// The requests that delete a segment, in order.
@@ -79,16 +83,31 @@ impl Layout {
     }
 }
 
-/// The prefix and the path in the custom metadata of Aiven's plug-in: the tagged fields 1 and 2.
-fn stored_names(custom_metadata: &[u8]) -> Result<[Option<String>; 2], DecodeError> {
+/// The parts of a key that Aiven's plug-in may keep in the custom metadata of a segment. They replace the
+/// usual ones.
+#[derive(Default)]
+struct StoredNames {
+    prefix: Option<String>,
+    path: Option<String>,
+}
+
+/// The custom metadata of Aiven's plug-in consists of tagged fields.
+fn stored_names(custom_metadata: &[u8]) -> Result<StoredNames, DecodeError> {
+    const PREFIX_TAG: u32 = 1;
+    const PATH_TAG: u32 = 2;
     let mut reader = Reader::new(Bytes::copy_from_slice(custom_metadata));
-    let mut names = [None, None];
+    let mut names = StoredNames::default();
     for _ in 0..reader.unsigned_varint()? {
         let tag = reader.unsigned_varint()?;
         let len = reader.unsigned_varint()?;
         let mut field = Reader::new(reader.slice(len as usize)?);
-        if let (1 | 2, Ok(Some(len))) = (tag, field.compact_length()) {
-            names[tag as usize - 1] = Some(String::from_utf8_lossy(field.take(len)?).into_owned());
+        let name = match tag {
+            PREFIX_TAG => &mut names.prefix,
+            PATH_TAG => &mut names.path,
+            _ => continue,
+        };
+        if let Ok(Some(len)) = field.compact_length() {
+            *name = Some(String::from_utf8_lossy(field.take(len)?).into_owned());
         }
     }
     Ok(names)

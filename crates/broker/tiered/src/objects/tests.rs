@@ -22,7 +22,7 @@ fn exported() -> ExportedSegment {
 
 fn uploaded(layout: &Layout, local: &ExportedSegment) -> Bucket {
     let (RemoteSegment { id, upload_ms, .. }, mut bucket) = (sample_segment(), Bucket::default());
-    bucket.upload(layout, &new_segment(local, id, (1, upload_ms)), local);
+    bucket.upload(layout, &new_segment(local, id, 1, upload_ms), local);
     bucket
 }
 
@@ -62,7 +62,7 @@ fn a_compressed_segment_has_the_chunks_and_the_table_of_the_plug_in() {
     for (manifest, object) in [(manifest, ours.object(LOG).clone()), (theirs, sample("zstd/segment.log"))] {
         let second = &object[manifest.chunk_ends.as_ref().unwrap()[0] as usize..];
         assert_eq!(zstd::zstd_safe::get_frame_content_size(second).unwrap(), Some(4096));
-        let block = layout.block_load(of, &manifest, 0).decode(object).unwrap();
+        let block = layout.block_load(of.0, of.1, &manifest, 0).decode(object).unwrap();
         assert_eq!(block.into_bytes(), sample("plain/segment.log"));
     }
 }
@@ -83,7 +83,7 @@ fn a_deletion_begins_with_the_last_object_of_the_upload_and_leaves_none() {
         [(plain(), vec![]), (files(), vec![]), (files(), exported().transaction_index)]
     {
         let (local, of) = (ExportedSegment { transaction_index, ..exported() }, partition());
-        let segment = new_segment(&local, sample_segment().id, (1, 0));
+        let segment = new_segment(&local, sample_segment().id, 1, 0);
         let last = Upload::new(&layout, &of, &segment, &local).others().unwrap().pop().unwrap();
         let (mut bucket, deletions) = (uploaded(&layout, &local), layout.deletions(&of, &segment));
         assert_eq!(deletions[0].key(), last.key());
@@ -138,7 +138,7 @@ fn an_empty_segment_and_one_of_whole_chunks_have_valid_manifests() {
 #[test]
 fn a_segment_has_the_epochs_from_its_start_on() {
     let local = ExportedSegment { start: 20, epochs: epochs(&[(0, 0), (2, 10), (3, 30)]), ..exported() };
-    assert_eq!(*new_segment(&local, sample_segment().id, (1, 0)).epochs, epochs(&[(2, 20), (3, 30)]));
+    assert_eq!(*new_segment(&local, sample_segment().id, 1, 0).epochs, epochs(&[(2, 20), (3, 30)]));
 }
 
 #[test]

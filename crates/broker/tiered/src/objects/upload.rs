@@ -18,7 +18,7 @@ use crate::segment::{RemotePartition, RemoteSegment, SegmentState};
 use crate::store::{Content, FilePart, SourceFile, StoreRequest};
 
 /// The record about a new copy of a segment.
-pub fn new_segment(local: &ExportedSegment, id: Uuid, (broker_id, now_ms): (i32, i64)) -> RemoteSegment {
+pub fn new_segment(local: &ExportedSegment, id: Uuid, broker_id: i32, now_ms: i64) -> RemoteSegment {
     let mut epochs = EpochCache::new(local.epochs.clone());
     epochs.truncate_from_start(local.start);
     RemoteSegment {
@@ -46,10 +46,11 @@ pub struct Upload<'a> {
     frames: Option<Frames>,
 }
 
+/// The compression of a segment: each chunk of the batches becomes one Zstandard frame.
 #[derive(Clone)]
 struct Frames {
     chunk_bytes: u32,
-    /// The sizes of the frames so far.
+    /// The sizes of the frames so far. The upload of the batches adds them, and the manifest lists them.
     sizes: Arc<Mutex<Vec<u32>>>,
 }
 
@@ -60,18 +61,21 @@ impl<'a> Upload<'a> {
         segment: &'a RemoteSegment,
         local: &'a ExportedSegment,
     ) -> Upload<'a> {
-        let chunk_bytes = match layout.settings {
-            LayoutSettings::Aiven { chunk_bytes, compression: ChunkCompression::Always, .. } => {
-                Some(chunk_bytes)
-            }
-            LayoutSettings::Aiven { chunk_bytes, compression: ChunkCompression::Uncompressed, .. } => {
-                (!local.is_compressed).then_some(chunk_bytes)
-            }
-            _ => None,
-        };
+        let chunk_bytes =
+            match layout.settings {
+                LayoutSettings::Aiven { chunk_bytes, compression: ChunkCompression::Always, .. } => {
+                    Some(chunk_bytes)
+                }
+                // This setting compresses only the segments whose batches are uncompressed.
+                LayoutSettings::Aiven {
+                    chunk_bytes, compression: ChunkCompression::Uncompressed, ..
+                } if !local.is_compressed => Some(chunk_bytes),
+                _ => None,
+            };
         // With more chunks, the manifest could not be read.
         let bytes_min = segment.size.div_ceil(chunks::COUNT_MAX);
-        let frames = chunk_bytes.map(|it| Frames { chunk_bytes: it.max(bytes_min), sizes: Arc::default() });
+        let frames =
+            chunk_bytes.map(|bytes| Frames { chunk_bytes: bytes.max(bytes_min), sizes: Arc::default() });
         Upload { layout, partition, segment, local, frames }
     }
 
@@ -101,7 +105,7 @@ impl<'a> Upload<'a> {
         let mut manifest =
             Manifest { size: self.segment.size, chunk_bytes, chunk_ends, ..Manifest::default() };
         let mut indexes = Vec::new();
-        let checksums = manifest.checksums.insert([0; 5]);
+        let mut checksums = [0; 5];
         for kind in IndexKind::ALL {
             let start = indexes.len() as u64;
             let index = self.index(kind);
@@ -109,10 +113,10 @@ impl<'a> Upload<'a> {
             indexes.extend(index);
             manifest.indexes[kind as usize] = start..indexes.len() as u64;
         }
-        Ok(vec![
-            put(INDEXES, indexes),
-            put(MANIFEST, manifest.encode(self.partition, self.segment)?.into_bytes()),
-        ])
+        manifest.checksums = Some(checksums);
+        let document = manifest.encode(self.partition, self.segment)?;
+        // The manifest is last, because it shows that the other objects exist.
+        Ok(vec![put(INDEXES, indexes), put(MANIFEST, document.into_bytes())])
     }
 
     fn key(&self, suffix: &str) -> String {
@@ -147,12 +151,14 @@ impl Content for Batches {
         }
         let Some(frames) = &self.frames else { return take(&mut self.rest, len).map(Bytes::from) };
         while self.compressed.len() < len && self.rest.len > 0 {
-            let frame = chunks::compress(&take(&mut self.rest, frames.chunk_bytes as usize)?)?;
+            let chunk = take(&mut self.rest, frames.chunk_bytes as usize)?;
+            let frame = chunks::compress(&chunk)?;
             frames.sizes.lock().push(frame.len() as u32);
             self.compressed.extend(frame);
         }
         let later = self.compressed.split_off(len.min(self.compressed.len()));
-        Ok(std::mem::replace(&mut self.compressed, later).into())
+        let part = std::mem::replace(&mut self.compressed, later);
+        Ok(part.into())
     }
 
     fn open_file(&self) -> io::Result<Option<FilePart>> {
@@ -181,7 +187,7 @@ impl SourceFile for SegmentFile {
 fn take(rest: &mut FileSlice, len: usize) -> io::Result<Vec<u8>> {
     let len = len.min(rest.len as usize) as u32;
     let bytes = FileSlice { len, ..rest.clone() }.to_vec()?;
-    rest.position = rest.position + u64::from(len);
-    rest.len = rest.len - len;
+    rest.position += u64::from(len);
+    rest.len -= len;
     Ok(bytes)
 }

@@ -1,10 +1,10 @@
 //! Reads remote segments from the cache (Kafka: `RemoteLogManager.read`).
 //!
-//! A call never waits. If a part is missing, it adds the load to [`Reader::loads`] and returns [`ReadFault::Pending`]; the
-//! caller tries again when a load has ended.
+//! A call never waits. If a part is missing, it adds the load to [`Reader::loads`] and returns
+//! [`ReadFault::Pending`]; the caller tries again when a load has ended.
 //!
-//! Such a call needs all its parts in the cache at the same time. It fails if they exceed its share, because it would
-//! otherwise evict them in turn for ever.
+//! Such a call needs all its parts in the cache at the same time. It fails if they exceed its share, because
+//! it would otherwise evict them in turn for ever.
 //!
 //! * `batches` – the batches from an offset on; `ahead` – loads what a sequential reader needs next
 //! * `search` – aborted transactions, and offsets by timestamp
@@ -21,7 +21,7 @@ use bytes::Bytes;
 use klamm_base::owned::Mutex;
 use klamm_base::{Mono, SortedSet};
 
-use crate::cache::{Cache, ENTRY_BYTES, Lookup, PartKey};
+use crate::cache::{Cache, ENTRY_BYTES, Lookup, ON_DEMAND, PartKey};
 use crate::catalogue::RemoteSegments;
 use crate::history::History;
 use crate::objects::load::{Load, Loaded, Part, too_large};
@@ -32,9 +32,10 @@ use crate::store::StoreFault;
 pub use batches::{Batches, ReadLimits};
 pub use search::first_at_or_after;
 
-/// Why a read has no result. None of these means that the offset does not exist.
+/// Why a read has no result. None of these means that the offset does not exist (invariant 71).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ReadFault {
+    /// A part is not in memory yet.
     Pending,
     /// The catalogue has no readable segment with this offset.
     NoSegment {
@@ -61,27 +62,30 @@ pub struct Reader<'a> {
     pub loads: Vec<(PartKey, Load)>,
 }
 
-/// Shares of the cache in quarters: for the first batch of a read, for all its batches, and for the indexes of a search
-/// that may accompany it. Reading ahead has the quarter between the first two.
+/// Shares of the cache in quarters: for the first batch of a read, for all its batches, and for the indexes
+/// of a search that may accompany it. Reading ahead has the quarter between the first two.
 const FIRST_BATCH_QUARTERS: usize = 3;
 const BATCHES_QUARTERS: usize = 2;
 const SEARCH_QUARTERS: usize = 1;
 
-/// The parts that one call has needed.
+/// The share of the cache that one call may use, and the parts that it has needed so far.
 struct Share {
     parts: SortedSet<PartKey>,
+    /// Memory of those parts.
     bytes: usize,
-    /// A quarter of the cache, and how many of them the call may use.
-    quarter: usize,
+    /// A quarter of the size of the cache.
+    quarter_bytes: usize,
+    /// Number of quarters that the call may use.
     quarters: usize,
 }
 
 impl Reader<'_> {
     fn share(&self, quarters: usize) -> Share {
-        Share { parts: SortedSet::new(), bytes: 0, quarter: self.cache.lock().bytes_max() / 4, quarters }
+        let quarter_bytes = self.cache.lock().bytes_max() / 4;
+        Share { parts: SortedSet::new(), bytes: 0, quarter_bytes, quarters }
     }
 
-    /// Adds a part of this size to a share, unless that has it.
+    /// Counts a part of this size against a share, once. Fails if the share is too small for it.
     fn reserve(
         &self,
         share: &mut Share,
@@ -93,7 +97,7 @@ impl Reader<'_> {
             return Ok(());
         }
         let bytes = share.bytes.saturating_add(size).saturating_add(ENTRY_BYTES);
-        if bytes > share.quarters * share.quarter {
+        if bytes > share.quarters * share.quarter_bytes {
             return Err(ReadFault::Store(too_large(&self.location(segment), bytes)));
         }
         share.parts.insert((segment.id, part));
@@ -113,7 +117,10 @@ impl Reader<'_> {
             Lookup::Ready(loaded, window) => return Ok((loaded, window)),
             Lookup::Failed(fault) => return Err(ReadFault::Store(fault)),
             Lookup::Loading => {}
-            Lookup::Missing => _ = self.begin(key, 0, load),
+            Lookup::Missing => {
+                // If the cache has no room now, the caller's next attempt begins the load.
+                self.begin(key, ON_DEMAND, load);
+            }
         }
         Err(ReadFault::Pending)
     }
@@ -127,11 +134,13 @@ impl Reader<'_> {
         let mut load = load();
         load.size_max = cache.bytes_max() / 4 * FIRST_BATCH_QUARTERS;
         let has_begun = cache.begin(key, load.len.unwrap_or(0), window, self.now);
-        self.loads.extend(has_begun.then_some((key, load)));
+        if has_begun {
+            self.loads.push((key, load));
+        }
         has_begun
     }
 
-    /// With the window of reading ahead, as [`Reader::get`].
+    /// The manifest of a segment, and the window of reading ahead if this is its first use.
     fn manifest(
         &mut self,
         segment: &RemoteSegment,
@@ -151,21 +160,24 @@ impl Reader<'_> {
         }
     }
 
+    /// An index of a segment; empty if the segment has none of this kind.
     fn index(
         &mut self,
         segment: &RemoteSegment,
         kind: IndexKind,
         share: &mut Share,
     ) -> Result<Bytes, ReadFault> {
-        let manifest = self.manifest(segment, share)?.0;
+        let (manifest, _) = self.manifest(segment, share)?;
         let part = Part::Index(kind);
         let Some(load) = self.layout.index_load((&self.segments.partition, segment), &manifest, kind) else {
             return Ok(Bytes::new());
         };
+        // If the size is known, an index that is too large is refused before it is loaded.
         if let Some(len) = load.len {
             self.reserve(share, segment, part, len)?;
         }
-        let index = self.get((segment.id, part), &|| load.clone())?.0.into_bytes();
+        let (loaded, _) = self.get((segment.id, part), &|| load.clone())?;
+        let index = loaded.into_bytes();
         self.reserve(share, segment, part, index.len())?;
         Ok(index)
     }

@@ -13,8 +13,8 @@ use crate::history::Extent;
 use crate::objects::IndexKind;
 
 impl Reader<'_> {
-    /// Adds the aborted transactions that overlap `offsets`. Returns the offset from which the caller must continue with
-    /// the markers in local segments, unless no later one can matter.
+    /// Adds the aborted transactions that overlap `offsets`. Returns the offset from which the caller must
+    /// continue with the markers in local segments, unless no later one can matter.
     ///
     /// # Errors
     /// [`ReadFault`]
@@ -34,16 +34,21 @@ impl Reader<'_> {
             }
             let index = self.index(extent.segment, IndexKind::Transactions, &mut share)?;
             let entries = index.as_chunks::<{ transaction_index::ENTRY_BYTES }>().0;
-            let is_before =
-                |entry: &_| AbortedTxn::read(entry).is_ok_and(|it| it.last_offset < extent.offsets.start);
-            let later = entries[entries.partition_point(is_before)..]
-                .iter()
-                .filter_map(|it| AbortedTxn::read(it).ok());
-            for aborted in later.take_while(|it| it.last_offset < extent.offsets.end) {
+            // The entries are sorted by `last_offset`, which is the offset of the abort marker.
+            let is_before_extent = |entry: &_| {
+                AbortedTxn::read(entry).is_ok_and(|aborted| aborted.last_offset < extent.offsets.start)
+            };
+            let first = entries.partition_point(is_before_extent);
+            for entry in &entries[first..] {
+                let Ok(aborted) = AbortedTxn::read(entry) else { continue };
+                if aborted.last_offset >= extent.offsets.end {
+                    break;
+                }
                 let AbortedTxn { producer_id, first_offset, last_stable_offset, .. } = aborted;
-                found.extend(
-                    (first_offset < offsets.end).then_some(AbortedTransaction { producer_id, first_offset }),
-                );
+                if first_offset < offsets.end {
+                    found.push(AbortedTransaction { producer_id, first_offset });
+                }
+                // All transactions that began before the end of the range had ended at this marker.
                 if last_stable_offset >= offsets.end {
                     return Ok(None);
                 }
@@ -52,8 +57,8 @@ impl Reader<'_> {
         Ok(Some(offset))
     }
 
-    /// An offset from `offset` on before which all records are older than `timestamp`. It is at or after the local log
-    /// start if the store has no newer record below that.
+    /// An offset from `offset` on before which all records are older than `timestamp`. It is at or after the
+    /// local log start if the store has no newer record below that.
     ///
     /// # Errors
     /// [`ReadFault`]
@@ -65,9 +70,10 @@ impl Reader<'_> {
             if segment.max_timestamp >= timestamp {
                 let index = self.index(segment, IndexKind::Time, &mut share)?;
                 let entries = index.as_chunks::<{ time_index::ENTRY_BYTES }>().0;
-                let older =
-                    entries[..entries.partition_point(|it| TimeEntry::read(it).timestamp < timestamp)].last();
-                let skipped = older.map_or(0, |entry| TimeEntry::read(entry).relative_offset);
+                let older_count =
+                    entries.partition_point(|entry| TimeEntry::read(entry).timestamp < timestamp);
+                let last_older = entries[..older_count].last();
+                let skipped = last_older.map_or(0, |entry| TimeEntry::read(entry).relative_offset);
                 offset = offset.max(segment.start.saturating_add(skipped.into()));
                 if offset < offsets.end {
                     break;
@@ -79,7 +85,8 @@ impl Reader<'_> {
     }
 }
 
-/// The first record in checked batches from `offset` on whose timestamp is at least `timestamp`. Decompresses them.
+/// The first record in checked batches from `offset` on whose timestamp is at least `timestamp`. Decompresses
+/// them.
 ///
 /// # Errors
 /// The first offset of a batch whose records cannot be read.
@@ -90,6 +97,7 @@ pub fn first_at_or_after(
 ) -> Result<Option<TimestampOffset>, i64> {
     let batches = pieces.iter().flat_map(|piece| klamm_records::Batches::new(piece)).map_while(Result::ok);
     for batch in batches.filter(|batch| batch.max_timestamp() >= timestamp && batch.last_offset() >= offset) {
+        // A batch of the old formats is not decoded: it counts as one record.
         let AnyBatch::V2(view) = batch else {
             return Ok(Some(TimestampOffset {
                 timestamp: batch.max_timestamp(),
@@ -97,11 +105,11 @@ pub fn first_at_or_after(
                 leader_epoch: None,
             }));
         };
-        let first = view.header().base_offset;
+        let base_offset = view.header().base_offset;
         let leader_epoch = Some(view.header().partition_leader_epoch);
-        let mut records = view.records(scratch, &Limits::default()).map_err(|_| first)?;
+        let mut records = view.records(scratch, &Limits::default()).map_err(|_| base_offset)?;
         while let Some(record) = records.next_time() {
-            let record = record.map_err(|_| first)?;
+            let record = record.map_err(|_| base_offset)?;
             if record.timestamp >= timestamp && record.offset >= offset {
                 return Ok(Some(TimestampOffset {
                     timestamp: record.timestamp,

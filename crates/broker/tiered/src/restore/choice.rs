@@ -6,12 +6,12 @@ use klamm_base::Uuid;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Selection {
-    /// Empty for all.
+    /// The names of the topics to restore. If it is empty, all are restored.
     pub topics: Vec<String>,
     pub excluded: Vec<String>,
     /// The ids to use for names that have several.
     pub ids: Vec<Uuid>,
-    /// Default: that of the backup, else that of the new cluster.
+    /// Without it, a topic gets the factor in the backup, or else the default of the new cluster.
     pub replication_factor: Option<i16>,
     /// Tiered topics get unlimited retention, whatever the backup has.
     pub has_unlimited_retention: bool,
@@ -19,8 +19,9 @@ pub struct Selection {
 
 impl Selection {
     pub fn includes(&self, name: &str) -> bool {
-        let has = |names: &[String]| names.iter().any(|other| other == name);
-        (self.topics.is_empty() || has(&self.topics)) && !has(&self.excluded)
+        let is_named_in = |names: &[String]| names.iter().any(|other| other == name);
+        let is_selected = self.topics.is_empty() || is_named_in(&self.topics);
+        is_selected && !is_named_in(&self.excluded)
     }
 }
 

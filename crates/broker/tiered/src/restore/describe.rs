@@ -16,10 +16,12 @@ use crate::objects::{INDEXES, IndexKind, LOG, Layout, MANIFEST};
 use crate::segment::{RemotePartition, RemoteSegment, SegmentState};
 use crate::store::{StoreFault, StoreFaultKind, StoreRequest, StoreResponse};
 
-/// The broker of a segment that was found in the store, and its time of upload if that is unknown.
+/// The broker id of a segment that was found in the store.
 pub(super) const NO_BROKER: i32 = -1;
+/// Takes the place of a time that the objects of a segment do not tell.
 pub(super) const NO_TIME: i64 = -1;
 
+/// The response to a request to the store, as a future.
 pub type Reading<'a> = Pin<Box<dyn Future<Output = StoreResponse> + 'a>>;
 
 /// A store that can be read.
@@ -88,8 +90,8 @@ impl Source<'_> {
         objects: &SegmentObjects,
     ) -> Result<Result<RemoteSegment, Unusable>, StoreFault> {
         let described = match self.layout.settings {
-            LayoutSettings::Aiven { .. } => self.by_manifest(partition, objects).await,
-            LayoutSettings::LocalTieredStorage => self.by_files(partition, objects).await,
+            LayoutSettings::Aiven { .. } => self.describe_by_manifest(partition, objects).await,
+            LayoutSettings::LocalTieredStorage => self.describe_by_files(partition, objects).await,
         };
         match described {
             Ok(segment) if is_accepted(partition, &segment) => Ok(Ok(segment)),
@@ -99,44 +101,50 @@ impl Source<'_> {
         }
     }
 
-    async fn by_manifest(
+    async fn describe_by_manifest(
         &self,
         partition: &RemotePartition,
         objects: &SegmentObjects,
     ) -> Result<RemoteSegment, ReadFault> {
-        let [Some(log_size), Some(indexes_size), Some(_)] =
-            [LOG, INDEXES, MANIFEST].map(|it| objects.size_of(it))
-        else {
+        let log_size = objects.size_of(LOG).ok_or(Unusable::Incomplete)?;
+        let indexes_size = objects.size_of(INDEXES).ok_or(Unusable::Incomplete)?;
+        if objects.size_of(MANIFEST).is_none() {
             return Err(Unusable::Incomplete.into());
-        };
+        }
         let (manifest, bytes) = self.manifest(partition, &named_segment(objects)).await?;
         let (described, segment) = described_segment(&bytes).ok_or(Unusable::Malformed)?;
         let stored_size = manifest.chunk_ends.as_ref().and_then(|ends| ends.last().copied());
         let is_whole = log_size == stored_size.unwrap_or(manifest.size.into())
             && manifest.indexes.iter().all(|index| index.end <= indexes_size);
-        match is_whole && (&described, segment.id, segment.start) == (partition, objects.id, objects.start) {
-            true => Ok(RemoteSegment { broker_id: NO_BROKER, ..segment }),
-            false => Err(Unusable::Malformed.into()),
+        let matches_keys =
+            described == *partition && segment.id == objects.id && segment.start == objects.start;
+        if !is_whole || !matches_keys {
+            return Err(Unusable::Malformed.into());
         }
+        Ok(RemoteSegment { broker_id: NO_BROKER, ..segment })
     }
 
-    /// The last offset is only in the batches. The indexes save reading all of them.
-    async fn by_files(
+    /// `LocalTieredStorage` has no manifest, so the last offset is only in the batches. The indexes make it
+    /// enough to read those after the last entry of the offset index.
+    async fn describe_by_files(
         &self,
         partition: &RemotePartition,
         objects: &SegmentObjects,
     ) -> Result<RemoteSegment, ReadFault> {
-        let exists =
-            |kind: &IndexKind| *kind == IndexKind::Transactions || objects.size_of(kind.suffix()).is_some();
-        let size =
-            objects.size_of(LOG).filter(|_| IndexKind::ALL.iter().all(exists)).ok_or(Unusable::Incomplete)?;
+        // Only the transaction index is optional.
+        let is_missing =
+            |kind: &IndexKind| *kind != IndexKind::Transactions && objects.size_of(kind.suffix()).is_none();
+        if IndexKind::ALL.iter().any(is_missing) {
+            return Err(Unusable::Incomplete.into());
+        }
+        let size = objects.size_of(LOG).ok_or(Unusable::Incomplete)?;
         let mut segment = named_segment(objects);
         segment.size = size.try_into().map_err(|_| Unusable::Malformed)?;
-        let of = (partition, &segment);
         let manifest = &Manifest::default();
-        let offsets = self.index(of, manifest, IndexKind::Offset).await?;
-        let times = self.index(of, manifest, IndexKind::Time).await?;
-        let epochs = self.epochs(of, manifest).await?;
+        let offsets = self.index(partition, &segment, manifest, IndexKind::Offset).await?;
+        let times = self.index(partition, &segment, manifest, IndexKind::Time).await?;
+        let epochs = self.epochs(partition, &segment, manifest).await?;
+
         let last_entry = offsets.rchunks_exact(offset_index::ENTRY_BYTES).next();
         let position = last_entry.map_or(0, |entry| offset_index::OffsetEntry::read(entry).position.into());
         if position >= size {
@@ -144,7 +152,7 @@ impl Source<'_> {
         }
         let key = self.layout.key(partition, &segment, LOG);
         let tail = (self.get)(StoreRequest::Get { key, range: Some(position..size) }).await?;
-        let (end, tail_timestamp) = end_of(&tail).ok_or(Unusable::Malformed)?;
+        let (end, tail_timestamp) = end_and_max_timestamp(&tail).ok_or(Unusable::Malformed)?;
         let timestamps = times.chunks_exact(time_index::ENTRY_BYTES).map(time_index::TimeEntry::read);
         let max_timestamp = timestamps.map(|entry| entry.timestamp).fold(tail_timestamp, i64::max);
         let mut epochs = EpochCache::new(epochs);
@@ -171,12 +179,16 @@ impl Source<'_> {
     /// Empty if the segment has no such index.
     pub(super) async fn index(
         &self,
-        of: (&RemotePartition, &RemoteSegment),
+        partition: &RemotePartition,
+        segment: &RemoteSegment,
         manifest: &Manifest,
         kind: IndexKind,
     ) -> Result<Bytes, ReadFault> {
-        let Some(load) = self.layout.index_load(of, manifest, kind) else { return Ok(Bytes::new()) };
-        match load.decode((self.get)(load.request()).await?)? {
+        let Some(load) = self.layout.index_load((partition, segment), manifest, kind) else {
+            return Ok(Bytes::new());
+        };
+        let response = (self.get)(load.request()).await?;
+        match load.decode(response)? {
             Loaded::Bytes(bytes) => Ok(bytes),
             Loaded::Manifest(_) => Err(Unusable::Malformed.into()),
         }
@@ -185,32 +197,42 @@ impl Source<'_> {
     /// The epochs of the log up to the end of a segment.
     pub(super) async fn epochs(
         &self,
-        of: (&RemotePartition, &RemoteSegment),
+        partition: &RemotePartition,
+        segment: &RemoteSegment,
         manifest: &Manifest,
     ) -> Result<Vec<EpochEntry>, ReadFault> {
-        let checkpoint = self.index(of, manifest, IndexKind::Epochs).await?;
-        let epochs = leader_epoch_checkpoint::decode(&checkpoint).ok().filter(|it| !it.is_empty());
-        Ok(epochs.unwrap_or_else(|| of.1.epochs.to_vec()))
+        let checkpoint = self.index(partition, segment, manifest, IndexKind::Epochs).await?;
+        match leader_epoch_checkpoint::decode(&checkpoint) {
+            Ok(epochs) if !epochs.is_empty() => Ok(epochs),
+            // Without a checkpoint, only the epochs within the segment are known.
+            _ => Ok(segment.epochs.to_vec()),
+        }
     }
 }
 
 /// The end offset and the largest timestamp of some batches; `None` unless all are whole and intact.
-fn end_of(bytes: &[u8]) -> Option<(i64, i64)> {
+fn end_and_max_timestamp(bytes: &[u8]) -> Option<(i64, i64)> {
     let mut end = None;
     let mut max_timestamp = NO_TIME;
     let mut len = 0;
     for batch in Batches::new(bytes) {
-        let batch = batch.ok().filter(|batch| batch.check_crc().is_ok())?;
+        let batch = batch.ok()?;
+        batch.check_crc().ok()?;
         end = batch.last_offset().checked_add(1);
         max_timestamp = max_timestamp.max(batch.max_timestamp());
-        len = len + batch.size_in_bytes();
+        len += batch.size_in_bytes();
     }
-    Some((end.filter(|_| len == bytes.len())?, max_timestamp))
+    if len != bytes.len() {
+        return None;
+    }
+    Some((end?, max_timestamp))
 }
 
 /// Whether brokers can use the record about a segment.
 fn is_accepted(partition: &RemotePartition, segment: &RemoteSegment) -> bool {
-    segment.start < segment.end
-        && segment.last_epoch() >= 0
-        && Event::decode(Event::Added(partition.clone(), segment.clone()).encode().into()).is_ok()
+    if segment.start >= segment.end || segment.last_epoch() < 0 {
+        return false;
+    }
+    let record = Event::Added(partition.clone(), segment.clone()).encode();
+    Event::decode(record.into()).is_ok()
 }

@@ -32,7 +32,7 @@ impl TopicKey {
 pub struct SegmentObjects {
     pub start: i64,
     pub id: Uuid,
-    /// Suffix and size of each.
+    /// The suffix and the size of each object.
     objects: Vec<(&'static str, u64)>,
 }
 
@@ -45,7 +45,7 @@ impl SegmentObjects {
 
 #[derive(Debug, Default)]
 pub struct Inventory {
-    /// By topic and partition.
+    /// The segments, by topic and partition.
     pub topics: SortedMap<TopicKey, SortedMap<i32, Vec<SegmentObjects>>>,
     /// The names of the objects of each backup.
     pub backups: SortedMap<Uuid, Vec<String>>,
@@ -64,29 +64,37 @@ impl Inventory {
 
     /// Adds an object. The keys of a prefix must come in ascending order.
     pub fn add(&mut self, layout: &Layout, key: &str, size: u64) {
-        if self.add_of_segment(layout, key, size).or_else(|| self.add_of_backup(layout, key)).is_none() {
+        let is_known =
+            self.add_of_segment(layout, key, size).is_some() || self.add_of_backup(layout, key).is_some();
+        if !is_known {
             self.other_objects += 1;
         }
     }
 
+    /// `None` if the key is not that of an object of a backup.
     fn add_of_backup(&mut self, layout: &Layout, key: &str) -> Option<()> {
         let (id, object) = key.strip_prefix(&backup::prefix(layout))?.split_once('/')?;
         self.backups.entry(id.parse().ok()?).or_default().push(object.to_owned());
         Some(())
     }
 
+    /// `None` if the key is not that of an object of a segment.
     fn add_of_segment(&mut self, layout: &Layout, key: &str, size: u64) -> Option<()> {
         let (folder, file) = key.rsplit_once('/')?;
         let (topic, partition) = partition_of(layout, folder)?;
         let (name, suffix) = file.split_once('.')?;
         let mut suffixes = [LOG, INDEXES, MANIFEST].into_iter().chain(IndexKind::ALL.map(IndexKind::suffix));
         let object = (suffixes.find(|known| *known == suffix)?, size);
-        let (start, id) = split_id(name).filter(|(start, _)| start.len() == OFFSET_LEN)?;
-        let start = i64::try_from(start.parse::<u64>().ok()?).ok()?;
+        let (digits, id) = split_id(name)?;
+        if digits.len() != OFFSET_LEN {
+            return None;
+        }
+        let start = i64::try_from(digits.parse::<u64>().ok()?).ok()?;
         let segments = self.topics.entry(topic).or_default().entry(partition).or_default();
-        match segments.last_mut().filter(|last| (last.start, last.id) == (start, id)) {
-            Some(last) => last.objects.push(object),
-            None => segments.push(SegmentObjects { start, id, objects: vec![object] }),
+        // The keys ascend, so the objects of a segment come one after the other.
+        match segments.last_mut() {
+            Some(last) if last.start == start && last.id == id => last.objects.push(object),
+            _ => segments.push(SegmentObjects { start, id, objects: vec![object] }),
         }
         Some(())
     }

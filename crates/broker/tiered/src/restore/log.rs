@@ -1,6 +1,7 @@
 //! The log that the segments of one partition form, as its new leader will see it.
 
 use std::ops::Range;
+use std::sync::Arc;
 
 use klamm_base::sorting::sort_by_key;
 use klamm_log::format::producer_snapshot::{self, ProducerSnapshotEntry};
@@ -18,11 +19,12 @@ use crate::store::StoreFault;
 #[derive(Clone, Debug)]
 pub struct StoredLog {
     pub partition: RemotePartition,
-    /// All usable segments, ascending by end. Those of other histories are restored too, so that retention deletes them.
+    /// All usable segments, ascending by end. Those of other histories are restored too, so that retention
+    /// deletes them.
     pub segments: Vec<RemoteSegment>,
-    /// The locations of the others.
+    /// The location of each other segment, and why it cannot be used.
     pub unusable: Vec<(String, Unusable)>,
-    /// Empty without segments.
+    /// The offsets that the restored log has; empty without segments.
     pub offsets: Range<i64>,
     /// The parts of `offsets` that no segment has.
     pub gaps: Vec<Range<i64>>,
@@ -50,16 +52,19 @@ impl Source<'_> {
             }
         }
         sort_by_key(&mut log.segments, |segment| segment.end);
+        // The log ends with the newest segment whose epochs and producers can be read.
         loop {
             let mut catalogue = Catalogue::default();
-            log.events(None, self.now_ms).into_iter().flatten().for_each(|event| catalogue.replay(event));
-            let segments = catalogue.of(log.partition.id);
-            let Some((segments, last)) = segments.and_then(|it| Some((it, newest_segment(it)?))) else {
-                return Ok(log);
-            };
+            for event in log.events(None, self.now_ms).into_iter().flatten() {
+                catalogue.replay(event);
+            }
+            let Some(segments) = catalogue.of(log.partition.id) else { return Ok(log) };
+            let Some(last) = newest_segment(segments) else { return Ok(log) };
             match self.state_after(&log.partition, last).await {
                 Ok((history, producers)) => {
-                    return Ok(StoredLog { producers, ..log.with(&history, segments) });
+                    log.apply_history(&history, segments);
+                    log.producers = producers;
+                    return Ok(log);
                 }
                 Err(ReadFault::Store(fault)) => return Err(fault),
                 // A leader could not begin after it.
@@ -76,6 +81,7 @@ impl Source<'_> {
         log.unusable.push((format!("{}{key}", self.layout.root), cause));
     }
 
+    /// The leader epochs and the producers at the end of a segment.
     async fn state_after(
         &self,
         partition: &RemotePartition,
@@ -83,40 +89,54 @@ impl Source<'_> {
     ) -> Result<(History, Vec<ProducerSnapshotEntry>), ReadFault> {
         let manifest = match self.layout.implied_manifest(last) {
             Some(manifest) => manifest,
-            None => self.manifest(partition, last).await?.0.into(),
+            None => {
+                let (manifest, _) = self.manifest(partition, last).await?;
+                Arc::new(manifest)
+            }
         };
-        let epochs = self.epochs((partition, last), &manifest).await?;
-        let snapshot = self.index((partition, last), &manifest, IndexKind::Producers).await?;
+        let epochs = self.epochs(partition, last, &manifest).await?;
+        let snapshot = self.index(partition, last, &manifest, IndexKind::Producers).await?;
         // The load has checked a snapshot that is not empty.
-        Ok((History { epochs, log_end: last.end }, producer_snapshot::decode(&snapshot).unwrap_or_default()))
+        let producers = producer_snapshot::decode(&snapshot).unwrap_or_default();
+        Ok((History { epochs, log_end: last.end }, producers))
     }
 }
 
 impl StoredLog {
     pub fn empty(partition: RemotePartition) -> StoredLog {
-        let (segments, unusable, gaps, producers) = Default::default();
-        StoredLog { partition, segments, unusable, offsets: 0..0, gaps, obsolete: 0, producers }
+        StoredLog {
+            partition,
+            segments: Vec::new(),
+            unusable: Vec::new(),
+            offsets: 0..0,
+            gaps: Vec::new(),
+            obsolete: 0,
+            producers: Vec::new(),
+        }
     }
 
-    fn with(mut self, history: &History, segments: &RemoteSegments) -> StoredLog {
-        let first_epoch = history.epochs.first().map_or(0, |entry| entry.start_offset);
-        let extents = Vec::from_iter(history.extents(segments, first_epoch).map(|extent| extent.offsets));
-        self.offsets = extents.first().map_or(history.log_end, |first| first.start)..history.log_end;
+    /// Sets `offsets`, `gaps` and `obsolete` for a leader with this history.
+    fn apply_history(&mut self, history: &History, segments: &RemoteSegments) {
+        let first_epoch_start = history.epochs.first().map_or(0, |entry| entry.start_offset);
+        let extents =
+            Vec::from_iter(history.extents(segments, first_epoch_start).map(|extent| extent.offsets));
+        let start = extents.first().map_or(history.log_end, |first| first.start);
+        self.offsets = start..history.log_end;
         let between = extents.windows(2).map(|pair| pair[0].end..pair[1].start);
         self.gaps = between.filter(|gap| !gap.is_empty()).collect();
         self.obsolete = self.segments.iter().filter(|segment| history.valid_end(segment).is_none()).count();
-        self
     }
 
-    /// The two records of each segment that `known` lacks or has as unfinished. Repeating the first has no effect.
+    /// The two records of each segment that `known` lacks or has as unfinished. Repeating the first has no
+    /// effect.
     pub fn events(&self, known: Option<&RemoteSegments>, now_ms: i64) -> Vec<[Event; 2]> {
-        let known = known.into_iter().flat_map(|known| known.readable_after(0));
-        let known: klamm_base::SortedSet<_> = known.map(|segment| segment.id).collect();
+        let readable = known.into_iter().flat_map(|known| known.readable_after(0));
+        let readable_ids: klamm_base::SortedSet<_> = readable.map(|segment| segment.id).collect();
         let events = |segment: &RemoteSegment| {
             let copied = Event::change(&self.partition, segment, SegmentState::Copied, (NO_BROKER, now_ms));
             [Event::Added(self.partition.clone(), segment.clone()), copied]
         };
-        self.segments.iter().filter(|segment| !known.contains(&segment.id)).map(events).collect()
+        self.segments.iter().filter(|segment| !readable_ids.contains(&segment.id)).map(events).collect()
     }
 
     /// When the last upload began; `None` without segments, and in a layout that does not record it.

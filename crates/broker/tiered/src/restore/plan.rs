@@ -9,13 +9,14 @@ use super::inventory::{Inventory, TopicKey};
 use super::log::StoredLog;
 use crate::backup::{SavedCluster, SavedTopic};
 use crate::catalogue::{Catalogue, RemoteSegments};
-use crate::segment::{RemoteSegment, SegmentState};
+use crate::segment::SegmentState;
 
-/// The old cluster may have gone beyond the last epoch and the last producer id that the store knows. Its clients would ignore
-/// a leader with a lower epoch, and a producer that got a used id would have its records taken for duplicates.
+/// The old cluster may have gone beyond the last epoch and the last producer id that the store knows. Its
+/// clients would ignore a leader with a lower epoch, and a producer that got a used id would have its records
+/// taken for duplicates.
 const EPOCH_MARGIN: i32 = 1_000;
 const PRODUCER_ID_MARGIN: i64 = 1_000_000_000;
-/// Clients have made up larger ids, and no controller will reach them.
+/// Producer ids from here on are ignored: clients have made them up, and no controller will reach them.
 const ASSIGNED_ID_MAX: i64 = 1 << 60;
 
 const SCHEMAS_TOPIC: &str = "_schemas";
@@ -26,7 +27,7 @@ const THROTTLES: [&str; 2] =
 /// The cluster that is filled.
 #[derive(Debug, Default)]
 pub struct Target {
-    /// Id and number of partitions.
+    /// The id and the number of partitions of each topic, by name.
     pub topics: SortedMap<String, (Uuid, i32)>,
     /// All partitions of `__remote_log_metadata`.
     pub catalogue: Catalogue,
@@ -67,7 +68,8 @@ pub struct PlannedTopic {
     pub settings: SortedMap<String, String>,
     pub retention: Retention,
     pub has_backup: bool,
-    /// The partitions that have objects. For [`Action::Resume`], only the offsets that an earlier run has restored.
+    /// The partitions that have objects. For [`Action::Resume`], only the offsets that an earlier run has
+    /// restored.
     pub logs: Vec<StoredLog>,
     /// For [`Action::Resume`]: the number of segments in the store that no record names.
     pub unnamed_segments: usize,
@@ -89,7 +91,7 @@ impl PlannedTopic {
 pub struct Plan {
     pub topics: Vec<PlannedTopic>,
     pub left_out: Vec<(TopicKey, LeftOut)>,
-    /// The cluster must assign no smaller one.
+    /// The new cluster must assign no smaller producer id.
     pub next_producer_id: i64,
 }
 
@@ -98,10 +100,17 @@ pub struct Planner<'a> {
     pub selection: &'a Selection,
     pub target: &'a Target,
     pub inventory: &'a Inventory,
-    /// With its time.
+    /// The backup of the old cluster, and the time at which it was written.
     pub backup: Option<(&'a SavedCluster, i64)>,
-    /// For the selected topics of the inventory that the target lacks, ascending by partition.
+    /// The logs of the selected topics of the inventory that the target lacks, sorted by partition.
     pub logs: SortedMap<TopicKey, Vec<StoredLog>>,
+}
+
+/// One of the ids that a name has in the store or in the backup.
+struct Candidate {
+    key: TopicKey,
+    /// `None` if the topic can be restored.
+    reason_against: Option<LeftOut>,
 }
 
 impl Planner<'_> {
@@ -109,35 +118,65 @@ impl Planner<'_> {
     /// All conflicts.
     pub fn plan(mut self) -> Result<Plan, Vec<Conflict>> {
         let saved = self.backup.into_iter().flat_map(|(cluster, _)| &cluster.topics);
-        let saved: SortedMap<Uuid, &SavedTopic> = saved.map(|topic| (topic.id, topic)).collect();
-        let keys = self.inventory.topics.keys().map(|key| (&key.name, key.id));
-        let mut names = SortedMap::<&String, SortedSet<Uuid>>::new();
-        for (name, id) in keys.chain(saved.values().map(|topic| (&topic.name, topic.id))) {
-            names.entry(name).or_default().insert(id);
+        let saved_by_id: SortedMap<Uuid, &SavedTopic> = saved.map(|topic| (topic.id, topic)).collect();
+        let mut ids_by_name = SortedMap::<&String, SortedSet<Uuid>>::new();
+        for key in self.inventory.topics.keys() {
+            ids_by_name.entry(&key.name).or_default().insert(key.id);
         }
-        let unknown = self.selection.topics.iter().filter(|name| !names.contains_key(name));
-        let mut conflicts = Vec::from_iter(unknown.cloned().map(Conflict::UnknownTopic));
-        names.retain(|name, _| self.selection.includes(name));
-        let unknown = self.selection.ids.iter().filter(|id| !names.values().any(|ids| ids.contains(id)));
-        conflicts.extend(unknown.copied().map(Conflict::UnknownId));
+        for topic in saved_by_id.values() {
+            ids_by_name.entry(&topic.name).or_default().insert(topic.id);
+        }
+
+        let mut conflicts = Vec::new();
+        for name in &self.selection.topics {
+            if !ids_by_name.contains_key(&name) {
+                conflicts.push(Conflict::UnknownTopic(name.clone()));
+            }
+        }
+        ids_by_name.retain(|name, _| self.selection.includes(name));
+        for id in &self.selection.ids {
+            if !ids_by_name.values().any(|ids| ids.contains(id)) {
+                conflicts.push(Conflict::UnknownId(*id));
+            }
+        }
+
         let mut plan = Plan { next_producer_id: self.next_producer_id(), ..Plan::default() };
-        for (name, ids) in names {
-            let saved = |key: &TopicKey| saved.get(&key.id).copied().filter(|topic| topic.name == key.name);
-            let keys = ids.into_iter().map(|id| TopicKey { name: name.clone(), id });
-            let candidates = keys.map(|key| (self.reason_against(&key, saved(&key)), key)).collect();
-            let chosen = self.choose(name, candidates, &mut plan.left_out);
-            match chosen.and_then(|key| key.map(|key| self.topic(saved(&key), key)).transpose()) {
-                Ok(topic) => plan.topics.extend(topic),
+        for (name, ids) in ids_by_name {
+            match self.plan_name(name, ids, &saved_by_id, &mut plan.left_out) {
+                Ok(Some(topic)) => plan.topics.push(topic),
+                Ok(None) => {}
                 Err(conflict) => conflicts.push(conflict),
             }
         }
         if conflicts.is_empty() { Ok(plan) } else { Err(conflicts) }
     }
 
+    /// Plans at most one of the topics that have had this name, and adds the others to `left_out`.
+    fn plan_name(
+        &mut self,
+        name: &String,
+        ids: SortedSet<Uuid>,
+        saved_by_id: &SortedMap<Uuid, &SavedTopic>,
+        left_out: &mut Vec<(TopicKey, LeftOut)>,
+    ) -> Result<Option<PlannedTopic>, Conflict> {
+        let saved_topic = |id: Uuid| saved_by_id.get(&id).copied().filter(|topic| topic.name == *name);
+        let mut candidates = Vec::new();
+        for id in ids {
+            let key = TopicKey { name: name.clone(), id };
+            let reason_against = self.reason_against(&key, saved_topic(id));
+            candidates.push(Candidate { key, reason_against });
+        }
+        let Some(key) = self.choose(name, candidates, left_out)? else { return Ok(None) };
+        let saved = saved_topic(key.id);
+        self.plan_topic(saved, key).map(Some)
+    }
+
     fn next_producer_id(&self) -> i64 {
-        let known = self.logs.values().flatten().flat_map(|log| &log.producers).map(|it| it.producer_id);
-        let known = known.chain(self.backup.map(|(cluster, _)| cluster.next_producer_id));
-        known.filter(|id| *id < ASSIGNED_ID_MAX).fold(0, i64::max) + PRODUCER_ID_MARGIN
+        let producers = self.logs.values().flatten().flat_map(|log| &log.producers);
+        let in_logs = producers.map(|producer| producer.producer_id);
+        let in_backup = self.backup.map(|(cluster, _)| cluster.next_producer_id);
+        let highest = in_logs.chain(in_backup).filter(|id| *id < ASSIGNED_ID_MAX).fold(0, i64::max);
+        highest + PRODUCER_ID_MARGIN
     }
 
     fn logs_of(&self, key: &TopicKey) -> &[StoredLog] {
@@ -148,55 +187,71 @@ impl Planner<'_> {
         self.logs_of(key).iter().any(|log| !log.segments.is_empty() || log.is_encrypted())
     }
 
+    /// Whether the last upload of a topic is known to have begun before the backup was written.
     fn predates_backup(&self, key: &TopicKey) -> bool {
-        let upload_ms = self.logs_of(key).iter().filter_map(StoredLog::upload_ms).max();
-        upload_ms.zip(self.backup).is_some_and(|(upload_ms, (_, backup_ms))| upload_ms < backup_ms)
+        let Some((_, backup_ms)) = self.backup else { return false };
+        let last_upload_ms = self.logs_of(key).iter().filter_map(StoredLog::upload_ms).max();
+        last_upload_ms.is_some_and(|upload_ms| upload_ms < backup_ms)
     }
 
+    /// Why a topic is not restored, whatever other ids its name has.
     fn reason_against(&self, key: &TopicKey, saved: Option<&SavedTopic>) -> Option<LeftOut> {
         let schemas = self.backup.map_or(SCHEMAS_TOPIC, |(cluster, _)| &cluster.schemas_topic);
-        match saved {
-            _ if key.name == schemas || key.name == SCHEMAS_TOPIC => Some(LeftOut::Schemas),
-            None if self.target.has(key) => None,
-            None if !self.has_segments(key) => Some(LeftOut::NoSegments),
-            None if self.predates_backup(key) && !self.selection.ids.contains(&key.id) => {
-                Some(LeftOut::Deleted)
-            }
-            _ => None,
+        if key.name == schemas || key.name == SCHEMAS_TOPIC {
+            return Some(LeftOut::Schemas);
         }
+        if saved.is_some() || self.target.has(key) {
+            return None;
+        }
+        if !self.has_segments(key) {
+            return Some(LeftOut::NoSegments);
+        }
+        // The topic existed before the backup and is not in it, so it was deleted in between.
+        if self.predates_backup(key) && !self.selection.ids.contains(&key.id) {
+            return Some(LeftOut::Deleted);
+        }
+        None
     }
 
     /// The id for a name: the user's, else the one that the cluster has, else the only one.
     fn choose(
         &self,
         name: &String,
-        candidates: Vec<(Option<LeftOut>, TopicKey)>,
+        candidates: Vec<Candidate>,
         left_out: &mut Vec<(TopicKey, LeftOut)>,
     ) -> Result<Option<TopicKey>, Conflict> {
-        let is_asked_for = |key: &TopicKey| self.selection.ids.contains(&key.id);
-        let mut chosen = Vec::from_iter(candidates.iter().filter(|it| it.0.is_none()).map(|it| it.1.clone()));
-        if candidates.iter().any(|(_, key)| is_asked_for(key)) {
-            chosen.retain(is_asked_for);
+        let is_requested = |key: &TopicKey| self.selection.ids.contains(&key.id);
+        let usable = candidates.iter().filter(|candidate| candidate.reason_against.is_none());
+        let mut chosen = Vec::from_iter(usable.map(|candidate| candidate.key.clone()));
+        if candidates.iter().any(|candidate| is_requested(&candidate.key)) {
+            chosen.retain(is_requested);
         } else if chosen.iter().any(|key| self.target.has(key)) {
             chosen.retain(|key| self.target.has(key));
         }
         if chosen.len() > 1 {
             return Err(Conflict::SeveralIds(name.clone(), chosen.iter().map(|key| key.id).collect()));
         }
-        for (reason, key) in candidates.into_iter().filter(|(_, key)| !chosen.contains(key)) {
-            let is_wanted = is_asked_for(&key) || self.selection.topics.contains(name);
-            if let Some(reason) = reason.filter(|_| is_wanted && chosen.is_empty()) {
+        for Candidate { key, reason_against } in candidates {
+            if chosen.contains(&key) {
+                continue;
+            }
+            // A topic that the user has named is not left out silently, unless another id takes its place.
+            let is_named = is_requested(&key) || self.selection.topics.contains(name);
+            if is_named
+                && chosen.is_empty()
+                && let Some(reason) = reason_against
+            {
                 return Err(Conflict::LeftOut(key.name, reason));
             }
-            left_out.push((key, reason.unwrap_or(LeftOut::OtherId)));
+            left_out.push((key, reason_against.unwrap_or(LeftOut::OtherId)));
         }
         Ok(chosen.pop())
     }
 
-    fn topic(&mut self, saved: Option<&SavedTopic>, key: TopicKey) -> Result<PlannedTopic, Conflict> {
+    fn plan_topic(&mut self, saved: Option<&SavedTopic>, key: TopicKey) -> Result<PlannedTopic, Conflict> {
         // Segments that are older than a backup without tiering remain from before it was switched off.
-        let is_tiered = saved.is_none_or(|topic| topic.is_tiered)
-            || (self.has_segments(&key) && !self.predates_backup(&key));
+        let has_recent_segments = self.has_segments(&key) && !self.predates_backup(&key);
+        let is_tiered = saved.is_none_or(|topic| topic.is_tiered) || has_recent_segments;
         let existing = self.target.topics.get(&key.name);
         let (action, logs) = match existing {
             Some((_, partitions)) if self.target.has(&key) => {
@@ -207,22 +262,25 @@ impl Planner<'_> {
             None if is_tiered => (Action::Restore, self.logs.remove(&key).unwrap_or_default()),
             None => (Action::CreateEmpty, Vec::new()),
         };
-        let known = logs.last().map_or(1, |log| log.partition.id.partition + 1);
-        let epochs = logs.iter().flat_map(|log| &log.segments).flat_map(|it| &it.epochs).map(|it| it.epoch);
+        let partitions = match existing {
+            Some((_, partitions)) => *partitions,
+            None => {
+                let in_store = logs.last().map_or(1, |log| log.partition.id.partition + 1);
+                let in_backup = saved.map_or(1, |topic| topic.partitions);
+                in_store.max(in_backup)
+            }
+        };
+        let saved_factor = saved.map(|topic| topic.replication_factor);
+        let replication_factor = self.selection.replication_factor.or(saved_factor).unwrap_or(-1);
+        let must_be_unlimited = is_tiered && self.selection.has_unlimited_retention;
         let retention = match saved {
-            Some(topic) if !(is_tiered && self.selection.has_unlimited_retention) => topic.retention,
+            Some(topic) if !must_be_unlimited => topic.retention,
             _ => Retention::UNLIMITED,
         };
         let topic = PlannedTopic {
-            partitions: existing.map_or(known.max(saved.map_or(1, |it| it.partitions)), |(_, count)| *count),
-            replication_factor: self
-                .selection
-                .replication_factor
-                .or(saved.map(|it| it.replication_factor))
-                .unwrap_or(-1),
-            leader_epoch: epochs
-                .fold(saved.map_or(0, |it| it.leader_epoch), i32::max)
-                .saturating_add(EPOCH_MARGIN),
+            partitions,
+            replication_factor,
+            leader_epoch: highest_epoch(saved, &logs).saturating_add(EPOCH_MARGIN),
             settings: self.settings(saved, retention, is_tiered),
             has_backup: saved.is_some(),
             unnamed_segments: if action == Action::Resume { self.count_unnamed(&key) } else { 0 },
@@ -231,10 +289,10 @@ impl Planner<'_> {
             retention,
             logs,
         };
-        match action {
-            Action::Restore => self.check(&topic).map(|()| topic),
-            _ => Ok(topic),
+        if action == Action::Restore {
+            self.check(&topic)?;
         }
+        Ok(topic)
     }
 
     fn settings(
@@ -248,15 +306,15 @@ impl Planner<'_> {
         if is_tiered {
             settings.insert("remote.storage.enable".to_owned(), "true".to_owned());
         }
+        // A limit is left to the default of the new cluster only if that equals the limit in the backup.
         // Without a backup, a later change of the default must not delete records either.
-        let default =
-            self.target.retention.filter(|_| saved.is_some_and(|topic| topic.retention == retention));
-        let limits = [
-            ("retention.ms", retention.ms, default.map(|it| it.ms)),
-            ("retention.bytes", retention.bytes, default.map(|it| it.bytes)),
-        ];
-        for (name, value, _) in limits.into_iter().filter(|(_, value, default)| *default != Some(*value)) {
-            settings.insert(name.to_owned(), value.to_string());
+        let is_as_saved = saved.is_some_and(|topic| topic.retention == retention);
+        let default = if is_as_saved { self.target.retention } else { None };
+        if default.is_none_or(|default| default.ms != retention.ms) {
+            settings.insert("retention.ms".to_owned(), retention.ms.to_string());
+        }
+        if default.is_none_or(|default| default.bytes != retention.bytes) {
+            settings.insert("retention.bytes".to_owned(), retention.bytes.to_string());
         }
         settings
     }
@@ -280,17 +338,22 @@ impl Planner<'_> {
         Ok(())
     }
 
-    /// Where an earlier run has let each partition continue, unless retention has deleted those segments since.
+    /// Where an earlier run has let each partition continue, unless retention has deleted those segments
+    /// since.
     fn restored(&self, key: &TopicKey, partitions: i32) -> Vec<StoredLog> {
-        let log = |index| {
-            let found = self.target.segments_of(key.id, index)?.readable_after(0);
-            let order = |segment: &&RemoteSegment| (segment.last_epoch(), segment.end);
-            let end = found.filter(|segment| segment.broker_id == NO_BROKER).max_by_key(order)?.end;
-            Some(StoredLog { offsets: end..end, ..StoredLog::empty(key.partition(index)) })
-        };
-        (0..partitions).filter_map(log).collect()
+        let mut logs = Vec::new();
+        for index in 0..partitions {
+            let Some(segments) = self.target.segments_of(key.id, index) else { continue };
+            let restored = segments.readable_after(0).filter(|segment| segment.broker_id == NO_BROKER);
+            let Some(last) = restored.max_by_key(|segment| (segment.last_epoch(), segment.end)) else {
+                continue;
+            };
+            logs.push(StoredLog { offsets: last.end..last.end, ..StoredLog::empty(key.partition(index)) });
+        }
+        logs
     }
 
+    /// Number of segments of a topic that are in the store, but not in the catalogue of the new cluster.
     fn count_unnamed(&self, key: &TopicKey) -> usize {
         let mut count = 0;
         for (index, segments) in self.inventory.topics.get(key).into_iter().flatten() {
@@ -300,4 +363,15 @@ impl Planner<'_> {
         }
         count
     }
+}
+
+/// The highest leader epoch of a topic that its backup or its segments have.
+fn highest_epoch(saved: Option<&SavedTopic>, logs: &[StoredLog]) -> i32 {
+    let mut highest = saved.map_or(0, |topic| topic.leader_epoch);
+    for segment in logs.iter().flat_map(|log| &log.segments) {
+        for entry in &segment.epochs {
+            highest = highest.max(entry.epoch);
+        }
+    }
+    highest
 }

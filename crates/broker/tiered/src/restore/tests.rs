@@ -66,7 +66,8 @@ impl Scene {
         self.backup = Some((SavedCluster { topics, next_producer_id: 3_000, ..Default::default() }, time_ms));
     }
 
-    /// Stores a segment of partition 2 with the epochs of its whole log, and returns its key without a suffix.
+    /// Stores a segment of partition 2 with the epochs of its whole log, and returns its key without a
+    /// suffix.
     fn upload(&mut self, of: &TopicKey, (start, end): (i64, i64), epochs: &[(i32, i64)]) -> String {
         let (segment_id, name) = (id(1_000 + self.objects.len() as u64), &of.name);
         let entries =
@@ -337,7 +338,7 @@ fn backups_are_read_as_they_were_written() {
     }];
     let topics = vec![saved(&topic(1))];
     let cluster = SavedCluster { next_producer_id: i64::MAX, topics, acls, ..Default::default() };
-    assert_eq!(SavedCluster::decode(&cluster.encode().at(7)), Ok((cluster, 7)));
+    assert_eq!(SavedCluster::decode(&cluster.encode().into_object(7)), Ok((cluster, 7)));
 
     let mut offsets = SavedOffsets::default();
     let empty = offsets.encode().checksum;
@@ -345,7 +346,7 @@ fn backups_are_read_as_they_were_written() {
     assert_ne!(offsets.encode().checksum, empty);
     let object =
         br#"{"version":1,"time_ms":7,"content":{"groups":{"g":{"AAAAAAAAAAAAAAAAAAAAAQ":[[1,2,"m"]]}}}}"#;
-    assert_eq!(offsets.encode().at(7).trim_ascii_end(), object);
+    assert_eq!(offsets.encode().into_object(7).trim_ascii_end(), object);
     assert_eq!(SavedOffsets::decode(object), Ok((offsets, 7)));
     assert_eq!(SavedOffsets::decode(br#"{"version":2}"#), Err(BackupFault::UnknownVersion(2)));
     for malformed in [&object[1..], b"[]", br#"{"version":1,"time_ms":7}"#] {

@@ -101,7 +101,7 @@ impl Broker {
         let mut bucket = Bucket::default();
         let mut all = Vec::new();
         for local in exports {
-            let segment = new_segment(local, id(all.len()), (1, 0));
+            let segment = new_segment(local, id(all.len()), 1, 0);
             bucket.upload(&layout, &segment, local);
             all.push(RemoteSegment { state: SegmentState::Copied, ..segment });
         }

@@ -9,7 +9,7 @@ use klamm_remote::objects::load::Load;
 use klamm_remote::reader::{ReadFault, Reader};
 use klamm_remote::{History, RemotePartition, RemoteSegments, StoreFaultKind};
 
-use super::feed::Feed;
+use super::catalogue_reader::CatalogueReader;
 use super::storage::RemoteStorage;
 use crate::host::events::{RemoteEvent, RemoteFault, RemoteWork};
 use crate::waiting::gather::Wakes;
@@ -17,20 +17,21 @@ use crate::waiting::signal::Signal;
 use crate::waiting::slow_work::SlowWorkQueue;
 use crate::waiting::tasks::Boxed;
 
-/// Minimum time between two readings of the catalogue that consumers cause.
+/// Minimum time between two reads of the catalogue that consumers cause.
 const LOOKUP_PAUSE_MS: i64 = 1_000;
 
 /// What readers and the task of a partition share.
 pub struct RemoteLog {
     pub storage: Arc<RemoteStorage>,
     pub partition: RemotePartition,
-    /// The catalogue that has this partition; set by its task.
-    pub feed: Mutex<Option<Arc<Feed>>>,
+    /// The reader of the catalogue that has this partition. The partition's task sets it.
+    pub catalogue_reader: Mutex<Option<Arc<CatalogueReader>>>,
     /// Raised when its task has something to do.
     pub changed: Signal,
     /// Raised when a part of a segment, or the catalogue, has been loaded.
     pub loaded: Signal,
     pub counts: Mutex<RemoteCounts>,
+    /// The earliest time at which a consumer may cause the next read of the catalogue.
     next_lookup: Mutex<Mono>,
 }
 
@@ -40,7 +41,8 @@ pub struct RemoteCounts {
     pub copy_requests: u64,
     pub copy_errors: u64,
     pub copy_bytes: u64,
-    /// Requests to the store for consumers, and the remote bytes that consumers have read, also from the cache.
+    /// Requests to the store for consumers, and the remote bytes that consumers have read, also from the
+    /// cache.
     pub fetch_requests: u64,
     pub fetch_errors: u64,
     pub fetch_bytes: u64,
@@ -57,7 +59,7 @@ pub struct RemoteCounts {
 }
 
 impl RemoteCounts {
-    /// Adds what only grows.
+    /// Adds the counters of `other`, but not the gauges of its last round.
     pub fn add_counters(&mut self, other: &RemoteCounts) {
         self.copy_requests += other.copy_requests;
         self.copy_errors += other.copy_errors;
@@ -74,23 +76,37 @@ impl RemoteCounts {
 
 impl RemoteLog {
     pub fn new(storage: Arc<RemoteStorage>, partition: RemotePartition) -> Arc<RemoteLog> {
-        let (feed, changed, loaded, counts, next_lookup) = Default::default();
-        Arc::new(RemoteLog { storage, partition, feed, changed, loaded, counts, next_lookup })
+        Arc::new(RemoteLog {
+            storage,
+            partition,
+            catalogue_reader: Mutex::default(),
+            changed: Signal::default(),
+            loaded: Signal::default(),
+            counts: Mutex::default(),
+            next_lookup: Mutex::default(),
+        })
     }
 
     /// The segments of the partition; `None` until the catalogue is loaded.
     pub fn segments(&self) -> Option<Arc<RemoteSegments>> {
-        let feed = self.feed.lock().clone()?;
-        let state = feed.state.lock();
-        let none = || Arc::new(RemoteSegments::new(self.partition.clone()));
-        state.is_loaded.then(|| state.catalogue.of(self.partition.id).cloned().unwrap_or_else(none))
+        let reader = self.catalogue_reader.lock().clone()?;
+        let state = reader.state.lock();
+        if !state.is_loaded {
+            return None;
+        }
+        match state.catalogue.of(self.partition.id) {
+            Some(segments) => Some(segments.clone()),
+            None => Some(Arc::new(RemoteSegments::new(self.partition.clone()))),
+        }
     }
 
-    /// Runs one attempt to read, and begins the loads that it needs. `decompressing` takes the work of checking them.
+    /// Runs one attempt to read, and begins the loads that it needs. `decompressing` takes the work of
+    /// checking them.
     ///
     /// # Errors
-    /// OFFSET_MOVED_TO_TIERED_STORAGE while a part is on its way, REPLICA_NOT_AVAILABLE while the catalogue lacks the
-    /// segment, KAFKA_STORAGE_ERROR if the store fails, UNKNOWN_SERVER_ERROR if an object is missing or damaged.
+    /// OFFSET_MOVED_TO_TIERED_STORAGE while a part is on its way, REPLICA_NOT_AVAILABLE while the catalogue
+    /// lacks the segment, KAFKA_STORAGE_ERROR if the store fails, UNKNOWN_SERVER_ERROR if an object is
+    /// missing or damaged.
     pub fn read<T>(
         self: &Arc<Self>,
         (history, local_start): (&History, i64),
@@ -130,17 +146,19 @@ impl RemoteLog {
                 response => response.and_then(|bytes| load.decode(bytes)),
             };
             let mut counts = self.counts.lock();
-            let mut wakes = Wakes::default();
             counts.fetch_requests += 1;
             counts.fetch_errors += u64::from(loaded.is_err());
             drop(counts);
             self.storage.cache.lock().fill(key, loaded, self.storage.clock.mono());
             self.storage.load_ended();
+            let mut wakes = Wakes::default();
             self.loaded.raise(&mut wakes);
             wakes.wake_all();
         })
     }
 
+    /// Logs a fault if it needs attention, and returns its error code. That is never OFFSET_OUT_OF_RANGE, at
+    /// which a consumer would reset its position (invariant 71).
     fn error_of(&self, fault: ReadFault) -> ErrorCode {
         let (error, fault) = match fault {
             ReadFault::Pending => return ErrorCode::OffsetMovedToTieredStorage,
@@ -167,6 +185,7 @@ impl RemoteLog {
         error
     }
 
+    /// Wakes the partition's task to read the catalogue, which may have the missing segment by now.
     fn look_up_again(&self) {
         let now = self.storage.clock.mono();
         let mut next = self.next_lookup.lock();

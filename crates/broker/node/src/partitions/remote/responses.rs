@@ -16,7 +16,7 @@ pub struct ResponseMemory {
     limit: AtomicUsize,
 }
 
-/// Counts as used until it is dropped.
+/// Memory that counts as used until this is dropped.
 struct Lease {
     memory: Arc<ResponseMemory>,
     bytes: usize,
@@ -27,7 +27,7 @@ impl ResponseMemory {
         self.limit.store(bytes, Ordering::Relaxed);
     }
 
-    /// Reads must wait.
+    /// Whether reads must wait until responses have been sent.
     pub fn is_full(&self) -> bool {
         self.used.load(Ordering::Relaxed) >= self.limit.load(Ordering::Relaxed)
     }
@@ -37,14 +37,17 @@ impl ResponseMemory {
         u32::try_from(self.limit.load(Ordering::Relaxed) / RESPONSES_MIN).unwrap_or(u32::MAX)
     }
 
-    /// The pieces as a slice, which counts against the limit while it exists. A piece of less than a quarter of a block
-    /// is copied, because it would keep the whole block in memory.
+    /// The pieces as a slice, which counts against the limit while it exists. A piece of less than a quarter
+    /// of a block is copied, because it would keep the whole block in memory.
     pub fn hold(self: &Arc<Self>, mut pieces: Vec<Bytes>, block_bytes: u32) -> FileSlice {
         let mut bytes = 0;
         for piece in &mut pieces {
-            match piece.len() < block_bytes as usize / 4 {
-                true => (bytes, *piece) = (bytes + piece.len(), Bytes::copy_from_slice(piece)),
-                false => bytes += piece.len().next_multiple_of(block_bytes as usize),
+            let is_small = piece.len() < block_bytes as usize / 4;
+            if is_small {
+                bytes += piece.len();
+                *piece = Bytes::copy_from_slice(piece);
+            } else {
+                bytes += piece.len().next_multiple_of(block_bytes as usize);
             }
         }
         self.used.fetch_add(bytes, Ordering::Relaxed);
@@ -53,7 +56,7 @@ impl ResponseMemory {
     }
 }
 
-/// A piece without bytes, which ends with the others.
+/// A lease is added to a slice as an empty piece, so it is dropped together with the other pieces.
 impl AsRef<[u8]> for Lease {
     fn as_ref(&self) -> &[u8] {
         &[]

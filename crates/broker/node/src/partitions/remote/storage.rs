@@ -10,7 +10,7 @@ use klamm_remote::Layout;
 use klamm_remote::cache::Cache;
 use klamm_replica::Throttle;
 
-use super::feed::Feed;
+use super::catalogue_reader::CatalogueReader;
 use super::responses::ResponseMemory;
 use crate::host::clock::WallClock;
 use crate::host::events::{EventLog, RemoteEvent};
@@ -30,23 +30,30 @@ pub struct RemoteStorage {
     /// Number of loads of the cache that have ended.
     loads_ended: AtomicU64,
     pub copy_quota: Mutex<Throttle>,
+    /// These three limit the number of partitions that do such work at the same time.
     pub copies: Permits,
     pub deletions: Permits,
     pub bootstraps: Permits,
     /// Held by the task that creates the metadata topic.
     pub creating: Permits,
-    /// The result of the last attempt, and until when it counts.
+    /// Until when other tasks use the result of the last attempt to create that topic, and the result.
     pub last_creation: Mutex<Option<(Mono, Result<(), String>)>>,
     pub responses: Arc<ResponseMemory>,
-    /// Snapshots of catalogues wait for disk space, which has been logged.
+    /// Whether snapshots of catalogues wait for disk space. It keeps that from being logged repeatedly.
     pub delays_snapshots: AtomicBool,
-    feeds: Mutex<SortedMap<TopicIdPartition, Arc<Feed>>>,
+    catalogue_readers: Mutex<SortedMap<TopicIdPartition, Arc<CatalogueReader>>>,
     settings: RwLock<Arc<RemoteSettings>>,
-    /// The lines about failures since a point in time.
-    failures: Mutex<(Mono, SortedSet<String>)>,
+    failures: Mutex<LoggedFailures>,
     pub(super) tasks: Arc<Tasks>,
     pub(super) clock: Arc<dyn WallClock>,
     events: Arc<EventLog>,
+}
+
+/// The lines about failures in the current period.
+#[derive(Default)]
+struct LoggedFailures {
+    since: Mono,
+    lines: SortedSet<String>,
 }
 
 impl RemoteStorage {
@@ -69,7 +76,7 @@ impl RemoteStorage {
             creating: Permits::default(),
             last_creation: Mutex::default(),
             responses: Arc::default(),
-            feeds: Mutex::default(),
+            catalogue_readers: Mutex::default(),
             settings: RwLock::new(Arc::new(settings.clone())),
             failures: Mutex::default(),
             tasks: tasks.clone(),
@@ -94,17 +101,19 @@ impl RemoteStorage {
         self.settings.read().clone()
     }
 
-    /// The catalogue of a partition of the metadata topic. Those of a deleted topic with that name are dropped.
-    pub fn feed(&self, id: TopicIdPartition) -> Arc<Feed> {
-        let mut feeds = self.feeds.lock();
-        if !feeds.contains_key(&id) {
-            feeds.retain(|other, _| other.topic_id == id.topic_id);
+    /// The reader of a partition of the metadata topic. Those of a deleted topic with that name are dropped.
+    pub fn catalogue_reader(&self, id: TopicIdPartition) -> Arc<CatalogueReader> {
+        let mut readers = self.catalogue_readers.lock();
+        if !readers.contains_key(&id) {
+            readers.retain(|other, _| other.topic_id == id.topic_id);
         }
-        let new = || Arc::new(Feed { id, state: Mutex::default(), reading: Permits::default() });
-        feeds.entry(id).or_insert_with(new).clone()
+        let new =
+            || Arc::new(CatalogueReader { id, state: Mutex::default(), read_permit: Permits::default() });
+        readers.entry(id).or_insert_with(new).clone()
     }
 
-    /// A reader that has found a part missing must try again at once if this has changed before it began to wait.
+    /// Number of loads that have ended. If it changes between a read that finds a part missing and the start
+    /// of the wait, the reader may have missed its signal, and must try again at once.
     pub fn loads_ended(&self) -> u64 {
         self.loads_ended.load(Ordering::SeqCst)
     }
@@ -117,15 +126,18 @@ impl RemoteStorage {
     pub fn report(&self, event: RemoteEvent) {
         let now = self.clock.mono();
         let mut failures = self.failures.lock();
-        if failures.1.is_empty() || failures.0.plus_ms(FAILURES_PERIOD_MS) <= now {
-            *failures = (now, SortedSet::new());
+        if failures.lines.is_empty() || failures.since.plus_ms(FAILURES_PERIOD_MS) <= now {
+            *failures = LoggedFailures { since: now, lines: SortedSet::new() };
         }
-        if failures.1.len() <= FAILURES_MAX && failures.1.insert(event.to_string()) {
-            self.events.add(if failures.1.len() > FAILURES_MAX {
-                RemoteEvent::TooManyFailures
-            } else {
-                event
-            });
+        if failures.lines.len() > FAILURES_MAX {
+            return;
         }
+        let is_new = failures.lines.insert(event.to_string());
+        if !is_new {
+            return;
+        }
+        // The first failure above the limit is replaced by the note that further ones are not logged.
+        let event = if failures.lines.len() > FAILURES_MAX { RemoteEvent::TooManyFailures } else { event };
+        self.events.add(event);
     }
 }

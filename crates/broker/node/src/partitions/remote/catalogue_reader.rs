@@ -6,15 +6,17 @@ use klamm_remote::Catalogue;
 
 use crate::waiting::signal::Permits;
 
-pub struct Feed {
+/// Shared by the tasks of all partitions whose records are in this partition of the metadata topic.
+pub struct CatalogueReader {
+    /// The partition of the metadata topic.
     pub id: TopicIdPartition,
-    pub state: Mutex<FeedState>,
+    pub state: Mutex<CatalogueState>,
     /// Held by the task that reads the partition.
-    pub reading: Permits,
+    pub read_permit: Permits,
 }
 
 #[derive(Default)]
-pub struct FeedState {
+pub struct CatalogueState {
     pub catalogue: Catalogue,
     /// Offset of the next record.
     pub position: i64,
@@ -24,10 +26,10 @@ pub struct FeedState {
     pub snapshot_due: i64,
     /// A snapshot has been loaded, and the start of the partition has not been checked since.
     pub is_from_snapshot: bool,
-    /// It has been read to its end at least once.
+    /// The partition has been read to its end at least once.
     pub is_loaded: bool,
-    /// Number of times that reading has begun.
-    pub begun: u64,
-    /// The number of the last reading that has ended, and its result.
-    pub ended: Option<(u64, Result<(), ErrorCode>)>,
+    /// Number of times that a task has begun to read to the end. It numbers these reads, from 1 on.
+    pub reads_begun: u64,
+    /// The number of the last read that has ended, and its result.
+    pub last_read: Option<(u64, Result<(), ErrorCode>)>,
 }
