@@ -10,17 +10,20 @@ pub type Handler = Arc<dyn Fn(&BadRecord) -> Reaction + Send + Sync>;
 
 #[derive(Clone)]
 pub struct Options {
-    /// Stores log and forward only the last change of a key in each commit (Kafka: `statestore.cache.max.bytes` above 0).
+    /// Stores log and forward only the last change of a key in each commit (Kafka:
+    /// `statestore.cache.max.bytes` above 0).
     pub is_cached: bool,
     /// All stores are in memory.
     pub in_memory: bool,
-    /// Time for which a task waits for an input without lag; negative: it waits for no input (Kafka: `max.task.idle.ms`).
+    /// Time for which a task waits for an input without lag; negative: it waits for no input (Kafka:
+    /// `max.task.idle.ms`).
     pub idle_ms: i64,
     /// Maximum time by which a record may be ahead of the clock.
     pub ahead_ms_max: Option<i64>,
     /// Maximum size of a record that is written, unless [`Application::record_bytes_max`] has a lower one.
     pub record_bytes_max: usize,
-    /// Maximum number of bytes that the operators of all tasks together keep across commits, see [`Application::memo`].
+    /// Maximum number of bytes that the operators of all tasks together keep across commits, see
+    /// [`Application::memo`].
     pub memo_bytes_max: usize,
     pub dead_letter_topic: Option<Arc<str>>,
     /// Without a handler, the stages whose bad records are skipped if there is no dead letter topic.
@@ -64,6 +67,7 @@ pub struct Application {
     pub topics: Vec<Arc<str>>,
     /// Maximum size of a record for each topic of the plan.
     pub record_bytes_max: Vec<usize>,
+    /// The original of which all shares are clones.
     memos: Memo,
 }
 
@@ -71,9 +75,12 @@ pub struct Application {
 pub struct Memo(Arc<usize>);
 
 impl Memo {
-    /// It changes as other shares are taken and dropped.
+    /// The size of this share. It changes as other shares are taken and dropped.
     pub fn bytes_max(&self) -> usize {
-        *self.0 / (Arc::strong_count(&self.0) - 1).max(1)
+        let total_bytes = *self.0;
+        // Each share is a reference to the total. The reference of the application is not a share.
+        let shares = Arc::strong_count(&self.0) - 1;
+        total_bytes / shares.max(1)
     }
 }
 

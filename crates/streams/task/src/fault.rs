@@ -65,7 +65,10 @@ impl DataFault {
 
     /// The fault for data of a store, which cannot be skipped.
     pub fn in_store(self, name: &Arc<str>) -> Fault {
-        self.into_bad().map_or_else(|fault| fault, |cause| Fault::of_store(name, cause))
+        match self.into_bad() {
+            Ok(cause) => Fault::of_store(name, cause),
+            Err(fault) => fault,
+        }
     }
 }
 
@@ -121,7 +124,7 @@ pub enum Reaction {
 #[derive(Debug)]
 pub struct BadRecord {
     pub(crate) stage: Stage,
-    /// `None` in a timer.
+    /// `None` if no input record has caused the work, as in a timer.
     pub(crate) place: Option<(Arc<str>, i32)>,
     pub(crate) record: InputRecord,
     pub(crate) cause: BoxError,
@@ -140,7 +143,8 @@ impl BadRecord {
         self.stage
     }
 
-    /// Topic, partition and offset of the input record. `None` if a timer, an idle input or the start has caused the work.
+    /// Topic, partition and offset of the input record. `None` if a timer, an idle input or the start has
+    /// caused the work.
     ///
     /// ```
     /// # use klamm_streams_task::BadRecord;
@@ -151,7 +155,8 @@ impl BadRecord {
     /// # }
     /// ```
     pub fn position(&self) -> Option<(&str, i32, i64)> {
-        self.place.as_ref().map(|(topic, partition)| (&**topic, *partition, self.record.offset))
+        let (topic, partition) = self.place.as_ref()?;
+        Some((&**topic, *partition, self.record.offset))
     }
 
     /// The key of the input record, unless it is null.
@@ -210,7 +215,10 @@ impl BadRecord {
         add("exception", &format!("{:?}", self.stage));
         add("message", shortened(&self.cause.to_string()));
         let causes = std::iter::successors(self.cause.source(), |cause| cause.source());
-        let trace = causes.fold(self.to_string(), |trace, cause| format!("{trace}\nCaused by: {cause}"));
+        let mut trace = self.to_string();
+        for cause in causes {
+            trace = format!("{trace}\nCaused by: {cause}");
+        }
         add("stacktrace", shortened(&trace));
         if let Some((topic, partition, offset)) = self.position() {
             add("topic", topic);
@@ -219,6 +227,11 @@ impl BadRecord {
         }
         headers
     }
+}
+
+/// Whether a count is 1, 10, 100 and so on. An event that can happen for every record is logged only then.
+pub(crate) fn is_power_of_ten(count: u64) -> bool {
+    count == 10_u64.pow(count.ilog10())
 }
 
 /// A message may quote a whole value, which would make the dead letter too large.

@@ -1,18 +1,25 @@
 //! The text that is committed with an offset (Kafka: `TopicPartitionMetadata`, `ProcessorMetadata`).
+//!
+//! It is the Base64 of a version (one byte) and the partition time (i64). In version 2, marks may follow:
+//! their number (u32), and for each the length of its name (u32), the name and the time (i64). Numbers are
+//! big-endian.
 
 use klamm_base::base64;
 
+/// The version that is written. Version 1 has no marks.
+const VERSION: u8 = 2;
 /// The value of a time that is not known yet.
 pub const NO_TIME: i64 = -1;
 /// Kafka's default of `offset.metadata.max.bytes`.
 const TEXT_BYTES_MAX: usize = 4096;
 /// The start of the names of marks that Java does not read.
-const OWN: &str = "klamm.";
+const KLAMM_PREFIX: &str = "klamm.";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Metadata {
     /// The largest time of the partition's processed records.
     pub partition_time: i64,
+    /// The names and the times of the task's marks.
     pub marks: Vec<(String, i64)>,
 }
 
@@ -23,18 +30,19 @@ impl Default for Metadata {
 }
 
 impl Metadata {
-    /// Hashes replace the names of Klamm's own marks if the text would be too long. About 150 of them then fit.
+    /// Hashes replace the names of Klamm's own marks if the text would be too long. About 150 of them then
+    /// fit.
     pub fn encode(&self) -> String {
-        let text = self.encode_names();
+        let text = self.encode_as_is();
         if text.len() <= TEXT_BYTES_MAX {
             return text;
         }
-        let marks = self.marks.iter().map(|(name, time)| (short(name), *time)).collect();
-        Metadata { partition_time: self.partition_time, marks }.encode_names()
+        let marks = self.marks.iter().map(|(name, time)| (short_name(name), *time)).collect();
+        Metadata { partition_time: self.partition_time, marks }.encode_as_is()
     }
 
-    fn encode_names(&self) -> String {
-        let mut bytes = vec![2];
+    fn encode_as_is(&self) -> String {
+        let mut bytes = vec![VERSION];
         bytes.extend(self.partition_time.to_be_bytes());
         if !self.marks.is_empty() {
             bytes.extend((self.marks.len() as u32).to_be_bytes());
@@ -54,34 +62,46 @@ impl Metadata {
         }
         let bytes = base64::decode(text)?;
         let mut rest = &bytes[..];
-        let [version @ (1 | 2)] = take(&mut rest)? else { return None };
-        let mut metadata =
-            Metadata { partition_time: i64::from_be_bytes(take(&mut rest)?), marks: Vec::new() };
-        if version == 2 && !rest.is_empty() {
-            for _ in 0..u32::from_be_bytes(take(&mut rest)?) {
+        let version = u8::from_be_bytes(take(&mut rest)?);
+        if !(1..=VERSION).contains(&version) {
+            return None;
+        }
+        let partition_time = i64::from_be_bytes(take(&mut rest)?);
+        let mut marks = Vec::new();
+        if version == VERSION && !rest.is_empty() {
+            let count = u32::from_be_bytes(take(&mut rest)?);
+            for _ in 0..count {
                 let length = u32::from_be_bytes(take(&mut rest)?) as usize;
                 let name = String::from_utf8_lossy(rest.split_off(..length)?).into_owned();
-                metadata.marks.push((name, i64::from_be_bytes(take(&mut rest)?)));
+                let time = i64::from_be_bytes(take(&mut rest)?);
+                marks.push((name, time));
             }
         }
-        Some(metadata)
+        Some(Metadata { partition_time, marks })
     }
 
+    /// The time of the mark with this name or its hash, or [`NO_TIME`].
     pub fn mark(&self, name: &str) -> i64 {
         // Java commits the marks that it has read, so both names can occur.
-        let short = short(name);
+        let short = short_name(name);
         let found = self.marks.iter().filter(|(known, _)| known == name || *known == short);
         found.map(|(_, time)| *time).max().unwrap_or(NO_TIME)
     }
 }
 
-/// The highest 48 bits of the name's FNV-1a hash, after a last round that spreads its last byte.
-fn short(name: &str) -> String {
-    if !name.starts_with(OWN) {
+/// Java's marks keep their names. One of Klamm's gets the highest 48 bits of the name's FNV-1a hash, after a
+/// last round that spreads its last byte.
+fn short_name(name: &str) -> String {
+    if !name.starts_with(KLAMM_PREFIX) {
         return name.to_owned();
     }
-    let round = |hash: u64, byte: u8| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
-    base64::encode(&name.bytes().chain([0]).fold(0xcbf2_9ce4_8422_2325, round).to_be_bytes()[..6])
+    const FNV_OFFSET_BASIS: u64 = 0xcbf2_9ce4_8422_2325;
+    const FNV_PRIME: u64 = 0x0100_0000_01b3;
+    let mut hash = FNV_OFFSET_BASIS;
+    for byte in name.bytes().chain([0]) {
+        hash = (hash ^ u64::from(byte)).wrapping_mul(FNV_PRIME);
+    }
+    base64::encode(&hash.to_be_bytes()[..6])
 }
 
 fn take<const SIZE: usize>(rest: &mut &[u8]) -> Option<[u8; SIZE]> {

@@ -50,6 +50,7 @@ impl Placement {
     }
 }
 
+/// A record in an outbox. Its key and its value are ranges of [`Outbox::bytes`].
 #[derive(Debug)]
 pub(crate) struct Entry {
     pub destination: Destination,
@@ -63,26 +64,33 @@ pub(crate) struct Entry {
 impl Entry {
     pub fn check_size(&self, application: &Application) -> Result<(), String> {
         let size = self.size();
-        let of_producer = application.options.record_bytes_max;
+        let producer_max = application.options.record_bytes_max;
         let max = match self.destination {
             Destination::Planned(topic) => application.record_bytes_max[topic.0],
-            Destination::Named(_) => of_producer,
+            Destination::Named(_) => producer_max,
         };
         if size <= max {
             return Ok(());
         }
-        let setting = if max < of_producer { "its max.message.bytes" } else { "max.request.size" };
+        let setting = if max < producer_max { "its max.message.bytes" } else { "max.request.size" };
         let topic = self.destination.name(application);
         Err(format!("a record for topic {topic} has {size} bytes, and {setting} is {max}"))
     }
 
-    /// Maximum size of a batch with this record alone (Kafka: `AbstractRecords.estimateSizeInBytesUpperBound`).
+    /// Maximum size of a batch with this record alone (Kafka:
+    /// `AbstractRecords.estimateSizeInBytesUpperBound`).
     pub fn size(&self) -> usize {
+        // The header of a batch, the fixed fields of a record, and three varints: the lengths of the key and
+        // the value, and the number of headers.
         const BATCH_AND_RECORD: usize = 61 + 21 + 15;
-        let headers = self.headers.as_slice().iter();
-        let headers = headers.map(|(name, value)| 10 + name.len() + value.as_ref().map_or(0, |it| it.len()));
+        // A header has two lengths, each a varint of at most five bytes.
+        const HEADER_LENGTHS: usize = 10;
         let length = |part: &Option<Range<usize>>| part.as_ref().map_or(0, Range::len);
-        BATCH_AND_RECORD + length(&self.key) + length(&self.value) + headers.sum::<usize>()
+        let mut size = BATCH_AND_RECORD + length(&self.key) + length(&self.value);
+        for (name, value) in self.headers.as_slice() {
+            size += HEADER_LENGTHS + name.len() + value.as_ref().map_or(0, |value| value.len());
+        }
+        size
     }
 }
 
@@ -137,7 +145,8 @@ impl Outbox {
     }
 
     pub(crate) fn append(&mut self, bytes: &[u8]) -> Range<usize> {
+        let start = self.bytes.len();
         self.bytes.extend_from_slice(bytes);
-        self.bytes.len() - bytes.len()..self.bytes.len()
+        start..self.bytes.len()
     }
 }

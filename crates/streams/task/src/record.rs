@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 
-/// The headers of a record, in their order. Several may have the same name. A clone shares them until one is changed.
+/// The headers of a record, in their order. Several may have the same name. A clone shares them until one is
+/// changed.
 ///
 /// ```
 /// # use klamm_streams_task::Headers;
@@ -30,7 +31,8 @@ impl Headers {
     /// assert_eq!(headers.get("hop"), Some(&b"rome"[..]));
     /// ```
     pub fn get(&self, name: &str) -> Option<&[u8]> {
-        self.as_slice().iter().rfind(|(key, _)| key == name.as_bytes())?.1.as_deref()
+        let (_, value) = self.as_slice().iter().rfind(|(key, _)| key == name.as_bytes())?;
+        value.as_deref()
     }
 
     /// Adds a header after the others.
@@ -73,7 +75,8 @@ impl Headers {
 
 impl From<Vec<(Bytes, Option<Bytes>)>> for Headers {
     fn from(headers: Vec<Header>) -> Headers {
-        Headers((!headers.is_empty()).then(|| Arc::new(headers)))
+        // No headers are always `None`, so they need no allocation and compare equal.
+        if headers.is_empty() { Headers(None) } else { Headers(Some(Arc::new(headers))) }
     }
 }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use klamm_base::Uuid;
 
 use crate::application::Application;
-use crate::fault::{DataFault, Fault};
+use crate::fault::{DataFault, Fault, is_power_of_ten};
 use crate::metadata::Metadata;
 use crate::plan::{Restored, StoreId, StoreLog};
 use crate::record::InputRecord;
@@ -17,8 +17,9 @@ pub struct Restorer {
     store: StoreId,
     storage: Arc<dyn Storage>,
     checkpoint: Checkpoint,
+    /// The time of the clock; `i64::MAX` until [`Restorer::learn_time`], so that no record is ahead of it.
     now_ms: i64,
-    /// Number of bad records in an input.
+    /// Number of bad records that were skipped, if the store is restored from its input.
     skipped: u64,
 }
 
@@ -64,55 +65,60 @@ impl Restorer {
     /// Lets entries expire according to the metadata of one of the task's committed offsets.
     pub fn learn_committed(&mut self, metadata: &Metadata) {
         if let Some(expiry) = self.application.store(self.store).expiry {
-            let horizon = expiry.horizon(metadata.mark(&self.application.plan.marks[expiry.latest.0]));
+            let mark_name = &self.application.plan.marks[expiry.latest.0];
+            let horizon = expiry.horizon(metadata.mark(mark_name));
             self.checkpoint.expired_before = self.checkpoint.expired_before.max(Some(horizon));
         }
     }
 
-    /// Lets a store that is restored from its input skip the records that are still too far ahead of the clock.
+    /// Lets a store that is restored from its input skip the records that are still too far ahead of the
+    /// clock.
     pub fn learn_time(&mut self, now_ms: i64) {
         self.now_ms = now_ms;
     }
 
-    /// Applies committed records, which are all those between the last position and `position`. `current_at_ms` is the time,
-    /// if the changelog is known to have no tombstone that is older and not applied.
+    /// Applies committed records, which are all those between the last position and `position`.
+    /// `current_at_ms` is the time, if the changelog is known to have no tombstone that is older and not
+    /// applied.
     pub fn apply(
         &mut self,
         records: &[InputRecord],
         position: i64,
         current_at_ms: Option<i64>,
     ) -> Result<(), Fault> {
-        let name = &self.application.store(self.store).name.clone();
         let mut batch = Batch::default();
         let mut keys = Restored::default();
-        batch.reserve(
-            records.len(),
-            records.iter().map(|record| record.size() + stored::PREFIX_BYTES_MAX).sum(),
-        );
+        let bytes_max: usize = records.iter().map(|record| record.size() + stored::PREFIX_BYTES_MAX).sum();
+        batch.reserve(records.len(), bytes_max);
         for record in records {
             let added = match self.application.store(self.store).log {
                 StoreLog::Source(_) => self.add_input(record, &mut keys, &mut batch),
                 _ => self.add(record, &mut keys, &mut batch),
             };
-            added.map_err(|fault| match fault.into_bad() {
-                Ok(cause) => {
-                    let offset = record.offset;
-                    let topic = self.application.topic_of_store(self.store);
-                    Fault::of_store(name, format!("cannot restore offset {offset} of topic {topic}: {cause}"))
-                }
-                Err(fault) => fault,
-            })?;
+            added.map_err(|fault| self.fault_at(record.offset, fault))?;
         }
         let current_at_ms = current_at_ms.unwrap_or(self.checkpoint.current_at_ms);
         let checkpoint =
             Checkpoint { position, inputs: Vec::new(), current_at_ms, ..self.checkpoint.clone() };
+        let name = &self.application.store(self.store).name;
         self.storage.write(&batch, &checkpoint).map_err(|cause| Fault::of_store(name, cause))?;
         self.checkpoint = checkpoint;
         Ok(())
     }
 
-    /// The task has committed an offset after the record, so it has skipped it if it is bad. Or the formats have
-    /// changed since.
+    /// The fault for a record that cannot be restored.
+    fn fault_at(&self, offset: i64, fault: DataFault) -> Fault {
+        let cause = match fault.into_bad() {
+            Ok(cause) => cause,
+            Err(fault) => return fault,
+        };
+        let name = &self.application.store(self.store).name;
+        let topic = self.application.topic_of_store(self.store);
+        Fault::of_store(name, format!("cannot restore offset {offset} of topic {topic}: {cause}"))
+    }
+
+    /// Adds a record of the store's input topic, and skips it if it is bad. The task has committed an offset
+    /// after the record, so it has skipped the record too, unless the formats have changed since.
     fn add_input(
         &mut self,
         input: &InputRecord,
@@ -124,18 +130,18 @@ impl Restorer {
         }
         let application = &*self.application;
         let ahead_ms_max = application.options.ahead_ms_max.unwrap_or(i64::MAX);
-        let times = 0..=self.now_ms.saturating_add(ahead_ms_max);
-        let change =
-            application.store(self.store).layout.change_of(application.topic_of_store(self.store), input);
-        let added = change.and_then(|change| match times.contains(&change.timestamp_ms) {
-            true => self.add(&change, keys, batch),
-            false => Err(DataFault::bad(format!("its time is {}", change.timestamp_ms))),
-        });
+        let valid_times = 0..=self.now_ms.saturating_add(ahead_ms_max);
+        let layout = &application.store(self.store).layout;
+        let added = match layout.change_of(application.topic_of_store(self.store), input) {
+            Ok(change) if valid_times.contains(&change.timestamp_ms) => self.add(&change, keys, batch),
+            Ok(change) => Err(DataFault::bad(format!("its time is {}", change.timestamp_ms))),
+            Err(fault) => Err(fault),
+        };
         let Err(DataFault::Bad(cause)) = added else { return added };
         self.skipped += 1;
         let count = self.skipped;
         let name = &application.store(self.store).name;
-        if count == 10_u64.pow(count.ilog10()) {
+        if is_power_of_ten(count) {
             let offset = input.offset;
             let topic = application.topic_of_store(self.store);
             tracing::warn!(
@@ -145,6 +151,7 @@ impl Restorer {
         Ok(())
     }
 
+    /// Adds a record of a changelog to the batch. `keys` only provides the memory for its local keys.
     fn add(&self, record: &InputRecord, keys: &mut Restored, batch: &mut Batch) -> Result<(), DataFault> {
         let plan = self.application.store(self.store);
         let Some(key) = &record.key else { return Ok(()) };
@@ -158,12 +165,14 @@ impl Restorer {
         }
         let is_expired =
             self.checkpoint.expired_before.is_some_and(|before| plan.layout.time(&keys.key) < before);
-        if !is_expired {
-            stored::change(batch, plan, &keys.key, record.value.as_deref(), record.timestamp_ms);
-            if !keys.index_key.is_empty() {
-                let empty = record.value.as_ref().map(|_| &[][..]);
-                stored::change(batch, plan, &keys.index_key, empty, record.timestamp_ms);
-            }
+        if is_expired {
+            return Ok(());
+        }
+        stored::change(batch, plan, &keys.key, record.value.as_deref(), record.timestamp_ms);
+        if !keys.index_key.is_empty() {
+            // The entry of the index has an empty value, and is deleted together with the other.
+            let index_value: Option<&[u8]> = if record.value.is_some() { Some(&[]) } else { None };
+            stored::change(batch, plan, &keys.index_key, index_value, record.timestamp_ms);
         }
         Ok(())
     }

@@ -1,7 +1,7 @@
 //! Bad records, and records that operators drop by their rules.
 
 use super::Context;
-use crate::fault::{BadRecord, BoxError, DataFault, Fault, Reaction, Stage};
+use crate::fault::{BadRecord, BoxError, DataFault, Fault, Reaction, Stage, is_power_of_ten};
 use crate::outbox::{self, Destination, Placement};
 use crate::plan::StoreLog;
 
@@ -34,10 +34,13 @@ impl Context {
         };
         *count += 1;
         let count = *count;
-        if count == 10_u64.pow(count.ilog10()) {
-            let place = self.input().map_or_else(String::new, |(topic, partition, record)| {
-                format!(" of topic {topic}, partition {partition}, offset {}", record.offset)
-            });
+        if is_power_of_ten(count) {
+            let place = match self.input() {
+                Some((topic, partition, record)) => {
+                    format!(" of topic {topic}, partition {partition}, offset {}", record.offset)
+                }
+                None => String::new(),
+            };
             tracing::warn!("Dropping a record{place}, because {reason}; {count} so far in this task");
         }
     }
@@ -74,7 +77,8 @@ impl Context {
         Fault::Record(Box::new(self.describe(Stage::Processing, cause)))
     }
 
-    /// Names the input record whose change of a store cannot be logged. Later work has seen the change, so it is not skipped.
+    /// Names the input record whose change of a store cannot be logged. Later work has seen the change, so it
+    /// is not skipped.
     pub(crate) fn unlogged(&self, fault: Fault) -> Fault {
         match fault {
             Fault::Store { .. } => Fault::Record(Box::new(self.describe(Stage::Production, fault.into()))),
@@ -92,12 +96,12 @@ impl Context {
         let topic = self.application.options.dead_letter_topic.clone();
         let topic = topic.ok_or("errors.dead.letter.queue.topic.name is not set")?;
         // The broker would refuse a negative time, and may refuse one in the future.
-        let time =
-            bad.position().map(|_| bad.record.timestamp_ms).filter(|time| (0..=self.now_ms).contains(time));
+        let has_usable_time =
+            bad.position().is_some() && (0..=self.now_ms).contains(&bad.record.timestamp_ms);
         let record = outbox::Entry {
             destination: Destination::Named(topic),
             placement: bad.key().map_or(Placement::Any, |key| Placement::Hash(klamm_base::murmur2(key))),
-            timestamp_ms: time.unwrap_or(self.now_ms),
+            timestamp_ms: if has_usable_time { bad.record.timestamp_ms } else { self.now_ms },
             key: bad.key().map(|key| self.outbox.append(key)),
             value: bad.value().map(|value| self.outbox.append(value)),
             headers: bad.dead_letter_headers(),

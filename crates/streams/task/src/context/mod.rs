@@ -15,7 +15,7 @@ use crate::outbox::Outbox;
 use crate::plan::{MarkId, NodeId, StoreId, TopicId};
 use crate::record::{Headers, InputRecord};
 use crate::storage::{KEY_BYTES_MAX, Storage};
-use crate::store::{Cause, Place, Stamped, Store, stored};
+use crate::store::{Cause, CausingRecord, Place, Stamped, Store, stored};
 
 pub use errors::{Counts, Dropped};
 pub use sending::{Encode, Sending};
@@ -32,7 +32,7 @@ pub struct Context {
     pub(crate) stream_time: i64,
     /// The time of the record that is being processed, once its source has read it.
     pub(crate) record_time: i64,
-    /// These four have a place for each id of the plan.
+    /// These four are indexed by the ids of the plan, so they also have slots for other subtopologies.
     pub(crate) stores: Vec<Option<Store>>,
     pub(crate) globals: Vec<Option<Arc<dyn Storage>>>,
     pub(crate) marks: Vec<i64>,
@@ -84,26 +84,27 @@ impl Context {
 
     /// Topic, partition and contents of the input record that has caused the current work.
     pub fn input(&self) -> Option<(&Arc<str>, i32, &InputRecord)> {
-        let (index, record) = &**self.cause.as_ref()?;
-        let (topic, partition) = self.inputs[*index];
-        Some((self.application.topic(topic), partition, record))
+        let cause = self.cause.as_ref()?;
+        let (topic, partition) = self.inputs[cause.input];
+        Some((self.application.topic(topic), partition, &cause.record))
     }
 
     /// A source reports the time of its record before it forwards it. Returns false if the record is skipped.
     pub fn observe(&mut self, time: i64) -> Result<bool, Fault> {
         let ahead_ms = time.saturating_sub(self.now_ms);
-        let cause = match self.application.options.ahead_ms_max {
-            _ if time < 0 => format!("its time is {time}, which is negative"),
-            Some(max) if ahead_ms > max => {
-                format!("its time is {ahead_ms} ms ahead of the clock, and record.time.ahead.max.ms is {max}")
-            }
-            _ => {
-                self.record_time = time;
-                self.stream_time = self.stream_time.max(time);
-                return Ok(true);
-            }
+        let cause = if time < 0 {
+            format!("its time is {time}, which is negative")
+        } else if let Some(max) = self.application.options.ahead_ms_max
+            && ahead_ms > max
+        {
+            format!("its time is {ahead_ms} ms ahead of the clock, and record.time.ahead.max.ms is {max}")
+        } else {
+            self.record_time = time;
+            self.stream_time = self.stream_time.max(time);
+            return Ok(true);
         };
-        self.bad_record(Stage::Deserialization, DataFault::bad(cause)).map(|()| false)
+        self.bad_record(Stage::Deserialization, DataFault::bad(cause))?;
+        Ok(false)
     }
 
     /// A time that is committed with the offsets, or [`NO_TIME`].
@@ -111,7 +112,8 @@ impl Context {
         self.marks[mark.0]
     }
 
-    /// Sets a mark to `time` if that is later, and returns its value. Like Java, a task starts with the latest of its inputs.
+    /// Sets a mark to `time` if that is later, and returns its value. Like Java, a task starts with the
+    /// latest of its inputs.
     pub fn raise_mark(&mut self, mark: MarkId, time: i64) -> i64 {
         self.marks[mark.0] = self.marks[mark.0].max(time);
         self.marks[mark.0]
@@ -123,7 +125,7 @@ impl Context {
     }
 
     pub fn store(&mut self, store: StoreId) -> &mut Store {
-        own(&mut self.stores, store)
+        opened_store(&mut self.stores, store)
     }
 
     /// Checks a key before it is written. Returns false if the record is skipped.
@@ -132,10 +134,12 @@ impl Context {
             return Ok(true);
         }
         let cause = format!("store {}: {}", self.application.store(store).name, long_key(key.len()));
-        self.bad_record(Stage::Processing, DataFault::bad(cause)).map(|()| false)
+        self.bad_record(Stage::Processing, DataFault::bad(cause))?;
+        Ok(false)
     }
 
-    /// Sets or deletes a key without reading it. A table forwards the change with these headers. An index has the value `()`.
+    /// Sets or deletes a key without reading it. A table forwards the change with these headers. An index has
+    /// the value `()`.
     pub fn put(
         &mut self,
         store: StoreId,
@@ -156,15 +160,20 @@ impl Context {
         headers: Headers,
     ) -> Result<(), Fault> {
         let plan = self.application.store(store);
-        let store = own(&mut self.stores, store);
-        if let Some(expiry) = plan.expiry.filter(|_| value.0.is_some() || !plan.layout.is_appended()) {
+        let store = opened_store(&mut self.stores, store);
+        let (value, timestamp_ms) = value;
+        // In an appended store, a null value does not let other entries expire.
+        if let Some(expiry) = plan.expiry
+            && (value.is_some() || !plan.layout.is_appended())
+        {
             let latest = &mut self.marks[expiry.latest.0];
+            // If the store moves entries, its operator raises the mark.
             if !plan.layout.moves_entries() {
                 *latest = plan.layout.time(store.key(place)).max(*latest);
             }
             store.horizon = expiry.horizon(*latest);
         }
-        let logged = store.set(place, value, (self.cause.clone(), headers), &mut self.outbox);
+        let logged = store.set(place, value, timestamp_ms, self.cause.clone(), headers, &mut self.outbox);
         logged.map_err(|fault| self.unlogged(fault))
     }
 
@@ -175,16 +184,21 @@ impl Context {
     }
 
     /// Makes a record the cause of the following work, and returns it.
-    pub(crate) fn begin(&mut self, input: usize, record: InputRecord) -> Rc<(usize, InputRecord)> {
+    pub(crate) fn begin(&mut self, input: usize, record: InputRecord) -> Rc<CausingRecord> {
         self.record_time = NO_TIME;
         // The last record's memory is used again, unless a store has kept it.
-        let mut cause = self.cause.take().filter(|last| Rc::strong_count(last) == 1).unwrap_or_default();
-        *Rc::make_mut(&mut cause) = (input, record);
-        self.cause.insert(cause).clone()
+        let mut cause = match self.cause.take() {
+            Some(last) if Rc::strong_count(&last) == 1 => last,
+            _ => Rc::default(),
+        };
+        *Rc::make_mut(&mut cause) = CausingRecord { input, record };
+        self.cause = Some(cause.clone());
+        cause
     }
 }
 
-fn own(stores: &mut [Option<Store>], store: StoreId) -> &mut Store {
+/// As [`Context::store`], but it borrows only this field.
+fn opened_store(stores: &mut [Option<Store>], store: StoreId) -> &mut Store {
     stores[store.0].as_mut().expect("a task has the stores of its nodes")
 }
 

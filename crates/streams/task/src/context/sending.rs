@@ -48,14 +48,16 @@ fn encode(application: &Application, sending: Sending<'_>, bytes: &mut Vec<u8>) 
     }
     let mut append = |encode: Encode<'_>| -> Result<Option<Range<usize>>, DataFault> {
         let start = bytes.len();
-        Ok(encode(topic, bytes)?.then_some(start..bytes.len()))
+        let is_present = encode(topic, bytes)?;
+        Ok(if is_present { Some(start..bytes.len()) } else { None })
     };
     let key = append(sending.key)?;
     let value = append(sending.value)?;
     let placement = match (sending.partition, &key) {
         (Some(partition), _) => Placement::Partition(partition),
         (None, Some(key)) => {
-            Placement::Hash(klamm_base::murmur2(&bytes[key.start..key.end - sending.key_suffix]))
+            let hashed = &bytes[key.start..key.end - sending.key_suffix];
+            Placement::Hash(klamm_base::murmur2(hashed))
         }
         (None, None) => Placement::Any,
     };

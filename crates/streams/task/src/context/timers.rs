@@ -13,7 +13,8 @@ use crate::plan::NodeId;
 /// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Clock {
-    /// The largest time of the task's records. The timer is due with the first record, and then at multiples of its interval.
+    /// The largest time of the task's records. The timer is due with the first record, and then at multiples
+    /// of its interval.
     Stream,
     /// The system's clock. The timer is first due one interval after it was scheduled.
     Wall,
@@ -40,6 +41,7 @@ pub struct Timer(u64);
 #[derive(Default)]
 pub(crate) struct Timers {
     scheduled: Vec<Scheduled>,
+    /// Number of timers that were ever scheduled, which is the id of the next.
     count: u64,
 }
 
@@ -53,28 +55,40 @@ struct Scheduled {
 
 impl Timers {
     pub fn next_due(&self, clock: Clock) -> Option<i64> {
-        self.scheduled.iter().filter(|it| it.clock == clock).map(|it| it.due).min()
+        let of_clock = self.scheduled.iter().filter(|scheduled| scheduled.clock == clock);
+        of_clock.map(|scheduled| scheduled.due).min()
     }
 
-    /// The timers that are due, the earliest first. Each is scheduled again; intervals that it has missed are skipped.
+    /// The timers that are due, the earliest first. Each is scheduled again; intervals that it has missed are
+    /// skipped.
     pub fn take_due(&mut self, clock: Clock, time: i64) -> Vec<(Timer, NodeId)> {
         let mut due: Vec<(Timer, NodeId)> = Vec::new();
-        let is_due = |(_, it): &(usize, &Scheduled)| it.clock == clock && it.due <= time && it.due < i64::MAX;
-        while let Some((index, _)) =
-            self.scheduled.iter().enumerate().filter(is_due).min_by_key(|(_, it)| it.due)
-        {
-            // Of two that are due at the same time, the one that has waited longer is first.
+        while let Some(index) = self.earliest_due(clock, time) {
+            // The timer moves to the end. So of two that are due at the same time, the one that has waited
+            // longer is first.
             let mut next = self.scheduled.remove(index);
-            let intervals = (time - next.due) / next.interval_ms;
-            next.due = (next.due + intervals * next.interval_ms).saturating_add(next.interval_ms);
+            let missed_intervals = (time - next.due) / next.interval_ms;
+            let last_due = next.due + missed_intervals * next.interval_ms;
+            next.due = last_due.saturating_add(next.interval_ms);
             due.push((next.timer, next.node));
             self.scheduled.push(next);
         }
         due
     }
 
+    /// The index of the earliest timer that is due at `time`.
+    fn earliest_due(&self, clock: Clock, time: i64) -> Option<usize> {
+        // A time that has saturated never counts as due, because the timer could not be scheduled after it.
+        let is_due = |scheduled: &Scheduled| {
+            scheduled.clock == clock && scheduled.due <= time && scheduled.due < i64::MAX
+        };
+        let due = self.scheduled.iter().enumerate().filter(|(_, scheduled)| is_due(scheduled));
+        let (index, _) = due.min_by_key(|(_, scheduled)| scheduled.due)?;
+        Some(index)
+    }
+
     pub fn contains(&self, timer: Timer) -> bool {
-        self.scheduled.iter().any(|it| it.timer == timer)
+        self.scheduled.iter().any(|scheduled| scheduled.timer == timer)
     }
 }
 
@@ -89,6 +103,6 @@ impl Context {
     }
 
     pub fn cancel(&mut self, timer: Timer) {
-        self.timers.scheduled.retain(|it| it.timer != timer);
+        self.timers.scheduled.retain(|scheduled| scheduled.timer != timer);
     }
 }

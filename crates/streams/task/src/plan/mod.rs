@@ -83,12 +83,13 @@ impl StoreLog {
     }
 }
 
-/// An entry expires when its [`Layout::time`] is `retention_ms` or more before the latest such time in the store.
+/// An entry expires when its [`Layout::time`] is `retention_ms` or more before the latest such time in the
+/// store.
 #[derive(Clone, Copy, Debug)]
 pub struct Expiry {
     pub retention_ms: i64,
-    /// Holds the latest time. It is not taken from the changelog: without transactions that may be ahead of the committed
-    /// offsets, and entries would expire which the repeated records still need.
+    /// The mark that holds the latest time. It is not taken from the changelog: without transactions that may
+    /// be ahead of the committed offsets, and entries would expire which the repeated records still need.
     pub latest: MarkId,
 }
 
@@ -137,17 +138,20 @@ impl Plan {
         self.stores.iter().position(|store| &*store.name == name).map(StoreId)
     }
 
-    /// The subtopologies of the group, each after those whose output it reads. In a cycle, the lowest number is first.
+    /// The subtopologies of the group, each after those whose output it reads. In a cycle, the lowest number
+    /// is first.
     pub fn upstream_first(&self) -> Vec<usize> {
         let all = &self.subtopologies;
         let feeds = |from: usize, to: usize| {
-            from != to && all[to].sources.iter().any(|(_, it)| all[from].sinks.contains(it))
+            from != to && all[to].sources.iter().any(|(_, topic)| all[from].sinks.contains(topic))
         };
-        let mut left: Vec<usize> = (0..all.len()).filter(|&number| !all[number].is_global).collect();
+        let mut remaining: Vec<usize> = (0..all.len()).filter(|&number| !all[number].is_global).collect();
         let mut order = Vec::new();
-        while !left.is_empty() {
-            let next = left.iter().position(|&to| !left.iter().any(|&from| feeds(from, to)));
-            order.push(left.remove(next.unwrap_or(0)));
+        while !remaining.is_empty() {
+            let has_upstream = |to: usize| remaining.iter().any(|&from| feeds(from, to));
+            // If each one has another before it, there is a cycle.
+            let next = remaining.iter().position(|&number| !has_upstream(number)).unwrap_or(0);
+            order.push(remaining.remove(next));
         }
         order
     }

@@ -47,7 +47,8 @@ impl Contents {
         self.changes += 1;
     }
 
-    /// Reads all entries, so it waits until that costs at most four steps for each change.
+    /// Removes the expired entries. That visits all entries, so it does nothing until there has been a change
+    /// for every four of them.
     fn expire(&mut self, before: i64) {
         if self.changes * 4 < self.entries.len() {
             return;
@@ -55,7 +56,9 @@ impl Contents {
         self.changes = 0;
         self.entries.retain(|key, value| {
             let is_expired = time_of(value).is_some_and(|time| time < before);
-            self.size -= if is_expired { size_of_entry(key, value) } else { 0 };
+            if is_expired {
+                self.size -= size_of_entry(key, value);
+            }
             !is_expired
         });
     }
@@ -71,13 +74,16 @@ impl View for Contents {
     }
 
     fn scan(&self, range: KeyRange<'_>, direction: Direction, visit: &mut Visitor<'_>) -> io::Result<()> {
-        if !is_empty(range) {
-            let mut entries = self.entries.range::<[u8], _>(range);
-            match direction {
-                Direction::Ascending => entries.all(|(key, value)| visit(key, value)),
-                Direction::Descending => entries.rev().all(|(key, value)| visit(key, value)),
-            };
+        // `BTreeMap::range` panics if the start is after the end.
+        if is_empty(range) {
+            return Ok(());
         }
+        let mut entries = self.entries.range::<[u8], _>(range);
+        // `all` stops at the first entry for which the visitor returns false.
+        match direction {
+            Direction::Ascending => entries.all(|(key, value)| visit(key, value)),
+            Direction::Descending => entries.rev().all(|(key, value)| visit(key, value)),
+        };
         Ok(())
     }
 

@@ -40,7 +40,8 @@ pub trait Storage: View + Send + Sync {
     /// Calls `read` once, with a view that no write changes meanwhile.
     fn snapshot(&self, read: &mut dyn FnMut(&dyn View));
 
-    /// Applies the batch and the checkpoint together. A crash may undo the last writes, but never a part of one.
+    /// Applies the batch and the checkpoint together. A crash may undo the last writes, but never a part of
+    /// one.
     fn write(&self, batch: &Batch, checkpoint: &Checkpoint) -> io::Result<()>;
 
     /// Removes all entries and the checkpoint.
@@ -56,9 +57,11 @@ pub struct Checkpoint {
     pub topic_id: Option<Uuid>,
     /// The storage has all records of the changelog before this offset.
     pub position: i64,
-    /// If set, each value begins with a time as a big-endian `i64`, and entries with an earlier time may be removed.
+    /// If set, each value begins with a time as a big-endian `i64`, and entries with an earlier time may be
+    /// removed.
     pub expired_before: Option<i64>,
-    /// Topic, partition and offset of the next record, for each input. Empty unless a running task wrote the checkpoint.
+    /// Topic, partition and offset of the next record, for each input. Empty unless a running task wrote the
+    /// checkpoint.
     pub inputs: Vec<(String, i32, i64)>,
     /// The last time at which the storage was known to be at the end of its changelog, in ms since 1970.
     pub current_at_ms: i64,
@@ -83,7 +86,15 @@ pub fn is_empty(range: KeyRange<'_>) -> bool {
 #[derive(Debug, Default)]
 pub struct Batch {
     bytes: Vec<u8>,
-    changes: Vec<(Range<usize>, Option<usize>)>,
+    changes: Vec<Change>,
+}
+
+/// Where a change is in the buffer of its batch.
+#[derive(Debug)]
+struct Change {
+    key: Range<usize>,
+    /// The value begins at the end of the key. `None` deletes the key.
+    value_end: Option<usize>,
 }
 
 impl Batch {
@@ -98,23 +109,28 @@ impl Batch {
         for part in parts {
             self.bytes.extend_from_slice(part);
         }
-        self.changes.push((key, Some(self.bytes.len())));
+        self.changes.push(Change { key, value_end: Some(self.bytes.len()) });
     }
 
     pub fn delete(&mut self, key: &[u8]) {
         let key = self.append(key);
-        self.changes.push((key, None));
+        self.changes.push(Change { key, value_end: None });
     }
 
     fn append(&mut self, key: &[u8]) -> Range<usize> {
+        let start = self.bytes.len();
         self.bytes.extend_from_slice(key);
-        self.bytes.len() - key.len()..self.bytes.len()
+        start..self.bytes.len()
     }
 
     /// Each key with its value; `None` deletes it.
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = (&[u8], Option<&[u8]>)> + ExactSizeIterator {
         let bytes = &self.bytes;
-        self.changes.iter().map(|(key, end)| (&bytes[key.clone()], end.map(|end| &bytes[key.end..end])))
+        self.changes.iter().map(|change| {
+            let key = &bytes[change.key.clone()];
+            let value = change.value_end.map(|end| &bytes[change.key.end..end]);
+            (key, value)
+        })
     }
 
     pub fn is_empty(&self) -> bool {

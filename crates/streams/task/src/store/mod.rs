@@ -1,6 +1,7 @@
 //! A store of a running task: the changes since the last commit, in front of the committed state.
 //!
-//! Values stay decoded until the commit, so a key that changes often is decoded and encoded once in each commit.
+//! Values stay decoded until the commit, so a key that changes often is decoded and encoded once in each
+//! commit.
 
 mod gaps;
 mod scan;
@@ -24,8 +25,8 @@ use scan::{Listing, Order};
 /// Estimated bytes of memory for an entry, without its key and value.
 const ENTRY_BYTES: usize = 256;
 
-/// Number of copies of a cached change during its commit: its input record, its decoded value, and the encoded one for the
-/// changelog, the producer and the storage.
+/// Number of copies of a cached change during its commit: its input record, its decoded value, and the
+/// encoded one for the changelog, the producer and the storage.
 const COPIES: usize = 5;
 
 /// A decoded value and its timestamp.
@@ -35,9 +36,17 @@ pub type Stamped = (Box<dyn Any>, i64);
 #[derive(Clone, Copy, Debug)]
 pub struct Place(usize);
 
-/// The input record that is being processed, and the index of its input. Errors name it.
-pub(crate) type Cause = Option<Rc<(usize, InputRecord)>>;
+/// The input record that has caused some work, so that errors can name it. `None` in a timer or at the start.
+pub(crate) type Cause = Option<Rc<CausingRecord>>;
 
+#[derive(Clone, Default)]
+pub(crate) struct CausingRecord {
+    /// An index into the inputs of the task.
+    pub input: usize,
+    pub record: InputRecord,
+}
+
+/// A key that the task has read or written since the last commit.
 struct Entry {
     key: Rc<[u8]>,
     value: Option<Box<dyn Any>>,
@@ -46,6 +55,7 @@ struct Entry {
     is_stored: Option<bool>,
     /// The change that has not been logged yet.
     pending: Option<Pending>,
+    /// See [`Store::is_forwarded`].
     is_forwarded: bool,
     listing: Listing,
 }
@@ -73,6 +83,7 @@ pub struct Store {
     partition: i32,
     storage: Arc<dyn Storage>,
     checkpoint: Checkpoint,
+    /// The index of each key in `entries`.
     places: HashMap<Rc<[u8]>, usize>,
     entries: Vec<Entry>,
     /// Entries that were forgotten, which new keys use again.
@@ -80,8 +91,11 @@ pub struct Store {
     order: Order,
     /// The logged changes, which the storage receives after the commit.
     batch: Batch,
+    /// Estimated bytes of memory for the entries.
     size: usize,
+    /// Number of changes so far, from which each gets its [`Pending::number`].
     changes: u64,
+    /// The result of the next call of [`Store::next_sequence`].
     sequence: i64,
     /// Entries with an earlier time have expired.
     pub(crate) horizon: i64,
@@ -137,13 +151,16 @@ impl Store {
         self.size + self.batch.size()
     }
 
-    /// A number for a key that must differ from all earlier ones. It is at most the offset that the record will have in the
-    /// changelog, provided that each number is logged. So a layout can restore the record with its offset in this place.
+    /// A number for a key that must differ from all earlier ones. It is at most the offset that the record
+    /// will have in the changelog, provided that each number is logged. So a layout can restore the record
+    /// with its offset in this place.
     pub fn next_sequence(&mut self) -> i64 {
+        let sequence = self.sequence;
         self.sequence += 1;
-        self.sequence - 1
+        sequence
     }
 
+    /// Whether a key is short enough for the storage.
     pub fn accepts(&self, key: &[u8]) -> bool {
         key.len() <= KEY_BYTES_MAX || self.application.is_in_memory(self.id)
     }
@@ -172,7 +189,10 @@ impl Store {
 
     /// The place for a value that replaces the old one unread.
     pub fn place_for_writing(&mut self, key: &[u8]) -> Place {
-        self.places.get(key).copied().map_or_else(|| self.insert(key), Place)
+        if let Some(&index) = self.places.get(key) {
+            return Place(index);
+        }
+        self.insert(key)
     }
 
     /// As [`Store::place_for_writing`], if the caller knows that the key has no value.
@@ -185,17 +205,19 @@ impl Store {
         place
     }
 
-    /// Deletes a key without a trace if it is known to exist only in the cache, and returns whether it has. Its place is then
-    /// invalid.
+    /// Removes a key that is known to exist only in the cache, so that nothing is logged or forwarded for it.
+    /// Returns whether the key was removed; its place is then invalid.
     pub fn forget(&mut self, key: &[u8]) -> bool {
-        let is_new = |index: &usize| self.entries[*index].is_stored == Some(false);
-        let Some(index) = self.places.get(key).copied().filter(|index| self.is_cached() && is_new(index))
-        else {
+        let Some(&index) = self.places.get(key) else { return false };
+        let is_only_in_cache = self.is_cached() && self.entries[index].is_stored == Some(false);
+        if !is_only_in_cache {
             return false;
-        };
+        }
         self.places.remove(key);
         let entry = &mut self.entries[index];
-        self.size -= entry.pending.take().map_or(0, |pending| pending.reserved);
+        if let Some(pending) = entry.pending.take() {
+            self.size -= pending.reserved;
+        }
         entry.value = None;
         entry.is_forwarded = true;
         self.order.update(index, entry);
@@ -203,21 +225,28 @@ impl Store {
         true
     }
 
+    /// Whether changes wait for the commit before they are logged and forwarded.
     fn is_cached(&self) -> bool {
         self.application.options.is_cached && !self.plan().layout.logs_each_change()
     }
 
+    /// Adds an entry without a value for a key that the buffer lacks.
     fn insert(&mut self, key: &[u8]) -> Place {
         let key: Rc<[u8]> = key.into();
         let index = self.vacant.pop().unwrap_or(self.entries.len());
         self.places.insert(key.clone(), index);
-        let value = None;
-        let is_stored = None;
-        let pending = None;
-        let listing = Listing::Absent;
-        let entry = Entry { key, value, timestamp_ms: 0, is_stored, pending, is_forwarded: true, listing };
+        let entry = Entry {
+            key,
+            value: None,
+            timestamp_ms: 0,
+            is_stored: None,
+            pending: None,
+            is_forwarded: true,
+            listing: Listing::Absent,
+        };
         if let Some(old) = self.entries.get_mut(index) {
             self.size = self.size + entry.key.len() - old.key.len();
+            // The index of the vacant entry may still be in the queue of the order.
             *old = Entry { listing: old.listing, ..entry };
         } else {
             self.size += ENTRY_BYTES + entry.key.len();
@@ -233,19 +262,27 @@ impl Store {
     /// The latest value and its timestamp, unless it has expired.
     pub fn value(&self, place: Place) -> Option<(&dyn Any, i64)> {
         let entry = &self.entries[place.0];
-        let value = entry.value.as_deref().filter(|_| !self.is_expired(&entry.key))?;
+        let value = entry.value.as_deref()?;
+        if self.is_expired(&entry.key) {
+            return None;
+        }
         Some((value, entry.timestamp_ms))
     }
 
-    /// As [`Store::value`], for a join. A change from a cache also finds the entries that have expired while it waited.
+    /// As [`Store::value`], for a join. A change from a cache also finds the entries that have expired while
+    /// it waited.
     pub fn joined(&self, place: Place) -> Option<(&dyn Any, i64)> {
         if !self.is_committing {
             return self.value(place);
         }
         let entry = &self.entries[place.0];
-        let before = self.checkpoint.expired_before;
-        let was_live = before.is_none_or(|before| self.plan().layout.time(&entry.key) >= before);
-        Some((entry.value.as_deref().filter(|_| was_live)?, entry.timestamp_ms))
+        let committed_horizon = self.checkpoint.expired_before;
+        let had_expired =
+            committed_horizon.is_some_and(|horizon| self.plan().layout.time(&entry.key) < horizon);
+        if had_expired {
+            return None;
+        }
+        Some((entry.value.as_deref()?, entry.timestamp_ms))
     }
 
     /// As [`Store::value`], but moves the value out. The caller must then set the entry.
@@ -269,19 +306,30 @@ impl Store {
         self.entries[place.0].is_forwarded
     }
 
+    /// Changes an entry. Without a cache, the change is logged at once.
     pub(crate) fn set(
         &mut self,
         place: Place,
-        (value, timestamp_ms): (Option<Box<dyn Any>>, i64),
-        (cause, headers): (Cause, Headers),
+        value: Option<Box<dyn Any>>,
+        timestamp_ms: i64,
+        cause: Cause,
+        headers: Headers,
         outbox: &mut Outbox,
     ) -> Result<(), Fault> {
         let is_cached = self.is_cached();
         // The size of a decoded value is not known. It grows by about the records that it is made of.
-        let growth = cause.as_ref().map_or(0, |cause| cause.1.size());
-        let earlier = self.entries[place.0].pending.as_ref().map(|pending| pending.reserved);
-        let reserved = earlier.unwrap_or(if is_cached { (COPIES - 1) * growth } else { 0 });
-        self.size += growth + reserved - earlier.unwrap_or(0);
+        let growth = cause.as_ref().map_or(0, |cause| cause.record.size());
+        self.size += growth;
+        // The commit copies only the last change of a key, so memory is reserved for it once.
+        let reserved = match &self.entries[place.0].pending {
+            Some(earlier) => earlier.reserved,
+            None if is_cached => {
+                let reserved = (COPIES - 1) * growth;
+                self.size += reserved;
+                reserved
+            }
+            None => 0,
+        };
         self.changes += 1;
         let is_forwarded = !is_cached || self.plan().forwarder.is_none();
         let entry = &mut self.entries[place.0];
@@ -293,12 +341,14 @@ impl Store {
         if is_cached { Ok(()) } else { self.log(place, outbox) }
     }
 
-    /// The changes that have not been logged, in their order. A key that was added and deleted again is left out.
+    /// The changes that have not been logged, in their order. A key that was added and deleted again is left
+    /// out.
     pub(crate) fn pending(&mut self) -> Result<Vec<Place>, Fault> {
         let mut changes: Vec<(u64, usize)> = Vec::new();
         let name = &self.application.store(self.id).name;
         for (index, entry) in self.entries.iter_mut().enumerate() {
             let Some(pending) = &entry.pending else { continue };
+            // A deletion matters only if the storage has the key.
             if entry.value.is_none() && entry.is_stored.is_none() {
                 let stored = self.storage.get(&entry.key).map_err(|cause| Fault::of_store(name, cause))?;
                 entry.is_stored = Some(stored.is_some());
@@ -340,36 +390,48 @@ impl Store {
         let application = &*self.application;
         let entry = &mut self.entries[place.0];
         let plan = application.store(self.id);
-        let pending = entry.pending.take().filter(|_| plan.layout.logs_each_change());
-        let start = outbox.bytes.len();
+        let pending = entry.pending.take();
+        let headers = match pending {
+            Some(pending) if plan.layout.logs_each_change() => pending.headers,
+            _ => Headers::default(),
+        };
+
+        // Key and value are encoded into the outbox, from which the batch copies the value.
+        let key_start = outbox.bytes.len();
         let is_logged = plan.layout.logged_key(&entry.key, &mut outbox.bytes);
-        let middle = outbox.bytes.len();
-        if let (true, Some(value)) = (is_logged, &entry.value) {
+        let value_start = outbox.bytes.len();
+        // The entry of an index is not logged, and is stored with an empty value.
+        if is_logged && let Some(value) = &entry.value {
             let encoded =
                 plan.values.encode(application.topic_of_store(self.id), &**value, &mut outbox.bytes);
             encoded.map_err(|fault| fault.in_store(&plan.name))?;
         }
-        let value = entry.value.as_ref().map(|_| middle..outbox.bytes.len());
-        let bytes = value.clone().map(|value| &outbox.bytes[value]);
-        stored::change(&mut self.batch, plan, &entry.key, bytes, entry.timestamp_ms);
-        let (true, StoreLog::Changelog(topic)) = (is_logged, plan.log) else {
-            outbox.bytes.truncate(start);
-            return Ok(());
+        let value = if entry.value.is_some() { Some(value_start..outbox.bytes.len()) } else { None };
+        let value_bytes = value.clone().map(|value| &outbox.bytes[value]);
+        stored::change(&mut self.batch, plan, &entry.key, value_bytes, entry.timestamp_ms);
+
+        let topic = match plan.log {
+            StoreLog::Changelog(topic) if is_logged => topic,
+            _ => {
+                outbox.bytes.truncate(key_start);
+                return Ok(());
+            }
         };
         let record = outbox::Entry {
             destination: Destination::Planned(topic),
             placement: Placement::Partition(self.partition),
             timestamp_ms: entry.timestamp_ms,
-            key: Some(start..middle),
+            key: Some(key_start..value_start),
             value,
-            headers: pending.map(|pending| pending.headers).unwrap_or_default(),
+            headers,
         };
         record.check_size(application).map_err(|cause| Fault::of_store(&plan.name, cause))?;
         outbox.records.push(record);
         Ok(())
     }
 
-    /// Moves the logged changes to the storage, once they are committed. `position` is the offset after the last of them.
+    /// Moves the logged changes to the storage, once they are committed. `position` is the offset after the
+    /// last of them.
     pub(crate) fn write(
         &mut self,
         position: Option<i64>,

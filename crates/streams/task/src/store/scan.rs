@@ -6,7 +6,7 @@ use std::rc::Rc;
 
 use bytes::Bytes;
 
-use super::gaps::{Edge, Gaps};
+use super::gaps::{Edge, Gap, Gaps};
 use super::{Entry, Store, stored};
 use crate::fault::Fault;
 use crate::storage::{Direction, KeyRange, is_empty};
@@ -41,7 +41,8 @@ pub struct Found {
     pub timestamp_ms: i64,
 }
 
-/// The entries of the buffer that have a value, in the order of their keys. A store that is never scanned sorts none.
+/// The entries of the buffer that have a value, in the order of their keys. A store that is never scanned
+/// sorts none.
 #[derive(Default)]
 pub(super) struct Order {
     sorted: BTreeMap<Rc<[u8]>, usize>,
@@ -74,12 +75,15 @@ impl Order {
         }
     }
 
+    /// Moves the queued entries that still have a value to `sorted`.
     fn sort(&mut self, entries: &mut [Entry]) {
         for index in self.queued.drain(..) {
             let entry = &mut entries[index];
-            entry.listing = if entry.value.is_some() { Listing::Sorted } else { Listing::Absent };
-            if entry.listing == Listing::Sorted {
+            if entry.value.is_some() {
+                entry.listing = Listing::Sorted;
                 self.sorted.insert(entry.key.clone(), index);
+            } else {
+                entry.listing = Listing::Absent;
             }
         }
     }
@@ -92,26 +96,23 @@ impl Store {
         }
         self.order.sort(&mut self.entries);
         let mut committed = self.scan_storage(scan)?.into_iter().peekable();
-        let mut found = Vec::new();
+
         let mut sorted = self.order.sorted.range::<[u8], _>(scan.range);
         let is_ascending = scan.direction == Direction::Ascending;
         let sorted = std::iter::from_fn(|| if is_ascending { sorted.next() } else { sorted.next_back() });
         let entries = sorted.map(|(_, &index)| &self.entries[index]);
         let entries = entries.filter(|entry| scan.with_expired || !self.is_expired(&entry.key));
         let mut buffered = entries.filter_map(|entry| Some((entry, entry.value.as_deref()?))).peekable();
+
+        let mut found = Vec::new();
         while found.len() < scan.limit {
+            // The two never have the same key, because `scan_storage` leaves out those of the buffer.
             let mut comes_first =
                 |entry: &Entry| committed.peek().is_none_or(|(key, _)| (entry.key < *key) == is_ascending);
             if let Some((entry, value)) = buffered.next_if(|(entry, _)| comes_first(entry)) {
-                let is_copied = scan.with_values && !value.is::<()>();
-                let value = if is_copied { self.plan().values.duplicate(value) } else { Box::new(()) };
-                found.push(Found { key: entry.key.clone(), value, timestamp_ms: entry.timestamp_ms });
+                found.push(self.found_in_buffer(scan, entry, value));
             } else if let Some((key, bytes)) = committed.next() {
-                let (value, timestamp_ms) = match scan.with_values {
-                    true => stored::decode(&self.application, self.id, &key, &bytes)?,
-                    false => (Box::new(()) as _, 0),
-                };
-                found.push(Found { key, value, timestamp_ms });
+                found.push(self.found_in_storage(scan, key, &bytes)?);
             } else {
                 break;
             }
@@ -119,7 +120,23 @@ impl Store {
         Ok(found)
     }
 
-    /// The first entries of the storage that the buffer has not replaced.
+    fn found_in_buffer(&self, scan: Scan<'_>, entry: &Entry, value: &dyn Any) -> Found {
+        // The entry of an index has the value `()`, which the store's codec does not know.
+        let is_copied = scan.with_values && !value.is::<()>();
+        let value: Box<dyn Any> = if is_copied { self.plan().values.duplicate(value) } else { Box::new(()) };
+        Found { key: entry.key.clone(), value, timestamp_ms: entry.timestamp_ms }
+    }
+
+    fn found_in_storage(&self, scan: Scan<'_>, key: Rc<[u8]>, bytes: &Bytes) -> Result<Found, Fault> {
+        if !scan.with_values {
+            return Ok(Found { key, value: Box::new(()), timestamp_ms: 0 });
+        }
+        let (value, timestamp_ms) = stored::decode(&self.application, self.id, &key, bytes)?;
+        Ok(Found { key, value, timestamp_ms })
+    }
+
+    /// The first entries of the storage that the buffer has not replaced. Notes the gaps that it finds on its
+    /// way.
     fn scan_storage(&mut self, scan: Scan<'_>) -> Result<Vec<Undecoded>, Fault> {
         let mut found = Vec::new();
         let mut gaps = Vec::new();
@@ -133,9 +150,10 @@ impl Store {
                     replaced += 1;
                     return true;
                 }
-                if std::mem::take(&mut replaced) >= GAP_KEYS_MIN {
+                if replaced >= GAP_KEYS_MIN {
                     gaps.push(gap(scan, last.as_deref(), Some(key)));
                 }
+                replaced = 0;
                 let key = last.insert(key.into());
                 if scan.with_expired || !self.is_expired(key) {
                     let value = if scan.with_values { Bytes::copy_from_slice(value) } else { Bytes::new() };
@@ -156,12 +174,13 @@ impl Store {
     }
 }
 
+/// A key and its value as the storage has it.
 type Undecoded = (Rc<[u8]>, Bytes);
 
 /// The range between two keys that a scan has met in this order. `None` is where it has begun or ended.
-fn gap(scan: Scan<'_>, earlier: Option<&[u8]>, later: Option<&[u8]>) -> [Edge; 2] {
+fn gap(scan: Scan<'_>, earlier: Option<&[u8]>, later: Option<&[u8]>) -> Gap {
     let (low, high) =
         if scan.direction == Direction::Ascending { (earlier, later) } else { (later, earlier) };
-    let [start, end] = Edge::of(scan.range);
-    [low.map_or(start, Edge::after), high.map_or(end, Edge::before)]
+    let (start, end) = Edge::of_range(scan.range);
+    Gap { start: low.map_or(start, Edge::after), end: high.map_or(end, Edge::before) }
 }

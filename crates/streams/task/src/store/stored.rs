@@ -9,9 +9,13 @@ use crate::plan::{StoreId, StorePlan};
 use crate::record::Headers;
 use crate::storage::{Batch, KEY_BYTES_MAX, View};
 
-/// Maximum number of bytes before a value.
-pub(crate) const PREFIX_BYTES_MAX: usize = 16;
+/// Size of the time of expiry, and of the timestamp.
+const TIME_BYTES: usize = 8;
 
+/// Maximum number of bytes before a value.
+pub(crate) const PREFIX_BYTES_MAX: usize = 2 * TIME_BYTES;
+
+/// Adds a change to a batch, in this format. `None` deletes the key.
 pub(crate) fn change(
     batch: &mut Batch,
     plan: &StorePlan,
@@ -35,17 +39,19 @@ pub fn decode(
     stored: &Bytes,
 ) -> Result<Stamped, Fault> {
     let plan = application.store(store);
-    let start = if plan.expiry.is_some() { 8 } else { 0 };
+    let start = if plan.expiry.is_some() { TIME_BYTES } else { 0 };
     let Some(timestamp) = stored.get(start..).and_then(<[u8]>::first_chunk) else {
         return Err(Fault::of_store(&plan.name, "a stored value is too short; delete the state directory"));
     };
     let timestamp_ms = i64::from_be_bytes(*timestamp);
-    let bytes = stored.slice(start + 8..);
-    if bytes.is_empty() && !plan.layout.logged_key(key, &mut Vec::new()) {
+    let bytes = stored.slice(start + TIME_BYTES..);
+    let is_of_index = bytes.is_empty() && !plan.layout.logged_key(key, &mut Vec::new());
+    if is_of_index {
         return Ok((Box::new(()), timestamp_ms));
     }
-    let value = plan.values.decode(application.topic_of_store(store), &bytes, &Headers::default());
-    Ok((value.map_err(|fault| fault.in_store(&plan.name))?, timestamp_ms))
+    let decoded = plan.values.decode(application.topic_of_store(store), &bytes, &Headers::default());
+    let value = decoded.map_err(|fault| fault.in_store(&plan.name))?;
+    Ok((value, timestamp_ms))
 }
 
 /// Reads and decodes a value, even if it has expired, and returns its encoded size too.
@@ -55,9 +61,12 @@ pub fn get(
     view: &dyn View,
     key: &[u8],
 ) -> Result<Option<(Stamped, usize)>, Fault> {
+    // Such a key cannot have been written.
     if key.len() > KEY_BYTES_MAX && !application.is_in_memory(store) {
         return Ok(None);
     }
     let stored = view.get(key).map_err(|cause| Fault::of_store(&application.store(store).name, cause))?;
-    stored.map(|stored| Ok((decode(application, store, key, &stored)?, stored.len()))).transpose()
+    let Some(stored) = stored else { return Ok(None) };
+    let value = decode(application, store, key, &stored)?;
+    Ok(Some((value, stored.len())))
 }

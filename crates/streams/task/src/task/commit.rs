@@ -27,30 +27,40 @@ impl Task {
         self.context.stores.iter().flatten().map(|store| store.size()).sum()
     }
 
-    /// Forwards and logs the changes of all stores, and returns the offset of each input whose position is known.
+    /// Forwards and logs the changes of all stores, and returns the offset of each input whose position is
+    /// known.
     pub fn prepare_commit(&mut self, now_ms: i64, outbox: &mut Outbox) -> Result<Vec<Offset>, Fault> {
         self.run(now_ms, outbox, &mut |task| {
             let stores = task.subtopology().stores.clone();
-            task.context.stores.iter_mut().flatten().for_each(|store| store.is_committing = true);
-            // A forwarded change can reach a processor that writes to any store, so nothing is logged before.
-            stores.iter().try_for_each(|&store| task.forward_changes(store))?;
-            stores.iter().try_for_each(|&store| task.log_changes(store))
+            for store in task.context.stores.iter_mut().flatten() {
+                store.is_committing = true;
+            }
+            // A forwarded change can reach a processor that writes to any store, so all changes are forwarded
+            // before the first is logged.
+            for &store in &stores {
+                task.forward_changes(store)?;
+            }
+            for &store in &stores {
+                task.log_changes(store)?;
+            }
+            Ok(())
         })?;
         let names = &self.context.application.plan.marks;
         let marks =
             self.subtopology().marks.iter().map(|&mark| (names[mark.0].clone(), self.context.mark(mark)));
         let marks: Vec<(String, i64)> = marks.filter(|(_, time)| *time != NO_TIME).collect();
-        let offsets =
-            self.inputs.iter().zip(&self.context.inputs).filter_map(|(input, &(topic, partition))| {
-                let metadata = Metadata { partition_time: input.partition_time, marks: marks.clone() };
-                Some(Offset { topic, partition, offset: input.next_offset()?, metadata })
-            });
-        Ok(offsets.collect())
+        let mut offsets = Vec::new();
+        for (input, &(topic, partition)) in self.inputs.iter().zip(&self.context.inputs) {
+            let Some(offset) = input.next_offset() else { continue };
+            let metadata = Metadata { partition_time: input.partition_time, marks: marks.clone() };
+            offsets.push(Offset { topic, partition, offset, metadata });
+        }
+        Ok(offsets)
     }
 
     fn forward_changes(&mut self, store: StoreId) -> Result<(), Fault> {
-        let forwarder = self.context.application.store(store).forwarder;
-        let Some(forwarder) = forwarder.and_then(|node| self.operators.of(node)) else { return Ok(()) };
+        let Some(node) = self.context.application.store(store).forwarder else { return Ok(()) };
+        let Some(forwarder) = self.operators.of(node) else { return Ok(()) };
         for place in self.context.store(store).pending()? {
             let (changed, cause) = self.context.store(store).forward(place);
             self.context.cause = cause;
@@ -61,8 +71,11 @@ impl Task {
 
     fn log_changes(&mut self, store: StoreId) -> Result<(), Fault> {
         let context = &mut self.context;
+        // The store is taken out, so that the context can be borrowed too. After a fault it stays out,
+        // because the task is dropped.
         let Some(mut opened) = context.stores[store.0].take() else { return Ok(()) };
         let mut places = opened.pending()?;
+        // Values are logged before deletions; `Layout::moves_entries` has the reason.
         if opened.plan().layout.moves_entries() {
             let deleted: Vec<_> = places.extract_if(.., |place| opened.latest(*place).is_none()).collect();
             places.extend(deleted);
@@ -75,25 +88,24 @@ impl Task {
         Ok(())
     }
 
-    /// Writes the changes to the storages. `end_of` returns the offset after the last acknowledged record in the task's
-    /// partition of a changelog, if one was sent.
+    /// Writes the changes to the storages. `end_of` returns the offset after the last acknowledged record in
+    /// the task's partition of a changelog, if one was sent.
     pub fn committed(&mut self, end_of: &dyn Fn(TopicId) -> Option<i64>, now_ms: i64) -> Result<(), Fault> {
         let context = &mut self.context;
         let mut inputs = Vec::new();
         for (input, &(topic, partition)) in self.inputs.iter_mut().zip(&context.inputs) {
             input.committed = input.next_offset();
-            inputs.extend(
-                input
-                    .committed
-                    .map(|offset| (context.application.topic(topic).to_string(), partition, offset)),
-            );
+            if let Some(offset) = input.committed {
+                inputs.push((context.application.topic(topic).to_string(), partition, offset));
+            }
         }
         for store in context.stores.iter_mut().flatten() {
             let position = match context.application.store(store.id()).log {
                 StoreLog::Changelog(topic) => end_of(topic),
                 StoreLog::Source(topic) => {
                     let name = &**context.application.topic(topic);
-                    inputs.iter().find(|input| input.0 == name).map(|input| input.2)
+                    let source = inputs.iter().find(|(input_topic, _, _)| input_topic.as_str() == name);
+                    source.map(|(_, _, offset)| *offset)
                 }
                 StoreLog::Global(_) => None,
             };

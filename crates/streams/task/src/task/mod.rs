@@ -25,7 +25,7 @@ use crate::storage::Storage;
 use crate::store::Store;
 
 pub use commit::Offset;
-use input::Input;
+use input::{Head, Input};
 pub use operators::{Operator, Operators, Prepared};
 
 /// [`Task::process`] returns when the outbox has this size.
@@ -123,12 +123,27 @@ impl Task {
 
     /// The time of the clock at which a timer is due, or a wait for an input ends.
     pub fn next_due_ms(&self) -> Option<i64> {
+        let next_timer = self.context.timers.next_due(Clock::Wall);
+        match (self.end_of_wait(), next_timer) {
+            (Some(end_of_wait), Some(next_timer)) => Some(end_of_wait.min(next_timer)),
+            (end_of_wait, next_timer) => end_of_wait.or(next_timer),
+        }
+    }
+
+    /// The time at which records that wait for empty inputs are processed without them.
+    fn end_of_wait(&self) -> Option<i64> {
         let has_records = self.inputs.iter().any(|input| !input.records.is_empty());
-        // An input with a lag is awaited until its records arrive, so the deadlines of the others do not count.
-        let mut empty = self.inputs.iter().filter(|input| input.records.is_empty());
-        let waits_until = empty.try_fold(None, |latest, input| Some(latest.max(Some(input.waits_until?))));
-        let waits_until = waits_until.flatten().filter(|_| has_records);
-        waits_until.into_iter().chain(self.context.timers.next_due(Clock::Wall)).min()
+        if !has_records {
+            return None;
+        }
+        let mut latest: Option<i64> = None;
+        for input in self.inputs.iter().filter(|input| input.records.is_empty()) {
+            // An input with a lag has no deadline. It is awaited until its records arrive, so the deadlines
+            // of the others do not count.
+            let waits_until = input.waits_until?;
+            latest = latest.max(Some(waits_until));
+        }
+        latest
     }
 
     /// Adds the next record of an input, which is an index into the assigned partitions.
@@ -143,7 +158,8 @@ impl Task {
         input.records.push_back(record);
     }
 
-    /// Tells the consumer's position, once all records before it were received, and its distance from the end.
+    /// Tells the consumer's position, once all records before it were received, and its distance from the
+    /// end.
     pub fn set_position(&mut self, input: usize, position: Option<i64>, lag: Option<i64>) {
         let input = &mut self.inputs[input];
         input.position = position.or(input.position);
@@ -153,8 +169,13 @@ impl Task {
     pub fn start(&mut self, now_ms: i64, outbox: &mut Outbox) -> Result<(), Fault> {
         self.run(now_ms, outbox, &mut |task| {
             task.has_worked = true;
-            let nodes = task.subtopology().nodes.clone().into_iter();
-            nodes.filter_map(|node| task.operators.of(node)).try_for_each(|it| it.start(&mut task.context))
+            let nodes = task.subtopology().nodes.clone();
+            for node in nodes {
+                if let Some(operator) = task.operators.of(node) {
+                    operator.start(&mut task.context)?;
+                }
+            }
+            Ok(())
         })
     }
 
@@ -162,10 +183,13 @@ impl Task {
     pub fn process(&mut self, limit: usize, now_ms: i64, outbox: &mut Outbox) -> Result<usize, Fault> {
         let mut count = 0;
         self.run(now_ms, outbox, &mut |task| {
-            while count < limit
-                && (count == 0 || task.context.outbox.size() < OUTBOX_BYTES)
-                && let Some(input) = task.next_input()
-            {
+            while count < limit {
+                // The first record is processed whatever the outbox has, so that each call makes progress.
+                let is_outbox_full = count > 0 && task.context.outbox.size() >= OUTBOX_BYTES;
+                if is_outbox_full {
+                    break;
+                }
+                let Some(input) = task.next_input() else { break };
                 task.process_first(input)?;
                 count += 1;
             }
@@ -184,11 +208,11 @@ impl Task {
         self.run(now_ms, outbox, &mut |task| task.run_timers(Clock::Wall, now_ms))
     }
 
-    /// Closes windows and runs timers as if a record with this time had passed through the whole topology. The host must
-    /// know that no earlier records are on their way, also not through repartition topics.
+    /// Closes windows and runs timers as if a record with this time had passed through the whole topology.
+    /// The host must know that no earlier records are on their way, also not through repartition topics.
     ///
-    /// It stops at a node for which results still wait in a cache, and then leaves the times of the inputs unchanged. The host
-    /// commits, and calls it again.
+    /// It stops at a node for which results still wait in a cache, and then leaves the times of the inputs
+    /// unchanged. The host commits, and calls it again.
     pub fn advance(&mut self, time: i64, now_ms: i64, outbox: &mut Outbox) -> Result<(), Fault> {
         self.run(now_ms, outbox, &mut |task| {
             task.has_worked = true;
@@ -227,14 +251,17 @@ impl Task {
         result
     }
 
+    /// The input whose first record is the earliest; `None` if there is none, or the task must wait for an
+    /// input.
     fn next_input(&mut self) -> Option<usize> {
         if let [only] = &self.inputs[..] {
-            return (!only.records.is_empty()).then_some(0);
+            return if only.records.is_empty() { None } else { Some(0) };
         }
         let idle_ms = self.context.application.options.idle_ms;
         let now_ms = self.context.now_ms;
         let mut must_wait = false;
         if idle_ms >= 0 && !self.subtopology().is_global {
+            // Each input is asked, because that starts or ends its deadline.
             for input in &mut self.inputs {
                 must_wait |= input.is_awaited(idle_ms, now_ms);
             }
@@ -242,40 +269,41 @@ impl Task {
         if must_wait {
             return None;
         }
-        let heads = (0..self.inputs.len()).filter_map(|index| Some((self.head(index)?, index)));
+        let heads = (0..self.inputs.len()).filter_map(|index| Some((self.sort_key(index)?, index)));
         heads.min().map(|(_, index)| index)
     }
 
-    /// The time of an input's first record, and since when it is the first.
-    fn head(&mut self, index: usize) -> Option<(i64, u64)> {
+    /// The time of an input's first record, and since when it is the first. The input with the smallest is
+    /// next.
+    fn sort_key(&mut self, index: usize) -> Option<(i64, u64)> {
         let input = &mut self.inputs[index];
         let record = input.records.front()?;
-        let (time, _) = input.head.get_or_insert_with(|| {
+        let head = input.head.get_or_insert_with(|| {
             let topic = self.context.application.topic(self.context.inputs[index].0);
             // A panic is repeated when the record is read, and is then reported with its offset.
             let prepare = || self.operators.of(input.source)?.prepare(topic, record);
             let prepared = catch_unwind(AssertUnwindSafe(prepare)).unwrap_or(None);
-            (prepared.as_ref().map_or(record.timestamp_ms, |(_, time)| *time), prepared)
+            let time = prepared.as_ref().map_or(record.timestamp_ms, |(_, time)| *time);
+            Head { time, prepared }
         });
+        let time = head.time;
         // A bad record must not hold back the ones behind it, while the other inputs move the stream time.
         let ahead_ms = time.saturating_sub(self.context.now_ms);
         let is_ahead = self.context.application.options.ahead_ms_max.is_some_and(|max| ahead_ms > max);
-        Some((if is_ahead { i64::MIN } else { *time }, input.head_since))
+        Some((if is_ahead { i64::MIN } else { time }, input.head_since))
     }
 
     fn process_first(&mut self, index: usize) -> Result<(), Fault> {
         let input = &mut self.inputs[index];
-        let (Some(record), Some(source)) = (input.records.pop_front(), self.operators.of(input.source))
-        else {
-            return Ok(());
-        };
+        let Some(record) = input.records.pop_front() else { return Ok(()) };
+        let Some(source) = self.operators.of(input.source) else { return Ok(()) };
         self.heads += 1;
         self.has_worked = true;
         input.head_since = self.heads;
         input.size -= record.size();
         let cause = self.context.begin(index, record);
-        let prepared = input.head.take().and_then(|head| head.1);
-        source.read(&mut self.context, &cause.1, prepared)?;
+        let prepared = input.head.take().and_then(|head| head.prepared);
+        source.read(&mut self.context, &cause.record, prepared)?;
         input.partition_time = input.partition_time.max(self.context.record_time);
         self.context.counts.processed += 1;
         match self.context.stream_time {
@@ -287,11 +315,13 @@ impl Task {
     fn run_timers(&mut self, clock: Clock, time: i64) -> Result<(), Fault> {
         for (timer, node) in self.context.timers.take_due(clock, time) {
             // An earlier timer may have cancelled it.
-            if let (true, Some(operator)) = (self.context.timers.contains(timer), self.operators.of(node)) {
-                self.context.cause = None;
-                self.has_worked = true;
-                operator.punctuate(&mut self.context, timer, time)?;
+            if !self.context.timers.contains(timer) {
+                continue;
             }
+            let Some(operator) = self.operators.of(node) else { continue };
+            self.context.cause = None;
+            self.has_worked = true;
+            operator.punctuate(&mut self.context, timer, time)?;
         }
         Ok(())
     }
