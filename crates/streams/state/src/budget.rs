@@ -46,16 +46,18 @@ impl Budget {
         self.has_disk.store(true, Relaxed);
     }
 
+    /// Counts bytes that a store in memory has freed.
     pub fn release(&self, bytes: usize) {
         self.used.fetch_sub(bytes, Relaxed);
     }
 
-    /// Counts bytes that a store in memory has taken, even if it returns the error that they exceed the share.
+    /// Counts bytes that a store in memory has taken, even if it returns the error that they exceed the
+    /// share.
     pub fn charge(&self, bytes: usize) -> io::Result<()> {
         let used = self.used.fetch_add(bytes, Relaxed) + bytes;
-        let disk = if self.has_disk.load(Relaxed) { self.memtables() + self.cache() } else { 0 };
+        let for_disk = if self.has_disk.load(Relaxed) { self.memtables() + self.cache() } else { 0 };
         let limit = self.limit;
-        let share = self.limit - self.buffers() - disk;
+        let share = limit - self.buffers() - for_disk;
         if used <= share {
             return Ok(());
         }

@@ -7,21 +7,18 @@ use std::path::{Path, PathBuf};
 
 use klamm_base::Uuid;
 
-/// Locked until it is dropped.
+/// The folder is locked against other instances until this is dropped.
 pub(crate) struct Directory {
     path: PathBuf,
     lock: File,
 }
 
 impl Directory {
-    /// Java's `StateDirectory` takes only `global` and names like `0_1` for state, so it leaves this folder alone.
+    /// Java's `StateDirectory` takes only `global` and names like `0_1` for state, so it leaves this folder
+    /// alone.
     pub fn lock(application: &Path) -> io::Result<Directory> {
         let path = application.join("klamm");
-        let opened = fs::create_dir_all(application)
-            // Stores contain the application's data, and the default of state.dir is shared with other users.
-            .and_then(|()| DirBuilder::new().recursive(true).mode(0o700).create(&path))
-            .and_then(|()| File::options().create(true).truncate(false).write(true).open(path.join("lock")));
-        let lock = opened.map_err(|cause| error_in(&path, &cause))?;
+        let lock = create_lock_file(application, &path).map_err(|cause| error_in(&path, &cause))?;
         match lock.try_lock() {
             Ok(()) => Ok(Directory { path, lock }),
             Err(TryLockError::Error(cause)) => Err(error_in(&path, &cause)),
@@ -44,7 +41,8 @@ impl Directory {
         self.stores().try_exists().map_err(|cause| self.error(&cause))
     }
 
-    /// Deletes the database. It is renamed first, because some of its files could pass for all of it after a crash.
+    /// Deletes the database. It is renamed first, because some of its files could pass for all of it after a
+    /// crash.
     pub fn discard_stores(&self, reason: &str) -> io::Result<()> {
         tracing::warn!("Discarding the local state in {}, because {reason}", self.stores().display());
         self.delete_discarded()?;
@@ -52,6 +50,7 @@ impl Directory {
         self.delete_discarded()
     }
 
+    /// Deletes what [`Directory::discard_stores`] has renamed, also before a crash.
     pub fn delete_discarded(&self) -> io::Result<()> {
         match fs::remove_dir_all(self.path.join("discarded")) {
             Err(cause) if cause.kind() != ErrorKind::NotFound => Err(self.error(&cause)),
@@ -62,9 +61,11 @@ impl Directory {
     /// Reads the id, or creates one.
     pub fn process_id(&self) -> io::Result<Uuid> {
         let path = self.path.join("process-id");
-        match fs::read(&path).map(|text| String::from_utf8_lossy(&text).trim().parse()) {
-            Ok(Ok(id)) => return Ok(id),
-            Ok(Err(cause)) => tracing::warn!("Replacing the invalid id in {}: {cause}", path.display()),
+        match fs::read(&path) {
+            Ok(bytes) => match String::from_utf8_lossy(&bytes).trim().parse::<Uuid>() {
+                Ok(id) => return Ok(id),
+                Err(cause) => tracing::warn!("Replacing the invalid id in {}: {cause}", path.display()),
+            },
             Err(cause) if cause.kind() == ErrorKind::NotFound => {}
             Err(cause) => return Err(self.error(&cause)),
         }
@@ -84,6 +85,14 @@ impl Drop for Directory {
         // Closing would not release the lock while a child process, between fork and exec, has the file too.
         let _ = self.lock.unlock();
     }
+}
+
+/// Creates the folder `path` in `application` if it is missing, and opens the file `lock` in it.
+fn create_lock_file(application: &Path, path: &Path) -> io::Result<File> {
+    fs::create_dir_all(application)?;
+    // Stores contain the application's data, and the default of state.dir is shared with other users.
+    DirBuilder::new().recursive(true).mode(0o700).create(path)?;
+    File::options().create(true).truncate(false).write(true).open(path.join("lock"))
 }
 
 fn error_in(path: &Path, cause: &io::Error) -> io::Error {

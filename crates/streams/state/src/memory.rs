@@ -67,7 +67,8 @@ impl Storage for LimitedStorage {
     }
 
     fn clear(&self) -> io::Result<()> {
-        let _changing = self.is_removed.lock();
+        // Waits for a write in progress, whose bytes are not counted yet.
+        let _guard = self.is_removed.lock();
         self.budget.release(self.contents.size());
         self.contents.clear()
     }

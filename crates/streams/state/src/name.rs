@@ -10,7 +10,8 @@ pub(crate) struct Name {
 }
 
 impl Name {
-    /// Changes without the state that they are based on would be a wrong state with a valid checkpoint.
+    /// The error of a write through an old handle. If it were accepted, the storage would have a valid
+    /// checkpoint, but lack all earlier changes.
     pub fn write_after_removal(&self) -> io::Error {
         io::Error::other(format!("cannot write {self}, because its local state was removed or closed"))
     }

@@ -30,7 +30,7 @@ pub struct State {
     stores: Mutex<Option<Stores>>,
 }
 
-/// A name is in at most one of the two.
+/// A storage is either in memory or on disk, never in both.
 struct Stores {
     memory: SortedMap<Name, Arc<LimitedStorage>>,
     disk: Disk,
@@ -58,8 +58,9 @@ impl State {
         self.budget.buffers()
     }
 
-    /// Returns the same storage for a name until it is removed. If the store was on disk and is now in memory, or the
-    /// reverse, the former storage is removed. Without the feature `disk`, every storage is in memory.
+    /// Returns the same storage for a name until it is removed. If the store was on disk and is now in
+    /// memory, or the reverse, the former storage is removed. Without the feature `disk`, every storage is in
+    /// memory.
     pub fn storage(&self, store: &str, partition: i32, in_memory: bool) -> io::Result<Arc<dyn Storage>> {
         let name = Name { store: store.to_owned(), partition };
         self.with_stores(|stores| {
@@ -74,20 +75,23 @@ impl State {
         })
     }
 
-    /// Store, partition and checkpoint of each storage that has a checkpoint, also from earlier runs, in that order.
+    /// Store, partition and checkpoint of each storage that has a checkpoint, also from earlier runs, in that
+    /// order.
     pub fn local(&self) -> io::Result<Vec<(String, i32, Checkpoint)>> {
         self.with_stores(|stores| {
             let mut found = stores.disk.checkpoints()?;
             for (name, storage) in &stores.memory {
-                found.extend(storage.checkpoint()?.map(|checkpoint| (name.clone(), checkpoint)));
+                if let Some(checkpoint) = storage.checkpoint()? {
+                    found.push((name.clone(), checkpoint));
+                }
             }
             sorting::sort_by(&mut found, &|a, b| a.0.cmp(&b.0));
-            Ok(found.into_iter().map(|(name, found)| (name.store, name.partition, found)).collect())
+            Ok(found.into_iter().map(|(name, checkpoint)| (name.store, name.partition, checkpoint)).collect())
         })
     }
 
-    /// Frees the memory of a storage at once, and its disk space in the background. Its old handles are empty, have no
-    /// checkpoint, and refuse writes.
+    /// Frees the memory of a storage at once, and its disk space in the background. Its old handles are
+    /// empty, have no checkpoint, and refuse writes.
     pub fn remove(&self, store: &str, partition: i32) -> io::Result<()> {
         let name = Name { store: store.to_owned(), partition };
         self.with_stores(|stores| {
@@ -96,16 +100,23 @@ impl State {
         })
     }
 
-    /// Makes all writes durable, and releases memory and directory, even if handles of storages are left. A read that is in
-    /// progress delays the release until its end. Dropping the state does the same, but can only log an error.
+    /// Makes all writes durable, and releases memory and directory, even if handles of storages are left. A
+    /// read that is in progress delays the release until its end. Dropping the state does the same, but can
+    /// only log an error.
     pub fn close(&self) -> io::Result<()> {
         let Some(stores) = self.stores.lock().take() else { return Ok(()) };
-        stores.memory.values().try_for_each(|storage| storage.remove())?;
+        for storage in stores.memory.values() {
+            storage.remove()?;
+        }
         stores.disk.close()
     }
 
     fn with_stores<T>(&self, act: impl FnOnce(&mut Stores) -> io::Result<T>) -> io::Result<T> {
-        act(self.stores.lock().as_mut().ok_or_else(|| io::Error::other("the local state is closed"))?)
+        let mut stores = self.stores.lock();
+        match stores.as_mut() {
+            Some(stores) => act(stores),
+            None => Err(io::Error::other("the local state is closed")),
+        }
     }
 }
 
@@ -119,6 +130,7 @@ impl Drop for State {
 
 impl Stores {
     fn remove_from_memory(&mut self, name: &Name) -> io::Result<()> {
-        self.memory.remove(name).map_or(Ok(()), |storage| storage.remove())
+        let Some(storage) = self.memory.remove(name) else { return Ok(()) };
+        storage.remove()
     }
 }

@@ -7,7 +7,7 @@ use klamm_base::SortedMap;
 use klamm_streams_task::storage::Direction;
 use lsm_tree::AbstractTree;
 
-use super::damage::Trouble;
+use super::damage::DatabaseFault;
 use super::filter::Rules;
 use super::format::{self, HEADER_KEY, Header, Record};
 use super::tree::Tree;
@@ -19,26 +19,30 @@ pub struct Catalog {
 }
 
 impl Catalog {
-    pub fn read(tree: &Tree) -> Result<Catalog, Trouble> {
-        let unknown = || Trouble::damage("it has the format of another version");
+    pub fn read(tree: &Tree) -> Result<Catalog, DatabaseFault> {
+        let unknown_format = || DatabaseFault::damage("it has the format of another version");
         let header = match tree.get(&HEADER_KEY)? {
-            Some(bytes) => Header::decode(&bytes).ok_or_else(unknown)?,
+            Some(bytes) => Header::decode(&bytes).ok_or_else(unknown_format)?,
             None if tree.lsm().approximate_len() == 0 => Header::NEW,
-            None => return Err(unknown()),
+            None => return Err(unknown_format()),
         };
         let mut records = SortedMap::default();
         let mut is_valid = true;
+        // The records are between the header and the entries of the first id.
         let range = (Excluded(HEADER_KEY.to_vec()), Excluded(format::entry_key(1, &[])));
         tree.snapshot().scan(&range, Direction::Ascending, &mut |key, value| {
-            let record = Record::decode(value).filter(|record| record.id < header.next_id);
-            let entry = format::name_of(key).zip(record.map(Arc::new));
-            is_valid = entry.is_some();
-            records.extend(entry);
+            match (format::name_of(key), Record::decode(value)) {
+                (Some(name), Some(record)) if record.id < header.next_id => {
+                    records.insert(name, Arc::new(record));
+                }
+                _ => is_valid = false,
+            }
             is_valid
         })?;
-        if is_valid { Ok(Catalog { header, records }) } else { Err(unknown()) }
+        if is_valid { Ok(Catalog { header, records }) } else { Err(unknown_format()) }
     }
 
+    /// What compactions may remove according to this catalog.
     pub fn rules(&self) -> Arc<Rules> {
         let live = self.records.values().map(|record| (record.id, record.checkpoint.expired_before));
         Arc::new(Rules { next_id: self.header.next_id, live: live.collect() })

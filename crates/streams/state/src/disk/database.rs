@@ -12,7 +12,7 @@ use lsm_tree::AbstractTree;
 
 use super::catalog::Catalog;
 use super::compactor::Compactor;
-use super::damage::{self, Trouble};
+use super::damage::{self, DatabaseFault};
 use super::engine::{Engine, Sealed};
 use super::flusher;
 use super::format::{self, HEADER_KEY, Header, Record};
@@ -21,17 +21,20 @@ use super::worker::Worker;
 use crate::directory::Directory;
 use crate::name::Name;
 
-/// The active memtable, the one that is being flushed, and one that a compaction keeps.
+/// Number of memtables that share the limit: the active one, the one that is being flushed, and one that a
+/// compaction keeps.
 const MEMTABLES: usize = 3;
 
-/// Bounds a restart, which rebuilds two memtables from the journal.
+/// Maximum size of a memtable. It bounds the time of a restart, which rebuilds two memtables from the
+/// journal.
 const MEMTABLE_BYTES_MAX: usize = 32 << 20;
 
 /// Bytes of the skip list and the allocator for each entry, which `lsm-tree` does not count.
 const ENTRY_BYTES: usize = 64;
 
-/// How long a full memtable waits for each flushed one that compactions are behind. Writers become slower step by step,
-/// because a stop until the end of a large compaction would let their transactions time out.
+/// Delay before a memtable is sealed, for each flushed one by which compactions are behind. Writers become
+/// slower step by step, because a stop until the end of a large compaction would let their transactions time
+/// out.
 const DELAY_PER_RUN: Duration = Duration::from_millis(20);
 
 /// Maximum number of flushed memtables that wait for a compaction. `lsm-tree` stores it in one byte.
@@ -47,20 +50,31 @@ pub struct Database {
     catalog: Mutex<Catalog>,
 }
 
+/// What a start reads from the disk.
+struct Loaded {
+    engine: Engine,
+    journal: Journal,
+    catalog: Catalog,
+}
+
 impl Database {
-    pub fn open(directory: &Arc<Directory>, memtables: usize, cache: usize) -> io::Result<Database> {
-        let mut loaded = load(directory, cache);
-        if let Err(Trouble::Damage(damage)) = &loaded {
+    pub fn open(
+        directory: &Arc<Directory>,
+        all_memtables_bytes: usize,
+        cache_bytes: usize,
+    ) -> io::Result<Database> {
+        let mut loaded = load(directory, cache_bytes);
+        if let Err(DatabaseFault::Damage(damage)) = &loaded {
             directory.discard_stores(&format!("it cannot be read: {damage}"))?;
-            loaded = load(directory, cache);
+            loaded = load(directory, cache_bytes);
         }
-        let (engine, journal, catalog) = loaded.map_err(|trouble| match trouble {
-            Trouble::Damage(damage) => directory.error(&io::Error::other(damage)),
-            Trouble::System(cause) => directory.error(&cause),
+        let Loaded { engine, journal, catalog } = loaded.map_err(|fault| match fault {
+            DatabaseFault::Damage(damage) => directory.error(&io::Error::other(damage)),
+            DatabaseFault::System(cause) => directory.error(&cause),
         })?;
         engine.compacted_bytes.store(catalog.header.compacted_bytes, Relaxed);
         let engine = Arc::new(engine);
-        let memtable_bytes = (memtables / MEMTABLES).min(MEMTABLE_BYTES_MAX);
+        let memtable_bytes = (all_memtables_bytes / MEMTABLES).min(MEMTABLE_BYTES_MAX);
         let compactor = Compactor::new(memtable_bytes);
         let workers = vec![
             Worker::start("klamm-flusher", &engine, Box::new(flusher::step))?,
@@ -80,6 +94,7 @@ impl Database {
         catalog.records.iter().map(|(name, record)| (name.clone(), record.checkpoint.clone())).collect()
     }
 
+    /// Applies a batch and its checkpoint as one write of the journal, and returns the storage's new record.
     pub fn write(&self, name: &Name, batch: &Batch, checkpoint: &Checkpoint) -> io::Result<Arc<Record>> {
         let entries = last_changes(batch);
         let record_key = format::record_key(name);
@@ -98,12 +113,14 @@ impl Database {
         let encoded = record.encode();
         let mut changes = Changes::with_capacity(batch.size() + record_key.len() + encoded.len() + 64);
         if known.is_none() {
-            let exhausted = || self.engine.fail(Trouble::damage("all ids of storages are used"));
+            let exhausted = || self.engine.fail(DatabaseFault::damage("all ids of storages are used"));
             header.next_id = id.checked_add(1).ok_or_else(exhausted)?;
-            changes.add(&HEADER_KEY, (&[], Some(&header.encode())));
+            changes.add(&HEADER_KEY, Some(&header.encode()));
         }
-        changes.add(&record_key, (&[], Some(&encoded)));
-        entries.into_iter().for_each(|entry| changes.add(&id.to_be_bytes(), entry));
+        changes.add(&record_key, Some(&encoded));
+        for (key, value) in entries {
+            changes.add_prefixed(&id.to_be_bytes(), key, value);
+        }
         self.commit(&mut journal, changes)?;
         let mut catalog = self.catalog.lock();
         catalog.header = header;
@@ -118,13 +135,14 @@ impl Database {
         }
         let mut journal = self.journal.lock();
         let mut changes = Changes::with_capacity(0);
-        changes.add(&format::record_key(name), (&[], None));
+        changes.add(&format::record_key(name), None);
         self.commit(&mut journal, changes)?;
         self.catalog.lock().records.remove(name);
         // Compactions learn of the removal from the flush.
         self.seal(&mut journal)?;
         self.wait_for_flush()?;
-        // Its entries in flushed memtables should not wait for many more.
+        // Without reads, the next compaction would wait for many more memtables, and the entries of this
+        // storage with it.
         self.engine.note_read();
         self.engine.signal();
         Ok(())
@@ -150,7 +168,7 @@ impl Database {
         Ok(())
     }
 
-    /// Seals the memtable if a write of this size does not fit. Two that are much too large are never in memory together.
+    /// Seals the memtable if a write of this size does not fit.
     fn make_room(&self, journal: &mut Journal, bytes: usize) -> io::Result<()> {
         self.engine.check()?;
         let memtable = self.engine.tree.lsm().active_memtable();
@@ -159,9 +177,16 @@ impl Database {
         if used > 0 && used + bytes > self.memtable_bytes {
             self.seal(journal)?;
         }
-        if used.max(bytes) > 2 * self.memtable_bytes { self.wait_for_flush() } else { Ok(()) }
+        // One write can exceed the size of a memtable. Such a memtable must not be in memory together with
+        // another.
+        let is_oversized = used.max(bytes) > 2 * self.memtable_bytes;
+        if is_oversized {
+            self.wait_for_flush()?;
+        }
+        Ok(())
     }
 
+    /// Delays the writer while compactions are behind, and stops it at [`RUNS_MAX`].
     fn wait_for_compactions(&self) -> io::Result<()> {
         let engine = &self.engine;
         let lsm = self.engine.tree.lsm();
@@ -170,6 +195,7 @@ impl Database {
         engine.wait_until(Duration::MAX, &|| lsm.l0_run_count() < RUNS_MAX)
     }
 
+    /// Hands the active memtable to the flusher, and begins a new one with its own file of the journal.
     fn seal(&self, journal: &mut Journal) -> io::Result<()> {
         self.wait_for_flush()?;
         self.wait_for_compactions()?;
@@ -181,7 +207,8 @@ impl Database {
         let header = catalog.header.encode();
         let rules = catalog.rules();
         drop(catalog);
-        engine.tree.apply([(&HEADER_KEY[..], Some(&header[..]))].into_iter());
+        // The header is flushed with this memtable, so the tables always tell where the journal continues.
+        engine.tree.apply(std::iter::once((&HEADER_KEY[..], Some(&header[..]))));
         engine.filters.restrict(&rules);
         engine.tree.lsm().rotate_memtable();
         engine.start_flush(Sealed { rules, next_journal });
@@ -189,25 +216,30 @@ impl Database {
     }
 }
 
-/// One change for each key, in their order.
+/// The last change of each key, sorted by key.
 fn last_changes(batch: &Batch) -> Vec<Change<'_>> {
+    // The sort is stable, and `dedup_by_key` keeps the first of equal keys. In reverse, that is the last
+    // change.
     let mut changes: Vec<Change<'_>> = batch.iter().rev().collect();
     changes.sort_by_key(|&(key, _)| key);
     changes.dedup_by_key(|&mut (key, _)| key);
     changes
 }
 
-fn load(directory: &Arc<Directory>, cache_bytes: usize) -> Result<(Engine, Journal, Catalog), Trouble> {
+fn load(directory: &Arc<Directory>, cache_bytes: usize) -> Result<Loaded, DatabaseFault> {
     damage::check(&directory.stores())?;
-    let load = || {
-        let engine = Engine::open(directory, cache_bytes)?;
-        let tree = &engine.tree;
-        let flushed = Catalog::read(&engine.tree)?;
-        engine.filters.publish(flushed.rules());
-        let journal =
-            Journal::open(tree.stores(), flushed.header.journal, &mut |changes| tree.apply(changes))?;
-        Catalog::read(tree).map(|catalog| (engine, journal, catalog))
-    };
     // `lsm-tree` panics at some kinds of damage.
-    catch_unwind(AssertUnwindSafe(load)).unwrap_or_else(|_| Err(Trouble::damage("lsm-tree panicked")))
+    let loaded = catch_unwind(AssertUnwindSafe(|| open_and_replay(directory, cache_bytes)));
+    loaded.unwrap_or_else(|_| Err(DatabaseFault::damage("lsm-tree panicked")))
+}
+
+fn open_and_replay(directory: &Arc<Directory>, cache_bytes: usize) -> Result<Loaded, DatabaseFault> {
+    let engine = Engine::open(directory, cache_bytes)?;
+    let tree = &engine.tree;
+    // Compactions may rely only on the checkpoints in tables, so their rules are read before the journal.
+    let flushed = Catalog::read(tree)?;
+    engine.filters.publish(flushed.rules());
+    let journal = Journal::open(tree.stores(), flushed.header.journal, &mut |changes| tree.apply(changes))?;
+    let catalog = Catalog::read(tree)?;
+    Ok(Loaded { engine, journal, catalog })
 }

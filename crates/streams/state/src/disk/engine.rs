@@ -8,15 +8,16 @@ use std::time::{Duration, Instant};
 
 use klamm_base::lock::Mutex;
 
-use super::damage::Trouble;
+use super::damage::DatabaseFault;
 use super::filter::{Filters, Rules};
 use super::tree::Tree;
 use crate::directory::Directory;
 
-/// Number of flushed memtables that a compaction merges. Each makes reads slower, and each merge rewrites the first level.
+/// Number of flushed memtables, or *runs*, that a compaction merges. More runs make reads slower. Fewer cause
+/// more merges, each of which rewrites the first level.
 const RUNS: u8 = 6;
 
-/// The same while the database is only written, as in a restore.
+/// Replaces [`RUNS`] while the database is only written, as in a restore.
 const UNREAD_RUNS: u8 = 32;
 
 /// Number of memtables that must be filled without a read for [`UNREAD_RUNS`].
@@ -30,15 +31,17 @@ pub struct Engine {
     /// The size of the tables after the last full compaction.
     pub compacted_bytes: AtomicU64,
     /// Number of memtables that were sealed since the last read.
-    unread: AtomicU64,
+    sealed_since_read: AtomicU64,
     /// Why no more writes are accepted.
     failure: OnceLock<io::Error>,
+    /// Number of signals so far. A thread reads it before it checks its condition, so it misses none.
     signals: Mutex<u64>,
     signalled: Condvar,
-    /// Last, so that it stays locked until the tree is closed.
+    /// This field is dropped last, so that the directory stays locked until the tree is closed.
     directory: Arc<Directory>,
 }
 
+/// A memtable that takes no more writes, and waits for the flusher.
 #[derive(Clone)]
 pub struct Sealed {
     /// What its checkpoints allow to remove, once they are in a table.
@@ -48,14 +51,14 @@ pub struct Sealed {
 }
 
 impl Engine {
-    pub fn open(directory: &Arc<Directory>, cache_bytes: usize) -> Result<Engine, Trouble> {
+    pub fn open(directory: &Arc<Directory>, cache_bytes: usize) -> Result<Engine, DatabaseFault> {
         let filters = Arc::new(Filters::new());
         Ok(Engine {
             tree: Tree::open(directory.stores(), cache_bytes, filters.clone())?,
             filters,
             sealed: Mutex::default(),
             compacted_bytes: AtomicU64::new(0),
-            unread: AtomicU64::new(0),
+            sealed_since_read: AtomicU64::new(0),
             failure: OnceLock::new(),
             signals: Mutex::new(0),
             signalled: Condvar::new(),
@@ -64,7 +67,7 @@ impl Engine {
     }
 
     pub fn start_flush(&self, sealed: Sealed) {
-        self.unread.fetch_add(1, Relaxed);
+        self.sealed_since_read.fetch_add(1, Relaxed);
         *self.sealed.lock() = Some(sealed);
         self.signal();
     }
@@ -73,15 +76,21 @@ impl Engine {
         self.sealed.lock().is_some()
     }
 
+    /// A read lowers [`Engine::runs_wanted`], so a compaction may be due now.
     pub fn note_read(&self) {
-        if self.unread.load(Relaxed) > 0 && self.unread.swap(0, Relaxed) >= UNREAD_MEMTABLES {
+        // Usually the count is 0, and readers need not write to it.
+        if self.sealed_since_read.load(Relaxed) == 0 {
+            return;
+        }
+        let sealed_since_read = self.sealed_since_read.swap(0, Relaxed);
+        if sealed_since_read >= UNREAD_MEMTABLES {
             self.signal();
         }
     }
 
     /// Number of flushed memtables at which a compaction is due.
     pub fn runs_wanted(&self) -> u8 {
-        if self.unread.load(Relaxed) >= UNREAD_MEMTABLES { UNREAD_RUNS } else { RUNS }
+        if self.sealed_since_read.load(Relaxed) >= UNREAD_MEMTABLES { UNREAD_RUNS } else { RUNS }
     }
 
     /// Wakes all threads that wait.
@@ -95,7 +104,7 @@ impl Engine {
         *self.signals.lock()
     }
 
-    /// Returns at once if there are more signals than `seen`.
+    /// Waits for the next signal, at most for `limit`. Returns at once if there are more signals than `seen`.
     pub fn sleep(&self, seen: u64, limit: Duration) {
         drop(self.signalled.wait_timeout_while(self.signals.lock(), limit, |signals| *signals == seen));
     }
@@ -113,20 +122,25 @@ impl Engine {
         }
     }
 
+    /// Returns the first failure, if there was one.
     pub fn check(&self) -> io::Result<()> {
-        self.failure.get().map_or(Ok(()), |failure| Err(copy(failure)))
+        match self.failure.get() {
+            Some(failure) => Err(copy(failure)),
+            None => Ok(()),
+        }
     }
 
-    /// Converts an error after which no write is accepted.
-    pub fn fail(&self, trouble: impl Into<Trouble>) -> io::Error {
-        let error = self.error(trouble.into());
+    /// As [`Engine::error`], and no write is accepted from now on.
+    pub fn fail(&self, fault: impl Into<DatabaseFault>) -> io::Error {
+        let error = self.error(fault.into());
         self.failure.get_or_init(|| copy(&error));
         self.signal();
         error
     }
 
-    pub fn error(&self, trouble: Trouble) -> io::Error {
-        self.directory.error(&trouble.report(self.tree.stores()))
+    /// The error for the caller, with the path of the directory.
+    pub fn error(&self, fault: DatabaseFault) -> io::Error {
+        self.directory.error(&fault.report(self.tree.stores()))
     }
 }
 

@@ -25,16 +25,26 @@ pub struct Rules {
 
 impl Rules {
     /// The ids of storages that were cleared or removed.
-    pub fn dead(&self) -> Vec<Range<u32>> {
-        let starts = [0].iter().chain(self.live.keys()).map(|id| id + 1);
-        let ends = self.live.keys().chain([&self.next_id]);
-        starts.zip(ends).map(|(start, &end)| start..end).filter(|ids| !ids.is_empty()).collect()
+    pub fn dead_ids(&self) -> Vec<Range<u32>> {
+        let mut dead = Vec::new();
+        // The id 0 is that of the header and the records.
+        let mut previous = 0;
+        for &end in self.live.keys().chain([&self.next_id]) {
+            let start = previous + 1;
+            if start < end {
+                dead.push(start..end);
+            }
+            previous = end;
+        }
+        dead
     }
 
     fn verdict(&self, key: &[u8], value: &[u8]) -> Verdict {
-        let Some(id) = format::id_of(key).filter(|id| (1..self.next_id).contains(id)) else {
+        let Some(id) = format::id_of(key) else { return Verdict::Keep };
+        let is_covered_by_rules = (1..self.next_id).contains(&id);
+        if !is_covered_by_rules {
             return Verdict::Keep;
-        };
+        }
         match self.live.get(&id) {
             None => Verdict::Destroy,
             // This leaves a tombstone. Otherwise, an older value of the key in a deeper level would return.
@@ -60,22 +70,27 @@ impl Filters {
         self.rules.lock().clone()
     }
 
-    /// The checkpoints of the rules must be in tables. If they were only in the journal, damage to it would bring back earlier
-    /// checkpoints, without the entries that a compaction has removed.
+    /// The checkpoints of the rules must be in tables. If they were only in the journal, damage to it would
+    /// bring back earlier checkpoints, without the entries that a compaction has removed.
     pub fn publish(&self, rules: Arc<Rules>) {
         *self.rules.lock() = rules;
     }
 
-    /// Keeps all that `next` keeps. This precedes a flush, because a time of expiry decreases after offsets were reset.
+    /// Keeps all that `next` keeps. This precedes a flush, because a time of expiry decreases after offsets
+    /// were reset.
     pub fn restrict(&self, next: &Rules) {
         let mut rules = self.rules.lock();
-        let live =
-            rules.live.iter().map(|(id, &before)| (*id, before.min(next.live.get(id).copied().flatten())));
-        *rules = Arc::new(Rules { next_id: rules.next_id, live: live.collect() });
+        let mut live = SortedMap::new();
+        for (id, &expired_before) in &rules.live {
+            let next_expired_before = next.live.get(id).copied().flatten();
+            // `None` is the smallest value, and lets nothing expire.
+            live.insert(*id, expired_before.min(next_expired_before));
+        }
+        *rules = Arc::new(Rules { next_id: rules.next_id, live });
     }
 
-    /// Ends the background threads. Compactions fail, which is the only way to interrupt one. The next start deletes
-    /// their files.
+    /// Ends the background threads. Compactions fail, which is the only way to interrupt one. The next start
+    /// deletes their files.
     pub fn stop(&self) {
         self.is_stopped.store(true, Relaxed);
     }

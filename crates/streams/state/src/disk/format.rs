@@ -24,7 +24,9 @@ pub const ID_BYTES: usize = 4;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Header {
+    /// The id for the next new storage.
     pub next_id: u32,
+    /// The size of the tables after the last full compaction.
     pub compacted_bytes: u64,
     /// In a table: the first file of the journal whose writes are not in tables.
     pub journal: u64,
@@ -69,7 +71,10 @@ impl Header {
 
     /// `None` if it has another version.
     pub fn decode(mut bytes: &[u8]) -> Option<Header> {
-        bytes.try_get_u32().ok().filter(|&version| version == VERSION)?;
+        let version = bytes.try_get_u32().ok()?;
+        if version != VERSION {
+            return None;
+        }
         Some(Header {
             next_id: bytes.try_get_u32().ok()?,
             compacted_bytes: bytes.try_get_u64().ok()?,
@@ -101,15 +106,18 @@ impl Record {
         let bytes = &mut bytes;
         let id = bytes.try_get_u32().ok()?;
         let mut checkpoint = Checkpoint {
-            layout: text(bytes)?,
-            topic_id: optional(bytes)?.map(Uuid),
+            layout: get_text(bytes)?,
+            topic_id: get_optional(bytes)?.map(Uuid),
             position: bytes.try_get_i64().ok()?,
-            expired_before: optional(bytes)?.map(i64::from_be_bytes),
+            expired_before: get_optional(bytes)?.map(i64::from_be_bytes),
             current_at_ms: bytes.try_get_i64().ok()?,
             inputs: Vec::new(),
         };
         while !bytes.is_empty() {
-            checkpoint.inputs.push((text(bytes)?, bytes.try_get_i32().ok()?, bytes.try_get_i64().ok()?));
+            let topic = get_text(bytes)?;
+            let partition = bytes.try_get_i32().ok()?;
+            let offset = bytes.try_get_i64().ok()?;
+            checkpoint.inputs.push((topic, partition, offset));
         }
         Some(Record { id, checkpoint })
     }
@@ -120,17 +128,21 @@ fn put_text(bytes: &mut Vec<u8>, text: &str) {
     bytes.put_slice(text.as_bytes());
 }
 
-fn text(bytes: &mut &[u8]) -> Option<String> {
+fn get_text(bytes: &mut &[u8]) -> Option<String> {
     let length = bytes.try_get_u32().ok()? as usize;
-    Some(str::from_utf8(bytes.split_off(..length)?).ok()?.to_owned())
+    let encoded = bytes.split_off(..length)?;
+    Some(str::from_utf8(encoded).ok()?.to_owned())
 }
 
 fn put_optional<const N: usize>(bytes: &mut Vec<u8>, value: Option<[u8; N]>) {
     bytes.put_u8(value.is_some().into());
-    bytes.extend(value.iter().flatten());
+    if let Some(value) = value {
+        bytes.put_slice(&value);
+    }
 }
 
-fn optional<const N: usize>(bytes: &mut &[u8]) -> Option<Option<[u8; N]>> {
+/// The outer `None` means that the bytes end too early, and the inner one that no value was stored.
+fn get_optional<const N: usize>(bytes: &mut &[u8]) -> Option<Option<[u8; N]>> {
     match bytes.try_get_u8().ok()? {
         0 => Some(None),
         _ => Some(Some(bytes.split_off(..N)?.try_into().ok()?)),

@@ -1,12 +1,12 @@
 //! The writes that are not in tables yet: one numbered file for each memtable.
 //!
-//! The journal of fjall, the database around `lsm-tree`, does not suit. It grows to 64 MB whatever the size of a memtable, a
-//! start reads all of it with a system call for each key, and a start continues in the next file after a damaged one, which
-//! gives a checkpoint without its data.
+//! The journal of fjall, the database around `lsm-tree`, does not suit. It grows to 64 MB whatever the size
+//! of a memtable, a start reads all of it with a system call for each key, and a start continues in the next
+//! file after a damaged one, which gives a checkpoint without its data.
 //!
-//! A write is u64 length, u32 checksum and its changes. A change is u32 length, key, u64 length and value. A write without
-//! changes ends the file, so a start knows that it has all of it. Files are not synced when they end: most are deleted before
-//! they reach the disk.
+//! A write is u64 length, u32 checksum and its changes. A change is u32 length, key, u64 length and value. A
+//! write without changes ends the file, so a start knows that it has all of it. Files are not synced when
+//! they end: most are deleted before they reach the disk.
 
 use std::fs::{self, File};
 use std::io::{self, Write};
@@ -17,9 +17,10 @@ use lsm_tree::checksum::ChecksummedWriter;
 
 const FOLDER: &str = "journal";
 
+/// Size of the length and the checksum with which a write begins.
 const HEAD_BYTES: usize = 12;
 
-/// In place of the length of a value.
+/// Takes the place of the length of the value if a key is deleted.
 const DELETED: u64 = u64::MAX;
 
 /// A key and its value; `None` deletes it.
@@ -41,8 +42,13 @@ impl Changes {
         Changes(encoded)
     }
 
-    /// The key is `prefix` and `rest`.
-    pub fn add(&mut self, prefix: &[u8], (rest, value): Change<'_>) {
+    /// Sets a key, or deletes it if the value is `None`.
+    pub fn add(&mut self, key: &[u8], value: Option<&[u8]>) {
+        self.add_prefixed(&[], key, value);
+    }
+
+    /// As [`Changes::add`], for the key that consists of `prefix` and `rest`.
+    pub fn add_prefixed(&mut self, prefix: &[u8], rest: &[u8], value: Option<&[u8]>) {
         self.0.put_u32((prefix.len() + rest.len()) as u32);
         self.0.extend_from_slice(prefix);
         self.0.extend_from_slice(rest);
@@ -70,7 +76,9 @@ fn decode(mut bytes: &[u8]) -> impl Iterator<Item = Change<'_>> {
 fn first_write(mut bytes: &[u8]) -> Option<&[u8]> {
     let length = bytes.try_get_u64().ok()?;
     let expected = bytes.try_get_u32().ok()?;
-    bytes.get(..usize::try_from(length).ok()?).filter(|changes| checksum(changes) == expected)
+    let length = usize::try_from(length).ok()?;
+    let changes = bytes.get(..length)?;
+    if checksum(changes) == expected { Some(changes) } else { None }
 }
 
 /// A part of XXH3. It is not 0 for no bytes, so zeros after a crash are not the end of a file.
@@ -84,8 +92,8 @@ fn checksum(bytes: &[u8]) -> u32 {
 type Replay<'a> = dyn FnMut(&mut dyn Iterator<Item = Change<'_>>) + 'a;
 
 impl Journal {
-    /// Replays the writes from file `number` on, up to the first that is missing or damaged, and removes the rest. The result
-    /// is durable, so that later writes cannot be followed by removed ones.
+    /// Replays the writes from file `number` on, up to the first that is missing or damaged, and removes the
+    /// rest. The result is durable, so that later writes cannot be followed by removed ones.
     pub fn open(stores: &Path, mut number: u64, replay: &mut Replay<'_>) -> io::Result<Journal> {
         let folder = stores.join(FOLDER);
         let first = number;
@@ -100,7 +108,7 @@ impl Journal {
             }
             number += 1;
         };
-        for other in numbers(&folder)?.into_iter().filter(|other| !(first..=number).contains(other)) {
+        for other in file_numbers(&folder)?.into_iter().filter(|other| !(first..=number).contains(other)) {
             let path = folder.join(other.to_string());
             if other > number {
                 tracing::warn!("Removing {}, because earlier writes are missing", path.display());
@@ -135,7 +143,8 @@ impl Journal {
     }
 }
 
-/// Returns whether the file has its end.
+/// Replays the intact writes of a file, and cuts off the rest. Returns whether it has the write that ends a
+/// file.
 fn recover(file: &File, path: &Path, replay: &mut Replay<'_>) -> io::Result<bool> {
     let bytes = fs::read(path)?;
     let mut position = 0;
@@ -156,14 +165,22 @@ fn recover(file: &File, path: &Path, replay: &mut Replay<'_>) -> io::Result<bool
 /// Removes the files whose writes are in tables.
 pub fn remove_before(stores: &Path, number: u64) -> io::Result<()> {
     let folder = stores.join(FOLDER);
-    let mut earlier = numbers(&folder)?.into_iter().filter(|other| *other < number);
-    earlier.try_for_each(|other| fs::remove_file(folder.join(other.to_string())))
+    for other in file_numbers(&folder)? {
+        if other < number {
+            fs::remove_file(folder.join(other.to_string()))?;
+        }
+    }
+    Ok(())
 }
 
-fn numbers(folder: &Path) -> io::Result<Vec<u64>> {
+/// The numbers of the files of the journal, in no order.
+fn file_numbers(folder: &Path) -> io::Result<Vec<u64>> {
     let mut numbers = Vec::new();
     for entry in fs::read_dir(folder)? {
-        numbers.extend(entry?.file_name().to_string_lossy().parse::<u64>().ok());
+        let name = entry?.file_name();
+        if let Ok(number) = name.to_string_lossy().parse::<u64>() {
+            numbers.push(number);
+        }
     }
     Ok(numbers)
 }

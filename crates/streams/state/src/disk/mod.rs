@@ -1,11 +1,11 @@
 //! Storages on disk, in one LSM tree.
 //!
-//! Each tree has its own memtables, and nothing limits their sum. With one tree, memory and recovery time do not depend
-//! on the number of tasks, and a new storage costs no files. In return, removing a storage does not delete a folder:
-//! [`compactor`] frees its space.
+//! Each tree has its own memtables, and nothing limits their sum. With one tree, memory and recovery time do
+//! not depend on the number of tasks, and a new storage costs no files. In return, removing a storage does
+//! not delete a folder: [`compactor`] frees its space.
 //!
-//! A write goes to the [`journal`] and to the memtable. After any crash the database has all writes up to some point, and none
-//! after it.
+//! A write goes to the [`journal`] and to the memtable. After any crash the database has all writes up to
+//! some point, and none after it.
 
 mod catalog;
 mod compactor;
@@ -35,6 +35,7 @@ pub(crate) struct Disk {
     directory: Arc<Directory>,
     memtable_bytes: usize,
     cache_bytes: usize,
+    /// Opened when it is first needed, so a process with only stores in memory creates none.
     database: Option<Arc<Database>>,
     storages: SortedMap<Name, Arc<DiskStorage>>,
 }
@@ -46,6 +47,7 @@ impl Disk {
         Ok(Disk { directory, memtable_bytes, cache_bytes, database: None, storages })
     }
 
+    /// Never returns `None`; only the replacement in `without_disk.rs` does.
     pub fn storage(&mut self, name: &Name) -> io::Result<Option<Arc<dyn Storage>>> {
         let database = self.database()?;
         let create = || Arc::new(DiskStorage::new(&database, name.clone()));
@@ -53,31 +55,38 @@ impl Disk {
     }
 
     pub fn checkpoints(&mut self) -> io::Result<Vec<(Name, Checkpoint)>> {
-        Ok(self.existing()?.map(|database| database.checkpoints()).unwrap_or_default())
+        let Some(database) = self.existing_database()? else { return Ok(Vec::new()) };
+        Ok(database.checkpoints())
     }
 
     pub fn remove(&mut self, name: &Name) -> io::Result<()> {
         if let Some(storage) = self.storages.remove(name) {
             storage.detach();
         }
-        self.existing()?.map_or(Ok(()), |database| database.remove(name))
+        let Some(database) = self.existing_database()? else { return Ok(()) };
+        database.remove(name)
     }
 
     pub fn close(self) -> io::Result<()> {
-        self.storages.values().for_each(|storage| storage.detach());
-        self.database.map_or(Ok(()), |database| database.close())
+        for storage in self.storages.values() {
+            storage.detach();
+        }
+        let Some(database) = self.database else { return Ok(()) };
+        database.close()
     }
 
-    /// Opens the database if an earlier run has left one.
-    fn existing(&mut self) -> io::Result<Option<Arc<Database>>> {
-        (self.database.is_some() || self.directory.has_stores()?).then(|| self.database()).transpose()
+    /// Opens the database if an earlier run has left one, but does not create it.
+    fn existing_database(&mut self) -> io::Result<Option<Arc<Database>>> {
+        let exists = self.database.is_some() || self.directory.has_stores()?;
+        if exists { self.database().map(Some) } else { Ok(None) }
     }
 
     fn database(&mut self) -> io::Result<Arc<Database>> {
         if let Some(database) = &self.database {
             return Ok(database.clone());
         }
-        let database = Database::open(&self.directory, self.memtable_bytes, self.cache_bytes)?;
-        Ok(self.database.insert(Arc::new(database)).clone())
+        let database = Arc::new(Database::open(&self.directory, self.memtable_bytes, self.cache_bytes)?);
+        self.database = Some(database.clone());
+        Ok(database)
     }
 }

@@ -13,18 +13,18 @@ use lsm_tree::{
     AbstractTree, AnyTree, Cache, CompressionType, Config, DescriptorTable, SeqNo, SequenceNumberCounter,
 };
 
-use super::damage::{TREE_FOLDER, Trouble};
+use super::damage::{DatabaseFault, TREE_FOLDER};
 use super::journal::Change;
 
 const OPEN_FILES_MAX: usize = 256;
 
-/// Lets a flush or compaction drop all that it replaces, because a [`Snapshot`] has its own references. With a lower
-/// watermark, a slow query would keep every memtable that is filled while it runs.
+/// Lets a flush or compaction drop all that it replaces, because a [`Snapshot`] has its own references. With
+/// a lower watermark, a slow query would keep every memtable that is filled while it runs.
 pub const WATERMARK: SeqNo = SeqNo::MAX;
 
 pub type Range = (Bound<Vec<u8>>, Bound<Vec<u8>>);
 
-type Scan = dyn Fn(&Range, Direction, &mut Visitor<'_>) -> Result<(), Trouble>;
+type Scan = dyn Fn(&Range, Direction, &mut Visitor<'_>) -> Result<(), DatabaseFault>;
 
 pub struct Tree {
     lsm: AnyTree,
@@ -33,7 +33,8 @@ pub struct Tree {
     stores: PathBuf,
 }
 
-/// Keeps the memtables and tables of one moment. It has a part of a write that was in progress then.
+/// Keeps the memtables and tables of one moment. If a write was in progress then, it may have only a part of
+/// it.
 pub struct Snapshot {
     seqno: SeqNo,
     /// A closure, because the type that has the references is not exported.
@@ -41,7 +42,11 @@ pub struct Snapshot {
 }
 
 impl Tree {
-    pub fn open(stores: PathBuf, cache_bytes: usize, filters: Arc<dyn Factory>) -> Result<Tree, Trouble> {
+    pub fn open(
+        stores: PathBuf,
+        cache_bytes: usize,
+        filters: Arc<dyn Factory>,
+    ) -> Result<Tree, DatabaseFault> {
         let seqno = SequenceNumberCounter::default();
         let lsm = Config::new(stores.join(TREE_FOLDER), seqno.clone(), SequenceNumberCounter::default())
             .use_cache(Arc::new(Cache::with_capacity_bytes(cache_bytes as u64)))
@@ -80,17 +85,18 @@ impl Tree {
         }
     }
 
-    pub fn get(&self, key: &[u8]) -> Result<Option<Bytes>, Trouble> {
+    pub fn get(&self, key: &[u8]) -> Result<Option<Bytes>, DatabaseFault> {
         // A slice would keep its whole block in memory.
         Ok(self.lsm.get(key, SeqNo::MAX)?.map(|value| Bytes::copy_from_slice(&value)))
     }
 
-    pub fn get_in(&self, snapshot: &Snapshot, key: &[u8]) -> Result<Option<Bytes>, Trouble> {
+    pub fn get_in(&self, snapshot: &Snapshot, key: &[u8]) -> Result<Option<Bytes>, DatabaseFault> {
         // Usually nothing has changed, and this read uses the Bloom filters, which a scan does not.
         let latest = self.get(key)?;
         if self.seqno.get() == snapshot.seqno {
             return Ok(latest);
         }
+        // The value may have changed since, and a snapshot can only be scanned.
         let bound = Bound::Included(key.to_vec());
         let mut found = None;
         snapshot.scan(&(bound.clone(), bound), Direction::Ascending, &mut |_, value| {
@@ -109,7 +115,9 @@ impl Tree {
             let mut entries =
                 lsm_tree::Tree::create_internal_range::<Vec<u8>, Range>(version.clone(), range, seqno, None);
             let is_ascending = direction == Direction::Ascending;
-            while let Some(entry) = if is_ascending { entries.next() } else { entries.next_back() } {
+            loop {
+                let next = if is_ascending { entries.next() } else { entries.next_back() };
+                let Some(entry) = next else { break };
                 let entry = entry?;
                 if !visit(&entry.key.user_key, &entry.value) {
                     break;
@@ -121,7 +129,7 @@ impl Tree {
     }
 
     /// Deletes the tables that have only keys in this range.
-    pub fn drop_tables(&self, keys: std::ops::Range<[u8; 4]>) -> Result<(), Trouble> {
+    pub fn drop_tables(&self, keys: std::ops::Range<[u8; 4]>) -> Result<(), DatabaseFault> {
         self.lsm.drop_range(keys)?;
         // Otherwise their files would stay until the next flush or compaction.
         Ok(self.lsm.get_version_history_lock().maintenance(&self.stores.join(TREE_FOLDER), WATERMARK)?)
@@ -129,12 +137,17 @@ impl Tree {
 }
 
 impl Snapshot {
-    pub fn scan(&self, range: &Range, direction: Direction, visit: &mut Visitor<'_>) -> Result<(), Trouble> {
+    pub fn scan(
+        &self,
+        range: &Range,
+        direction: Direction,
+        visit: &mut Visitor<'_>,
+    ) -> Result<(), DatabaseFault> {
         (self.scan)(range, direction, visit)
     }
 }
 
-/// A crash while the list of tables is replaced leaves one, which `lsm-tree` never deletes.
+/// A crash while the list of tables is replaced leaves a temporary file, which `lsm-tree` never deletes.
 fn remove_temporary_files(folder: &Path) -> io::Result<()> {
     for entry in fs::read_dir(folder)? {
         let entry = entry?;

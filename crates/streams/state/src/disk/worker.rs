@@ -8,11 +8,11 @@ use std::time::Duration;
 
 use lsm_tree::AbstractTree;
 
-use super::damage::Trouble;
+use super::damage::DatabaseFault;
 use super::engine::Engine;
 
-/// Returns whether it has done something.
-type Step = dyn Fn(&Engine) -> Result<bool, Trouble> + Send;
+/// One unit of a thread's work. It returns whether there was anything to do.
+type Step = dyn Fn(&Engine) -> Result<bool, DatabaseFault> + Send;
 
 pub struct Worker {
     engine: Arc<Engine>,
@@ -24,8 +24,9 @@ impl Worker {
         let shared = engine.clone();
         let thread = thread::Builder::new().name(name.to_owned()).spawn(move || {
             let ended = catch_unwind(AssertUnwindSafe(|| run(&shared, &*step)));
-            if let Err(trouble) = ended.unwrap_or_else(|_| Err(Trouble::damage("lsm-tree panicked"))) {
-                shared.fail(trouble);
+            let result = ended.unwrap_or_else(|_| Err(DatabaseFault::damage("lsm-tree panicked")));
+            if let Err(fault) = result {
+                shared.fail(fault);
             }
         })?;
         Ok(Worker { engine: engine.clone(), thread: Some(thread) })
@@ -36,18 +37,21 @@ impl Drop for Worker {
     fn drop(&mut self) {
         self.engine.filters.stop();
         self.engine.signal();
-        // The thread catches its panics.
-        let _ = self.thread.take().map(JoinHandle::join);
+        if let Some(thread) = self.thread.take() {
+            // The thread catches its panics, so this does not fail.
+            let _ = thread.join();
+        }
     }
 }
 
-fn run(engine: &Engine, step: &Step) -> Result<(), Trouble> {
+fn run(engine: &Engine, step: &Step) -> Result<(), DatabaseFault> {
     loop {
         let seen = engine.signals();
         if engine.filters.is_stopped() {
             return Ok(());
         }
-        // Otherwise the tree would free the memtable and delete the tables under a lock that every read needs.
+        // This reference keeps what the step replaces. Without it, the tree would free the memtable and
+        // delete the tables under a lock that every read needs.
         let replaced = engine.tree.lsm().get_version_history_lock().latest_version();
         let has_worked = step(engine)?;
         drop(replaced);
