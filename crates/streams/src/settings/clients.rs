@@ -1,4 +1,7 @@
-//! The options of an application's clients. A longer prefix replaces a shorter one, and that replaces a plain name.
+//! The options of an application's clients.
+//!
+//! A setting can be given with several prefixes, and the most specific one applies:
+//! `restore.consumer.fetch.min.bytes` replaces `consumer.fetch.min.bytes`, which replaces `fetch.min.bytes`.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,12 +12,9 @@ use klamm_client_core::consumer::{IsolationLevel, OffsetReset};
 use klamm_client_core::properties::{self, Properties, PropertiesFault, PropertiesNote};
 use klamm_client_core::{Cluster, ClusterOptions, ConsumerOptions, ProducerOptions, Security};
 
-use super::given::{Entry, Given, refusal};
+use super::given::{Entry, GivenSettings, refusal};
 use super::other::{self, Treatment};
 use crate::error::{Error, ErrorKind, Result};
-
-/// `group.instance.id` and `max.poll.interval.ms`.
-type Membership = (Option<String>, Duration);
 
 const PREFIXES: [&str; 6] =
     ["consumer.", "main.consumer.", "restore.consumer.", "global.consumer.", "producer.", "admin."];
@@ -41,11 +41,11 @@ impl<T> Client<T> {
 pub struct Clients {
     /// Reads the inputs of tasks.
     pub main: Client<ConsumerOptions>,
-    /// Reads committed records, and never resets an offset.
+    /// Restores stores. It reads only committed records, and never resets an offset.
     pub restore: Client<ConsumerOptions>,
-    /// Never resets an offset.
+    /// Reads the topics of global tables. It never resets an offset.
     pub global: Client<ConsumerOptions>,
-    /// It has no transactional id yet.
+    /// Writes outputs and changelogs. The runtime adds the transactional id.
     pub producer: Client<ProducerOptions>,
     pub admin: Client<()>,
     /// Kafka: `group.instance.id`. Each thread adds its number.
@@ -54,43 +54,68 @@ pub struct Clients {
     pub poll_interval_max: Duration,
 }
 
-/// The settings that are left for clients, each with its prefix.
-struct Layers<'a> {
+/// The settings that remain for clients after Streams has taken its own.
+struct ClientSettings<'a> {
     config: &'a Config,
     application_id: &'a str,
-    entries: Vec<(&'static str, &'a str, &'a str)>,
+    settings: Vec<PrefixedSetting<'a>>,
 }
 
-type Read<T> = Result<(T, ClusterOptions, Vec<PropertiesNote>), PropertiesFault>;
+struct PrefixedSetting<'a> {
+    /// One of [`PREFIXES`], or empty for a setting of all clients.
+    prefix: &'static str,
+    /// The name without the prefix.
+    name: &'a str,
+    value: &'a str,
+}
+
+/// What the client library has read from the properties of one client.
+struct Parsed<T> {
+    options: T,
+    cluster_options: ClusterOptions,
+    notes: Vec<PropertiesNote>,
+}
+
+/// The settings of a consumer that Streams applies to its own members of the group.
+#[derive(Default)]
+struct Membership {
+    /// Kafka: `group.instance.id`
+    instance_id: Option<String>,
+    /// Kafka: `max.poll.interval.ms`
+    poll_interval_max: Duration,
+}
 
 impl Clients {
-    /// Takes all remaining settings. `transaction` is the usual duration of transactions, if there are any.
-    pub(super) fn of<'a>(
-        given: &mut Given<'a>,
+    /// Takes all remaining settings. `transaction_interval` is the commit interval if the application uses
+    /// transactions.
+    pub(super) fn take<'a>(
+        given: &mut GivenSettings<'a>,
         config: &'a Config,
         application_id: &'a str,
-        transaction: Option<Duration>,
+        transaction_interval: Option<Duration>,
     ) -> Result<Clients> {
         if config.has_extensions() {
             return Err(refusal("Streams applies no partitioner, assignor or interceptor of a Config"));
         }
-        let mut layers = Layers { config, application_id, entries: Vec::new() };
-        given.rest().into_iter().try_for_each(|entry| layers.add(entry))?;
-        let (mut main, group) = layers.consumer("main.consumer.", transaction.is_some())?;
-        let (mut restore, _) = layers.consumer("restore.consumer.", transaction.is_some())?;
-        let (mut global, _) = layers.consumer("global.consumer.", transaction.is_some())?;
+        let mut settings = ClientSettings { config, application_id, settings: Vec::new() };
+        for entry in given.take_rest() {
+            settings.add(entry)?;
+        }
+        let is_exactly_once = transaction_interval.is_some();
+        let (mut main, membership) = settings.consumer("main.consumer.", is_exactly_once)?;
+        let (mut restore, _) = settings.consumer("restore.consumer.", is_exactly_once)?;
+        let (mut global, _) = settings.consumer("global.consumer.", is_exactly_once)?;
         restore.options.isolation_level = IsolationLevel::ReadCommitted;
         restore.options.offset_reset = OffsetReset::Fail;
         global.options.offset_reset = OffsetReset::Fail;
         for consumer in [&mut main, &mut restore, &mut global] {
             consumer.options.create_topics = false;
         }
-        let admin = |given: &Properties| properties::admin(given).map(|it| ((), it.cluster, it.notes));
         Ok(Clients {
-            producer: layers.producer(transaction)?,
-            admin: layers.client(&["admin."], &[], &admin)?,
-            instance_id: group.0,
-            poll_interval_max: group.1,
+            producer: settings.producer(transaction_interval)?,
+            admin: settings.client(&["admin."], &[], parse_admin)?,
+            instance_id: membership.instance_id,
+            poll_interval_max: membership.poll_interval_max,
             main,
             restore,
             global,
@@ -103,20 +128,22 @@ impl Clients {
     }
 }
 
-impl<'a> Layers<'a> {
-    fn add(&mut self, Entry { name: full, value, is_from_file }: Entry<'a>) -> Result<()> {
-        let prefix = PREFIXES.into_iter().find(|prefix| full.starts_with(prefix)).unwrap_or_default();
-        let name = &full[prefix.len()..];
-        match other::of_streams(full, value)
+impl<'a> ClientSettings<'a> {
+    /// Keeps a setting that a client applies. Any other setting is logged or refused.
+    fn add(&mut self, entry: Entry<'a>) -> Result<()> {
+        let Entry { name: full_name, value, is_from_file } = entry;
+        let prefix = PREFIXES.into_iter().find(|prefix| full_name.starts_with(prefix)).unwrap_or_default();
+        let name = &full_name[prefix.len()..];
+        let treatment = other::of_streams(full_name, value)
             .or_else(|| other::of_client(name, value))
-            .or_else(|| other::of_one_consumer(prefix, name, value))
-        {
-            Some(Treatment::Logged(reason)) => tracing::warn!("{full} has no effect: {reason}"),
-            Some(Treatment::Refused(way)) => {
-                return Err(refusal(format!("{full}={value} is not supported: {way}")));
+            .or_else(|| other::of_other_consumer(prefix, name, value));
+        match treatment {
+            Some(Treatment::Logged(reason)) => tracing::warn!("{full_name} has no effect: {reason}"),
+            Some(Treatment::Refused(advice)) => {
+                return Err(refusal(format!("{full_name}={value} is not supported: {advice}")));
             }
             None => match problem(prefix, name) {
-                None => self.entries.push((prefix, name, value)),
+                None => self.settings.push(PrefixedSetting { prefix, name, value }),
                 Some(problem) if is_from_file || name.starts_with("metric") => tracing::warn!("{problem}"),
                 Some(problem) => return Err(refusal(problem)),
             },
@@ -124,36 +151,43 @@ impl<'a> Layers<'a> {
         Ok(())
     }
 
+    /// Builds the options of one client. `prefixes` are those that apply to it, the most specific one last.
     fn client<T>(
         &self,
         prefixes: &[&str],
         defaults: &[(&str, &str)],
-        read: &dyn Fn(&Properties) -> Read<T>,
+        parse: fn(&Properties) -> Result<Parsed<T>, PropertiesFault>,
     ) -> Result<Client<T>> {
-        let mut entries = [&[("client.id", self.application_id)], defaults].concat();
+        // A later entry replaces an earlier one: first come the defaults, then the plain names, then each
+        // prefix.
+        let mut entries = vec![("client.id", self.application_id)];
+        entries.extend_from_slice(defaults);
         for prefix in [""].iter().chain(prefixes) {
-            entries.extend(self.entries.iter().filter(|it| it.0 == *prefix).map(|it| (it.1, it.2)));
+            for setting in self.settings.iter().filter(|setting| setting.prefix == *prefix) {
+                entries.push((setting.name, setting.value));
+            }
         }
         let checked =
             self.config.engine_settings(&entries).map_err(|error| Error::new(ErrorKind::Config, error))?;
-        let (options, cluster_options, notes) =
-            read(&checked.properties).map_err(|fault| Error::new(ErrorKind::Config, fault))?;
+        let Parsed { options, cluster_options, notes } =
+            parse(&checked.properties).map_err(|fault| Error::new(ErrorKind::Config, fault))?;
         for note in notes {
             let PropertiesNote::Unused { names } = note else {
                 tracing::warn!("{note}");
                 continue;
             };
-            let is_misplaced = |it: &&(&str, &str, &str)| {
-                prefixes.last() == Some(&it.0) && names.iter().any(|name| name == it.1)
-            };
-            for (prefix, name, _) in self.entries.iter().filter(is_misplaced) {
-                tracing::warn!("{prefix}{name} has no effect: it is a setting of another kind of client");
+            // Settings for several clients may well be unused by this one. A setting with its own prefix is a
+            // mistake.
+            for PrefixedSetting { prefix, name, .. } in &self.settings {
+                let has_own_prefix = prefixes.last() == Some(prefix);
+                if has_own_prefix && names.iter().any(|unused| unused == *name) {
+                    tracing::warn!("{prefix}{name} has no effect: it is a setting of another kind of client");
+                }
             }
         }
         Ok(Client { options, cluster_options, security: checked.security, connector: checked.connector })
     }
 
-    /// Also returns `group.instance.id` and `max.poll.interval.ms`.
     fn consumer(&self, prefix: &str, is_exactly_once: bool) -> Result<(Client<ConsumerOptions>, Membership)> {
         let defaults = [
             ("group.id", self.application_id),
@@ -161,52 +195,77 @@ impl<'a> Layers<'a> {
             ("max.poll.records", "1000"),
             ("isolation.level", if is_exactly_once { "read_committed" } else { "read_uncommitted" }),
         ];
-        let read = |given: &Properties| {
-            properties::consumer(given).map(|it| ((it.consumer, it.group), it.cluster, it.notes))
-        };
-        let Client { options: (options, group), cluster_options, security, connector } =
-            self.client(&["consumer.", prefix], &defaults, &read)?;
+        let client = self.client(&["consumer.", prefix], &defaults, parse_consumer)?;
+        let Client { options: (options, membership), cluster_options, security, connector } = client;
         if is_exactly_once && options.isolation_level != IsolationLevel::ReadCommitted {
             return Err(refusal("processing.guarantee=exactly_once_v2 needs isolation.level=read_committed"));
         }
-        let group = group.map(|group| (group.group_instance_id, group.rebalance_timeout)).unwrap_or_default();
-        Ok((Client { options, cluster_options, security, connector }, group))
+        Ok((Client { options, cluster_options, security, connector }, membership))
     }
 
-    fn producer(&self, transaction: Option<Duration>) -> Result<Client<ProducerOptions>> {
-        const DEFAULTS: [(&str, &str); 4] = [
-            ("linger.ms", "100"),
-            ("delivery.timeout.ms", "2147483647"),
-            ("enable.idempotence", "true"),
-            ("transaction.timeout.ms", "10000"),
-        ];
-        let defaults = if transaction.is_some() { &DEFAULTS } else { &DEFAULTS[..1] };
-        let read =
-            |given: &Properties| properties::producer(given).map(|it| (it.producer, it.cluster, it.notes));
-        let mut producer = self.client(&["producer."], defaults, &read)?;
+    fn producer(&self, transaction_interval: Option<Duration>) -> Result<Client<ProducerOptions>> {
+        let mut defaults = vec![("linger.ms", "100")];
+        if transaction_interval.is_some() {
+            defaults.push(("delivery.timeout.ms", "2147483647"));
+            defaults.push(("enable.idempotence", "true"));
+            defaults.push(("transaction.timeout.ms", "10000"));
+        }
+        let mut producer = self.client(&["producer."], &defaults, parse_producer)?;
         // A deleted topic would return with the brokers' number of partitions and retention.
         producer.options.create_topics = false;
-        match transaction {
-            Some(_) if !producer.options.idempotent => {
-                Err(refusal("processing.guarantee=exactly_once_v2 needs enable.idempotence=true"))
-            }
-            Some(interval) if interval >= producer.options.transaction_timeout => Err(refusal(format!(
-                "commit.interval.ms={} must be less than transaction.timeout.ms={}, or every transaction is aborted",
-                interval.as_millis(),
-                producer.options.transaction_timeout.as_millis()
-            ))),
-            None if !producer.options.idempotent && producer.options.in_flight_max > 1 => {
-                tracing::warn!(
-                    "Without acks=all and enable.idempotence=true, a retry can put an older value of a key after a newer \
-                     one, also in changelogs"
-                );
-                Ok(producer)
-            }
-            _ => Ok(producer),
-        }
+        check_producer(&producer.options, transaction_interval)?;
+        Ok(producer)
     }
 }
 
+/// Refuses options with which transactions cannot work, and warns about options with which records can be
+/// reordered.
+fn check_producer(options: &ProducerOptions, transaction_interval: Option<Duration>) -> Result<()> {
+    let Some(interval) = transaction_interval else {
+        if !options.idempotent && options.in_flight_max > 1 {
+            tracing::warn!(
+                "Without acks=all and enable.idempotence=true, a retry can put an older value of a key after a newer \
+                 one, also in changelogs"
+            );
+        }
+        return Ok(());
+    };
+    if !options.idempotent {
+        return Err(refusal("processing.guarantee=exactly_once_v2 needs enable.idempotence=true"));
+    }
+    if interval >= options.transaction_timeout {
+        return Err(refusal(format!(
+            "commit.interval.ms={} must be less than transaction.timeout.ms={}, or every transaction is aborted",
+            interval.as_millis(),
+            options.transaction_timeout.as_millis()
+        )));
+    }
+    Ok(())
+}
+
+fn parse_admin(given: &Properties) -> Result<Parsed<()>, PropertiesFault> {
+    let settings = properties::admin(given)?;
+    Ok(Parsed { options: (), cluster_options: settings.cluster, notes: settings.notes })
+}
+
+fn parse_producer(given: &Properties) -> Result<Parsed<ProducerOptions>, PropertiesFault> {
+    let settings = properties::producer(given)?;
+    Ok(Parsed { options: settings.producer, cluster_options: settings.cluster, notes: settings.notes })
+}
+
+fn parse_consumer(given: &Properties) -> Result<Parsed<(ConsumerOptions, Membership)>, PropertiesFault> {
+    let settings = properties::consumer(given)?;
+    let membership = match settings.group {
+        Some(group) => {
+            Membership { instance_id: group.group_instance_id, poll_interval_max: group.rebalance_timeout }
+        }
+        None => Membership::default(),
+    };
+    let options = (settings.consumer, membership);
+    Ok(Parsed { options, cluster_options: settings.cluster, notes: settings.notes })
+}
+
+/// Says why no client applies this setting, or returns `None` if one does.
 fn problem(prefix: &str, name: &str) -> Option<String> {
     let problem = Config::problem_of(name)?;
     Some(match prefix {

@@ -20,63 +20,72 @@ pub struct Entry<'a> {
     pub is_from_file: bool,
 }
 
-pub struct Given<'a>(Vec<Entry<'a>>);
+/// The settings that were not taken yet, sorted by name.
+pub struct GivenSettings<'a>(Vec<Entry<'a>>);
 
-impl<'a> Given<'a> {
-    pub fn of(config: &'a Config) -> Given<'a> {
-        Given(
-            config.entries().map(|(name, value, is_from_file)| Entry { name, value, is_from_file }).collect(),
-        )
+impl<'a> GivenSettings<'a> {
+    pub fn new(config: &'a Config) -> GivenSettings<'a> {
+        let entries = config.entries().map(|(name, value, is_from_file)| Entry { name, value, is_from_file });
+        GivenSettings(entries.collect())
     }
 
-    /// An empty value counts as none.
-    pub fn text(&mut self, name: &str) -> Option<&'a str> {
-        let entry = self.0.remove(self.0.iter().position(|entry| entry.name == name)?);
-        Some(entry.value.trim()).filter(|value| !value.is_empty())
+    /// Takes a setting, and returns its trimmed value. An empty value counts as not set.
+    pub fn take_text(&mut self, name: &str) -> Option<&'a str> {
+        let index = self.0.iter().position(|entry| entry.name == name)?;
+        let entry = self.0.remove(index);
+        let value = entry.value.trim();
+        if value.is_empty() { None } else { Some(value) }
     }
 
-    /// The first choice is the default.
-    pub fn one_of(&mut self, name: &str, choices: &[&'static str]) -> Result<&'static str> {
-        let Some(text) = self.text(name) else { return Ok(choices[0]) };
+    /// Takes a setting whose value is one of `choices`, in upper or lower case. The first choice is the
+    /// default.
+    pub fn take_one_of(&mut self, name: &str, choices: &[&'static str]) -> Result<&'static str> {
+        let Some(text) = self.take_text(name) else { return Ok(choices[0]) };
         let found = choices.iter().find(|choice| choice.eq_ignore_ascii_case(text));
         found.copied().ok_or_else(|| invalid(name, text, choices.join(" or ")))
     }
 
-    pub fn number<T: FromStr + PartialOrd + Display>(
+    pub fn take_number<T: FromStr + PartialOrd + Display>(
         &mut self,
         name: &str,
         default: T,
         range: RangeInclusive<T>,
     ) -> Result<T> {
-        let Some(text) = self.text(name) else { return Ok(default) };
-        let number = text.parse().ok().filter(|number| range.contains(number));
-        number.ok_or_else(|| {
-            invalid(name, text, format_args!("a number from {} to {}", range.start(), range.end()))
-        })
+        let Some(text) = self.take_text(name) else { return Ok(default) };
+        match text.parse::<T>() {
+            Ok(number) if range.contains(&number) => Ok(number),
+            _ => Err(invalid(name, text, format_args!("a number from {} to {}", range.start(), range.end()))),
+        }
     }
 
-    pub fn millis(&mut self, name: &str, default: u64) -> Result<Duration> {
-        Ok(Duration::from_millis(self.number(name, default, 0..=u64::MAX)?).min(FOREVER))
+    pub fn take_millis(&mut self, name: &str, default: u64) -> Result<Duration> {
+        let millis = self.take_number(name, default, 0..=u64::MAX)?;
+        Ok(Duration::from_millis(millis).min(FOREVER))
     }
 
-    /// The settings with this prefix, without it, sorted by name.
-    pub fn with_prefix(&mut self, prefix: &str) -> Vec<(String, String)> {
+    /// Takes all settings whose names have this prefix. Returns them without the prefix, sorted by name.
+    pub fn take_with_prefix(&mut self, prefix: &str) -> Vec<(String, String)> {
         let found = self.0.extract_if(.., |entry| entry.name.starts_with(prefix));
         found.map(|entry| (entry.name[prefix.len()..].to_owned(), entry.value.to_owned())).collect()
     }
 
     /// Refuses variables of `config.providers` in the settings that were taken. Only clients replace them.
     pub fn refuse_variables(&self, config: &Config) -> Result<()> {
-        let is_left = |name: &str| self.0.iter().any(|entry| entry.name == name);
-        match config.entries().find(|(name, value, _)| value.contains("${") && !is_left(name)) {
-            Some((name, ..)) if is_left("config.providers") => Err(refusal(format!(
-                "{name} has a variable, and config.providers applies only to the settings of clients"
-            ))),
-            _ => Ok(()),
+        let is_remaining = |name: &str| self.0.iter().any(|entry| entry.name == name);
+        if !is_remaining("config.providers") {
+            return Ok(());
         }
+        for (name, value, _) in config.entries() {
+            if value.contains("${") && !is_remaining(name) {
+                return Err(refusal(format!(
+                    "{name} has a variable, and config.providers applies only to the settings of clients"
+                )));
+            }
+        }
+        Ok(())
     }
 
-    pub fn rest(&mut self) -> Vec<Entry<'a>> {
+    pub fn take_rest(&mut self) -> Vec<Entry<'a>> {
         std::mem::take(&mut self.0)
     }
 }
@@ -85,7 +94,8 @@ pub fn refusal(message: impl Into<String>) -> Error {
     Error::new(ErrorKind::Config, message.into())
 }
 
-/// Shows the value, so it is not for secrets.
+/// The error for an invalid value. Its message shows the value, so it must not be used for secrets (invariant
+/// 69).
 pub fn invalid(name: &str, value: &str, expected: impl Display) -> Error {
     refusal(format!("Invalid value {value} for configuration {name}: expected {expected}"))
 }

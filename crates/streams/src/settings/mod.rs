@@ -20,7 +20,7 @@ use klamm_streams_task::Options;
 use klamm_streams_task::plan::is_topic_name;
 
 pub use clients::Clients;
-use given::Given;
+use given::GivenSettings;
 pub use topics::InternalTopics;
 
 use crate::error::Result;
@@ -82,88 +82,116 @@ pub struct MemberSettings {
 impl Settings {
     /// Reads the files of TLS and SASL, and logs settings that have no effect.
     pub fn of(config: &Config, topology: &Topology) -> Result<Settings> {
-        let given = &mut Given::of(config);
+        // Each step takes the settings that it knows out of `given`.
+        let given = &mut GivenSettings::new(config);
         let application_id = application_id(given, topology)?;
-        let protocol = match given.one_of("group.protocol", &["streams", "none"])? {
+        let protocol = match given.take_one_of("group.protocol", &["streams", "none"])? {
             "none" => Protocol::None,
             _ => Protocol::Streams,
         };
-        let guarantee = given.one_of("processing.guarantee", &["at_least_once", "exactly_once_v2"])?;
+        let guarantee = given.take_one_of("processing.guarantee", &["at_least_once", "exactly_once_v2"])?;
         let is_exactly_once = guarantee == "exactly_once_v2";
-        let commit_interval = given.millis("commit.interval.ms", 100)?;
-        let state = StateSettings::of(given, &application_id)?;
-        let mut settings = Settings {
+        let commit_interval = given.take_millis("commit.interval.ms", 100)?;
+        let state = StateSettings::take(given, &application_id)?;
+        let threads = given.take_number("num.stream.threads", 1, 1..=1024)?;
+        let purge_interval = given.take_millis("repartition.purge.interval.ms", 30_000)?;
+        let task_timeout = given.take_millis("task.timeout.ms", 300_000)?;
+        let member = MemberSettings::take(given)?;
+        let is_cached = state.cache_bytes > 0;
+        let mut options = processing::options(given, topology, is_cached)?;
+        let internal_topics = InternalTopics::take(given)?;
+
+        // The clients come last, because they take or refuse all other names.
+        given.refuse_variables(config)?;
+        let transaction_interval = is_exactly_once.then_some(commit_interval);
+        let clients = Clients::take(given, config, &application_id, transaction_interval)?;
+
+        if protocol == Protocol::None {
+            warn_about_group_settings(config);
+        }
+        options.record_bytes_max = clients.record_bytes_max();
+        // Only sessions keep data in memory across commits. They get an eighth of the share of uncommitted
+        // changes, which is a quarter of the memory.
+        let has_sessions = topology.plan.stores.iter().any(|store| store.layout.moves_entries());
+        options.memo_bytes_max = if has_sessions { state.memory_bytes / 32 } else { 0 };
+        Ok(Settings {
+            application_id,
             protocol,
             is_exactly_once,
-            threads: given.number("num.stream.threads", 1, 1..=1024)?,
+            threads,
             commit_interval,
-            purge_interval: given.millis("repartition.purge.interval.ms", 30_000)?,
-            task_timeout: given.millis("task.timeout.ms", 300_000)?,
-            member: MemberSettings::of(given)?,
-            options: processing::options(given, topology, state.cache_bytes > 0)?,
-            internal_topics: InternalTopics::of(given)?,
-            // This comes last, because it takes or refuses all other names.
-            clients: {
-                given.refuse_variables(config)?;
-                Clients::of(given, config, &application_id, is_exactly_once.then_some(commit_interval))?
-            },
+            purge_interval,
+            task_timeout,
             state,
-            application_id,
-        };
-        settings.options.record_bytes_max = settings.clients.record_bytes_max();
-        for (name, ..) in
-            config.entries().filter(|it| protocol == Protocol::None && other::needs_streams_group(it.0))
-        {
-            tracing::warn!("{name} has no effect: group.protocol is none");
-        }
-        // An eighth of the share of uncommitted changes.
-        let has_sessions = topology.plan.stores.iter().any(|store| store.layout.moves_entries());
-        settings.options.memo_bytes_max = if has_sessions { settings.state.memory_bytes / 32 } else { 0 };
-        Ok(settings)
+            member,
+            options,
+            internal_topics,
+            clients,
+        })
     }
 }
 
-fn application_id(given: &mut Given<'_>, topology: &Topology) -> Result<String> {
+fn warn_about_group_settings(config: &Config) {
+    for (name, ..) in config.entries() {
+        if other::needs_streams_group(name) {
+            tracing::warn!("{name} has no effect: group.protocol is none");
+        }
+    }
+}
+
+fn application_id(given: &mut GivenSettings<'_>, topology: &Topology) -> Result<String> {
     const NAME: &str = "application.id";
-    let missing = || given::refusal("application.id must be set: it names the group and the internal topics");
-    let id = given.text(NAME).ok_or_else(missing)?;
+    let Some(id) = given.take_text(NAME) else {
+        return Err(given::refusal("application.id must be set: it names the group and the internal topics"));
+    };
     if !is_topic_name(id) {
         return Err(given::invalid(NAME, id, "letters, digits, '.', '_' and '-', because it names topics"));
     }
-    let internal = topology.plan.topics.iter().filter(|topic| topics::is_internal(topic.kind));
-    match internal.map(|topic| format!("{id}-{}", topic.name)).find(|name| !is_topic_name(name)) {
-        Some(name) => {
-            Err(given::refusal(format!("application.id is too long: {name} has more than 249 characters")))
+    for topic in topology.plan.topics.iter().filter(|topic| topics::is_internal(topic.kind)) {
+        // Both parts are valid names, so only the length can be wrong.
+        let name = format!("{id}-{}", topic.name);
+        if !is_topic_name(&name) {
+            let message = format!("application.id is too long: {name} has more than 249 characters");
+            return Err(given::refusal(message));
         }
-        None => Ok(id.to_owned()),
     }
+    Ok(id.to_owned())
 }
 
 impl StateSettings {
-    fn of(given: &mut Given<'_>, application_id: &str) -> Result<StateSettings> {
-        let root =
-            given.text("state.dir").map_or_else(|| std::env::temp_dir().join("kafka-streams"), PathBuf::from);
-        let former = given.number("cache.max.bytes.buffering", 10 << 20, 0..=usize::MAX)?;
-        let uncommitted = given.number("statestore.uncommitted.max.bytes", 64 << 20, -1..=i64::MAX)?;
+    fn take(given: &mut GivenSettings<'_>, application_id: &str) -> Result<StateSettings> {
+        let root = match given.take_text("state.dir") {
+            Some(directory) => PathBuf::from(directory),
+            None => std::env::temp_dir().join("kafka-streams"),
+        };
+        // This is the former name of `statestore.cache.max.bytes`, which replaces it if both are set.
+        let cache_bytes_default = given.take_number("cache.max.bytes.buffering", 10 << 20, 0..=usize::MAX)?;
+        // The value -1 sets no limit, and becomes `usize::MAX` below.
+        let uncommitted = given.take_number("statestore.uncommitted.max.bytes", 64 << 20, -1..=i64::MAX)?;
         Ok(StateSettings {
             directory: root.join(application_id),
-            memory_bytes: given.number("state.memory.bytes", 256 << 20, 1 << 20..=usize::MAX)?,
-            cache_bytes: given.number("statestore.cache.max.bytes", former, 0..=usize::MAX)?,
+            memory_bytes: given.take_number("state.memory.bytes", 256 << 20, 1 << 20..=usize::MAX)?,
+            cache_bytes: given.take_number(
+                "statestore.cache.max.bytes",
+                cache_bytes_default,
+                0..=usize::MAX,
+            )?,
             uncommitted_bytes: usize::try_from(uncommitted).unwrap_or(usize::MAX),
-            cleanup_delay: given.millis("state.cleanup.delay.ms", 600_000)?,
+            cleanup_delay: given.take_millis("state.cleanup.delay.ms", 600_000)?,
         })
     }
 }
 
 impl MemberSettings {
-    fn of(given: &mut Given<'_>) -> Result<MemberSettings> {
+    fn take(given: &mut GivenSettings<'_>) -> Result<MemberSettings> {
         const SERVER: &str = "application.server";
-        let endpoint = |text: &str| text.parse().map_err(|_| given::invalid(SERVER, text, "host:port"));
-        Ok(MemberSettings {
-            endpoint: given.text(SERVER).map(endpoint).transpose()?,
-            tags: given.with_prefix("client.tag."),
-            sends_description: given.one_of("topology.description.push.enabled", &["true", "false"])?
-                == "true",
-        })
+        let mut endpoint = None;
+        if let Some(text) = given.take_text(SERVER) {
+            let address = text.parse::<Address>().map_err(|_| given::invalid(SERVER, text, "host:port"))?;
+            endpoint = Some(address);
+        }
+        let tags = given.take_with_prefix("client.tag.");
+        let push_enabled = given.take_one_of("topology.description.push.enabled", &["true", "false"])?;
+        Ok(MemberSettings { endpoint, tags, sends_description: push_enabled == "true" })
     }
 }

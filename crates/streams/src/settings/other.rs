@@ -3,18 +3,20 @@
 /// What happens to a setting, with the reason or the alternative.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Treatment {
-    /// Results are the same without it.
+    /// Results are the same without the setting, so it only causes a warning with this reason.
     Logged(&'static str),
-    /// Results could differ without it.
+    /// Results could differ without the setting, so the application does not start. The text says what to do
+    /// instead.
     Refused(&'static str),
 }
 
 use Treatment::{Logged, Refused};
 
-/// For names of `StreamsConfig`.
+/// Returns the treatment of a setting of `StreamsConfig`, or `None` if it is not listed here.
 pub fn of_streams(name: &str, value: &str) -> Option<Treatment> {
-    let is =
-        |default: &str| value.trim().rsplit('.').next().is_some_and(|it| it.eq_ignore_ascii_case(default));
+    // The value may be the name of a Java class, whose package is ignored.
+    let short_value = value.trim().rsplit('.').next().unwrap_or_default();
+    let value_is = |expected: &str| short_value.eq_ignore_ascii_case(expected);
     Some(match name {
         "num.standby.replicas" => {
             Logged("set streams.num.standby.replicas for the group, with kafka-configs")
@@ -38,15 +40,15 @@ pub fn of_streams(name: &str, value: &str) -> Option<Treatment> {
         "upgrade.from" => Logged("the formats are always those of Kafka Streams 4.4"),
         "window.size.ms" => Logged("windowed keys carry no end"),
         "processing.exception.handler.global.enabled" => Logged("global tables run no processors"),
-        "default.key.serde" | "default.value.serde" | "windowed.inner.class.serde" => Logged(TYPES),
-        _ if name.starts_with("default.list.") => Logged(TYPES),
-        "default.timestamp.extractor" if is("FailOnInvalidTimestamp") => Logged("this is the default"),
+        "default.key.serde" | "default.value.serde" | "windowed.inner.class.serde" => Logged(FORMATS_BY_TYPE),
+        _ if name.starts_with("default.list.") => Logged(FORMATS_BY_TYPE),
+        "default.timestamp.extractor" if value_is("FailOnInvalidTimestamp") => Logged("this is the default"),
         "default.timestamp.extractor" => Refused("call Topic::time"),
-        "topology.optimization" if is("none") => Logged("this is the default"),
+        "topology.optimization" if value_is("none") => Logged("this is the default"),
         "topology.optimization" => {
             Refused("build the optimised topology, with the names that Java has given to it")
         }
-        "dsl.store.format" if is("default") => Logged("this is the default"),
+        "dsl.store.format" if value_is("default") => Logged("this is the default"),
         "dsl.store.format" => Refused("stores keep no headers"),
         "default.client.supplier" => Refused("call Config::connector"),
         "processor.wrapper.class" => Refused("wrap the Processor in your code"),
@@ -54,11 +56,11 @@ pub fn of_streams(name: &str, value: &str) -> Option<Treatment> {
     })
 }
 
-const TYPES: &str = "the types of keys and values select their formats";
+const FORMATS_BY_TYPE: &str = "the types of keys and values select their formats";
 
-/// For names of clients, without their prefix.
+/// As [`of_streams`], for a setting of a client. `name` is without its prefix.
 pub fn of_client(name: &str, value: &str) -> Option<Treatment> {
-    let is = |expected: &str| value.trim().eq_ignore_ascii_case(expected);
+    let value_is = |expected: &str| value.trim().eq_ignore_ascii_case(expected);
     Some(match name {
         "group.id" => Logged("the group is named by application.id"),
         "group.protocol" => Logged("set group.protocol without a prefix"),
@@ -75,10 +77,10 @@ pub fn of_client(name: &str, value: &str) -> Option<Treatment> {
             Logged("it is for other consumers")
         }
         "enable.metrics.push" => Logged("no metrics are sent to the brokers"),
-        "acks" | "request.required.acks" if is("0") => {
+        "acks" | "request.required.acks" if value_is("0") => {
             Refused("a commit needs the offsets of the written records")
         }
-        "partitioner.ignore.keys" if is("false") => Logged("this is the default"),
+        "partitioner.ignore.keys" if value_is("false") => Logged("this is the default"),
         "partitioner" | "partitioner.class" | "partitioner.ignore.keys" => {
             Refused("keys are placed by murmur2")
         }
@@ -87,11 +89,15 @@ pub fn of_client(name: &str, value: &str) -> Option<Treatment> {
     })
 }
 
-/// For names that only the main consumer applies.
-pub fn of_one_consumer(prefix: &str, name: &str, value: &str) -> Option<Treatment> {
+/// As [`of_client`], for a setting that only the main consumer applies, but that has the prefix of another
+/// consumer.
+pub fn of_other_consumer(prefix: &str, name: &str, value: &str) -> Option<Treatment> {
     let is_restore = prefix == "restore.consumer.";
+    let is_global = prefix == "global.consumer.";
+    if !is_restore && !is_global {
+        return None;
+    }
     Some(match name {
-        _ if !is_restore && prefix != "global.consumer." => return None,
         "auto.offset.reset" => Logged("stores are always read from the start of their topics"),
         "group.instance.id" | "max.poll.interval.ms" => {
             Logged("only the main consumer is a member of the group")
@@ -103,10 +109,10 @@ pub fn of_one_consumer(prefix: &str, name: &str, value: &str) -> Option<Treatmen
     })
 }
 
-/// For names that only members of a streams group apply, with or without a prefix.
+/// Whether only members of a streams group apply this setting. `name` may have a prefix.
 pub fn needs_streams_group(name: &str) -> bool {
     let endings = ["group.instance.id", "max.poll.interval.ms", "topology.description.push.enabled"];
     name == "application.server"
         || name.starts_with("client.tag.")
-        || endings.iter().any(|it| name.ends_with(it))
+        || endings.iter().any(|ending| name.ends_with(ending))
 }

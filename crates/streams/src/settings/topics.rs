@@ -3,17 +3,18 @@
 use klamm_base::SortedMap;
 use klamm_streams_task::plan::TopicKind;
 
-use super::given::{Given, invalid};
+use super::given::{GivenSettings, invalid};
 use crate::error::Result;
 
 #[derive(Clone, Debug)]
 pub struct InternalTopics {
-    /// -1: the default of the brokers.
+    /// With -1, the brokers apply their default.
     pub replication_factor: i16,
-    /// Unclaimed changelogs whose state the user has given up.
+    /// The changelogs in `abandoned.changelog.topics`, whose state the user has given up.
     pub abandoned: Vec<String>,
     /// The settings with the prefix `topic.`.
     given: Vec<(String, String)>,
+    /// Time for which a changelog of windows keeps records longer than its store.
     additional_retention_ms: i64,
 }
 
@@ -22,29 +23,32 @@ pub fn is_internal(kind: TopicKind) -> bool {
 }
 
 impl InternalTopics {
-    pub(super) fn of(given: &mut Given<'_>) -> Result<InternalTopics> {
+    pub(super) fn take(given: &mut GivenSettings<'_>) -> Result<InternalTopics> {
         const FACTOR: &str = "replication.factor";
         const RETENTION: &str = "windowstore.changelog.additional.retention.ms";
-        let replication_factor = given.number(FACTOR, -1, -1..=i16::MAX)?;
+        let replication_factor = given.take_number(FACTOR, -1, -1..=i16::MAX)?;
         if replication_factor == 0 {
             return Err(invalid(FACTOR, "0", "a positive number, or -1 for the default of the brokers"));
         }
-        let abandoned =
-            given.text("abandoned.changelog.topics").into_iter().flat_map(|names| names.split(','));
+        let abandoned = match given.take_text("abandoned.changelog.topics") {
+            Some(names) => names.split(',').map(|name| name.trim().to_owned()).collect(),
+            None => Vec::new(),
+        };
         Ok(InternalTopics {
             replication_factor,
-            abandoned: abandoned.map(|name| name.trim().to_owned()).collect(),
-            given: given.with_prefix("topic."),
-            additional_retention_ms: given.number(RETENTION, 86_400_000, 0..=i64::MAX)?,
+            abandoned,
+            given: given.take_with_prefix("topic."),
+            additional_retention_ms: given.take_number(RETENTION, 86_400_000, 0..=i64::MAX)?,
         })
     }
 
-    /// Those of [`InternalTopics::settings`] that come from `topic.*`.
+    /// Returns the part of [`InternalTopics::settings`] that the user has set with `topic.*`.
     pub fn given_settings(&self, kind: TopicKind) -> Vec<(String, String)> {
         self.settings(kind).into_iter().filter(|setting| self.given.contains(setting)).collect()
     }
 
-    /// Sorted by name. `topic.*` replaces the defaults, but not what a window or a join needs.
+    /// Returns the settings for a new topic, sorted by name. `topic.*` replaces the defaults, but not what a
+    /// window or a join needs.
     pub fn settings(&self, kind: TopicKind) -> Vec<(String, String)> {
         let defaults: &[(&str, &str)] = match kind {
             TopicKind::Repartition { .. } => {
@@ -54,15 +58,22 @@ impl InternalTopics {
             TopicKind::Changelog { .. } | TopicKind::External => &[("cleanup.policy", "compact")],
         };
         let mut all = SortedMap::new();
-        let mut set = |name: &str, value: &str| drop(all.insert(name.to_owned(), value.to_owned()));
+        let mut set = |name: &str, value: &str| {
+            all.insert(name.to_owned(), value.to_owned());
+        };
         set("message.timestamp.type", "CreateTime");
-        defaults.iter().for_each(|(name, value)| set(name, value));
-        self.given.iter().for_each(|(name, value)| set(name, value));
+        for (name, value) in defaults {
+            set(name, value);
+        }
+        for (name, value) in &self.given {
+            set(name, value);
+        }
         if let TopicKind::Changelog { compact: false, .. } = kind {
             set("cleanup.policy", "delete");
         }
         if let TopicKind::Changelog { retention_ms: Some(retention_ms), .. } = kind {
-            set("retention.ms", &retention_ms.saturating_add(self.additional_retention_ms).to_string());
+            let topic_retention_ms = retention_ms.saturating_add(self.additional_retention_ms);
+            set("retention.ms", &topic_retention_ms.to_string());
         }
         all.into_iter().collect()
     }
