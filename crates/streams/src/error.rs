@@ -53,6 +53,7 @@ pub enum ErrorKind {
 /// ```
 pub struct Error(Box<Details>);
 
+/// The contents of an [`Error`]. They are boxed to keep a `Result` small.
 struct Details {
     kind: ErrorKind,
     cause: Cause,
@@ -68,6 +69,7 @@ impl Error {
         Error(Box::new(Details { kind, cause: Cause::Other(cause.into()) }))
     }
 
+    /// Converts the fault that has ended a task or a query into the error that the user sees.
     pub(crate) fn of_task(fault: Fault) -> Error {
         match fault {
             Fault::Record(record) => {
@@ -124,7 +126,8 @@ impl fmt::Debug for Error {
     }
 }
 
-/// The message contains that of the cause, so the chain continues behind it.
+/// The message already contains the message of the cause. So `source` skips the cause, and returns its
+/// source.
 impl std::error::Error for Error {
     fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
         match &self.0.cause {

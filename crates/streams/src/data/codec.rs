@@ -1,4 +1,7 @@
-//! A format of one type, with its treatment of null.
+//! Codecs, which convert the keys or values of one type to bytes and back (Kafka: `Serde`).
+//!
+//! A key or value in a topic can be null, while most Rust types cannot. So a codec also decides which values
+//! are null.
 
 use std::any::{Any, type_name};
 use std::sync::Arc;
@@ -27,7 +30,7 @@ impl Field<'_> {
         if self.is_key { "key" } else { "value" }
     }
 
-    /// The bytes, for a type that cannot be null.
+    /// Returns the bytes for a type `T` that cannot be null, or a fault if they are null.
     pub fn required<T>(self, bytes: Option<&Bytes>) -> Result<&Bytes, DataFault> {
         bytes.ok_or_else(|| self.unexpected_null(type_name::<T>()))
     }
@@ -38,8 +41,9 @@ impl Field<'_> {
     }
 }
 
+/// The format of the type `T` in topics and stores.
 pub trait Coding<T>: Send + Sync {
-    /// Appends the bytes, or returns false for null.
+    /// Appends the bytes of `data` to `out` and returns true, or returns false if `data` is written as null.
     fn encode(&self, field: Field<'_>, data: &T, out: &mut Vec<u8>) -> Result<bool, DataFault>;
 
     fn decode(&self, field: Field<'_>, bytes: Option<&Bytes>, headers: &Headers) -> Result<T, DataFault>;
@@ -49,7 +53,8 @@ pub trait Coding<T>: Send + Sync {
         false
     }
 
-    /// Whether it is written as null.
+    /// Whether operators treat this key as null. This differs from [`Coding::is_null`] only for `()`, see
+    /// [`Ignored`].
     fn is_null_key(&self, data: &T) -> bool {
         self.is_null(data)
     }
@@ -59,11 +64,20 @@ pub trait Coding<T>: Send + Sync {
         0
     }
 
-    /// Appends the key that a window or session contains, and those in that key.
+    /// For the key of a window or session: appends the key of its records. If that is again the key of a
+    /// window, its inner keys follow.
     fn inner_keys<'a>(&self, _: &'a T, _: &mut Vec<&'a dyn Any>) {}
 }
 
 pub type Codec<T> = Arc<dyn Coding<T>>;
+
+/// Whether `K` is `()`, and this format treats it as null. An operator with state would then drop every
+/// record.
+pub fn is_always_null_key<K: 'static>(keys: &Codec<K>) -> bool {
+    // The downcast succeeds only if `K` is `()`.
+    let unit: &dyn Any = &();
+    unit.downcast_ref::<K>().is_some_and(|key| keys.is_null_key(key))
+}
 
 /// `()` is written as null and ignores what it reads. As a value it is not null, so that such records can be counted.
 pub struct Ignored;
@@ -82,12 +96,15 @@ impl Coding<()> for Ignored {
     }
 }
 
-/// `None` is null.
+/// The format of `Option<T>`: `None` is null, and `Some` has the format of `T`.
 pub struct Optional<T>(pub Codec<T>);
 
 impl<T> Coding<Option<T>> for Optional<T> {
     fn encode(&self, field: Field<'_>, data: &Option<T>, out: &mut Vec<u8>) -> Result<bool, DataFault> {
-        data.as_ref().map_or(Ok(false), |data| self.0.encode(field, data, out))
+        match data {
+            Some(data) => self.0.encode(field, data, out),
+            None => Ok(false),
+        }
     }
 
     fn decode(
@@ -96,7 +113,10 @@ impl<T> Coding<Option<T>> for Optional<T> {
         bytes: Option<&Bytes>,
         headers: &Headers,
     ) -> Result<Option<T>, DataFault> {
-        bytes.map(|_| self.0.decode(field, bytes, headers)).transpose()
+        if bytes.is_none() {
+            return Ok(None);
+        }
+        self.0.decode(field, bytes, headers).map(Some)
     }
 
     fn is_null(&self, data: &Option<T>) -> bool {
@@ -121,7 +141,7 @@ impl<T> Coding<T> for Missing {
     }
 }
 
-/// The values of a store.
+/// The format of a store's values, with its type erased: a task keeps the values of all stores as `dyn Any`.
 pub struct Erased<T>(pub Codec<T>);
 
 impl<T: Clone + 'static> ValueCodec for Erased<T> {
@@ -138,12 +158,13 @@ impl<T: Clone + 'static> ValueCodec for Erased<T> {
     }
 }
 
-/// A value of a store or a node's state, whose type the builder has fixed.
+/// Downcasts a value of a store or the state of a node. This cannot fail, because the builder has fixed its
+/// type.
 pub fn typed<T: 'static>(value: &dyn Any) -> &T {
     value.downcast_ref().expect("a value keeps its type")
 }
 
-/// As [`typed`].
+/// As [`typed`], for a value that the caller owns.
 pub fn typed_box<T: 'static>(value: Box<dyn Any>) -> Box<T> {
     value.downcast().expect("a value keeps its type")
 }

@@ -1,4 +1,4 @@
-//! Types select their formats.
+//! How the type of a key or value selects its format in topics and stores.
 
 use std::any::{Any, type_name};
 use std::sync::Arc;
@@ -73,7 +73,7 @@ pub trait Format<T> {
 
 impl<T, F: Serializer<T> + Deserializer<T> + Default> Format<T> for F {
     fn codec(_: &Formats) -> Result<Codec<T>, String> {
-        Ok(Arc::new(Serializers(F::default(), F::default())))
+        Ok(Arc::new(Serializers { serializer: F::default(), deserializer: F::default() }))
     }
 }
 
@@ -138,7 +138,7 @@ data!(Standard: i16, i32, i64, f32, f64, bool, String, Vec<u8>, Bytes);
 data!(Json: serde_json::Value);
 data!(BuiltIn: ());
 
-/// The serializers that a builder was given.
+/// The serializers that were given to `Builder::format`. Each element is the `Codec<T>` of some type `T`.
 #[derive(Debug, Default)]
 pub struct Formats(Vec<Box<dyn Any + Send + Sync>>);
 
@@ -148,12 +148,16 @@ impl Formats {
         serializer: impl Serializer<T>,
         deserializer: impl Deserializer<T>,
     ) {
-        let codec: Codec<T> = Arc::new(Serializers(serializer, deserializer));
+        let codec: Codec<T> = Arc::new(Serializers { serializer, deserializer });
         self.0.push(Box::new(codec));
     }
 
+    /// Returns the codec that was added last for this type, or else the one of its [`Data::Format`].
     pub(crate) fn codec<T: Data>(&self) -> Result<Codec<T>, String> {
         let given = self.0.iter().rev().find_map(|codec| codec.downcast_ref::<Codec<T>>());
-        given.map_or_else(|| T::Format::codec(self), |codec| Ok(codec.clone()))
+        match given {
+            Some(codec) => Ok(codec.clone()),
+            None => T::Format::codec(self),
+        }
     }
 }

@@ -51,19 +51,20 @@ impl<K, V> Record<K, V> {
     /// assert_eq!(Record::new(7, 83, 1000).with_value("fast"), Record::new(7, "fast", 1000));
     /// ```
     pub fn with_value<W>(self, value: W) -> Record<K, W> {
-        self.split().0.join(value)
+        let (record, _) = self.split();
+        record.join(value)
     }
 
-    /// The record without its value, and the value.
+    /// Takes the value out of the record, so that an operator can consume it. [`Record::join`] puts the
+    /// result back.
     pub(crate) fn split(self) -> (Record<K, ()>, V) {
-        (
-            Record { key: self.key, value: (), timestamp_ms: self.timestamp_ms, headers: self.headers },
-            self.value,
-        )
+        let Record { key, value, timestamp_ms, headers } = self;
+        (Record { key, value: (), timestamp_ms, headers }, value)
     }
 }
 
 impl<K> Record<K, ()> {
+    /// Puts a value into a record whose value [`Record::split`] has taken.
     pub(crate) fn join<V>(self, value: V) -> Record<K, V> {
         Record { key: self.key, value, timestamp_ms: self.timestamp_ms, headers: self.headers }
     }

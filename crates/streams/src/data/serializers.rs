@@ -1,5 +1,8 @@
-//! The client's serializers as a codec. One that needs the Schema Registry returns a lookup as its error; then the thread
-//! waits for it, and calls again.
+//! Adapts the serializers of the Rust client to the [`Coding`] trait.
+//!
+//! A serializer that needs an answer of the Schema Registry does not wait for it: it returns an error that
+//! contains the pending lookup. The thread then blocks until the lookup has finished, and calls the
+//! serializer again.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -20,17 +23,22 @@ const WAIT_MAX: Duration = Duration::from_secs(10);
 const SUBJECT_NOT_FOUND: i32 = 40401;
 const SCHEMA_NOT_FOUND: i32 = 40403;
 
-pub struct Serializers<S, D>(pub S, pub D);
+pub struct Serializers<S, D> {
+    pub serializer: S,
+    pub deserializer: D,
+}
 
 impl<T, S: Serializer<T>, D: Deserializer<T>> Coding<T> for Serializers<S, D> {
     fn encode(&self, field: Field<'_>, data: &T, out: &mut Vec<u8>) -> Result<bool, DataFault> {
         let start = out.len();
         loop {
-            let result = match field.is_key {
-                true => self.0.serialize_key(field.topic, data).map(|bytes| out.extend_from_slice(&bytes)),
-                false => self.0.serialize_into(field.topic, data, out),
+            let result = if field.is_key {
+                self.serializer.serialize_key(field.topic, data).map(|bytes| out.extend_from_slice(&bytes))
+            } else {
+                self.serializer.serialize_into(field.topic, data, out)
             };
             let Err(cause) = result else { return Ok(true) };
+            // The failed call may have written a part of the data.
             out.truncate(start);
             await_registry(field, cause)?;
         }
@@ -40,7 +48,7 @@ impl<T, S: Serializer<T>, D: Deserializer<T>> Coding<T> for Serializers<S, D> {
         let origin = Origin::new(field.topic, field.is_key, headers.as_slice());
         let bytes = field.required::<T>(bytes)?;
         loop {
-            match self.1.deserialize_from(&origin, bytes) {
+            match self.deserializer.deserialize_from(&origin, bytes) {
                 Ok(data) => return Ok(data),
                 Err(cause) => await_registry(field, cause)?,
             }
@@ -48,24 +56,26 @@ impl<T, S: Serializer<T>, D: Deserializer<T>> Coding<T> for Serializers<S, D> {
     }
 }
 
-/// Returns `Ok` if the call can be repeated.
+/// Waits for the lookup that the error of a serializer contains. Returns `Ok` if the lookup has succeeded, so
+/// that the serializer can be called again. An error without a lookup is returned as a fault.
 #[cold]
 fn await_registry(field: Field<'_>, cause: BoxError) -> Result<(), DataFault> {
-    let Some(lookup) = Error::lookup_in(&cause) else { return Err(fault(field, cause)) };
+    let Some(lookup) = Error::lookup_in(&cause) else { return Err(classify_error(field, cause)) };
     match block_on(lookup, WAIT_MAX) {
-        Some(result) => result.map_err(|failure| fault(field, failure.into())),
+        Some(result) => result.map_err(|failure| classify_error(field, failure.into())),
         // The cause is dropped: while it exists, it counts as waiting, and the next call would not get the lookup's fault.
         None => {
-            let text = format!("{}: {cause} after {} s", place(field), WAIT_MAX.as_secs());
+            let text = format!("{}: {cause} after {} s", describe_field(field), WAIT_MAX.as_secs());
             Err(DataFault::Transient(text.into()))
         }
     }
 }
 
-/// A fault of the registry, a schema or a setting is never that of the record.
-fn fault(field: Field<'_>, cause: BoxError) -> DataFault {
+/// Decides whether the error of a serializer makes the record a bad record. It does not if the registry, a
+/// schema or a setting is the cause.
+fn classify_error(field: Field<'_>, cause: BoxError) -> DataFault {
     let Some(error) = Error::apart_from_data(&cause) else {
-        return DataFault::Bad(Box::new(InField { name: field.name(), cause }));
+        return DataFault::Bad(Box::new(FieldError { name: field.name(), cause }));
     };
     let hint = match error.registry_code() {
         Some(SUBJECT_NOT_FOUND | SCHEMA_NOT_FOUND) if error.kind() == ErrorKind::Serialization => {
@@ -73,15 +83,21 @@ fn fault(field: Field<'_>, cause: BoxError) -> DataFault {
         }
         _ => "",
     };
-    let kind = if error.is_retriable() { DataFault::Transient } else { DataFault::Refused };
-    kind(format!("{}: {cause}{hint}", place(field)).into())
+    let message = format!("{}: {cause}{hint}", describe_field(field));
+    if error.is_retriable() {
+        DataFault::Transient(message.into())
+    } else {
+        DataFault::Refused(message.into())
+    }
 }
 
-fn place(field: Field<'_>) -> String {
+fn describe_field(field: Field<'_>) -> String {
     format!("a {} of topic {}", field.name(), field.topic)
 }
 
-/// `None` after the limit. Lookups run on the client's own thread, so this cannot block the runtime that they need.
+/// Blocks the thread until the future is ready, or returns `None` when the time `limit` has passed.
+///
+/// Lookups run on the client's own thread, so this cannot block the runtime that they need.
 fn block_on<T>(future: impl Future<Output = T>, limit: Duration) -> Option<T> {
     struct Unpark(thread::Thread);
 
@@ -93,30 +109,33 @@ fn block_on<T>(future: impl Future<Output = T>, limit: Duration) -> Option<T> {
 
     let waker = Waker::from(Arc::new(Unpark(thread::current())));
     let start = Instant::now();
-    // A task whose budget is used up is woken only after it has returned to its runtime.
+    // A tokio task whose cooperative budget is used up is woken only after it has returned to its runtime.
+    // This loop does not return there, so the future must not be subject to the budget.
     let mut future = pin!(tokio::task::unconstrained(future));
     loop {
-        match future.as_mut().poll(&mut Context::from_waker(&waker)) {
-            Poll::Ready(output) => return Some(output),
-            Poll::Pending => thread::park_timeout(limit.checked_sub(start.elapsed())?),
+        if let Poll::Ready(output) = future.as_mut().poll(&mut Context::from_waker(&waker)) {
+            return Some(output);
         }
+        let remaining = limit.checked_sub(start.elapsed())?;
+        thread::park_timeout(remaining);
     }
 }
 
-/// The serializer's error is its source.
+/// The error of a serializer, with `key` or `value` in front of its message. The original error remains its
+/// `source`.
 #[derive(Debug)]
-struct InField {
+struct FieldError {
     name: &'static str,
     cause: BoxError,
 }
 
-impl fmt::Display for InField {
+impl fmt::Display for FieldError {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "{}: {}", self.name, self.cause)
     }
 }
 
-impl std::error::Error for InField {
+impl std::error::Error for FieldError {
     fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
         Some(&*self.cause)
     }

@@ -24,6 +24,7 @@ pub struct Store<K, V> {
     pub(crate) name: Cow<'static, str>,
     pub(crate) in_memory: bool,
     pub(crate) retention: Option<Duration>,
+    /// Set by [`Store::restored_from_source`]. Only a table that reads a topic directly accepts it.
     pub(crate) without_changelog: bool,
     types: PhantomData<fn(K, V)>,
 }

@@ -21,7 +21,9 @@ use super::serializers::Serializers;
 #[derive(Clone)]
 pub struct Topic<K, V> {
     name: Cow<'static, str>,
+    /// The format that [`Topic::keys`] has set. With `None`, the keys have the format of their type.
     pub(crate) keys: Option<Codec<K>>,
+    /// The format that [`Topic::values`] has set. With `None`, the values have the format of their type.
     values: Option<Codec<V>>,
     pub(crate) time: Option<fn(&K, &V) -> i64>,
 }
@@ -77,7 +79,7 @@ impl<K: Data, V: Data> Topic<K, V> {
     /// let ids_as_text: Topic<i64, String> = Topic::new("names").keys(Json, Json);
     /// ```
     pub fn keys(self, serializer: impl Serializer<K>, deserializer: impl Deserializer<K>) -> Topic<K, V> {
-        Topic { keys: Some(Arc::new(Serializers(serializer, deserializer))), ..self }
+        Topic { keys: Some(Arc::new(Serializers { serializer, deserializer })), ..self }
     }
 
     /// As [`Topic::keys`], for values. [`Builder::format`](crate::Builder::format) also covers stores and internal topics.
@@ -88,15 +90,21 @@ impl<K: Data, V: Data> Topic<K, V> {
     /// let counts_as_text: Topic<String, i64> = Topic::new("counts").values(Json, Json);
     /// ```
     pub fn values(self, serializer: impl Serializer<V>, deserializer: impl Deserializer<V>) -> Topic<K, V> {
-        Topic { values: Some(Arc::new(Serializers(serializer, deserializer))), ..self }
+        Topic { values: Some(Arc::new(Serializers { serializer, deserializer })), ..self }
     }
 
     pub(crate) fn key_codec(&self, formats: &Formats) -> Result<Codec<K>, String> {
-        self.keys.clone().map_or_else(|| formats.codec(), Ok)
+        match &self.keys {
+            Some(codec) => Ok(codec.clone()),
+            None => formats.codec(),
+        }
     }
 
     pub(crate) fn value_codec(&self, formats: &Formats) -> Result<Codec<V>, String> {
-        self.values.clone().map_or_else(|| formats.codec(), Ok)
+        match &self.values {
+            Some(codec) => Ok(codec.clone()),
+            None => formats.codec(),
+        }
     }
 }
 

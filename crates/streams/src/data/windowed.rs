@@ -9,6 +9,9 @@ use klamm_streams_task::{DataFault, Headers};
 use super::codec::{Codec, Coding, Field};
 use super::format::{BuiltIn, Data, Format, Formats};
 
+/// Number of bytes of a time in a key.
+const TIME_BYTES: usize = size_of::<i64>();
+
 /// A key in a time window. In a topic, it is followed by the start as 8 bytes.
 ///
 /// As in Java, the key alone chooses the partition in an output, and all bytes do in a repartition topic. So the result of
@@ -67,9 +70,11 @@ impl<K: Data> Format<Session<K>> for BuiltIn {
     }
 }
 
+/// The format of a key that is followed by the times of its window or session.
 struct WithTimes<K>(Codec<K>);
 
 impl<K> WithTimes<K> {
+    /// Appends the key and its times. If the key is null, the whole result is null.
     fn write(&self, field: Field<'_>, key: &K, times: &[i64], out: &mut Vec<u8>) -> Result<bool, DataFault> {
         let is_present = self.0.encode(field, key, out)?;
         if is_present {
@@ -78,18 +83,20 @@ impl<K> WithTimes<K> {
         Ok(is_present)
     }
 
+    /// Decodes a key that is followed by `N` times.
     fn read<const N: usize>(
         &self,
         field: Field<'_>,
         bytes: &Bytes,
         headers: &Headers,
     ) -> Result<(K, [i64; N]), DataFault> {
-        let Some(length) = bytes.len().checked_sub(8 * N) else {
+        let Some(key_length) = bytes.len().checked_sub(TIME_BYTES * N) else {
             return Err(DataFault::bad(format!("{} bytes are too few for the key of a window", bytes.len())));
         };
-        let times = bytes[length..].as_chunks::<8>().0;
-        let key = self.0.decode(field, Some(&bytes.slice(..length)), headers)?;
-        Ok((key, std::array::from_fn(|index| i64::from_be_bytes(times[index]))))
+        let key = self.0.decode(field, Some(&bytes.slice(..key_length)), headers)?;
+        let (encoded_times, _) = bytes[key_length..].as_chunks::<TIME_BYTES>();
+        let times = std::array::from_fn(|index| i64::from_be_bytes(encoded_times[index]));
+        Ok((key, times))
     }
 }
 
@@ -104,12 +111,13 @@ impl<K: 'static> Coding<Windowed<K>> for WithTimes<K> {
         bytes: Option<&Bytes>,
         headers: &Headers,
     ) -> Result<Windowed<K>, DataFault> {
-        let (key, [start_ms]) = self.read(field, field.required::<Windowed<K>>(bytes)?, headers)?;
+        let bytes = field.required::<Windowed<K>>(bytes)?;
+        let (key, [start_ms]) = self.read(field, bytes, headers)?;
         Ok(Windowed { key, start_ms })
     }
 
     fn suffix(&self) -> usize {
-        8
+        TIME_BYTES
     }
 
     fn inner_keys<'a>(&self, data: &'a Windowed<K>, out: &mut Vec<&'a dyn Any>) {
@@ -129,12 +137,13 @@ impl<K: 'static> Coding<Session<K>> for WithTimes<K> {
         bytes: Option<&Bytes>,
         headers: &Headers,
     ) -> Result<Session<K>, DataFault> {
-        let (key, [end_ms, start_ms]) = self.read(field, field.required::<Session<K>>(bytes)?, headers)?;
+        let bytes = field.required::<Session<K>>(bytes)?;
+        let (key, [end_ms, start_ms]) = self.read(field, bytes, headers)?;
         Ok(Session { key, start_ms, end_ms })
     }
 
     fn suffix(&self) -> usize {
-        16
+        2 * TIME_BYTES
     }
 
     fn inner_keys<'a>(&self, data: &'a Session<K>, out: &mut Vec<&'a dyn Any>) {

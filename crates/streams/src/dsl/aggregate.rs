@@ -28,7 +28,7 @@ impl<K, V> Stream<K, V> {
         K: Data,
         V: Data,
     {
-        self.fold("count", store.into(), |count, _| adding(count, || 0, |count| *count += 1))
+        self.fold("count", store.into(), |count, _| aggregate_step(count, || 0, |count| *count += 1))
     }
 
     /// Combines the values of each key. The first value is taken as it is.
@@ -48,7 +48,7 @@ impl<K, V> Stream<K, V> {
         K: Data,
         V: Data,
     {
-        self.fold("reduce", store.into(), move |total, value| reducing(total, value, &combine))
+        self.fold("reduce", store.into(), move |total, value| reduce_step(total, value, &combine))
     }
 
     /// Adds the values of each key to an aggregate, which begins as `initial` returns it.
@@ -76,12 +76,15 @@ impl<K, V> Stream<K, V> {
         V: Data,
     {
         self.fold("aggregate", store.into(), move |total, value| {
-            adding(total, &initial, |total| add(total, value))
+            aggregate_step(total, &initial, |total| add(total, value))
         })
     }
 }
 
 impl<K: Data, V: Data> Stream<K, V> {
+    /// Adds the node of an aggregation. `fold` receives the aggregate of the record's key, if it has one, and
+    /// returns the new one. Aggregates stay in their boxes, as the store keeps them, so that an update
+    /// allocates no new box.
     fn fold<A: Data>(
         self,
         label: &str,
@@ -91,8 +94,9 @@ impl<K: Data, V: Data> Stream<K, V> {
         let input = self.partitioned(store.name());
         let graph = &input.graph;
         let values = input.graph.codec::<V>();
-        let (stored, table) =
-            StoredTable::add(input.successor(label), graph.plain_store(&store), graph.codec(), graph.codec());
+        let flow = input.successor(label);
+        let new_store = graph.plain_store(&store);
+        let (stored, table) = StoredTable::add(flow, new_store, graph.codec::<K>(), graph.codec::<A>());
         input.feed(move |context, record| {
             let (record, value) = record.split();
             if values.is_null(&value) {
@@ -107,7 +111,8 @@ impl<K: Data, V: Data> Stream<K, V> {
     }
 }
 
-pub(super) fn adding<A>(
+/// One step of `aggregate` or `count`: applies `add` to the total, which starts as `initial` returns it.
+pub(super) fn aggregate_step<A>(
     total: Option<Box<A>>,
     initial: impl FnOnce() -> A,
     add: impl FnOnce(&mut A),
@@ -117,7 +122,8 @@ pub(super) fn adding<A>(
     total
 }
 
-pub(super) fn reducing<V>(total: Option<Box<V>>, value: V, combine: impl FnOnce(&mut V, V)) -> Box<V> {
+/// One step of `reduce`: combines the value with the total. The first value becomes the total.
+pub(super) fn reduce_step<V>(total: Option<Box<V>>, value: V, combine: impl FnOnce(&mut V, V)) -> Box<V> {
     let Some(mut total) = total else { return Box::new(value) };
     combine(&mut total, value);
     total

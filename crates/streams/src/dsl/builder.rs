@@ -6,10 +6,10 @@ use std::sync::Arc;
 use klamm_client::{Deserializer, Serializer};
 use klamm_streams_task::plan::{StoreLog, TopicId, TopicKind};
 
-use super::source::{Reading, Time};
+use super::source::TopicReader;
 use super::stream::Stream;
-use super::table::{GlobalTable, Reread, StoredTable, Table};
-use crate::data::codec::Optional;
+use super::table::{GlobalTable, SourceTopicLayout, StoredTable, Table};
+use crate::data::codec::{Codec, Optional};
 use crate::data::{Data, Store, Topic};
 use crate::error::Result;
 use crate::graph::{Flow, Graph, NewStore, Topology};
@@ -80,12 +80,12 @@ impl Builder {
     /// ```
     pub fn stream<K: Data, V: Data>(&self, topic: &Topic<K, V>) -> Stream<K, V> {
         let (keys, values) = self.graph.codecs_of(topic);
-        let time =
-            topic.time.map(|time| Box::new(move |key: &K, value: &V| Some(time(key, value))) as Time<K, V>);
-        Stream {
-            flow: Reading { time, ..Reading::new(keys, values) }
-                .add(&self.graph, self.external(topic.name())),
+        let mut reader = TopicReader::new(keys, values);
+        if let Some(time_of) = topic.time {
+            reader.time = Some(Box::new(move |key: &K, value: &V| Some(time_of(key, value))));
         }
+        let source = self.external_topic(topic.name());
+        Stream { flow: reader.add(&self.graph, source) }
     }
 
     /// Reads a topic as a table. A later record replaces the value of its key, even if its time is earlier, and a null value
@@ -105,15 +105,20 @@ impl Builder {
     /// ```
     pub fn table<K: Data, V: Data>(&self, store: impl Into<Store<K, V>>, topic: &Topic<K, V>) -> Table<K, V> {
         let mut store = store.into();
-        let log = std::mem::take(&mut store.without_changelog)
-            .then(|| StoreLog::Source(self.external(topic.name())));
+        let mut log = None;
+        if store.without_changelog {
+            log = Some(StoreLog::Source(self.external_topic(topic.name())));
+            // The option is applied here, and `plain_store` would refuse it.
+            store.without_changelog = false;
+        }
         let (keys, values) = self.graph.codecs_of(topic);
-        let input = self.updates(topic);
+        let input = self.add_table_source(topic);
         let mut store = NewStore { log, ..self.graph.plain_store(&store) };
         if log.is_some() {
-            store.layout = Arc::new(Reread { keys: keys.clone(), values: values.clone(), time: topic.time });
+            store.layout =
+                Arc::new(SourceTopicLayout { keys: keys.clone(), values: values.clone(), time: topic.time });
         }
-        StoredTable::of_records(&input, store, keys, values)
+        StoredTable::add_from_records(&input, store, keys, values)
     }
 
     /// As [`Builder::table`], but each instance reads all partitions, and has read them to their end before its tasks start. The
@@ -134,15 +139,14 @@ impl Builder {
         topic: &Topic<K, V>,
     ) -> GlobalTable<K, V> {
         let mut store = store.into();
+        // A global table is always restored from its topic, so the option is allowed, but `plain_store` would
+        // refuse it.
         store.without_changelog = false;
-        let log = Some(StoreLog::Global(self.external(topic.name())));
+        let log = Some(StoreLog::Global(self.external_topic(topic.name())));
         let (keys, values) = self.graph.codecs_of(topic);
-        GlobalTable::add(
-            &self.updates(topic),
-            NewStore { log, ..self.graph.plain_store(&store) },
-            keys,
-            values,
-        )
+        let input = self.add_table_source(topic);
+        let store = NewStore { log, ..self.graph.plain_store(&store) };
+        GlobalTable::add(&input, store, keys, values)
     }
 
     /// Returns the topology, or all mistakes in it. Its streams and tables cannot be used afterwards.
@@ -157,20 +161,24 @@ impl Builder {
     /// assert!(app.build().unwrap_err().to_string().contains("topic clicks is read twice"));
     /// ```
     pub fn build(self) -> Result<Topology> {
-        Topology::of(self.graph.finish())
+        Topology::from_draft(self.graph.finish())
     }
 
-    /// The records of a table's topic.
-    pub(crate) fn updates<K: Data, V: Data>(&self, topic: &Topic<K, V>) -> Flow<K, Option<V>> {
+    /// Adds the source node for the topic of a table. A value of `None` deletes its key.
+    pub(crate) fn add_table_source<K: Data, V: Data>(&self, topic: &Topic<K, V>) -> Flow<K, Option<V>> {
         let (keys, values) = self.graph.codecs_of(topic);
-        let time = topic.time.map(|time| {
-            Box::new(move |key: &K, value: &Option<V>| Some(time(key, value.as_ref()?))) as Time<K, Option<V>>
-        });
-        let reading = Reading { keys, values: Arc::new(Optional(values)), time, drops_null_keys: true };
-        reading.add(&self.graph, self.external(topic.name()))
+        let values: Codec<Option<V>> = Arc::new(Optional(values));
+        let mut reader = TopicReader { drops_null_keys: true, ..TopicReader::new(keys, values) };
+        if let Some(time_of) = topic.time {
+            // A deletion has no value from which to take a time, so it keeps its timestamp.
+            let extractor = move |key: &K, value: &Option<V>| value.as_ref().map(|value| time_of(key, value));
+            reader.time = Some(Box::new(extractor));
+        }
+        let source = self.external_topic(topic.name());
+        reader.add(&self.graph, source)
     }
 
-    pub(crate) fn external(&self, name: &str) -> TopicId {
+    pub(crate) fn external_topic(&self, name: &str) -> TopicId {
         self.graph.draft().add_topic(name, TopicKind::External)
     }
 }

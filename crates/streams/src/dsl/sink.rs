@@ -8,22 +8,29 @@ use klamm_streams_task::outbox::Destination;
 use klamm_streams_task::plan::{NodeKind, TopicId, TopicKind};
 use klamm_streams_task::{Context, Fault};
 
-use super::source::Reading;
+use super::source::TopicReader;
 use crate::data::Record;
 use crate::data::codec::{Codec, Field};
 use crate::graph::Flow;
 
-pub struct Writing<K, V> {
+/// How a sink node encodes the records for its topic.
+pub struct TopicWriter<K, V> {
     pub keys: Codec<K>,
     pub values: Codec<V>,
 }
 
-impl<K: Clone + 'static, V: Clone + 'static> Writing<K, V> {
-    /// Without a partition, the key chooses one.
-    pub fn send(
+impl<K: Clone + 'static, V: Clone + 'static> TopicWriter<K, V> {
+    /// Writes a record to a topic of the topology, in the partition that its key chooses.
+    pub fn send(&self, context: &mut Context, topic: TopicId, record: Record<K, V>) -> Result<(), Fault> {
+        self.send_to(context, Destination::Planned(topic), None, record)
+    }
+
+    /// Writes a record to any destination. If `partition` is `None`, the key chooses one.
+    pub fn send_to(
         &self,
         context: &mut Context,
-        (destination, partition): (Destination, Option<i32>),
+        destination: Destination,
+        partition: Option<i32>,
         record: Record<K, V>,
     ) -> Result<(), Fault> {
         context.send(Sending {
@@ -37,19 +44,21 @@ impl<K: Clone + 'static, V: Clone + 'static> Writing<K, V> {
         })
     }
 
+    /// Adds a sink node that writes all records of `flow` to a topic.
     pub fn add(self, flow: &Flow<K, V>, topic: TopicId) {
         flow.graph.draft().add_node("sink", NodeKind::Sink(Some(topic)), &[flow.node]);
-        flow.feed(move |context, record| self.send(context, (Destination::Planned(topic), None), record));
+        flow.feed(move |context, record| self.send(context, topic, record));
     }
 
     /// Sends the records through the internal topic `<name>-repartition`. Those with a null key are dropped, unless an outer
     /// join needs them.
     pub fn repartition(mut self, flow: &Flow<K, V>, name: &str, partitions: Option<i32>) -> Flow<K, V> {
-        let name = format!("{}-repartition", name.strip_suffix("-repartition").unwrap_or(name));
+        let base_name = name.strip_suffix("-repartition").unwrap_or(name);
+        let name = format!("{base_name}-repartition");
         let mut draft = flow.graph.draft();
         let topic = draft.add_topic(&name, TopicKind::Repartition { partitions });
-        self.keys = draft.placements.whole_keys(topic, self.keys);
-        let reading = Reading::new(self.keys.clone(), self.values.clone());
+        self.keys = draft.placements.partition_by_whole_key(topic, self.keys);
+        let reader = TopicReader::new(self.keys.clone(), self.values.clone());
         let keeps_null_keys = Arc::new(AtomicBool::new(false));
         draft.add_node("sink", NodeKind::Sink(Some(topic)), &[flow.node]);
         draft.keeps_null_keys.push((topic, keeps_null_keys.clone()));
@@ -59,8 +68,9 @@ impl<K: Clone + 'static, V: Clone + 'static> Writing<K, V> {
                 context.drop_record(Dropped::Null);
                 return Ok(());
             }
-            self.send(context, (Destination::Planned(topic), None), record)
+            self.send(context, topic, record)
         });
-        Flow { delay_ms: flow.delay_ms, ..reading.add(&flow.graph, topic) }
+        let repartitioned = reader.add(&flow.graph, topic);
+        Flow { delay_ms: flow.delay_ms, ..repartitioned }
     }
 }

@@ -10,22 +10,24 @@ use crate::data::codec::{Codec, Field, typed_box};
 use crate::data::probe;
 use crate::graph::{Flow, Graph, Output};
 
-/// Returns the time of a record, or `None` for its timestamp.
-pub type Time<K, V> = Box<dyn Fn(&K, &V) -> Option<i64> + Send + Sync>;
+/// Takes the time of a record from its contents. With `None`, the record keeps its timestamp.
+pub type TimeExtractor<K, V> = Box<dyn Fn(&K, &V) -> Option<i64> + Send + Sync>;
 
-pub struct Reading<K, V> {
+/// How a source node decodes the records of its topic.
+pub struct TopicReader<K, V> {
     pub keys: Codec<K>,
     pub values: Codec<V>,
-    pub time: Option<Time<K, V>>,
-    /// For tables, in which a null key is no error whatever their type is.
+    pub time: Option<TimeExtractor<K, V>>,
+    /// Set for tables: a record with a null key is dropped, and is no bad record even if `K` cannot be null.
     pub drops_null_keys: bool,
 }
 
-impl<K: Clone + 'static, V: Clone + 'static> Reading<K, V> {
-    pub fn new(keys: Codec<K>, values: Codec<V>) -> Reading<K, V> {
-        Reading { keys, values, time: None, drops_null_keys: false }
+impl<K: Clone + 'static, V: Clone + 'static> TopicReader<K, V> {
+    pub fn new(keys: Codec<K>, values: Codec<V>) -> TopicReader<K, V> {
+        TopicReader { keys, values, time: None, drops_null_keys: false }
     }
 
+    /// Adds the source node for a topic, and returns its records.
     pub fn add(self, graph: &Graph, topic: TopicId) -> Flow<K, V> {
         let mut draft = graph.draft();
         if draft.plan.nodes.iter().any(|node| node.kind == NodeKind::Source(topic)) {
@@ -33,18 +35,21 @@ impl<K: Clone + 'static, V: Clone + 'static> Reading<K, V> {
             let problem = format!("topic {name} is read twice; read it once, and clone the stream or table");
             draft.problems.push(problem);
         }
-        draft.probes.push((topic, probe::keys(self.keys.clone(), self.drops_null_keys)));
+        let keys = self.keys.clone();
+        let key_probe = if self.drops_null_keys { probe::non_null_keys(keys) } else { probe::keys(keys) };
+        draft.probes.push((topic, key_probe));
         draft.probes.push((topic, probe::values(self.values.clone())));
         draft.placements.add_input(topic, &self.keys);
-        let flow = Flow::new(graph, draft.add_node("source", NodeKind::Source(topic), &[]));
-        draft.set_operator(flow.node, Box::new(Source { reading: self, output: flow.output.clone() }));
+        let node = draft.add_node("source", NodeKind::Source(topic), &[]);
+        let flow = Flow::new(graph, node);
+        draft.set_operator(flow.node, Box::new(Source { reader: self, output: flow.output.clone() }));
         flow
     }
 
     fn decode(&self, topic: &str, record: &InputRecord) -> Result<Record<K, V>, DataFault> {
         let key = self.keys.decode(Field::key(topic), record.key.as_ref(), &record.headers)?;
         let value = self.values.decode(Field::value(topic), record.value.as_ref(), &record.headers)?;
-        let time = self.time.as_ref().and_then(|time| time(&key, &value));
+        let time = self.time.as_ref().and_then(|time_of| time_of(&key, &value));
         Ok(Record {
             key,
             value,
@@ -55,32 +60,49 @@ impl<K: Clone + 'static, V: Clone + 'static> Reading<K, V> {
 }
 
 struct Source<K, V> {
-    reading: Reading<K, V>,
+    reader: TopicReader<K, V>,
     output: Output<K, V>,
 }
 
 impl<K: Clone + 'static, V: Clone + 'static> Source<K, V> {
-    /// The record's time still counts, if it has one.
+    /// Drops a record with a null key. Its time still advances the stream time, if it has one.
     fn drop_null_key(&self, context: &mut Context, input: &InputRecord) -> Result<(), Fault> {
-        let topic = context.input().map_or("", |(topic, _, _)| topic);
-        let time = match self.reading.time.as_ref().map(|_| self.reading.decode(topic, input)) {
-            None => Some(input.timestamp_ms),
-            Some(Ok(record)) => Some(record.timestamp_ms),
-            // The function of `Topic::time` has no result if the type of the keys cannot be null.
-            Some(Err(DataFault::Bad(_))) => None,
-            Some(Err(fault)) => return context.bad_record(Stage::Deserialization, fault),
+        let time = if self.reader.time.is_none() {
+            Some(input.timestamp_ms)
+        } else {
+            match self.reader.decode(input_topic(context), input) {
+                Ok(record) => Some(record.timestamp_ms),
+                // The function of `Topic::time` has no result if the type of the keys cannot be null.
+                Err(DataFault::Bad(_)) => None,
+                Err(fault) => return context.bad_record(Stage::Deserialization, fault),
+            }
         };
-        if time.map_or(Ok(true), |time| context.observe(time))? {
-            context.drop_record(Dropped::Null);
+        if let Some(time) = time {
+            let is_accepted = context.observe(time)?;
+            if !is_accepted {
+                // The record was already counted as a bad record.
+                return Ok(());
+            }
         }
+        context.drop_record(Dropped::Null);
         Ok(())
+    }
+}
+
+/// The topic of the record that the task is processing.
+fn input_topic(context: &Context) -> &str {
+    match context.input() {
+        Some((topic, _, _)) => topic,
+        None => "",
     }
 }
 
 impl<K: Clone + 'static, V: Clone + 'static> Operator for Source<K, V> {
     fn prepare(&self, topic: &str, record: &InputRecord) -> Option<Prepared> {
-        self.reading.time.as_ref()?;
-        let record = self.reading.decode(topic, record);
+        // The task orders its inputs by time. It needs a record decoded in advance only if the time is in its
+        // contents.
+        self.reader.time.as_ref()?;
+        let record = self.reader.decode(topic, record);
         let time = record.as_ref().map_or(i64::MIN, |record| record.timestamp_ms);
         Some((Box::new(record), time))
     }
@@ -91,17 +113,21 @@ impl<K: Clone + 'static, V: Clone + 'static> Operator for Source<K, V> {
         input: &InputRecord,
         prepared: Option<Prepared>,
     ) -> Result<(), Fault> {
-        if self.reading.drops_null_keys && input.key.is_none() {
+        if self.reader.drops_null_keys && input.key.is_none() {
             return self.drop_null_key(context, input);
         }
-        let record = match prepared {
-            Some((record, _)) => *typed_box(record),
-            None => self.reading.decode(context.input().map_or("", |(topic, _, _)| topic), input),
+        let decoded: Result<Record<K, V>, DataFault> = match prepared {
+            Some((decoded, _)) => *typed_box(decoded),
+            None => self.reader.decode(input_topic(context), input),
         };
-        match record {
-            Ok(record) if context.observe(record.timestamp_ms)? => self.output.forward(context, record),
-            Ok(_) => Ok(()),
-            Err(fault) => context.bad_record(Stage::Deserialization, fault),
+        let record = match decoded {
+            Ok(record) => record,
+            Err(fault) => return context.bad_record(Stage::Deserialization, fault),
+        };
+        let is_accepted = context.observe(record.timestamp_ms)?;
+        if !is_accepted {
+            return Ok(());
         }
+        self.output.forward(context, record)
     }
 }

@@ -6,9 +6,9 @@ use klamm_streams_task::outbox::Destination;
 use klamm_streams_task::plan::{NodeKind, TopicKind, is_topic_name};
 use klamm_streams_task::{BoxError, DataFault, Stage};
 
-use super::sink::Writing;
+use super::sink::TopicWriter;
 use crate::data::{Data, Record, Topic};
-use crate::graph::Flow;
+use crate::graph::{Flow, Output};
 
 /// A sequence of events. An operator takes the stream and returns the next one; `clone` forks it.
 ///
@@ -43,7 +43,7 @@ impl<K: Clone + 'static, V: Clone + 'static> Stream<K, V> {
     /// # }
     /// ```
     pub fn map<W: Clone + 'static>(self, map: impl Fn(V) -> W + Send + Sync + 'static) -> Stream<K, W> {
-        self.values("map", move |_, value| Some(map(value)))
+        self.filter_map_values("map", move |_, value| Some(map(value)))
     }
 
     /// As [`Stream::map`], with the key.
@@ -58,7 +58,7 @@ impl<K: Clone + 'static, V: Clone + 'static> Stream<K, V> {
         self,
         map: impl Fn(&K, V) -> W + Send + Sync + 'static,
     ) -> Stream<K, W> {
-        self.values("map", move |key, value| Some(map(key, value)))
+        self.filter_map_values("map", move |key, value| Some(map(key, value)))
     }
 
     /// As [`Stream::map`]. An error makes the input record a bad record.
@@ -98,7 +98,7 @@ impl<K: Clone + 'static, V: Clone + 'static> Stream<K, V> {
     /// # }
     /// ```
     pub fn filter(self, keep: impl Fn(&V) -> bool + Send + Sync + 'static) -> Stream<K, V> {
-        self.values("filter", move |_, value| keep(&value).then_some(value))
+        self.filter_map_values("filter", move |_, value| keep(&value).then_some(value))
     }
 
     /// As [`Stream::filter`], with the key.
@@ -110,7 +110,7 @@ impl<K: Clone + 'static, V: Clone + 'static> Stream<K, V> {
     /// # }
     /// ```
     pub fn filter_with_key(self, keep: impl Fn(&K, &V) -> bool + Send + Sync + 'static) -> Stream<K, V> {
-        self.values("filter", move |key, value| keep(key, &value).then_some(value))
+        self.filter_map_values("filter", move |key, value| keep(key, &value).then_some(value))
     }
 
     /// Replaces each value, and drops the record for `None`.
@@ -125,7 +125,7 @@ impl<K: Clone + 'static, V: Clone + 'static> Stream<K, V> {
         self,
         map: impl Fn(V) -> Option<W> + Send + Sync + 'static,
     ) -> Stream<K, W> {
-        self.values("filter", move |_, value| map(value))
+        self.filter_map_values("filter", move |_, value| map(value))
     }
 
     /// Replaces each value by any number of values, each with the record's key, time and headers.
@@ -147,7 +147,10 @@ impl<K: Clone + 'static, V: Clone + 'static> Stream<K, V> {
     ) -> Stream<K, I::Item> {
         let flow = self.flow.then("flat-map", move |context, record, output| {
             let (record, value) = record.split();
-            map(value).into_iter().try_for_each(|value| output.forward(context, record.clone().join(value)))
+            for value in map(value) {
+                output.forward(context, record.clone().join(value))?;
+            }
+            Ok(())
         });
         Stream { flow }
     }
@@ -161,7 +164,7 @@ impl<K: Clone + 'static, V: Clone + 'static> Stream<K, V> {
     /// # }
     /// ```
     pub fn inspect(self, look: impl Fn(&K, &V) + Send + Sync + 'static) -> Stream<K, V> {
-        self.values("inspect", move |key, value| {
+        self.filter_map_values("inspect", move |key, value| {
             look(key, &value);
             Some(value)
         })
@@ -182,14 +185,17 @@ impl<K: Clone + 'static, V: Clone + 'static> Stream<K, V> {
         });
     }
 
-    fn values<W: Clone + 'static>(
+    /// Adds a node that replaces each value, or drops the record if `map` returns `None`. The keys stay as
+    /// they are.
+    fn filter_map_values<W: Clone + 'static>(
         self,
         label: &str,
         map: impl Fn(&K, V) -> Option<W> + Send + Sync + 'static,
     ) -> Stream<K, W> {
         let flow = self.flow.then(label, move |context, record, output| {
             let (record, value) = record.split();
-            map(&record.key, value).map_or(Ok(()), |value| output.forward(context, record.join(value)))
+            let Some(value) = map(&record.key, value) else { return Ok(()) };
+            output.forward(context, record.join(value))
         });
         Stream { flow }
     }
@@ -221,10 +227,8 @@ impl<K: Clone + 'static, V: Clone + 'static> Stream<K, V> {
     ) -> Stream<L, W> {
         let flow = self.flow.then("key-by", move |context, record, output| {
             let (key, value) = map(record.key, record.value);
-            output.forward(
-                context,
-                Record { key, value, timestamp_ms: record.timestamp_ms, headers: record.headers },
-            )
+            let record = Record { key, value, timestamp_ms: record.timestamp_ms, headers: record.headers };
+            output.forward(context, record)
         });
         Stream { flow: flow.rekeyed() }
     }
@@ -251,10 +255,16 @@ impl<K: Clone + 'static, V: Clone + 'static> Stream<K, V> {
         matches: impl Fn(&K, &V) -> bool + Send + Sync + 'static,
     ) -> (Stream<K, V>, Stream<K, V>) {
         let matching: Flow<K, V> = self.flow.successor("branch");
-        let others = Flow { output: Flow::new(&matching.graph, matching.node).output, ..matching.clone() };
-        let outputs = [others.output.clone(), matching.output.clone()];
+        // Both streams leave the same node, each through its own output.
+        let others = Flow { output: Output::unconnected(), ..matching.clone() };
+        let matching_output = matching.output.clone();
+        let other_output = others.output.clone();
         self.flow.feed(move |context, record| {
-            outputs[usize::from(matches(&record.key, &record.value))].forward(context, record)
+            if matches(&record.key, &record.value) {
+                matching_output.forward(context, record)
+            } else {
+                other_output.forward(context, record)
+            }
         });
         (Stream { flow: matching }, Stream { flow: others })
     }
@@ -307,7 +317,7 @@ impl<K: Data, V: Data> Stream<K, V> {
     pub fn to(self, topic: &Topic<K, V>) {
         let (keys, values) = self.flow.graph.codecs_of(topic);
         let topic = self.flow.graph.draft().add_topic(topic.name(), TopicKind::External);
-        Writing { keys, values }.add(&self.flow, topic);
+        TopicWriter { keys, values }.add(&self.flow, topic);
     }
 
     /// Writes each record to the topic that a function names, in the formats of the types. The topics must exist.
@@ -319,16 +329,15 @@ impl<K: Data, V: Data> Stream<K, V> {
     /// # }
     /// ```
     pub fn to_dynamic(self, topic: impl Fn(&K, &V) -> String + Send + Sync + 'static) {
-        let writing = self.writing();
+        let writer = self.writer();
         self.flow.graph.draft().add_node("sink", NodeKind::Sink(None), &[self.flow.node]);
-        self.flow.feed(move |context, record| match topic(&record.key, &record.value) {
-            name if is_topic_name(&name) => {
-                writing.send(context, (Destination::Named(name.into()), None), record)
+        self.flow.feed(move |context, record| {
+            let name = topic(&record.key, &record.value);
+            if !is_topic_name(&name) {
+                let cause = format!("{name:?} cannot be the name of a topic");
+                return context.bad_record(Stage::Production, DataFault::bad(cause));
             }
-            name => context.bad_record(
-                Stage::Production,
-                DataFault::bad(format!("{name:?} cannot be the name of a topic")),
-            ),
+            writer.send_to(context, Destination::Named(name.into()), None, record)
         });
     }
 
@@ -367,16 +376,17 @@ impl<K: Data, V: Data> Stream<K, V> {
         if name.is_empty() {
             self.flow.graph.problem("a repartition topic has an empty name".to_owned());
         }
-        Stream { flow: self.writing().repartition(&self.flow, name, partitions) }
+        Stream { flow: self.writer().repartition(&self.flow, name, partitions) }
     }
 
-    /// The records in the tasks of their keys, through a repartition topic with this name if that is needed.
+    /// Brings each record to the task of its key. If keys may have changed, this adds a repartition topic
+    /// with this name.
     pub(crate) fn partitioned(self, name: &str) -> Flow<K, V> {
         if self.flow.is_rekeyed { self.repartition(name).flow } else { self.flow }
     }
 
-    fn writing(&self) -> Writing<K, V> {
-        Writing { keys: self.flow.graph.codec(), values: self.flow.graph.codec() }
+    fn writer(&self) -> TopicWriter<K, V> {
+        TopicWriter { keys: self.flow.graph.codec(), values: self.flow.graph.codec() }
     }
 }
 

@@ -5,15 +5,22 @@ use klamm_streams_task::plan::{NodeId, NodeKind, StoreLog, Subtopology, TopicId}
 
 use super::draft::Draft;
 
+/// Two nodes are in the same subtopology if one passes records to the other, or if they use the same store.
 pub fn subtopologies(draft: &Draft) -> Vec<Subtopology> {
     let plan = &draft.plan;
     let mut groups: Vec<Vec<NodeId>> = Vec::new();
     for (index, node) in plan.nodes.iter().enumerate() {
-        let sharing =
-            (0..index).filter(|&other| plan.nodes[other].stores.iter().any(|it| node.stores.contains(it)));
-        let connected = node.successors.iter().copied().chain(sharing.map(NodeId));
-        unite(&mut groups, connected.chain([NodeId(index)]).collect());
+        let mut connected = node.successors.clone();
+        connected.push(NodeId(index));
+        for (earlier_index, earlier) in plan.nodes[..index].iter().enumerate() {
+            let shares_store = earlier.stores.iter().any(|store| node.stores.contains(store));
+            if shares_store {
+                connected.push(NodeId(earlier_index));
+            }
+        }
+        unite(&mut groups, connected);
     }
+    // Each group is sorted, so this numbers the subtopologies in the order of their first nodes.
     sort(&mut groups);
     groups.into_iter().map(|nodes| subtopology(draft, nodes)).collect()
 }
@@ -21,36 +28,39 @@ pub fn subtopologies(draft: &Draft) -> Vec<Subtopology> {
 /// Adds a set, and merges it with all that share an element with it.
 fn unite<T: Copy + Ord>(sets: &mut Vec<Vec<T>>, mut set: Vec<T>) {
     let overlapping: Vec<Vec<T>> =
-        sets.extract_if(.., |other| other.iter().any(|it| set.contains(it))).collect();
+        sets.extract_if(.., |other| other.iter().any(|item| set.contains(item))).collect();
     set.extend(overlapping.concat());
     sets.push(distinct(set));
 }
 
+/// Sorts the items, and removes duplicates.
 fn distinct<T: Ord>(mut items: Vec<T>) -> Vec<T> {
     sort(&mut items);
     items.dedup();
     items
 }
 
+/// Collects the topics, stores and marks of a group of nodes.
 fn subtopology(draft: &Draft, nodes: Vec<NodeId>) -> Subtopology {
-    let mut found = Subtopology::default();
+    let mut collected = Subtopology::default();
     for &id in &nodes {
         let node = &draft.plan.nodes[id.0];
         match node.kind {
-            NodeKind::Source(topic) => found.sources.push((id, topic)),
-            NodeKind::Sink(topic) => found.sinks.extend(topic),
+            NodeKind::Source(topic) => collected.sources.push((id, topic)),
+            NodeKind::Sink(topic) => collected.sinks.extend(topic),
             NodeKind::Operator => {}
         }
-        found.stores.extend(&node.stores);
-        found.marks.extend(&node.marks);
+        collected.stores.extend(&node.stores);
+        collected.marks.extend(&node.marks);
     }
     let mut copartitioned: Vec<Vec<TopicId>> = Vec::new();
     for &(one, other) in draft.copartitioned.iter().filter(|(one, _)| nodes.contains(one)) {
-        unite(&mut copartitioned, [draft.sources_of(one), draft.sources_of(other)].concat());
+        let sources = [draft.sources_of(one), draft.sources_of(other)].concat();
+        unite(&mut copartitioned, sources);
     }
     let is_global =
-        found.stores.iter().any(|store| matches!(draft.plan.stores[store.0].log, StoreLog::Global(_)));
-    let stores = distinct(found.stores);
-    let sinks = distinct(found.sinks);
-    Subtopology { nodes, stores, sinks, copartitioned: distinct(copartitioned), is_global, ..found }
+        collected.stores.iter().any(|store| matches!(draft.plan.stores[store.0].log, StoreLog::Global(_)));
+    let stores = distinct(collected.stores);
+    let sinks = distinct(collected.sinks);
+    Subtopology { nodes, stores, sinks, copartitioned: distinct(copartitioned), is_global, ..collected }
 }

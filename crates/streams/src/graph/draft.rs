@@ -1,6 +1,5 @@
 //! The nodes, topics and stores that operators add. Mistakes are collected, and reported when the topology is built.
 
-use std::any::Any;
 use std::cell::{RefCell, RefMut};
 use std::rc::Rc;
 use std::sync::Arc;
@@ -14,26 +13,30 @@ use klamm_streams_task::plan::{
 use klamm_streams_task::task::Operator;
 
 use super::placement::Placements;
-use crate::data::codec::{Codec, Missing};
+use crate::data::codec::{Codec, Missing, is_always_null_key};
 use crate::data::probe::Probe;
 use crate::data::{Data, Formats, Store, Topic};
 
-/// Shared by a builder and its streams and tables.
+/// A handle of the draft, which a builder shares with its streams and tables. `Builder::build` takes the
+/// draft out.
 #[derive(Clone)]
 pub struct Graph(Rc<RefCell<Option<Draft>>>);
 
 #[derive(Default)]
 pub struct Draft {
     pub plan: Plan,
+    /// The operator of each node of the plan, if it has one.
     pub operators: Vec<Option<Box<dyn Operator>>>,
     pub formats: Formats,
-    /// What `Streams::check` does with samples of these topics.
+    /// The checks that `Streams::check` applies to sample records of these topics.
     pub probes: Vec<(TopicId, Probe)>,
+    /// The user's mistakes. Operators return no `Result`, so `Builder::build` reports them all together.
     pub problems: Vec<String>,
     /// Pairs of nodes whose inputs must have the same number of partitions.
     pub copartitioned: Vec<(NodeId, NodeId)>,
     pub placements: Placements,
-    /// For each repartition topic, whether records with a null key are written to it.
+    /// For each repartition topic, whether records with a null key are written to it. The sink shares the
+    /// flag, because only a join that is added later sets it, see [`Draft::keep_null_keys`].
     pub keeps_null_keys: Vec<(TopicId, Arc<AtomicBool>)>,
 }
 
@@ -41,11 +44,12 @@ pub struct Draft {
 pub struct NewStore {
     pub name: String,
     pub in_memory: bool,
-    /// `None`: a changelog of its own.
+    /// The topic from which the store is restored. With `None`, it gets the changelog `<name>-changelog`.
     pub log: Option<StoreLog>,
     pub layout: Arc<dyn Layout>,
     /// For windows: the time for which entries are kept.
     pub retention_ms: Option<i64>,
+    /// Whether the changelog is compacted.
     pub is_compacted: bool,
 }
 
@@ -68,6 +72,7 @@ impl Graph {
         Graph(Rc::new(RefCell::new(Some(Draft::default()))))
     }
 
+    /// Borrows the draft. The guard must be dropped before the next call of a method that uses the draft.
     pub fn draft(&self) -> RefMut<'_, Draft> {
         RefMut::map(self.0.borrow_mut(), |draft| {
             draft.as_mut().expect("operators are added before Builder::build")
@@ -78,6 +83,7 @@ impl Graph {
         self.0.take().unwrap_or_default()
     }
 
+    /// Notes a mistake, which `Builder::build` will report.
     pub fn problem(&self, problem: String) {
         self.draft().problems.push(problem);
     }
@@ -89,36 +95,40 @@ impl Graph {
 
     pub fn codec<T: Data>(&self) -> Codec<T> {
         let codec = self.draft().formats.codec();
-        self.checked(codec)
+        self.codec_or_placeholder(codec)
     }
 
     pub fn codecs_of<K: Data, V: Data>(&self, topic: &Topic<K, V>) -> (Codec<K>, Codec<V>) {
         if let Some(keys) = &topic.keys {
-            self.draft().placements.add_own_format(keys);
+            self.draft().placements.add_custom_format(keys);
         }
         let keys = topic.key_codec(&self.draft().formats);
         let values = topic.value_codec(&self.draft().formats);
-        (self.checked(keys), self.checked(values))
+        (self.codec_or_placeholder(keys), self.codec_or_placeholder(values))
     }
 
-    fn checked<T>(&self, codec: Result<Codec<T>, String>) -> Codec<T> {
+    /// Notes a missing format as a problem, and returns a placeholder, so that the operator can still be
+    /// added.
+    fn codec_or_placeholder<T>(&self, codec: Result<Codec<T>, String>) -> Codec<T> {
         codec.unwrap_or_else(|problem| {
             self.problem(problem);
             Arc::new(Missing)
         })
     }
 
-    /// An operator drops all records with the key `()`. `what` names it.
+    /// Notes a problem if `K` is `()`, because an operator with state drops all such records. `what` names
+    /// its stores.
     pub fn require_keys<K: Data>(&self, what: &str) {
         let keys = self.codec::<K>();
-        if (&() as &dyn Any).downcast_ref().is_some_and(|key| keys.is_null_key(key)) {
+        if is_always_null_key(&keys) {
             self.problem(format!(
                 "{what} would stay empty, because the key () is null; choose a key, which may be a constant"
             ));
         }
     }
 
-    /// The options of a store without windows that does not read a topic directly. Others are refused.
+    /// Describes a key-value store with a changelog. The options for windows and for source topics are noted
+    /// as problems.
     pub fn plain_store<K, V>(&self, store: &Store<K, V>) -> NewStore {
         if store.retention.is_some() {
             self.problem(format!("store {} has a retention, but no windows", store.name));
@@ -156,12 +166,14 @@ impl Draft {
         self.operators[node.0] = Some(operator);
     }
 
+    /// Adds a topic, or returns the id that it already has. An internal topic may have the same name as an
+    /// external one, because `<application.id>-` is put in front of it later.
     pub fn add_topic(&mut self, name: &str, kind: TopicKind) -> TopicId {
         let topic = TopicPlan { name: name.to_owned(), kind };
         let is_external = kind == TopicKind::External;
-        let same =
+        let is_same =
             |known: &TopicPlan| known.name == name && (known.kind == TopicKind::External) == is_external;
-        if let Some(known) = self.plan.topics.iter().position(same) {
+        if let Some(known) = self.plan.topics.iter().position(is_same) {
             if let TopicKind::Repartition { .. } = kind {
                 self.problems.push(format!("two operators need the internal topic {name}; rename one"));
             }
@@ -175,7 +187,8 @@ impl Draft {
         TopicId(self.plan.topics.len() - 1)
     }
 
-    /// A time that the tasks of this node commit. Names that Java does not have begin with `klamm.`.
+    /// Adds a mark: a time that the tasks of this node commit with their offsets. Names that Java does not
+    /// have begin with `klamm.`.
     pub fn add_mark(&mut self, node: NodeId, name: String) -> MarkId {
         self.plan.marks.push(name);
         let mark = MarkId(self.plan.marks.len() - 1);
@@ -191,13 +204,19 @@ impl Draft {
         } else if name.is_empty() {
             self.problems.push("a store has an empty name".to_owned());
         }
-        let kind = TopicKind::Changelog { compact: is_compacted, retention_ms };
-        let log =
-            log.unwrap_or_else(|| StoreLog::Changelog(self.add_topic(&format!("{name}-changelog"), kind)));
-        let expiry = retention_ms.map(|retention_ms| Expiry {
-            retention_ms,
-            latest: self.add_mark(node, format!("klamm.{name}")),
-        });
+        let log = match log {
+            Some(log) => log,
+            None => {
+                let kind = TopicKind::Changelog { compact: is_compacted, retention_ms };
+                let changelog = self.add_topic(&format!("{name}-changelog"), kind);
+                StoreLog::Changelog(changelog)
+            }
+        };
+        let mut expiry = None;
+        if let Some(retention_ms) = retention_ms {
+            let latest = self.add_mark(node, format!("klamm.{name}"));
+            expiry = Some(Expiry { retention_ms, latest });
+        }
         let name = name.into();
         self.plan.stores.push(StorePlan {
             name,
@@ -214,11 +233,14 @@ impl Draft {
         store
     }
 
-    /// Nodes that use the same store are in the same task.
+    /// Notes that a node reads or writes these stores. Nodes that use the same store end up in the same
+    /// subtopology.
     pub fn use_stores(&mut self, node: NodeId, stores: &[StoreId]) {
         for store in stores {
             let is_global = matches!(self.plan.stores[store.0].log, StoreLog::Global(_));
             let is_used = self.plan.nodes.iter().any(|node| node.stores.contains(store));
+            // Only the first node, which fills a global table, lists its store. Its readers stay in their own
+            // subtopologies.
             if is_global && is_used {
                 continue;
             }
@@ -228,29 +250,41 @@ impl Draft {
         }
     }
 
-    /// The topics from which records reach this node in its task.
+    /// Returns the topics from which records reach this node in its task. The topic of the first source comes
+    /// last.
     pub fn sources_of(&self, node: NodeId) -> Vec<TopicId> {
+        // A node comes after those from which it receives records, so one pass backwards finds all that reach
+        // `node`.
         let mut reaches = vec![false; node.0 + 1];
         let mut topics = Vec::new();
-        for (index, known) in self.plan.nodes[..=node.0].iter().enumerate().rev() {
-            reaches[index] =
-                index == node.0 || known.successors.iter().any(|next| reaches.get(next.0) == Some(&true));
-            if let (true, NodeKind::Source(topic)) = (reaches[index], known.kind) {
+        for (index, candidate) in self.plan.nodes[..=node.0].iter().enumerate().rev() {
+            let successor_reaches =
+                candidate.successors.iter().any(|next| reaches.get(next.0) == Some(&true));
+            reaches[index] = index == node.0 || successor_reaches;
+            if reaches[index]
+                && let NodeKind::Source(topic) = candidate.kind
+            {
                 topics.push(topic);
             }
         }
         topics
     }
 
-    /// Records with a null key pass all repartition topics before this node, which is an outer side of a join. Elsewhere they
-    /// are dropped (Kafka: `NodesWithRelaxedNullKeyJoinDownstream`).
+    /// Lets records with a null key pass all repartition topics before this node, which is a left or outer
+    /// join. Other repartition topics drop them (Kafka: `NodesWithRelaxedNullKeyJoinDownstream`).
     pub fn keep_null_keys(&self, node: NodeId) {
         for topic in self.sources_of(node) {
-            if let Some((_, keeps)) = self.keeps_null_keys.iter().find(|(known, _)| *known == topic)
-                && !keeps.swap(true, Ordering::Relaxed)
-                && let Some(sink) =
-                    self.plan.nodes.iter().position(|node| node.kind == NodeKind::Sink(Some(topic)))
-            {
+            // Only repartition topics have a flag.
+            let Some((_, flag)) = self.keeps_null_keys.iter().find(|(known, _)| *known == topic) else {
+                continue;
+            };
+            let was_set = flag.swap(true, Ordering::Relaxed);
+            if was_set {
+                continue;
+            }
+            // Continue in the subtopology that writes the topic.
+            let sink = self.plan.nodes.iter().position(|node| node.kind == NodeKind::Sink(Some(topic)));
+            if let Some(sink) = sink {
                 self.keep_null_keys(NodeId(sink));
             }
         }

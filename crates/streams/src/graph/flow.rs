@@ -8,14 +8,19 @@ use klamm_streams_task::{Context, Fault};
 use super::draft::Graph;
 use crate::data::Record;
 
+/// What a successor does with a record.
 type Step<K, V> = Box<dyn Fn(&mut Context, Record<K, V>) -> Result<(), Fault> + Send + Sync>;
 
+/// An element of the linked list in an [`Output`].
 struct Link<K, V> {
     step: Step<K, V>,
     next: OnceLock<Box<Link<K, V>>>,
 }
 
-/// The successors of a node. They are appended while the topology is built, and read without a lock.
+/// The successors of a node. Clones share the list.
+///
+/// An operator holds its output before its successors are added, and all threads read it for each record. A
+/// linked list of `OnceLock`s can grow through a shared reference, and is read without a lock.
 pub struct Output<K, V>(Arc<OnceLock<Box<Link<K, V>>>>);
 
 impl<K, V> Clone for Output<K, V> {
@@ -25,6 +30,13 @@ impl<K, V> Clone for Output<K, V> {
 }
 
 impl<K: Clone, V: Clone> Output<K, V> {
+    /// An output without successors.
+    pub fn unconnected() -> Output<K, V> {
+        Output(Arc::default())
+    }
+
+    /// Passes a record to each successor. The last one gets the record itself, so a single successor needs no
+    /// copy.
     pub fn forward(&self, context: &mut Context, record: Record<K, V>) -> Result<(), Fault> {
         let Some(mut link) = self.0.get() else { return Ok(()) };
         while let Some(next) = link.next.get() {
@@ -68,7 +80,7 @@ impl<K, V> Clone for Flow<K, V> {
 
 impl<K: Clone + 'static, V: Clone + 'static> Flow<K, V> {
     pub fn new(graph: &Graph, node: NodeId) -> Flow<K, V> {
-        Flow { graph: graph.clone(), node, output: Output(Arc::default()), is_rekeyed: false, delay_ms: 0 }
+        Flow { graph: graph.clone(), node, output: Output::unconnected(), is_rekeyed: false, delay_ms: 0 }
     }
 
     /// Adds a node after this one. [`Flow::feed`] must then say what it does.
@@ -90,7 +102,7 @@ impl<K: Clone + 'static, V: Clone + 'static> Flow<K, V> {
         Flow { is_rekeyed, delay_ms, ..Flow::new(&self.graph, node) }
     }
 
-    /// Passes each record to a successor.
+    /// Registers `step`, the work of a successor, to be called for each record of this flow.
     pub fn feed(
         &self,
         step: impl Fn(&mut Context, Record<K, V>) -> Result<(), Fault> + Send + Sync + 'static,
@@ -98,7 +110,8 @@ impl<K: Clone + 'static, V: Clone + 'static> Flow<K, V> {
         self.output.append(Box::new(step));
     }
 
-    /// Adds a node that needs nothing but its output.
+    /// Combines [`Flow::successor`] and [`Flow::feed`], for a step that needs nothing of its node but the
+    /// output.
     pub fn then<L: Clone + 'static, W: Clone + 'static>(
         &self,
         label: &str,

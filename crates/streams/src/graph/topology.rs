@@ -39,21 +39,22 @@ pub struct Topology {
 }
 
 impl Topology {
-    pub(crate) fn of(mut draft: Draft) -> Result<Topology> {
+    /// Checks the draft and completes its plan. The error lists all problems, each of them once.
+    pub(crate) fn from_draft(mut draft: Draft) -> Result<Topology> {
         if draft.plan.nodes.is_empty() {
             draft.problems.push("it reads no topic".to_owned());
         }
         for &(one, other) in &draft.copartitioned {
             let sources = [draft.sources_of(one), draft.sources_of(other)].concat();
-            draft.problems.extend(draft.placements.problem_of_join(&draft.plan, &sources));
+            if let Some(problem) = draft.placements.problem_of_join(&draft.plan, &sources) {
+                draft.problems.push(problem);
+            }
         }
         if !draft.problems.is_empty() {
             let mut seen = SortedSet::new();
             draft.problems.retain(|problem| seen.insert(problem.clone()));
-            return Err(Error::new(
-                ErrorKind::Topology,
-                format!("invalid topology: {}", draft.problems.join("; ")),
-            ));
+            let message = format!("invalid topology: {}", draft.problems.join("; "));
+            return Err(Error::new(ErrorKind::Topology, message));
         }
         draft.plan.subtopologies = assemble::subtopologies(&draft);
         let plan = Arc::new(draft.plan);
@@ -103,7 +104,7 @@ impl Topology {
         Topology { idle_after: Some(after), ..self }
     }
 
-    fn topic(&self, topic: TopicId) -> String {
+    fn topic_name(&self, topic: TopicId) -> String {
         let topic = &self.plan.topics[topic.0];
         let prefix = if topic.kind == TopicKind::External { "" } else { "<application.id>-" };
         format!("{prefix}{}", topic.name)
@@ -114,28 +115,21 @@ impl fmt::Display for Topology {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let plan = &self.plan;
         for (number, subtopology) in plan.subtopologies.iter().enumerate() {
-            writeln!(
-                formatter,
-                "Subtopology {number}{}",
-                if subtopology.is_global { " (global)" } else { "" }
-            )?;
+            let note = if subtopology.is_global { " (global)" } else { "" };
+            writeln!(formatter, "Subtopology {number}{note}")?;
             for node in subtopology.nodes.iter().map(|node| &plan.nodes[node.0]) {
                 write!(formatter, "  {}", node.name)?;
                 match node.kind {
-                    NodeKind::Source(topic) => write!(formatter, " reads {}", self.topic(topic))?,
-                    NodeKind::Sink(Some(topic)) => write!(formatter, " writes {}", self.topic(topic))?,
+                    NodeKind::Source(topic) => write!(formatter, " reads {}", self.topic_name(topic))?,
+                    NodeKind::Sink(Some(topic)) => write!(formatter, " writes {}", self.topic_name(topic))?,
                     NodeKind::Sink(None) | NodeKind::Operator => {}
                 }
                 for store in &node.stores {
                     write!(formatter, " [{}]", plan.stores[store.0].name)?;
                 }
                 for (index, next) in node.successors.iter().enumerate() {
-                    write!(
-                        formatter,
-                        "{} {}",
-                        if index == 0 { " ->" } else { "," },
-                        plan.nodes[next.0].name
-                    )?;
+                    let separator = if index == 0 { " ->" } else { "," };
+                    write!(formatter, "{separator} {}", plan.nodes[next.0].name)?;
                 }
                 writeln!(formatter)?;
             }

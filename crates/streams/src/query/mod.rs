@@ -1,4 +1,4 @@
-//! Reads committed state.
+//! Interactive queries, which read the committed state of stores from any thread.
 
 mod answer;
 mod reader;

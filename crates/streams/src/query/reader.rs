@@ -7,17 +7,17 @@ use std::{fmt, io};
 
 use klamm_client::TopicPartition;
 use klamm_streams_task::outbox::Placement;
-use klamm_streams_task::plan::StoreId;
+use klamm_streams_task::plan::{Layout, StoreId};
 use klamm_streams_task::storage::{Checkpoint, KeyRange, View};
 use klamm_streams_task::store::stored;
 use klamm_streams_task::{Application, DataFault, Fault, Storage};
 
 use super::answer::{Answer, QueryError};
-use super::snapshot::{Snapshot, Stored};
+use super::snapshot::{Snapshot, StoredEntry};
 use crate::data::codec::{Codec, Field};
 use crate::data::{Data, Formats, Store};
 use crate::error::{Error, ErrorKind, Result};
-use crate::graph::Keyed;
+use crate::graph::TypedStore;
 
 /// Where the partitions of stores are. The runtime and the test driver implement it.
 pub trait Partitions: Send + Sync {
@@ -36,7 +36,7 @@ pub enum Partition {
 }
 
 /// Copies the entries that a query needs from a partition.
-type Select<'a> = &'a dyn Fn(&Snapshot<'_>) -> io::Result<Vec<Stored>>;
+type Select<'a> = &'a dyn Fn(&Snapshot<'_>) -> io::Result<Vec<StoredEntry>>;
 
 fn failed(fault: Fault) -> QueryError {
     QueryError::Failed(Error::of_task(fault))
@@ -62,9 +62,10 @@ fn failed(fault: Fault) -> QueryError {
 /// ```
 pub struct Reader<K, V> {
     pub(crate) application: Arc<Application>,
-    pub(crate) store: Keyed<K, V>,
-    /// The format of the keys in topics. That of a store of windows is another.
-    placed: Codec<K>,
+    pub(crate) store: TypedStore<K, V>,
+    /// The format of the keys in topics. A store of windows or sessions has another format for its local
+    /// keys.
+    topic_keys: Codec<K>,
     partitions: Arc<dyn Partitions>,
 }
 
@@ -76,10 +77,10 @@ impl<K: Data, V: Data> Reader<K, V> {
         store: &Store<K, V>,
     ) -> Result<Reader<K, V>> {
         let usage = |problem| Error::new(ErrorKind::Usage, problem);
-        let store = Keyed::<K, V>::find(&application.plan, store.name()).map_err(usage)?.clone();
+        let store = TypedStore::<K, V>::find(&application.plan, store.name()).map_err(usage)?.clone();
         let has_windows = application.store(store.id).expiry.is_some();
-        let placed = if has_windows { formats.codec().map_err(usage)? } else { store.keys.clone() };
-        Ok(Reader { application, store, placed, partitions })
+        let topic_keys = if has_windows { formats.codec().map_err(usage)? } else { store.keys.clone() };
+        Ok(Reader { application, store, topic_keys, partitions })
     }
 
     /// The value of a key. The key must be in the partition that Kafka's default partitioner chooses.
@@ -99,8 +100,10 @@ impl<K: Data, V: Data> Reader<K, V> {
     /// ```
     pub fn get(&self, key: &K) -> Result<Answer<Option<V>>, QueryError> {
         let local = self.encode(&self.store.keys, key)?;
-        let answer =
-            self.in_partition_of(key, &|snapshot| Ok(snapshot.get(&local)?.into_iter().collect()))?;
+        let answer = self.read_partition_of(key, &|snapshot| {
+            let entry = snapshot.get(&local)?;
+            Ok(Vec::from_iter(entry))
+        })?;
         Ok(answer.map(|mut found| found.pop().map(|(_, value)| value)))
     }
 
@@ -128,7 +131,8 @@ impl<K: Data, V: Data> Reader<K, V> {
         };
         let start = bound(keys.start_bound())?;
         let end = bound(keys.end_bound())?;
-        self.in_all_partitions((start.as_ref().map(Vec::as_slice), end.as_ref().map(Vec::as_slice)), limit)
+        let range = (start.as_ref().map(Vec::as_slice), end.as_ref().map(Vec::as_slice));
+        self.read_all_partitions(range, limit)
     }
 
     pub(crate) fn encode(&self, codec: &Codec<K>, key: &K) -> Result<Vec<u8>, QueryError> {
@@ -136,55 +140,66 @@ impl<K: Data, V: Data> Reader<K, V> {
         let mut bytes = Vec::new();
         match codec.encode(field, key, &mut bytes) {
             Ok(true) => Ok(bytes),
-            Ok(false) => Err(self.unencoded(DataFault::bad("the key of a query is null"))),
-            Err(fault) => Err(self.unencoded(fault)),
+            Ok(false) => Err(self.encoding_error(DataFault::bad("the key of a query is null"))),
+            Err(fault) => Err(self.encoding_error(fault)),
         }
     }
 
-    fn unencoded(&self, fault: DataFault) -> QueryError {
+    /// A key that cannot be encoded is the caller's mistake, unless the Schema Registry has failed.
+    fn encoding_error(&self, fault: DataFault) -> QueryError {
         if let DataFault::Bad(cause) = fault {
             return QueryError::Failed(Error::new(ErrorKind::Usage, cause));
         }
         failed(fault.in_store(&self.application.store(self.store.id).name))
     }
 
-    /// The bytes that have chosen the partition of a key: its own or those of an inner key, in the format of the task's input.
-    fn hashed(&self, key: &K) -> Result<Vec<u8>, QueryError> {
-        if let Some((topic, placer)) = &self.store.placing {
-            let mut keys: Vec<&dyn Any> = vec![key];
-            self.placed.inner_keys(key, &mut keys);
-            for key in keys {
-                let hashed = placer.hashed(self.application.topic(*topic), key);
-                if let Some(bytes) = hashed.map_err(|fault| self.unencoded(fault))? {
+    /// Returns the bytes whose hash has chosen the partition of a key.
+    ///
+    /// The records reached the task by their keys in its input topic. So the bytes are those of the key in
+    /// the format of that topic. If the task has added a window to the key, they are those of the inner key
+    /// that has the input's type.
+    fn partitioning_bytes(&self, key: &K) -> Result<Vec<u8>, QueryError> {
+        if let Some(partitioning) = &self.store.partitioning {
+            let topic = self.application.topic(partitioning.topic);
+            let mut candidates: Vec<&dyn Any> = vec![key];
+            self.topic_keys.inner_keys(key, &mut candidates);
+            for candidate in candidates {
+                let bytes = partitioning.keys.partitioning_bytes(topic, candidate);
+                if let Some(bytes) = bytes.map_err(|fault| self.encoding_error(fault))? {
                     return Ok(bytes);
                 }
             }
         }
-        // A processor or `assume_partitioned` has changed the type of the keys.
-        let mut bytes = self.encode(&self.placed, key)?;
-        bytes.truncate(bytes.len() - self.placed.suffix());
+        // No key has the type of the input's keys: a processor or `assume_partitioned` has changed it.
+        let mut bytes = self.encode(&self.topic_keys, key)?;
+        bytes.truncate(bytes.len() - self.topic_keys.suffix());
         Ok(bytes)
     }
 
     /// Reads the partition of a key, and returns local keys with their values.
-    pub(crate) fn in_partition_of(
+    pub(crate) fn read_partition_of(
         &self,
         key: &K,
         select: Select<'_>,
-    ) -> Result<Answer<Local<V>>, QueryError> {
-        let hash = klamm_base::murmur2(&self.hashed(key)?);
+    ) -> Result<Answer<LocalEntries<V>>, QueryError> {
+        let hash = klamm_base::murmur2(&self.partitioning_bytes(key)?);
         let partitions = self.partitions.of(self.store.id);
-        let index = Placement::Hash(hash).among(partitions.len().max(1) as i32);
-        match partitions.get(index.unwrap_or(0) as usize) {
+        // While the number of partitions is not known, the list is empty, and the query finds no partition 0.
+        let partition_count = partitions.len().max(1) as i32;
+        let index = Placement::Hash(hash).among(partition_count).unwrap_or(0);
+        match partitions.get(index as usize) {
             Some(Partition::Local(storage)) => {
-                self.decode(read(&self.application, self.store.id, &**storage, select)?, &Ok)
+                let answer = read(&self.application, self.store.id, &**storage, select)?;
+                // `Ok` leaves the keys encoded.
+                self.decode(answer, &Ok)
             }
             Some(Partition::Elsewhere(server)) => Err(QueryError::Elsewhere(server.clone())),
             Some(Partition::Restoring) | None => Err(QueryError::Restoring),
         }
     }
 
-    pub(crate) fn in_all_partitions(
+    /// Reads the first `limit` entries of a range of local keys from all partitions of this instance.
+    pub(crate) fn read_all_partitions(
         &self,
         range: KeyRange<'_>,
         limit: usize,
@@ -196,40 +211,43 @@ impl<K: Data, V: Data> Reader<K, V> {
 
     fn decode<L>(
         &self,
-        mut answer: Answer<Vec<Stored>>,
+        mut answer: Answer<Vec<StoredEntry>>,
         decode_key: &dyn Fn(Vec<u8>) -> Result<L, Fault>,
     ) -> Result<Answer<Vec<(L, V)>>, QueryError> {
         let mut entries = Vec::new();
         for (key, value) in answer.value.drain(..) {
             let value = stored::decode(&self.application, self.store.id, &key, &value).map_err(failed)?;
-            entries.push((decode_key(key).map_err(failed)?, Keyed::<K, V>::unboxed(value).0));
+            let key = decode_key(key).map_err(failed)?;
+            let (value, _) = TypedStore::<K, V>::unboxed(value);
+            entries.push((key, value));
         }
         Ok(answer.map(|_| entries))
     }
 }
 
-/// Values with their local keys.
-type Local<V> = Vec<(Vec<u8>, V)>;
+/// Decoded values with their local keys, which are still encoded.
+type LocalEntries<V> = Vec<(Vec<u8>, V)>;
 
-/// The first entries of a range in the local partitions.
+/// Reads the first `limit` entries of a range from each local partition, and keeps the first `limit` of them
+/// all.
 fn read_all(
     application: &Application,
     store: StoreId,
     partitions: Vec<Partition>,
     range: KeyRange<'_>,
     limit: usize,
-) -> Result<Answer<Vec<Stored>>, QueryError> {
+) -> Result<Answer<Vec<StoredEntry>>, QueryError> {
     if partitions.is_empty() {
         return Err(QueryError::Restoring);
     }
-    let mut value = Vec::new();
+    let mut entries = Vec::new();
     let mut offsets = Vec::new();
     let mut elsewhere = Vec::new();
     for partition in partitions {
         match partition {
             Partition::Local(storage) => {
                 let answer = read(application, store, &*storage, &|snapshot| snapshot.scan(range, limit))?;
-                value.extend(answer.value);
+                entries.extend(answer.value);
                 offsets.extend(answer.offsets);
             }
             Partition::Elsewhere(server) if elsewhere.contains(&server) => {}
@@ -237,37 +255,51 @@ fn read_all(
             Partition::Restoring => return Err(QueryError::Restoring),
         }
     }
-    klamm_base::sorting::sort_by(&mut value, &|one, other| one.0.cmp(&other.0));
-    value.truncate(limit);
-    Ok(Answer { value, offsets, elsewhere })
+    klamm_base::sorting::sort_by(&mut entries, &|one, other| one.0.cmp(&other.0));
+    entries.truncate(limit);
+    Ok(Answer { value: entries, offsets, elsewhere })
 }
 
+/// Applies `select` to a snapshot of one partition.
 fn read(
     application: &Application,
     store: StoreId,
     storage: &dyn Storage,
     select: Select<'_>,
-) -> Result<Answer<Vec<Stored>>, QueryError> {
+) -> Result<Answer<Vec<StoredEntry>>, QueryError> {
     let plan = application.store(store);
     let mut result = Ok(None);
-    let answer = |view: &dyn View| -> io::Result<_> {
-        let Some(Checkpoint { inputs, expired_before, .. }) = view.checkpoint()? else { return Ok(None) };
-        let value = select(&Snapshot { view, layout: &*plan.layout, expired_before })?;
-        let offsets =
-            inputs.into_iter().map(|(topic, index, offset)| (TopicPartition::new(topic, index), offset));
-        Ok(Some(Answer { value, offsets: offsets.collect(), elsewhere: Vec::new() }))
-    };
-    storage.snapshot(&mut |view| result = answer(view));
-    // Without a checkpoint, the task has left, and its state was removed.
-    result.map_err(|cause| failed(Fault::of_store(&plan.name, cause)))?.ok_or(QueryError::Restoring)
+    storage.snapshot(&mut |view| result = read_view(view, &*plan.layout, select));
+    match result {
+        Ok(Some(answer)) => Ok(answer),
+        // Without a checkpoint, the task has left, and its state was removed.
+        Ok(None) => Err(QueryError::Restoring),
+        Err(cause) => Err(failed(Fault::of_store(&plan.name, cause))),
+    }
+}
+
+/// Reads the entries and the input offsets from the same view, so that they agree. Returns `None` without a
+/// checkpoint.
+fn read_view(
+    view: &dyn View,
+    layout: &dyn Layout,
+    select: Select<'_>,
+) -> io::Result<Option<Answer<Vec<StoredEntry>>>> {
+    let Some(Checkpoint { inputs, expired_before, .. }) = view.checkpoint()? else { return Ok(None) };
+    let value = select(&Snapshot { view, layout, expired_before })?;
+    let offsets =
+        inputs.into_iter().map(|(topic, index, offset)| (TopicPartition::new(topic, index), offset));
+    Ok(Some(Answer { value, offsets: offsets.collect(), elsewhere: Vec::new() }))
 }
 
 impl<K, V> Clone for Reader<K, V> {
     fn clone(&self) -> Reader<K, V> {
-        let Reader { application, store, placed, partitions } = self;
-        let application = application.clone();
-        let partitions = partitions.clone();
-        Reader { application, store: store.clone(), placed: placed.clone(), partitions }
+        Reader {
+            application: self.application.clone(),
+            store: self.store.clone(),
+            topic_keys: self.topic_keys.clone(),
+            partitions: self.partitions.clone(),
+        }
     }
 }
 

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use klamm_streams_task::plan::ValueCodec;
 
 use super::names::Kind;
-use super::operator::{Idle, Join, Matcher, Pair};
-use super::window::{JoinWindow, Side};
+use super::operator::{CloseWhenIdle, Join, Matcher, Pair};
+use super::window::{JoinWindow, PerSide, Side};
 use crate::data::Data;
 use crate::data::codec::{Erased, typed_box};
 use crate::dsl::stream::Stream;
@@ -45,8 +45,8 @@ impl<K: Data, V: Data> Stream<K, V> {
     /// `StreamJoined.as(name).withName(name)`. To continue a join that has no name in Java, pass the name of its left store,
     /// such as `KSTREAM-JOINTHIS-0000000004-store`, and name its repartition topics with [`Stream::repartition`].
     pub fn join<W: Data>(self, name: &str, other: Stream<K, W>, window: JoinWindow) -> Stream<K, (V, W)> {
-        self.add_join((Kind::Inner, name), other, window, |[right, left]| {
-            Some((unboxed(left)?, unboxed(right)?))
+        self.add_join(Kind::Inner, name, other, window, |pair| {
+            Some((unboxed(pair.left)?, unboxed(pair.right)?))
         })
     }
 
@@ -93,8 +93,8 @@ impl<K: Data, V: Data> Stream<K, V> {
         other: Stream<K, W>,
         window: JoinWindow,
     ) -> Stream<K, (V, Option<W>)> {
-        self.add_join((Kind::Left, name), other, window, |[right, left]| {
-            Some((unboxed(left)?, unboxed(right)))
+        self.add_join(Kind::Left, name, other, window, |pair| {
+            Some((unboxed(pair.left)?, unboxed(pair.right)))
         })
     }
 
@@ -118,47 +118,52 @@ impl<K: Data, V: Data> Stream<K, V> {
         other: Stream<K, W>,
         window: JoinWindow,
     ) -> Stream<K, (Option<V>, Option<W>)> {
-        self.add_join((Kind::Outer, name), other, window, |[right, left]| {
-            Some((unboxed(left), unboxed(right)))
+        self.add_join(Kind::Outer, name, other, window, |pair| {
+            Some((unboxed(pair.left), unboxed(pair.right)))
         })
     }
 
+    /// Adds the node of a join and its stores. `to_result` is described at [`Join::to_result`].
     fn add_join<W: Data, T: Clone + 'static>(
         self,
-        (kind, name): (Kind, &str),
+        kind: Kind,
+        name: &str,
         other: Stream<K, W>,
         window: JoinWindow,
-        tuple: fn(Pair) -> Option<T>,
+        to_result: fn(Pair) -> Option<T>,
     ) -> Stream<K, T> {
         let left = self.partitioned(&format!("{name}-left"));
         let right = other.partitioned(&format!("{name}-right"));
         let flow: Flow<K, T> = left.successor_with(&right, kind.label());
         let graph = &flow.graph;
         graph.require_keys::<K>(&format!("the stores of the join {name}"));
-        let values: [Arc<dyn ValueCodec>; 2] =
-            [Arc::new(Erased(graph.codec::<W>())), Arc::new(Erased(graph.codec::<V>()))];
-        let matcher = Matcher::add(graph, flow.node, (kind, name), window, values);
+        let right_values: Arc<dyn ValueCodec> = Arc::new(Erased(graph.codec::<W>()));
+        let left_values: Arc<dyn ValueCodec> = Arc::new(Erased(graph.codec::<V>()));
+        let values = PerSide { left: left_values, right: right_values };
+        let matcher = Matcher::add(graph, flow.node, kind, name, window, values);
         let output = flow.output.clone();
         let delay_ms = flow.delay_ms;
         let hold_ms = matcher.hold_ms();
-        let join = Arc::new(Join { matcher, keys: graph.codec(), tuple, output, delay_ms });
+        let join = Arc::new(Join { matcher, keys: graph.codec(), to_result, output, delay_ms });
         feed(&left, Side::Left, join.clone());
         feed(&right, Side::Right, join.clone());
         graph.draft().copartitioned.push((left.node, right.node));
         if kind != Kind::Inner {
-            // Also on the right side of a left join, where such records only move the time.
+            // Null keys are kept on both sides. On the right side of a left join, such records only advance
+            // the time.
             graph.draft().keep_null_keys(flow.node);
-            graph.draft().set_operator(flow.node, Box::new(Idle(join)));
+            graph.draft().set_operator(flow.node, Box::new(CloseWhenIdle(join)));
         }
         Stream { flow: Flow { delay_ms: delay_ms.saturating_add(hold_ms), ..flow } }
     }
 }
 
+/// Passes the records of one side to the join, with the type of their values erased.
 fn feed<K: Data, V: Data, T: Clone + 'static>(input: &Flow<K, V>, side: Side, join: Arc<Join<K, T>>) {
     let values = input.graph.codec::<V>();
     input.feed(move |context, record| {
         let (record, value) = record.split();
-        let value = (!values.is_null(&value)).then(|| Box::new(value) as Box<dyn Any>);
+        let value = if values.is_null(&value) { None } else { Some(Box::new(value) as Box<dyn Any>) };
         join.process(context, side, record.join(value))
     });
 }

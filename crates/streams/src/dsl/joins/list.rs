@@ -9,16 +9,19 @@ use bytes::{Buf, Bytes};
 use klamm_streams_task::plan::ValueCodec;
 use klamm_streams_task::{DataFault, Headers};
 
-use super::window::Side;
+use super::window::{PerSide, Side};
 use crate::data::codec::typed;
 
 /// The first byte of a list whose items have their own lengths.
 const VARIABLE_SIZE: u8 = 1;
 
+/// Number of bytes of the length before each value.
+const LENGTH_BYTES: usize = size_of::<u32>();
+
 pub(super) type List = Vec<(Side, Box<dyn Any>)>;
 
-/// The formats of the values, with the side as index.
-pub(super) struct Lists(pub [Arc<dyn ValueCodec>; 2]);
+/// The format of a [`List`]. It wraps the formats of the values of both sides.
+pub(super) struct Lists(pub PerSide<Arc<dyn ValueCodec>>);
 
 impl ValueCodec for Lists {
     fn encode(&self, topic: &str, list: &dyn Any, out: &mut Vec<u8>) -> Result<(), DataFault> {
@@ -26,37 +29,57 @@ impl ValueCodec for Lists {
         out.push(VARIABLE_SIZE);
         out.extend((list.len() as u32).to_be_bytes());
         for (side, value) in list {
-            let start = out.len();
-            out.extend([0, 0, 0, 0, *side as u8]);
-            self.0[*side as usize].encode(topic, &**value, out)?;
-            let length = (out.len() - start - 4) as u32;
-            out[start..start + 4].copy_from_slice(&length.to_be_bytes());
+            // The length is known only after the value is encoded, so it is filled in afterwards. It includes
+            // the side.
+            let length_at = out.len();
+            out.extend_from_slice(&[0; LENGTH_BYTES]);
+            let item_at = out.len();
+            out.push(*side as u8);
+            self.0.get(*side).encode(topic, &**value, out)?;
+            let length = (out.len() - item_at) as u32;
+            out[length_at..item_at].copy_from_slice(&length.to_be_bytes());
         }
         Ok(())
     }
 
     fn decode(&self, topic: &str, bytes: &Bytes, headers: &Headers) -> Result<Box<dyn Any>, DataFault> {
-        let items = items(bytes.clone())
-            .ok_or_else(|| DataFault::bad("a value is not a list of the unmatched records of a join"))?;
-        let decode = |(side, bytes)| Ok((side, self.0[side as usize].decode(topic, &bytes, headers)?));
-        Ok(Box::new(items.into_iter().map(decode).collect::<Result<List, DataFault>>()?))
+        let Some(items) = split_items(bytes.clone()) else {
+            return Err(DataFault::bad("a value is not a list of the unmatched records of a join"));
+        };
+        let decoded = items.into_iter().map(|(side, bytes)| {
+            let value = self.0.get(side).decode(topic, &bytes, headers)?;
+            Ok((side, value))
+        });
+        let list = decoded.collect::<Result<List, DataFault>>()?;
+        Ok(Box::new(list))
     }
 
     fn duplicate(&self, list: &dyn Any) -> Box<dyn Any> {
-        let list = typed::<List>(list).iter();
-        Box::new(
-            list.map(|(side, value)| (*side, self.0[*side as usize].duplicate(&**value))).collect::<List>(),
-        )
+        let items = typed::<List>(list).iter();
+        let copy: List = items.map(|(side, value)| (*side, self.0.get(*side).duplicate(&**value))).collect();
+        Box::new(copy)
     }
 }
 
-fn items(mut bytes: Bytes) -> Option<Vec<(Side, Bytes)>> {
-    bytes.try_get_u8().ok().filter(|strategy| *strategy == VARIABLE_SIZE)?;
+/// Returns the side and the bytes of each value, or `None` if the list is malformed.
+fn split_items(mut bytes: Bytes) -> Option<Vec<(Side, Bytes)>> {
+    let strategy = bytes.try_get_u8().ok()?;
+    if strategy != VARIABLE_SIZE {
+        return None;
+    }
+    let count = bytes.try_get_u32().ok()?;
     let mut items = Vec::new();
-    for _ in 0..bytes.try_get_u32().ok()? {
+    for _ in 0..count {
         let length = bytes.try_get_u32().ok()? as usize;
-        let mut item = (length <= bytes.len()).then(|| bytes.split_to(length))?;
-        let side = *[Side::Right, Side::Left].get(usize::from(item.try_get_u8().ok()?))?;
+        if length > bytes.len() {
+            return None;
+        }
+        let mut item = bytes.split_to(length);
+        let side = match item.try_get_u8().ok()? {
+            0 => Side::Right,
+            1 => Side::Left,
+            _ => return None,
+        };
         items.push((side, item));
     }
     bytes.is_empty().then_some(items)

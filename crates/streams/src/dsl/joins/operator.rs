@@ -10,51 +10,62 @@ use klamm_streams_task::task::Operator;
 use klamm_streams_task::{Context, DataFault, Fault, Headers, Stage};
 
 use super::list::Lists;
-use super::names::Kind;
+use super::names::{Kind, StoreNames};
 use super::recent::Recent;
 use super::unmatched::Unmatched;
-use super::window::{JoinWindow, Side};
+use super::window::{JoinWindow, PerSide, Side};
 use crate::data::Record;
 use crate::data::codec::{Codec, Field};
-use crate::graph::{Graph, Key, Output};
+use crate::graph::{EncodedKey, Graph, Output};
 
-/// The values of a result, with the side as index.
-pub(super) type Pair = [Option<Box<dyn Any>>; 2];
+/// The values of a result, with their types erased. A side without a partner has `None`.
+pub(super) type Pair = PerSide<Option<Box<dyn Any>>>;
 
 /// Receives a result and its time.
 type Emit<'a> = dyn FnMut(&mut Context, Pair, i64) -> Result<(), Fault> + 'a;
 
-/// The part of a join that does not depend on its types. Arrays have the side as index.
+/// The part of a join that does not depend on its types.
 pub(super) struct Matcher {
     kind: Kind,
     window: JoinWindow,
-    values: [Arc<dyn ValueCodec>; 2],
-    recent: [Recent; 2],
+    values: PerSide<Arc<dyn ValueCodec>>,
+    recent: PerSide<Recent>,
+    /// Only left and outer joins have this store.
     unmatched: Option<Unmatched>,
 }
 
 impl Matcher {
+    /// Adds the stores of a join to its node.
     pub fn add(
         graph: &Graph,
         node: NodeId,
-        (kind, name): (Kind, &str),
+        kind: Kind,
+        name: &str,
         window: JoinWindow,
-        values: [Arc<dyn ValueCodec>; 2],
+        values: PerSide<Arc<dyn ValueCodec>>,
     ) -> Matcher {
         if window.retention_ms() == 0 {
             graph.problem(format!(
                 "the join {name} would keep no record; give its window a grace of at least 1 ms"
             ));
         }
-        let [left, right, shared] = kind.stores(name).unwrap_or_else(|problem| {
+        let names = kind.stores(name).unwrap_or_else(|problem| {
             graph.problem(problem);
-            ["left", "right", "shared"].map(|part| format!("{name}-{part}"))
+            // The topology will not be built. These names only let the builder continue.
+            StoreNames {
+                left: format!("{name}-left"),
+                right: format!("{name}-right"),
+                unmatched: format!("{name}-shared"),
+            }
         });
-        let left = Recent::add(graph, node, left, &window, values[Side::Left as usize].clone());
-        let right = Recent::add(graph, node, right, &window, values[Side::Right as usize].clone());
-        let unmatched = (kind != Kind::Inner)
-            .then(|| Unmatched::add(graph, node, (name, &shared), window, Lists(values.clone())));
-        Matcher { kind, window, values, recent: [right, left], unmatched }
+        let left = Recent::add(graph, node, names.left, &window, values.left.clone());
+        let right = Recent::add(graph, node, names.right, &window, values.right.clone());
+        let unmatched = if kind == Kind::Inner {
+            None
+        } else {
+            Some(Unmatched::add(graph, node, name, &names.unmatched, window, Lists(values.clone())))
+        };
+        Matcher { kind, window, values, recent: PerSide { left, right }, unmatched }
     }
 
     /// Maximum time for which the join holds back a result.
@@ -67,21 +78,25 @@ impl Matcher {
     fn find_partners(
         &self,
         context: &mut Context,
-        (side, time, key): (Side, i64, &[u8]),
+        side: Side,
+        time: i64,
+        key: &[u8],
         value: &dyn Any,
         emit: &mut Emit<'_>,
     ) -> Result<(), Fault> {
         let other = side.other();
-        let copy = || self.values[side as usize].duplicate(value);
-        let last = time.saturating_add(self.window.reach_ms(side));
-        let times = time - self.window.reach_ms(other)..=last;
-        let partners = self.recent[other as usize].fetch(context, key, times)?;
-        if let Some(unmatched) = self.unmatched_of(side).filter(|_| partners.is_empty()) {
-            // Java does not grant the grace here.
-            if last < context.mark(unmatched.time) {
+        let copy = || self.values.get(side).duplicate(value);
+        let window_start = time - self.window.reach_ms(other);
+        let window_end = time.saturating_add(self.window.reach_ms(side));
+        let partners = self.recent.get(other).fetch(context, key, window_start..=window_end)?;
+        if partners.is_empty()
+            && let Some(unmatched) = self.unmatched_of(side)
+        {
+            // A record whose window has already ended does not wait. Java does not grant the grace here.
+            if window_end < context.mark(unmatched.time_mark) {
                 return emit(context, pair(side, copy(), None), time);
             }
-            return unmatched.push(context, (side, time, key), copy());
+            return unmatched.push(context, side, time, key, copy());
         }
         for partner in partners {
             if let Some(unmatched) = self.unmatched_of(other) {
@@ -92,27 +107,34 @@ impl Matcher {
         Ok(())
     }
 
+    /// Returns the store of unmatched records, if the records of this side wait in it.
     fn unmatched_of(&self, side: Side) -> Option<&Unmatched> {
-        self.unmatched.as_ref().filter(|_| self.kind.is_outer(side))
+        if self.kind.is_outer(side) { self.unmatched.as_ref() } else { None }
     }
 }
 
-fn pair(side: Side, own: Box<dyn Any>, partner: Option<Box<dyn Any>>) -> Pair {
-    if side == Side::Left { [partner, Some(own)] } else { [Some(own), partner] }
+/// Puts the value of a record of `side` and that of its partner on their sides.
+fn pair(side: Side, value: Box<dyn Any>, partner: Option<Box<dyn Any>>) -> Pair {
+    match side {
+        Side::Left => PerSide { left: Some(value), right: partner },
+        Side::Right => PerSide { left: partner, right: Some(value) },
+    }
 }
 
+/// A join with the type `K` of its keys and the type `T` of its results.
 pub(super) struct Join<K, T> {
     pub matcher: Matcher,
     pub keys: Codec<K>,
-    /// Gives a pair its types.
-    pub tuple: fn(Pair) -> Option<T>,
+    /// Gives the values of a pair their types back. Returns `None` if a side is missing that this kind of
+    /// join needs.
+    pub to_result: fn(Pair) -> Option<T>,
     pub output: Output<K, T>,
-    /// The delay of the inputs.
+    /// The larger `Flow::delay_ms` of the two inputs.
     pub delay_ms: i64,
 }
 
 impl<K: Clone, T: Clone> Join<K, T> {
-    /// The value `None` is null.
+    /// Joins a record of one side, and stores it for later partners. A null value is passed as `None`.
     pub fn process(
         &self,
         context: &mut Context,
@@ -125,29 +147,41 @@ impl<K: Clone, T: Clone> Join<K, T> {
             let cause = format!("the time of a record in a join is {time}, which is negative");
             return context.bad_record(Stage::Processing, DataFault::bad(cause));
         }
-        let recent = matcher.recent[side as usize];
-        let bytes = match Key::of(context, recent.store, &self.keys, &key)? {
-            Key::Bytes(bytes) if recent.check_key(context, &bytes)? => Some(bytes),
-            Key::Null => None,
-            Key::Bytes(_) | Key::Skipped => return Ok(()),
+        let recent = *matcher.recent.get(side);
+        let bytes = match EncodedKey::encode(context, recent.store, &self.keys, &key)? {
+            EncodedKey::Bytes(bytes) => {
+                let is_accepted = recent.check_key(context, &bytes)?;
+                if !is_accepted {
+                    return Ok(());
+                }
+                Some(bytes)
+            }
+            EncodedKey::Null => None,
+            EncodedKey::Skipped => return Ok(()),
         };
-        let is_latest =
-            matcher.unmatched.as_ref().is_some_and(|it| context.raise_mark(it.time, time) == time);
+        // Only a record with the latest time of the join closes windows.
+        let mut is_latest = false;
+        if let Some(unmatched) = &matcher.unmatched {
+            let join_time = context.raise_mark(unmatched.time_mark, time);
+            is_latest = time == join_time;
+        }
         let mut emit = |context: &mut Context, pair, time| self.emit(context, &key, pair, time, &headers);
         match (bytes, value) {
             (Some(bytes), Some(value)) => {
                 if is_latest {
                     self.close(context, &headers)?;
                 }
-                matcher.find_partners(context, (side, time, &bytes), &*value, &mut emit)?;
-                recent.append(context, &bytes, (Some(value), time), headers)
+                matcher.find_partners(context, side, time, &bytes, &*value, &mut emit)?;
+                recent.append(context, &bytes, Some(value), time, headers)
             }
+            // A record with a null key can have no partner, so it does not wait for one.
             (None, Some(value)) if matcher.kind.is_outer(side) => {
                 emit(context, pair(side, value, None), time)
             }
             (bytes, _) => {
                 context.drop_record(Dropped::Null);
-                bytes.map_or(Ok(()), |bytes| recent.append(context, &bytes, (None, time), headers))
+                let Some(bytes) = bytes else { return Ok(()) };
+                recent.append(context, &bytes, None, time, headers)
             }
         }
     }
@@ -160,9 +194,10 @@ impl<K: Clone, T: Clone> Join<K, T> {
             let field = Field::key(application.topic_of_store(unmatched.store));
             let key = self.keys.decode(field, Some(&Bytes::copy_from_slice(key)), &Headers::default());
             let key = key.map_err(|fault| fault.in_store(&application.store(unmatched.store).name))?;
-            list.into_iter().try_for_each(|(side, value)| {
-                self.emit(context, &key, pair(side, value, None), time, headers)
-            })
+            for (side, value) in list {
+                self.emit(context, &key, pair(side, value, None), time, headers)?;
+            }
+            Ok(())
         })
     }
 
@@ -174,23 +209,21 @@ impl<K: Clone, T: Clone> Join<K, T> {
         time: i64,
         headers: &Headers,
     ) -> Result<(), Fault> {
-        let Some(value) = (self.tuple)(pair) else {
+        let Some(value) = (self.to_result)(pair) else {
             return Err(context.failure("the store of a left join has an unmatched right record".into()));
         };
-        self.output.forward(
-            context,
-            Record { key: key.clone(), value, timestamp_ms: time, headers: headers.clone() },
-        )
+        let record = Record { key: key.clone(), value, timestamp_ms: time, headers: headers.clone() };
+        self.output.forward(context, record)
     }
 }
 
 /// Closes windows when the inputs are idle.
-pub(super) struct Idle<K, T>(pub Arc<Join<K, T>>);
+pub(super) struct CloseWhenIdle<K, T>(pub Arc<Join<K, T>>);
 
-impl<K: Clone, T: Clone> Operator for Idle<K, T> {
+impl<K: Clone, T: Clone> Operator for CloseWhenIdle<K, T> {
     fn advance(&self, context: &mut Context, time: i64) -> Result<(), Fault> {
         let Some(unmatched) = &self.0.matcher.unmatched else { return Ok(()) };
-        context.raise_mark(unmatched.time, time.saturating_sub(self.0.delay_ms));
+        context.raise_mark(unmatched.time_mark, time.saturating_sub(self.0.delay_ms));
         self.0.close(context, &Headers::default())
     }
 }

@@ -5,7 +5,9 @@
 //! | local | length u32, key, time i64, number i64 |
 //! | logged | key, time i64, sequence i32 |
 //!
-//! Java's sequence begins again at each start, so only the number is unique: it is the offset in the changelog, or below it.
+//! Several records can have the same key and time, so each needs a number. Java's sequence begins again at
+//! each start, and so is not unique. The local number is: it is at most the record's offset in the changelog,
+//! and equals it after a restoration.
 
 use std::any::Any;
 use std::ops::{Bound, RangeInclusive};
@@ -46,44 +48,57 @@ impl Recent {
     /// Returns false if the key is too long, and the record is skipped.
     pub fn check_key(self, context: &mut Context, key: &[u8]) -> Result<bool, Fault> {
         // The local key is built only if it can be too long.
-        Ok(key.len() < KEY_BYTES_MAX / 2 || context.check_key(self.store, &local_key(key, 0, 0))?)
+        if key.len() < KEY_BYTES_MAX / 2 {
+            return Ok(true);
+        }
+        context.check_key(self.store, &local_key(key, 0, 0))
     }
 
     /// The earliest time that has not expired.
     fn horizon(self, context: &Context) -> i64 {
-        let expiry = context.application().store(self.store).expiry;
-        expiry.map_or(0, |expiry| expiry.horizon(context.mark(expiry.latest)).max(0))
+        let Some(expiry) = context.application().store(self.store).expiry else { return 0 };
+        let latest = context.mark(expiry.latest);
+        expiry.horizon(latest).max(0)
     }
 
-    /// The records of a key in the order of their times, and of their arrival.
+    /// Returns the unexpired records of a key in a range of times. They are ordered by time, and then by
+    /// their arrival.
     pub fn fetch(
         self,
         context: &mut Context,
         key: &[u8],
         times: RangeInclusive<i64>,
     ) -> Result<Vec<Found>, Fault> {
-        let first = local_key(key, self.horizon(context).max(*times.start()), 0);
+        let earliest = self.horizon(context).max(*times.start());
+        let first = local_key(key, earliest, 0);
         let last = local_key(key, *times.end(), i64::MAX);
         let mut found =
             context.store(self.store).scan(Scan::of((Bound::Included(&first), Bound::Included(&last))))?;
-        // A changelog with LogAppendTime has other timestamps.
-        found.iter_mut().for_each(|found| found.timestamp_ms = RecentLayout.time(&found.key));
+        // The time is taken from the key, because records from a changelog with LogAppendTime have other
+        // timestamps.
+        for record in &mut found {
+            record.timestamp_ms = RecentLayout.time(&record.key);
+        }
         Ok(found)
     }
 
-    /// As in Java, a null value is logged but not stored, and lets records expire only in memory.
+    /// Stores a record. As in Java, a null value is logged but not stored, and its time lets other records
+    /// expire only if the store is in memory.
     pub fn append(
         self,
         context: &mut Context,
         key: &[u8],
-        (value, time): (Option<Box<dyn Any>>, i64),
+        value: Option<Box<dyn Any>>,
+        time: i64,
         headers: Headers,
     ) -> Result<(), Fault> {
-        if let (true, Some(expiry)) = (self.in_memory, context.application().store(self.store).expiry) {
+        if self.in_memory
+            && let Some(expiry) = context.application().store(self.store).expiry
+        {
             context.raise_mark(expiry.latest, time);
         }
         if time < self.horizon(context) {
-            // Later partners cannot find it.
+            // The record has already expired, so later partners cannot find it.
             context.drop_record(Dropped::Late);
         }
         let number = context.store(self.store).next_sequence();
@@ -95,7 +110,7 @@ fn local_key(key: &[u8], time: i64, number: i64) -> Vec<u8> {
     [&(key.len() as u32).to_be_bytes()[..], key, &time.to_be_bytes(), &number.to_be_bytes()].concat()
 }
 
-/// The bytes before the last eight, and those as a number.
+/// Splits an `i64` off the end of the bytes.
 fn split_number(bytes: &[u8]) -> Option<(&[u8], i64)> {
     bytes.split_last_chunk().map(|(rest, number)| (rest, i64::from_be_bytes(*number)))
 }
@@ -110,20 +125,23 @@ impl Layout for RecentLayout {
     fn logged_key(&self, local: &[u8], out: &mut Vec<u8>) -> bool {
         let Some((key_and_time, number)) = local.get(4..).and_then(split_number) else { return false };
         out.extend_from_slice(key_and_time);
-        out.extend(((number + 1) as i32 & i32::MAX).to_be_bytes());
+        // Java's sequence starts at 1, and wraps around without becoming negative.
+        let sequence = (number + 1) as i32 & i32::MAX;
+        out.extend(sequence.to_be_bytes());
         true
     }
 
     fn restore(&self, logged: &[u8], offset: i64, out: &mut Restored) -> Result<(), DataFault> {
-        let parts = logged.split_last_chunk::<4>().and_then(|(rest, _)| split_number(rest));
-        let (key, time) =
-            parts.ok_or_else(|| DataFault::bad("its key is too short for the store of a join"))?;
+        let too_short = || DataFault::bad("its key is too short for the store of a join");
+        let (key_and_time, _sequence) = logged.split_last_chunk::<4>().ok_or_else(too_short)?;
+        let (key, time) = split_number(key_and_time).ok_or_else(too_short)?;
         out.key = local_key(key, time, offset);
         Ok(())
     }
 
     fn time(&self, local: &[u8]) -> i64 {
-        split_number(local).and_then(|(rest, _)| split_number(rest)).map_or(i64::MAX, |(_, time)| time)
+        let Some((without_number, _)) = split_number(local) else { return i64::MAX };
+        split_number(without_number).map_or(i64::MAX, |(_, time)| time)
     }
 
     fn is_appended(&self) -> bool {

@@ -16,14 +16,15 @@ use klamm_streams_task::store::{Found, Scan};
 use klamm_streams_task::{Context, DataFault, Fault, Headers};
 
 use super::list::{List, Lists};
-use super::window::{JoinWindow, Side};
+use super::window::{JoinWindow, PerSide, Side};
 use crate::data::codec::typed_box;
 use crate::graph::{Graph, NewStore};
 
 /// Length of the side and the time.
 const PREFIX: usize = 9;
 
-/// How far a scan looks for the next record. It passes the tombstones of matched records, and may have to do so again.
+/// How far a scan looks for the next waiting record. The distance is limited because the scan must pass the
+/// tombstones of matched records, and a later scan may have to pass them again.
 const LOOKAHEAD_MS: i64 = 1000;
 
 /// Receives the records of a key and time whose window has closed.
@@ -31,8 +32,8 @@ pub(super) type Emit<'a> = dyn FnMut(&mut Context, &[u8], i64, List) -> Result<(
 
 pub(super) struct Unmatched {
     pub store: StoreId,
-    /// The largest time on both sides (Kafka: `TimeTracker`).
-    pub time: MarkId,
+    /// Holds the largest time on both sides (Kafka: `TimeTracker`).
+    pub time_mark: MarkId,
     node: NodeId,
     window: JoinWindow,
 }
@@ -41,29 +42,39 @@ impl Unmatched {
     pub fn add(
         graph: &Graph,
         node: NodeId,
-        names: (&str, &str),
+        join_name: &str,
+        store_name: &str,
         window: JoinWindow,
         lists: Lists,
     ) -> Unmatched {
-        let (join, store) = names;
-        let store =
-            NewStore { layout: Arc::new(UnmatchedLayout), ..NewStore::key_value(store, window.in_memory) };
+        let store = NewStore {
+            layout: Arc::new(UnmatchedLayout),
+            ..NewStore::key_value(store_name, window.in_memory)
+        };
         let mut draft = graph.draft();
         let store = draft.add_store(node, store, Arc::new(lists));
-        // No store has a colon in its name. Windows have `:t`, and their store may have the name of the join.
-        Unmatched { store, time: draft.add_mark(node, format!("klamm.{join}:j")), node, window }
+        // The suffix makes the name of the mark unique. No store has a colon in its name, and an aggregation
+        // of windows, whose store may have the name of the join, uses `:t`.
+        let time_mark = draft.add_mark(node, format!("klamm.{join_name}:j"));
+        Unmatched { store, time_mark, node, window }
     }
 
-    /// No record of the side has an earlier time. A new task begins at 0, so it finds all that Java or a crash has left.
+    /// A time before which no record of this side waits, so that most calls need not read the store. A new
+    /// task begins at 0, and so finds all records that Java or a crash has left.
     fn earliest<'a>(&self, context: &'a mut Context, side: Side) -> &'a mut i64 {
-        let state = context.state(self.node).get_or_insert_with(|| Box::new([0_i64; 2]));
-        &mut state.downcast_mut::<[i64; 2]>().expect("only the join sets its state")[side as usize]
+        let state =
+            context.state(self.node).get_or_insert_with(|| Box::new(PerSide { left: 0_i64, right: 0_i64 }));
+        let earliest = state.downcast_mut::<PerSide<i64>>().expect("only the join sets its state");
+        earliest.get_mut(side)
     }
 
+    /// Adds a record to the list of its side, time and key.
     pub fn push(
         &self,
         context: &mut Context,
-        (side, time, key): (Side, i64, &[u8]),
+        side: Side,
+        time: i64,
+        key: &[u8],
         value: Box<dyn Any>,
     ) -> Result<(), Fault> {
         let earliest = self.earliest(context, side);
@@ -95,31 +106,41 @@ impl Unmatched {
 
     /// Emits and deletes the records whose windows have closed, in the order of their logged keys.
     pub fn close(&self, context: &mut Context, emit: &mut Emit<'_>) -> Result<(), Fault> {
-        let time = context.mark(self.time);
-        let mut right = self.closed(context, Side::Right, time)?.into_iter().peekable();
-        let mut left = self.closed(context, Side::Left, time)?.into_iter().peekable();
-        while let Some(found) = right
-            .next_if(|right| left.peek().is_none_or(|left| time_of(right) <= time_of(left)))
-            .or_else(|| left.next())
-        {
-            emit(context, &found.key[PREFIX..], time_of(&found), *typed_box(found.value))?;
+        let time = context.mark(self.time_mark);
+        let mut right = self.read_closed(context, Side::Right, time)?.into_iter().peekable();
+        let mut left = self.read_closed(context, Side::Left, time)?.into_iter().peekable();
+        // Both sides are merged by time. For equal times the right side comes first, because its byte in a
+        // key is smaller.
+        loop {
+            let is_right_next = match (right.peek(), left.peek()) {
+                (Some(next_right), Some(next_left)) => time_of(next_right) <= time_of(next_left),
+                (next_right, _) => next_right.is_some(),
+            };
+            let next = if is_right_next { right.next() } else { left.next() };
+            let Some(found) = next else { return Ok(()) };
+            let record_time = time_of(&found);
+            let list = *typed_box::<List>(found.value);
+            emit(context, &found.key[PREFIX..], record_time, list)?;
             context.put(self.store, &found.key, (None, time), Headers::default())?;
         }
-        Ok(())
     }
 
-    fn closed(&self, context: &mut Context, side: Side, time: i64) -> Result<Vec<Found>, Fault> {
+    /// Reads the records of a side whose windows have closed at the join's time `time`, and moves
+    /// [`Unmatched::earliest`] past them. The caller must delete them.
+    fn read_closed(&self, context: &mut Context, side: Side, time: i64) -> Result<Vec<Found>, Fault> {
         let earliest = *self.earliest(context, side);
-        let open = time.saturating_sub(self.window.hold_ms(side));
-        if earliest >= open {
+        let open_from = time.saturating_sub(self.window.hold_ms(side));
+        if earliest >= open_from {
             return Ok(Vec::new());
         }
-        let ahead = open.saturating_add(LOOKAHEAD_MS);
-        let [first, middle, end] = [earliest, open, ahead].map(|time| local_key(side, time, &[]));
+        let ahead = open_from.saturating_add(LOOKAHEAD_MS);
+        let earliest_key = local_key(side, earliest, &[]);
+        let open_key = local_key(side, open_from, &[]);
+        let ahead_key = local_key(side, ahead, &[]);
         let store = context.store(self.store);
-        let open = Scan::of((Bound::Included(&middle), Bound::Excluded(&end)));
+        let open = Scan::of((Bound::Included(&open_key), Bound::Excluded(&ahead_key)));
         let next = store.scan(Scan { limit: 1, with_values: false, ..open })?;
-        let closed = store.scan(Scan::of((Bound::Included(&first), Bound::Excluded(&middle))))?;
+        let closed = store.scan(Scan::of((Bound::Included(&earliest_key), Bound::Excluded(&open_key))))?;
         *self.earliest(context, side) = next.first().map_or(ahead, time_of);
         Ok(closed)
     }
@@ -143,15 +164,19 @@ impl Layout for UnmatchedLayout {
     fn logged_key(&self, local: &[u8], out: &mut Vec<u8>) -> bool {
         let start = out.len();
         out.extend_from_slice(local);
+        // This moves the side behind the time.
         out[start..start + PREFIX].rotate_left(1);
         true
     }
 
     fn restore(&self, logged: &[u8], _: i64, out: &mut Restored) -> Result<(), DataFault> {
-        if !matches!(logged.get(..PREFIX), Some([0..0x80, .., 0 | 1])) {
+        // The first byte shows that the time is not negative, and the last byte is the side.
+        let has_valid_prefix = matches!(logged.get(..PREFIX), Some([0..0x80, .., 0 | 1]));
+        if !has_valid_prefix {
             return Err(DataFault::bad("its key is not that of an unmatched record of a join"));
         }
         out.key.extend_from_slice(logged);
+        // This moves the side in front of the time.
         out.key[..PREFIX].rotate_right(1);
         Ok(())
     }

@@ -38,6 +38,29 @@ impl Side {
     }
 }
 
+/// One value for each input of a join.
+#[derive(Clone)]
+pub(super) struct PerSide<T> {
+    pub left: T,
+    pub right: T,
+}
+
+impl<T> PerSide<T> {
+    pub fn get(&self, side: Side) -> &T {
+        match side {
+            Side::Left => &self.left,
+            Side::Right => &self.right,
+        }
+    }
+
+    pub fn get_mut(&mut self, side: Side) -> &mut T {
+        match side {
+            Side::Left => &mut self.left,
+            Side::Right => &mut self.right,
+        }
+    }
+}
+
 impl JoinWindow {
     /// The right record is at most this much earlier or later than the left one.
     ///
@@ -115,6 +138,7 @@ impl JoinWindow {
         self.reach_ms(side).saturating_add(millis(self.grace))
     }
 
+    /// Time for which each side keeps its records: the width of the window plus the grace.
     pub(super) fn retention_ms(&self) -> i64 {
         self.hold_ms(Side::Left).saturating_add(self.reach_ms(Side::Right))
     }

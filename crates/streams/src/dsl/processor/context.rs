@@ -8,13 +8,13 @@ use std::time::Duration;
 use klamm_streams_task::context::{Clock, Timer};
 use klamm_streams_task::metadata::NO_TIME;
 use klamm_streams_task::plan::{NodeId, StoreLog};
-use klamm_streams_task::store::Scan;
+use klamm_streams_task::store::{Found, Scan};
 use klamm_streams_task::{self as task, Application, DataFault, Fault, Headers, Stage};
 
 use crate::data::codec::{Field, typed_box};
 use crate::data::{Record, Store, millis};
 use crate::error::{Error, ErrorKind, Result};
-use crate::graph::{Keyed, Output};
+use crate::graph::{Output, TypedStore};
 
 /// One call of a processor.
 pub(super) struct Call<'a> {
@@ -27,15 +27,20 @@ pub(super) struct Call<'a> {
 }
 
 impl Call<'_> {
+    /// Runs `work` unless an earlier step of this call has failed. A fault is kept for the task, and the
+    /// processor receives only a copy of its message, so that it cannot hide the fault.
     fn attempt<T>(&mut self, work: impl FnOnce(&mut task::Context) -> Result<T, Fault>) -> Result<T> {
-        let fault = match self.fault.take() {
-            Some(fault) => fault,
-            None => match work(self.task) {
-                Ok(result) => return Ok(result),
-                Err(fault) => fault,
-            },
-        };
-        Err(Error::new(ErrorKind::State, self.fault.insert(fault).to_string()))
+        if let Some(fault) = &self.fault {
+            return Err(Error::new(ErrorKind::State, fault.to_string()));
+        }
+        match work(self.task) {
+            Ok(result) => Ok(result),
+            Err(fault) => {
+                let error = Error::new(ErrorKind::State, fault.to_string());
+                self.fault = Some(fault);
+                Err(error)
+            }
+        }
     }
 }
 
@@ -73,14 +78,16 @@ impl<'a, K: Clone, V: Clone> Context<'a, K, V> {
     /// }
     /// ```
     pub fn forward(&mut self, record: Record<K, V>) {
-        // A fault stays in the call, and ends the task when the processor returns.
-        drop(self.call.attempt(|task| match record.timestamp_ms {
-            0.. => self.output.forward(task, record),
-            time => {
+        let result = self.call.attempt(|task| {
+            let time = record.timestamp_ms;
+            if time < 0 {
                 let cause = format!("a processor has forwarded the time {time}, which is negative");
-                task.bad_record(Stage::Processing, DataFault::bad(cause))
+                return task.bad_record(Stage::Processing, DataFault::bad(cause));
             }
-        }));
+            self.output.forward(task, record)
+        });
+        // A fault stays in the call, and ends the task when the processor returns.
+        drop(result);
     }
 
     /// One of the stores that [`Stream::process`](crate::Stream::process) has named.
@@ -102,16 +109,14 @@ impl<'a, K: Clone, V: Clone> Context<'a, K, V> {
         store: &Store<L, W>,
     ) -> StoreAccess<'_, 'a, L, W> {
         let application = self.call.task.application().clone();
-        let store = Keyed::find(&application.plan, store.name())
-            .unwrap_or_else(|problem| panic!("{problem}"))
-            .clone();
+        let store = match TypedStore::<L, W>::find(&application.plan, store.name()) {
+            Ok(store) => store.clone(),
+            Err(problem) => panic!("{problem}"),
+        };
         let plan = application.store(store.id);
         let is_named = application.plan.nodes[self.call.node.0].stores.contains(&store.id);
-        assert!(
-            is_named || matches!(plan.log, StoreLog::Global(_)),
-            "Stream::process must name the store {}",
-            plan.name
-        );
+        let is_global = matches!(plan.log, StoreLog::Global(_));
+        assert!(is_named || is_global, "Stream::process must name the store {}", plan.name);
         StoreAccess { call: &mut self.call, application, store }
     }
 
@@ -177,7 +182,8 @@ impl<'a, K: Clone, V: Clone> Context<'a, K, V> {
     /// }
     /// ```
     pub fn stream_time_ms(&self) -> Option<i64> {
-        Some(self.call.task.stream_time()).filter(|time| *time != NO_TIME)
+        let time = self.call.task.stream_time();
+        if time == NO_TIME { None } else { Some(time) }
     }
 
     /// The system's clock in ms since 1970, or that of the test driver.
@@ -237,7 +243,7 @@ impl<'a, K: Clone, V: Clone> Context<'a, K, V> {
 pub struct StoreAccess<'a, 'b, K, V> {
     call: &'a mut Call<'b>,
     application: Arc<Application>,
-    store: Keyed<K, V>,
+    store: TypedStore<K, V>,
 }
 
 impl<K: 'static, V: Clone + 'static> StoreAccess<'_, '_, K, V> {
@@ -256,11 +262,14 @@ impl<K: 'static, V: Clone + 'static> StoreAccess<'_, '_, K, V> {
         let key = self.encode(key)?;
         let is_global = self.is_global();
         let store = &self.store;
-        let found = self.call.attempt(|task| match is_global {
-            true => Ok(task.global(store.id, &key)?.map(Keyed::<K, V>::unboxed)),
-            false => store.get(task, &key),
-        });
-        Ok(found?.map(|(value, _)| value))
+        let found = self.call.attempt(|task| {
+            if is_global {
+                Ok(task.global(store.id, &key)?.map(TypedStore::<K, V>::unboxed))
+            } else {
+                store.get(task, &key)
+            }
+        })?;
+        Ok(found.map(|(value, _)| value))
     }
 
     /// Sets the value of a key. The change is committed together with the current record.
@@ -313,15 +322,18 @@ impl<K: 'static, V: Clone + 'static> StoreAccess<'_, '_, K, V> {
     /// ```
     pub fn range(&mut self, keys: impl RangeBounds<K>, limit: usize) -> Result<Vec<(K, V)>> {
         assert!(!self.is_global(), "a processor can read a global table only by key");
-        let start = self.bound(keys.start_bound())?;
-        let end = self.bound(keys.end_bound())?;
+        let start = self.encode_bound(keys.start_bound())?;
+        let end = self.encode_bound(keys.end_bound())?;
         let range = (start.as_ref().map(Vec::as_slice), end.as_ref().map(Vec::as_slice));
         self.call.attempt(|task| {
-            let found = task.store(self.store.id).scan(Scan { limit, ..Scan::of(range) })?.into_iter();
-            let entries = found.filter(|it| it.value.is::<V>());
-            entries
-                .map(|it| Ok((self.store.decode_key(&self.application, &it.key)?, *typed_box(it.value))))
-                .collect()
+            let scan = Scan { limit, ..Scan::of(range) };
+            let found = task.store(self.store.id).scan(scan)?;
+            let decode = |entry: Found| -> Result<(K, V), Fault> {
+                let key = self.store.decode_key(&self.application, &entry.key)?;
+                Ok((key, *typed_box::<V>(entry.value)))
+            };
+            // A store of sessions may also contain the entries of an index, whose values are `()`.
+            found.into_iter().filter(|entry| entry.value.is::<V>()).map(decode).collect()
         })
     }
 
@@ -329,24 +341,25 @@ impl<K: 'static, V: Clone + 'static> StoreAccess<'_, '_, K, V> {
         matches!(self.application.store(self.store.id).log, StoreLog::Global(_))
     }
 
+    /// Sets the value of a key, or deletes the key for `None`.
     fn change(&mut self, key: &K, value: Option<V>) -> Result<()> {
         let key = self.encode(key)?;
         let id = self.store.id;
         let plan = self.application.store(id);
-        let is_own =
+        // The store of a table has a forwarder, or an expiry if it has windows, or is restored from an input
+        // topic.
+        let is_writable =
             plan.forwarder.is_none() && plan.expiry.is_none() && matches!(plan.log, StoreLog::Changelog(_));
-        assert!(is_own, "a processor cannot change the store {} of a table", plan.name);
+        assert!(is_writable, "a processor cannot change the store {} of a table", plan.name);
         if !self.call.task.store(id).accepts(&key) {
-            return Err(Error::new(
-                ErrorKind::Usage,
-                format!("store {}: {}", plan.name, task::context::long_key(key.len())),
-            ));
+            let message = format!("store {}: {}", plan.name, task::context::long_key(key.len()));
+            return Err(Error::new(ErrorKind::Usage, message));
         }
         let value = (self.store.boxed(value), self.call.time);
         self.call.attempt(|task| task.put(id, &key, value, Headers::default()))
     }
 
-    fn bound(&mut self, bound: Bound<&K>) -> Result<Bound<Vec<u8>>> {
+    fn encode_bound(&mut self, bound: Bound<&K>) -> Result<Bound<Vec<u8>>> {
         Ok(match bound {
             Bound::Included(key) => Bound::Included(self.encode(key)?),
             Bound::Excluded(key) => Bound::Excluded(self.encode(key)?),
@@ -357,12 +370,14 @@ impl<K: 'static, V: Clone + 'static> StoreAccess<'_, '_, K, V> {
     fn encode(&mut self, key: &K) -> Result<Vec<u8>> {
         let id = self.store.id;
         let mut bytes = Vec::new();
-        let cause =
-            match self.store.keys.encode(Field::key(self.application.topic_of_store(id)), key, &mut bytes) {
-                Ok(true) => return Ok(bytes),
-                Ok(false) => "a key is null".into(),
-                Err(fault) => self.call.attempt(|_| fault.into_bad())?,
-            };
+        let field = Field::key(self.application.topic_of_store(id));
+        let cause = match self.store.keys.encode(field, key, &mut bytes) {
+            Ok(true) => return Ok(bytes),
+            Ok(false) => "a key is null".into(),
+            // A wrong key is only an error for the processor. A failure of the Schema Registry is a fault of
+            // the task.
+            Err(fault) => self.call.attempt(|_| fault.into_bad())?,
+        };
         Err(Error::new(ErrorKind::Usage, format!("store {}: {cause}", self.application.store(id).name)))
     }
 }

@@ -11,7 +11,7 @@ use super::context::{Call, Context};
 use crate::data::codec::typed_box;
 use crate::data::{Data, Record, Store};
 use crate::dsl::stream::Stream;
-use crate::graph::{Flow, Graph, Keyed, Output};
+use crate::graph::{Flow, Graph, Output, TypedStore};
 
 /// An operator of your own, with stores, headers and timers. Each task has one, and calls it from one thread.
 ///
@@ -90,12 +90,13 @@ pub trait AnyStore {
 
 impl<K: Data, V: Data> AnyStore for Store<K, V> {
     fn connect(&self, graph: &Graph, node: NodeId) {
-        if graph.draft().plan.store_named(self.name()).is_none() {
-            Keyed::<K, V>::add(graph, node, graph.plain_store(self), graph.codec(), graph.codec());
+        let is_new = graph.draft().plan.store_named(self.name()).is_none();
+        if is_new {
+            TypedStore::<K, V>::add(graph, node, graph.plain_store(self), graph.codec(), graph.codec());
             return;
         }
         let mut draft = graph.draft();
-        match Keyed::<K, V>::find(&draft.plan, self.name()).map(|store| store.id) {
+        match TypedStore::<K, V>::find(&draft.plan, self.name()).map(|store| store.id) {
             Ok(store) if self.in_memory && !draft.plan.stores[store.0].in_memory => {
                 let name = self.name();
                 draft.problems.push(format!("store {name} is in memory for a processor, but on disk before"));
@@ -141,57 +142,71 @@ impl<K: Clone + 'static, V: Clone + 'static> Stream<K, V> {
             store.connect(&flow.graph, flow.node);
         }
         let mut draft = flow.graph.draft();
-        if let (true, Some(store)) = (self.flow.is_rekeyed, draft.plan.nodes[flow.node.0].stores.first()) {
+        if self.flow.is_rekeyed
+            && let Some(store) = draft.plan.nodes[flow.node.0].stores.first()
+        {
             let name = draft.plan.stores[store.0].name.clone();
             let advice = "call repartition or assume_partitioned before it";
-            draft
-                .problems
-                .push(format!("keys may have changed before the processor with the store {name}; {advice}"));
+            let problem =
+                format!("keys may have changed before the processor with the store {name}; {advice}");
+            draft.problems.push(problem);
         }
-        let node = Arc::new(Node { id: flow.node, create: Box::new(create), output: flow.output.clone() });
-        draft.set_operator(flow.node, Box::new(Hooks(node.clone())));
+        let node =
+            Arc::new(ProcessorNode { id: flow.node, create: Box::new(create), output: flow.output.clone() });
+        draft.set_operator(flow.node, Box::new(ProcessorOperator(node.clone())));
         drop(draft);
         self.flow.feed(move |task, record| {
             let time = record.timestamp_ms;
-            let result = node.call(task, time, |processor, context| processor.process(context, record))?;
-            result.or_else(|cause| task.bad_record(Stage::Processing, DataFault::Bad(cause)))
+            node.call(task, time, |processor, context| processor.process(context, record))
         });
         Stream { flow: flow.rekeyed() }
     }
 }
 
-struct Node<K, V, P: Processor<K, V>> {
+/// The part of a processor's node that all tasks share. Each task keeps its own processor as the state of the
+/// node.
+struct ProcessorNode<K, V, P: Processor<K, V>> {
     id: NodeId,
     create: Box<dyn Fn() -> P + Send + Sync>,
     output: Output<P::Key, P::Value>,
 }
 
-impl<K, V, P: Processor<K, V>> Node<K, V, P> {
-    /// A record can arrive before the task has started this node, from the start of an earlier one.
-    fn started(&self, task: &mut task::Context) -> Result<Box<P>, Fault> {
+impl<K, V, P: Processor<K, V>> ProcessorNode<K, V, P> {
+    /// Takes the processor out of the task's state, so that it can borrow the task while it runs. The caller
+    /// puts it back.
+    ///
+    /// The first call creates and starts the processor. That is not always in [`Operator::start`]: an earlier
+    /// processor can forward a record from its own `start`, before the task has started this node.
+    fn take_processor(&self, task: &mut task::Context) -> Result<Box<P>, Fault> {
         if let Some(processor) = task.state(self.id).take() {
             return Ok(typed_box(processor));
         }
         let mut processor = Box::new((self.create)());
         let time = task.stream_time().max(0);
         let result = self.with_context(task, time, |context| processor.start(context))?;
-        result.map_err(|cause| task.failure(format!("a processor cannot start: {cause}").into()))?;
+        if let Err(cause) = result {
+            return Err(task.failure(format!("a processor cannot start: {cause}").into()));
+        }
         Ok(processor)
     }
 
-    /// Returns the fault of the task, or else the result of the processor.
+    /// Calls the task's processor. An error of the processor makes the current record a bad record.
     fn call(
         &self,
         task: &mut task::Context,
         time: i64,
         call: impl FnOnce(&mut P, &mut Context<'_, P::Key, P::Value>) -> Result<(), BoxError>,
-    ) -> Result<Result<(), BoxError>, Fault> {
-        let mut processor = self.started(task)?;
+    ) -> Result<(), Fault> {
+        let mut processor = self.take_processor(task)?;
         let result = self.with_context(task, time, |context| call(&mut processor, context));
         *task.state(self.id) = Some(processor);
-        result
+        match result? {
+            Ok(()) => Ok(()),
+            Err(cause) => task.bad_record(Stage::Processing, DataFault::Bad(cause)),
+        }
     }
 
+    /// Gives `call` a context. If the task has had a fault meanwhile, that replaces the result of `call`.
     fn with_context<T>(
         &self,
         task: &mut task::Context,
@@ -201,21 +216,24 @@ impl<K, V, P: Processor<K, V>> Node<K, V, P> {
         let mut context =
             Context { call: Call { task, node: self.id, time, fault: None }, output: &self.output };
         let result = call(&mut context);
-        context.call.fault.map_or(Ok(result), Err)
+        match context.call.fault {
+            Some(fault) => Err(fault),
+            None => Ok(result),
+        }
     }
 }
 
-struct Hooks<K, V, P: Processor<K, V>>(Arc<Node<K, V, P>>);
+/// Lets the task start a processor and fire its timers.
+struct ProcessorOperator<K, V, P: Processor<K, V>>(Arc<ProcessorNode<K, V, P>>);
 
-impl<K, V, P: Processor<K, V>> Operator for Hooks<K, V, P> {
+impl<K, V, P: Processor<K, V>> Operator for ProcessorOperator<K, V, P> {
     fn start(&self, task: &mut task::Context) -> Result<(), Fault> {
-        *task.state(self.0.id) = Some(self.0.started(task)?);
+        let processor = self.0.take_processor(task)?;
+        *task.state(self.0.id) = Some(processor);
         Ok(())
     }
 
     fn punctuate(&self, task: &mut task::Context, timer: Timer, time: i64) -> Result<(), Fault> {
-        let result =
-            self.0.call(task, time, |processor, context| processor.punctuate(context, timer, time))?;
-        result.or_else(|cause| task.bad_record(Stage::Processing, DataFault::Bad(cause)))
+        self.0.call(task, time, |processor, context| processor.punctuate(context, timer, time))
     }
 }

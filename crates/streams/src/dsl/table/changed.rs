@@ -7,29 +7,38 @@ use klamm_streams_task::{DataFault, Headers};
 use super::handle::Change;
 use crate::data::codec::{Codec, Coding, Field};
 
+/// The change has only an old value.
 const OLD: u8 = 0;
+/// The change has only a new value.
 const NEW: u8 = 1;
-/// The length of the new value as a zigzag varint, the new value, and the old one.
+/// The change has the length of the new value as a zigzag varint, the new value, and the old one.
 const BOTH: u8 = 2;
 
+/// The format of changes. It wraps the format of the values.
 pub struct Changes<V>(pub Codec<V>);
 
 impl<V> Coding<Change<V>> for Changes<V> {
     fn encode(&self, field: Field<'_>, change: &Change<V>, out: &mut Vec<u8>) -> Result<bool, DataFault> {
-        let start = out.len();
-        let (last, form) = match (&change.new, &change.old) {
+        match (&change.new, &change.old) {
             (Some(new), Some(old)) => {
+                // The length is known only after the value is encoded, so it is inserted afterwards.
+                let start = out.len();
                 self.0.encode(field, new, out)?;
                 let length = varint(out.len() - start);
                 out.splice(start..start, length);
-                (old, BOTH)
+                self.0.encode(field, old, out)?;
+                out.push(BOTH);
             }
-            (Some(new), None) => (new, NEW),
-            (None, Some(old)) => (old, OLD),
+            (Some(new), None) => {
+                self.0.encode(field, new, out)?;
+                out.push(NEW);
+            }
+            (None, Some(old)) => {
+                self.0.encode(field, old, out)?;
+                out.push(OLD);
+            }
             (None, None) => return Err(DataFault::bad("a change has neither a new nor an old value")),
-        };
-        self.0.encode(field, last, out)?;
-        out.push(form);
+        }
         Ok(true)
     }
 
@@ -39,20 +48,25 @@ impl<V> Coding<Change<V>> for Changes<V> {
         bytes: Option<&Bytes>,
         headers: &Headers,
     ) -> Result<Change<V>, DataFault> {
-        let (new, old) =
-            bytes.and_then(split).ok_or_else(|| DataFault::bad("the value is no change of a table"))?;
+        let Some((new, old)) = bytes.and_then(split) else {
+            return Err(DataFault::bad("the value is no change of a table"));
+        };
         let decode =
             |part: Option<Bytes>| part.map(|part| self.0.decode(field, Some(&part), headers)).transpose();
         Ok(Change { new: decode(new)?, old: decode(old)? })
     }
 }
 
+/// Encodes a length as a zigzag varint: seven bits in each byte, the lowest first, and the top bit set if
+/// more bytes follow.
 fn varint(length: usize) -> impl Iterator<Item = u8> {
-    let groups = std::iter::successors(Some(length << 1), |rest| (*rest > 0x7f).then_some(rest >> 7));
-    groups.map(|rest| if rest > 0x7f { rest as u8 | 0x80 } else { rest as u8 })
+    // Zigzag encoding doubles a number that is not negative.
+    let zigzag = length << 1;
+    let remainders = std::iter::successors(Some(zigzag), |rest| (*rest > 0x7f).then_some(rest >> 7));
+    remainders.map(|rest| if rest > 0x7f { rest as u8 | 0x80 } else { rest as u8 })
 }
 
-/// The new value and the old one.
+/// Returns the bytes of the new value and of the old one, or `None` if the change is malformed.
 fn split(bytes: &Bytes) -> Option<(Option<Bytes>, Option<Bytes>)> {
     let (&form, values) = bytes.split_last()?;
     let values = bytes.slice(..values.len());
@@ -62,7 +76,9 @@ fn split(bytes: &Bytes) -> Option<(Option<Bytes>, Option<Bytes>)> {
         BOTH => {
             let mut reader = Reader::new(values);
             let length = usize::try_from(reader.varint().ok()?).ok()?;
-            Some((Some(reader.slice(length).ok()?), Some(reader.rest())))
+            let new = reader.slice(length).ok()?;
+            let old = reader.rest();
+            Some((Some(new), Some(old)))
         }
         _ => None,
     }

@@ -9,13 +9,15 @@ use klamm_streams_task::{Context, Fault};
 use super::handle::{Change, Freshness, Lookup, Table};
 use crate::data::codec::Codec;
 
+/// Computes a value from that of the parent table. With `None`, the key is not in the derived table.
 type Compute<K, V, W> = Box<dyn Fn(&K, V) -> Option<W> + Send + Sync>;
 
 struct Derived<K, V, W> {
     parent: Arc<dyn Lookup<K, V>>,
     compute: Compute<K, V, W>,
+    /// The format of the parent's values, which only a filter inherits.
     values: Option<Codec<W>>,
-    /// Nothing is forwarded for a key that neither was nor is in the table.
+    /// A filter forwards nothing for a key that neither was nor is in its result.
     is_filter: bool,
     sends_old: AtomicBool,
 }
@@ -51,8 +53,9 @@ impl<K: Clone + 'static, V: Clone + 'static> Table<K, V> {
     /// # Ok::<(), BoxError>(())
     /// ```
     pub fn filter_with_key(self, keep: impl Fn(&K, &V) -> bool + Send + Sync + 'static) -> Table<K, V> {
+        // Only the old value shows whether a key that does not match was in the result, and must be deleted.
         (self.require_old)();
-        let derived = Derived::of(&self, Box::new(move |key, value| keep(key, &value).then_some(value)));
+        let derived = Derived::new(&self, Box::new(move |key, value| keep(key, &value).then_some(value)));
         let values = self.lookup.value_format();
         Derived { values, is_filter: true, sends_old: true.into(), ..derived }.add(self)
     }
@@ -87,7 +90,7 @@ impl<K: Clone + 'static, V: Clone + 'static> Table<K, V> {
         self,
         map: impl Fn(&K, V) -> W + Send + Sync + 'static,
     ) -> Table<K, W> {
-        Derived::of(&self, Box::new(move |key, value| Some(map(key, value)))).add(self)
+        Derived::new(&self, Box::new(move |key, value| Some(map(key, value)))).add(self)
     }
 
     /// Replaces each value, and deletes the key for `None`, like a `mapValues` of Java that returns null. Unlike
@@ -106,24 +109,26 @@ impl<K: Clone + 'static, V: Clone + 'static> Table<K, V> {
         self,
         map: impl Fn(V) -> Option<W> + Send + Sync + 'static,
     ) -> Table<K, W> {
-        Derived::of(&self, Box::new(move |_, value| map(value))).add(self)
+        Derived::new(&self, Box::new(move |_, value| map(value))).add(self)
     }
 }
 
 impl<K: Clone + 'static, V: Clone + 'static, W: Clone + 'static> Derived<K, V, W> {
-    fn of(parent: &Table<K, V>, compute: Compute<K, V, W>) -> Derived<K, V, W> {
+    fn new(parent: &Table<K, V>, compute: Compute<K, V, W>) -> Derived<K, V, W> {
         let parent = parent.lookup.clone();
         Derived { parent, compute, values: None, is_filter: false, sends_old: false.into() }
     }
 
-    fn add(self, Table { flow, stores, require_old, .. }: Table<K, V>) -> Table<K, W> {
+    /// Adds the node that computes the changes of this table from those of `parent`.
+    fn add(self, parent: Table<K, V>) -> Table<K, W> {
+        let Table { flow, stores, require_old, .. } = parent;
         let label = if self.is_filter { "filter" } else { "map" };
         let lookup = Arc::new(self);
         let derived = lookup.clone();
         let flow = flow.then(label, move |context, record, output| {
             let (record, change) = record.split();
-            let change = derived.change(&record.key, change);
-            change.map_or(Ok(()), |change| output.forward(context, record.join(change)))
+            let Some(change) = derived.derive_change(&record.key, change) else { return Ok(()) };
+            output.forward(context, record.join(change))
         });
         let derived = lookup.clone();
         let require_old = Rc::new(move || {
@@ -133,19 +138,23 @@ impl<K: Clone + 'static, V: Clone + 'static, W: Clone + 'static> Derived<K, V, W
         Table { flow, lookup, stores, require_old }
     }
 
-    fn change(&self, key: &K, Change { new, old }: Change<V>) -> Option<Change<W>> {
+    /// Computes a change of this table from one of its parent. Returns `None` if there is nothing to forward.
+    fn derive_change(&self, key: &K, change: Change<V>) -> Option<Change<W>> {
         let compute = |value| (self.compute)(key, value);
-        let old = old.filter(|_| self.sends_old.load(Ordering::Relaxed));
-        let new = new.and_then(compute);
-        let old = old.and_then(compute);
-        (!self.is_filter || new.is_some() || old.is_some()).then_some(Change { new, old })
+        let new = change.new.and_then(compute);
+        let old = if self.sends_old.load(Ordering::Relaxed) { change.old.and_then(compute) } else { None };
+        if self.is_filter && new.is_none() && old.is_none() {
+            return None;
+        }
+        Some(Change { new, old })
     }
 }
 
 impl<K, V, W> Lookup<K, W> for Derived<K, V, W> {
     fn get(&self, context: &mut Context, key: &K, freshness: Freshness) -> Result<Option<(W, i64)>, Fault> {
-        let found = self.parent.get(context, key, freshness)?;
-        Ok(found.and_then(|(value, timestamp_ms)| Some(((self.compute)(key, value)?, timestamp_ms))))
+        let Some((value, timestamp_ms)) = self.parent.get(context, key, freshness)? else { return Ok(None) };
+        let computed = (self.compute)(key, value);
+        Ok(computed.map(|value| (value, timestamp_ms)))
     }
 
     fn key_format(&self) -> Option<Codec<K>> {

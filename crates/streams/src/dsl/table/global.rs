@@ -4,10 +4,11 @@ use std::fmt;
 
 use klamm_streams_task::context::Dropped;
 
+use super::handle::JoinType;
 use super::stored::StoredTable;
-use crate::data::codec::Codec;
+use crate::data::codec::{Codec, typed_box};
 use crate::dsl::stream::Stream;
-use crate::graph::{Flow, Graph, Key, Keyed, NewStore};
+use crate::graph::{EncodedKey, Flow, Graph, NewStore, TypedStore};
 
 /// A table with all partitions of its topic in each instance, from [`Builder::global_table`](crate::Builder::global_table). A
 /// stream can join it by any key, without a repartition topic.
@@ -31,14 +32,14 @@ use crate::graph::{Flow, Graph, Key, Keyed, NewStore};
 #[derive(Clone)]
 pub struct GlobalTable<K, V> {
     graph: Graph,
-    store: Keyed<K, V>,
+    store: TypedStore<K, V>,
 }
 
 impl<K: Clone + 'static, V: Clone + 'static> GlobalTable<K, V> {
     pub(crate) fn add(input: &Flow<K, Option<V>>, store: NewStore, keys: Codec<K>, values: Codec<V>) -> Self {
         let (stored, _) = StoredTable::add(input.successor("global-table"), store, keys, values);
         let store = stored.store.clone();
-        stored.set_by(input);
+        stored.fill_from(input);
         GlobalTable { graph: input.graph.clone(), store }
     }
 }
@@ -65,7 +66,7 @@ impl<K: Clone + 'static, V: Clone + 'static> Stream<K, V> {
         table: &GlobalTable<L, W>,
         key: impl Fn(&K, &V) -> S + Send + Sync + 'static,
     ) -> Stream<K, (V, W)> {
-        self.looked_up_globally(table, key, false, |value, found| Some((value, found?)))
+        self.add_global_join(table, key, JoinType::Inner, |value, found| Some((value, found?)))
     }
 
     /// All records, with the table's value if it has one.
@@ -87,34 +88,41 @@ impl<K: Clone + 'static, V: Clone + 'static> Stream<K, V> {
         table: &GlobalTable<L, W>,
         key: impl Fn(&K, &V) -> S + Send + Sync + 'static,
     ) -> Stream<K, (V, Option<W>)> {
-        self.looked_up_globally(table, key, true, |value, found| Some((value, found)))
+        self.add_global_join(table, key, JoinType::Left, |value, found| Some((value, found)))
     }
 
-    fn looked_up_globally<L: 'static, W: Clone + 'static, S: Into<Option<L>>, R: Clone + 'static>(
+    fn add_global_join<L: 'static, W: Clone + 'static, S: Into<Option<L>>, R: Clone + 'static>(
         self,
         table: &GlobalTable<L, W>,
         select: impl Fn(&K, &V) -> S + Send + Sync + 'static,
-        is_left: bool,
+        join_type: JoinType,
         combine: fn(V, Option<W>) -> Option<R>,
     ) -> Stream<K, R> {
+        let is_left = join_type == JoinType::Left;
         let label = if is_left { "left-join-global" } else { "join-global" };
         let store = table.store.clone();
         assert!(self.flow.graph.is_same(&table.graph), "the inputs of {label} are from different builders");
         let flow: Flow<K, R> = self.flow.then(label, move |context, record, output| {
             let (record, value) = record.split();
             let key: Option<L> = select(&record.key, &value).into();
-            let found = match key.map_or(Ok(Key::Null), |key| store.key(context, &key))? {
-                Key::Bytes(key) => {
-                    context.global(store.id, &key)?.map(|found| Keyed::<L, W>::unboxed(found).0)
+            let key = match key {
+                Some(key) => store.key(context, &key)?,
+                None => EncodedKey::Null,
+            };
+            let found = match key {
+                EncodedKey::Bytes(key) => {
+                    let found = context.global(store.id, &key)?;
+                    found.map(|(value, _)| *typed_box::<W>(value))
                 }
-                Key::Null if is_left => None,
-                Key::Null => {
+                EncodedKey::Null if is_left => None,
+                EncodedKey::Null => {
                     context.drop_record(Dropped::Null);
                     return Ok(());
                 }
-                Key::Skipped => return Ok(()),
+                EncodedKey::Skipped => return Ok(()),
             };
-            combine(value, found).map_or(Ok(()), |joined| output.forward(context, record.join(joined)))
+            let Some(joined) = combine(value, found) else { return Ok(()) };
+            output.forward(context, record.join(joined))
         });
         if is_left {
             flow.graph.draft().keep_null_keys(flow.node);

@@ -4,7 +4,6 @@ use std::fmt;
 use std::sync::Arc;
 
 use klamm_streams_task::context::Dropped;
-use klamm_streams_task::outbox::Destination;
 use klamm_streams_task::plan::TopicId;
 use klamm_streams_task::{Context, DataFault, Fault, Stage};
 
@@ -14,8 +13,9 @@ use super::internal::{add_topic, encoded};
 use super::stored::StoredTable;
 use crate::data::codec::{Codec, Field};
 use crate::data::{Data, Record, Store};
-use crate::dsl::sink::Writing;
-use crate::dsl::source::Reading;
+use crate::dsl::aggregate::{aggregate_step, reduce_step};
+use crate::dsl::sink::TopicWriter;
+use crate::dsl::source::TopicReader;
 use crate::graph::Flow;
 
 /// The rows of a table in groups, from [`Table::group_by`]. When a row changes, its old value is subtracted from its old group,
@@ -41,9 +41,10 @@ pub struct GroupedTable<K, V>(Rows<K, V>);
 
 #[derive(Clone)]
 enum Rows<K, V> {
-    /// In the tasks of the table.
+    /// The changes are still in the tasks of the table. The old and the new row each have their own group and
+    /// value.
     Selected(Flow<(), Change<(K, V)>>),
-    /// In the tasks of their groups.
+    /// The changes have passed the repartition topic, and are in the tasks of their groups.
     Partitioned(Flow<K, Change<V>>),
 }
 
@@ -66,12 +67,13 @@ impl<K: Clone + 'static, V: Clone + 'static> Table<K, V> {
         select: impl Fn(&K, V) -> (L, W) + Send + Sync + 'static,
     ) -> GroupedTable<L, W> {
         (self.require_old)();
-        GroupedTable(Rows::Selected(self.flow.then("group-by", move |context, record, output| {
+        let flow = self.flow.then("group-by", move |context, record, output| {
             let (record, Change { new, old }) = record.split();
             let select = |value| select(&record.key, value);
             let change = Change { new: new.map(select), old: old.map(select) };
             output.forward(context, record.with_key(()).join(change))
-        })))
+        });
+        GroupedTable(Rows::Selected(flow))
     }
 }
 
@@ -139,11 +141,7 @@ impl<K: Data, V: Data> GroupedTable<K, V> {
         add: impl Fn(&mut V, V) + Send + Sync + 'static,
         subtract: impl Fn(&mut V, V) + Send + Sync + 'static,
     ) -> Table<K, V> {
-        let add = move |total: Option<Box<V>>, value| {
-            let Some(mut total) = total else { return Box::new(value) };
-            add(&mut total, value);
-            total
-        };
+        let add = move |total: Option<Box<V>>, value: V| reduce_step(total, value, &add);
         self.fold("reduce", store.into(), add, subtract)
     }
 
@@ -170,14 +168,13 @@ impl<K: Data, V: Data> GroupedTable<K, V> {
         add: impl Fn(&mut A, V) + Send + Sync + 'static,
         subtract: impl Fn(&mut A, V) + Send + Sync + 'static,
     ) -> Table<K, A> {
-        let add = move |total: Option<Box<A>>, value| {
-            let mut total = total.unwrap_or_else(|| Box::new(initial()));
-            add(&mut total, value);
-            total
-        };
+        let add =
+            move |total: Option<Box<A>>, value: V| aggregate_step(total, &initial, |total| add(total, value));
         self.fold("aggregate", store.into(), add, subtract)
     }
 
+    /// Adds the node of an aggregation. For each change, it first subtracts the old value, and then adds the
+    /// new one.
     fn fold<A: Data>(
         self,
         label: &str,
@@ -187,12 +184,9 @@ impl<K: Data, V: Data> GroupedTable<K, V> {
     ) -> Table<K, A> {
         let input = self.partitioned(store.name());
         let graph = &input.graph;
-        let (stored, table) = StoredTable::<K, A>::add(
-            input.successor(label),
-            graph.plain_store(&store),
-            graph.codec(),
-            graph.codec(),
-        );
+        let flow = input.successor(label);
+        let new_store = graph.plain_store(&store);
+        let (stored, table) = StoredTable::<K, A>::add(flow, new_store, graph.codec(), graph.codec());
         input.feed(move |context, record| {
             let (record, Change { new, old }) = record.split();
             let Some(key) = stored.store.key_to_write(context, &record.key)? else { return Ok(()) };
@@ -202,12 +196,16 @@ impl<K: Data, V: Data> GroupedTable<K, V> {
                     subtract(total, old);
                 }
                 let Some(new) = new else { return total };
-                Some(add(total.filter(|total| !stored.store.values.is_null(total)), new))
+                // A subtraction that leaves null has deleted the group, so the aggregate starts again.
+                let total = total.filter(|total| !stored.store.values.is_null(total));
+                Some(add(total, new))
             })
         });
         table
     }
 
+    /// Brings each change to the task of its group, through the topic `<name>-repartition` unless it is
+    /// already there.
     fn partitioned(self, name: &str) -> Flow<K, Change<V>> {
         let flow = match self.0 {
             Rows::Selected(flow) => flow,
@@ -217,48 +215,58 @@ impl<K: Data, V: Data> GroupedTable<K, V> {
         let values = flow.graph.codec::<V>();
         let topic = add_topic(graph, &format!("{name}-repartition"), &[flow.node]);
         let keys = graph.codec::<K>();
-        let keys = graph.draft().placements.whole_keys(topic, keys);
-        let writing = Writing { keys, values: Arc::new(Changes(values.clone())) };
-        let reading = Reading::new(writing.keys.clone(), writing.values.clone());
-        let sink = Sink { topic, writing, values };
+        let keys = graph.draft().placements.partition_by_whole_key(topic, keys);
+        let writer = TopicWriter { keys, values: Arc::new(Changes(values.clone())) };
+        let reader = TopicReader::new(writer.keys.clone(), writer.values.clone());
+        let sink = Sink { topic, writer, values };
         flow.feed(move |context, record| sink.send(context, record));
-        Flow { delay_ms: flow.delay_ms, ..reading.add(graph, topic) }
+        let repartitioned = reader.add(graph, topic);
+        Flow { delay_ms: flow.delay_ms, ..repartitioned }
     }
 }
 
+/// Writes the change of a row to the repartition topic, with its group as the key.
 struct Sink<K, V> {
     topic: TopicId,
-    writing: Writing<K, Change<V>>,
+    writer: TopicWriter<K, Change<V>>,
     values: Codec<V>,
 }
 
 impl<K: Clone + 'static, V: Clone + 'static> Sink<K, V> {
     fn send(&self, context: &mut Context, record: Record<(), Change<(K, V)>>) -> Result<(), Fault> {
         let (record, Change { mut new, mut old }) = record.split();
-        let is_null =
-            |(key, value): &mut (K, V)| self.writing.keys.is_null_key(key) || self.values.is_null(value);
-        old.take_if(is_null);
-        if new.take_if(is_null).is_some() {
+        if old.as_ref().is_some_and(|(key, value)| self.is_in_no_group(key, value)) {
+            old = None;
+        }
+        if new.as_ref().is_some_and(|(key, value)| self.is_in_no_group(key, value)) {
+            new = None;
             context.drop_record(Dropped::Null);
         }
         let changes = match self.changes(context.application().topic(self.topic), new, old) {
             Ok(changes) => changes,
             Err(fault) => return context.bad_record(Stage::Production, fault),
         };
-        changes.into_iter().flatten().try_for_each(|(key, change)| {
+        for (key, change) in changes.into_iter().flatten() {
             let record = record.clone().with_key(key).join(change);
-            self.writing.send(context, (Destination::Planned(self.topic), None), record)
-        })
+            self.writer.send(context, self.topic, record)?;
+        }
+        Ok(())
     }
 
-    /// A row that stays in its group has one change, so that no result lacks it.
+    fn is_in_no_group(&self, key: &K, value: &V) -> bool {
+        self.writer.keys.is_null_key(key) || self.values.is_null(value)
+    }
+
+    /// Returns the changes to send: the subtraction from the old group, and then the addition to the new one.
+    /// A row that stays in its group sends both in one change, so that there is no intermediate result
+    /// without the row.
     fn changes(
         &self,
         topic: &str,
         new: Option<(K, V)>,
         old: Option<(K, V)>,
-    ) -> Result<Sent<K, V>, DataFault> {
-        let bytes = |key: &K| encoded(&self.writing.keys, Field::key(topic), key);
+    ) -> Result<GroupChanges<K, V>, DataFault> {
+        let bytes = |key: &K| encoded(&self.writer.keys, Field::key(topic), key);
         Ok(match (new, old) {
             (Some((key, new)), Some((old_key, old))) if bytes(&key)? == bytes(&old_key)? => {
                 [Some((key, Change { new: Some(new), old: Some(old) })), None]
@@ -271,7 +279,8 @@ impl<K: Clone + 'static, V: Clone + 'static> Sink<K, V> {
     }
 }
 
-type Sent<K, V> = [Option<(K, Change<V>)>; 2];
+/// At most two groups with their changes.
+type GroupChanges<K, V> = [Option<(K, Change<V>)>; 2];
 
 impl<K, V> fmt::Debug for GroupedTable<K, V> {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {

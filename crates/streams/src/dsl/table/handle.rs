@@ -9,20 +9,29 @@ use klamm_streams_task::{Context, Fault};
 
 use crate::data::codec::{Codec, Optional};
 use crate::data::{Data, Topic};
-use crate::dsl::sink::Writing;
+use crate::dsl::sink::TopicWriter;
 use crate::dsl::stream::Stream;
 use crate::graph::Flow;
 
-/// An update of a key. `old` is `None` unless a later operator has required it.
+/// An update of a key (Kafka: `Change`). For a deletion, `new` is `None`. `old` is `None` if the key had no
+/// value, and also if no later operator has required old values.
 #[derive(Clone)]
 pub struct Change<V> {
     pub new: Option<V>,
     pub old: Option<V>,
 }
 
+/// What a join does with a left record that has no match: an inner join drops it, and a left join keeps it.
+#[derive(Clone, Copy, PartialEq)]
+pub enum JoinType {
+    Inner,
+    Left,
+}
+
 /// Which value of a key a lookup finds while a change waits in a cache.
 #[derive(Clone, Copy, PartialEq)]
 pub enum Freshness {
+    /// The one that waits in the cache.
     Latest,
     /// The one that the table's successors have received. A join of tables needs it: with the latest value of the other side,
     /// it would forward old values that it has never forwarded as new ones.
@@ -103,7 +112,8 @@ impl<K: Clone + 'static, V: Clone + 'static> Table<K, V> {
     pub fn updates(self) -> Stream<K, V> {
         let flow = self.flow.then("updates", |context, record, output| {
             let (record, change) = record.split();
-            change.new.map_or(Ok(()), |value| output.forward(context, record.join(value)))
+            let Some(value) = change.new else { return Ok(()) };
+            output.forward(context, record.join(value))
         });
         Stream { flow }
     }
@@ -124,13 +134,16 @@ impl<K: Data, V: Data> Table<K, V> {
     pub fn to(self, topic: &Topic<K, V>) {
         let (keys, values) = self.flow.graph.codecs_of(topic);
         let topic = self.flow.graph.draft().add_topic(topic.name(), TopicKind::External);
-        Writing { keys, values: Arc::new(Optional(values)) }.add(&self.changes().flow, topic);
+        TopicWriter { keys, values: Arc::new(Optional(values)) }.add(&self.changes().flow, topic);
     }
 
+    /// Returns the formats of the keys and values: those that the table has inherited, or else those of the
+    /// types.
     pub(super) fn codecs(&self) -> (Codec<K>, Codec<V>) {
         let graph = &self.flow.graph;
         let keys = self.lookup.key_format().unwrap_or_else(|| graph.codec());
-        (keys, self.lookup.value_format().unwrap_or_else(|| graph.codec()))
+        let values = self.lookup.value_format().unwrap_or_else(|| graph.codec());
+        (keys, values)
     }
 }
 

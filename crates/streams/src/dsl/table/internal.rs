@@ -13,12 +13,13 @@ pub fn add_topic(graph: &Graph, name: &str, writers: &[NodeId]) -> TopicId {
     let mut draft = graph.draft();
     let topic = draft.add_topic(name, TopicKind::Repartition { partitions: None });
     draft.add_node("sink", NodeKind::Sink(Some(topic)), writers);
-    // The topic has no use for the flag, but as in Java, a later left join also affects the topics before it.
+    // The sink of this topic does not read the flag. It exists so that `Draft::keep_null_keys` continues
+    // through this topic: as in Java, a later left join also affects the repartition topics before it.
     draft.keeps_null_keys.push((topic, Arc::default()));
     topic
 }
 
-/// The bytes of a key or value; none for null.
+/// Encodes a key or value into a new buffer. For null, the buffer is empty.
 pub fn encoded<T>(codec: &Codec<T>, field: Field<'_>, data: &T) -> Result<Vec<u8>, DataFault> {
     let mut bytes = Vec::new();
     codec.encode(field, data, &mut bytes)?;

@@ -33,7 +33,7 @@ impl<K: Clone + 'static, V: Clone + 'static> Table<K, V> {
     /// # app.build().unwrap();
     /// ```
     pub fn join<W: Clone + 'static>(self, other: Table<K, W>) -> Table<K, (V, W)> {
-        self.joined(other, "join", [false, false], Option::zip)
+        self.add_join(other, Kind::Inner, Option::zip)
     }
 
     /// The keys of this table, with the value of the other if it has one.
@@ -50,7 +50,7 @@ impl<K: Clone + 'static, V: Clone + 'static> Table<K, V> {
     /// # Ok::<(), BoxError>(())
     /// ```
     pub fn left_join<W: Clone + 'static>(self, other: Table<K, W>) -> Table<K, (V, Option<W>)> {
-        self.joined(other, "left-join", [true, false], |left, right| Some((left?, right)))
+        self.add_join(other, Kind::Left, |left, right| Some((left?, right)))
     }
 
     /// The keys that are in either table. At least one of the values is present.
@@ -67,70 +67,115 @@ impl<K: Clone + 'static, V: Clone + 'static> Table<K, V> {
     /// # Ok::<(), BoxError>(())
     /// ```
     pub fn outer_join<W: Clone + 'static>(self, other: Table<K, W>) -> Table<K, (Option<V>, Option<W>)> {
-        self.joined(other, "outer-join", [true, true], |left, right| {
-            (left.is_some() || right.is_some()).then_some((left, right))
+        self.add_join(other, Kind::Outer, |left, right| {
+            if left.is_none() && right.is_none() { None } else { Some((left, right)) }
         })
     }
 
-    fn joined<W: Clone + 'static, R: Clone + 'static>(
+    /// Adds the node of a join. `combine` builds a row from the values of both sides, or returns `None` if
+    /// there is no row.
+    fn add_join<W: Clone + 'static, R: Clone + 'static>(
         self,
         other: Table<K, W>,
-        label: &str,
-        is_outer: [bool; 2],
+        kind: Kind,
         combine: fn(Option<V>, Option<W>) -> Option<R>,
     ) -> Table<K, R> {
-        let flow = self.flow.successor_with(&other.flow, label);
+        let flow = self.flow.successor_with(&other.flow, kind.label());
         let stores = [&self.stores[..], &other.stores].concat();
         flow.graph.draft().use_stores(flow.node, &stores);
         flow.graph.draft().copartitioned.push((self.flow.node, other.flow.node));
-        let shared = self.store_before(&other).or_else(|| other.store_before(&self));
+        // If there is such a store, one of its changes changes both sides in the same step.
+        let shared_store = self.store_that_changes(&other).or_else(|| other.store_that_changes(&self));
         let join = Arc::new(Join {
             left: self.lookup,
             right: other.lookup,
             combine,
-            is_outer,
-            misses_deletions: shared.is_some() && is_outer == [false, false],
+            kind,
+            forwards_all_deletions: shared_store.is_some() && kind == Kind::Inner,
             sends_old: false.into(),
             output: flow.output.clone(),
         });
-        let left = join.clone();
-        let right = join.clone();
-        let lookup = join.clone();
-        self.flow.feed(move |context, record| left.changed(context, record, (0, &*left.right), combine));
-        other.flow.feed(move |context, record| {
-            right.changed(context, record, (1, &*right.left), |right, left| combine(left, right))
+        let for_left = join.clone();
+        self.flow.feed(move |context, record| {
+            for_left.on_change(context, record, kind.is_left_outer(), &*for_left.right, combine)
         });
+        let for_right = join.clone();
+        other.flow.feed(move |context, record| {
+            let swapped = |right: Option<W>, left: Option<V>| combine(left, right);
+            for_right.on_change(context, record, kind.is_right_outer(), &*for_right.left, swapped)
+        });
+
+        // An outer side needs its old value to know whether a deletion without a match removes a row of the
+        // result.
+        let require_old_left = self.require_old;
+        let require_old_right = other.require_old;
+        if kind.is_left_outer() {
+            require_old_left();
+        }
+        if kind.is_right_outer() {
+            require_old_right();
+        }
+        let lookup = join.clone();
         let graph = flow.graph.clone();
-        let sides = [self.require_old, other.require_old];
-        sides
-            .iter()
-            .zip(is_outer)
-            .filter(|(_, is_outer)| *is_outer)
-            .for_each(|(require_old, _)| require_old());
         let require_old = Rc::new(move || {
-            if let Some(store) = &shared {
+            if let Some(store) = &shared_store {
                 graph.problem(format!(
                     "both sides of a join change with the store {store}, so its old rows are not known; \
                      call store on its result before the next filter, group_by or join"
                 ));
             }
             join.sends_old.store(true, Ordering::Relaxed);
-            sides.iter().for_each(|require_old| require_old());
+            require_old_left();
+            require_old_right();
         });
         Table { flow, lookup, stores, require_old }
     }
 
-    /// The name of a store that this table's lookup reads, and whose changes reach the other table in the same task.
-    fn store_before<W>(&self, other: &Table<K, W>) -> Option<Arc<str>> {
-        let plan = &self.flow.graph.draft().plan;
+    /// Returns the name of a store that this table's lookup reads, and whose changes reach the other table in
+    /// the same task.
+    fn store_that_changes<W>(&self, other: &Table<K, W>) -> Option<Arc<str>> {
+        let draft = self.flow.graph.draft();
+        let plan = &draft.plan;
+        // A node comes after those from which it receives records, so one pass backwards finds all that reach
+        // `other`.
         let mut reaches = vec![false; plan.nodes.len()];
         for (index, node) in plan.nodes.iter().enumerate().rev() {
             reaches[index] = index == other.flow.node.0 || node.successors.iter().any(|next| reaches[next.0]);
         }
-        let mut stores = self.stores.iter().map(|store| &plan.stores[store.0]);
-        stores
-            .find(|store| store.forwarder.is_some_and(|node| reaches[node.0]))
-            .map(|store| store.name.clone())
+        for id in &self.stores {
+            let store = &plan.stores[id.0];
+            if store.forwarder.is_some_and(|node| reaches[node.0]) {
+                return Some(store.name.clone());
+            }
+        }
+        None
+    }
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Kind {
+    Inner,
+    Left,
+    Outer,
+}
+
+impl Kind {
+    fn label(self) -> &'static str {
+        match self {
+            Kind::Inner => "join",
+            Kind::Left => "left-join",
+            Kind::Outer => "outer-join",
+        }
+    }
+
+    /// Whether a left row is in the result even without a match.
+    fn is_left_outer(self) -> bool {
+        self != Kind::Inner
+    }
+
+    /// Whether a right row is in the result even without a match.
+    fn is_right_outer(self) -> bool {
+        self == Kind::Outer
     }
 }
 
@@ -138,44 +183,54 @@ struct Join<K, V, W, R> {
     left: Arc<dyn Lookup<K, V>>,
     right: Arc<dyn Lookup<K, W>>,
     combine: fn(Option<V>, Option<W>) -> Option<R>,
-    /// For each side, whether its rows are in the result without a match.
-    is_outer: [bool; 2],
-    /// A key can leave both sides of this inner join in one step, so that neither deletion finds a match. Java then keeps the row.
-    misses_deletions: bool,
+    kind: Kind,
+    /// Set for an inner join whose sides change in the same step. A key can then leave both sides at once, so
+    /// that neither deletion finds a match. Java keeps the row in that case; here each deletion is forwarded.
+    forwards_all_deletions: bool,
     sends_old: AtomicBool,
     output: Output<K, Change<R>>,
 }
 
 impl<K: Clone, V, W, R: Clone> Join<K, V, W, R> {
-    fn changed<A, B: Clone>(
+    /// Handles a change of either side. `is_outer` is about that side, and `combine` takes the value of that
+    /// side first.
+    fn on_change<A, B: Clone>(
         &self,
         context: &mut Context,
         record: Record<K, Change<A>>,
-        (side, other): (usize, &dyn Lookup<K, B>),
+        is_outer: bool,
+        other_side: &dyn Lookup<K, B>,
         combine: impl Fn(Option<A>, Option<B>) -> Option<R>,
     ) -> Result<(), Fault> {
         let (mut record, Change { new, old }) = record.split();
-        let (other, other_ms) = other.get(context, &record.key, Freshness::Forwarded)?.unzip();
-        let affects_result = other.is_some()
-            || (self.is_outer[side] && (new.is_some() || old.is_some()))
-            || (self.misses_deletions && new.is_none());
+        let (other, other_ms) = other_side.get(context, &record.key, Freshness::Forwarded)?.unzip();
+        let has_match = other.is_some();
+        let changes_unmatched_row = is_outer && (new.is_some() || old.is_some());
+        let is_forced_deletion = self.forwards_all_deletions && new.is_none();
+        let affects_result = has_match || changes_unmatched_row || is_forced_deletion;
         if !affects_result {
             return Ok(());
         }
-        record.timestamp_ms = record.timestamp_ms.max(other_ms.unwrap_or(i64::MIN));
+        if let Some(other_ms) = other_ms {
+            record.timestamp_ms = record.timestamp_ms.max(other_ms);
+        }
         let old = if self.sends_old.load(Ordering::Relaxed) { combine(old, other.clone()) } else { None };
-        self.output.forward(context, record.join(Change { new: combine(new, other), old }))
+        let new = combine(new, other);
+        self.output.forward(context, record.join(Change { new, old }))
     }
 }
 
 impl<K, V, W, R> Lookup<K, R> for Join<K, V, W, R> {
     fn get(&self, context: &mut Context, key: &K, freshness: Freshness) -> Result<Option<(R, i64)>, Fault> {
         let (left, left_ms) = self.left.get(context, key, freshness)?.unzip();
-        if left.is_none() && !self.is_outer[1] {
+        if left.is_none() && !self.kind.is_right_outer() {
             return Ok(None);
         }
         let (right, right_ms) = self.right.get(context, key, freshness)?.unzip();
-        Ok((self.combine)(left, right).zip(left_ms.max(right_ms)))
+        let row = (self.combine)(left, right);
+        // `None` is less than any time, so this is the later time of the sides that have a value.
+        let timestamp_ms = left_ms.max(right_ms);
+        Ok(row.zip(timestamp_ms))
     }
 
     fn key_format(&self) -> Option<Codec<K>> {

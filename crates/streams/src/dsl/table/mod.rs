@@ -17,5 +17,5 @@ pub use global::GlobalTable;
 pub use grouped::GroupedTable;
 pub use handle::Table;
 pub(crate) use handle::{Change, Freshness, Lookup};
-pub(crate) use reread::Reread;
+pub(crate) use reread::SourceTopicLayout;
 pub(crate) use stored::StoredTable;

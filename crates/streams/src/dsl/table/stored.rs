@@ -11,17 +11,19 @@ use klamm_streams_task::task::Operator;
 use klamm_streams_task::{Context, Fault};
 
 use super::handle::{Change, Freshness, Lookup, Table};
-use crate::data::codec::{Codec, typed, typed_box};
+use crate::data::codec::{Codec, is_always_null_key, typed, typed_box};
 use crate::data::{Data, Record, Store};
 use crate::dsl::stream::Stream;
-use crate::graph::{Flow, Key, Keyed, NewStore, Output};
+use crate::graph::{EncodedKey, Flow, NewStore, Output, TypedStore};
 
 #[derive(Clone)]
 pub struct StoredTable<K, V> {
-    pub store: Keyed<K, V>,
+    pub store: TypedStore<K, V>,
     pub output: Output<K, Change<V>>,
+    /// Whether changes carry the old value. Operators that are added later set it, through
+    /// `Table::require_old`.
     sends_old: Arc<AtomicBool>,
-    /// The local keys of windows are not those of topics.
+    /// With windows, the store's keys have a local format, which later operators must not use for topics.
     has_windows: bool,
 }
 
@@ -33,14 +35,14 @@ impl<K: Clone + 'static, V: Clone + 'static> StoredTable<K, V> {
         keys: Codec<K>,
         values: Codec<V>,
     ) -> (StoredTable<K, V>, Table<K, V>) {
-        if (&() as &dyn Any).downcast_ref().is_some_and(|key| keys.is_null_key(key)) {
+        if is_always_null_key(&keys) {
             let advice = "choose a key, which is a constant for a total";
             let name = &store.name;
-            flow.graph
-                .problem(format!("store {name} would stay empty, because the key () is null; {advice}"));
+            let problem = format!("store {name} would stay empty, because the key () is null; {advice}");
+            flow.graph.problem(problem);
         }
         let has_windows = store.retention_ms.is_some();
-        let store = Keyed::add(&flow.graph, flow.node, store, keys, values);
+        let store = TypedStore::add(&flow.graph, flow.node, store, keys, values);
         let stored =
             StoredTable { store, output: flow.output.clone(), sends_old: Arc::default(), has_windows };
         let mut draft = flow.graph.draft();
@@ -50,25 +52,27 @@ impl<K: Clone + 'static, V: Clone + 'static> StoredTable<K, V> {
         let sends_old = stored.sends_old.clone();
         let stores = vec![stored.store.id];
         let require_old = Rc::new(move || sends_old.store(true, Ordering::Relaxed));
-        (stored.clone(), Table { flow, lookup: Arc::new(stored), stores, require_old })
+        let table = Table { flow, lookup: Arc::new(stored.clone()), stores, require_old };
+        (stored, table)
     }
 
-    /// A table whose keys are set by the records of `input` (Kafka: `KTableSource`).
-    pub fn of_records(
+    /// Adds a table in which each record of `input` sets or deletes its key (Kafka: `KTableSource`).
+    pub fn add_from_records(
         input: &Flow<K, Option<V>>,
         store: NewStore,
         keys: Codec<K>,
         values: Codec<V>,
     ) -> Table<K, V> {
         let (stored, table) = StoredTable::add(input.successor("table"), store, keys, values);
-        stored.set_by(input);
+        stored.fill_from(input);
         table
     }
 
-    pub(super) fn set_by(self, input: &Flow<K, Option<V>>) {
-        input.feed(move |context, record| match self.store.key_to_write(context, &record.key)? {
-            Some(key) => self.put(context, &key, record),
-            None => Ok(()),
+    /// Lets each record of `input` set or delete its key in this table.
+    pub(super) fn fill_from(self, input: &Flow<K, Option<V>>) {
+        input.feed(move |context, record| {
+            let Some(key) = self.store.key_to_write(context, &record.key)? else { return Ok(()) };
+            self.put(context, &key, record)
         });
     }
 
@@ -76,7 +80,9 @@ impl<K: Clone + 'static, V: Clone + 'static> StoredTable<K, V> {
         self.sends_old.load(Ordering::Relaxed)
     }
 
-    fn forwards_now(&self, context: &Context) -> bool {
+    /// Whether a change must be forwarded at once. With a cache, the commit forwards it through
+    /// [`Operator::flush`].
+    pub fn forwards_now(&self, context: &Context) -> bool {
         !context.application().options.is_cached && self.output.is_used()
     }
 
@@ -84,12 +90,8 @@ impl<K: Clone + 'static, V: Clone + 'static> StoredTable<K, V> {
     pub fn put(&self, context: &mut Context, key: &[u8], record: Record<K, Option<V>>) -> Result<(), Fault> {
         let (record, new) = record.split();
         if !self.forwards_now(context) {
-            return context.put(
-                self.store.id,
-                key,
-                (self.store.boxed(new), record.timestamp_ms),
-                record.headers,
-            );
+            let value = (self.store.boxed(new), record.timestamp_ms);
+            return context.put(self.store.id, key, value, record.headers);
         }
         let new = new.filter(|value| !self.store.values.is_null(value));
         let old = if self.sends_old() { self.store.get(context, key)?.map(|(value, _)| value) } else { None };
@@ -108,18 +110,25 @@ impl<K: Clone + 'static, V: Clone + 'static> StoredTable<K, V> {
         update: impl FnOnce(&K, Option<Box<V>>) -> Option<Box<V>>,
     ) -> Result<(), Fault> {
         let forwards_now = self.forwards_now(context);
-        let own_ms = record.timestamp_ms;
-        let old = context.store(self.store.id).take(place).map(|(value, timestamp_ms)| {
-            record.timestamp_ms = record.timestamp_ms.max(timestamp_ms);
-            typed_box::<V>(value)
-        });
-        let forwarded_old = old.as_deref().filter(|_| forwards_now && self.sends_old()).cloned();
+        let record_ms = record.timestamp_ms;
+        let mut old: Option<Box<V>> = None;
+        if let Some((value, old_ms)) = context.store(self.store.id).take(place) {
+            record.timestamp_ms = record_ms.max(old_ms);
+            old = Some(typed_box(value));
+        }
+        // `update` consumes the old value, and the store takes the new one, so the next nodes need copies.
+        let forwarded_old = if forwards_now && self.sends_old() { old.as_deref().cloned() } else { None };
         let new = update(&record.key, old).filter(|value| !self.store.values.is_null(value));
-        let change = forwards_now.then(|| Change { new: new.as_deref().cloned(), old: forwarded_old });
+        let forwarded_new = if forwards_now { new.as_deref().cloned() } else { None };
+
         // Java's stores have no timestamp for null, so the changelog and the cache take that of the record.
-        let value = new.map_or((None, own_ms), |value| (Some(value as _), record.timestamp_ms));
-        context.set(self.store.id, place, value, record.headers.clone())?;
-        change.map_or(Ok(()), |change| self.output.forward(context, record.join(change)))
+        let stored_ms = if new.is_some() { record.timestamp_ms } else { record_ms };
+        let stored_value = new.map(|value| value as Box<dyn Any>);
+        context.set(self.store.id, place, (stored_value, stored_ms), record.headers.clone())?;
+        if !forwards_now {
+            return Ok(());
+        }
+        self.output.forward(context, record.join(Change { new: forwarded_new, old: forwarded_old }))
     }
 }
 
@@ -133,26 +142,25 @@ impl<K: Clone + 'static, V: Clone + 'static> Operator for StoredTable<K, V> {
         let new = store.latest(changed.place).map(|value| typed::<V>(value).clone());
         let old = if self.sends_old() { store.committed(changed.place)? } else { None };
         let value = Change { new, old: old.map(|(value, _)| *typed_box(value)) };
-        self.output.forward(
-            context,
-            Record { key, value, timestamp_ms: changed.timestamp_ms, headers: changed.headers },
-        )
+        let record = Record { key, value, timestamp_ms: changed.timestamp_ms, headers: changed.headers };
+        self.output.forward(context, record)
     }
 }
 
 impl<K: Clone + 'static, V: Clone + 'static> Lookup<K, V> for StoredTable<K, V> {
     fn get(&self, context: &mut Context, key: &K, freshness: Freshness) -> Result<Option<(V, i64)>, Fault> {
-        let Key::Bytes(key) = self.store.key(context, key)? else { return Ok(None) };
+        let EncodedKey::Bytes(key) = self.store.key(context, key)? else { return Ok(None) };
         let store = context.store(self.store.id);
         let place = store.load(&key)?;
         if freshness == Freshness::Forwarded && !store.is_forwarded(place) {
-            return Ok(store.committed(place)?.map(Keyed::<K, V>::unboxed));
+            // The latest value still waits in the cache, so the next nodes have the committed one.
+            return Ok(store.committed(place)?.map(TypedStore::<K, V>::unboxed));
         }
         Ok(store.joined(place).map(|(value, timestamp_ms)| (typed::<V>(value).clone(), timestamp_ms)))
     }
 
     fn key_format(&self) -> Option<Codec<K>> {
-        (!self.has_windows).then(|| self.store.keys.clone())
+        if self.has_windows { None } else { Some(self.store.keys.clone()) }
     }
 
     fn value_format(&self) -> Option<Codec<V>> {
@@ -181,7 +189,7 @@ impl<K: Data, V: Data> Table<K, V> {
     pub fn store(self, store: impl Into<Store<K, V>>) -> Table<K, V> {
         let store = self.flow.graph.plain_store(&store.into());
         let (keys, values) = self.codecs();
-        StoredTable::of_records(&self.changes().flow, store, keys, values)
+        StoredTable::add_from_records(&self.changes().flow, store, keys, values)
     }
 }
 
@@ -199,7 +207,8 @@ impl<K: Data, V: Data> Stream<K, V> {
     /// ```
     pub fn to_table(self, store: impl Into<Store<K, V>>) -> Table<K, V> {
         let store = store.into();
-        Stream { flow: self.partitioned(store.name()) }.map(Some).to_table_with_deletions(store)
+        let partitioned = Stream { flow: self.partitioned(store.name()) };
+        partitioned.map(Some).to_table_with_deletions(store)
     }
 }
 
@@ -218,11 +227,8 @@ impl<K: Data, V: Data> Stream<K, Option<V>> {
     pub fn to_table_with_deletions(self, store: impl Into<Store<K, V>>) -> Table<K, V> {
         let store = store.into();
         let input = self.partitioned(store.name());
-        StoredTable::of_records(
-            &input,
-            input.graph.plain_store(&store),
-            input.graph.codec(),
-            input.graph.codec(),
-        )
+        let graph = &input.graph;
+        let new_store = graph.plain_store(&store);
+        StoredTable::add_from_records(&input, new_store, graph.codec::<K>(), graph.codec::<V>())
     }
 }

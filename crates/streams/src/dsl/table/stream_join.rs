@@ -2,7 +2,7 @@
 
 use klamm_streams_task::context::Dropped;
 
-use super::handle::{Freshness, Table};
+use super::handle::{Freshness, JoinType, Table};
 use crate::data::Data;
 use crate::dsl::stream::Stream;
 use crate::graph::Flow;
@@ -31,7 +31,7 @@ impl<K: Data, V: Clone + 'static> Stream<K, V> {
     /// # app.build().unwrap();
     /// ```
     pub fn join_table<W: Clone + 'static>(self, table: &Table<K, W>) -> Stream<K, (V, W)> {
-        self.looked_up(table, false, |value, found| Some((value, found?)))
+        self.add_table_join(table, JoinType::Inner, |value, found| Some((value, found?)))
     }
 
     /// All records, with the value of their key if the table has one.
@@ -48,15 +48,16 @@ impl<K: Data, V: Clone + 'static> Stream<K, V> {
     /// # Ok::<(), BoxError>(())
     /// ```
     pub fn left_join_table<W: Clone + 'static>(self, table: &Table<K, W>) -> Stream<K, (V, Option<W>)> {
-        self.looked_up(table, true, |value, found| Some((value, found)))
+        self.add_table_join(table, JoinType::Left, |value, found| Some((value, found)))
     }
 
-    fn looked_up<W: Clone + 'static, R: Clone + 'static>(
+    fn add_table_join<W: Clone + 'static, R: Clone + 'static>(
         self,
         table: &Table<K, W>,
-        is_left: bool,
+        join_type: JoinType,
         combine: fn(V, Option<W>) -> Option<R>,
     ) -> Stream<K, R> {
+        let is_left = join_type == JoinType::Left;
         let label = if is_left { "left-join-table" } else { "join-table" };
         assert!(
             self.flow.graph.is_same(&table.flow.graph),
@@ -71,15 +72,17 @@ impl<K: Data, V: Clone + 'static> Stream<K, V> {
                 return Ok(());
             }
             let found = lookup.get(context, &record.key, Freshness::Latest)?.map(|(found, _)| found);
-            combine(value, found).map_or(Ok(()), |joined| output.forward(context, record.join(joined)))
+            let Some(joined) = combine(value, found) else { return Ok(()) };
+            output.forward(context, record.join(joined))
         });
         let mut draft = flow.graph.draft();
-        if let (true, Some(store)) = (flow.is_rekeyed, table.stores.first()) {
+        if flow.is_rekeyed
+            && let Some(store) = table.stores.first()
+        {
             let name = draft.plan.stores[store.0].name.clone();
             let advice = "call repartition or assume_partitioned before it";
-            draft
-                .problems
-                .push(format!("keys may have changed before the join with the table {name}; {advice}"));
+            let problem = format!("keys may have changed before the join with the table {name}; {advice}");
+            draft.problems.push(problem);
         }
         draft.use_stores(flow.node, &table.stores);
         draft.copartitioned.push((flow.node, table.flow.node));

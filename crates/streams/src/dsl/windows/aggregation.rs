@@ -19,21 +19,24 @@ use crate::graph::{Flow, Graph, NewStore, Output};
 /// Maximum number of closed windows that are read at once.
 const PAGE: usize = 1024;
 
+/// A function of the user that adds operators to the stream of late records.
 type LateRecords<K, V> = Box<dyn FnOnce(Stream<K, V>)>;
 
 /// A stream and the options that the user has chosen for its aggregation.
 pub struct Grouped<K, V> {
     pub stream: Stream<K, V>,
+    /// Whether the aggregation emits only final results, and no updates.
     pub is_final: bool,
     pub late: Vec<LateRecords<K, V>>,
 }
 
 /// What windows or sessions need of their store.
-pub struct Shape {
+pub struct StoreShape {
     pub layout: Arc<dyn Layout>,
-    /// The time for which an entry is open, counted from the time by which it expires.
+    /// The time for which a window is open after its start, or a session after its end. This is also the
+    /// least retention.
     pub open_ms: i64,
-    /// The durations of which that is the sum.
+    /// How a message names `open_ms`, for example "size plus grace".
     pub open_name: &'static str,
     /// Entries are kept this much longer than their retention.
     pub extra_ms: i64,
@@ -43,21 +46,28 @@ pub struct Shape {
 #[derive(Clone)]
 pub struct Aggregation<K, V, W, A> {
     pub node: NodeId,
-    /// With final results, no node receives its updates.
+    /// The store. With final results, its output is unconnected, and `results` leads to the next nodes.
     pub stored: StoredTable<W, A>,
     pub retention_ms: i64,
-    /// The mark by which the store expires.
-    pub latest: MarkId,
-    /// Only with final results: the last closing time for which they were emitted. Its name is the store's, as in Java.
-    pub closed: Option<MarkId>,
+    /// Holds the latest time of the store, from which its entries expire.
+    pub latest_mark: MarkId,
+    /// Holds the last closing time for which final results were emitted. It has the name of the store, as in
+    /// Java. Only an aggregation with final results has this mark.
+    pub closed_mark: Option<MarkId>,
     /// See [`Flow::delay_ms`].
     pub input_delay_ms: i64,
     results: Output<W, Change<A>>,
     late: Output<K, V>,
 }
 
-/// The input of a new aggregation, its parts, and its result.
-pub type Added<K, V, W, A> = (Flow<K, V>, Aggregation<K, V, W, A>, Table<W, A>);
+/// A node that was just added to the topology.
+pub struct NewAggregation<K, V, W, A> {
+    /// Its records, after a repartition topic if one was needed.
+    pub input: Flow<K, V>,
+    pub aggregation: Aggregation<K, V, W, A>,
+    /// Its result.
+    pub table: Table<W, A>,
+}
 
 impl<K: Data, V: Data> Grouped<K, V> {
     pub fn new(stream: Stream<K, V>) -> Grouped<K, V> {
@@ -69,9 +79,9 @@ impl<K: Data, V: Data> Grouped<K, V> {
         self,
         label: &str,
         store: &Store<W, A>,
-        shape: &Shape,
+        shape: &StoreShape,
         keys: Codec<W>,
-    ) -> Added<K, V, W, A> {
+    ) -> NewAggregation<K, V, W, A> {
         let input = self.stream.partitioned(store.name());
         let graph = &input.graph;
         let mut flow = input.successor(label);
@@ -90,14 +100,19 @@ impl<K: Data, V: Data> Grouped<K, V> {
         let results = stored.output.clone();
 
         let mut draft = graph.draft();
-        let closed = self.is_final.then(|| draft.add_mark(node, store.name().to_owned()));
+        let mut closed_mark = None;
+        if self.is_final {
+            closed_mark = Some(draft.add_mark(node, store.name().to_owned()));
+        }
         let plan = &mut draft.plan.stores[stored.store.id.0];
         let expiry = plan.expiry.as_mut().expect("a store with a retention expires");
         expiry.retention_ms = retention_ms.saturating_add(shape.extra_ms);
-        let latest = expiry.latest;
+        let latest_mark = expiry.latest;
         if self.is_final {
+            // Changes of the store are not forwarded. The next nodes receive only what `emit` sends to
+            // `results`.
             plan.forwarder = None;
-            stored.output = Flow::new(graph, node).output;
+            stored.output = Output::unconnected();
         }
         drop(draft);
 
@@ -107,17 +122,24 @@ impl<K: Data, V: Data> Grouped<K, V> {
             take(Stream { flow: Flow { delay_ms: input_delay_ms, ..late.clone() } });
         }
         let late = late.output;
-        (
-            input,
-            Aggregation { node, stored, retention_ms, latest, closed, input_delay_ms, results, late },
-            table,
-        )
+        let aggregation = Aggregation {
+            node,
+            stored,
+            retention_ms,
+            latest_mark,
+            closed_mark,
+            input_delay_ms,
+            results,
+            late,
+        };
+        NewAggregation { input, aggregation, table }
     }
 }
 
-fn retention_of<W, A>(graph: &Graph, store: &Store<W, A>, shape: &Shape) -> i64 {
+/// Returns the retention of the store, and notes the problems of its options.
+fn retention_of<W, A>(graph: &Graph, store: &Store<W, A>, shape: &StoreShape) -> i64 {
     let name = store.name();
-    let Shape { open_ms, open_name, .. } = shape;
+    let StoreShape { open_ms, open_name, .. } = shape;
     if store.without_changelog {
         graph.problem(format!("store {name} is not of Builder::table, so it needs a changelog"));
     }
@@ -131,42 +153,58 @@ fn retention_of<W, A>(graph: &Graph, store: &Store<W, A>, shape: &Shape) -> i64 
 }
 
 impl<K: Clone, V: Clone, W: Clone + 'static, A: Clone + 'static> Aggregation<K, V, W, A> {
-    /// The local key for a record with this time. `None`: the record was dropped or skipped, and does not move the time.
+    /// Encodes the local key for a record with this time. Returns `None` if the record was dropped or
+    /// skipped; it must then not advance the time of the aggregation.
     pub fn key_to_write(&self, context: &mut Context, key: &W, time: i64) -> Result<Option<Vec<u8>>, Fault> {
         if time < 0 {
             let name = &context.application().store(self.stored.store.id).name;
             let cause = format!("store {name}: the time {time} is negative, so it is in no window");
-            return context.bad_record(Stage::Processing, DataFault::bad(cause)).map(|()| None);
+            context.bad_record(Stage::Processing, DataFault::bad(cause))?;
+            return Ok(None);
         }
         self.stored.store.key_to_write(context, key)
     }
 
-    /// Counts a late record, and forwards it if the user has asked for that.
-    pub fn reject(&self, context: &mut Context, record: impl FnOnce() -> Record<K, V>) -> Result<(), Fault> {
+    /// Counts a late record, and forwards it if the user has asked for that. Only then is `record` called,
+    /// which may copy it.
+    pub fn reject_late(
+        &self,
+        context: &mut Context,
+        record: impl FnOnce() -> Record<K, V>,
+    ) -> Result<(), Fault> {
         context.drop_record(Dropped::Late);
         if self.late.is_used() { self.late.forward(context, record()) } else { Ok(()) }
     }
 
     /// The last closing time for which final results were emitted.
     pub fn last_closing_time(&self, context: &Context) -> Option<i64> {
-        self.closed.map(|closed| context.mark(closed)).filter(|time| *time != NO_TIME)
+        let time = context.mark(self.closed_mark?);
+        if time == NO_TIME { None } else { Some(time) }
     }
 
-    /// Reads the local keys from `first` until before `end`. They may just have expired, if the time has jumped.
-    pub fn each_closed(
+    /// Visits the entries whose local keys are from `first` until before `end`, one page at a time. Expired
+    /// entries are included: if the time jumps, a window closes and expires at once, and its result must
+    /// still be emitted.
+    pub fn for_each_closed(
         &self,
         context: &mut Context,
-        (first, end): (&[u8], &[u8]),
+        first: &[u8],
+        end: &[u8],
         visit: &mut dyn FnMut(&mut Context, Found) -> Result<(), Fault>,
     ) -> Result<(), Fault> {
         let mut after: Option<Rc<[u8]>> = None;
         loop {
-            let range =
-                (after.as_deref().map_or(Bound::Included(first), Bound::Excluded), Bound::Excluded(end));
-            let scan = Scan { limit: PAGE, with_expired: true, ..Scan::of(range) };
+            let start = match after.as_deref() {
+                Some(last_key) => Bound::Excluded(last_key),
+                None => Bound::Included(first),
+            };
+            let scan = Scan { limit: PAGE, with_expired: true, ..Scan::of((start, Bound::Excluded(end))) };
             let page = context.store(self.stored.store.id).scan(scan)?;
+            // Only a full page can be followed by another.
             after = page.get(PAGE - 1).map(|last| last.key.clone());
-            page.into_iter().try_for_each(|found| visit(context, found))?;
+            for found in page {
+                visit(context, found)?;
+            }
             if after.is_none() {
                 return Ok(());
             }
@@ -178,7 +216,8 @@ impl<K: Clone, V: Clone, W: Clone + 'static, A: Clone + 'static> Aggregation<K, 
         &self,
         context: &mut Context,
         local: &[u8],
-        (value, timestamp_ms): (A, i64),
+        value: A,
+        timestamp_ms: i64,
         headers: &Headers,
     ) -> Result<(), Fault> {
         let key = self.stored.store.decode_key(context.application(), local)?;

@@ -1,4 +1,5 @@
-//! The times of the sessions of recent keys, as far as a share of the memory allows.
+//! A cache of the times of the sessions of recent keys. It is limited to a share of the memory. Any key may
+//! be removed from it, because its sessions can be read from the store again.
 
 use std::collections::HashMap;
 
@@ -12,25 +13,26 @@ const GROWTH_BYTES_MIN: usize = 64 << 10;
 
 #[derive(Default)]
 pub struct KnownSessions {
-    keys: HashMap<Box<[u8]>, Known>,
+    keys: HashMap<Box<[u8]>, SessionsOfKey>,
+    /// Estimated number of bytes of all entries.
     size: usize,
     /// The size after keys were last removed.
     trimmed_size: usize,
-    /// Only a late record can join a session that ends earlier.
+    /// Sessions that end before this time may be forgotten, because only a late record can join them.
     pub keep_from: i64,
 }
 
-/// All sessions of a key that end at `from` or later, in their order.
-pub struct Known {
+/// All sessions of a key that end at `from` or later, sorted by their ends.
+pub struct SessionsOfKey {
     pub from: i64,
     pub spans: Vec<Span>,
 }
 
-impl Known {
+impl SessionsOfKey {
     /// The sessions that end at `from` or later, and start at `until` or earlier.
     pub fn select(&self, from: i64, until: i64) -> Vec<Span> {
-        let later = &self.spans[self.spans.partition_point(|span| span.end < from)..];
-        later.iter().copied().filter(|span| span.start <= until).collect()
+        let first = self.spans.partition_point(|span| span.end < from);
+        self.spans[first..].iter().copied().filter(|span| span.start <= until).collect()
     }
 
     fn size(&self, key: &[u8]) -> usize {
@@ -39,12 +41,15 @@ impl Known {
 }
 
 impl KnownSessions {
-    pub fn get(&self, key: &[u8]) -> Option<&Known> {
+    pub fn get(&self, key: &[u8]) -> Option<&SessionsOfKey> {
         self.keys.get(key)
     }
 
-    pub fn insert(&mut self, key: &[u8], known: Known, size_max: usize) {
-        self.size -= self.keys.remove(key).map_or(0, |old| old.size(key));
+    /// Replaces what is known of a key. A key that needs more than a quarter of the maximum size is not kept.
+    pub fn insert(&mut self, key: &[u8], known: SessionsOfKey, size_max: usize) {
+        if let Some(old) = self.keys.remove(key) {
+            self.size -= old.size(key);
+        }
         if known.size(key) <= size_max / 4 {
             self.trim(size_max);
             self.size += known.size(key);
@@ -53,10 +58,10 @@ impl KnownSessions {
     }
 
     /// Notes that the sessions `old` of a key are gone, and that `new` exists.
-    pub fn replace(&mut self, key: &[u8], (old, new): (&[Span], Option<Span>), size_max: usize) {
+    pub fn replace(&mut self, key: &[u8], old: &[Span], new: Option<Span>, size_max: usize) {
         let Some(known) = self.keys.get_mut(key) else { return };
         self.size -= known.size(key);
-        let Known { from, spans } = known;
+        let SessionsOfKey { from, spans } = known;
         for span in old {
             if let Ok(index) = spans.binary_search(span) {
                 spans.remove(index);
@@ -67,6 +72,8 @@ impl KnownSessions {
         {
             spans.insert(index, new);
         }
+        // Removing the first sessions moves all others, so closed sessions are removed only when they are the
+        // majority.
         let closed = spans.partition_point(|span| span.end < self.keep_from);
         if closed > spans.len() / 2 {
             *from = self.keep_from.max(*from);
@@ -76,16 +83,21 @@ impl KnownSessions {
         self.trim(size_max);
     }
 
-    /// Removes keys without an open session, and any others beyond half of the maximum size.
+    /// If the cache has grown enough, removes the keys without an open session, and any others beyond half of
+    /// the maximum size.
     fn trim(&mut self, size_max: usize) {
-        if self.size <= (size_max / 4 * 3).min(2 * self.trimmed_size + GROWTH_BYTES_MIN) {
+        let is_nearly_full = self.size > size_max / 4 * 3;
+        let has_doubled = self.size > 2 * self.trimmed_size + GROWTH_BYTES_MIN;
+        if !is_nearly_full && !has_doubled {
             return;
         }
         self.size = 0;
         self.keys.retain(|key, known| {
             let is_open = known.spans.last().is_some_and(|span| span.end >= self.keep_from);
             let stays = is_open && self.size + known.size(key) <= size_max / 2;
-            self.size += if stays { known.size(key) } else { 0 };
+            if stays {
+                self.size += known.size(key);
+            }
             stays
         });
         self.keys.shrink_to(2 * self.keys.len());
@@ -102,9 +114,9 @@ mod tests {
         let (mut sessions, mut largest) = (KnownSessions::default(), 0);
         for time in 0..10_000_i64 {
             let key = time.to_be_bytes();
-            sessions.insert(&key, Known { from: 0, spans: Vec::new() }, size_max);
+            sessions.insert(&key, SessionsOfKey { from: 0, spans: Vec::new() }, size_max);
             sessions.keep_from = time - open_ms;
-            sessions.replace(&key, (&[], Some(Span { end: time, start: time })), size_max);
+            sessions.replace(&key, &[], Some(Span { end: time, start: time }), size_max);
             largest = largest.max(sessions.size);
         }
         assert_eq!(sessions.size, sessions.keys.iter().map(|(key, known)| known.size(key)).sum::<usize>());

@@ -6,16 +6,17 @@ use std::ops::{Bound, RangeBounds};
 use klamm_streams_task::plan::Layout;
 use klamm_streams_task::storage::Direction;
 
-use super::keys::{SessionLayout, Span, WindowLayout, session_owner, sessions_since, time_at};
+use super::keys::{SessionLayout, Span, TIME_BYTES, WindowLayout, record_key_of, sessions_since, time_at};
 use crate::data::{Data, Session, Windowed};
 use crate::error::{Error, ErrorKind};
 use crate::query::{Answer, QueryError, Reader, Snapshot};
 
-/// Values with their keys.
+/// The result of a query for several keys and their values.
 type Entries<K, V> = Result<Answer<Vec<(K, V)>>, QueryError>;
 
-/// The first time in a range that is not negative, and the first time after the range.
-fn limits(times: &impl RangeBounds<i64>) -> (u64, u64) {
+/// Returns the first time in a range and the first time after it. No window starts before 0, so negative
+/// times are left out. The results are unsigned, because the end can be `i64::MAX + 1`.
+fn time_limits(times: &impl RangeBounds<i64>) -> (u64, u64) {
     let at = |time: i64| time.max(0).unsigned_abs();
     let after = |time: i64| if time < 0 { 0 } else { at(time) + 1 };
     let first = match times.start_bound() {
@@ -31,10 +32,14 @@ fn limits(times: &impl RangeBounds<i64>) -> (u64, u64) {
     (first, end)
 }
 
-/// The starts of the windows in which any key has a value. It seeks once for each of them.
-fn starts(snapshot: &Snapshot<'_>, (first, end): (u64, u64)) -> io::Result<Vec<i64>> {
+/// Returns the starts, from `first` until before `end`, of the windows in which any key has a value.
+///
+/// Local keys begin with the start, so the windows of one key are not next to each other. To skip the entries
+/// of other keys, this seeks once for each start.
+fn window_starts(snapshot: &Snapshot<'_>, first: u64, end: u64) -> io::Result<Vec<i64>> {
     let Snapshot { view, expired_before, .. } = *snapshot;
-    let mut next = first.max(expired_before.unwrap_or(0).max(0).unsigned_abs());
+    let first_unexpired = expired_before.unwrap_or(0).max(0).unsigned_abs();
+    let mut next = first.max(first_unexpired);
     let mut starts = Vec::new();
     while next < end {
         let from = next.to_be_bytes();
@@ -42,6 +47,7 @@ fn starts(snapshot: &Snapshot<'_>, (first, end): (u64, u64)) -> io::Result<Vec<i
         let mut found = None;
         view.scan((Bound::Included(&from), Bound::Excluded(&until)), Direction::Ascending, &mut |key, _| {
             found = Some(time_at(key));
+            // The first entry is enough.
             false
         })?;
         let Some(start) = found else { break };
@@ -52,7 +58,8 @@ fn starts(snapshot: &Snapshot<'_>, (first, end): (u64, u64)) -> io::Result<Vec<i
 }
 
 impl<K: Data, V: Data> Reader<K, V> {
-    /// A table can also have such keys without windows, for example after `to_table`.
+    /// Checks that the store has one of these layouts. The type of its keys does not prove that: after
+    /// `to_table`, for example, a plain key-value store can have keys with windows.
     fn require_layout(&self, layouts: &[&dyn Layout], operator: &str) -> Result<(), QueryError> {
         let store = self.application.store(self.store.id);
         if layouts.iter().any(|layout| layout.name() == store.layout.name()) {
@@ -87,15 +94,23 @@ impl<K: Data, V: Data> Reader<Windowed<K>, V> {
     pub fn windows_of(&self, key: &K, starts_ms: impl RangeBounds<i64>) -> Entries<Windowed<K>, V> {
         self.require_layout(&[&WindowLayout], "window")?;
         let window = |start_ms| Windowed { key: key.clone(), start_ms };
-        let owner = self.encode(&self.store.keys, &window(0))?.split_off(8);
-        let answer = self.in_partition_of(&window(0), &|snapshot| {
-            let starts = starts(snapshot, limits(&starts_ms))?.into_iter();
-            starts
-                .filter_map(|start| snapshot.get(&[&start.to_be_bytes()[..], &owner].concat()).transpose())
-                .collect()
+        // All windows of a key are in the same partition, and their local keys differ only in the start at
+        // their beginning.
+        let any_window = window(0);
+        let record_key = self.encode(&self.store.keys, &any_window)?.split_off(TIME_BYTES);
+        let (first, end) = time_limits(&starts_ms);
+        let answer = self.read_partition_of(&any_window, &|snapshot| {
+            let mut found = Vec::new();
+            for start in window_starts(snapshot, first, end)? {
+                let local = [&start.to_be_bytes()[..], &record_key].concat();
+                if let Some(entry) = snapshot.get(&local)? {
+                    found.push(entry);
+                }
+            }
+            Ok(found)
         })?;
-        Ok(answer
-            .map(|found| found.into_iter().map(|(local, value)| (window(time_at(&local)), value)).collect()))
+        let with_window = |(local, value): (Vec<u8>, V)| (window(time_at(&local)), value);
+        Ok(answer.map(|found| found.into_iter().map(with_window).collect()))
     }
 
     /// The first `limit` windows of this instance, of all keys, that start in a range of times in ms. They are ordered by their
@@ -116,11 +131,10 @@ impl<K: Data, V: Data> Reader<Windowed<K>, V> {
     /// ```
     pub fn windows(&self, starts_ms: impl RangeBounds<i64>, limit: usize) -> Entries<Windowed<K>, V> {
         self.require_layout(&[&WindowLayout], "window")?;
-        let (first, end) = limits(&starts_ms);
-        self.in_all_partitions(
-            (Bound::Included(&first.to_be_bytes()), Bound::Excluded(&end.to_be_bytes())),
-            limit,
-        )
+        let (first, end) = time_limits(&starts_ms);
+        let first = first.to_be_bytes();
+        let end = end.to_be_bytes();
+        self.read_all_partitions((Bound::Included(&first[..]), Bound::Excluded(&end[..])), limit)
     }
 }
 
@@ -143,15 +157,18 @@ impl<K: Data, V: Data> Reader<Session<K>, V> {
     /// # Ok::<(), klamm_streams::BoxError>(())
     /// ```
     pub fn sessions_of(&self, key: &K) -> Entries<Session<K>, V> {
-        let layouts = [false, true].map(|has_index| SessionLayout { has_index });
-        self.require_layout(&[&layouts[0], &layouts[1]], "sessions")?;
+        let without_index = SessionLayout { has_index: false };
+        let with_index = SessionLayout { has_index: true };
+        self.require_layout(&[&without_index, &with_index], "sessions")?;
         let session = |span: Span| Session { key: key.clone(), start_ms: span.start, end_ms: span.end };
-        let any = session(Span { end: 0, start: 0 });
-        let [first, last] = sessions_since(session_owner(&self.encode(&self.store.keys, &any)?), 0);
+        // All sessions of a key are in the same partition, and their local keys differ only in the times at
+        // their end.
+        let any_session = session(Span { end: 0, start: 0 });
+        let any_local = self.encode(&self.store.keys, &any_session)?;
+        let [first, last] = sessions_since(record_key_of(&any_local), 0);
         let range = (Bound::Included(&first[..]), Bound::Included(&last[..]));
-        let answer = self.in_partition_of(&any, &|snapshot| snapshot.scan(range, usize::MAX))?;
-        Ok(answer.map(|found| {
-            found.into_iter().map(|(local, value)| (session(Span::of(&local)), value)).collect()
-        }))
+        let answer = self.read_partition_of(&any_session, &|snapshot| snapshot.scan(range, usize::MAX))?;
+        let with_session = |(local, value): (Vec<u8>, V)| (session(Span::from_local_key(&local)), value);
+        Ok(answer.map(|found| found.into_iter().map(with_session).collect()))
     }
 }

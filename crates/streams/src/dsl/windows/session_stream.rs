@@ -3,12 +3,12 @@
 use std::fmt;
 use std::sync::Arc;
 
-use super::aggregation::{Grouped, Shape};
+use super::aggregation::{Grouped, NewAggregation, StoreShape};
 use super::keys::{LocalKeys, SessionLayout};
 use super::session_operator::{Fold, SessionOperator};
 use super::shapes::Sessions;
 use crate::data::{Data, Session, Store};
-use crate::dsl::aggregate::{adding, reducing};
+use crate::dsl::aggregate::{aggregate_step, reduce_step};
 use crate::dsl::stream::Stream;
 use crate::dsl::table::Table;
 
@@ -110,8 +110,8 @@ impl<K: Data, V: Data> SessionStream<K, V> {
         self.fold(
             "session-count",
             &store.into(),
-            Arc::new(|count, _| adding(count, || 0, |count| *count += 1)),
-            Arc::new(|count, part| merging(count, part, |count, part| *count += part)),
+            Arc::new(|count, _| aggregate_step(count, || 0, |count| *count += 1)),
+            Arc::new(|count, part| merge_step(count, part, |count, part| *count += part)),
         )
     }
 
@@ -136,8 +136,8 @@ impl<K: Data, V: Data> SessionStream<K, V> {
         self.fold(
             "session-reduce",
             &store.into(),
-            Arc::new(move |total, value| reducing(total, value, &*combine)),
-            Arc::new(move |total, part| merging(total, part, &*merge)),
+            Arc::new(move |total, value| reduce_step(total, value, &*combine)),
+            Arc::new(move |total, part| merge_step(total, part, &*merge)),
         )
     }
 
@@ -169,11 +169,13 @@ impl<K: Data, V: Data> SessionStream<K, V> {
         self.fold(
             "session-aggregate",
             &store.into(),
-            Arc::new(move |total, value| adding(total, &*initial, |total| add(total, value))),
-            Arc::new(move |total, part| adding(total, &*empty, |total| merge(total, *part))),
+            Arc::new(move |total, value| aggregate_step(total, &*initial, |total| add(total, value))),
+            Arc::new(move |total, part| aggregate_step(total, &*empty, |total| merge(total, *part))),
         )
     }
 
+    /// Adds the node of an aggregation. `add` adds the value of a record to a total, and `merge` adds the
+    /// total of a session.
     fn fold<A: Data>(
         self,
         label: &str,
@@ -183,24 +185,26 @@ impl<K: Data, V: Data> SessionStream<K, V> {
     ) -> Table<Session<K>, A> {
         let SessionStream { grouped, sessions } = self;
         let graph = grouped.stream.flow.graph.clone();
-        let shape = Shape {
+        let shape = StoreShape {
             layout: Arc::new(SessionLayout { has_index: grouped.is_final }),
             open_ms: sessions.open_ms(),
             open_name: "gap plus grace",
             // A session is still open in the millisecond in which the least retention ends.
             extra_ms: 1,
         };
-        let (input, parts, mut table) =
-            grouped.add(label, store, &shape, Arc::new(LocalKeys(graph.codec::<K>())));
-        let operator = SessionOperator { parts, sessions, add, merge };
-        graph.draft().set_operator(operator.parts.node, Box::new(operator.clone()));
+        let keys = Arc::new(LocalKeys(graph.codec::<K>()));
+        let NewAggregation { input, aggregation, mut table } = grouped.add(label, store, &shape, keys);
+        let operator = SessionOperator { aggregation, sessions, add, merge };
+        graph.draft().set_operator(operator.aggregation.node, Box::new(operator.clone()));
+        // A join must see the end of a session as its time, and not the timestamp in the store.
         table.lookup = Arc::new(operator.clone());
         input.feed(move |context, record| operator.process(context, record));
         table
     }
 }
 
-fn merging<A>(total: Option<Box<A>>, part: Box<A>, merge: impl FnOnce(&mut A, A)) -> Box<A> {
+/// Merges the total of a session into `total`. The first session becomes the total.
+fn merge_step<A>(total: Option<Box<A>>, part: Box<A>, merge: impl FnOnce(&mut A, A)) -> Box<A> {
     let Some(mut total) = total else { return part };
     merge(&mut total, *part);
     total

@@ -65,6 +65,7 @@ impl Windows {
         Windows { grace_ms: millis(grace), ..self }
     }
 
+    /// Says why these durations are invalid, if they are.
     pub(super) fn problem(self) -> Option<String> {
         let Windows { size_ms, advance_ms, .. } = self;
         if size_ms == 0 {
@@ -76,12 +77,13 @@ impl Windows {
             ));
         }
         let count = size_ms.unsigned_abs().div_ceil(advance_ms.unsigned_abs());
-        (count > WINDOWS_PER_RECORD_MAX).then(|| {
-            format!(
+        if count > WINDOWS_PER_RECORD_MAX {
+            return Some(format!(
                 "with a size of {size_ms} ms and an advance of {advance_ms} ms, a record is in {count} windows, and the \
                  maximum is {WINDOWS_PER_RECORD_MAX}; use a larger advance"
-            )
-        })
+            ));
+        }
+        None
     }
 
     /// The time from the start of a window until it closes.
@@ -93,7 +95,7 @@ impl Windows {
         self.advance_ms
     }
 
-    /// The starts of the first and the last window that contain a time, which is not negative.
+    /// Returns the starts of the first and the last window that contain `time`, which must not be negative.
     pub(super) fn starts_around(self, time: i64) -> (i64, i64) {
         let last = time - time % self.advance_ms;
         if self.size_ms == self.advance_ms {
@@ -103,7 +105,8 @@ impl Windows {
         (first - first % self.advance_ms, last)
     }
 
-    /// Windows that end at this time or earlier have closed.
+    /// Returns the closing time for the largest time that was observed. Windows that end at the closing time
+    /// or earlier have closed.
     pub(super) fn closing_time(self, observed: i64) -> i64 {
         observed.saturating_sub(self.grace_ms)
     }

@@ -6,20 +6,24 @@ use klamm_streams_task::task::Operator;
 use klamm_streams_task::{Context, Fault, Headers};
 
 use super::aggregation::Aggregation;
+use super::keys::TIME_BYTES;
 use super::shapes::Windows;
 use crate::data::codec::typed_box;
 use crate::data::{Record, Windowed};
 
 #[derive(Clone)]
 pub struct WindowOperator<K, V, A> {
-    pub parts: Aggregation<K, V, Windowed<K>, A>,
+    pub aggregation: Aggregation<K, V, Windowed<K>, A>,
     pub windows: Windows,
-    /// The largest time of the node's records. Java forgets it at a restart.
-    pub observed: MarkId,
+    /// Holds the largest time of the node's records. Java forgets it at a restart.
+    pub observed_mark: MarkId,
 }
 
 impl<K: Clone + 'static, V: Clone + 'static, A: Clone + 'static> WindowOperator<K, V, A> {
-    /// `part` returns what `add` needs of a value, which is copied for each hopping window.
+    /// Adds a record to each of its windows that is still open, and emits the windows that it closes.
+    ///
+    /// `part` returns what `add` needs of a value. Only that part is copied for each hopping window, so a
+    /// count copies no value.
     pub fn process<U: Clone>(
         &self,
         context: &mut Context,
@@ -28,15 +32,18 @@ impl<K: Clone + 'static, V: Clone + 'static, A: Clone + 'static> WindowOperator<
         add: &impl Fn(Option<Box<A>>, U) -> Box<A>,
     ) -> Result<(), Fault> {
         let Record { key, value, timestamp_ms, headers } = record;
+        // The key is encoded only once, with any start. `update` overwrites the start for each window.
         let record = Record { key: Windowed { key, start_ms: 0 }, value, timestamp_ms, headers };
-        let Some(mut local) = self.parts.key_to_write(context, &record.key, timestamp_ms)? else {
+        let Some(mut local) = self.aggregation.key_to_write(context, &record.key, timestamp_ms)? else {
             return Ok(());
         };
-        let closing_time = self.windows.closing_time(context.raise_mark(self.observed, timestamp_ms));
+        let observed = context.raise_mark(self.observed_mark, timestamp_ms);
+        let closing_time = self.windows.closing_time(observed);
         let closed_until = self.windows.closed_until(closing_time);
         let (mut start, last) = self.windows.starts_around(timestamp_ms);
         if start <= closed_until {
-            self.parts.reject(context, || record.clone().with_key(record.key.key.clone()))?;
+            // The record is late for its first window, but may still be in time for later ones.
+            self.aggregation.reject_late(context, || record.clone().with_key(record.key.key.clone()))?;
         }
         let (record, value) = record.split();
         let headers = record.headers.clone();
@@ -48,6 +55,7 @@ impl<K: Clone + 'static, V: Clone + 'static, A: Clone + 'static> WindowOperator<
             }
             start += self.windows.advance_ms();
         }
+        // The last window takes the record itself, so tumbling windows need no copy.
         if last > closed_until {
             record.key.start_ms = last;
             self.update(context, &mut local, record, add)?;
@@ -55,6 +63,7 @@ impl<K: Clone + 'static, V: Clone + 'static, A: Clone + 'static> WindowOperator<
         self.close(context, closing_time, &headers)
     }
 
+    /// Adds a record to the window in its key. `local` is the local key of any window of the same key.
     fn update<U>(
         &self,
         context: &mut Context,
@@ -62,8 +71,8 @@ impl<K: Clone + 'static, V: Clone + 'static, A: Clone + 'static> WindowOperator<
         record: Record<Windowed<K>, U>,
         add: &impl Fn(Option<Box<A>>, U) -> Box<A>,
     ) -> Result<(), Fault> {
-        local[..8].copy_from_slice(&record.key.start_ms.to_be_bytes());
-        let stored = &self.parts.stored;
+        local[..TIME_BYTES].copy_from_slice(&record.key.start_ms.to_be_bytes());
+        let stored = &self.aggregation.stored;
         let (record, value) = record.split();
         let place = context.store(stored.store.id).load(local)?;
         stored.update(context, place, record, |_, total| Some(add(total, value)))
@@ -71,49 +80,56 @@ impl<K: Clone + 'static, V: Clone + 'static, A: Clone + 'static> WindowOperator<
 
     /// Emits the final results of the windows that have closed since the last call.
     fn close(&self, context: &mut Context, closing_time: i64, headers: &Headers) -> Result<(), Fault> {
-        let Some(closed) = self.parts.closed else { return Ok(()) };
-        let Some((first, last)) =
-            newly_closed(self.windows, self.parts.last_closing_time(context), closing_time)
-        else {
-            return Ok(());
-        };
+        let Some(closed) = self.aggregation.closed_mark else { return Ok(()) };
+        let previous = self.aggregation.last_closing_time(context);
+        let Some((first, last)) = newly_closed(self.windows, previous, closing_time) else { return Ok(()) };
         context.raise_mark(closed, closing_time);
-        self.parts.each_closed(
-            context,
-            (&first.to_be_bytes(), &(last + 1).to_be_bytes()),
-            &mut |context, found| {
-                self.parts.emit(context, &found.key, (*typed_box(found.value), found.timestamp_ms), headers)
-            },
-        )
+        let first_key = first.to_be_bytes();
+        let end_key = (last + 1).to_be_bytes();
+        self.aggregation.for_each_closed(context, &first_key, &end_key, &mut |context, found| {
+            let total = *typed_box::<A>(found.value);
+            self.aggregation.emit(context, &found.key, total, found.timestamp_ms, headers)
+        })
     }
 }
 
-/// The range of starts that have closed between two closing times. `None` exactly where Java keeps its last closing time.
-fn newly_closed(windows: Windows, before: Option<i64>, closing_time: i64) -> Option<(i64, i64)> {
-    let last = Some(windows.closed_until(closing_time)).filter(|last| *last >= 0)?;
-    // The last closing time is less than the size only if the size was changed.
-    let Some(emitted) = before.map(|time| windows.closed_until(time)).filter(|start| *start >= 0) else {
+/// Returns the first and the last start of the windows that have closed since the previous closing time.
+///
+/// The caller stores the new closing time only if there is a result. So the result is `None` in exactly the
+/// cases in which Java keeps its last closing time.
+fn newly_closed(windows: Windows, previous: Option<i64>, closing_time: i64) -> Option<(i64, i64)> {
+    let last = windows.closed_until(closing_time);
+    if last < 0 {
+        return None;
+    }
+    let Some(previous) = previous else { return Some((0, last)) };
+    let emitted = windows.closed_until(previous);
+    if emitted < 0 {
+        // The previous closing time is less than the size only if the size was changed.
         return Some((0, last));
-    };
-    (emitted < last && windows.starts_around(emitted) != windows.starts_around(last))
-        .then_some((emitted + 1, last))
+    }
+    let has_advanced = emitted < last && windows.starts_around(emitted) != windows.starts_around(last);
+    if has_advanced { Some((emitted + 1, last)) } else { None }
 }
 
 impl<K: Clone + 'static, V: Clone + 'static, A: Clone + 'static> Operator for WindowOperator<K, V, A> {
-    /// After Java, the observed time is missing or old. A window whose result was emitted must stay closed.
+    /// Java commits the last closing time, but not the observed time. So after a Java instance has run this
+    /// task, the observed time is missing or old. It is derived from the closing time, because a window whose
+    /// result was emitted must stay closed.
     fn start(&self, context: &mut Context) -> Result<(), Fault> {
-        if let Some(closing_time) = self.parts.last_closing_time(context) {
-            context.raise_mark(self.observed, self.windows.observed_at(closing_time));
+        if let Some(closing_time) = self.aggregation.last_closing_time(context) {
+            context.raise_mark(self.observed_mark, self.windows.observed_at(closing_time));
         }
         Ok(())
     }
 
     fn flush(&self, context: &mut Context, store: StoreId, changed: Changed) -> Result<(), Fault> {
-        self.parts.stored.flush(context, store, changed)
+        self.aggregation.stored.flush(context, store, changed)
     }
 
     fn advance(&self, context: &mut Context, time: i64) -> Result<(), Fault> {
-        let observed = context.raise_mark(self.observed, time.saturating_sub(self.parts.input_delay_ms));
+        let delayed_time = time.saturating_sub(self.aggregation.input_delay_ms);
+        let observed = context.raise_mark(self.observed_mark, delayed_time);
         self.close(context, self.windows.closing_time(observed), &Headers::default())
     }
 }

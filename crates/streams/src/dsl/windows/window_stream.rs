@@ -4,12 +4,12 @@ use std::convert::identity;
 use std::fmt;
 use std::sync::Arc;
 
-use super::aggregation::{Grouped, Shape};
+use super::aggregation::{Grouped, NewAggregation, StoreShape};
 use super::keys::{LocalKeys, WindowLayout};
 use super::shapes::Windows;
 use super::window_operator::WindowOperator;
 use crate::data::{Data, Store, Windowed};
-use crate::dsl::aggregate::{adding, reducing};
+use crate::dsl::aggregate::{aggregate_step, reduce_step};
 use crate::dsl::stream::Stream;
 use crate::dsl::table::Table;
 
@@ -111,7 +111,9 @@ impl<K: Data, V: Data> WindowStream<K, V> {
     /// let trades = prices.window(minutes).count("trades");
     /// ```
     pub fn count(self, store: impl Into<Store<Windowed<K>, i64>>) -> Table<Windowed<K>, i64> {
-        self.fold("window-count", &store.into(), drop, |count, ()| adding(count, || 0, |count| *count += 1))
+        self.fold("window-count", &store.into(), drop, |count, ()| {
+            aggregate_step(count, || 0, |count| *count += 1)
+        })
     }
 
     /// Combines the values of each key and window. The first value is taken as it is.
@@ -130,7 +132,7 @@ impl<K: Data, V: Data> WindowStream<K, V> {
         combine: impl Fn(&mut V, V) + Send + Sync + 'static,
     ) -> Table<Windowed<K>, V> {
         self.fold("window-reduce", &store.into(), identity, move |total, value| {
-            reducing(total, value, &combine)
+            reduce_step(total, value, &combine)
         })
     }
 
@@ -151,10 +153,12 @@ impl<K: Data, V: Data> WindowStream<K, V> {
         add: impl Fn(&mut A, V) + Send + Sync + 'static,
     ) -> Table<Windowed<K>, A> {
         self.fold("window-aggregate", &store.into(), identity, move |total, value| {
-            adding(total, &initial, |total| add(total, value))
+            aggregate_step(total, &initial, |total| add(total, value))
         })
     }
 
+    /// Adds the node of an aggregation. `part` selects what `add` needs of a value, see
+    /// [`WindowOperator::process`].
     fn fold<A: Data, U: Clone + 'static>(
         self,
         label: &str,
@@ -167,18 +171,18 @@ impl<K: Data, V: Data> WindowStream<K, V> {
         if let Some(problem) = windows.problem() {
             graph.problem(format!("store {}: {problem}", store.name()));
         }
-        let shape = Shape {
+        let shape = StoreShape {
             layout: Arc::new(WindowLayout),
             open_ms: windows.open_ms(),
             open_name: "size plus grace",
             // As in Java's store for final results, so that a join finds the window that has just closed.
-            extra_ms: grouped.is_final.into(),
+            extra_ms: if grouped.is_final { 1 } else { 0 },
         };
-        let (input, parts, table) =
-            grouped.add(label, store, &shape, Arc::new(LocalKeys(graph.codec::<K>())));
-        let node = parts.node;
-        let observed = graph.draft().add_mark(node, format!("klamm.{}:t", store.name()));
-        let operator = WindowOperator { parts, windows, observed };
+        let keys = Arc::new(LocalKeys(graph.codec::<K>()));
+        let NewAggregation { input, aggregation, table } = grouped.add(label, store, &shape, keys);
+        let node = aggregation.node;
+        let observed_mark = graph.draft().add_mark(node, format!("klamm.{}:t", store.name()));
+        let operator = WindowOperator { aggregation, windows, observed_mark };
         graph.draft().set_operator(node, Box::new(operator.clone()));
         input.feed(move |context, record| operator.process(context, record, part, &add));
         table

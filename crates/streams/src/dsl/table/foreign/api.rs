@@ -6,15 +6,15 @@ use std::sync::Arc;
 use klamm_streams_task::plan::{TopicId, TopicKind};
 
 use super::formats::{PseudoTopics, Responses, Subscription, Subscriptions};
-use super::left::{Left, Select};
+use super::left::{LeftSide, Select};
 use super::names::Names;
-use super::right::Right;
+use super::right::RightSide;
 use crate::data::codec::{Codec, Erased, Optional};
 use crate::data::{Data, Store, Topic};
-use crate::dsl::sink::Writing;
-use crate::dsl::source::Reading;
+use crate::dsl::sink::TopicWriter;
+use crate::dsl::source::TopicReader;
 use crate::dsl::stream::Stream;
-use crate::dsl::table::handle::Table;
+use crate::dsl::table::handle::{JoinType, Table};
 use crate::dsl::table::internal::add_topic;
 use crate::dsl::table::stored::StoredTable;
 use crate::graph::{Flow, NewStore};
@@ -79,8 +79,13 @@ impl<K: Data, V: Data> Table<K, V> {
         key: impl Fn(&K, &V) -> S + Send + Sync + 'static,
     ) -> ForeignJoin<K, (V, W)> {
         let select: Select<K, V, L> = Box::new(move |row, value| key(row, value).into());
-        let ForeignJoin { changes, keys } = self.subscribing(name, &other, select, false);
-        ForeignJoin { changes: changes.map(|row| row.and_then(|(left, right)| Some((left, right?)))), keys }
+        let ForeignJoin { changes, keys } = self.add_foreign_join(name, &other, select, JoinType::Inner);
+        // In an inner join, a row without a match is a deletion.
+        let changes = changes.map(|row| match row {
+            Some((left, Some(right))) => Some((left, right)),
+            _ => None,
+        });
+        ForeignJoin { changes, keys }
     }
 
     /// As [`Table::join_foreign`], but keeps the rows without a match. A value of the other table that has no bytes, such as an
@@ -106,15 +111,18 @@ impl<K: Data, V: Data> Table<K, V> {
         other: Table<L, W>,
         key: impl Fn(&K, &V) -> S + Send + Sync + 'static,
     ) -> ForeignJoin<K, (V, Option<W>)> {
-        self.subscribing(name, &other, Box::new(move |row, value| key(row, value).into()), true)
+        let select: Select<K, V, L> = Box::new(move |row, value| key(row, value).into());
+        self.add_foreign_join(name, &other, select, JoinType::Left)
     }
 
-    fn subscribing<L: Data, W: Data>(
+    /// Adds the nodes and topics of a join in which this is the left table. For both types of join, the
+    /// result has an optional right value.
+    fn add_foreign_join<L: Data, W: Data>(
         self,
         name: &str,
         other: &Table<L, W>,
         select: Select<K, V, L>,
-        is_left_join: bool,
+        join_type: JoinType,
     ) -> ForeignJoin<K, (V, Option<W>)> {
         let graph = &self.flow.graph;
         let (keys, values) = self.codecs();
@@ -122,71 +130,92 @@ impl<K: Data, V: Data> Table<K, V> {
             graph.is_same(&other.flow.graph),
             "the inputs of the join {name} are from different builders"
         );
-        let names = Names::of(name).map_err(|problem| graph.problem(problem)).unwrap_or_default();
+        let names = match Names::of(name) {
+            Ok(names) => names,
+            Err(problem) => {
+                graph.problem(problem);
+                Names::default()
+            }
+        };
+        // A row needs its old value to unsubscribe from its old foreign key.
         (self.require_old)();
+
+        // Subscriptions go from the tasks of this table to those of the right table.
         let topic = add_topic(graph, &names.subscriptions, &[self.flow.node]);
-        let writing =
-            Writing { keys: Arc::new(Optional(other.placed_keys(topic))), values: Arc::new(Subscriptions) };
-        let subscriptions = Reading::new(writing.keys.clone(), writing.values.clone()).add(graph, topic);
-        let right = other.responding(&names, &subscriptions, PseudoTopics(topic), keys.clone());
+        let foreign_keys = other.keys_for_subscriptions(topic);
+        let writer = TopicWriter { keys: Arc::new(Optional(foreign_keys)), values: Arc::new(Subscriptions) };
+        let subscriptions = TopicReader::new(writer.keys.clone(), writer.values.clone()).add(graph, topic);
+        let right = other.add_right_side(&names, &subscriptions, PseudoTopics(topic), keys.clone());
+
+        // Responses come back to the tasks of this table.
         let sources = graph.draft().sources_of(self.flow.node);
-        graph.draft().placements.add_reply(right.topic, &sources);
-        let responses = Reading::new(keys.clone(), right.writing.values.clone()).add(graph, right.topic);
+        graph.draft().placements.add_response_topic(right.topic, &sources);
+        let responses = TopicReader::new(keys.clone(), right.writer.values.clone()).add(graph, right.topic);
 
         let flow: Flow<K, Option<(V, Option<W>)>> = responses.successor("join-foreign");
-        let node = flow.node;
-        let table = self.lookup;
         let output = flow.output.clone();
-        let left =
-            Arc::new(Left { node, is_left_join, select, table, keys: keys.clone(), values, topic, writing });
-        let resolving = left.clone();
-        self.flow.feed(move |context, record| left.changed(context, record));
-        responses.feed(move |context, record| resolving.responded(context, record, &output));
+        let left = Arc::new(LeftSide {
+            node: flow.node,
+            is_left_join: join_type == JoinType::Left,
+            select,
+            table: self.lookup,
+            keys: keys.clone(),
+            values,
+            topic,
+            writer,
+        });
+        let for_responses = left.clone();
+        self.flow.feed(move |context, record| left.on_change(context, record));
+        responses.feed(move |context, record| for_responses.on_response(context, record, &output));
         graph.draft().use_stores(flow.node, &self.stores);
         graph.draft().copartitioned.push((self.flow.node, responses.node));
         let flow = Flow { delay_ms: self.flow.delay_ms.max(other.flow.delay_ms), ..flow };
         ForeignJoin { changes: Stream { flow }, keys }
     }
 
-    /// The format of keys in a topic whose records must reach the tasks that have these rows.
-    fn placed_keys(&self, topic: TopicId) -> Codec<K> {
-        let keys = self.codecs().0;
+    /// Returns the format of the keys in the topic of subscriptions. They must reach the tasks with the rows
+    /// of this table, which is the right one.
+    fn keys_for_subscriptions(&self, topic: TopicId) -> Codec<K> {
+        let (keys, _) = self.codecs();
         let mut draft = self.flow.graph.draft();
         let sources = draft.sources_of(self.flow.node);
-        draft.placements.keys_of_rows(topic, keys, &sources)
+        draft.placements.partition_like_table(topic, keys, &sources)
     }
 
     /// Adds the nodes in the tasks of the right table, which is this one.
-    fn responding<P: Data>(
+    fn add_right_side<P: Data>(
         &self,
         names: &Names,
         input: &Flow<Option<K>, Subscription>,
         pseudo_topics: PseudoTopics,
         primary_keys: Codec<P>,
-    ) -> Arc<Right<P, K, V>> {
+    ) -> Arc<RightSide<P, K, V>> {
         let graph = &self.flow.graph;
         let (keys, values) = self.codecs();
-        let node = input.successor_with::<_, _, (), ()>(&self.flow, "subscriptions").node;
+        // This node has no output of its own: it only writes the topic of responses.
+        let flow: Flow<(), ()> = input.successor_with(&self.flow, "subscriptions");
+        let node = flow.node;
         let topic = add_topic(graph, &names.responses, &[node]);
-        let store = NewStore::key_value(&names.store, false);
+        let in_memory = false;
+        let store = NewStore::key_value(&names.store, in_memory);
         let store = NewStore { layout: Arc::new(Subscriptions), ..store };
         let mut draft = graph.draft();
         let subscriptions = draft.add_store(node, store, Arc::new(Erased(Arc::new(Subscriptions))));
         draft.use_stores(node, &self.stores);
         draft.copartitioned.push((self.flow.node, input.node));
-        let writing = Writing { keys: primary_keys, values: Arc::new(Responses(values)) };
-        let right = Arc::new(Right {
+        let writer = TopicWriter { keys: primary_keys, values: Arc::new(Responses(values)) };
+        let right = Arc::new(RightSide {
             table: self.lookup.clone(),
             keys,
             pseudo_topics,
             subscriptions,
             topic,
-            writing,
+            writer,
         });
-        let subscribed = right.clone();
-        let changed = right.clone();
-        input.feed(move |context, record| subscribed.subscribed(context, record));
-        self.flow.feed(move |context, record| changed.changed(context, record));
+        let for_subscriptions = right.clone();
+        let for_changes = right.clone();
+        input.feed(move |context, record| for_subscriptions.on_subscription(context, record));
+        self.flow.feed(move |context, record| for_changes.on_change(context, record));
         right
     }
 }
@@ -246,7 +275,8 @@ impl<K: Data, V: Data> ForeignJoin<K, V> {
     /// ```
     pub fn store(self, store: impl Into<Store<K, V>>) -> Table<K, V> {
         let flow = self.changes.flow;
-        StoredTable::of_records(&flow, flow.graph.plain_store(&store.into()), self.keys, flow.graph.codec())
+        let new_store = flow.graph.plain_store(&store.into());
+        StoredTable::add_from_records(&flow, new_store, self.keys, flow.graph.codec())
     }
 
     /// Writes the updates to a topic. A deletion has a null value.
@@ -267,7 +297,7 @@ impl<K: Data, V: Data> ForeignJoin<K, V> {
         let flow = self.changes.flow;
         let (keys, values) = flow.graph.codecs_of(topic);
         let topic = flow.graph.draft().add_topic(topic.name(), TopicKind::External);
-        Writing { keys, values: Arc::new(Optional(values)) }.add(&flow, topic);
+        TopicWriter { keys, values: Arc::new(Optional(values)) }.add(&flow, topic);
     }
 }
 

@@ -10,40 +10,47 @@ pub fn hash(bytes: &[u8]) -> Hash {
     seeded(bytes, KAFKA_SEED).to_be_bytes()
 }
 
+/// The steps and constants are those of `MurmurHash3_x64_128`. `first` and `second` are its `h1` and `h2`.
 fn seeded(bytes: &[u8], seed: u64) -> u128 {
     let mut first = seed;
     let mut second = seed;
     let (blocks, rest) = bytes.as_chunks::<16>();
     for block in blocks {
-        let (low, high) = scrambled(*block);
+        let (low, high) = mix_block(*block);
         first = (first ^ low).rotate_left(27).wrapping_add(second).wrapping_mul(5).wrapping_add(0x52dc_e729);
         second =
             (second ^ high).rotate_left(31).wrapping_add(first).wrapping_mul(5).wrapping_add(0x3849_5ab5);
     }
+    // The remaining bytes are padded with zeros. Mixing leaves 0 as it is, so this also works if none remain.
     let mut last = [0; 16];
     last[..rest.len()].copy_from_slice(rest);
-    let (low, high) = scrambled(last);
+    let (low, high) = mix_block(last);
     let length = bytes.len() as u64;
-    let (first, second) = crossed(first ^ low ^ length, second ^ high ^ length);
-    let (first, second) = crossed(spread(first), spread(second));
+    let (first, second) = add_to_each_other(first ^ low ^ length, second ^ high ^ length);
+    let (first, second) = add_to_each_other(final_mix(first), final_mix(second));
     (u128::from(first) << 64) | u128::from(second)
 }
 
-fn scrambled(block: [u8; 16]) -> (u64, u64) {
+fn mix_block(block: [u8; 16]) -> (u64, u64) {
     let block = u128::from_le_bytes(block);
     let [one, other] = FACTORS;
     let low = (block as u64).wrapping_mul(one).rotate_left(31).wrapping_mul(other);
-    (low, ((block >> 64) as u64).wrapping_mul(other).rotate_left(33).wrapping_mul(one))
+    let high = ((block >> 64) as u64).wrapping_mul(other).rotate_left(33).wrapping_mul(one);
+    (low, high)
 }
 
-fn crossed(first: u64, second: u64) -> (u64, u64) {
+fn add_to_each_other(first: u64, second: u64) -> (u64, u64) {
     let sum = first.wrapping_add(second);
     (sum, sum.wrapping_add(second))
 }
 
-fn spread(half: u64) -> u64 {
-    let fold = |bits: u64| bits ^ (bits >> 33);
-    fold(fold(fold(half).wrapping_mul(0xff51_afd7_ed55_8ccd)).wrapping_mul(0xc4ce_b9fe_1a85_ec53))
+/// Lets each bit affect all others (`fmix64`).
+fn final_mix(mut half: u64) -> u64 {
+    half ^= half >> 33;
+    half = half.wrapping_mul(0xff51_afd7_ed55_8ccd);
+    half ^= half >> 33;
+    half = half.wrapping_mul(0xc4ce_b9fe_1a85_ec53);
+    half ^ (half >> 33)
 }
 
 #[cfg(test)]

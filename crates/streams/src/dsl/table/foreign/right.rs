@@ -14,23 +14,28 @@ use klamm_streams_task::{Context, Fault, Headers, Stage};
 use super::formats::{Instruction, PseudoTopics, Response, Subscription};
 use crate::data::Record;
 use crate::data::codec::{Codec, Field, typed_box};
-use crate::dsl::sink::Writing;
+use crate::dsl::sink::TopicWriter;
 use crate::dsl::table::handle::{Change, Freshness, Lookup};
 use crate::dsl::table::internal::encoded;
 
-pub struct Right<K, L, W> {
+/// `K` is the type of the left table's keys. `L` and `W` are the types of the right table.
+pub struct RightSide<K, L, W> {
     pub table: Arc<dyn Lookup<L, W>>,
     pub keys: Codec<L>,
     pub pseudo_topics: PseudoTopics,
-    /// The key of a subscription is the length of the foreign key as an `i32`, that key, and the primary key.
+    /// The store of subscriptions. Its keys consist of the length of the foreign key as an `i32`, that key,
+    /// and the primary key. So all subscriptions of a right row are next to each other.
     pub subscriptions: StoreId,
+    /// The topic of responses.
     pub topic: TopicId,
-    pub writing: Writing<K, Response<W>>,
+    pub writer: TopicWriter<K, Response<W>>,
 }
 
-impl<K: Clone + 'static, L, W: Clone + 'static> Right<K, L, W> {
+impl<K: Clone + 'static, L, W: Clone + 'static> RightSide<K, L, W> {
+    /// Stores or deletes a subscription, and responds as its instruction says.
+    ///
     /// The lookup ignores the cache: a row that is added and deleted there is never forwarded, so no response would follow.
-    pub fn subscribed(
+    pub fn on_subscription(
         &self,
         context: &mut Context,
         record: Record<Option<L>, Subscription>,
@@ -38,18 +43,23 @@ impl<K: Clone + 'static, L, W: Clone + 'static> Right<K, L, W> {
         let Record { key, value: subscription, timestamp_ms, headers } = record;
         let found = match &key {
             Some(key) => {
-                if !self.keep(context, key, &subscription, (timestamp_ms, &headers))? {
+                let is_accepted = self.update_store(context, key, &subscription, timestamp_ms, &headers)?;
+                if !is_accepted {
                     return Ok(());
                 }
                 self.table.get(context, key, Freshness::Forwarded)?
             }
+            // In a left join, a row without a foreign key also gets a response.
             None if subscription.instruction == Instruction::Respond => None,
             None => {
                 context.drop_record(Dropped::Null);
                 return Ok(());
             }
         };
-        let timestamp_ms = found.as_ref().map_or(timestamp_ms, |(_, found_ms)| timestamp_ms.max(*found_ms));
+        let timestamp_ms = match &found {
+            Some((_, found_ms)) => timestamp_ms.max(*found_ms),
+            None => timestamp_ms,
+        };
         let value = match (subscription.instruction, found) {
             (Instruction::Delete, _) | (Instruction::RespondIfFound, None) => return Ok(()),
             (Instruction::DeleteAndRespond, _) => None,
@@ -58,12 +68,13 @@ impl<K: Clone + 'static, L, W: Clone + 'static> Right<K, L, W> {
         self.respond(context, Record { key: subscription, value, timestamp_ms, headers })
     }
 
-    pub fn changed(&self, context: &mut Context, record: Record<L, Change<W>>) -> Result<(), Fault> {
+    /// Sends the new value of a right row to all left rows that have subscribed to it.
+    pub fn on_change(&self, context: &mut Context, record: Record<L, Change<W>>) -> Result<(), Fault> {
         let Some(prefix) = self.prefix(context, &record.key)? else { return Ok(()) };
-        let end = after(&prefix);
+        let end = first_key_after(&prefix);
         let range = (Bound::Included(&prefix[..]), Bound::Excluded(&end[..]));
         for found in context.store(self.subscriptions).scan(Scan::of(range))? {
-            let key = *typed_box(found.value);
+            let key = *typed_box::<Subscription>(found.value);
             let value = record.value.new.clone();
             let headers = record.headers.clone();
             self.respond(context, Record { key, value, timestamp_ms: record.timestamp_ms, headers })?;
@@ -72,12 +83,13 @@ impl<K: Clone + 'static, L, W: Clone + 'static> Right<K, L, W> {
     }
 
     /// Stores or deletes a subscription. Returns false if the record is skipped.
-    fn keep(
+    fn update_store(
         &self,
         context: &mut Context,
         key: &L,
         subscription: &Subscription,
-        (time, headers): (i64, &Headers),
+        time: i64,
+        headers: &Headers,
     ) -> Result<bool, Fault> {
         let Some(mut key) = self.prefix(context, key)? else { return Ok(false) };
         key.extend_from_slice(&subscription.primary_key);
@@ -85,34 +97,45 @@ impl<K: Clone + 'static, L, W: Clone + 'static> Right<K, L, W> {
             return Ok(false);
         }
         let stays = matches!(subscription.instruction, Instruction::Respond | Instruction::RespondIfFound);
-        let value = stays.then(|| Box::new(subscription.clone()) as Box<dyn Any>);
-        context.put(self.subscriptions, &key, (value, time), headers.clone()).map(|()| true)
+        let value = if stays { Some(Box::new(subscription.clone()) as Box<dyn Any>) } else { None };
+        context.put(self.subscriptions, &key, (value, time), headers.clone())?;
+        Ok(true)
     }
 
-    /// How the keys of a row's subscriptions begin. `None`: the record is skipped.
+    /// Returns the bytes with which the keys of a right row's subscriptions begin, or `None` if the record is
+    /// skipped.
     fn prefix(&self, context: &mut Context, key: &L) -> Result<Option<Vec<u8>>, Fault> {
-        match encoded(&self.keys, Field::key(&self.pseudo_topics.foreign_key(context)), key) {
-            Ok(key) => Ok(Some([&(key.len() as i32).to_be_bytes(), &key[..]].concat())),
-            Err(fault) => context.bad_record(Stage::Processing, fault).map(|()| None),
+        let topic = self.pseudo_topics.foreign_key(context);
+        match encoded(&self.keys, Field::key(&topic), key) {
+            Ok(key) => {
+                let length = (key.len() as i32).to_be_bytes();
+                Ok(Some([&length[..], &key[..]].concat()))
+            }
+            Err(fault) => {
+                context.bad_record(Stage::Processing, fault)?;
+                Ok(None)
+            }
         }
     }
 
+    /// Sends the record's value to the left row whose subscription is the record's key.
     fn respond(&self, context: &mut Context, record: Record<Subscription, Option<W>>) -> Result<(), Fault> {
-        let Record { key: Subscription { hash, primary_key, partition, .. }, value, timestamp_ms, headers } =
-            record;
+        let Record { key: subscription, value, timestamp_ms, headers } = record;
+        let Subscription { hash, primary_key, partition, .. } = subscription;
         let topic = self.pseudo_topics.primary_key(context);
-        match self.writing.keys.decode(Field::key(&topic), Some(&primary_key), &headers) {
+        match self.writer.keys.decode(Field::key(&topic), Some(&primary_key), &headers) {
             Ok(key) => {
                 let record = Record { key, value: Response { hash, value }, timestamp_ms, headers };
-                self.writing.send(context, (Destination::Planned(self.topic), partition), record)
+                self.writer.send_to(context, Destination::Planned(self.topic), partition, record)
             }
             Err(fault) => context.bad_record(Stage::Deserialization, fault),
         }
     }
 }
 
-/// The first key after all that begin with a prefix. Its first byte is that of a length, and so below 0xff.
-fn after(prefix: &[u8]) -> Vec<u8> {
+/// Returns the first key after all that begin with `prefix`, by incrementing its last byte that is below
+/// 0xff. There is always such a byte, because the prefix begins with a length that is not negative.
+fn first_key_after(prefix: &[u8]) -> Vec<u8> {
     let last = prefix.iter().rposition(|byte| *byte != 0xff).unwrap_or(0);
     [&prefix[..last], &[prefix[last] + 1]].concat()
 }

@@ -8,34 +8,43 @@ use std::collections::HashMap;
 
 use super::hash::{Hash, hash};
 
-/// Maximum number of rows in [`Sent::recent`].
+/// Maximum number of rows in [`SentSubscriptions::recent`].
 const SLOTS: usize = 1024;
 
+/// How a response relates to the present value of its left row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Standing {
+pub enum ResponseStatus {
     /// The response is for the row as it is.
     Current,
     /// The row has changed since, and has subscribed with its new value.
     Outdated,
-    /// A repeated subscription will be answered.
+    /// The row has repeated its subscription, and the response to that is still to come.
     Superseded,
+    /// The hashes differ, and the task does not remember the row. So the row must subscribe again.
     Unknown,
 }
 
-/// A row is known by the hash of its key, and has the hash with which it has subscribed last.
+/// The hash of the value with which each row has subscribed last, or `None` for a deleted row. A row is
+/// identified by the hash of its primary key.
 #[derive(Default)]
-pub struct Sent {
-    /// A row replaces any other in its slot.
-    recent: HashMap<usize, (Hash, Option<Hash>)>,
-    /// These stay until their response arrives, or rows with unstable bytes could replace each other for ever.
+pub struct SentSubscriptions {
+    /// The rows that have subscribed recently, by their slot. A row replaces any other in its slot.
+    recent: HashMap<usize, RecentRow>,
+    /// The rows that have repeated their subscription. They stay until their response arrives. Otherwise rows
+    /// with unstable bytes could replace each other in a slot, and subscribe again for ever.
     repeated: HashMap<Hash, Option<Hash>>,
 }
 
-impl Sent {
+struct RecentRow {
+    row: Hash,
+    value: Option<Hash>,
+}
+
+impl SentSubscriptions {
     pub fn note_change(&mut self, primary_key: &[u8], value: Option<Hash>) {
         let row = hash(primary_key);
         self.repeated.remove(&row);
-        self.recent.insert(slot(row), (row, value));
+        self.recent.insert(slot(row), RecentRow { row, value });
     }
 
     pub fn note_repetition(&mut self, primary_key: &[u8], value: Option<Hash>) {
@@ -43,23 +52,34 @@ impl Sent {
         self.repeated.insert(hash(primary_key), value);
     }
 
-    /// `current` is the hash of the row's value, if it has one.
-    pub fn judge(&mut self, primary_key: &[u8], response: Option<Hash>, current: Option<Hash>) -> Standing {
+    /// Classifies a response that carries the hash `response`. `current` is the hash of the row's value, if
+    /// it has one.
+    pub fn classify(
+        &mut self,
+        primary_key: &[u8],
+        response: Option<Hash>,
+        current: Option<Hash>,
+    ) -> ResponseStatus {
         let row = hash(primary_key);
-        let recent = self.recent.get(&slot(row)).filter(|(known, _)| *known == row).map(|(_, value)| *value);
+        let recent = match self.recent.get(&slot(row)) {
+            Some(recent) if recent.row == row => Some(recent.value),
+            _ => None,
+        };
         let repeated = self.repeated.get(&row).copied();
         if repeated == Some(response) {
             self.repeated.remove(&row);
         }
-        let is_latest = response.and(current).is_some() && repeated.or(recent) == Some(response);
-        if response == current || is_latest {
-            Standing::Current
+        // The response to the last subscription is current even if the same value has other bytes now.
+        let last_sent = repeated.or(recent);
+        let answers_last_sent = response.is_some() && current.is_some() && last_sent == Some(response);
+        if response == current || answers_last_sent {
+            ResponseStatus::Current
         } else if repeated.is_some() {
-            Standing::Superseded
+            ResponseStatus::Superseded
         } else if recent.is_some() || current.is_none() {
-            Standing::Outdated
+            ResponseStatus::Outdated
         } else {
-            Standing::Unknown
+            ResponseStatus::Unknown
         }
     }
 }
@@ -74,16 +94,17 @@ mod tests {
 
     #[test]
     fn only_repeated_subscriptions_are_never_forgotten() {
-        let (mut sent, [old, new, other]) = (Sent::default(), [1, 2, 3].map(|byte| Some([byte; 16])));
+        let (mut sent, [old, new, other]) =
+            (SentSubscriptions::default(), [1, 2, 3].map(|byte| Some([byte; 16])));
         sent.note_change(b"changed", new);
         sent.note_repetition(b"repeated", new);
-        assert_eq!(sent.judge(b"changed", old, new), Standing::Outdated);
-        assert_eq!(sent.judge(b"changed", new, other), Standing::Current);
+        assert_eq!(sent.classify(b"changed", old, new), ResponseStatus::Outdated);
+        assert_eq!(sent.classify(b"changed", new, other), ResponseStatus::Current);
         (0..20_000_u32).for_each(|key| sent.note_change(&key.to_be_bytes(), old));
         assert_eq!(sent.recent.len(), SLOTS);
-        assert_eq!(sent.judge(b"changed", old, new), Standing::Unknown);
-        assert_eq!(sent.judge(b"repeated", old, other), Standing::Superseded);
-        assert_eq!(sent.judge(b"repeated", new, other), Standing::Current);
+        assert_eq!(sent.classify(b"changed", old, new), ResponseStatus::Unknown);
+        assert_eq!(sent.classify(b"repeated", old, other), ResponseStatus::Superseded);
+        assert_eq!(sent.classify(b"repeated", new, other), ResponseStatus::Current);
         assert!(sent.repeated.is_empty());
     }
 }
