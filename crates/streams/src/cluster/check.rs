@@ -15,6 +15,7 @@ use crate::error::Result;
 use crate::graph::Topology;
 use crate::settings::Settings;
 
+/// Maximum time for reading the samples.
 const SAMPLE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The result of [`Streams::check`](crate::Streams::check). `Display` prints one finding per line.
@@ -38,13 +39,14 @@ pub struct Report {
     pub problems: Vec<String>,
     /// What a start would log.
     pub warnings: Vec<String>,
-    /// Each existing topic that the topology reads or restores from, with the number of its records that were checked.
+    /// Each existing topic that the topology reads or restores from, with the number of its records that were
+    /// checked.
     pub samples: Vec<(String, usize)>,
 }
 
 impl Report {
-    /// Whether the application can continue with all state: no problem was found, and no internal topic is missing or
-    /// unclaimed. Before the first start, all internal topics are missing.
+    /// Whether the application can continue with all state: no problem was found, and no internal topic is
+    /// missing or unclaimed. Before the first start, all internal topics are missing.
     ///
     /// ```
     /// # fn example(report: klamm_streams::Report) {
@@ -67,11 +69,14 @@ impl fmt::Display for Report {
             ("warning", &self.warnings),
         ];
         for (kind, lines) in kinds {
-            lines.iter().try_for_each(|line| writeln!(formatter, "{kind}: {line}"))?;
+            for line in lines {
+                writeln!(formatter, "{kind}: {line}")?;
+            }
         }
-        self.samples
-            .iter()
-            .try_for_each(|(topic, count)| writeln!(formatter, "checked: {count} records of {topic}"))
+        for (topic, count) in &self.samples {
+            writeln!(formatter, "checked: {count} records of {topic}")?;
+        }
+        Ok(())
     }
 }
 
@@ -81,52 +86,68 @@ pub fn check<'a>(settings: &'a Settings, topology: &'a Topology) -> BoxFuture<'a
         let application =
             Application::new(&settings.application_id, topology.plan.clone(), settings.options.clone());
         let survey = Survey::of(&cluster, settings, &application).await?;
-        let is_read = |topic: &TopicId| {
-            matches!(topology.plan.topics[topic.0].kind, TopicKind::Changelog { .. })
-                || topology.plan.nodes.iter().any(|node| node.kind == NodeKind::Source(*topic))
-        };
-        let read: Vec<TopicId> = (0..survey.facts.len()).map(TopicId).filter(is_read).collect();
-        let existing =
-            |topic: &TopicId| Some((application.topic(*topic).clone(), survey.facts[topic.0]?.partitions));
-        let topics: Vec<_> = read.iter().filter_map(existing).collect();
-        let records =
-            samples::read(&settings.clients.restore.cluster("check"), &topics, SAMPLE_TIMEOUT).await;
-        let records = records.map_err(|fault| failure("read samples of the topics", &fault))?;
-        let missing_topics =
-            survey.missing_internal(&application).map(|it| application.topic(it).to_string()).collect();
-        let Survey { facts, unclaimed: unclaimed_topics, problems, warnings, .. } = survey;
-        let mut report = Report { missing_topics, unclaimed_topics, problems, warnings, samples: Vec::new() };
-        let mut with_state = None;
-        for topic in read.into_iter().filter(|topic| facts[topic.0].is_some()) {
-            let name = application.topic(topic);
-            let of_topic = || records.iter().filter(|record| record.partition.topic == *name);
-            report.samples.push((name.to_string(), of_topic().count()));
-            report.problems.extend(of_topic().find_map(|record| problem(topology, topic, record)));
-            if matches!(topology.plan.topics[topic.0].kind, TopicKind::Changelog { .. })
-                && of_topic().next().is_some()
+        // The existing topics that the application reads, and their names and numbers of partitions.
+        let mut read_topics: Vec<TopicId> = Vec::new();
+        let mut sampled = Vec::new();
+        for (index, facts) in survey.facts.iter().enumerate() {
+            let topic = TopicId(index);
+            if let Some(facts) = facts
+                && (is_changelog(topology, topic) || is_source(topology, topic))
             {
-                with_state = Some(name);
+                read_topics.push(topic);
+                sampled.push((application.topic(topic).clone(), facts.partitions));
             }
         }
-        if let Some(changelog) = with_state
+        let records =
+            samples::read(&settings.clients.restore.cluster("check"), &sampled, SAMPLE_TIMEOUT).await;
+        let records = records.map_err(|fault| failure("read samples of the topics", &fault))?;
+        let missing_topics =
+            survey.missing_internal(&application).map(|topic| application.topic(topic).to_string()).collect();
+        let Survey { unclaimed: unclaimed_topics, problems, warnings, .. } = survey;
+        let mut report = Report { missing_topics, unclaimed_topics, problems, warnings, samples: Vec::new() };
+        let mut changelog_with_records = None;
+        for topic in read_topics {
+            let name = application.topic(topic);
+            let of_topic: Vec<&ConsumedRecord> =
+                records.iter().filter(|record| record.partition.topic == *name).collect();
+            report.samples.push((name.to_string(), of_topic.len()));
+            if let Some(problem) = of_topic.iter().find_map(|record| problem(topology, topic, record)) {
+                report.problems.push(problem);
+            }
+            if is_changelog(topology, topic) && !of_topic.is_empty() {
+                changelog_with_records = Some(name);
+            }
+        }
+        if let Some(changelog) = changelog_with_records
             && !has_offsets(&cluster, &application).await?
         {
             report.warnings.push(format!(
-                "the group has no committed offsets, but {changelog} has records, so input would be lost or counted twice"
+                "the group has no committed offsets, but {changelog} has records, so input would be lost or \
+                 counted twice"
             ));
         }
         Ok(report)
     })
 }
 
+fn is_changelog(topology: &Topology, topic: TopicId) -> bool {
+    matches!(topology.plan.topics[topic.0].kind, TopicKind::Changelog { .. })
+}
+
+fn is_source(topology: &Topology, topic: TopicId) -> bool {
+    topology.plan.nodes.iter().any(|node| node.kind == NodeKind::Source(topic))
+}
+
+/// Why the topology cannot read this record; `None` if it can.
 fn problem(topology: &Topology, topic: TopicId, record: &ConsumedRecord) -> Option<String> {
     let ConsumedRecord { partition, offset, timestamp_ms, key, value, headers, .. } = record.clone();
     let input = InputRecord { offset, timestamp_ms, key, value, headers: headers.into() };
-    let (DataFault::Bad(cause) | DataFault::Transient(cause) | DataFault::Refused(cause)) =
-        decode(topology, topic, &partition.topic, &input).err()?;
+    let Err(fault) = decode(topology, topic, &partition.topic, &input) else { return None };
+    let (DataFault::Bad(cause) | DataFault::Transient(cause) | DataFault::Refused(cause)) = fault;
     Some(format!("topic {}, partition {}, offset {offset}: {cause}", partition.topic, partition.partition))
 }
 
+/// Decodes a record as the stores that are restored from its topic would, and with the probes of the topic.
 fn decode(topology: &Topology, topic: TopicId, name: &str, record: &InputRecord) -> Result<(), DataFault> {
     for store in topology.plan.stores.iter().filter(|store| store.log == StoreLog::Changelog(topic)) {
         if let Some(key) = &record.key {
@@ -136,5 +157,10 @@ fn decode(topology: &Topology, topic: TopicId, name: &str, record: &InputRecord)
             store.values.decode(name, value, &record.headers)?;
         }
     }
-    topology.probes.iter().filter(|(of, _)| *of == topic).try_for_each(|(_, probe)| probe(name, record))
+    for (probed_topic, probe) in topology.probes.iter() {
+        if *probed_topic == topic {
+            probe(name, record)?;
+        }
+    }
+    Ok(())
 }

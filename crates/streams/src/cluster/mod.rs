@@ -1,8 +1,15 @@
 //! The topics and the group of an application in its cluster.
 //!
-//! - [`prepare`](mod@prepare): the checks before a start; [`survey`]: compares the cluster with the topology
-//! - [`topics`]: describes and creates topics; [`partitions`]: their expected numbers; [`unclaimed`]: abandoned state
-//! - [`samples`]: reads some records; [`check`](mod@check): a report before a handover; [`upgrade`](mod@upgrade): a new topology
+//! | Module | Purpose |
+//! |---|---|
+//! | [`prepare`](mod@prepare) | the steps before a start |
+//! | [`survey`] | compares the cluster with the topology |
+//! | [`topics`] | describes and creates topics |
+//! | [`partitions`] | derives the numbers of partitions that internal topics need |
+//! | [`unclaimed`] | finds internal topics that an earlier topology has left |
+//! | [`samples`] | reads the last records of topics |
+//! | [`check`](mod@check) | the report before a handover from another program |
+//! | [`upgrade`](mod@upgrade) | lets a group accept a new topology |
 
 mod check;
 mod partitions;

@@ -1,10 +1,11 @@
-//! The numbers of partitions and tasks, as a coordinator derives them (Kafka: `InternalTopicManager.configureTopics`).
+//! The numbers of partitions and tasks, as a coordinator derives them (Kafka:
+//! `InternalTopicManager.configureTopics`).
 
 use klamm_streams_task::Application;
 use klamm_streams_task::plan::{StoreLog, Subtopology, TopicId, TopicKind};
 
-/// `counts` has the number of partitions of each external topic that exists. Adds those of the internal topics, as far as
-/// they can be derived, and returns the problems.
+/// `counts` has the number of partitions of each external topic that exists. Adds those of the internal
+/// topics, as far as they can be derived, and returns the problems.
 pub fn derive(application: &Application, counts: &mut [Option<i32>]) -> Vec<String> {
     let plan = &application.plan;
     for (count, topic) in counts.iter_mut().zip(&plan.topics) {
@@ -17,50 +18,64 @@ pub fn derive(application: &Application, counts: &mut [Option<i32>]) -> Vec<Stri
     // Each round derives at least one number, or none is left that can be derived.
     for _ in 0..plan.topics.len() {
         for subtopology in &plan.subtopologies {
-            let tasks = tasks(subtopology, counts);
-            for sink in
-                subtopology.sinks.iter().filter(|sink| plan.topics[sink.0].kind != TopicKind::External)
-            {
-                counts[sink.0] = counts[sink.0].or(tasks);
+            let tasks = task_count(subtopology, counts);
+            for sink in &subtopology.sinks {
+                let is_internal = plan.topics[sink.0].kind != TopicKind::External;
+                if is_internal && counts[sink.0].is_none() {
+                    counts[sink.0] = tasks;
+                }
             }
         }
     }
-    let sets = plan.subtopologies.iter().flat_map(|subtopology| &subtopology.copartitioned);
-    let problems = sets.filter_map(|set| copartition(application, set, counts)).collect();
+    let mut problems = Vec::new();
+    for set in plan.subtopologies.iter().flat_map(|subtopology| &subtopology.copartitioned) {
+        if let Err(problem) = copartition(application, set, counts) {
+            problems.push(problem);
+        }
+    }
+    // A changelog has one partition for each task, whose number is final only now.
     for subtopology in &plan.subtopologies {
         for store in &subtopology.stores {
             if let StoreLog::Changelog(topic) = application.store(*store).log {
-                counts[topic.0] = tasks(subtopology, counts);
+                counts[topic.0] = task_count(subtopology, counts);
             }
         }
     }
     problems
 }
 
-/// The number of partitions of the largest input.
-pub fn tasks(subtopology: &Subtopology, counts: &[Option<i32>]) -> Option<i32> {
+/// A subtopology has one task for each partition of its largest input.
+pub fn task_count(subtopology: &Subtopology, counts: &[Option<i32>]) -> Option<i32> {
     subtopology.sources.iter().filter_map(|(_, topic)| counts[topic.0]).max()
 }
 
-/// Gives the set's repartition topics the number of those that cannot change.
-fn copartition(application: &Application, set: &[TopicId], counts: &mut [Option<i32>]) -> Option<String> {
+/// Gives the same number of partitions to topics that are joined. Only repartition topics without a
+/// configured number are flexible; it fails if the other topics differ.
+fn copartition(application: &Application, set: &[TopicId], counts: &mut [Option<i32>]) -> Result<(), String> {
     let (flexible, fixed): (Vec<TopicId>, Vec<TopicId>) = set.iter().partition(|topic| {
         application.plan.topics[topic.0].kind == TopicKind::Repartition { partitions: None }
     });
     let known: Vec<(TopicId, i32)> =
         fixed.iter().filter_map(|topic| Some((*topic, counts[topic.0]?))).collect();
-    let differs = known.windows(2).any(|pair| pair[0].1 != pair[1].1);
-    let count = match fixed.is_empty() {
-        true => flexible.iter().filter_map(|topic| counts[topic.0]).max(),
-        false => known.first().map(|(_, count)| *count).filter(|_| !differs),
+    let first_count = known.first().map(|(_, count)| *count);
+    let differs = known.iter().any(|(_, count)| Some(*count) != first_count);
+    let common_count = if fixed.is_empty() {
+        flexible.iter().filter_map(|topic| counts[topic.0]).max()
+    } else if differs {
+        None
+    } else {
+        first_count
     };
-    flexible.iter().for_each(|topic| counts[topic.0] = count);
-    differs.then(|| {
-        let each: Vec<String> =
-            known.iter().map(|(topic, count)| format!("{} has {count}", application.topic(*topic))).collect();
-        format!(
-            "topics that are joined need the same number of partitions, but {}; repartition one of the streams",
-            each.join(" and ")
-        )
-    })
+    for topic in &flexible {
+        counts[topic.0] = common_count;
+    }
+    if !differs {
+        return Ok(());
+    }
+    let each: Vec<String> =
+        known.iter().map(|(topic, count)| format!("{} has {count}", application.topic(*topic))).collect();
+    Err(format!(
+        "topics that are joined need the same number of partitions, but {}; repartition one of the streams",
+        each.join(" and ")
+    ))
 }

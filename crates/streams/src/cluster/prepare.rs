@@ -1,11 +1,13 @@
-//! What happens before threads start: the cluster is checked, and without a group, internal topics are created.
+//! What happens before threads start: the cluster is checked, and without a group, internal topics are
+//! created.
 
 use std::sync::Arc;
 
-use klamm_base::ErrorCode;
+use klamm_base::{ErrorCode, TopicPartition};
 use klamm_client_core::runtime::BoxFuture;
 use klamm_client_core::{ClientFault, Cluster, CompressionType};
 use klamm_streams_task::Application;
+use klamm_streams_task::plan::TopicId;
 use klamm_streams_task::task::TaskId;
 
 use super::partitions;
@@ -21,7 +23,8 @@ pub struct Prepared {
     pub application: Arc<Application>,
     /// Number of partitions of each topic of the plan, also of those that the broker has yet to create.
     pub partitions: Vec<i32>,
-    /// Each topic of the plan at the start. `None` for those that the broker has yet to create: see [`topics::describe`].
+    /// Each topic of the plan at the start. `None` for those that the broker has yet to create: see
+    /// [`topics::describe`].
     pub topics: Vec<Option<TopicFacts>>,
     /// Number of tasks of each subtopology; 0 for those of global tables.
     pub task_counts: Vec<i32>,
@@ -35,9 +38,26 @@ impl Prepared {
             (0..*count).map(move |partition| TaskId { subtopology, partition })
         })
     }
+
+    /// All partitions that the tasks of the group read, also those of repartition topics.
+    pub fn input_partitions(&self) -> Vec<(TopicId, TopicPartition)> {
+        let mut inputs = Vec::new();
+        for subtopology in &self.application.plan.subtopologies {
+            if subtopology.is_global {
+                continue;
+            }
+            for &(_, topic) in &subtopology.sources {
+                let name = self.application.topic(topic);
+                for index in 0..self.partitions[topic.0] {
+                    inputs.push((topic, TopicPartition::new(name.clone(), index)));
+                }
+            }
+        }
+        inputs
+    }
 }
 
-/// `cluster` is that of `settings.clients.admin`. Warnings are logged.
+/// Checks that the application can start. `cluster` is that of `settings.clients.admin`. Warnings are logged.
 ///
 /// # Errors
 /// One error names all reasons why the application cannot start.
@@ -50,27 +70,28 @@ pub fn prepare<'a>(
         let mut application =
             Application::new(&settings.application_id, topology.plan.clone(), settings.options.clone());
         let mut survey = Survey::of(cluster, settings, &application).await?;
-        survey.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
-        refuse(&application, &survey)?;
-        let limits = create_missing(cluster, settings, &application, &survey).await?;
-        if settings.protocol == Protocol::None && survey.facts.contains(&None) {
-            survey = Survey::of_topics(&application, created(cluster, &application).await?);
-            refuse(&application, &survey)?;
+        for warning in &survey.warnings {
+            tracing::warn!("{warning}");
         }
-        // The limit of a topic applies after compression.
+        refuse_problems(&application, &survey)?;
+        let new_limits = create_missing(cluster, settings, &application, &survey).await?;
+        let has_created_topics = settings.protocol == Protocol::None && survey.facts.contains(&None);
+        if has_created_topics {
+            let facts = await_topics(cluster, &application).await?;
+            survey = Survey::of_topics(&application, facts);
+            refuse_problems(&application, &survey)?;
+        }
+        // The limit of a topic applies after compression, so it says nothing about records to be compressed.
         if settings.clients.producer.options.compression.codec == CompressionType::None {
-            for (index, limit) in application.record_bytes_max.iter_mut().enumerate() {
-                let planned =
-                    limits.iter().find(|(name, _)| **name == *application.topics[index]).map(|it| it.1);
-                let of_topic = survey.facts[index].and_then(|facts| facts.batch_bytes_max).or(planned);
-                *limit = of_topic.unwrap_or(usize::MAX).min(*limit);
-            }
+            limit_record_sizes(&mut application, &survey, &new_limits);
         }
-        let tasks = application.plan.subtopologies.iter().map(|subtopology| {
-            partitions::tasks(subtopology, &survey.counts).filter(|_| !subtopology.is_global).unwrap_or(0)
-        });
+        let mut task_counts = Vec::new();
+        for subtopology in &application.plan.subtopologies {
+            let count = partitions::task_count(subtopology, &survey.counts).unwrap_or(0);
+            task_counts.push(if subtopology.is_global { 0 } else { count });
+        }
         Ok(Prepared {
-            task_counts: tasks.collect(),
+            task_counts,
             partitions: survey.counts.iter().map(|count| count.unwrap_or(0)).collect(),
             topics: survey.facts,
             application: Arc::new(application),
@@ -78,7 +99,20 @@ pub fn prepare<'a>(
     })
 }
 
-fn refuse(application: &Application, survey: &Survey) -> Result<()> {
+/// Lowers the maximum size of records to the `max.message.bytes` of each topic. `new_limits` has those of
+/// the topics that were missing.
+fn limit_record_sizes(application: &mut Application, survey: &Survey, new_limits: &[(String, usize)]) {
+    for (index, limit) in application.record_bytes_max.iter_mut().enumerate() {
+        let topic: &str = &application.topics[index];
+        let of_existing = survey.facts[index].and_then(|facts| facts.batch_bytes_max);
+        let of_new = new_limits.iter().find(|(name, _)| name.as_str() == topic).map(|(_, bytes)| *bytes);
+        if let Some(bytes_max) = of_existing.or(of_new) {
+            *limit = bytes_max.min(*limit);
+        }
+    }
+}
+
+fn refuse_problems(application: &Application, survey: &Survey) -> Result<()> {
     let problems = match &survey.problems[..] {
         [] => return Ok(()),
         [only] => format!(" {only}"),
@@ -87,27 +121,31 @@ fn refuse(application: &Application, survey: &Survey) -> Result<()> {
     Err(Error::new(ErrorKind::Cluster, format!("{} cannot start:{problems}", application.id)))
 }
 
-/// In a group the broker creates them. Then they are only validated, so that a wrong setting is an error at the start.
+/// Creates the missing internal topics, and returns their `max.message.bytes`. In a streams group the broker
+/// creates them. Then they are only validated, so that a wrong setting is an error at the start.
 async fn create_missing(
     cluster: &Cluster,
     settings: &Settings,
     application: &Application,
     survey: &Survey,
 ) -> Result<Vec<(String, usize)>> {
-    let wanted = survey.missing_internal(application).filter_map(|topic| {
+    let mut wanted = Vec::new();
+    for topic in survey.missing_internal(application) {
+        let Some(partitions) = survey.counts[topic.0] else { continue };
         let name = application.topic(topic);
         let kind = application.plan.topics[topic.0].kind;
-        Some(topics::creatable(name, kind, survey.counts[topic.0]?, &settings.internal_topics))
-    });
-    let wanted: Vec<_> = wanted.collect();
-    match wanted.is_empty() {
-        true => Ok(Vec::new()),
-        false => topics::create(cluster, wanted, settings.protocol == Protocol::Streams).await,
+        wanted.push(topics::creatable(name, kind, partitions, &settings.internal_topics));
     }
+    if wanted.is_empty() {
+        return Ok(Vec::new());
+    }
+    let validate_only = settings.protocol == Protocol::Streams;
+    topics::create(cluster, wanted, validate_only).await
 }
 
 /// Waits until a broker knows all topics.
-async fn created(cluster: &Cluster, application: &Application) -> Result<Vec<Option<TopicFacts>>> {
+async fn await_topics(cluster: &Cluster, application: &Application) -> Result<Vec<Option<TopicFacts>>> {
+    // Only the outer error is retried. The inner one, of the description itself, ends the attempts.
     let attempt = || async {
         match topics::describe(cluster, &application.topics).await {
             Ok(facts) if facts.contains(&None) => {
@@ -116,8 +154,8 @@ async fn created(cluster: &Cluster, application: &Application) -> Result<Vec<Opt
             other => Ok(other),
         }
     };
-    cluster
-        .retry(attempt)
-        .await
-        .map_err(|fault| failure("find the internal topics after their creation", &fault))?
+    match cluster.retry(attempt).await {
+        Ok(described) => described,
+        Err(fault) => Err(failure("find the internal topics after their creation", &fault)),
+    }
 }

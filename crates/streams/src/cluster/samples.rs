@@ -4,19 +4,30 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use klamm_base::{CollectByInserting, TopicPartition, murmur2};
+use klamm_base::{TopicPartition, murmur2};
 use klamm_client_core::consumer::{
     ConsumedRecord, IsolationLevel, OffsetReset, OffsetSpec, StartAt, list_offsets,
 };
 use klamm_client_core::{ClientFault, Cluster, Consumer, ConsumerOptions};
 use klamm_streams_task::outbox::Placement;
 
-/// Maximum number of partitions of a topic, and of offsets at the end of each, that are read.
+/// Maximum number of partitions of a topic that are read.
 const PARTITIONS: i32 = 8;
+/// Maximum number of offsets that are read at the end of each partition.
 const OFFSETS: i64 = 50;
+/// The numbers of bytes at the end of a key that may not count for its partition: windowed keys are placed
+/// without their one or two times.
+const KEY_SUFFIXES: [usize; 3] = [0, 8, 16];
 
-/// The last committed records of topics, each of which is given with its number of partitions. Returns what has arrived
-/// when the time is over.
+/// The offsets of one partition that are read.
+struct SampleRange {
+    partition: TopicPartition,
+    start: i64,
+    end: i64,
+}
+
+/// The last committed records of topics, each of which is given with its number of partitions. Returns what
+/// has arrived when the time is over.
 pub async fn read(
     cluster: &Cluster,
     topics: &[(Arc<str>, i32)],
@@ -26,7 +37,7 @@ pub async fn read(
     let Ok(ranges) = tokio::time::timeout(timeout, ranges(cluster, topics)).await else {
         return Err(ClientFault::TimedOut { api: None });
     };
-    let mut left = ranges?;
+    let mut unfinished = ranges?;
     let mut records = Vec::new();
     let options = ConsumerOptions {
         isolation_level: IsolationLevel::ReadCommitted,
@@ -37,42 +48,48 @@ pub async fn read(
     };
     // A fetch that still waits would delay later requests on its connection.
     let mut consumer = Consumer::new(cluster.with_own_connections(), options);
-    while !left.is_empty() && Instant::now() < deadline {
+    while !unfinished.is_empty() && Instant::now() < deadline {
+        // Partitions that are assigned already keep their positions.
         consumer
-            .assign(left.iter().map(|(partition, start, _)| (partition.clone(), StartAt::Offset(*start))));
+            .assign(unfinished.iter().map(|range| (range.partition.clone(), StartAt::Offset(range.start))));
         let polled = consumer.poll(Duration::from_millis(20)).await?;
-        let is_wanted = |it: &ConsumedRecord| {
-            left.iter().any(|(partition, _, end)| *partition == it.partition && it.offset < *end)
-        };
-        records.extend(polled.into_iter().filter(is_wanted));
+        for record in polled {
+            if unfinished.iter().any(|range| range.partition == record.partition && record.offset < range.end)
+            {
+                records.push(record);
+            }
+        }
         let positions = consumer.positions();
-        left.retain(|(partition, _, end)| {
-            positions.get(partition).copied().flatten().is_none_or(|at| at < *end)
+        unfinished.retain(|range| {
+            let position = positions.get(&range.partition).copied().flatten();
+            position.is_none_or(|position| position < range.end)
         });
     }
     Ok(records)
 }
 
-/// Start and end of the sample of each partition that is not empty.
-async fn ranges(
-    cluster: &Cluster,
-    topics: &[(Arc<str>, i32)],
-) -> Result<Vec<(TopicPartition, i64, i64)>, ClientFault> {
-    let partitions = topics.iter().flat_map(|(topic, count)| {
-        (0..PARTITIONS.min(*count)).map(|index| TopicPartition::new(topic.clone(), index))
-    });
-    let all = |spec| -> BTreeMap<_, _> {
-        partitions.clone().map(|partition| (partition, spec)).collect_by_inserting()
-    };
-    let mut starts = list_offsets(cluster, &all(OffsetSpec::Earliest), IsolationLevel::ReadCommitted).await;
+/// Returns the range of each sampled partition that is not empty.
+async fn ranges(cluster: &Cluster, topics: &[(Arc<str>, i32)]) -> Result<Vec<SampleRange>, ClientFault> {
+    let mut earliest = BTreeMap::new();
+    let mut latest = BTreeMap::new();
+    for (topic, count) in topics {
+        for index in 0..PARTITIONS.min(*count) {
+            let partition = TopicPartition::new(topic.clone(), index);
+            earliest.insert(partition.clone(), OffsetSpec::Earliest);
+            latest.insert(partition, OffsetSpec::Latest);
+        }
+    }
+    let mut starts = list_offsets(cluster, &earliest, IsolationLevel::ReadCommitted).await;
+    let ends = list_offsets(cluster, &latest, IsolationLevel::ReadCommitted).await;
     let mut ranges = Vec::new();
-    for (partition, end) in
-        list_offsets(cluster, &all(OffsetSpec::Latest), IsolationLevel::ReadCommitted).await
-    {
-        let start = starts.remove(&partition).transpose()?.map_or(0, |it| it.offset);
+    for (partition, end) in ends {
+        let start = match starts.remove(&partition) {
+            Some(start) => start?.offset,
+            None => 0,
+        };
         let end = end?.offset;
         if start < end {
-            ranges.push((partition, start.max(end - OFFSETS), end));
+            ranges.push(SampleRange { partition, start: start.max(end - OFFSETS), end });
         }
     }
     Ok(ranges)
@@ -82,20 +99,26 @@ async fn ranges(
 pub fn misplaced(topic: &str, partitions: i32, records: &[ConsumedRecord]) -> Option<String> {
     let of_topic = records.iter().filter(|record| *record.partition.topic == *topic);
     let keys: Vec<(&[u8], i32)> =
-        of_topic.filter_map(|it| Some((it.key.as_deref()?, it.partition.partition))).collect();
-    let wrong = |suffix: usize| {
-        let place =
-            |key: &[u8]| Placement::Hash(murmur2(&key[..key.len().saturating_sub(suffix)])).among(partitions);
-        keys.iter().filter(|(key, partition)| place(key) != Some(*partition)).count()
+        of_topic.filter_map(|record| Some((record.key.as_deref()?, record.partition.partition))).collect();
+    let count_misplaced = |suffix: usize| {
+        keys.iter()
+            .filter(|(key, partition)| partition_of(key, suffix, partitions) != Some(*partition))
+            .count()
     };
-    // Windowed keys are placed without their one or two times.
-    [0, 8, 16].into_iter().all(|suffix| wrong(suffix) > 0).then(|| {
-        format!(
-            "{} of {} sampled keys of topic {topic} are not in the partition that murmur2 selects, so joins may miss \
-             them. Either partitions were added, or the producer has another partitioner (librdkafka: set \
-             partitioner=murmur2_random); repartition the stream before the join",
-            wrong(0),
-            keys.len()
-        )
-    })
+    if KEY_SUFFIXES.into_iter().any(|suffix| count_misplaced(suffix) == 0) {
+        return None;
+    }
+    Some(format!(
+        "{} of {} sampled keys of topic {topic} are not in the partition that murmur2 selects, so joins may \
+         miss them. Either partitions were added, or the producer has another partitioner (librdkafka: set \
+         partitioner=murmur2_random); repartition the stream before the join",
+        count_misplaced(0),
+        keys.len()
+    ))
+}
+
+/// The partition that murmur2 selects for a key without its last `suffix` bytes.
+fn partition_of(key: &[u8], suffix: usize, partitions: i32) -> Option<i32> {
+    let hashed = &key[..key.len().saturating_sub(suffix)];
+    Placement::Hash(murmur2(hashed)).among(partitions)
 }

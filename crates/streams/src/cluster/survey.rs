@@ -19,16 +19,18 @@ const SAMPLE_TIMEOUT: Duration = Duration::from_secs(3);
 
 #[derive(Default)]
 pub struct Survey {
-    /// For each topic of the plan.
+    /// Each topic of the plan as it exists; `None` if it is missing.
     pub facts: Vec<Option<TopicFacts>>,
     /// The number of partitions that each topic has or needs. Without problems, all are known.
     pub counts: Vec<Option<i32>>,
+    /// The internal topics of this `application.id` that the topology does not use.
     pub unclaimed: Vec<String>,
     /// Reasons why the application cannot start.
     pub problems: Vec<String>,
     pub warnings: Vec<String>,
 }
 
+/// Whether the application's group has committed any offset.
 pub async fn has_offsets(cluster: &Cluster, application: &Application) -> Result<bool> {
     let offsets = groups::committed_offsets(cluster, &application.id).await;
     let offsets = offsets.map_err(|fault| failure("read the offsets of the group", &fault))?;
@@ -45,46 +47,51 @@ impl Survey {
             let dead_letters = &application.options.dead_letter_topic;
             let names: Vec<Arc<str>> = application.topics.iter().chain(dead_letters).cloned().collect();
             let mut facts = topics::describe(cluster, &names).await?;
-            let lacks_dead_letters = facts.split_off(application.topics.len()).contains(&None);
+            let dead_letter_facts = facts.split_off(application.topics.len());
             let mut survey = Survey::of_topics(application, facts);
-            if let Some(name) = dead_letters.as_ref().filter(|_| lacks_dead_letters) {
+            if let Some(name) = dead_letters
+                && dead_letter_facts.contains(&None)
+            {
                 survey.problems.push(format!("the dead letter topic {name} does not exist"));
             }
             survey.unclaimed = unclaimed::find(cluster, application).await?;
-            if (!survey.unclaimed.is_empty() || survey.missing_internal(application).next().is_some())
-                && has_offsets(cluster, application).await?
-            {
+            let lacks_internal_topics = survey.missing_internal(application).next().is_some();
+            let has_other_topics = lacks_internal_topics || !survey.unclaimed.is_empty();
+            if has_other_topics && has_offsets(cluster, application).await? {
                 survey.check_state(application, &settings.internal_topics.abandoned);
             }
             survey.check_retention(application);
             let existing = survey.existing_internal(application);
-            survey.warnings.extend(topics::unapplied(cluster, &existing, &settings.internal_topics).await?);
+            let unapplied = topics::unapplied(cluster, &existing, &settings.internal_topics).await?;
+            survey.warnings.extend(unapplied);
             survey.check_keys(cluster, application).await;
             Ok(survey)
         })
     }
 
+    /// Checks that the external topics exist, and that the internal ones have the right numbers of
+    /// partitions.
     pub fn of_topics(application: &Application, facts: Vec<Option<TopicFacts>>) -> Survey {
-        let mut counts: Vec<Option<i32>> = facts.iter().map(|facts| facts.map(|it| it.partitions)).collect();
+        let mut counts: Vec<Option<i32>> =
+            facts.iter().map(|facts| facts.map(|facts| facts.partitions)).collect();
         let mut problems = partitions::derive(application, &mut counts);
+        // Otherwise the derived numbers may be wrong, and a comparison with them would mislead.
         let is_consistent = problems.is_empty() && counts.iter().all(Option::is_some);
         for (index, (topic, name)) in application.plan.topics.iter().zip(&application.topics).enumerate() {
-            let is_input =
-                || application.plan.nodes.iter().any(|node| node.kind == NodeKind::Source(TopicId(index)));
             match (topic.kind, facts[index], counts[index]) {
                 (TopicKind::External, None, _) => {
-                    problems.push(format!(
-                        "the {} topic {name} does not exist",
-                        if is_input() { "input" } else { "output" }
-                    ));
+                    let source = NodeKind::Source(TopicId(index));
+                    let is_input = application.plan.nodes.iter().any(|node| node.kind == source);
+                    let role = if is_input { "input" } else { "output" };
+                    problems.push(format!("the {role} topic {name} does not exist"));
                 }
                 (_, Some(TopicFacts { partitions, .. }), Some(needed))
                     if partitions != needed && is_consistent =>
                 {
                     problems.push(format!(
-                        "the internal topic {name} has {partitions} partitions, and the inputs now need {needed}. Adding \
-                         partitions moves keys away from their state: use another application.id, or reset this one \
-                         with kafka-streams-application-reset"
+                        "the internal topic {name} has {partitions} partitions, and the inputs now need \
+                         {needed}. Adding partitions moves keys away from their state: use another \
+                         application.id, or reset this one with kafka-streams-application-reset"
                     ));
                 }
                 _ => {}
@@ -109,21 +116,28 @@ impl Survey {
     }
 
     fn existing_internal<'a>(&self, application: &'a Application) -> Vec<(&'a str, TopicKind)> {
-        let all = application.topics.iter().zip(&application.plan.topics).zip(&self.facts);
-        let existing = all.filter(|((_, topic), facts)| facts.is_some() && topic.kind != TopicKind::External);
-        existing.map(|((name, topic), _)| (&**name, topic.kind)).collect()
+        let mut existing = Vec::new();
+        for (index, name) in application.topics.iter().enumerate() {
+            let kind = application.plan.topics[index].kind;
+            if self.facts[index].is_some() && kind != TopicKind::External {
+                existing.push((&**name, kind));
+            }
+        }
+        existing
     }
 
-    /// For an application with committed offsets, which does not read its input again.
+    /// Finds state that an application with committed offsets would lose, since it does not read its input
+    /// again. `confirmed` has the changelogs that the user has given up.
     pub fn check_state(&mut self, application: &Application, confirmed: &[String]) {
         let (changelogs, others): (Vec<&str>, Vec<&str>) =
             self.unclaimed.iter().map(String::as_str).partition(|name| name.ends_with("-changelog"));
-        if changelogs.iter().any(|name| !confirmed.iter().any(|it| it == name)) {
+        let is_confirmed = |name: &&str| confirmed.iter().any(|abandoned| abandoned == name);
+        if !changelogs.iter().all(is_confirmed) {
             let names = changelogs.join(",");
             self.problems.push(format!(
-                "no store claims {names}, and the application would continue at its offsets without that state. If a \
-                 store was renamed, give it its old name. If the state is not needed or belongs to another application, \
-                 set abandoned.changelog.topics={names}"
+                "no store claims {names}, and the application would continue at its offsets without that \
+                 state. If a store was renamed, give it its old name. If the state is not needed or belongs \
+                 to another application, set abandoned.changelog.topics={names}"
             ));
         }
         for name in others {
@@ -143,7 +157,8 @@ impl Survey {
         }
     }
 
-    /// Existing topics keep their settings when a window grows, and a tool may have created them.
+    /// Warns of topics that delete records which a store needs. Existing topics keep their settings when a
+    /// window grows, and a tool may have created them.
     pub fn check_retention(&mut self, application: &Application) {
         for store in &application.plan.stores {
             let (StoreLog::Changelog(topic) | StoreLog::Source(topic)) = store.log else { continue };
@@ -160,34 +175,42 @@ impl Survey {
             let store = &store.name;
             let topic = application.topic(topic);
             self.warnings.push(format!(
-                "{topic} deletes records after {kept_ms} ms, so a restore can lose entries of store {store}; {remedy}"
+                "{topic} deletes records after {kept_ms} ms, so a restore can lose entries of store {store}; \
+                 {remedy}"
             ));
         }
     }
 
+    /// Warns of joined inputs whose keys are not in the partitions in which a join looks for them.
     async fn check_keys(&mut self, cluster: &Cluster, application: &Application) {
-        let sets = application
-            .plan
-            .subtopologies
-            .iter()
-            .flat_map(|it| &it.copartitioned)
-            .filter(|set| set.len() > 1);
-        let inputs =
-            sets.flatten().filter(|topic| application.plan.topics[topic.0].kind == TopicKind::External);
-        let mut topics: Vec<(Arc<str>, i32)> = inputs
-            .filter_map(|topic| Some((application.topic(*topic).clone(), self.facts[topic.0]?.partitions)))
-            .collect();
-        topics.retain(|(_, partitions)| *partitions > 1);
+        let topics = self.joined_inputs(application);
         if topics.is_empty() {
             return;
         }
         match samples::read(cluster, &topics, SAMPLE_TIMEOUT).await {
             Ok(records) => {
-                self.warnings.extend(topics.iter().filter_map(|it| samples::misplaced(&it.0, it.1, &records)))
+                for (name, partitions) in &topics {
+                    if let Some(warning) = samples::misplaced(name, *partitions, &records) {
+                        self.warnings.push(warning);
+                    }
+                }
             }
             Err(fault) => {
                 self.warnings.push(format!("the partitions of joined keys were not checked: {fault}"))
             }
         }
+    }
+
+    /// The external topics that are joined with others and have several partitions, with their number.
+    fn joined_inputs(&self, application: &Application) -> Vec<(Arc<str>, i32)> {
+        let sets = application.plan.subtopologies.iter().flat_map(|subtopology| &subtopology.copartitioned);
+        let mut inputs = Vec::new();
+        for &topic in sets.filter(|set| set.len() > 1).flatten() {
+            let Some(facts) = self.facts[topic.0] else { continue };
+            if application.plan.topics[topic.0].kind == TopicKind::External && facts.partitions > 1 {
+                inputs.push((application.topic(topic).clone(), facts.partitions));
+            }
+        }
+        inputs
     }
 }

@@ -10,6 +10,9 @@ use klamm_streams_task::plan::TopicKind;
 use crate::error::{Error, ErrorKind, Result};
 use crate::settings::InternalTopics;
 
+/// Maximum number of partitions in one response to the description of topics.
+const PARTITIONS_PER_RESPONSE: i32 = 2000;
+
 /// A topic as it exists.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TopicFacts {
@@ -20,35 +23,40 @@ pub struct TopicFacts {
     pub delete_retention_ms: Option<i64>,
     /// Set if the topic is known to delete all records after this time.
     pub retention_ms: Option<i64>,
-    /// Kafka: `max.message.bytes`
+    /// Maximum size of a batch, if it is known (Kafka: `max.message.bytes`).
     pub batch_bytes_max: Option<usize>,
 }
 
+/// The error for a failed request. `action` completes "cannot", as in "list the topics".
 pub fn failure(action: &str, fault: &ClientFault) -> Error {
     Error::new(ErrorKind::Cluster, format!("cannot {action}: {fault}"))
 }
 
-/// Asks the cluster for each topic; `None` if it does not exist. For all topics of a plan, pass `Application::topics`. The
-/// broker creates internal topics only after a member has joined, and other brokers learn of them a little later.
+/// Asks the cluster for each topic; `None` if it does not exist. For all topics of a plan, pass
+/// `Application::topics`. The broker creates internal topics only after a member has joined, and other
+/// brokers learn of them a little later.
 pub fn describe<'a>(
     cluster: &'a Cluster,
     names: &'a [std::sync::Arc<str>],
 ) -> BoxFuture<'a, Result<Vec<Option<TopicFacts>>>> {
     Box::pin(async move {
-        let mut names: Vec<String> = names.iter().map(ToString::to_string).collect();
-        let asked = names.clone();
-        klamm_base::sorting::sort(&mut names);
-        names.dedup();
-        let described = topics::describe_topics(cluster, &names, 2000).await;
+        let names: Vec<String> = names.iter().map(ToString::to_string).collect();
+        let mut distinct = names.clone();
+        klamm_base::sorting::sort(&mut distinct);
+        distinct.dedup();
+        let described = topics::describe_topics(cluster, &distinct, PARTITIONS_PER_RESPONSE).await;
         let described = described.map_err(|fault| failure("describe the topics", &fault))?;
-        let resource = |name: &String| Resource { kind: ResourceType::Topic, name: name.clone() };
-        let existing: Vec<Resource> =
-            described.iter().filter(|it| it.1.is_ok()).map(|it| resource(it.0)).collect();
-        let settings = match existing.is_empty() {
-            true => configs::ByResource::new(),
-            false => configs::describe_configs(cluster, &existing)
-                .await
-                .map_err(|it| failure("describe the topics", &it))?,
+        let mut existing = Vec::new();
+        for (name, result) in &described {
+            if result.is_ok() {
+                existing.push(resource(name));
+            }
+        }
+        let settings = if existing.is_empty() {
+            configs::ByResource::new()
+        } else {
+            let settings = configs::describe_configs(cluster, &existing).await;
+            settings.map_err(|fault| failure("describe the topics", &fault))?
         };
         let facts = |name: &String| {
             let topic = match described.get(name) {
@@ -58,8 +66,9 @@ pub fn describe<'a>(
                 }
                 _ => return Ok(None),
             };
+            // The application may lack the right to read the settings, which are then unknown.
             let all = settings.get(&resource(name)).and_then(|all| all.as_deref().ok()).unwrap_or_default();
-            let setting = |name: &str| all.iter().find(|it| it.name == name)?.value.as_deref();
+            let setting = |name: &str| all.iter().find(|entry| entry.name == name)?.value.as_deref();
             let deletes = setting("cleanup.policy").is_some_and(|policy| policy.contains("delete"));
             let retention_ms = setting("retention.ms").and_then(|text| text.parse().ok());
             Ok(Some(TopicFacts {
@@ -70,20 +79,30 @@ pub fn describe<'a>(
                 batch_bytes_max: setting("max.message.bytes").and_then(|text| text.parse().ok()),
             }))
         };
-        asked.iter().map(facts).collect()
+        names.iter().map(facts).collect()
     })
 }
 
-/// A warning for each setting with the prefix `topic.` that one of these existing topics has with another value.
+fn resource(topic: &str) -> Resource {
+    Resource { kind: ResourceType::Topic, name: topic.to_owned() }
+}
+
+/// A warning for each setting with the prefix `topic.` that one of these existing topics has with another
+/// value.
 pub async fn unapplied(
     cluster: &Cluster,
     existing: &[(&str, TopicKind)],
     internal: &InternalTopics,
 ) -> Result<Vec<String>> {
-    let wanted = existing.iter().map(|&(name, kind)| {
-        (Resource { kind: ResourceType::Topic, name: name.to_owned() }, internal.given_settings(kind))
-    });
-    let (resources, wanted): (Vec<_>, Vec<_>) = wanted.filter(|(_, settings)| !settings.is_empty()).unzip();
+    let mut resources = Vec::new();
+    let mut wanted = Vec::new();
+    for &(name, kind) in existing {
+        let settings = internal.given_settings(kind);
+        if !settings.is_empty() {
+            resources.push(resource(name));
+            wanted.push(settings);
+        }
+    }
     let mut warnings = Vec::new();
     if resources.is_empty() {
         return Ok(warnings);
@@ -93,11 +112,15 @@ pub async fn unapplied(
     for (resource, settings) in resources.iter().zip(wanted) {
         let all = found.get(resource).and_then(|all| all.as_deref().ok()).unwrap_or_default();
         for (name, value) in settings {
-            let actual = all.iter().find(|it| it.name == name).and_then(|it| it.value.as_deref());
-            warnings.extend(actual.filter(|actual| *actual != value.trim()).map(|actual| {
+            let entry = all.iter().find(|entry| entry.name == name);
+            let Some(actual) = entry.and_then(|entry| entry.value.as_deref()) else { continue };
+            if actual != value.trim() {
                 let topic = &resource.name;
-                format!("topic.{name} applies only to new topics, and {topic} has {actual}; change it with kafka-configs")
-            }));
+                warnings.push(format!(
+                    "topic.{name} applies only to new topics, and {topic} has {actual}; change it with \
+                     kafka-configs"
+                ));
+            }
         }
     }
     Ok(warnings)
@@ -114,7 +137,8 @@ pub fn creatable(name: &str, kind: TopicKind, partitions: i32, internal: &Intern
     }
 }
 
-/// Returns `max.message.bytes` of the topics for which the cluster reports it. A topic may exist already.
+/// Creates topics, and returns `max.message.bytes` of those for which the cluster reports it. A topic may
+/// exist already.
 pub async fn create(
     cluster: &Cluster,
     wanted: Vec<CreatableTopic>,
@@ -126,8 +150,13 @@ pub async fn create(
     for (name, result) in results.map_err(|fault| failure("create the internal topics", &fault))? {
         match result {
             Ok(created) => {
-                let limit = created.configs.into_iter().flatten().find(|it| it.name == "max.message.bytes");
-                limits.extend(limit.and_then(|it| it.value?.parse().ok()).map(|limit| (name, limit)));
+                let mut settings = created.configs.into_iter().flatten();
+                let entry = settings.find(|entry| entry.name == "max.message.bytes");
+                if let Some(text) = entry.and_then(|entry| entry.value)
+                    && let Ok(limit) = text.parse::<usize>()
+                {
+                    limits.push((name, limit));
+                }
             }
             Err(fault) if fault.error_code() == Some(ErrorCode::TopicAlreadyExists) => {}
             Err(fault) if fault.error_code() == Some(ErrorCode::TopicAuthorizationFailed) => {
