@@ -1,4 +1,5 @@
-//! The nodes of a topology, which tools and the console show (KIP-1331; Kafka: `TopologyDescriptionConverter`).
+//! The nodes of a topology, which tools and the console show (KIP-1331; Kafka:
+//! `TopologyDescriptionConverter`).
 
 use klamm_base::sorting::{sort, sort_by};
 use klamm_streams_task::Application;
@@ -8,6 +9,7 @@ use klamm_wire::streams_group_topology_description_update::{
     TopologyDescriptionSubtopology,
 };
 
+// The types of nodes in the protocol.
 const SOURCE: i8 = 1;
 const PROCESSOR: i8 = 2;
 const SINK: i8 = 3;
@@ -42,9 +44,15 @@ fn node(application: &Application, id: NodeId) -> TopologyDescriptionNode {
     sort(&mut node.successors);
     let name = |topic| application.topic(topic).to_string();
     match plan.kind {
-        NodeKind::Source(topic) => (node.node_type, node.source_topics) = (SOURCE, vec![name(topic)]),
+        NodeKind::Source(topic) => {
+            node.node_type = SOURCE;
+            node.source_topics = vec![name(topic)];
+        }
         NodeKind::Operator => node.node_type = PROCESSOR,
-        NodeKind::Sink(topic) => (node.node_type, node.sink_topic) = (SINK, topic.map(name)),
+        NodeKind::Sink(topic) => {
+            node.node_type = SINK;
+            node.sink_topic = topic.map(name);
+        }
     }
     node
 }

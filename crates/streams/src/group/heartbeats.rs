@@ -19,6 +19,7 @@ use super::machine::Machine;
 /// What a member and its heartbeats share.
 pub struct Shared {
     machine: Mutex<Machine>,
+    /// The times of the machine count from here.
     created: Instant,
     /// Wakes the thread.
     pub changed: Notify,
@@ -45,7 +46,8 @@ impl Shared {
     }
 }
 
-/// Runs until it is aborted. `cluster` must not repeat requests: the machine has to know of each lost response.
+/// Runs until it is aborted. `cluster` must not repeat requests: the machine has to know of each lost
+/// response.
 pub fn run(
     cluster: Cluster,
     shared: Arc<Shared>,
@@ -57,10 +59,10 @@ pub fn run(
             let request = next_request(&shared).await;
             shared.changed.notify_waiters();
             let mut result = send(&cluster, &request).await;
-            let is_in_doubt = shared.machine().is_in_doubt();
-            if let Ok(response @ Response { error_code: 0, member_epoch: 1.., active_tasks: None, .. }) =
-                &mut result
-                && is_in_doubt
+            let may_be_outdated = shared.machine().may_be_outdated();
+            if may_be_outdated
+                && let Ok(response) = &mut result
+                && lacks_assignment(response)
                 && let Err(fault) = add_assignment(&cluster, &request, response).await
             {
                 tracing::warn!(
@@ -73,11 +75,13 @@ pub fn run(
                 }
                 _ => log.end(),
             }
-            let is_asked = result.as_ref().is_ok_and(|response| response.topology_description_required);
+            let is_description_required =
+                result.as_ref().is_ok_and(|response| response.topology_description_required);
             shared.machine().answered(shared.now(), result);
             shared.changed.notify_waiters();
-            if let Some(description) = description.as_ref().filter(|_| is_asked)
-                && let Err(fault) = describe(&cluster, description).await
+            if is_description_required
+                && let Some(description) = &description
+                && let Err(fault) = send_description(&cluster, description).await
             {
                 // The coordinator asks again later.
                 tracing::warn!("The group has not stored the description of the topology: {fault}");
@@ -86,29 +90,39 @@ pub fn run(
     })
 }
 
+/// Whether a response confirms the membership, but has no tasks because the coordinator has sent them before.
+fn lacks_assignment(response: &Response) -> bool {
+    response.error_code == 0 && response.member_epoch >= 1 && response.active_tasks.is_none()
+}
+
+/// Waits until the machine has a request.
 async fn next_request(shared: &Shared) -> Request {
     loop {
         let (request, due) = {
             let mut machine = shared.machine();
             (machine.request(shared.now()), machine.due())
         };
-        match (request, due) {
-            (Some(request), _) => return request,
-            (None, Some(due)) => {
-                drop(tokio::time::timeout(due.saturating_sub(shared.now()), shared.due.notified()).await)
+        if let Some(request) = request {
+            return request;
+        }
+        match due {
+            Some(due) => {
+                let wait = due.saturating_sub(shared.now());
+                // Whether the time is over or the thread has acted, the machine is asked again.
+                let _ = tokio::time::timeout(wait, shared.due.notified()).await;
             }
-            (None, None) => shared.due.notified().await,
+            None => shared.due.notified().await,
         }
     }
 }
 
 pub fn send<'a>(cluster: &'a Cluster, request: &'a Request) -> BoxFuture<'a, Result<Response, ClientFault>> {
-    Box::pin(
-        cluster.send_to_coordinator(CoordinatorType::Group, &request.group_id, request, |it| it.error_code),
-    )
+    let kind = CoordinatorType::Group;
+    Box::pin(cluster.send_to_coordinator(kind, &request.group_id, request, |response| response.error_code))
 }
 
-/// Only the member's own heartbeats change its assignment, so the description of the group has that of this response.
+/// Completes a response with the tasks from the description of the group. Only the member's own heartbeats
+/// change its assignment, so the description has the one that belongs to this response.
 async fn add_assignment(
     cluster: &Cluster,
     request: &Request,
@@ -117,18 +131,18 @@ async fn add_assignment(
     let group = describe_streams_group(cluster, &request.group_id, false).await?;
     let member = group.members.into_iter().find(|member| member.member_id == request.member_id);
     let assignment = member.ok_or(ClientFault::refused(ErrorCode::UnknownMemberId))?.assignment;
-    let ids = |it: streams_groups::TaskIds| TaskIds {
-        subtopology_id: it.subtopology_id,
-        partitions: it.partitions,
+    let ids = |described: streams_groups::TaskIds| TaskIds {
+        subtopology_id: described.subtopology_id,
+        partitions: described.partitions,
     };
     response.active_tasks = Some(assignment.active_tasks.into_iter().map(ids).collect());
     response.standby_tasks = Some(assignment.standby_tasks.into_iter().map(ids).collect());
     Ok(())
 }
 
-async fn describe(cluster: &Cluster, request: &Description) -> Result<(), ClientFault> {
-    let response = cluster
-        .send_to_coordinator(CoordinatorType::Group, &request.group_id, request, |it| it.error_code)
-        .await?;
+async fn send_description(cluster: &Cluster, request: &Description) -> Result<(), ClientFault> {
+    let kind = CoordinatorType::Group;
+    let response =
+        cluster.send_to_coordinator(kind, &request.group_id, request, |response| response.error_code).await?;
     ClientFault::check(response.error_code, response.error_message)
 }

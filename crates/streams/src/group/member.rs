@@ -21,7 +21,7 @@ use tokio::task::AbortHandle;
 
 use super::heartbeats::{self, Shared};
 use super::machine::{self, Change, Machine};
-use super::seat::{LEAVE_TIMEOUT, Seat, Status};
+use super::sole_member::{LEAVE_TIMEOUT, SoleMember, Status};
 use super::tasks::{Endpoints, TaskOffsets, Tasks};
 use super::{description, topology};
 use crate::cluster::Prepared;
@@ -32,29 +32,34 @@ use crate::settings::Settings;
 pub struct Member(Kind);
 
 enum Kind {
+    /// A member of a streams group.
     Group {
         shared: Arc<Shared>,
+        /// For the request that leaves the group.
         cluster: Cluster,
         heartbeats: AbortHandle,
     },
-    /// With `group.protocol=none`.
+    /// With `group.protocol=none`, the threads share the membership of their process and have fixed tasks.
     Alone {
-        seat: watch::Receiver<Status>,
+        /// The present membership of the process.
+        status: watch::Receiver<Status>,
         /// The membership in which the thread has got its tasks. Another process may have run since it ended.
         joined: RefCell<GroupMetadata>,
         tasks: Tasks,
+        /// The next poll returns the tasks.
         has_change: Cell<bool>,
     },
 }
 
 impl Member {
     /// One of the threads of a process that runs all tasks. `thread` counts from 0.
-    pub fn alone(seat: &Seat, prepared: &Prepared, thread: usize, threads: usize) -> Member {
+    pub fn alone(sole_member: &SoleMember, prepared: &Prepared, thread: usize, threads: usize) -> Member {
+        // The tasks go to the threads in turn.
         let active = prepared.tasks().skip(thread).step_by(threads).collect_by_inserting();
-        let seat = seat.status.subscribe();
+        let status = sole_member.status.subscribe();
         let tasks = Tasks { active, ..Tasks::default() };
-        let joined = RefCell::new(seat.borrow().member.clone());
-        Member(Kind::Alone { seat, joined, tasks, has_change: Cell::new(true) })
+        let joined = RefCell::new(status.borrow().member.clone());
+        Member(Kind::Alone { status, joined, tasks, has_change: Cell::new(true) })
     }
 
     /// Begins to join. `thread` counts from 0; `offsets` describe the local state of the process.
@@ -66,21 +71,17 @@ impl Member {
         offsets: TaskOffsets,
     ) -> Member {
         let join = join_request(settings, prepared, process_id, thread);
-        let description =
-            settings.member.sends_description.then(|| StreamsGroupTopologyDescriptionUpdateRequest {
-                group_id: join.group_id.clone(),
-                member_id: join.member_id.clone(),
-                topology_epoch: topology::EPOCH,
-                topology_description: description::of(&prepared.application),
-            });
+        let description = description_request(settings, prepared, &join);
         let mut client = settings.clients.main.clone();
+        // The state machine repeats heartbeats itself, because it has to know of each lost response.
         client.cluster_options.retries = 0;
         let mut machine = Machine::new(machine::Options {
             join,
             task_counts: prepared.task_counts.clone(),
             poll_interval_max: settings.clients.poll_interval_max,
             start_timeout: settings.task_timeout,
-            backoff: (client.cluster_options.retry_backoff, client.cluster_options.retry_backoff_max),
+            backoff: client.cluster_options.retry_backoff,
+            backoff_max: client.cluster_options.retry_backoff_max,
         });
         machine.set_offsets(offsets);
         let role = format!("StreamThread-{}-consumer", thread + 1);
@@ -91,29 +92,39 @@ impl Member {
         Member(Kind::Group { shared, cluster, heartbeats: heartbeats.abort_handle() })
     }
 
-    /// What the thread has to do. It is cheap, and must be called at least every `max.poll.interval.ms`. Each assignment is
-    /// returned once, and a loss until [`Member::rejoin`].
+    /// What the thread has to do. It is cheap, and must be called at least every `max.poll.interval.ms`. Each
+    /// assignment is returned once, and a loss until [`Member::rejoin`].
     ///
     /// # Errors
     /// The application must stop.
     pub fn poll(&self) -> Result<Option<Change>> {
         match &self.0 {
             Kind::Group { shared, .. } => shared.machine().poll(shared.now()).map_err(failure),
-            Kind::Alone { seat, joined, tasks, has_change } => match &*seat.borrow() {
-                Status { failure: Some(reason), .. } => Err(failure(reason.clone())),
-                Status { member, .. } if *member != *joined.borrow() => Ok(Some(Change::Lost)),
-                _ => Ok(has_change.take().then(|| Change::Assigned(tasks.clone()))),
-            },
+            Kind::Alone { status, joined, tasks, has_change } => {
+                let status = status.borrow();
+                if let Some(reason) = &status.failure {
+                    return Err(failure(reason.clone()));
+                }
+                if status.member != *joined.borrow() {
+                    return Ok(Some(Change::Lost));
+                }
+                if !has_change.get() {
+                    return Ok(None);
+                }
+                has_change.set(false);
+                Ok(Some(Change::Assigned(tasks.clone())))
+            }
         }
     }
 
-    /// Waits until [`Member::poll`] has something to return, or the endpoints change. It can be cancelled. An idle thread
-    /// must still poll.
+    /// Waits until [`Member::poll`] has something to return, or the endpoints change. It can be cancelled. An
+    /// idle thread must still poll.
     pub async fn changed(&self) {
         match &self.0 {
             Kind::Group { shared, .. } => {
                 let endpoints = self.endpoints();
                 loop {
+                    // It is created before the check, so that no change in between is missed.
                     let notified = shared.changed.notified();
                     if shared.machine().has_change() || !Arc::ptr_eq(&endpoints, &self.endpoints()) {
                         return;
@@ -122,17 +133,17 @@ impl Member {
                 }
             }
             Kind::Alone { has_change, .. } if has_change.get() => {}
-            Kind::Alone { seat, joined, .. } => {
+            Kind::Alone { status, joined, .. } => {
                 let has_ended =
                     |status: &Status| status.failure.is_some() || status.member != *joined.borrow();
-                // The process keeps the seat and its sender, so the wait cannot fail.
-                let _ = seat.clone().wait_for(has_ended).await;
+                // The process keeps the sender, so the wait cannot fail.
+                let _ = status.clone().wait_for(has_ended).await;
             }
         }
     }
 
-    /// Reports the tasks that the thread has. Others that are not in its last assignment go to other members, so their
-    /// commits must be complete.
+    /// Reports the tasks that the thread has. Others that are not in its last assignment go to other members,
+    /// so their commits must be complete.
     pub fn own(&self, tasks: Tasks) {
         if let Kind::Group { shared, .. } = &self.0 {
             shared.machine().own(tasks);
@@ -140,29 +151,31 @@ impl Member {
         }
     }
 
-    /// Joins again without tasks, after [`Change::Lost`] or a fenced commit. A later poll returns the whole assignment.
+    /// Joins again without tasks, after [`Change::Lost`] or a fenced commit. A later poll returns the whole
+    /// assignment.
     pub fn rejoin(&self) {
         match &self.0 {
             Kind::Group { shared, .. } => {
                 shared.machine().rejoin(shared.now());
                 shared.due.notify_one();
             }
-            Kind::Alone { seat, joined, has_change, .. } => {
-                joined.replace(seat.borrow().member.clone());
+            Kind::Alone { status, joined, has_change, .. } => {
+                joined.replace(status.borrow().member.clone());
                 has_change.set(true);
             }
         }
     }
 
-    /// They are sent with a later heartbeat.
+    /// Sets the positions of the local state, which are sent with a later heartbeat.
     pub fn set_offsets(&self, offsets: TaskOffsets) {
         if let Kind::Group { shared, .. } = &self.0 {
             shared.machine().set_offsets(offsets);
         }
     }
 
-    /// For commits. The epoch changes in the background: after STALE_MEMBER_EPOCH or ILLEGAL_GENERATION, a newer one may
-    /// be on its way. After a loss, the coordinator refuses it.
+    /// Identifies the member in commits. The epoch changes in the background: after STALE_MEMBER_EPOCH or
+    /// ILLEGAL_GENERATION, a newer one may be on its way. After a loss, the coordinator refuses it
+    /// (invariant 43).
     pub fn metadata(&self) -> GroupMetadata {
         match &self.0 {
             Kind::Group { shared, .. } => shared.machine().metadata(),
@@ -174,16 +187,19 @@ impl Member {
     pub fn is_lost(&self) -> bool {
         match &self.0 {
             Kind::Group { shared, .. } => shared.machine().is_lost(),
-            Kind::Alone { seat, joined, .. } => seat.borrow().member != *joined.borrow(),
+            Kind::Alone { status, joined, .. } => status.borrow().member != *joined.borrow(),
         }
     }
 
     /// Whether the group has yet to assign its tasks, so that an empty assignment means nothing.
     pub fn is_starting(&self) -> bool {
-        matches!(&self.0, Kind::Group { shared, .. } if shared.machine().is_starting())
+        match &self.0 {
+            Kind::Group { shared, .. } => shared.machine().is_starting(),
+            Kind::Alone { .. } => false,
+        }
     }
 
-    /// The pointer changes only when the coordinator has sent them again.
+    /// The addresses of the processes. The pointer changes only when the coordinator has sent them again.
     pub fn endpoints(&self) -> Arc<Endpoints> {
         match &self.0 {
             Kind::Group { shared, .. } => shared.machine().endpoints(),
@@ -198,12 +214,14 @@ impl Member {
         heartbeats.abort();
         let sent = tokio::time::timeout(LEAVE_TIMEOUT, heartbeats::send(cluster, &request)).await;
         let result = sent.unwrap_or(Err(ClientFault::TimedOut { api: None }));
-        if let Err(fault) = result.and_then(|it| ClientFault::check(it.error_code, it.error_message))
-            && !matches!(
-                fault.error_code(),
-                Some(ErrorCode::UnknownMemberId | ErrorCode::GroupIdNotFound | ErrorCode::FencedInstanceId)
-            )
-        {
+        let left =
+            result.and_then(|response| ClientFault::check(response.error_code, response.error_message));
+        let Err(fault) = left else { return };
+        let is_removed_already = matches!(
+            fault.error_code(),
+            Some(ErrorCode::UnknownMemberId | ErrorCode::GroupIdNotFound | ErrorCode::FencedInstanceId)
+        );
+        if !is_removed_already {
             tracing::warn!("A thread has not left the group, which waits until its session expires: {fault}");
         }
     }
@@ -221,6 +239,23 @@ fn failure(reason: String) -> Error {
     Error::new(ErrorKind::Cluster, reason)
 }
 
+/// The request that describes the topology when the coordinator asks for it, unless that is switched off.
+fn description_request(
+    settings: &Settings,
+    prepared: &Prepared,
+    join: &StreamsGroupHeartbeatRequest,
+) -> Option<StreamsGroupTopologyDescriptionUpdateRequest> {
+    if !settings.member.sends_description {
+        return None;
+    }
+    Some(StreamsGroupTopologyDescriptionUpdateRequest {
+        group_id: join.group_id.clone(),
+        member_id: join.member_id.clone(),
+        topology_epoch: topology::EPOCH,
+        topology_description: description::of(&prepared.application),
+    })
+}
+
 fn join_request(
     settings: &Settings,
     prepared: &Prepared,
@@ -229,6 +264,7 @@ fn join_request(
 ) -> StreamsGroupHeartbeatRequest {
     let member = &settings.member;
     let clients = &settings.clients;
+    // The member chooses its own id. `RandomState` makes it differ between runs of the same process id.
     let seed = RandomState::new().hash_one((process_id, thread));
     StreamsGroupHeartbeatRequest {
         group_id: settings.application_id.clone(),

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use klamm_wire::streams_group_heartbeat::response::Status;
 
-/// By code (Kafka: `StreamsGroupHeartbeatResponse.Status`).
+/// The name of each status, with its code as the index (Kafka: `StreamsGroupHeartbeatResponse.Status`).
 const NAMES: [&str; 7] = [
     "STALE_TOPOLOGY",
     "MISSING_SOURCE_TOPICS",
@@ -15,15 +15,19 @@ const NAMES: [&str; 7] = [
     "MISSING_CLIENT_TAGS",
 ];
 
-const ADDED_PARTITIONS: &str = " (partitions that are added to an input move keys away from their state: use another \
-                                application.id, or reset this one with kafka-streams-application-reset)";
+const ADDED_PARTITIONS: &str = " (partitions that are added to an input move keys away from their state: use \
+                                another application.id, or reset this one with \
+                                kafka-streams-application-reset)";
 
 /// The current statuses, each with the time at which its code has appeared.
 #[derive(Default)]
 pub struct Statuses(Vec<(Status, Duration)>);
 
 fn name(status: &Status) -> &'static str {
-    usize::try_from(status.status_code).ok().and_then(|code| NAMES.get(code)).unwrap_or(&"UNKNOWN_STATUS")
+    match usize::try_from(status.status_code) {
+        Ok(code) if code < NAMES.len() => NAMES[code],
+        _ => "UNKNOWN_STATUS",
+    }
 }
 
 /// Whether the status is usual at a start, and ends without any help.
@@ -31,21 +35,26 @@ fn is_passing(status: &Status) -> bool {
     matches!(name(status), "MISSING_INTERNAL_TOPICS" | "ASSIGNMENT_DELAYED")
 }
 
+fn log(status: &Status) {
+    if is_passing(status) {
+        tracing::info!("The group reports {}: {}", name(status), status.status_detail);
+    } else {
+        tracing::warn!("The group reports {}: {}", name(status), status.status_detail);
+    }
+}
+
 impl Statuses {
+    /// Replaces the statuses, and logs those that are new or have another text.
     pub fn update(&mut self, statuses: Vec<Status>, now: Duration) {
         let earlier = std::mem::take(&mut self.0);
         for status in statuses {
             let known = earlier.iter().find(|(known, _)| known.status_code == status.status_code);
-            match (known.is_some_and(|(known, _)| *known == status), is_passing(&status)) {
-                (true, _) => {}
-                (false, true) => {
-                    tracing::info!("The group reports {}: {}", name(&status), status.status_detail)
-                }
-                (false, false) => {
-                    tracing::warn!("The group reports {}: {}", name(&status), status.status_detail)
-                }
+            let is_logged = known.is_some_and(|(known, _)| *known == status);
+            if !is_logged {
+                log(&status);
             }
-            self.0.push((status, known.map_or(now, |(_, since)| *since)));
+            let since = known.map_or(now, |(_, since)| *since);
+            self.0.push((status, since));
         }
     }
 
@@ -54,20 +63,24 @@ impl Statuses {
         self.0.iter().any(|(status, _)| is_passing(status))
     }
 
-    /// Why the application stops. A new coordinator may not know a topic yet, so Java waits for two heartbeats too.
+    /// Why the application stops, if a status has lasted too long. `interval` is that of the heartbeats.
     pub fn fatal(&self, now: Duration, interval: Duration, creation_timeout: Duration) -> Option<String> {
-        self.0.iter().find_map(|(status, since)| {
-            let limit = match name(status) {
+        for (status, since) in &self.0 {
+            let name = name(status);
+            let limit = match name {
                 "INCORRECTLY_PARTITIONED_TOPICS" | "SHUTDOWN_APPLICATION" | "STALE_TOPOLOGY" => {
                     Duration::ZERO
                 }
+                // A new coordinator may not know a topic yet, so Java waits for two heartbeats too.
                 "MISSING_SOURCE_TOPICS" => interval * 2,
                 "MISSING_INTERNAL_TOPICS" => creation_timeout.max(interval * 2),
-                _ => return None,
+                _ => continue,
             };
-            let advice = if name(status) == "INCORRECTLY_PARTITIONED_TOPICS" { ADDED_PARTITIONS } else { "" };
-            (now - *since >= limit)
-                .then(|| format!("the group reports {}: {}{advice}", name(status), status.status_detail))
-        })
+            if now - *since >= limit {
+                let advice = if name == "INCORRECTLY_PARTITIONED_TOPICS" { ADDED_PARTITIONS } else { "" };
+                return Some(format!("the group reports {name}: {}{advice}", status.status_detail));
+            }
+        }
+        None
     }
 }

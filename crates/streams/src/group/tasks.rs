@@ -13,22 +13,23 @@ pub struct Tasks {
 }
 
 impl Tasks {
-    pub(super) fn with(mut self, other: &Tasks) -> Tasks {
+    pub(super) fn add_all(&mut self, other: &Tasks) {
         self.active.extend(other.active.iter().copied());
         self.standby.extend(other.standby.iter().copied());
-        self
     }
 }
 
-/// For each task with local state, a sum over its changelogs. The coordinator prefers the process with the least lag.
+/// For each task with local state, a sum over its changelogs. The coordinator prefers the process with the
+/// least lag.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TaskOffsets {
+    /// The offsets up to which the local stores have their changelogs.
     pub positions: Vec<(TaskId, i64)>,
-    /// Only for tasks whose ends are known.
+    /// The ends of the changelogs, for the tasks whose ends are known.
     pub ends: Vec<(TaskId, i64)>,
 }
 
-/// The `application.server` of the processes with active tasks.
+/// The `application.server` of the processes with active tasks, by the topics and partitions that they read.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Endpoints(SortedMap<(String, i32), Address>);
 
@@ -38,9 +39,9 @@ impl Endpoints {
         for response::EndpointToPartitions { user_endpoint, active_partitions, .. } in endpoints {
             let address = Address { host: user_endpoint.host, port: user_endpoint.port };
             for topic in active_partitions {
-                all.extend(
-                    topic.partitions.iter().map(|&index| ((topic.topic.clone(), index), address.clone())),
-                );
+                for partition in topic.partitions {
+                    all.insert((topic.topic.clone(), partition), address.clone());
+                }
             }
         }
         Endpoints(all)
@@ -52,6 +53,7 @@ impl Endpoints {
     }
 }
 
+/// Groups the tasks by subtopology.
 pub(super) fn ids_to_wire(tasks: &SortedSet<TaskId>) -> Vec<request::TaskIds> {
     let tasks: Vec<TaskId> = tasks.iter().copied().collect();
     let ids = |tasks: &[TaskId]| request::TaskIds {
@@ -65,12 +67,14 @@ pub(super) fn ids_to_wire(tasks: &SortedSet<TaskId>) -> Vec<request::TaskIds> {
 pub(super) fn ids_from_wire(ids: &[response::TaskIds], counts: &[i32]) -> Result<SortedSet<TaskId>, String> {
     let mut tasks = SortedSet::new();
     for response::TaskIds { subtopology_id, partitions } in ids {
+        // An id that is not a number is treated like an unknown one: it has no tasks.
         let subtopology = subtopology_id.parse().unwrap_or(usize::MAX);
+        let count = counts.get(subtopology).copied().unwrap_or(0);
         for &partition in partitions {
-            if !(0..counts.get(subtopology).copied().unwrap_or(0)).contains(&partition) {
+            if !(0..count).contains(&partition) {
                 return Err(format!(
-                    "the group has assigned task {subtopology_id}_{partition}, which did not exist at the start. If \
-                     partitions were added to an input topic, start the application again"
+                    "the group has assigned task {subtopology_id}_{partition}, which did not exist at the \
+                     start. If partitions were added to an input topic, start the application again"
                 ));
             }
             tasks.insert(TaskId { subtopology, partition });

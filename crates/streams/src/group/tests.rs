@@ -43,7 +43,8 @@ fn member() -> Machine {
         task_counts: vec![3],
         poll_interval_max: at(300),
         start_timeout: at(60),
-        backoff: (at(1), at(2)),
+        backoff: at(1),
+        backoff_max: at(2),
     });
     assert_eq!(beat(&mut machine, 0, Ok(assigning(1, &[0, 1]))), (0, vec![]));
     let tasks = assigned(&mut machine, 0);
@@ -94,14 +95,14 @@ fn a_response_from_before_a_rejoin_is_ignored() {
 }
 
 #[test]
-fn after_a_lost_response_the_target_is_in_doubt_until_it_is_sent() {
+fn after_a_lost_response_the_target_may_be_outdated_until_it_is_sent() {
     let mut machine = member();
     beat(&mut machine, 5, Err(ClientFault::TimedOut { api: None }));
     assert_eq!(machine.due(), Some(at(6)));
     assert_eq!(beat(&mut machine, 6, Ok(plain(2))), (1, vec![0, 1]));
-    assert!(machine.is_in_doubt());
+    assert!(machine.may_be_outdated());
     beat(&mut machine, 11, Ok(assigning(2, &[0, 1])));
-    assert!(!machine.is_in_doubt());
+    assert!(!machine.may_be_outdated());
 }
 
 #[test]

@@ -1,5 +1,5 @@
-//! The topology in a heartbeat (Kafka: `StreamThread.initBrokerTopology`). Kafka refuses a member unless it equals the
-//! group's, including the order of each list.
+//! The topology in a heartbeat (Kafka: `StreamThread.initBrokerTopology`). Kafka refuses a member unless it
+//! equals the group's, including the order of each list.
 
 use klamm_base::sorting::{sort, sort_by, sort_by_key};
 use klamm_streams_task::Application;
@@ -10,13 +10,17 @@ use klamm_wire::streams_group_heartbeat::request::{
 
 use crate::settings::InternalTopics;
 
-/// Java always sends this one.
+/// The epoch of the topology. Java always sends 0.
 pub const EPOCH: i32 = 0;
 
 pub fn of(application: &Application, internal: &InternalTopics) -> Topology {
-    let all = application.plan.subtopologies.iter().enumerate().filter(|(_, it)| !it.is_global);
-    let mut subtopologies: Vec<Subtopology> =
-        all.map(|(number, it)| subtopology(application, internal, number, it)).collect();
+    let mut subtopologies: Vec<Subtopology> = Vec::new();
+    for (number, plan) in application.plan.subtopologies.iter().enumerate() {
+        if !plan.is_global {
+            subtopologies.push(subtopology(application, internal, number, plan));
+        }
+    }
+    // The ids are compared as text, so "10" comes before "2".
     sort_by(&mut subtopologies, &|one, other| one.subtopology_id.cmp(&other.subtopology_id));
     Topology { epoch: EPOCH, subtopologies }
 }
@@ -34,25 +38,12 @@ fn subtopology(
         topics.dedup();
         topics.into_iter()
     };
-    let info = |topic: TopicId| TopicInfo {
-        name: name(topic),
-        partitions: if let TopicKind::Repartition { partitions: Some(count) } = kind(topic) {
-            count
-        } else {
-            0
-        },
-        replication_factor: internal.replication_factor,
-        topic_configs: internal
-            .settings(kind(topic))
-            .into_iter()
-            .map(|(key, value)| KeyValue { key, value })
-            .collect(),
-    };
+    let info = |topic: TopicId| topic_info(application, internal, topic);
     let is_repartition = |topic: &TopicId| matches!(kind(*topic), TopicKind::Repartition { .. });
     let (repartitioned, inputs) = plan.sources.iter().map(|(_, topic)| *topic).partition(is_repartition);
     // Java also lists the input of a table that has no changelog of its own.
     let changelogs = plan.stores.iter().map(|store| application.store(*store).log.topic()).collect();
-    let mut found = Subtopology {
+    let mut subtopology = Subtopology {
         subtopology_id: number.to_string(),
         source_topics: sorted(inputs).map(name).collect(),
         source_topic_regex: Vec::new(),
@@ -61,26 +52,50 @@ fn subtopology(
         repartition_source_topics: sorted(repartitioned).map(info).collect(),
         copartition_groups: Vec::new(),
     };
-    let groups = copartitioned(application).into_iter();
-    found.copartition_groups = groups.filter_map(|names| indexes(&names, &found)).collect();
-    found
+    for names in copartitioned(application) {
+        if let Some(group) = copartition_group(&names, &subtopology) {
+            subtopology.copartition_groups.push(group);
+        }
+    }
+    subtopology
 }
 
-/// The sets of all subtopologies, in Java's order.
+fn topic_info(application: &Application, internal: &InternalTopics, topic: TopicId) -> TopicInfo {
+    let kind = application.plan.topics[topic.0].kind;
+    let partitions = match kind {
+        TopicKind::Repartition { partitions: Some(count) } => count,
+        // The coordinator derives the number.
+        _ => 0,
+    };
+    let settings = internal.settings(kind).into_iter();
+    TopicInfo {
+        name: application.topic(topic).to_string(),
+        partitions,
+        replication_factor: internal.replication_factor,
+        topic_configs: settings.map(|(key, value)| KeyValue { key, value }).collect(),
+    }
+}
+
+/// The sets of copartitioned topics of all subtopologies. Java keeps both the sets and their topics in a
+/// `HashSet`, whose order this repeats.
 fn copartitioned(application: &Application) -> Vec<Vec<&str>> {
-    let all = application.plan.subtopologies.iter().flat_map(|it| &it.copartitioned);
-    let mut groups: Vec<Vec<&str>> =
-        all.map(|set| set.iter().map(|it| &**application.topic(*it)).collect()).collect();
-    for names in &mut groups {
+    let mut groups: Vec<Vec<&str>> = Vec::new();
+    for set in application.plan.subtopologies.iter().flat_map(|subtopology| &subtopology.copartitioned) {
+        let mut names: Vec<&str> = set.iter().map(|topic| &**application.topic(*topic)).collect();
         let size = names.len();
-        sort(names);
-        sort_by_key(names, |name| bucket(hash_code(name), size));
+        // The second sort is stable, so names in the same bucket stay in alphabetical order.
+        sort(&mut names);
+        sort_by_key(&mut names, |name| bucket(hash_code(name), size));
+        groups.push(names);
     }
     let size = groups.iter().map(Vec::len).sum();
-    sort_by_key(&mut groups, |names| {
-        bucket(names.iter().fold(0, |sum, name| hash_code(name).wrapping_add(sum)), size)
-    });
+    sort_by_key(&mut groups, |names| bucket(set_hash_code(names), size));
     groups
+}
+
+/// Java: `Set.hashCode`, the sum of the hash codes of the elements.
+fn set_hash_code(names: &[&str]) -> u32 {
+    names.iter().map(|name| hash_code(name)).fold(0, u32::wrapping_add)
 }
 
 /// Java: `String.hashCode`, for ASCII.
@@ -90,11 +105,16 @@ fn hash_code(name: &str) -> u32 {
 
 /// The place of an element in a Java `HashSet` of this size. Kafka Streams sorts all lists except these.
 fn bucket(hash: u32, size: usize) -> usize {
-    (hash ^ (hash >> 16)) as usize % (size * 4).div_ceil(3).next_power_of_two().max(16)
+    // A table has at least 16 buckets, and doubles when it is more than three quarters full.
+    let buckets = (size * 4).div_ceil(3).next_power_of_two().max(16);
+    // Java: `HashMap.hash`.
+    let spread = hash ^ (hash >> 16);
+    spread as usize % buckets
 }
 
-/// `None` if the set belongs to another subtopology.
-fn indexes(names: &[&str], subtopology: &Subtopology) -> Option<CopartitionGroup> {
+/// Replaces the names with their indexes in the lists of the subtopology. `None` if the set belongs to
+/// another subtopology.
+fn copartition_group(names: &[&str], subtopology: &Subtopology) -> Option<CopartitionGroup> {
     let mut group = CopartitionGroup::default();
     for name in names {
         if let Some(index) = subtopology.source_topics.iter().position(|topic| topic == name) {

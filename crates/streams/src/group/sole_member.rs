@@ -1,7 +1,8 @@
 //! Lets one process at a time run an application that has no streams group (`group.protocol=none`).
 //!
-//! The process is the only member of a classic group, and all processes use one `group.instance.id` (KIP-345). So the
-//! coordinator gives the seat to the process that has joined last, and refuses the commits of all others.
+//! The process is the only member of a classic group, and all processes use one `group.instance.id`
+//! (KIP-345). So the coordinator accepts the process that has joined last, and refuses the commits of all
+//! others.
 //!
 //! | Response to a heartbeat | Reaction |
 //! |---|---|
@@ -33,12 +34,13 @@ const NAME: &str = "klamm-streams";
 /// With this type, tools show the lag of the group.
 const PROTOCOL_TYPE: &str = "consumer";
 const SESSION_MS: i32 = 45_000;
+/// Time between two heartbeats, and before a join is repeated.
 const INTERVAL: Duration = Duration::from_secs(1);
 /// Maximum time for leaving. After that, the session expires instead.
 pub(super) const LEAVE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Heartbeats are sent in the background until it leaves or is dropped.
-pub struct Seat {
+/// The membership of a process. Heartbeats are sent in the background until it leaves or is dropped.
+pub struct SoleMember {
     cluster: Cluster,
     pub(super) status: watch::Sender<Status>,
     heartbeats: AbortHandle,
@@ -46,33 +48,38 @@ pub struct Seat {
 
 #[derive(Clone)]
 pub(super) struct Status {
-    /// That of the last join; before the first, its generation is -1.
+    /// The membership of the last join. Before the first one, its generation is -1.
     pub member: GroupMetadata,
+    /// The last join has ended the session of an earlier process.
     pub has_replaced: bool,
     /// Why the application stops.
     pub failure: Option<String>,
 }
 
-struct Claim {
+/// The background task that joins the group and sends the heartbeats.
+struct Session {
     cluster: Cluster,
     member: GroupMetadata,
     subscription: Bytes,
     assignment: Bytes,
 }
 
-impl Seat {
-    /// Returns when earlier processes can no longer commit.
-    pub async fn take(settings: &Settings, prepared: &Prepared) -> Result<Seat> {
-        let claim = Claim::of(settings, prepared);
-        let status = Status { member: claim.member.clone(), has_replaced: false, failure: None };
-        let cluster = claim.cluster.clone();
+impl SoleMember {
+    /// Joins the group. When it returns, earlier processes can no longer commit.
+    pub async fn join(settings: &Settings, prepared: &Prepared) -> Result<SoleMember> {
+        let session = Session::new(settings, prepared);
+        let status = Status { member: session.member.clone(), has_replaced: false, failure: None };
+        let cluster = session.cluster.clone();
         let (status, mut changes) = watch::channel(status);
-        let heartbeats = background::runtime().spawn(claim.hold(status.clone())).abort_handle();
-        let seat = Seat { cluster, status, heartbeats };
-        // The seat has a sender, so the wait cannot fail.
+        let heartbeats = background::runtime().spawn(session.run(status.clone())).abort_handle();
+        let sole_member = SoleMember { cluster, status, heartbeats };
+        // The first change is the result of the join. `sole_member` has a sender, so the wait cannot fail.
         let _ = changes.changed().await;
-        let failure = seat.status.borrow().failure.clone();
-        failure.map_or(Ok(seat), |reason| Err(Error::new(ErrorKind::Cluster, reason)))
+        let failure = sole_member.status.borrow().failure.clone();
+        match failure {
+            Some(reason) => Err(Error::new(ErrorKind::Cluster, reason)),
+            None => Ok(sole_member),
+        }
     }
 
     /// Whether the session of an earlier process had not ended.
@@ -83,12 +90,16 @@ impl Seat {
     /// Empties the group, after the last commit. A failure is logged: the session then expires.
     pub async fn leave(&self) {
         self.heartbeats.abort();
-        let Status { member, failure: None, .. } = self.status.borrow().clone() else { return };
+        let Status { member, failure, .. } = self.status.borrow().clone();
+        if failure.is_some() {
+            return;
+        }
         let removal = groups::remove_member(&self.cluster, &member.group_id, &member.member_id, Some(NAME));
         let left = tokio::time::timeout(LEAVE_TIMEOUT, removal).await;
-        if let Err(fault) = left.unwrap_or(Err(ClientFault::TimedOut { api: None }))
-            && !matches!(fault.error_code(), Some(ErrorCode::UnknownMemberId | ErrorCode::FencedInstanceId))
-        {
+        let Err(fault) = left.unwrap_or(Err(ClientFault::TimedOut { api: None })) else { return };
+        let is_removed_already =
+            matches!(fault.error_code(), Some(ErrorCode::UnknownMemberId | ErrorCode::FencedInstanceId));
+        if !is_removed_already {
             tracing::warn!(
                 "The process has not left the group, which waits until its session expires: {fault}"
             );
@@ -96,25 +107,26 @@ impl Seat {
     }
 }
 
-impl Drop for Seat {
+impl Drop for SoleMember {
     fn drop(&mut self) {
         self.heartbeats.abort();
     }
 }
 
-impl Claim {
-    fn of(settings: &Settings, prepared: &Prepared) -> Claim {
-        let application = &prepared.application;
-        let sources =
-            application.plan.subtopologies.iter().filter(|it| !it.is_global).flat_map(|it| &it.sources);
-        let partitions = sources.flat_map(|&(_, topic)| {
-            let name = application.topic(topic);
-            (0..prepared.partitions[topic.0]).map(move |index| TopicPartition::new(name.clone(), index))
-        });
-        let partitions: BTreeSet<TopicPartition> = partitions.collect_by_inserting();
+impl Status {
+    fn has_joined(&self) -> bool {
+        self.member.generation_id >= 0
+    }
+}
+
+impl Session {
+    fn new(settings: &Settings, prepared: &Prepared) -> Session {
+        let inputs = prepared.input_partitions().into_iter();
+        let partitions: BTreeSet<TopicPartition> =
+            inputs.map(|(_, partition)| partition).collect_by_inserting();
         let topics = partitions.iter().map(|partition| partition.topic.to_string()).collect_by_inserting();
         let outside = GroupMetadata::outside(&settings.application_id);
-        Claim {
+        Session {
             cluster: settings.clients.main.cluster("member"),
             member: GroupMetadata { group_instance_id: Some(NAME.to_owned()), ..outside },
             subscription: Subscription { topics, generation_id: -1, ..Subscription::default() }.encode(),
@@ -122,34 +134,36 @@ impl Claim {
         }
     }
 
-    /// Returns when it has reported a failure.
-    async fn hold(mut self, status: watch::Sender<Status>) {
+    /// Joins the group and stays in it. Returns when it has reported a failure.
+    async fn run(mut self, status: watch::Sender<Status>) {
         let mut is_member = false;
         let mut log = RepeatedFaultLog::default();
         let fault = loop {
-            let result = if is_member { self.beat().await } else { self.join(&status).await };
-            match result.map_err(|fault| (fault.error_code(), fault)) {
+            let result = if is_member { self.heartbeat().await } else { self.join(&status).await };
+            match result {
                 Ok(()) => {
                     is_member = true;
                     log.end();
                 }
-                Err((Some(ErrorCode::RebalanceInProgress | ErrorCode::IllegalGeneration), _)) => {
-                    is_member = false
-                }
-                Err((Some(ErrorCode::UnknownMemberId), _)) => {
-                    is_member = false;
-                    self.member.member_id.clear();
-                }
-                Err((_, fault)) if fault.is_retriable() && status.borrow().member.generation_id >= 0 => {
-                    log.report(format!("A heartbeat has failed: {fault}"), false);
-                }
-                Err((_, fault)) => break fault,
+                Err(fault) => match fault.error_code() {
+                    Some(ErrorCode::RebalanceInProgress | ErrorCode::IllegalGeneration) => is_member = false,
+                    Some(ErrorCode::UnknownMemberId) => {
+                        is_member = false;
+                        self.member.member_id.clear();
+                    }
+                    // A running application waits for the cluster, but a start fails without it.
+                    _ if fault.is_retriable() && status.borrow().has_joined() => {
+                        log.report(format!("A heartbeat has failed: {fault}"), false);
+                    }
+                    _ => break fault,
+                },
             }
             tokio::time::sleep(INTERVAL).await;
         };
         status.send_modify(|status| status.failure = Some(explain(&self.member.group_id, &fault)));
     }
 
+    /// Sends JoinGroup and SyncGroup, in which the process assigns all partitions to itself.
     async fn join(&mut self, status: &watch::Sender<Status>) -> Result<(), ClientFault> {
         let GroupMetadata { group_id, member_id, group_instance_id, .. } = self.member.clone();
         let join = JoinGroupRequest {
@@ -167,13 +181,16 @@ impl Claim {
         };
         let cluster = &self.cluster;
         let kind = CoordinatorType::Group;
-        let joined = cluster.send_to_coordinator(kind, &group_id, &join, |it| it.error_code).await?;
+        let joined =
+            cluster.send_to_coordinator(kind, &group_id, &join, |response| response.error_code).await?;
         ClientFault::check(joined.error_code, None)?;
         // A group of KIP-848 accepts classic members beside its own, and has no leader.
         if joined.leader.is_empty() {
             groups::remove_member(cluster, &group_id, &joined.member_id, Some(NAME)).await?;
             return Err(ClientFault::refused(ErrorCode::InconsistentGroupProtocol));
         }
+        // A static member that replaces the leader is told to skip the assignment (KIP-814). Older brokers
+        // name its predecessor as the leader instead.
         let has_replaced = joined.skip_assignment || joined.leader != joined.member_id;
         let generation_id = joined.generation_id;
         let member_id = joined.member_id;
@@ -189,29 +206,34 @@ impl Claim {
             protocol_name: Some(NAME.to_owned()),
             assignments: vec![SyncGroupRequestAssignment { member_id, assignment }],
         };
-        let synced = cluster.send_to_coordinator(kind, &group_id, &sync, |it| it.error_code).await?;
+        let synced =
+            cluster.send_to_coordinator(kind, &group_id, &sync, |response| response.error_code).await?;
         ClientFault::check(synced.error_code, None)?;
         status.send_replace(Status { member: self.member.clone(), has_replaced, failure: None });
         Ok(())
     }
 
-    async fn beat(&self) -> Result<(), ClientFault> {
+    async fn heartbeat(&self) -> Result<(), ClientFault> {
         let GroupMetadata { group_id, generation_id, member_id, group_instance_id } = self.member.clone();
         let request = HeartbeatRequest { group_id, generation_id, member_id, group_instance_id };
         let kind = CoordinatorType::Group;
-        let response =
-            self.cluster.send_to_coordinator(kind, &request.group_id, &request, |it| it.error_code);
-        ClientFault::check(response.await?.error_code, None)
+        let cluster = &self.cluster;
+        let response = cluster
+            .send_to_coordinator(kind, &request.group_id, &request, |response| response.error_code)
+            .await?;
+        ClientFault::check(response.error_code, None)
     }
 }
 
+/// The message for a fault that ends the membership, with the remedy if one is known.
 fn explain(group_id: &str, fault: &ClientFault) -> String {
     match fault.error_code() {
         Some(ErrorCode::FencedInstanceId) => {
             format!("another process has taken over {group_id}, and group.protocol=none allows only one")
         }
         Some(ErrorCode::InconsistentGroupProtocol | ErrorCode::GroupIdNotFound) => format!(
-            "group {group_id} has members of another kind; stop them before a start with group.protocol=none ({fault})"
+            "group {group_id} has members of another kind; stop them before a start with group.protocol=none \
+             ({fault})"
         ),
         _ => format!("cannot be a member of group {group_id}: {fault}"),
     }
