@@ -7,13 +7,13 @@ use klamm_streams_task::plan::{StoreId, StoreLog};
 use klamm_streams_task::{Application, Fault, InputRecord, Restorer, Storage};
 
 use super::extent::Extent;
-use super::survey::{Found, Role};
+use super::survey::{Role, TaskSurvey};
 
 pub struct Changelog {
     pub store: StoreId,
     pub storage: Arc<dyn Storage>,
     pub partition: TopicPartition,
-    /// Received, and not applied yet.
+    /// The records that were received, and are not applied yet.
     pub records: Vec<InputRecord>,
     restorer: Restorer,
     delete_retention_ms: Option<i64>,
@@ -21,6 +21,7 @@ pub struct Changelog {
     pub is_source: bool,
     /// The offset of the next record that is needed.
     position: i64,
+    /// The offset at which the store is complete, according to the last survey.
     end: i64,
     /// The time at which `end` was read, until the checkpoint has it.
     end_at_ms: Option<i64>,
@@ -30,55 +31,62 @@ impl Changelog {
     /// Discards the local state if the log cannot complete it.
     pub fn open(
         application: &Arc<Application>,
-        (store, partition): (StoreId, i32),
+        store: StoreId,
+        partition: i32,
         storage: Arc<dyn Storage>,
         delete_retention_ms: Option<i64>,
-        found: &Found,
+        survey: &TaskSurvey,
     ) -> Result<Changelog, Fault> {
         let log = application.store(store).log;
-        let extent = extent_of(found, store);
-        let topic_id = found.topics[&log.topic()].id;
+        let extent = extent_of(survey, store);
+        let topic_id = survey.topics[&log.topic()].id;
         let mut restorer = Restorer::open(application.clone(), store, storage.clone(), topic_id)?;
-        let unused_ms = found.at_ms.saturating_sub(restorer.checkpoint().current_at_ms);
-        if let Some(reason) = extent.objection(restorer.checkpoint().position, unused_ms, delete_retention_ms)
-        {
+        let unused_ms = survey.at_ms.saturating_sub(restorer.checkpoint().current_at_ms);
+        let position = restorer.checkpoint().position;
+        if let Some(reason) = extent.reason_to_discard(position, unused_ms, delete_retention_ms) {
             restorer.clear(&format!("in partition {partition} {reason}"))?;
         }
         if restorer.checkpoint().position == 0 {
             // An empty store misses no deletion that is older than this.
-            restorer.apply(&[], 0, Some(found.at_ms))?;
+            restorer.apply(&[], 0, Some(survey.at_ms))?;
         }
+        // The end of a source is its committed offset, which can be before the start of the log.
+        let first_offset = extent.start.min(extent.end);
         let mut changelog = Changelog {
             store,
             storage,
             partition: TopicPartition::new(application.topic(log.topic()).clone(), partition),
             records: Vec::new(),
-            position: restorer.checkpoint().position.max(extent.start.min(extent.end)),
+            position: restorer.checkpoint().position.max(first_offset),
             restorer,
             delete_retention_ms,
             is_source: matches!(log, StoreLog::Source(_)),
             end: 0,
             end_at_ms: None,
         };
-        changelog.aim(found);
+        changelog.set_target(survey);
         Ok(changelog)
     }
 
     /// Takes the end and the committed times of a survey.
-    pub fn aim(&mut self, found: &Found) {
-        found.inputs.iter().for_each(|input| self.restorer.learn_committed(&input.metadata));
-        self.restorer.learn_time(found.at_ms);
-        self.end = extent_of(found, self.store).end;
-        self.end_at_ms = Some(found.at_ms);
+    pub fn set_target(&mut self, survey: &TaskSurvey) {
+        for input in &survey.inputs {
+            self.restorer.learn_committed(&input.metadata);
+        }
+        self.restorer.learn_time(survey.at_ms);
+        self.end = extent_of(survey, self.store).end;
+        self.end_at_ms = Some(survey.at_ms);
     }
 
-    /// Whether a standby task may continue after a later survey. It can have read beyond the end that the survey has.
-    pub fn may_continue(&self, found: &Found) -> bool {
-        let checkpoint = self.restorer.checkpoint();
-        let extent = extent_of(found, self.store);
-        let end = if self.is_source { extent.end } else { extent.end.max(self.position) };
-        let unused_ms = found.at_ms.saturating_sub(checkpoint.current_at_ms);
-        Extent { end, ..extent }.objection(self.position, unused_ms, self.delete_retention_ms).is_none()
+    /// Whether a standby task may keep its state after a later survey.
+    pub fn may_continue(&self, survey: &TaskSurvey) -> bool {
+        let mut extent = extent_of(survey, self.store);
+        if !self.is_source {
+            // The task continues to read during a survey, so it can be beyond the end that the survey has.
+            extent.end = extent.end.max(self.position);
+        }
+        let unused_ms = survey.at_ms.saturating_sub(self.restorer.checkpoint().current_at_ms);
+        extent.reason_to_discard(self.position, unused_ms, self.delete_retention_ms).is_none()
     }
 
     pub fn position(&self) -> i64 {
@@ -89,17 +97,21 @@ impl Changelog {
         (self.end - self.position).max(0) as u64
     }
 
+    /// Whether the consumer should fetch this log. A standby task follows a changelog beyond its known end,
+    /// but not a source, whose later records the active task has not committed.
     pub fn is_read(&self, role: Role) -> bool {
         self.position < self.end || (role == Role::Standby && !self.is_source)
     }
 
-    /// Applies the received records, and returns their number. The consumer's `position` decides about the end, because
-    /// markers, compaction and retention leave offsets without records.
+    /// Applies the received records, and returns their number. The consumer's `position` decides about the
+    /// end, because markers, compaction and retention leave offsets without records.
     pub fn apply(&mut self, position: Option<i64>) -> Result<u64, Fault> {
         let limit = if self.is_source { self.end } else { i64::MAX };
         let position = position.map_or(self.position, |position| position.min(limit));
-        let current_at_ms = self.end_at_ms.take_if(|_| position >= self.end);
-        let records = &self.records[..self.records.partition_point(|record| record.offset < limit)];
+        // The state was current at the time of the survey only if it has reached the end of that survey.
+        let current_at_ms = if position >= self.end { self.end_at_ms.take() } else { None };
+        let before_limit = self.records.partition_point(|record| record.offset < limit);
+        let records = &self.records[..before_limit];
         if position > self.position || current_at_ms.is_some() {
             self.restorer.apply(records, position, current_at_ms)?;
             self.position = position;
@@ -110,8 +122,11 @@ impl Changelog {
     }
 }
 
-fn extent_of(found: &Found, store: StoreId) -> Extent {
-    found.logs.iter().find(|(known, _)| *known == store).map(|(_, extent)| *extent).unwrap_or_default()
+fn extent_of(survey: &TaskSurvey, store: StoreId) -> Extent {
+    match survey.logs.iter().find(|(known, _)| *known == store) {
+        Some((_, extent)) => *extent,
+        None => Extent::default(),
+    }
 }
 
 #[cfg(test)]
@@ -119,7 +134,7 @@ mod tests {
     use klamm_streams_task::Options;
     use klamm_streams_task::storage::{MemoryStorage, View};
 
-    use super::super::extent::Shape;
+    use super::super::extent::TopicMetadata;
     use super::*;
     use crate::data::{Store, Topic};
     use crate::dsl::builder::Builder;
@@ -142,15 +157,22 @@ mod tests {
             }
         }
 
-        fn found(&self, start: i64, end: i64, at_ms: i64) -> Found {
+        fn survey(&self, start: i64, end: i64, at_ms: i64) -> TaskSurvey {
             let topics =
-                [(self.application.store(STORE).log.topic(), Shape { id: None, partitions: 1 })].into();
-            Found { inputs: Vec::new(), logs: vec![(STORE, Extent { start, end })], topics, at_ms, resets: 0 }
+                [(self.application.store(STORE).log.topic(), TopicMetadata { id: None, partitions: 1 })]
+                    .into();
+            TaskSurvey {
+                inputs: Vec::new(),
+                logs: vec![(STORE, Extent { start, end })],
+                topics,
+                at_ms,
+                resets: 0,
+            }
         }
 
         fn open(&self, start: i64, end: i64, at_ms: i64) -> Changelog {
-            let found = self.found(start, end, at_ms);
-            Changelog::open(&self.application, (STORE, 0), self.storage.clone(), Some(100), &found).unwrap()
+            let survey = self.survey(start, end, at_ms);
+            Changelog::open(&self.application, STORE, 0, self.storage.clone(), Some(100), &survey).unwrap()
         }
 
         fn has(&self, offset: i64) -> bool {
@@ -186,7 +208,7 @@ mod tests {
         let mut changelog = site.open(0, 2, 0);
         assert_eq!(read(&mut changelog, &[1, 2, 3], 4), 1);
         assert_eq!((changelog.position(), site.has(1), site.has(2)), (2, true, false));
-        assert!(!changelog.is_read(Role::Standby) && !changelog.may_continue(&site.found(0, 1, 0)));
+        assert!(!changelog.is_read(Role::Standby) && !changelog.may_continue(&site.survey(0, 1, 0)));
         assert_eq!((site.open(0, 1, 0).position(), site.has(1)), (0, false));
     }
 
@@ -196,9 +218,9 @@ mod tests {
         read(&mut site.open(0, 9, 1000), &[1], 2);
         let mut changelog = site.open(0, 9, 1090);
         read(&mut changelog, &[2], 3);
-        assert!(site.has(1) && !changelog.may_continue(&site.found(0, 12, 1101)));
+        assert!(site.has(1) && !changelog.may_continue(&site.survey(0, 12, 1101)));
         read(&mut changelog, &[], 9);
-        assert!(changelog.may_continue(&site.found(0, 12, 1101)));
+        assert!(changelog.may_continue(&site.survey(0, 12, 1101)));
         assert_eq!((site.open(0, 12, 1191).position(), site.has(1)), (0, false));
     }
 }

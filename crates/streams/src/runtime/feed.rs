@@ -17,29 +17,33 @@ const BUFFER_RECORDS: usize = 10_000;
 /// Number of bytes in the buffer of an input at which no more are requested.
 const BUFFER_BYTES: usize = 4 << 20;
 
-/// A task with what its owner keeps for it.
-pub struct Fed<T> {
+/// A task that gets its records from a [`Feed`].
+pub struct FedTask<T> {
     pub task: Task,
     pub inputs: Vec<Input>,
-    pub owner: T,
+    /// What the owner of the feed keeps as long as the task, such as its lease.
+    pub attachment: T,
 }
 
+/// A partition that a task reads.
 pub struct Input {
     pub assigned: Assigned,
     pub partition: TopicPartition,
     /// The offset after all that the task has received.
     pub position: i64,
+    /// Number of offsets between `position` and the readable end, if that is known.
     lag: Option<i64>,
+    /// The consumer requests no records, because the task's buffer is full.
     is_held: bool,
 }
 
 pub struct Feed<T> {
     consumer: Consumer,
-    pub tasks: Vec<Fed<T>>,
+    pub tasks: Vec<FedTask<T>>,
     /// The index of each partition's task and input.
     routes: SortedMap<TopicPartition, (usize, usize)>,
-    /// The records of tasks that were removed.
-    earlier: RecordCounts,
+    /// The counts of the tasks that were removed.
+    removed_counts: RecordCounts,
 }
 
 fn input_record(record: ConsumedRecord) -> InputRecord {
@@ -47,30 +51,35 @@ fn input_record(record: ConsumedRecord) -> InputRecord {
     InputRecord { offset, timestamp_ms, key, value, headers: headers.into() }
 }
 
-/// Takes up to `max.poll.records` records, and finds the place for each run of one partition's records once.
+/// Passes up to `max.poll.records` records to `accept`, each with the place that `routes` has for it.
 pub fn route<P: Copy>(
     consumer: &mut Consumer,
     routes: &SortedMap<TopicPartition, P>,
     mut accept: impl FnMut(P, InputRecord),
 ) {
+    // The records of a partition follow each other, so only the first of them needs a lookup.
     let mut last: Option<(TopicPartition, P)> = None;
     consumer.drain(consumer.options().max_poll_records, &mut |record| {
-        let from = &record.partition;
         let place = match &last {
-            Some((last, place))
-                if last.partition == from.partition && Arc::ptr_eq(&last.topic, &from.topic) =>
-            {
-                *place
+            Some((partition, place)) if is_clone_of(partition, &record.partition) => *place,
+            _ => {
+                let place = routes[&record.partition];
+                last = Some((record.partition.clone(), place));
+                place
             }
-            _ => last.insert((from.clone(), routes[from])).1,
         };
         accept(place, input_record(record));
     });
 }
 
-impl<T> Fed<T> {
+/// Compares the addresses of the names, which costs less for each record than their bytes.
+fn is_clone_of(one: &TopicPartition, other: &TopicPartition) -> bool {
+    one.partition == other.partition && Arc::ptr_eq(&one.topic, &other.topic)
+}
+
+impl<T> FedTask<T> {
     /// Each input must have an offset.
-    pub fn new(application: &Application, task: Task, assigned: Vec<Assigned>, owner: T) -> Fed<T> {
+    pub fn new(application: &Application, task: Task, assigned: Vec<Assigned>, attachment: T) -> FedTask<T> {
         let inputs = assigned.into_iter().map(|assigned| Input {
             partition: TopicPartition::new(application.topic(assigned.topic).clone(), assigned.partition),
             position: assigned.committed.unwrap_or(0),
@@ -78,7 +87,7 @@ impl<T> Fed<T> {
             lag: None,
             is_held: false,
         });
-        Fed { task, inputs: inputs.collect(), owner }
+        FedTask { task, inputs: inputs.collect(), attachment }
     }
 
     /// Whether the task has processed all that it has received.
@@ -86,12 +95,21 @@ impl<T> Fed<T> {
         self.task.first_timestamp().is_none()
     }
 
+    /// Number of offsets that the task has not processed; `None` if the lag of an input is not known.
+    fn lag(&self) -> Option<u64> {
+        let mut total = 0;
+        for (index, input) in self.inputs.iter().enumerate() {
+            let not_received = input.lag?;
+            let (buffered, _) = self.task.buffered(index);
+            total += not_received as u64 + buffered as u64;
+        }
+        Some(total)
+    }
+
     fn statistics(&self, phase: TaskPhase) -> TaskStatistics {
-        let lag =
-            |(index, input): (usize, &Input)| Some(input.lag? as u64 + self.task.buffered(index).0 as u64);
         TaskStatistics {
             records: RecordCounts::of(self.task.counts()),
-            lag: self.inputs.iter().enumerate().map(lag).sum(),
+            lag: self.lag(),
             stream_time: Some(self.task.stream_time()).filter(|time| *time != NO_TIME),
             ..TaskStatistics::new(self.task.id(), phase)
         }
@@ -100,12 +118,15 @@ impl<T> Fed<T> {
 
 impl<T> Feed<T> {
     pub fn new(consumer: Consumer) -> Feed<T> {
-        let routes = SortedMap::new();
-        let earlier = RecordCounts::default();
-        Feed { consumer, tasks: Vec::new(), routes, earlier }
+        Feed {
+            consumer,
+            tasks: Vec::new(),
+            routes: SortedMap::new(),
+            removed_counts: RecordCounts::default(),
+        }
     }
 
-    pub fn add(&mut self, tasks: Vec<Fed<T>>) {
+    pub fn add(&mut self, tasks: Vec<FedTask<T>>) {
         if !tasks.is_empty() {
             self.tasks.extend(tasks);
             self.assign();
@@ -113,18 +134,24 @@ impl<T> Feed<T> {
     }
 
     /// The consumer forgets the other tasks at once, so that their successors begin at their own offsets.
-    pub fn retain(&mut self, is_kept: &dyn Fn(&Fed<T>) -> bool) {
+    pub fn retain(&mut self, is_kept: &dyn Fn(&FedTask<T>) -> bool) {
         for removed in self.tasks.extract_if(.., |fed| !is_kept(fed)) {
-            self.earlier.add(RecordCounts::of(removed.task.counts()));
+            self.removed_counts.add(RecordCounts::of(removed.task.counts()));
         }
         self.assign();
     }
 
+    pub fn clear(&mut self) {
+        self.retain(&|_| false);
+    }
+
+    /// Updates the routes and the partitions of the consumer after a change of the tasks.
     fn assign(&mut self) {
         self.routes.clear();
         for (task, fed) in self.tasks.iter().enumerate() {
-            let inputs = fed.inputs.iter().enumerate();
-            self.routes.extend(inputs.map(|(index, input)| (input.partition.clone(), (task, index))));
+            for (index, input) in fed.inputs.iter().enumerate() {
+                self.routes.insert(input.partition.clone(), (task, index));
+            }
         }
         let inputs = self.tasks.iter().flat_map(|fed| &fed.inputs);
         self.consumer.assign(inputs.map(|input| (input.partition.clone(), StartAt::Offset(input.position))));
@@ -154,13 +181,15 @@ impl<T> Feed<T> {
         Ok(has_records)
     }
 
-    /// Records stay in a buffer while their task waits for another input.
+    /// Stops the fetches for inputs whose buffers are full, and resumes the others. Records stay in a buffer
+    /// while their task waits for another input.
     fn hold_full_inputs(&mut self) {
         for fed in &mut self.tasks {
             for (index, input) in fed.inputs.iter_mut().enumerate() {
                 let (records, bytes) = fed.task.buffered(index);
                 let is_full = records > BUFFER_RECORDS || bytes > BUFFER_BYTES;
-                if std::mem::replace(&mut input.is_held, is_full) != is_full {
+                if input.is_held != is_full {
+                    input.is_held = is_full;
                     self.consumer.hold(&input.partition, is_full);
                 }
             }
@@ -183,8 +212,10 @@ impl<T> Feed<T> {
     /// The records of all tasks so far, and the current tasks.
     pub fn statistics(&self, phase: TaskPhase) -> (RecordCounts, Vec<TaskStatistics>) {
         let tasks: Vec<TaskStatistics> = self.tasks.iter().map(|fed| fed.statistics(phase)).collect();
-        let mut total = self.earlier;
-        tasks.iter().for_each(|task| total.add(task.records));
+        let mut total = self.removed_counts;
+        for task in &tasks {
+            total.add(task.records);
+        }
         (total, tasks)
     }
 }

@@ -1,7 +1,7 @@
 //! Holds back the bytes of a producer after a deadline.
 //!
-//! A process can be paused at any instruction. The gate reads the clock right before each write to a socket, so records
-//! that were accepted with a proof of membership do not leave once that proof is old.
+//! A process can be paused at any instruction. The gate reads the clock right before each write to a socket,
+//! so records that were accepted with a proof of membership do not leave once that proof is old.
 
 use std::io::{self, IoSlice};
 use std::pin::Pin;
@@ -18,16 +18,20 @@ pub struct Gate(Arc<Mutex<Opening>>);
 
 #[derive(Default)]
 struct Opening {
+    /// The time at which the gate closes; `None` if it stays open.
     until: Option<Instant>,
+    /// The connections that wait until it opens again.
     waiting: Vec<Waker>,
 }
 
 impl Gate {
-    /// `None`: without a limit.
+    /// Lets bytes pass until this time, or without a limit if it is `None`.
     pub fn open(&self, until: Option<Instant>) {
         let mut opening = self.opening();
         opening.until = until;
-        opening.waiting.drain(..).for_each(Waker::wake);
+        for waker in opening.waiting.drain(..) {
+            waker.wake();
+        }
     }
 
     /// Puts the gate into the connections of `inner`, or else into those of TCP.
@@ -43,6 +47,7 @@ impl Gate {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Is ready while the gate is open. Otherwise the next [`Gate::open`] wakes the caller.
     pub fn poll_open(&self, context: &Context<'_>) -> Poll<()> {
         let mut opening = self.opening();
         if opening.until.is_none_or(|until| Instant::now() < until) {
@@ -68,7 +73,8 @@ impl Connector for GatedConnector {
                 Some(inner) => inner.connect(address).await?,
                 None => {
                     let socket = connect_tcp(address, &self.options).await.map_err(cause_of)?;
-                    // Otherwise the system sends the rest of a closed socket when the network returns, minutes later.
+                    // Otherwise the system sends the rest of a closed socket when the network returns,
+                    // minutes later.
                     socket.set_zero_linger()?;
                     Box::new(socket)
                 }
@@ -78,7 +84,7 @@ impl Connector for GatedConnector {
     }
 }
 
-/// The caller adds the address again.
+/// Removes the address from a fault, because the caller of a connector adds it again.
 fn cause_of(fault: ClientFault) -> io::Error {
     match fault {
         ClientFault::Unreachable { source, .. } | ClientFault::Unresolvable { source, .. } => {
@@ -88,6 +94,7 @@ fn cause_of(fault: ClientFault) -> io::Error {
     }
 }
 
+/// A connection whose writes wait while the gate is closed.
 struct Gated {
     gate: Gate,
     stream: Box<dyn Transport>,

@@ -14,29 +14,31 @@ use klamm_streams_task::storage::Checkpoint;
 use klamm_streams_task::task::{Assigned, TaskId};
 use klamm_streams_task::{Outbox, Restorer, Storage, Task};
 
-use super::extent::{self, Extent, Shape};
-use super::feed::{Fed, Feed};
+use super::extent::{self, Extent, TopicMetadata};
+use super::feed::{FedTask, Feed};
 use super::interruption::{Interruption, Outcome};
 use super::process::Process;
-use super::stall::{self, Series};
+use super::stall::{self, FaultSeries};
 use super::statistics::TaskPhase;
 use crate::error::{Error, ErrorKind, Result};
 
+/// Time until the tables are opened again after a fault.
 const FAILURE_PAUSE: Duration = Duration::from_secs(1);
 /// Time without a fault that counts as progress.
-const CALM: Duration = Duration::from_secs(30);
+const PROGRESS_AFTER: Duration = Duration::from_secs(30);
 
 type Extents = SortedMap<TopicPartition, Extent>;
 
 /// What a task had when it began.
 struct Beginning {
+    /// The table counts as loaded when it has reached these ends.
     extents: Extents,
     /// Its checkpoints keep this time until it is at the ends: the rest of the log can still lose deletions.
     current_at_ms: i64,
 }
 
-fn is_at_ends(fed: &Fed<Beginning>) -> bool {
-    fed.inputs.iter().all(|it| it.position >= fed.owner.extents[&it.partition].end)
+fn is_at_ends(fed: &FedTask<Beginning>) -> bool {
+    fed.inputs.iter().all(|input| input.position >= fed.attachment.extents[&input.partition].end)
 }
 
 struct Globals {
@@ -45,7 +47,7 @@ struct Globals {
     feed: Feed<Beginning>,
     /// Tasks may read the tables.
     is_loaded: bool,
-    refusals: Series,
+    refusals: FaultSeries,
 }
 
 pub async fn run(process: Arc<Process>) {
@@ -53,17 +55,22 @@ pub async fn run(process: Arc<Process>) {
     let cluster = client.cluster("global-consumer");
     let consumer = Consumer::new(cluster.with_own_connections(), client.options.clone());
     let feed = Feed::new(consumer);
-    let mut globals =
-        Globals { process: process.clone(), cluster, feed, is_loaded: false, refusals: Series::default() };
+    let mut globals = Globals {
+        process: process.clone(),
+        cluster,
+        feed,
+        is_loaded: false,
+        refusals: FaultSeries::default(),
+    };
     let work = async {
         loop {
             let began = Instant::now();
             let Err(fault) = globals.follow().await;
-            match globals.count(fault, began) {
+            match globals.count_fault(fault, began) {
                 Ok(cause) => tracing::warn!("The global tables return to their checkpoints: {cause}"),
                 Err(error) => return process.fail(error),
             }
-            globals.feed.retain(&|_| false);
+            globals.feed.clear();
             tokio::time::sleep(FAILURE_PAUSE).await;
         }
     };
@@ -74,25 +81,29 @@ pub async fn run(process: Arc<Process>) {
 }
 
 impl Globals {
-    /// Returns the cause of a fault after which the thread continues.
-    fn count(&mut self, fault: Interruption, began: Instant) -> Result<String> {
+    /// Returns the cause if the thread can continue. Fails if the fault is fatal or has repeated too long.
+    /// `began` is the start of the attempt that has failed.
+    fn count_fault(&mut self, fault: Interruption, began: Instant) -> Result<String> {
         let limit = self.process.settings.task_timeout;
-        match &fault {
-            _ if began.elapsed() >= CALM => self.refusals.end(),
-            Interruption::Refused(cause) if self.refusals.is_endless(Instant::now(), limit) => {
-                return Err(stall::endless("the thread of the global tables", limit, cause));
-            }
-            _ => {}
+        if began.elapsed() >= PROGRESS_AFTER {
+            self.refusals.end();
+        } else if let Interruption::Refused(cause) = &fault
+            && self.refusals.is_endless(Instant::now(), limit)
+        {
+            return Err(stall::endless("the thread of the global tables", limit, cause));
         }
         fault.cause()
     }
 
+    /// Opens the tables at their checkpoints, and applies the records of their topics until a fault occurs.
     async fn follow(&mut self) -> Outcome<Infallible> {
-        // The outbox stays empty: global tables have no results and no dead letters.
         let process = self.process.clone();
+        // The outbox stays empty: global tables have no results and no dead letters.
         let mut outbox = Outbox::default();
-        let subtopologies = process.application.plan.subtopologies.iter().enumerate();
-        for (subtopology, _) in subtopologies.filter(|(_, it)| it.is_global) {
+        for (subtopology, plan) in process.application.plan.subtopologies.iter().enumerate() {
+            if !plan.is_global {
+                continue;
+            }
             let mut fed = self.open(subtopology).await?;
             fed.task.start(now_ms(), &mut outbox)?;
             self.feed.add(vec![fed]);
@@ -100,7 +111,7 @@ impl Globals {
         loop {
             let has_received = self.feed.receive()?;
             for fed in &mut self.feed.tasks {
-                let current_at_ms = if is_at_ends(fed) { now_ms() } else { fed.owner.current_at_ms };
+                let current_at_ms = if is_at_ends(fed) { now_ms() } else { fed.attachment.current_at_ms };
                 let task = &mut fed.task;
                 while task.process(usize::MAX, now_ms(), &mut outbox)? > 0 {}
                 if task.needs_commit() {
@@ -109,12 +120,11 @@ impl Globals {
                 }
             }
             self.report();
-            match has_received {
-                true => {
-                    self.refusals.end();
-                    tokio::task::yield_now().await;
-                }
-                false => self.feed.responded().await,
+            if has_received {
+                self.refusals.end();
+                tokio::task::yield_now().await;
+            } else {
+                self.feed.responded().await;
             }
         }
     }
@@ -122,69 +132,74 @@ impl Globals {
     fn report(&mut self) {
         self.is_loaded |= self.feed.tasks.iter().all(is_at_ends);
         let (records, tasks) = self.feed.statistics(TaskPhase::Global);
-        self.process.board.send_modify(|board| {
-            board.global.records = records;
-            board.global.tasks = tasks;
-            board.are_globals_loaded = self.is_loaded;
+        self.process.status.send_modify(|status| {
+            status.global.records = records;
+            status.global.tasks = tasks;
+            status.are_globals_loaded = self.is_loaded;
         });
     }
 
-    async fn open(&self, subtopology: usize) -> Outcome<Fed<Beginning>> {
+    /// Creates the task of a global table, which reads all partitions of its topic.
+    async fn open(&self, subtopology: usize) -> Outcome<FedTask<Beginning>> {
         let process = &self.process;
         let application = &self.process.application;
         let plan = &application.plan.subtopologies[subtopology];
         let topics: Vec<TopicId> = plan.sources.iter().map(|(_, topic)| *topic).collect();
-        let shapes = extent::shapes(&self.cluster, &process.prepared, &topics).await?;
-        shapes.iter().try_for_each(|(topic, shape)| process.check_topic(*topic, *shape))?;
-        let inputs =
-            shapes.iter().flat_map(|(topic, shape)| (0..shape.partitions).map(|index| (*topic, index)));
-        let inputs: Vec<(TopicId, TopicPartition)> = inputs
-            .map(|(topic, index)| (topic, TopicPartition::new(application.topic(topic).clone(), index)))
-            .collect();
+        let topic_metadata = extent::topic_metadata(&self.cluster, &process.prepared, &topics).await?;
+        let mut inputs: Vec<(TopicId, TopicPartition)> = Vec::new();
+        for (&topic, &current) in &topic_metadata {
+            process.check_topic(topic, current)?;
+            for index in 0..current.partitions {
+                inputs.push((topic, TopicPartition::new(application.topic(topic).clone(), index)));
+            }
+        }
         let partitions: BTreeSet<TopicPartition> =
-            inputs.iter().map(|it| it.1.clone()).collect_by_inserting();
+            inputs.iter().map(|(_, partition)| partition.clone()).collect_by_inserting();
         let extents = extent::extents(&self.cluster, &partitions).await?;
         let mut checkpoints = Vec::new();
         for (store, storage) in process.globals.iter().filter(|(store, _)| plan.stores.contains(store)) {
-            checkpoints.push(self.checkpoint(*store, storage, &shapes, &extents)?);
+            checkpoints.push(self.checkpoint(*store, storage, &topic_metadata, &extents)?);
         }
-        let assigned = inputs.iter().map(|(topic, partition)| {
-            let offset = checkpoints.iter().map(|it| offset_in(it, partition)).min().unwrap_or(0);
-            let committed = Some(offset.max(extents[partition].start));
-            Assigned {
+        let mut assigned = Vec::new();
+        for (topic, partition) in &inputs {
+            let offsets = checkpoints.iter().map(|checkpoint| offset_in(checkpoint, partition));
+            let offset = offsets.min().unwrap_or(0);
+            assigned.push(Assigned {
                 topic: *topic,
                 partition: partition.partition,
-                committed,
+                committed: Some(offset.max(extents[partition].start)),
                 metadata: Metadata::default(),
-            }
-        });
-        let assigned = assigned.collect::<Vec<_>>();
+            });
+        }
         let id = TaskId { subtopology, partition: 0 };
         let task =
             Task::new(application.clone(), process.operators.clone(), id, &assigned, &process.globals)?;
-        let current_at_ms = checkpoints.iter().map(|it| it.current_at_ms).min().unwrap_or(0);
-        Ok(Fed::new(application, task, assigned, Beginning { extents, current_at_ms }))
+        let current_at_ms = checkpoints.iter().map(|checkpoint| checkpoint.current_at_ms).min().unwrap_or(0);
+        Ok(FedTask::new(application, task, assigned, Beginning { extents, current_at_ms }))
     }
 
-    /// Discards a table that its topic cannot complete, unless tasks read it already.
+    /// Returns the checkpoint at which a table continues. If its topic cannot complete the table, this clears
+    /// it, or stops the application if tasks read it already.
     fn checkpoint(
         &self,
         store: StoreId,
         storage: &Arc<dyn Storage>,
-        shapes: &SortedMap<TopicId, Shape>,
+        topic_metadata: &SortedMap<TopicId, TopicMetadata>,
         extents: &Extents,
     ) -> Outcome<Checkpoint> {
         let application = &self.process.application;
         let topic = application.store(store).log.topic();
-        let mut restorer = Restorer::open(application.clone(), store, storage.clone(), shapes[&topic].id)?;
+        let mut restorer =
+            Restorer::open(application.clone(), store, storage.clone(), topic_metadata[&topic].id)?;
         let checkpoint = restorer.checkpoint();
         let retention_ms = self.process.delete_retention_ms(topic);
         let unused_ms = if self.is_loaded { 0 } else { now_ms().saturating_sub(checkpoint.current_at_ms) };
-        let objection = extents.iter().find_map(|(partition, extent)| {
-            let reason = extent.objection(offset_in(checkpoint, partition), unused_ms, retention_ms)?;
+        let reason_to_discard = extents.iter().find_map(|(partition, extent)| {
+            let reason =
+                extent.reason_to_discard(offset_in(checkpoint, partition), unused_ms, retention_ms)?;
             Some(format!("in {partition} {reason}"))
         });
-        match objection {
+        match reason_to_discard {
             Some(reason) if self.is_loaded => {
                 let name = &application.store(store).name;
                 let text =
@@ -202,9 +217,12 @@ impl Globals {
     }
 }
 
+/// The offset of the next record that a table needs from this partition.
 fn offset_in(checkpoint: &Checkpoint, partition: &TopicPartition) -> i64 {
-    let mut inputs = checkpoint.inputs.iter();
-    inputs
-        .find(|(topic, index, _)| **topic == *partition.topic && *index == partition.partition)
-        .map_or(0, |it| it.2)
+    for (topic, index, offset) in &checkpoint.inputs {
+        if **topic == *partition.topic && *index == partition.partition {
+            return *offset;
+        }
+    }
+    0
 }

@@ -7,8 +7,8 @@
 //! | quiet | the configured time has passed | idle |
 //! | idle | an input that the topology does not write has lag or a new end | busy |
 //!
-//! Closing windows writes to repartition topics, which must not end the idle state. Instead, a subtopology follows the
-//! times that the tasks before it have committed, once it has read all that they have written.
+//! Closing windows writes to repartition topics, which must not end the idle state. Instead, a subtopology
+//! follows the times that the tasks before it have committed, once it has read all that they have written.
 
 use klamm_streams_task::Plan;
 use klamm_streams_task::metadata::NO_TIME;
@@ -29,31 +29,46 @@ pub struct Observed {
 /// A task may advance to the time of its subtopology if it is exactly at the ends of its inputs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Advance {
+    /// The subtopologies that may advance, each with its new stream time.
     pub times: Vec<(usize, i64)>,
     pub inputs: Vec<Observed>,
 }
 
 pub struct Idleness {
+    /// Time without new records after which the application is idle.
     after_ms: i64,
     /// The inputs that the topology does not write.
     roots: Vec<TopicId>,
-    /// Upstream first.
+    /// One for each subtopology, the upstream ones first.
     stages: Vec<Stage>,
+    /// `None` while the application is busy.
     quiet: Option<Quiet>,
 }
 
+/// A subtopology, and the topics for which it waits.
 struct Stage {
     subtopology: usize,
     /// The inputs of all subtopologies whose results reach it.
     upstream: Vec<TopicId>,
-    /// The same without those later in a cycle, which wait for this one.
+    /// As `upstream`, without the inputs of subtopologies later in a cycle, which wait for this one.
     earlier: Vec<TopicId>,
 }
 
+/// A period without new records.
 struct Quiet {
+    /// The observation with which it has begun.
     inputs: Vec<Observed>,
     since_ms: i64,
     is_idle: bool,
+}
+
+impl Advance {
+    /// Whether this position was the end of its partition when the inputs were observed.
+    pub fn is_end(&self, topic: TopicId, partition: i32, position: i64) -> bool {
+        self.inputs
+            .iter()
+            .any(|input| input.topic == topic && input.partition == partition && input.end == position)
+    }
 }
 
 impl Observed {
@@ -62,63 +77,106 @@ impl Observed {
     }
 }
 
+impl Quiet {
+    /// Whether a later observation shows that the application is busy again.
+    fn is_ended_by(&self, inputs: &[Observed], roots: &[TopicId]) -> bool {
+        if inputs.len() != self.inputs.len() {
+            return true;
+        }
+        inputs.iter().zip(&self.inputs).any(|(now, before)| {
+            let is_watched = !self.is_idle || roots.contains(&now.topic);
+            let has_records = now.end != before.end || !now.is_caught_up();
+            is_watched && has_records
+        })
+    }
+}
+
+fn inputs_of(plan: &Plan, subtopology: usize) -> impl Iterator<Item = TopicId> {
+    plan.subtopologies[subtopology].sources.iter().map(|(_, topic)| *topic)
+}
+
+/// The other subtopologies in `order` whose results reach this one, directly or through others.
+fn upstream_of(plan: &Plan, order: &[usize], subtopology: usize) -> Vec<usize> {
+    let feeds = |from: usize, to: usize| {
+        inputs_of(plan, to).any(|topic| plan.subtopologies[from].sinks.contains(&topic))
+    };
+    let mut reaching = vec![subtopology];
+    loop {
+        let is_next = |from: &usize| !reaching.contains(from) && reaching.iter().any(|&to| feeds(*from, to));
+        let Some(next) = order.iter().copied().find(is_next) else { break };
+        reaching.push(next);
+    }
+    reaching.retain(|other| *other != subtopology);
+    reaching
+}
+
 impl Idleness {
     pub fn new(plan: &Plan, after_ms: i64) -> Idleness {
-        let all = &plan.subtopologies;
         let order = plan.upstream_first();
-        let sources = |number: usize| all[number].sources.iter().map(|(_, topic)| *topic);
-        let feeds = |from: usize, to: usize| sources(to).any(|topic| all[from].sinks.contains(&topic));
-        let stage = |(place, &subtopology): (usize, &usize)| {
-            let mut reaching = vec![subtopology];
-            while let Some(&next) = order
-                .iter()
-                .find(|from| !reaching.contains(from) && reaching.iter().any(|&to| feeds(**from, to)))
-            {
-                reaching.push(next);
+        let is_root = |topic: &TopicId| !plan.subtopologies.iter().any(|writer| writer.sinks.contains(topic));
+        let mut roots = Vec::new();
+        let mut stages = Vec::new();
+        for (place, &subtopology) in order.iter().enumerate() {
+            roots.extend(inputs_of(plan, subtopology).filter(is_root));
+            let mut stage = Stage { subtopology, upstream: Vec::new(), earlier: Vec::new() };
+            for other in upstream_of(plan, &order, subtopology) {
+                stage.upstream.extend(inputs_of(plan, other));
+                if order[..place].contains(&other) {
+                    stage.earlier.extend(inputs_of(plan, other));
+                }
             }
-            let others = reaching[1..].iter().copied();
-            let earlier =
-                others.clone().filter(|other| order[..place].contains(other)).flat_map(sources).collect();
-            Stage { subtopology, upstream: others.flat_map(sources).collect(), earlier }
-        };
-        let is_root = |topic: &TopicId| !all.iter().any(|it| it.sinks.contains(topic));
-        let roots = order.iter().copied().flat_map(sources).filter(is_root).collect();
-        Idleness { after_ms, roots, stages: order.iter().enumerate().map(stage).collect(), quiet: None }
+            stages.push(stage);
+        }
+        Idleness { after_ms, roots, stages, quiet: None }
     }
 
-    /// `steady_ms` is from a clock that is never set, `now_ms` is the time since 1970.
+    /// Returns how far tasks may advance, if the application is idle. `steady_ms` is from a clock that is
+    /// never set, `now_ms` is the time since 1970.
     pub fn observe(&mut self, inputs: Vec<Observed>, steady_ms: i64, now_ms: i64) -> Option<Advance> {
-        let roots = &self.roots;
-        self.quiet.take_if(|quiet| {
-            let counts = |input: &Observed| !quiet.is_idle || roots.contains(&input.topic);
-            let has_moved = |(now, before): (&Observed, &Observed)| {
-                counts(now) && (now.end != before.end || !now.is_caught_up())
-            };
-            inputs.len() != quiet.inputs.len() || inputs.iter().zip(&quiet.inputs).any(has_moved)
-        });
+        if self.quiet.as_ref().is_some_and(|quiet| quiet.is_ended_by(&inputs, &self.roots)) {
+            self.quiet = None;
+        }
         if self.quiet.is_none() && inputs.iter().all(Observed::is_caught_up) {
             self.quiet = Some(Quiet { inputs: inputs.clone(), since_ms: steady_ms, is_idle: false });
         }
         let quiet = self.quiet.as_mut()?;
         let quiet_ms = steady_ms - quiet.since_ms;
         quiet.is_idle = quiet_ms >= self.after_ms;
-        let latest =
-            quiet.inputs.iter().filter(|input| roots.contains(&input.topic)).map(|input| input.time).max();
-        let time =
-            latest.filter(|latest| quiet.is_idle && *latest != NO_TIME)?.saturating_add(quiet_ms).min(now_ms);
-        let times =
-            self.stages.iter().filter_map(|stage| Some((stage.subtopology, stage.time(&inputs, time)?)));
-        Some(Advance { times: times.collect(), inputs })
+        if !quiet.is_idle {
+            return None;
+        }
+        let roots = &self.roots;
+        let root_inputs = quiet.inputs.iter().filter(|input| roots.contains(&input.topic));
+        let latest = root_inputs.map(|input| input.time).max()?;
+        if latest == NO_TIME {
+            return None;
+        }
+        // Stream time continues from the latest record at the speed of the clock, but never passes the clock.
+        let target = latest.saturating_add(quiet_ms).min(now_ms);
+        let mut times = Vec::new();
+        for stage in &self.stages {
+            if let Some(time) = stage.allowed_time(&inputs, target) {
+                times.push((stage.subtopology, time));
+            }
+        }
+        Some(Advance { times, inputs })
     }
 }
 
 impl Stage {
-    fn time(&self, inputs: &[Observed], time: i64) -> Option<i64> {
-        let is_drained =
-            inputs.iter().all(|input| input.is_caught_up() || !self.upstream.contains(&input.topic));
-        let earlier = inputs.iter().filter(|input| self.earlier.contains(&input.topic));
-        Some(earlier.map(|input| input.time).fold(time, i64::min))
-            .filter(|time| is_drained && *time != NO_TIME)
+    /// How far the subtopology may follow `target`: up to the times that the ones before it have committed.
+    /// `None` while records may still reach it.
+    fn allowed_time(&self, inputs: &[Observed], target: i64) -> Option<i64> {
+        let mut time = target;
+        for input in inputs {
+            if self.upstream.contains(&input.topic) && !input.is_caught_up() {
+                return None;
+            }
+            if self.earlier.contains(&input.topic) {
+                time = time.min(input.time);
+            }
+        }
+        if time == NO_TIME { None } else { Some(time) }
     }
 }
 

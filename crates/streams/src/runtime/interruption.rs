@@ -10,11 +10,13 @@ use klamm_streams_task::Fault;
 
 use crate::error::{Error, ErrorKind};
 
+/// The result of a step of a thread.
 pub type Outcome<T = ()> = Result<T, Interruption>;
 
 #[derive(Debug)]
 pub enum Interruption {
-    /// The tasks start again at the committed offsets. It can be an outage, so only the rollbacks of tasks are limited.
+    /// The tasks start again at the committed offsets. It can be an outage, so only the rollbacks of tasks
+    /// are limited.
     Retry(String),
     /// As `Retry`, but a broker has answered. `task.timeout.ms` limits all repetitions.
     Refused(String),
@@ -25,11 +27,12 @@ pub enum Interruption {
 }
 
 impl Interruption {
+    /// Stops the application with an error of the kind [`ErrorKind::Cluster`].
     pub fn stop(cause: String) -> Interruption {
         Interruption::Stop(Error::new(ErrorKind::Cluster, cause))
     }
 
-    /// Why the work is repeated, or why the application stops.
+    /// Returns why the work is repeated, or fails with the error that stops the application.
     pub fn cause(self) -> Result<String, Error> {
         match self {
             Interruption::Retry(cause) | Interruption::Refused(cause) | Interruption::Wait(cause) => {
@@ -39,7 +42,8 @@ impl Interruption {
         }
     }
 
-    /// `failed` says what was not done, as in "cannot commit".
+    /// Decides how a thread reacts to a failed request, and adds the remedy if one is known. `failed` says
+    /// what was not done, as in "cannot commit".
     pub fn of_request(failed: impl Display, fault: &ClientFault) -> Interruption {
         let cause = format!("{failed}: {fault}");
         match fault.error_code() {
@@ -50,21 +54,23 @@ impl Interruption {
                 Interruption::stop(format!("another process has taken over the tasks of this one: {cause}"))
             }
             Some(ErrorCode::OffsetMetadataTooLarge) => Interruption::stop(format!(
-                "{cause}; each window and join commits its times with the offsets, so raise offset.metadata.max.bytes \
-                 of the brokers"
+                "{cause}; each window and join commits its times with the offsets, so raise \
+                 offset.metadata.max.bytes of the brokers"
             )),
             Some(ErrorCode::TopicAuthorizationFailed) => Interruption::stop(format!(
-                "{cause}; the application needs Read for its inputs, Write for its outputs, and Read, Write and Delete \
-                 for the topics that begin with its application.id"
+                "{cause}; the application needs Read for its inputs, Write for its outputs, and Read, Write \
+                 and Delete for the topics that begin with its application.id"
             )),
             Some(ErrorCode::TransactionalIdAuthorizationFailed) => Interruption::stop(format!(
-                "{cause}; the application needs Write for the transactional ids that begin with its application.id"
+                "{cause}; the application needs Write for the transactional ids that begin with its \
+                 application.id"
             )),
             Some(ErrorCode::InvalidTimestamp) => Interruption::stop(format!(
-                "{cause}; with record.time.ahead.max.ms below the topic's message.timestamp.after.max.ms, input from the \
-                 future is a bad record"
+                "{cause}; with record.time.ahead.max.ms below the topic's message.timestamp.after.max.ms, \
+                 input from the future is a bad record"
             )),
-            // A broker refuses a record without a key in a compacted topic with this code, which counts as retriable.
+            // A broker refuses a record without a key in a compacted topic with this code, which counts as
+            // retriable.
             Some(ErrorCode::CorruptMessage) => Interruption::stop(cause),
             Some(code) if passes_with_new_tasks(code) => Interruption::Refused(cause),
             _ if fault.is_retriable() => Interruption::Retry(cause),

@@ -10,10 +10,15 @@ use super::process::Process;
 use super::upkeep::state_failure;
 use crate::error::{Error, ErrorKind, Result};
 
-/// `current` is the id of the changelog, if that exists.
+/// Whether local state has records from a changelog that was deleted since. `current` is the id of the
+/// changelog, if that exists.
 fn has_lost_its_log(checkpoint: &Checkpoint, current: Option<Uuid>) -> bool {
-    let is_another = |id| id != Uuid::ZERO && checkpoint.topic_id.is_some_and(|known| known != id);
-    checkpoint.position > 0 && current.is_none_or(is_another)
+    if checkpoint.position <= 0 {
+        return false;
+    }
+    let Some(current) = current else { return true };
+    // In a cluster without topic ids, a topic that was created again looks the same.
+    current != Uuid::ZERO && checkpoint.topic_id.is_some_and(|known| known != current)
 }
 
 /// The group creates a deleted changelog again, so only local state shows that its records are gone.
@@ -22,10 +27,10 @@ pub async fn check(cluster: &Cluster, process: &Process) -> Result<()> {
     let settings = &process.settings;
     let mut deleted = SortedSet::new();
     for (name, _, checkpoint) in process.state.local().map_err(|cause| state_failure(&cause))? {
-        let log = application.plan.store_named(&name).map(|store| application.store(store).log);
-        if let Some(StoreLog::Changelog(topic)) = log
-            && has_lost_its_log(&checkpoint, process.prepared.topics[topic.0].map(|facts| facts.id))
-        {
+        let Some(store) = application.plan.store_named(&name) else { continue };
+        let StoreLog::Changelog(topic) = application.store(store).log else { continue };
+        let current_id = process.prepared.topics[topic.0].map(|facts| facts.id);
+        if has_lost_its_log(&checkpoint, current_id) {
             deleted.insert(application.topic(topic).to_string());
         }
     }
@@ -35,14 +40,16 @@ pub async fn check(cluster: &Cluster, process: &Process) -> Result<()> {
     let offsets = groups::committed_offsets(cluster, &application.id).await.map_err(|fault| {
         Error::new(ErrorKind::Cluster, format!("cannot read the offsets of the group: {fault}"))
     })?;
+    // An application that has committed no record does not depend on its earlier state.
     if offsets.values().all(|committed| committed.offset <= 0) {
         return Ok(());
     }
     let names = deleted.into_iter().collect::<Vec<_>>().join(",");
     let text = format!(
-        "{} cannot start: {names} was deleted after the state in {} was written, and the application would continue at \
-         its offsets without that state. To compute it again, run kafka-streams-application-reset and delete the \
-         directory. If the state is not needed, set abandoned.changelog.topics={names}",
+        "{} cannot start: {names} was deleted after the state in {} was written, and the application would \
+         continue at its offsets without that state. To compute it again, run \
+         kafka-streams-application-reset and delete the directory. If the state is not needed, set \
+         abandoned.changelog.topics={names}",
         application.id,
         settings.state.directory.display()
     );

@@ -1,4 +1,5 @@
-//! Which tasks the threads of a process hold. Only the holder of a task opens, writes or removes its storages.
+//! Which tasks the threads of a process hold. Only the holder of a task opens, writes or removes its
+//! storages.
 
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
@@ -15,18 +16,21 @@ use klamm_streams_task::task::TaskId;
 pub type Storages = Vec<(StoreId, Arc<dyn Storage>)>;
 
 pub struct Leases {
+    /// A task that no thread has held yet counts as released at this time.
     started: Instant,
-    tasks: Mutex<SortedMap<TaskId, Holding>>,
+    tasks: Mutex<SortedMap<TaskId, LeaseState>>,
 }
 
-enum Holding {
+enum LeaseState {
     /// Its stores are being restored or removed.
     Preparing,
+    /// It processes records, and queries may read these storages.
     Running(Arc<Storages>),
+    /// No thread has held it since this time.
     Released(Instant),
 }
 
-/// Dropping it releases the task.
+/// The right to use the storages of a task. Dropping it releases the task.
 pub struct Lease {
     leases: Arc<Leases>,
     task: TaskId,
@@ -37,55 +41,58 @@ impl Leases {
         Arc::new(Leases { started: Instant::now(), tasks: Mutex::default() })
     }
 
-    fn tasks(&self) -> MutexGuard<'_, SortedMap<TaskId, Holding>> {
+    fn tasks(&self) -> MutexGuard<'_, SortedMap<TaskId, LeaseState>> {
         self.tasks.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// `None` unless the task has been free for the time `unused`. A thread that the group has removed may still hold it.
+    /// Takes the lease of a task, if that has been free for the time `unused`. Even an assigned task may not
+    /// be free: a thread that the group has removed may still hold it.
     pub fn take(self: &Arc<Leases>, task: TaskId, unused: Duration) -> Option<Lease> {
         let mut tasks = self.tasks();
-        let holding = tasks.entry(task).or_insert(Holding::Released(self.started));
-        if !matches!(holding, Holding::Released(since) if since.elapsed() >= unused) {
+        let state = tasks.entry(task).or_insert(LeaseState::Released(self.started));
+        let is_free = matches!(state, LeaseState::Released(since) if since.elapsed() >= unused);
+        if !is_free {
             return None;
         }
-        *holding = Holding::Preparing;
+        *state = LeaseState::Preparing;
         Some(Lease { leases: self.clone(), task })
     }
 
     /// The storage of a task that runs.
     pub fn storage(&self, task: TaskId, store: StoreId) -> Option<Arc<dyn Storage>> {
         let tasks = self.tasks();
-        let Holding::Running(storages) = tasks.get(&task)? else { return None };
+        let LeaseState::Running(storages) = tasks.get(&task)? else { return None };
         let (_, storage) = storages.iter().find(|(known, _)| *known == store)?;
-        Some(Arc::new(Lent { storage: storage.clone(), running: Arc::downgrade(storages) }))
+        Some(Arc::new(QueriedStorage { storage: storage.clone(), running: Arc::downgrade(storages) }))
     }
 }
 
 impl Lease {
     /// Lets queries read these storages.
     pub fn publish(&self, storages: Storages) {
-        self.set(Holding::Running(Arc::new(storages)));
+        self.set(LeaseState::Running(Arc::new(storages)));
     }
 
-    fn set(&self, holding: Holding) {
-        self.leases.tasks().insert(self.task, holding);
+    fn set(&self, state: LeaseState) {
+        self.leases.tasks().insert(self.task, state);
     }
 }
 
 impl Drop for Lease {
     fn drop(&mut self) {
-        self.set(Holding::Released(Instant::now()));
+        self.set(LeaseState::Released(Instant::now()));
     }
 }
 
-/// A storage in the hands of a query. Once its task has stopped, a restore may clear and fill it; it then has no checkpoint
-/// for the query.
-struct Lent {
+/// A storage that a query reads. Once its task has stopped, a restore may clear and fill the storage, so the
+/// query then gets an empty view without a checkpoint.
+struct QueriedStorage {
     storage: Arc<dyn Storage>,
+    /// The storages of the running task, which are dropped when it stops.
     running: Weak<Storages>,
 }
 
-impl View for Lent {
+impl View for QueriedStorage {
     fn get(&self, key: &[u8]) -> io::Result<Option<Bytes>> {
         self.storage.get(key)
     }
@@ -99,12 +106,16 @@ impl View for Lent {
     }
 }
 
-impl Storage for Lent {
+impl Storage for QueriedStorage {
     fn snapshot(&self, read: &mut dyn FnMut(&dyn View)) {
-        // The view is older than the check, so it is from the running task.
-        self.storage.snapshot(&mut |view| match self.running.strong_count() {
-            0 => read(&MemoryStorage::default()),
-            _ => read(view),
+        self.storage.snapshot(&mut |view| {
+            // The view is older than this check. If the task still runs, the view has no state of a restore.
+            let is_running = self.running.strong_count() > 0;
+            if is_running {
+                read(view);
+            } else {
+                read(&MemoryStorage::default());
+            }
         });
     }
 

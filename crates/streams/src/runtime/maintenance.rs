@@ -11,11 +11,12 @@ use crate::graph::Topology;
 use crate::settings::Settings;
 
 impl Streams {
-    /// Compares a topology with the topics that an earlier version or a JVM application has left. It does not join the
-    /// group and writes no record, so the other application can still be running.
+    /// Compares a topology with the topics that an earlier version or a JVM application has left. It does not
+    /// join the group and writes no record, so the other application can still be running.
     ///
-    /// It decodes the last 50 offsets of the first 8 partitions of each input and internal topic, and checks that keys are
-    /// written with the bytes that were read, except in the changelogs of windows and joins of streams. A key serializer of a Schema Registry may register its schema for that.
+    /// It decodes the last 50 offsets of the first 8 partitions of each input and internal topic, and checks
+    /// that keys are written with the bytes that were read, except in the changelogs of windows and joins of
+    /// streams. A key serializer of a Schema Registry may register its schema for that.
     ///
     /// # Errors
     /// A setting is invalid, or the cluster does not answer. Findings are in the report.
@@ -27,15 +28,16 @@ impl Streams {
     /// # Ok(()) }
     /// ```
     pub async fn check(topology: &Topology, config: &Config) -> Result<Report> {
-        cluster::check(&Settings::of(config, topology)?, topology).await
+        let settings = Settings::of(config, topology)?;
+        cluster::check(&settings, topology).await
     }
 
-    /// Lets the application's group accept this topology. Kafka refuses any change of a group's topics, stores or
-    /// `topic.*` settings; Klamm accepts one as soon as the group is empty.
+    /// Lets the application's group accept this topology. Kafka refuses any change of a group's topics,
+    /// stores or `topic.*` settings; Klamm accepts one as soon as the group is empty.
     ///
-    /// Stop all instances first. The call saves the offsets with their metadata in `file`, deletes the group, commits them
-    /// again, and removes the file. **After an error or a crash, repeat it with the same file before any start**: the group
-    /// may have no offsets. Topics are not changed.
+    /// Stop all instances first. The call saves the offsets with their metadata in `file`, deletes the group,
+    /// commits them again, and removes the file. **After an error or a crash, repeat it with the same file
+    /// before any start**: the group may have no offsets. Topics are not changed.
     ///
     /// # Errors
     /// The group has members, the file cannot be used, or the application has run since the file was written.

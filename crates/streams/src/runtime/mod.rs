@@ -8,20 +8,27 @@
 //!
 //! There is one way to recover: a thread drops all its tasks, and they begin again as after a crash.
 //!
-//! - [`streams`], [`statistics`]: the public handle; [`process`]: what threads share; [`board`]: what they report
-//! - [`last_copy`]: a check before the threads start
-//! - [`supervisor`]: starts and joins the threads; [`upkeep`]: local state and topics; [`idle`]: closes idle windows
-//! - [`worker`]: follows the group; [`interruption`], [`stall`]: faults; [`leases`]: one writer for each storage
-//! - [`restoration`], [`survey`], [`extent`], [`changelog`]: tasks before they run, and standby tasks
-//! - [`running`], [`feed`], [`output`], [`runs`], [`offsets`], [`pace`]: tasks that run; [`global`]: global tables
-//! - [`proof`], [`gate`]: only members write changelogs without a transaction
+//! | Modules | Purpose |
+//! |---|---|
+//! | [`streams`], [`maintenance`], [`statistics`] | the public handle, and what it reports |
+//! | [`process`], [`status`] | what the threads share, and what they report |
+//! | [`last_copy`] | checks before the start that no local state has lost its changelog |
+//! | [`supervisor`], [`upkeep`] | starts and joins the threads; watches local state and topics |
+//! | [`idle`] | closes windows while no input has new records |
+//! | [`worker`] | the loop of a thread, which follows the group's assignment |
+//! | [`interruption`], [`stall`] | which faults are retried, and for how long |
+//! | [`leases`] | ensures that each storage has only one writer |
+//! | [`restoration`], [`survey`], [`extent`], [`changelog`] | tasks before they run, and standby tasks |
+//! | [`running`], [`feed`], [`output`], [`grouping`], [`offsets`], [`pace`] | tasks that run |
+//! | [`global`] | fills global tables |
+//! | [`proof`], [`gate`] | without transactions, ensure that only members of the group write changelogs |
 
-mod board;
 mod changelog;
 mod extent;
 mod feed;
 mod gate;
 mod global;
+mod grouping;
 mod idle;
 mod interruption;
 mod last_copy;
@@ -34,9 +41,9 @@ mod process;
 mod proof;
 mod restoration;
 mod running;
-mod runs;
 mod stall;
 mod statistics;
+mod status;
 mod streams;
 mod supervisor;
 mod survey;

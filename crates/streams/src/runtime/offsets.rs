@@ -9,7 +9,7 @@ use klamm_client_core::group::{Committed, commits};
 use klamm_client_core::{ClientFault, Cluster};
 use klamm_streams_task::Application;
 use klamm_streams_task::metadata::Metadata;
-use klamm_streams_task::plan::{StoreLog, TopicId, TopicKind};
+use klamm_streams_task::plan::{StoreLog, Subtopology, TopicId, TopicKind};
 
 use super::interruption::{Interruption, Outcome};
 use crate::group::Member;
@@ -23,36 +23,44 @@ pub fn committed(offset: i64, metadata: &Metadata) -> Committed {
     Committed { offset, leader_epoch: -1, metadata: metadata.encode() }
 }
 
+/// Commits in the name of the member, and repeats the commit after errors that can pass.
 pub async fn commit(cluster: &Cluster, member: &Member, offsets: &Offsets) -> Outcome {
     let mut pauses = PAUSES_MS.into_iter();
     loop {
         let codes = commits::commit(cluster, member.metadata(), offsets).await;
         let codes = codes.map_err(|fault| Interruption::of_request("cannot commit offsets", &fault))?;
-        let code_of = |partition| codes.get(partition).copied().unwrap_or(ErrorCode::UnknownServerError);
-        let Some((partition, code)) =
-            offsets.keys().map(|it| (it, code_of(it))).find(|(_, code)| !code.is_none())
-        else {
+        let code_of = |partition: &TopicPartition| {
+            codes.get(partition).copied().unwrap_or(ErrorCode::UnknownServerError)
+        };
+        let Some(partition) = offsets.keys().find(|partition| !code_of(partition).is_none()) else {
             return Ok(());
         };
+        let code = code_of(partition);
         let may_pass =
             code.is_retriable() || matches!(code, ErrorCode::StaleMemberEpoch | ErrorCode::IllegalGeneration);
-        let Some(pause_ms) = pauses.next().filter(|_| may_pass) else {
-            let failed = format!("cannot commit the offset of {partition}");
-            return Err(Interruption::of_request(failed, &ClientFault::refused(code)));
-        };
-        tokio::time::sleep(Duration::from_millis(pause_ms)).await;
+        match pauses.next() {
+            Some(pause_ms) if may_pass => tokio::time::sleep(Duration::from_millis(pause_ms)).await,
+            _ => {
+                let failed = format!("cannot commit the offset of {partition}");
+                return Err(Interruption::of_request(failed, &ClientFault::refused(code)));
+            }
+        }
     }
 }
 
 /// Whether no store and no other subtopology needs the committed records of a topic.
 pub fn is_purged(application: &Application, topic: TopicId) -> bool {
     let plan = &application.plan;
-    let readers = plan.subtopologies.iter().filter(|it| it.sources.iter().any(|(_, read)| *read == topic));
-    matches!(plan.topics[topic.0].kind, TopicKind::Repartition { .. })
-        && readers.count() == 1
-        && plan.stores.iter().all(|store| store.log != StoreLog::Source(topic))
+    if !matches!(plan.topics[topic.0].kind, TopicKind::Repartition { .. }) {
+        return false;
+    }
+    let reads_topic = |subtopology: &&Subtopology| subtopology.sources.iter().any(|(_, read)| *read == topic);
+    let reader_count = plan.subtopologies.iter().filter(reads_topic).count();
+    let restores_a_store = plan.stores.iter().any(|store| store.log == StoreLog::Source(topic));
+    reader_count == 1 && !restores_a_store
 }
 
+/// Deletes the records before these offsets. A fault is only logged, because the next purge includes them.
 pub async fn purge(cluster: Cluster, before: BTreeMap<TopicPartition, i64>) {
     let mut results = delete_records(&cluster, &before).await.into_iter();
     if let Some((partition, Err(fault))) = results.find(|(_, result)| result.is_err()) {

@@ -13,15 +13,19 @@ use klamm_streams_task::outbox::Destination;
 use klamm_streams_task::plan::{TopicId, TopicKind};
 use klamm_streams_task::{Application, Outbox};
 
+use super::grouping::{RecordGroup, group_records, write_round};
 use super::interruption::{Interruption, Outcome};
-use super::runs::{Run, runs, wave};
 
-/// Maximum time for which brokers may deny that a topic exists. They learn of a new one a little after its creation.
+/// Maximum time for which brokers may deny that a topic exists. They learn of a new one a little after its
+/// creation.
 const MISSING_TOPIC_WAIT: Duration = Duration::from_secs(3);
+/// Time between two requests for the metadata of such a topic.
+const METADATA_PAUSE: Duration = Duration::from_millis(100);
 
 /// The offset after the last acknowledged record in partitions of changelogs.
 pub type ChangelogEnds = SortedMap<(TopicId, i32), i64>;
 
+/// The producer of a thread. Each rollback replaces it.
 pub struct Output {
     application: Arc<Application>,
     cluster: Cluster,
@@ -29,6 +33,7 @@ pub struct Output {
     is_transactional: bool,
     /// When the open transaction has begun.
     began: Option<Instant>,
+    /// The last record that was sent to each partition of a changelog since the last flush.
     last_changes: SortedMap<(TopicId, i32), Delivery>,
     /// Without transactions: the changes of stores since the last flush.
     held: Outbox,
@@ -49,7 +54,8 @@ impl Output {
         }
     }
 
-    /// Ends the transaction of an earlier producer with the same id. Committed offsets must be read after this.
+    /// Ends the transaction of an earlier producer with the same id. Committed offsets must be read after
+    /// this, when that producer can no longer commit (invariant 37).
     pub async fn initialize(&mut self) -> Outcome {
         if !self.is_transactional {
             return Ok(());
@@ -75,9 +81,13 @@ impl Output {
         Ok(())
     }
 
-    /// Maximum time for `send` and `flush` in a transaction, which has timed out by then. Its records have no limit.
-    pub fn patience(&self) -> Option<Duration> {
-        self.is_transactional.then(|| self.transaction_timeout.max(2 * MISSING_TOPIC_WAIT))
+    /// Maximum time for `send` and `flush` in a transaction, which has timed out by then. The producer sets
+    /// no limit for the records themselves. `None` without transactions.
+    pub fn write_timeout(&self) -> Option<Duration> {
+        if !self.is_transactional {
+            return None;
+        }
+        Some(self.transaction_timeout.max(2 * MISSING_TOPIC_WAIT))
     }
 
     /// Size of the changes that wait for the next flush.
@@ -85,35 +95,37 @@ impl Output {
         self.held.size()
     }
 
-    /// Empties the outbox. Without transactions, changes of stores wait for the flush: otherwise a crash could lose a
-    /// result that is unacknowledged or in a cache, while a store says that it was emitted.
+    /// Empties the outbox. Without transactions, changes of stores wait for the flush: otherwise a crash
+    /// could lose a result that is unacknowledged or in a cache, while a store says that it was emitted.
     pub async fn send(&mut self, outbox: &mut Outbox) -> Outcome {
         if outbox.is_empty() {
             return Ok(());
         }
         self.begin()?;
-        for run in runs(&self.application, outbox) {
-            if run.changelog.is_some() && !self.is_transactional {
-                run.records.into_iter().for_each(|record| self.held.push(record));
+        for group in group_records(&self.application, outbox) {
+            if group.changelog.is_some() && !self.is_transactional {
+                for record in group.records {
+                    self.held.push(record);
+                }
             } else {
-                self.send_run(&run).await?;
+                self.send_group(&group).await?;
             }
         }
         outbox.clear();
         self.check()
     }
 
-    /// The results must be acknowledged before.
+    /// Writes the changes of stores that have waited. All results must be acknowledged before.
     async fn send_held(&mut self) -> Outcome {
         let held = std::mem::take(&mut self.held);
-        let mut waves: SortedMap<usize, Vec<Run<'_>>> = SortedMap::new();
-        for run in runs(&self.application, &held) {
-            let number = run.changelog.map_or(0, |(topic, _)| wave(&self.application, topic));
-            waves.entry(number).or_default().push(run);
+        let mut rounds: SortedMap<usize, Vec<RecordGroup<'_>>> = SortedMap::new();
+        for group in group_records(&self.application, &held) {
+            let round = group.changelog.map_or(0, |(topic, _)| write_round(&self.application, topic));
+            rounds.entry(round).or_default().push(group);
         }
-        for runs in waves.into_values() {
-            for run in runs {
-                self.send_run(&run).await?;
+        for groups in rounds.into_values() {
+            for group in groups {
+                self.send_group(&group).await?;
             }
             self.producer.flush().await;
             self.check()?;
@@ -121,57 +133,73 @@ impl Output {
         Ok(())
     }
 
-    async fn send_run(&mut self, run: &Run<'_>) -> Outcome {
-        let name = run.destination.name(&self.application);
-        let partitions = self.partitions(run.destination).await?;
-        let headers = run.records.iter().flat_map(|record| record.headers.as_slice());
+    async fn send_group(&mut self, group: &RecordGroup<'_>) -> Outcome {
+        let name = group.destination.name(&self.application);
+        let partitions = self.partition_count(group.destination).await?;
+        // The headers of all records share one vector, of which each record borrows a part.
+        let headers = group.records.iter().flat_map(|record| record.headers.as_slice());
         let headers: Vec<HeaderRef<'_>> =
             headers.map(|(key, value)| HeaderRef { key, value: value.as_deref() }).collect();
-        let mut later = &headers[..];
-        let records = run.records.iter().map(|record| RecordRef {
-            partition: record.placement.among(partitions),
-            key: record.key,
-            value: record.value,
-            shared_value: None,
-            headers: later.split_off(..record.headers.as_slice().len()).unwrap_or_default(),
-            timestamp_ms: Some(record.timestamp_ms),
-        });
-        let records: Vec<RecordRef<'_>> = records.collect();
-        let last = self.producer.send_bulk(name, &records).await;
-        let last =
-            last.map_err(|fault| Interruption::of_record(format_args!("cannot write to {name}"), &fault))?;
-        self.last_changes.extend(run.changelog.zip(last));
+        let mut remaining_headers = &headers[..];
+        let mut records: Vec<RecordRef<'_>> = Vec::with_capacity(group.records.len());
+        for record in &group.records {
+            let header_count = record.headers.as_slice().len();
+            let record_headers = remaining_headers.split_off(..header_count).unwrap_or_default();
+            records.push(RecordRef {
+                partition: record.placement.among(partitions),
+                key: record.key,
+                value: record.value,
+                shared_value: None,
+                headers: record_headers,
+                timestamp_ms: Some(record.timestamp_ms),
+            });
+        }
+        let sent = self.producer.send_bulk(name, &records).await;
+        let last_delivery =
+            sent.map_err(|fault| Interruption::of_record(format_args!("cannot write to {name}"), &fault))?;
+        if let Some(changelog) = group.changelog
+            && let Some(delivery) = last_delivery
+        {
+            self.last_changes.insert(changelog, delivery);
+        }
         Ok(())
     }
 
-    async fn partitions(&self, destination: &Destination) -> Outcome<i32> {
+    /// Waits for up to [`MISSING_TOPIC_WAIT`] if the brokers do not know the topic yet.
+    async fn partition_count(&self, destination: &Destination) -> Outcome<i32> {
         let name = destination.name(&self.application);
         let started = Instant::now();
-        let mut found = self.cluster.known_topic(name);
+        if let Some(topic) = self.cluster.known_topic(name)
+            && !topic.partitions.is_empty()
+        {
+            return Ok(topic.partitions.len() as i32);
+        }
+        // Only a topic that the topology chooses for a record may be created here. Any other one may have
+        // been deleted, and would come back with the brokers' default partitions and retention.
+        let may_create = matches!(destination, Destination::Named(_)) && !self.is_dead_letter_topic(name);
         loop {
-            if let Some(topic) = found.take().filter(|topic| !topic.partitions.is_empty()) {
-                return Ok(topic.partitions.len() as i32);
-            }
             let is_late = started.elapsed() >= MISSING_TOPIC_WAIT;
-            let may_create = matches!(destination, Destination::Named(_))
-                && self.application.options.dead_letter_topic.as_ref() != Some(name);
             match self.cluster.topic(name, may_create).await {
-                Ok(topic) if !topic.partitions.is_empty() => found = Some(topic),
+                Ok(topic) if !topic.partitions.is_empty() => return Ok(topic.partitions.len() as i32),
                 Ok(_) if is_late => {
                     return Err(Interruption::Retry(format!("topic {name} has no partitions")));
                 }
                 Err(fault) if is_late && fault.error_code() == Some(ErrorCode::UnknownTopicOrPartition) => {
-                    return Err(self.missing(destination));
+                    return Err(self.missing_topic(destination));
                 }
                 Err(fault) if is_late || !fault.is_retriable() => {
                     return Err(Interruption::of_request(format_args!("cannot write to {name}"), &fault));
                 }
                 _ => {
                     self.cluster.forget_topic(name);
-                    tokio::time::sleep(Duration::from_millis(100)).await;
+                    tokio::time::sleep(METADATA_PAUSE).await;
                 }
             }
         }
+    }
+
+    fn is_dead_letter_topic(&self, name: &str) -> bool {
+        self.application.options.dead_letter_topic.as_deref() == Some(name)
     }
 
     fn is_external(&self, destination: &Destination) -> bool {
@@ -181,16 +209,15 @@ impl Output {
         }
     }
 
-    fn missing(&self, destination: &Destination) -> Interruption {
+    /// The group may still create an internal topic, but only the user can create an external one.
+    fn missing_topic(&self, destination: &Destination) -> Interruption {
         let name = destination.name(&self.application);
+        if !self.is_external(destination) {
+            return Interruption::Retry(format!("the internal topic {name} does not exist"));
+        }
         let role = match destination {
-            _ if !self.is_external(destination) => {
-                return Interruption::Retry(format!("the internal topic {name} does not exist"));
-            }
             Destination::Planned(_) => "an output of the topology",
-            _ if self.application.options.dead_letter_topic.as_ref() == Some(name) => {
-                "errors.dead.letter.queue.topic.name"
-            }
+            Destination::Named(_) if self.is_dead_letter_topic(name) => "errors.dead.letter.queue.topic.name",
             Destination::Named(_) => "which the topology has chosen for a record",
         };
         Interruption::stop(format!("topic {name} ({role}) does not exist; create it"))
@@ -218,7 +245,8 @@ impl Output {
         Ok(ends)
     }
 
-    /// Commits the transaction with these offsets. The group refuses them if the member has lost its tasks.
+    /// Commits the transaction with these offsets. The group refuses them if the member has lost its tasks
+    /// (invariant 38).
     pub async fn commit(
         &mut self,
         offsets: BTreeMap<TopicPartition, Committed>,
@@ -233,8 +261,8 @@ impl Output {
         Ok(())
     }
 
-    /// Aborts the open transaction, or lets the records that are on their way arrive before the changelogs are read.
-    /// Without `time`, nothing more is sent.
+    /// Aborts the open transaction, or lets the records that are on their way arrive before the changelogs
+    /// are read. It takes at most `time`; if that is zero, nothing more is sent.
     pub async fn abandon(self, time: Duration) {
         if !time.is_zero() {
             self.producer.close(time).await;

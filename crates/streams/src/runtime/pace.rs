@@ -1,4 +1,6 @@
 //! How many records a task processes between two looks at the clock, and when a thread commits.
+//!
+//! A "call" is one call of `Task::process`. Calls begin with one record, and double while they are fast.
 
 use std::time::Duration;
 
@@ -6,21 +8,27 @@ use std::time::Duration;
 const RECORDS_MAX: usize = 32;
 /// A call that takes longer is followed by one with a single record.
 const SLOW: Duration = Duration::from_millis(2);
-/// Number of commits after a rollback until calls grow again, so that the same slow records cannot cause the next one.
+/// Number of commits after a rollback until calls grow again, so that the same slow records cannot cause the
+/// next one.
 const CAREFUL_COMMITS: u32 = 100;
-/// Number of commits without a wait after a record has outlasted its transaction. A transaction begins when a round's
-/// results are sent, so none is open when that record is processed again.
+/// Number of commits without a wait after a record has outlasted its transaction. A transaction begins when a
+/// round's results are sent, so none is open when that record is processed again.
 const HURRIED_COMMITS: u32 = 1000;
 
 #[derive(Debug)]
 pub struct Pace {
+    /// The usual time between two commits.
     interval: Duration,
     transaction_timeout: Duration,
+    /// Number of uncommitted bytes at which a commit is due at once.
     bytes_max: usize,
+    /// Maximum number of records for the next call.
     records: usize,
     /// The longest call since the last commit.
     longest: Duration,
+    /// Number of the [`CAREFUL_COMMITS`] that are left.
     careful_commits: u32,
+    /// Number of the [`HURRIED_COMMITS`] that are left.
     hurried_commits: u32,
 }
 
@@ -50,6 +58,7 @@ impl Pace {
         self.records
     }
 
+    /// Notes how long a call has taken, and chooses the size of the next one.
     pub fn called(&mut self, took: Duration) {
         self.longest = self.longest.max(took);
         let may_grow = took < SLOW && self.careful_commits == 0;
@@ -62,8 +71,10 @@ impl Pace {
             return Duration::ZERO;
         }
         let regular = self.interval.saturating_sub(uncommitted.since_commit);
-        let in_time = |age: Duration| (self.transaction_timeout / 2).saturating_sub(age + self.longest);
-        uncommitted.transaction_age.map_or(regular, |age| regular.min(in_time(age)))
+        let Some(age) = uncommitted.transaction_age else { return regular };
+        // The next call may take as long as the longest one so far.
+        let before_timeout = (self.transaction_timeout / 2).saturating_sub(age + self.longest);
+        regular.min(before_timeout)
     }
 
     pub fn committed(&mut self) {
@@ -81,7 +92,7 @@ impl Pace {
     }
 }
 
-/// The pause before tasks start again, after this number of rollbacks without a commit between them.
+/// The pause before tasks start again, after this number of recent faults. It doubles from 50 ms to 3.2 s.
 pub fn backoff(failures: u32) -> Duration {
     Duration::from_millis(50 << failures.min(6))
 }

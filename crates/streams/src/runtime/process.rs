@@ -10,14 +10,14 @@ use klamm_streams_task::task::{Operators, TaskId};
 use klamm_streams_task::{Application, Fault, Storage};
 use tokio::sync::watch;
 
-use super::board::{Board, ThreadReport};
-use super::extent::Shape;
+use super::extent::TopicMetadata;
 use super::idle::Advance;
 use super::leases::{Leases, Storages};
+use super::status::{ProcessStatus, ThreadReport};
 use super::survey::FirstOffsets;
 use crate::cluster::Prepared;
 use crate::error::{Error, ErrorKind, Result};
-use crate::group::{Seat, TaskOffsets};
+use crate::group::{SoleMember, TaskOffsets};
 use crate::query::{Partition, Partitions};
 use crate::settings::Settings;
 
@@ -27,26 +27,29 @@ const DELETE_RETENTION_MS: i64 = 86_400_000;
 pub struct Process {
     pub settings: Settings,
     pub prepared: Arc<Prepared>,
-    /// With `group.protocol=none`.
-    pub seat: Option<Seat>,
+    /// The membership of the whole process, with `group.protocol=none`.
+    pub sole_member: Option<SoleMember>,
     pub application: Arc<Application>,
     pub operators: Operators,
     pub state: State,
     pub leases: Arc<Leases>,
     /// The storages of all global tables.
     pub globals: Storages,
-    pub board: watch::Sender<Board>,
-    /// Separate from the board, whose changes must not wake every thread.
+    pub status: watch::Sender<ProcessStatus>,
+    /// A copy of the status's `is_closing`, so that other changes of the status do not wake every thread.
     closing: watch::Sender<bool>,
+    /// How far idle tasks may advance their stream time.
     pub advance: watch::Sender<Arc<Advance>>,
     /// The positions of the local state, for the group.
     pub offsets: watch::Sender<TaskOffsets>,
     pub first_offsets: FirstOffsets,
     /// The first id that each topic was seen with.
     topic_ids: Vec<OnceLock<Uuid>>,
+    /// The first fault that has stopped the instance.
     failure: Mutex<Option<Error>>,
 }
 
+/// Without a time, it never returns.
 pub async fn sleep_until(due: Option<Instant>) {
     match due {
         Some(due) => tokio::time::sleep_until(due.into()).await,
@@ -62,19 +65,28 @@ impl Process {
         state: State,
     ) -> Result<Process> {
         let application = prepared.application.clone();
-        let board = Board { workers: vec![ThreadReport::default(); settings.threads], ..Board::default() };
-        let ids = prepared.topics.iter().map(|facts| facts.map(|it| it.id).filter(|id| *id != Uuid::ZERO));
+        let status = ProcessStatus {
+            workers: vec![ThreadReport::default(); settings.threads],
+            ..ProcessStatus::default()
+        };
+        let mut topic_ids = Vec::new();
+        for facts in &prepared.topics {
+            match facts {
+                Some(facts) if facts.id != Uuid::ZERO => topic_ids.push(OnceLock::from(facts.id)),
+                _ => topic_ids.push(OnceLock::new()),
+            }
+        }
         let mut process = Process {
-            topic_ids: ids.map(|id| id.map_or_else(OnceLock::new, OnceLock::from)).collect(),
+            topic_ids,
             settings,
             prepared: Arc::new(prepared),
-            seat: None,
+            sole_member: None,
             application,
             operators,
             state,
             leases: Leases::new(),
             globals: Vec::new(),
-            board: watch::Sender::new(board),
+            status: watch::Sender::new(status),
             closing: watch::Sender::new(false),
             advance: watch::Sender::default(),
             offsets: watch::Sender::default(),
@@ -90,41 +102,45 @@ impl Process {
         Ok(process)
     }
 
-    /// The caller must hold the lease of the store's task.
+    /// Opens one partition of a store. The caller must hold the lease of the store's task.
     pub fn storage(&self, store: StoreId, partition: i32) -> Result<Arc<dyn Storage>, Fault> {
         let name = &self.application.store(store).name;
         let opened = self.state.storage(name, partition, self.application.is_in_memory(store));
         opened.map_err(|cause| Fault::of_store(name, cause))
     }
 
-    /// `None` for a global table.
+    /// The subtopology that has a store; `None` for a global table.
     pub fn subtopology_of(&self, store: StoreId) -> Option<usize> {
-        self.application.plan.subtopologies.iter().position(|it| !it.is_global && it.stores.contains(&store))
+        let mut subtopologies = self.application.plan.subtopologies.iter();
+        subtopologies.position(|subtopology| !subtopology.is_global && subtopology.stores.contains(&store))
     }
 
     /// `None` if the topic keeps its tombstones as long as its other records.
     pub fn delete_retention_ms(&self, topic: TopicId) -> Option<i64> {
         let kind = self.application.plan.topics[topic.0].kind;
+        if matches!(kind, TopicKind::Changelog { compact: false, .. }) {
+            return None;
+        }
         let known = self.prepared.topics[topic.0].and_then(|facts| facts.delete_retention_ms);
-        let is_compacted = !matches!(kind, TopicKind::Changelog { compact: false, .. });
-        is_compacted.then_some(known.unwrap_or(DELETE_RETENTION_MS))
+        Some(known.unwrap_or(DELETE_RETENTION_MS))
     }
 
+    /// Whether the topic is known to have existed. The broker creates internal topics only after the start.
     pub fn has_seen(&self, topic: TopicId) -> bool {
         self.topic_ids[topic.0].get().is_some() || self.prepared.topics[topic.0].is_some()
     }
 
-    /// Fails if an input or a changelog has changed since the start, so that offsets and state no longer fit it.
-    pub fn check_topic(&self, topic: TopicId, shape: Shape) -> Result<()> {
+    /// Fails if an input or a changelog has changed since the start, and no longer fits offsets and state.
+    pub fn check_topic(&self, topic: TopicId, current: TopicMetadata) -> Result<()> {
         let name = self.application.topic(topic);
         let before = self.prepared.partitions[topic.0];
         let is_changelog = matches!(self.application.plan.topics[topic.0].kind, TopicKind::Changelog { .. });
-        let problem = if shape.id.is_some_and(|id| id != *self.topic_ids[topic.0].get_or_init(|| id)) {
+        let problem = if self.is_created_again(topic, current) {
             "was deleted and created again while the application ran".to_owned()
-        } else if shape.partitions > before && !is_changelog {
+        } else if current.partitions > before && !is_changelog {
             format!(
                 "has grown from {before} to {} partitions, which moves its keys to other tasks",
-                shape.partitions
+                current.partitions
             )
         } else {
             return Ok(());
@@ -132,22 +148,31 @@ impl Process {
         Err(Error::new(ErrorKind::Cluster, format!("topic {name} {problem}")))
     }
 
+    /// Whether the topic has another id than at first. If no id is known yet, this one is remembered.
+    fn is_created_again(&self, topic: TopicId, current: TopicMetadata) -> bool {
+        let Some(id) = current.id else { return false };
+        let first_id = *self.topic_ids[topic.0].get_or_init(|| id);
+        id != first_id
+    }
+
+    /// Tells all threads to commit and end.
     pub fn close(&self) {
         self.closing.send_replace(true);
-        self.board.send_modify(|board| board.is_closing = true);
+        self.status.send_modify(|status| status.is_closing = true);
     }
 
     pub fn is_closing(&self) -> bool {
         *self.closing.borrow()
     }
 
+    /// Waits until the instance begins to close.
     pub async fn closing(&self) {
         // The sender is part of `self`, so the wait cannot fail.
         let _ = self.closing.subscribe().wait_for(|is_closing| *is_closing).await;
     }
 
-    pub async fn wait_for(&self, is_reached: fn(&Board) -> bool) {
-        let _ = self.board.subscribe().wait_for(is_reached).await;
+    pub async fn wait_for(&self, is_reached: fn(&ProcessStatus) -> bool) {
+        let _ = self.status.subscribe().wait_for(is_reached).await;
     }
 
     /// Stops all threads. The first error is returned to the user.
@@ -165,35 +190,41 @@ impl Process {
         self.failure.lock().unwrap_or_else(PoisonError::into_inner).take()
     }
 
-    fn partition(&self, store: StoreId, task: TaskId) -> Partition {
+    /// Where a query finds the partition of a store that belongs to this task.
+    fn locate(&self, store: StoreId, task: TaskId) -> Partition {
         if let Some(storage) = self.leases.storage(task, store) {
             return Partition::Local(storage);
         }
-        let board = self.board.borrow();
-        let own = self.settings.member.endpoint.as_ref();
+        let status = self.status.borrow();
+        if !status.is_known_to_lack(task) {
+            return Partition::Restoring;
+        }
+        let own_endpoint = self.settings.member.endpoint.as_ref();
         let mut sources = self.application.plan.subtopologies[task.subtopology].sources.iter();
-        match sources
-            .find_map(|(_, topic)| board.endpoints.active(self.application.topic(*topic), task.partition))
-        {
-            _ if !board.lacks(task) => Partition::Restoring,
-            Some(other) if Some(other) != own => Partition::Elsewhere(Some(other.to_string())),
+        let owner = sources
+            .find_map(|(_, topic)| status.endpoints.active(self.application.topic(*topic), task.partition));
+        match owner {
+            Some(other) if Some(other) != own_endpoint => Partition::Elsewhere(Some(other.to_string())),
             // Instances with an address have named their tasks, so this one is moving.
-            _ if own.is_some() => Partition::Restoring,
+            _ if own_endpoint.is_some() => Partition::Restoring,
             _ => Partition::Elsewhere(None),
+        }
+    }
+
+    fn locate_global(&self, store: StoreId) -> Partition {
+        let status = self.status.borrow();
+        let is_readable = status.are_globals_loaded && !status.is_closing;
+        match self.globals.iter().find(|(global, _)| *global == store) {
+            Some((_, storage)) if is_readable => Partition::Local(storage.clone()),
+            _ => Partition::Restoring,
         }
     }
 }
 
 impl Partitions for Process {
     fn of(&self, store: StoreId) -> Vec<Partition> {
-        if let Some(subtopology) = self.subtopology_of(store) {
-            let tasks = (0..self.prepared.task_counts[subtopology])
-                .map(|partition| TaskId { subtopology, partition });
-            return tasks.map(|task| self.partition(store, task)).collect();
-        }
-        let board = self.board.borrow();
-        let global =
-            self.globals.iter().find(|it| it.0 == store && board.are_globals_loaded && !board.is_closing);
-        vec![global.map_or(Partition::Restoring, |(_, storage)| Partition::Local(storage.clone()))]
+        let Some(subtopology) = self.subtopology_of(store) else { return vec![self.locate_global(store)] };
+        let partitions = 0..self.prepared.task_counts[subtopology];
+        partitions.map(|partition| self.locate(store, TaskId { subtopology, partition })).collect()
     }
 }

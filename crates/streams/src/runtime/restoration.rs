@@ -4,8 +4,8 @@
 //! | Step | Event | Next |
 //! |---|---|---|
 //! | unleased | no other thread holds the task | due |
-//! | due | its time has come | asked |
-//! | asked | the survey ends | reading; due after a pause if it has failed |
+//! | due | its time has come | surveying |
+//! | surveying | the survey ends | reading; due after a pause if it has failed |
 //! | reading, active | all positions are at the ends | it leaves to run |
 //! | reading, standby | after [`STANDBY_REFRESH`] | due, while it continues to read |
 //! | reading | a broker refuses a fetch | due after a pause, without its changelogs |
@@ -23,26 +23,38 @@ use super::feed::route;
 use super::interruption::{Interruption, Outcome};
 use super::leases::{Lease, Storages};
 use super::process::{Process, sleep_until};
-use super::stall::{self, Series};
+use super::stall::{self, FaultSeries};
 use super::statistics::{TaskPhase, TaskStatistics};
-use super::survey::{Found, Role, Surveyor, Surveys};
+use super::survey::{Answer, Role, Surveyor, Surveys, TaskSurvey};
 use super::upkeep;
 
 /// Interval at which standby tasks learn the committed offsets and times.
 const STANDBY_REFRESH: Duration = Duration::from_secs(5);
+/// Time until a task tries again to get a lease that another thread holds.
 const LEASE_PAUSE: Duration = Duration::from_millis(50);
+/// Time until a task begins again after a fault.
 const FAILURE_PAUSE: Duration = Duration::from_millis(500);
 
-struct Pending {
+/// The index of the consumer that reads changelog topics.
+const CHANGELOG_READER: usize = 0;
+/// The index of the consumer that restores stores from inputs. It has the isolation level of the tasks.
+const SOURCE_READER: usize = 1;
+
+struct PendingTask {
     role: Role,
     lease: Option<Lease>,
-    /// When it needs its lease or a survey.
+    /// When it next needs its lease or a survey.
     due: Option<Instant>,
-    /// The number of its survey. An earlier one can have offsets that another owner has passed.
-    asked: Option<u64>,
-    refusals: Series,
-    found: Option<Found>,
+    /// The number of the survey that it waits for. The answer to an earlier one is ignored, because it can
+    /// have offsets that another owner has passed.
+    awaited_survey: Option<u64>,
+    /// The refusals since it has last made progress.
+    refusals: FaultSeries,
+    /// The result of its last survey.
+    survey: Option<TaskSurvey>,
+    /// One for each store, once there is a survey.
     changelogs: Vec<Changelog>,
+    /// Number of records that it has applied.
     restored: u64,
 }
 
@@ -50,11 +62,12 @@ struct Pending {
 pub struct Restored {
     pub id: TaskId,
     pub lease: Lease,
-    pub found: Found,
+    pub survey: TaskSurvey,
     pub storages: Storages,
 }
 
-struct Lane {
+/// A consumer that restores stores.
+struct LogReader {
     consumer: Consumer,
     /// The task and the index of each changelog that is read.
     routes: SortedMap<TopicPartition, (TaskId, usize)>,
@@ -63,31 +76,57 @@ struct Lane {
 pub struct Restoration {
     process: Arc<Process>,
     surveys: Surveys,
-    /// For changelogs, and for inputs: those are read with the isolation level of the tasks.
-    lanes: [Lane; 2],
-    tasks: SortedMap<TaskId, Pending>,
+    /// See [`CHANGELOG_READER`] and [`SOURCE_READER`].
+    readers: [LogReader; 2],
+    tasks: SortedMap<TaskId, PendingTask>,
     /// Number of records that were applied for all tasks so far.
     pub restored: u64,
 }
 
-impl Lane {
+fn reader_of(changelog: &Changelog) -> usize {
+    if changelog.is_source { SOURCE_READER } else { CHANGELOG_READER }
+}
+
+impl PendingTask {
+    fn is_due(&self, now: Instant) -> bool {
+        self.due.is_some_and(|due| due <= now)
+    }
+
+    fn is_at_ends(&self) -> bool {
+        self.changelogs.iter().all(|changelog| changelog.lag() == 0)
+    }
+
+    fn is_ready_to_run(&self) -> bool {
+        self.role == Role::Active && self.survey.is_some() && self.is_at_ends()
+    }
+}
+
+impl LogReader {
     async fn responded(&mut self) {
-        match self.routes.is_empty() {
-            true => std::future::pending().await,
-            false => self.consumer.responded().await,
+        if self.routes.is_empty() {
+            return std::future::pending().await;
         }
+        self.consumer.responded().await;
     }
 }
 
 impl Restoration {
     pub fn new(process: Arc<Process>, surveyor: Surveyor, thread: usize) -> Restoration {
         let client = &process.settings.clients.restore;
-        let lanes = [client.options.isolation_level, surveyor.isolation].map(|isolation_level| {
+        let new_reader = |isolation_level| {
             let cluster = client.cluster(&format!("StreamThread-{}-restore-consumer", thread + 1));
             let options = ConsumerOptions { isolation_level, ..client.options.clone() };
-            Lane { consumer: Consumer::new(cluster, options), routes: SortedMap::new() }
-        });
-        Restoration { process, surveys: Surveys::new(surveyor), lanes, tasks: SortedMap::new(), restored: 0 }
+            LogReader { consumer: Consumer::new(cluster, options), routes: SortedMap::new() }
+        };
+        let changelog_reader = new_reader(client.options.isolation_level);
+        let source_reader = new_reader(surveyor.isolation);
+        Restoration {
+            process,
+            surveys: Surveys::new(surveyor),
+            readers: [changelog_reader, source_reader],
+            tasks: SortedMap::new(),
+            restored: 0,
+        }
     }
 
     /// Sets the tasks. One with another role begins again, at the checkpoints of its storages.
@@ -97,37 +136,37 @@ impl Restoration {
             self.surveys.cancel();
         }
         for (&id, &role) in wanted {
-            self.tasks.entry(id).or_insert_with(|| Pending {
+            self.tasks.entry(id).or_insert_with(|| PendingTask {
                 role,
                 lease: None,
                 due: Some(Instant::now()),
-                asked: None,
-                refusals: Series::default(),
-                found: None,
+                awaited_survey: None,
+                refusals: FaultSeries::default(),
+                survey: None,
                 changelogs: Vec::new(),
                 restored: 0,
             });
         }
-        self.assign_consumer();
+        self.assign_consumers();
     }
 
-    /// Must follow each removal of a changelog, or its successor would inherit the consumer's position.
-    fn assign_consumer(&mut self) {
-        for (lane, is_source) in self.lanes.iter_mut().zip([false, true]) {
+    /// Lets the consumers read exactly the changelogs that need records. It must follow each removal of a
+    /// changelog, or its successor would inherit the consumer's position.
+    fn assign_consumers(&mut self) {
+        for (reader_index, reader) in self.readers.iter_mut().enumerate() {
             let mut routes = SortedMap::new();
             let mut starts = Vec::new();
             for (id, pending) in &self.tasks {
-                let logs = pending.changelogs.iter().enumerate();
-                for (index, log) in
-                    logs.filter(|(_, it)| it.is_source == is_source && it.is_read(pending.role))
-                {
-                    routes.insert(log.partition.clone(), (*id, index));
-                    starts.push((log.partition.clone(), StartAt::Offset(log.position())));
+                for (index, changelog) in pending.changelogs.iter().enumerate() {
+                    if reader_of(changelog) == reader_index && changelog.is_read(pending.role) {
+                        routes.insert(changelog.partition.clone(), (*id, index));
+                        starts.push((changelog.partition.clone(), StartAt::Offset(changelog.position())));
+                    }
                 }
             }
-            if routes != lane.routes {
-                lane.routes = routes;
-                lane.consumer.assign(starts);
+            if routes != reader.routes {
+                reader.routes = routes;
+                reader.consumer.assign(starts);
             }
         }
     }
@@ -136,46 +175,60 @@ impl Restoration {
     pub fn step(&mut self, now: Instant) -> Outcome<bool> {
         let answers = self.surveys.take_answers();
         let has_answers = !answers.is_empty();
-        for (number, id, answer) in answers {
-            if self.tasks.get(&id).is_some_and(|pending| pending.asked == Some(number)) {
-                match answer {
-                    Ok(found) => self.open(id, found, now)?,
-                    Err(fault) => self.failed(id, fault, now)?,
-                }
+        for Answer { number, task, result } in answers {
+            let is_awaited =
+                self.tasks.get(&task).is_some_and(|pending| pending.awaited_survey == Some(number));
+            if !is_awaited {
+                continue;
+            }
+            match result {
+                Ok(survey) => self.accept_survey(task, survey, now)?,
+                Err(fault) => self.failed(task, fault, now)?,
             }
         }
         if self.tasks.is_empty() {
             return Ok(false);
         }
         if has_answers {
-            self.assign_consumer();
+            self.assign_consumers();
         }
-        self.ask(Role::Active, now);
-        self.ask(Role::Standby, now);
+        self.start_survey(Role::Active, now);
+        self.start_survey(Role::Standby, now);
         self.read(now)
     }
 
-    fn ask(&mut self, role: Role, now: Instant) {
-        let is_due = |pending: &Pending| pending.role == role && pending.due.is_some_and(|due| due <= now);
-        let Some(is_refresh) = self.tasks.values().filter(|it| is_due(it)).map(|it| it.found.is_some()).max()
-        else {
+    /// Starts one survey for the tasks with this role that are due and get their leases.
+    fn start_survey(&mut self, role: Role, now: Instant) {
+        let is_due = |pending: &PendingTask| pending.role == role && pending.is_due(now);
+        if !self.tasks.values().any(is_due) {
             return;
-        };
-        let mut asked = Vec::new();
+        }
+        let is_refresh = self.tasks.values().any(|pending| is_due(pending) && pending.survey.is_some());
+        let mut surveyed = Vec::new();
         for (id, pending) in &mut self.tasks {
             // Standby tasks that were answered at different times share their next survey again.
-            let joins =
-                is_refresh && pending.role == role && pending.found.is_some() && pending.due.is_some();
-            if is_due(pending) || joins {
-                pending.lease =
-                    pending.lease.take().or_else(|| self.process.leases.take(*id, Duration::ZERO));
-                pending.due = pending.lease.is_none().then(|| now + LEASE_PAUSE);
-                asked.extend(pending.lease.is_some().then_some((*id, pending)));
+            let awaits_refresh = pending.role == role && pending.survey.is_some() && pending.due.is_some();
+            let takes_part = is_due(pending) || (is_refresh && awaits_refresh);
+            if !takes_part {
+                continue;
+            }
+            if pending.lease.is_none() {
+                pending.lease = self.process.leases.take(*id, Duration::ZERO);
+            }
+            if pending.lease.is_some() {
+                pending.due = None;
+                surveyed.push((*id, pending));
+            } else {
+                pending.due = Some(now + LEASE_PAUSE);
             }
         }
-        if !asked.is_empty() {
-            let number = self.surveys.ask(asked.iter().map(|(id, _)| *id).collect(), role);
-            asked.into_iter().for_each(|(_, pending)| pending.asked = Some(number));
+        if surveyed.is_empty() {
+            return;
+        }
+        let ids = surveyed.iter().map(|(id, _)| *id).collect();
+        let number = self.surveys.start(ids, role);
+        for (_, pending) in surveyed {
+            pending.awaited_survey = Some(number);
         }
     }
 
@@ -183,7 +236,8 @@ impl Restoration {
     fn failed(&mut self, id: TaskId, fault: Interruption, now: Instant) -> Outcome {
         let limit = self.process.settings.task_timeout;
         if let Interruption::Refused(cause) = &fault
-            && self.tasks.get_mut(&id).is_some_and(|pending| pending.refusals.is_endless(now, limit))
+            && let Some(pending) = self.tasks.get_mut(&id)
+            && pending.refusals.is_endless(now, limit)
         {
             return Err(stall::endless(&format!("the restore of task {id}"), limit, cause).into());
         }
@@ -193,73 +247,87 @@ impl Restoration {
         Ok(())
     }
 
-    fn open(&mut self, id: TaskId, found: Found, now: Instant) -> Outcome {
-        let (process, Some(pending)) = (&self.process, self.tasks.get_mut(&id)) else { return Ok(()) };
-        found.topics.iter().try_for_each(|(topic, shape)| process.check_topic(*topic, *shape))?;
-        let topic_of = |store| process.application.store(store).log.topic();
-        if !pending.changelogs.iter().all(|it| it.may_continue(&found)) {
+    /// The first survey of a task opens its stores. Later ones move the ends up to which it reads.
+    fn accept_survey(&mut self, id: TaskId, survey: TaskSurvey, now: Instant) -> Outcome {
+        let process = &self.process;
+        let Some(pending) = self.tasks.get_mut(&id) else { return Ok(()) };
+        for (topic, current) in &survey.topics {
+            process.check_topic(*topic, *current)?;
+        }
+        if !pending.changelogs.iter().all(|changelog| changelog.may_continue(&survey)) {
             self.begin_again(id, now);
             return Ok(());
         }
-        pending.changelogs.iter_mut().for_each(|changelog| changelog.aim(&found));
-        if pending.found.is_none() {
+        for changelog in &mut pending.changelogs {
+            changelog.set_target(&survey);
+        }
+        if pending.survey.is_none() {
             upkeep::make_room(process, id).map_err(|cause| upkeep::state_failure(&cause))?;
-            for &(store, _) in &found.logs {
+            let application = &process.application;
+            for &(store, _) in &survey.logs {
                 let storage = process.storage(store, id.partition)?;
-                let retention_ms = process.delete_retention_ms(topic_of(store));
-                let place = (store, id.partition);
-                pending.changelogs.push(Changelog::open(
-                    &process.application,
-                    place,
-                    storage,
-                    retention_ms,
-                    &found,
-                )?);
+                let retention_ms = process.delete_retention_ms(application.store(store).log.topic());
+                let changelog =
+                    Changelog::open(application, store, id.partition, storage, retention_ms, &survey)?;
+                pending.changelogs.push(changelog);
             }
         }
         if pending.role == Role::Standby {
             pending.due = Some(now + STANDBY_REFRESH);
         }
-        if pending.changelogs.iter().all(|it| it.lag() == 0) {
+        if pending.is_at_ends() {
             pending.refusals.end();
         }
-        pending.asked = None;
-        pending.found = Some(found);
+        pending.awaited_survey = None;
+        pending.survey = Some(survey);
         Ok(())
     }
 
+    /// Closes the changelogs of a task, which keeps its lease and gets a new survey at this time.
     fn begin_again(&mut self, id: TaskId, at: Instant) {
         if let Some(pending) = self.tasks.get_mut(&id) {
             pending.due = Some(at);
-            pending.asked = None;
-            pending.found = None;
+            pending.awaited_survey = None;
+            pending.survey = None;
             pending.changelogs.clear();
         }
-        self.assign_consumer();
+        self.assign_consumers();
     }
 
+    /// Receives records and applies them. Returns whether more work may be waiting.
     fn read(&mut self, now: Instant) -> Outcome<bool> {
-        let mut has_records = false;
-        for lane in 0..self.lanes.len() {
-            has_records |= match self.receive(lane) {
-                Ok(has_records) => has_records,
-                Err(read) => {
-                    let route = read.partition.as_ref().and_then(|it| self.lanes[lane].routes.get(it));
-                    let &(id, _) = route.ok_or_else(|| Interruption::of_read(&read))?;
-                    self.failed(id, Interruption::of_read(&read), now)?;
-                    true
+        let mut has_work = false;
+        for reader in [CHANGELOG_READER, SOURCE_READER] {
+            match self.receive(reader) {
+                Ok(has_records) => has_work |= has_records,
+                Err(fault) => {
+                    self.read_failed(reader, &fault, now)?;
+                    has_work = true;
                 }
-            };
+            }
         }
+        self.apply_received()?;
+        Ok(has_work)
+    }
+
+    /// The fault of one partition concerns only its task. Any other fault interrupts the whole thread.
+    fn read_failed(&mut self, reader: usize, fault: &ReadFault, now: Instant) -> Outcome {
+        let interruption = Interruption::of_read(fault);
+        let routes = &self.readers[reader].routes;
+        let route = fault.partition.as_ref().and_then(|partition| routes.get(partition));
+        let Some(&(id, _)) = route else { return Err(interruption) };
+        self.failed(id, interruption, now)
+    }
+
+    fn apply_received(&mut self) -> Outcome {
         let mut has_ended = false;
         for pending in self.tasks.values_mut() {
             for changelog in &mut pending.changelogs {
-                let progress =
-                    self.lanes[usize::from(changelog.is_source)].consumer.progress(&changelog.partition);
-                let position = progress.and_then(|(position, _)| position);
+                let consumer = &self.readers[reader_of(changelog)].consumer;
+                let position = consumer.progress(&changelog.partition).and_then(|(position, _)| position);
                 let count = changelog.apply(position)?;
-                pending.restored = pending.restored + count;
-                self.restored = self.restored + count;
+                pending.restored += count;
+                self.restored += count;
                 has_ended |= position.is_some() && !changelog.is_read(pending.role);
                 if count > 0 {
                     pending.refusals.end();
@@ -267,13 +335,14 @@ impl Restoration {
             }
         }
         if has_ended {
-            self.assign_consumer();
+            self.assign_consumers();
         }
-        Ok(has_records)
+        Ok(())
     }
 
-    fn receive(&mut self, lane: usize) -> Result<bool, ReadFault> {
-        let Lane { consumer, routes } = &mut self.lanes[lane];
+    /// Passes the records of a consumer to their changelogs. Returns whether there were any.
+    fn receive(&mut self, reader: usize) -> Result<bool, ReadFault> {
+        let LogReader { consumer, routes } = &mut self.readers[reader];
         let tasks = &mut self.tasks;
         if routes.is_empty() {
             return Ok(false);
@@ -289,28 +358,27 @@ impl Restoration {
 
     /// Removes the active tasks whose stores are complete. Call it after [`Restoration::step`].
     pub fn take_restored(&mut self) -> Vec<Restored> {
-        let is_complete = |pending: &Pending| {
-            pending.role == Role::Active
-                && pending.found.is_some()
-                && pending.changelogs.iter().all(|it| it.lag() == 0)
-        };
-        let complete = self.tasks.extract_if(.., |_, pending| is_complete(pending));
-        let restored = complete.filter_map(|(id, pending)| {
+        let mut restored = Vec::new();
+        for (id, pending) in self.tasks.extract_if(.., |_, pending| pending.is_ready_to_run()) {
             tracing::info!("Task {id} runs, after restoring {} records", pending.restored);
-            let storages = pending.changelogs.into_iter().map(|it| (it.store, it.storage)).collect();
-            Some(Restored { id, lease: pending.lease?, found: pending.found?, storages })
-        });
-        restored.collect()
+            let changelogs = pending.changelogs.into_iter();
+            let storages = changelogs.map(|changelog| (changelog.store, changelog.storage)).collect();
+            // It has both: it is not ready without a survey, and gets no survey without a lease.
+            if let (Some(lease), Some(survey)) = (pending.lease, pending.survey) {
+                restored.push(Restored { id, lease, survey, storages });
+            }
+        }
+        restored
     }
 
     /// Waits until [`Restoration::step`] has work.
     pub async fn changed(&mut self) {
         let due = self.tasks.values().filter_map(|pending| pending.due).min();
-        let [changelogs, inputs] = &mut self.lanes;
+        let [changelog_reader, source_reader] = &mut self.readers;
         tokio::select! {
             () = self.surveys.changed() => {}
-            () = changelogs.responded() => {}
-            () = inputs.responded() => {}
+            () = changelog_reader.responded() => {}
+            () = source_reader.responded() => {}
             () = sleep_until(due) => {}
         }
     }
@@ -318,7 +386,9 @@ impl Restoration {
     pub fn statistics(&self) -> impl Iterator<Item = TaskStatistics> {
         self.tasks.iter().map(|(id, pending)| {
             let phase = if pending.role == Role::Active { TaskPhase::Restoring } else { TaskPhase::Standby };
-            let lag = pending.found.as_ref().map(|_| pending.changelogs.iter().map(Changelog::lag).sum());
+            // The ends are not known before the first survey.
+            let lag: u64 = pending.changelogs.iter().map(Changelog::lag).sum();
+            let lag = pending.survey.is_some().then_some(lag);
             TaskStatistics { lag, restored: pending.restored, ..TaskStatistics::new(*id, phase) }
         })
     }

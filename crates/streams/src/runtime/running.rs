@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use klamm_base::{CollectByInserting, SortedSet, TopicPartition};
+use klamm_base::{SortedSet, TopicPartition};
 use klamm_client_core::consumer::OffsetReset;
 use klamm_client_core::runtime::now_ms;
 use klamm_client_core::{Cluster, Consumer, ConsumerOptions};
 use klamm_streams_task::task::{Offset, TaskId};
 use klamm_streams_task::{Outbox, Task};
 
-use super::feed::{Fed, Feed};
+use super::feed::{FedTask, Feed};
 use super::gate::Gate;
 use super::idle::Advance;
 use super::interruption::{Interruption, Outcome};
@@ -31,21 +31,25 @@ use crate::group::Member;
 const ROUND: Duration = Duration::from_millis(10);
 /// Size at which the outbox is sent.
 const OUTBOX_BYTES: usize = 1 << 20;
-/// Tasks without work commit at this interval too, so that neither their offsets nor their checkpoints expire.
+/// Tasks without work commit at this interval too, so that neither their offsets nor their checkpoints
+/// expire.
 const RENEWAL: Duration = Duration::from_secs(600);
 /// Maximum time for an abort. After it, the next producer or the timeout ends the transaction.
 const ABORT_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// The cause of a rollback after the thread has lost its membership.
 pub const REMOVED: &str =
     "the thread has left the group after max.poll.interval.ms, or its session has expired";
 
 pub struct Running {
     process: Arc<Process>,
     thread: usize,
-    /// For commits and deletions.
+    /// The connections for offset commits without a transaction.
     cluster: Cluster,
+    /// The tasks and their consumer. Each task keeps its lease until it is dropped.
     pub feed: Feed<Lease>,
     pub output: Output,
+    /// The records that the tasks have produced, and that the output has not got yet.
     outbox: Outbox,
     pace: Pace,
     /// The task that begins the next round.
@@ -53,13 +57,33 @@ pub struct Running {
     /// The last round has ended before the tasks had processed what they can.
     has_backlog: bool,
     committed_at: Instant,
+    /// When all tasks have last committed, including those without work. See [`RENEWAL`].
     renewed_at: Instant,
     proof: Proof,
     pub commits: u64,
     stalls: Stalls,
 }
 
-fn output(process: &Process, thread: usize, gate: &Gate) -> Output {
+/// How far [`Running::write`] takes the records of the outbox.
+#[derive(Clone, Copy)]
+enum WriteMode {
+    /// It passes them to the output.
+    Send,
+    /// It also waits until all records so far are acknowledged.
+    SendAndFlush,
+}
+
+/// A task that takes part in a commit.
+struct PreparedTask {
+    /// Its index in the feed.
+    index: usize,
+    /// The offset of each of its inputs, in their order.
+    offsets: Vec<Offset>,
+}
+
+/// Creates a producer. Without transactions, its connections get the gate, so that a former member stops
+/// writing.
+fn new_output(process: &Process, thread: usize, gate: &Gate) -> Output {
     let settings = &process.settings;
     let number = thread + 1;
     let mut client = settings.clients.producer.clone();
@@ -67,8 +91,8 @@ fn output(process: &Process, thread: usize, gate: &Gate) -> Output {
     if settings.is_exactly_once {
         client.options.transactional_id = Some(format!("{id}-{}-{number}", process.state.process_id()));
     } else {
-        client.connector =
-            Some(gate.connector(client.connector.take(), client.cluster_options.connection.clone()));
+        let inner = client.connector.take();
+        client.connector = Some(gate.connector(inner, client.cluster_options.connection.clone()));
     }
     let cluster = client.cluster(&format!("StreamThread-{number}-producer"));
     Output::new(process.application.clone(), cluster, client.options)
@@ -76,13 +100,24 @@ fn output(process: &Process, thread: usize, gate: &Gate) -> Output {
 
 /// A committed offset, which can be committed again as a proof of membership.
 fn one_offset(feed: &Feed<Lease>) -> Offsets {
-    let again = feed.tasks.iter().flat_map(|fed| &fed.inputs).filter_map(|input| {
-        Some((
-            input.partition.clone(),
-            offsets::committed(input.assigned.committed?, &input.assigned.metadata),
-        ))
-    });
-    again.take(1).collect_by_inserting()
+    let mut one = Offsets::new();
+    for input in feed.tasks.iter().flat_map(|fed| &fed.inputs) {
+        if let Some(offset) = input.assigned.committed {
+            one.insert(input.partition.clone(), offsets::committed(offset, &input.assigned.metadata));
+            break;
+        }
+    }
+    one
+}
+
+/// The time until the clock is at `due_ms`.
+fn time_until(due_ms: i64) -> Duration {
+    match u64::try_from(due_ms.saturating_sub(now_ms())) {
+        Ok(wait_ms) => Duration::from_millis(wait_ms),
+        // A wait that has ended stays due while the task also waits for an input with lag. Without a pause,
+        // the thread would spin.
+        Err(_) => ROUND,
+    }
 }
 
 impl Running {
@@ -90,7 +125,7 @@ impl Running {
         let settings = &process.settings;
         let now = Instant::now();
         let main = &settings.clients.main;
-        // A survey resets offsets, and reports it.
+        // The consumer must not reset offsets by itself: the survey after a rollback does, and reports it.
         let options = ConsumerOptions { offset_reset: OffsetReset::Fail, ..main.options.clone() };
         let consumer = Consumer::new(main.cluster(&format!("StreamThread-{}-consumer", thread + 1)), options);
         let buffer_bytes = process.state.buffer_bytes() - settings.options.memo_bytes_max;
@@ -99,7 +134,7 @@ impl Running {
         let proof = Proof::default();
         Running {
             feed: Feed::new(consumer),
-            output: output(&process, thread, &proof.gate),
+            output: new_output(&process, thread, &proof.gate),
             outbox: Outbox::default(),
             pace: Pace::new(settings.commit_interval, transaction_timeout, bytes_max),
             next_task: 0,
@@ -122,19 +157,20 @@ impl Running {
     pub fn start(&mut self, restored: Vec<Restored>) -> Outcome {
         let process = &self.process;
         let mut started = Vec::new();
-        for Restored { id, lease, found, storages } in restored {
-            let all = [&storages[..], &process.globals[..]].concat();
-            let mut task =
-                Task::new(process.application.clone(), process.operators.clone(), id, &found.inputs, &all)?;
+        for Restored { id, lease, survey, storages } in restored {
+            let with_globals = [&storages[..], &process.globals[..]].concat();
+            let application = process.application.clone();
+            let operators = process.operators.clone();
+            let mut task = Task::new(application, operators, id, &survey.inputs, &with_globals)?;
             task.start(now_ms(), &mut self.outbox)?;
             lease.publish(storages);
-            started.push(Fed::new(&process.application, task, found.inputs, lease));
+            started.push(FedTask::new(&process.application, task, survey.inputs, lease));
         }
         self.feed.add(started);
         Ok(())
     }
 
-    /// Commits and drops all other tasks.
+    /// If there are tasks besides `kept`, commits and drops them.
     pub async fn keep(&mut self, kept: &SortedSet<TaskId>, member: &Member) -> Outcome {
         if self.feed.tasks.iter().any(|fed| !kept.contains(&fed.task.id())) {
             self.commit(member).await?;
@@ -147,7 +183,8 @@ impl Running {
     pub fn check_progress(&mut self, cause: &str) -> Result<()> {
         let now = Instant::now();
         let limit = self.process.settings.task_timeout;
-        for (fed, statistics) in self.feed.tasks.iter().zip(self.feed.statistics(TaskPhase::Running).1) {
+        let (_, task_statistics) = self.feed.statistics(TaskPhase::Running);
+        for (fed, statistics) in self.feed.tasks.iter().zip(task_statistics) {
             let id = fed.task.id();
             let has_work = fed.task.needs_commit() || statistics.lag != Some(0);
             if self.stalls.is_stuck(id, has_work, now, limit) {
@@ -159,22 +196,25 @@ impl Running {
 
     /// Drops all tasks with their uncommitted work. The new output must be initialized.
     pub async fn roll_back(&mut self) {
-        self.feed.retain(&|_| false);
+        self.feed.clear();
         self.outbox.clear();
         self.pace.rolled_back();
-        let time = if self.output.is_transactional() { ABORT_TIMEOUT } else { self.proof.rest() };
+        let time = if self.output.is_transactional() { ABORT_TIMEOUT } else { self.proof.time_left() };
         // The group may have refused a commit since the last proof.
         self.proof = Proof::default();
-        let next = output(&self.process, self.thread, &self.proof.gate);
-        std::mem::replace(&mut self.output, next).abandon(time).await;
+        let next = new_output(&self.process, self.thread, &self.proof.gate);
+        let previous = std::mem::replace(&mut self.output, next);
+        previous.abandon(time).await;
     }
 
     /// Processes records for one round, and commits if that is due. Returns whether more may be waiting.
     pub async fn step(&mut self, member: &Member) -> Outcome<bool> {
-        let has_received = !std::mem::take(&mut self.has_backlog) && self.feed.receive()?;
-        let has_processed = self.process()?;
+        // The tasks first process what they have, so that their buffers do not grow.
+        let had_backlog = std::mem::take(&mut self.has_backlog);
+        let has_received = if had_backlog { false } else { self.feed.receive()? };
+        let has_processed = self.process_round()?;
         if !self.outbox.is_empty() {
-            self.write(member, false).await?;
+            self.write(member, WriteMode::Send).await?;
         }
         if self.until_commit().is_some_and(|wait| wait.is_zero()) {
             self.commit(member).await?;
@@ -182,33 +222,36 @@ impl Running {
         Ok(has_received || has_processed)
     }
 
-    fn process(&mut self) -> Outcome<bool> {
+    /// Lets each task in turn run its timers and process its records, until [`ROUND`] is over or the outbox
+    /// is full. Returns whether more may be waiting.
+    fn process_round(&mut self) -> Outcome<bool> {
         let began = Instant::now();
         let now_ms = now_ms();
         let count = self.feed.tasks.len();
         let first = self.next_task;
-        let mut last = began;
+        let mut call_began = began;
         let mut has_processed = false;
         for index in (first..first + count).map(|index| index % count) {
             let task = &mut self.feed.tasks[index].task;
             let mut is_finished = false;
             while !is_finished {
                 let limit = self.pace.records();
-                let is_due = task.next_due_ms().is_some_and(|due| due <= now_ms);
-                if is_due {
+                let is_timer_due = task.next_due_ms().is_some_and(|due| due <= now_ms);
+                if is_timer_due {
                     task.punctuate(now_ms, &mut self.outbox)?;
                 }
                 let processed = task.process(limit, now_ms, &mut self.outbox)?;
-                if processed == 0 && !is_due {
+                if processed == 0 && !is_timer_due {
                     break;
                 }
-                let before = std::mem::replace(&mut last, Instant::now());
-                self.pace.called(last - before);
-                has_processed = has_processed || processed > 0;
+                let call_ended = Instant::now();
+                self.pace.called(call_ended - call_began);
+                call_began = call_ended;
+                has_processed |= processed > 0;
                 is_finished = processed < limit;
-                if last - began >= ROUND || self.outbox.size() >= OUTBOX_BYTES {
-                    // Timers alone must not keep the thread from receiving.
+                if call_ended - began >= ROUND || self.outbox.size() >= OUTBOX_BYTES {
                     self.next_task = index + 1;
+                    // Timers alone must not keep the thread from receiving.
                     self.has_backlog = has_processed;
                     return Ok(true);
                 }
@@ -217,19 +260,23 @@ impl Running {
         Ok(has_processed)
     }
 
-    /// Sends the outbox. The ends are known only if it `flushes`.
-    async fn write(&mut self, member: &Member, flushes: bool) -> Outcome<ChangelogEnds> {
-        // A thread leaves while its proof can still be young.
+    /// Sends the outbox. Without a flush, the ends of the changelogs are not known and the result is empty.
+    async fn write(&mut self, member: &Member, mode: WriteMode) -> Outcome<ChangelogEnds> {
+        // The proof does not cover this case: it can still be valid when the thread has left the group.
         if member.is_lost() {
             return Err(Interruption::Refused(REMOVED.to_owned()));
         }
         let Running { output, outbox, proof, feed, cluster, .. } = self;
-        let patience = output.patience();
+        let timeout = output.write_timeout();
         let write = async {
             output.send(outbox).await?;
-            if flushes { output.flush().await } else { Ok(ChangelogEnds::new()) }
+            match mode {
+                WriteMode::Send => Ok(ChangelogEnds::new()),
+                WriteMode::SendAndFlush => output.flush().await,
+            }
         };
-        match patience {
+        // A transaction limits the time for writing. Without one, the proofs of membership do.
+        match timeout {
             Some(time) => within(time, "the records of the transaction were not acknowledged", write).await,
             None => {
                 proof.guard(async || offsets::commit(cluster, member, &one_offset(feed)).await, write).await
@@ -237,88 +284,106 @@ impl Running {
         }
     }
 
-    /// `None` if there is nothing to commit.
+    fn is_renewal_due(&self) -> bool {
+        self.renewed_at.elapsed() >= RENEWAL
+    }
+
+    /// The time until the next commit; `None` if there is nothing to commit.
     fn until_commit(&self) -> Option<Duration> {
-        let has_work =
-            self.feed.tasks.iter().any(|fed| fed.task.needs_commit() || self.renewed_at.elapsed() >= RENEWAL);
-        has_work.then(|| {
-            self.pace.until_commit(Uncommitted {
-                since_commit: self.committed_at.elapsed(),
-                transaction_age: self.output.transaction_age(),
-                bytes: self.feed.uncommitted_bytes() + self.output.held_bytes(),
-            })
-        })
+        let has_work = self.feed.tasks.iter().any(|fed| fed.task.needs_commit() || self.is_renewal_due());
+        if !has_work {
+            return None;
+        }
+        let uncommitted = Uncommitted {
+            since_commit: self.committed_at.elapsed(),
+            transaction_age: self.output.transaction_age(),
+            bytes: self.feed.uncommitted_bytes() + self.output.held_bytes(),
+        };
+        Some(self.pace.until_commit(uncommitted))
     }
 
     /// The time until a commit or a timer is due.
     pub fn until_due(&self) -> Option<Duration> {
-        let due_ms = self.feed.tasks.iter().filter_map(|fed| fed.task.next_due_ms()).min();
-        // A wait that has ended stays due while the task also waits for an input with lag.
-        let wait =
-            |due_ms: i64| u64::try_from(due_ms.saturating_sub(now_ms())).map_or(ROUND, Duration::from_millis);
-        due_ms.map(wait).into_iter().chain(self.until_commit()).min()
+        let timer_due_ms = self.feed.tasks.iter().filter_map(|fed| fed.task.next_due_ms()).min();
+        let until_timer = timer_due_ms.map(time_until);
+        match (until_timer, self.until_commit()) {
+            (Some(timer), Some(commit)) => Some(timer.min(commit)),
+            (timer, None) => timer,
+            (None, commit) => commit,
+        }
     }
 
+    /// Commits the work of all tasks: first their records, then their offsets, and last their local state.
+    ///
+    /// With this order a crash can repeat input, but not skip it (invariant 46), and the disk has only
+    /// committed state.
     pub async fn commit(&mut self, member: &Member) -> Outcome {
-        let renews = self.renewed_at.elapsed() >= RENEWAL;
+        let is_renewal = self.is_renewal_due();
         let mut prepared = Vec::new();
-        for index in 0..self.feed.tasks.len() {
-            let task = &mut self.feed.tasks[index].task;
-            if renews || task.needs_commit() {
-                prepared.push((index, task.prepare_commit(now_ms(), &mut self.outbox)?));
+        for (index, fed) in self.feed.tasks.iter_mut().enumerate() {
+            if is_renewal || fed.task.needs_commit() {
+                let offsets = fed.task.prepare_commit(now_ms(), &mut self.outbox)?;
+                prepared.push(PreparedTask { index, offsets });
             }
         }
         if prepared.is_empty() {
             return Ok(());
         }
-        let ends = self.write(member, true).await?;
-        let offsets = self.named(&prepared);
+        let ends = self.write(member, WriteMode::SendAndFlush).await?;
+        let offsets = self.offsets_to_commit(&prepared);
         let sent_at = Instant::now();
-        match self.output.is_transactional() {
-            true => self.output.commit(offsets, member.metadata()).await?,
-            false => offsets::commit(&self.cluster, member, &offsets).await?,
+        if self.output.is_transactional() {
+            self.output.commit(offsets, member.metadata()).await?;
+        } else {
+            offsets::commit(&self.cluster, member, &offsets).await?;
         }
-        for (index, offsets) in prepared {
-            let Fed { task, inputs, .. } = &mut self.feed.tasks[index];
-            let partition = task.id().partition;
-            task.committed(&|topic| ends.get(&(topic, partition)).copied(), now_ms())?;
-            let mut has_moved = false;
-            for (input, offset) in inputs.iter_mut().zip(offsets) {
-                has_moved |= input.assigned.committed != Some(offset.offset)
-                    || input.assigned.metadata.partition_time != offset.metadata.partition_time;
-                input.assigned.committed = Some(offset.offset);
-                input.assigned.metadata = offset.metadata;
-            }
-            self.stalls.committed(task.id(), has_moved);
+        for task in prepared {
+            self.finish_commit(task, &ends)?;
         }
         self.committed_at = Instant::now();
-        self.commits = self.commits + 1;
+        self.commits += 1;
         self.proof.sent_at = Some(sent_at);
-        self.renewed_at = if renews { sent_at } else { self.renewed_at };
+        if is_renewal {
+            self.renewed_at = sent_at;
+        }
         self.pace.committed();
         Ok(())
     }
 
-    fn named(&self, prepared: &[(usize, Vec<Offset>)]) -> Offsets {
-        let named = prepared.iter().flat_map(|(_, offsets)| offsets).map(|offset| {
+    fn offsets_to_commit(&self, prepared: &[PreparedTask]) -> Offsets {
+        let mut all = Offsets::new();
+        for offset in prepared.iter().flat_map(|task| &task.offsets) {
             let topic = self.process.application.topic(offset.topic).clone();
-            (
-                TopicPartition::new(topic, offset.partition),
-                offsets::committed(offset.offset, &offset.metadata),
-            )
-        });
-        named.collect_by_inserting()
+            let partition = TopicPartition::new(topic, offset.partition);
+            all.insert(partition, offsets::committed(offset.offset, &offset.metadata));
+        }
+        all
     }
 
-    /// Advances the tasks that have no records since the observation. The commit before empties their caches, and that
-    /// afterwards lets later subtopologies follow.
+    /// Once the offsets of a task are committed, remembers them and writes its changes to its storages.
+    fn finish_commit(&mut self, prepared: PreparedTask, ends: &ChangelogEnds) -> Outcome {
+        let FedTask { task, inputs, .. } = &mut self.feed.tasks[prepared.index];
+        let partition = task.id().partition;
+        task.committed(&|topic| ends.get(&(topic, partition)).copied(), now_ms())?;
+        let mut has_moved = false;
+        for (input, offset) in inputs.iter_mut().zip(prepared.offsets) {
+            has_moved |= input.assigned.committed != Some(offset.offset);
+            has_moved |= input.assigned.metadata.partition_time != offset.metadata.partition_time;
+            input.assigned.committed = Some(offset.offset);
+            input.assigned.metadata = offset.metadata;
+        }
+        self.stalls.committed(task.id(), has_moved);
+        Ok(())
+    }
+
+    /// Advances the stream time of the tasks that have received no records since their inputs were observed.
+    /// The commit before empties their caches, and the commit afterwards lets later subtopologies follow.
     pub async fn advance(&mut self, advance: &Advance, member: &Member) -> Outcome {
         self.commit(member).await?;
         for &(subtopology, time) in &advance.times {
             for fed in self.feed.tasks.iter_mut().filter(|fed| fed.task.id().subtopology == subtopology) {
                 let is_at_ends = fed.inputs.iter().all(|input| {
-                    let place = (input.assigned.topic, input.assigned.partition, input.position);
-                    advance.inputs.iter().any(|seen| (seen.topic, seen.partition, seen.end) == place)
+                    advance.is_end(input.assigned.topic, input.assigned.partition, input.position)
                 });
                 let is_behind = fed.inputs.iter().any(|input| input.assigned.metadata.partition_time < time);
                 if is_at_ends && is_behind && fed.is_drained() {
@@ -329,13 +394,16 @@ impl Running {
         self.commit(member).await
     }
 
-    /// The committed offsets in repartition topics.
+    /// The committed offsets in repartition topics, before which the records can be deleted.
     pub fn purgeable(&self) -> BTreeMap<TopicPartition, i64> {
-        let inputs = self.feed.tasks.iter().flat_map(|fed| &fed.inputs);
-        let purged =
-            inputs.filter(|input| offsets::is_purged(&self.process.application, input.assigned.topic));
-        purged
-            .filter_map(|input| Some((input.partition.clone(), input.assigned.committed?)))
-            .collect_by_inserting()
+        let mut before = BTreeMap::new();
+        for input in self.feed.tasks.iter().flat_map(|fed| &fed.inputs) {
+            if offsets::is_purged(&self.process.application, input.assigned.topic)
+                && let Some(committed) = input.assigned.committed
+            {
+                before.insert(input.partition.clone(), committed);
+            }
+        }
+        before
     }
 }

@@ -12,26 +12,35 @@ const FAULTS_MIN: u32 = 5;
 /// Faults that are further apart have different causes.
 const GAP_MAX: Duration = Duration::from_secs(600);
 
-/// The times of the first and the last fault since there was progress, and their number.
+/// The faults since there was progress.
 #[derive(Default)]
-pub struct Series(Option<(Instant, Instant, u32)>);
+pub struct FaultSeries(Option<Faults>);
 
-impl Series {
+struct Faults {
+    first_at: Instant,
+    last_at: Instant,
+    count: u32,
+}
+
+impl FaultSeries {
     /// Notes a fault. Returns whether faults have repeated for `limit`.
     pub fn is_endless(&mut self, now: Instant, limit: Duration) -> bool {
-        self.0.take_if(|(_, last, _)| now - *last > GAP_MAX);
-        let (first, last, count) = self.0.get_or_insert((now, now, 0));
-        *last = now;
-        *count = *count + 1;
-        *count >= FAULTS_MIN && now - *first >= limit
+        if self.0.as_ref().is_some_and(|faults| now - faults.last_at > GAP_MAX) {
+            self.end();
+        }
+        let faults = self.0.get_or_insert(Faults { first_at: now, last_at: now, count: 0 });
+        faults.last_at = now;
+        faults.count += 1;
+        faults.count >= FAULTS_MIN && now - faults.first_at >= limit
     }
 
+    /// Notes progress, after which faults are counted from the beginning.
     pub fn end(&mut self) {
         self.0 = None;
     }
 }
 
-/// `subject` is what has failed, as in "task 0_1".
+/// The error that ends an endless series. `subject` is what has failed, as in "task 0_1".
 pub fn endless(subject: &str, limit: Duration, cause: &str) -> Error {
     let limit = limit.as_millis();
     let text =
@@ -39,28 +48,31 @@ pub fn endless(subject: &str, limit: Duration, cause: &str) -> Error {
     Error::new(ErrorKind::Cluster, text)
 }
 
-/// The rollbacks of each running task, so that the progress of other tasks hides none that is stuck. While the cluster cannot
-/// be reached no task starts, so an outage counts once.
+/// The rollbacks of each running task, so that the progress of other tasks hides none that is stuck. While
+/// the cluster cannot be reached no task starts, so an outage counts once.
 #[derive(Default)]
 pub struct Stalls(SortedMap<TaskId, Stall>);
 
 #[derive(Default)]
 struct Stall {
-    rollbacks: Series,
+    rollbacks: FaultSeries,
+    /// The task has committed since its last rollback.
     has_committed: bool,
 }
 
 impl Stalls {
-    /// Each start is followed by a commit, which shows progress only if it has moved an offset or its time.
+    /// Notes a commit. Each start is followed by one, so the first commit after a rollback shows progress
+    /// only if it has moved an offset or its time.
     pub fn committed(&mut self, task: TaskId, has_moved: bool) {
-        if let Some(stall) = self.0.get_mut(&task)
-            && (std::mem::replace(&mut stall.has_committed, true) || has_moved)
-        {
+        let Some(stall) = self.0.get_mut(&task) else { return };
+        if has_moved || stall.has_committed {
             self.0.remove(&task);
+        } else {
+            stall.has_committed = true;
         }
     }
 
-    /// Returns whether the task has lost its work in each rollback for `limit`.
+    /// Notes a rollback. Returns whether the task has lost its work in each rollback for `limit`.
     pub fn is_stuck(&mut self, task: TaskId, has_work: bool, now: Instant, limit: Duration) -> bool {
         if !has_work {
             self.0.remove(&task);
@@ -78,7 +90,8 @@ mod tests {
 
     const TASK: TaskId = TaskId { subtopology: 0, partition: 0 };
 
-    /// The index of the first rollback that stops the thread. `before` runs before each, and returns whether the task has work.
+    /// The index of the first rollback that stops the thread. `before` runs before each, and returns whether
+    /// the task has work.
     fn end(seconds_apart: u64, before: fn(&mut Stalls, u64) -> bool) -> Option<u64> {
         let (mut stalls, start) = (Stalls::default(), Instant::now());
         (0..99).find(|&index| {

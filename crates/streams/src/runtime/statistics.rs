@@ -74,7 +74,8 @@ pub struct RecordCounts {
 }
 
 impl RecordCounts {
-    pub(crate) fn of(Counts { processed, null, late, skipped, dead_letters }: Counts) -> RecordCounts {
+    pub(crate) fn of(counts: Counts) -> RecordCounts {
+        let Counts { processed, null, late, skipped, dead_letters } = counts;
         RecordCounts { processed, null, late, skipped, dead_letters }
     }
 
@@ -105,7 +106,8 @@ pub struct TaskStatistics {
     pub phase: TaskPhase,
     /// Its records since it last began to run.
     pub records: RecordCounts,
-    /// Number of offsets that it has not read: of its inputs if it runs, otherwise of its changelogs. `None`: not known yet.
+    /// Number of offsets that it has not read: of its inputs if it runs, otherwise of its changelogs. `None`:
+    /// not known yet.
     pub lag: Option<u64>,
     /// Number of records of changelogs that it has applied, while it restores or is a standby task.
     pub restored: u64,
@@ -114,7 +116,8 @@ pub struct TaskStatistics {
 }
 
 impl TaskStatistics {
-    pub(super) fn new(TaskId { subtopology, partition }: TaskId, phase: TaskPhase) -> TaskStatistics {
+    pub(super) fn new(task: TaskId, phase: TaskPhase) -> TaskStatistics {
+        let TaskId { subtopology, partition } = task;
         let records = RecordCounts::default();
         TaskStatistics { subtopology, partition, phase, records, lag: None, restored: 0, stream_time: None }
     }
@@ -139,7 +142,8 @@ pub struct Statistics {
     pub commits: u64,
     /// Number of times that a thread has dropped its uncommitted work after a fault.
     pub rollbacks: u64,
-    /// Number of times that a committed offset was outside its log, so that `auto.offset.reset` chose another.
+    /// Number of times that a committed offset was outside its log, so that `auto.offset.reset` chose
+    /// another.
     pub offset_resets: u64,
     /// Sorted by subtopology and partition.
     pub tasks: Vec<TaskStatistics>,

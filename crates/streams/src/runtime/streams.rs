@@ -14,15 +14,15 @@ use crate::cluster;
 use crate::data::{Data, Formats, Store};
 use crate::error::{Error, ErrorKind, Result};
 use crate::graph::Topology;
-use crate::group::Seat;
+use crate::group::SoleMember;
 use crate::query::Reader;
 use crate::settings::{Protocol, Settings};
 
 /// One instance of an application (Kafka: `KafkaStreams`). It runs on threads of its own.
 ///
-/// While the cluster cannot be reached, it waits. After a fault that cannot pass, or that repeats for `task.timeout.ms`, it
-/// stops, and [`Streams::close`] returns the error.
-/// Dropping it begins to close it, but does not wait: the program may then end before the last commit.
+/// While the cluster cannot be reached, it waits. After a fault that cannot pass, or that repeats for
+/// `task.timeout.ms`, it stops, and [`Streams::close`] returns the error. Dropping it begins to close it, but
+/// does not wait: the program may then end before the last commit.
 ///
 /// ```no_run
 /// use klamm_streams::{Config, Result, Streams, Topology};
@@ -40,11 +40,12 @@ pub struct Streams {
 }
 
 impl Streams {
-    /// Checks the settings and the topics, opens the local state, and starts the threads. Tasks are assigned and restored
-    /// afterwards. It must be called on a tokio runtime.
+    /// Checks the settings and the topics, opens the local state, and starts the threads. Tasks are assigned
+    /// and restored afterwards. It must be called on a tokio runtime.
     ///
     /// # Errors
-    /// A setting is invalid, the cluster cannot be reached or does not fit the topology, or another instance has `state.dir`.
+    /// A setting is invalid, the cluster cannot be reached or does not fit the topology, or another instance
+    /// has `state.dir`.
     ///
     /// ```
     /// # async fn example(topology: klamm_streams::Topology) -> klamm_streams::Result<()> {
@@ -59,29 +60,25 @@ impl Streams {
         config: &Config,
     ) -> impl Future<Output = Result<Streams>> + Send + use<> {
         let settings = Settings::of(config, &topology);
-        Box::pin(async move { Streams::start_with(topology, settings?).await }) as BoxFuture<'static, _>
+        // Without the box, the future would be compiled in the crate of each caller.
+        let starting: BoxFuture<'static, Result<Streams>> =
+            Box::pin(async move { Streams::start_with(topology, settings?).await });
+        starting
     }
 
     async fn start_with(topology: Topology, settings: Settings) -> Result<Streams> {
-        let directory = settings.state.directory.clone();
-        let memory_bytes = settings.state.memory_bytes;
-        let opened =
-            tokio::task::spawn_blocking(move || State::open(&StateOptions { directory, memory_bytes })).await;
-        let state = opened.unwrap_or_else(|ended| Err(ended.into())).map_err(|cause| {
-            let directory = settings.state.directory.display();
-            Error::new(ErrorKind::State, format!("cannot open {directory} in state.dir: {cause}"))
-        })?;
+        let state = open_state(&settings).await?;
         let admin = settings.clients.admin.cluster("admin");
         let prepared = cluster::prepare(&admin, &settings, &topology).await?;
         let mut process = Process::new(settings, prepared, topology.operators, state)?;
         last_copy::check(&admin, &process).await?;
         if process.settings.protocol == Protocol::None {
-            let seat = Seat::take(&process.settings, &process.prepared).await?;
-            if seat.has_replaced() && !process.settings.is_exactly_once {
-                // The earlier process may write changelogs until its proof is old.
+            let sole_member = SoleMember::join(&process.settings, &process.prepared).await?;
+            if sole_member.has_replaced() && !process.settings.is_exactly_once {
+                // The earlier process may write changelogs until its proof of membership has expired.
                 tokio::time::sleep(proof::AGE_MAX).await;
             }
-            process.seat = Some(seat);
+            process.sole_member = Some(sole_member);
         }
         let process = Arc::new(process);
         supervisor::start(&process, topology.idle_after)?;
@@ -121,7 +118,10 @@ impl Streams {
     pub async fn close(self) -> Result<()> {
         self.process.close();
         self.stopped().await;
-        self.process.take_failure().map_or(Ok(()), Err)
+        match self.process.take_failure() {
+            Some(error) => Err(error),
+            None => Ok(()),
+        }
     }
 
     /// Waits until a fault has stopped the instance. [`Streams::close`] then returns it.
@@ -133,7 +133,7 @@ impl Streams {
     /// # Ok(()) }
     /// ```
     pub async fn stopped(&self) {
-        self.process.wait_for(|board| board.is_stopped).await;
+        self.process.wait_for(|status| status.is_stopped).await;
     }
 
     /// Waits until all active tasks of this instance run. Returns false if a fault stops it first.
@@ -147,7 +147,7 @@ impl Streams {
     /// # Ok(()) }
     /// ```
     pub async fn running(&self) -> bool {
-        self.process.wait_for(|board| board.is_closing || board.phase() == Phase::Running).await;
+        self.process.wait_for(|status| status.is_closing || status.phase() == Phase::Running).await;
         !self.process.is_closing()
     }
 
@@ -159,7 +159,7 @@ impl Streams {
     /// # }
     /// ```
     pub fn phase(&self) -> Phase {
-        self.process.board.borrow().phase()
+        self.process.status.borrow().phase()
     }
 
     /// Numbers of records and commits, and the lag of each task.
@@ -172,7 +172,7 @@ impl Streams {
     /// # }
     /// ```
     pub fn statistics(&self) -> Statistics {
-        self.process.board.borrow().statistics()
+        self.process.status.borrow().statistics()
     }
 
     /// Queries the committed state of a store, in the partitions whose active tasks run in this instance.
@@ -190,6 +190,19 @@ impl Streams {
     pub fn read<K: Data, V: Data>(&self, store: &Store<K, V>) -> Result<Reader<K, V>> {
         Reader::new(self.process.application.clone(), self.formats.clone(), self.process.clone(), store)
     }
+}
+
+async fn open_state(settings: &Settings) -> Result<State> {
+    let directory = &settings.state.directory;
+    let options = StateOptions { directory: directory.clone(), memory_bytes: settings.state.memory_bytes };
+    let opened = match tokio::task::spawn_blocking(move || State::open(&options)).await {
+        Ok(opened) => opened,
+        Err(join_error) => Err(join_error.into()),
+    };
+    opened.map_err(|cause| {
+        let directory = directory.display();
+        Error::new(ErrorKind::State, format!("cannot open {directory} in state.dir: {cause}"))
+    })
 }
 
 impl Drop for Streams {

@@ -1,5 +1,6 @@
 //! Starts the threads of an instance, does its periodic work, and closes its state after the last thread.
 
+use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::Pin;
 use std::sync::Arc;
@@ -10,15 +11,18 @@ use super::process::Process;
 use super::{global, upkeep, worker};
 use crate::error::{Error, ErrorKind, Result};
 
-/// Tasks are not `Send`, so a thread creates its own future.
+/// Creates the future that a thread runs. Tasks are not `Send`, so only this function can move to the thread.
 type Job = Box<dyn FnOnce(Arc<Process>) -> Pin<Box<dyn Future<Output = ()>>> + Send>;
 
 pub fn start(process: &Arc<Process>, idle_after: Option<Duration>) -> Result<()> {
     upkeep::report_state(process)?;
     let process = process.clone();
-    let thread =
-        std::thread::Builder::new().name("streams".to_owned()).spawn(move || supervise(&process, idle_after));
-    thread.map(drop).map_err(|cause| no_thread(&cause))
+    let builder = std::thread::Builder::new().name("streams".to_owned());
+    match builder.spawn(move || supervise(&process, idle_after)) {
+        // It is never joined: its last step is to set `is_stopped`, for which the handle waits.
+        Ok(_) => Ok(()),
+        Err(cause) => Err(no_thread(&cause)),
+    }
 }
 
 fn no_thread(cause: &std::io::Error) -> Error {
@@ -27,19 +31,17 @@ fn no_thread(cause: &std::io::Error) -> Error {
 
 fn supervise(process: &Arc<Process>, idle_after: Option<Duration>) {
     let mut threads = Vec::new();
-    match process.globals.is_empty() {
-        true => process.board.send_modify(|board| board.are_globals_loaded = true),
-        false => threads.extend(spawn(
-            process,
-            "streams-global".to_owned(),
-            Box::new(|it| Box::pin(global::run(it))),
-        )),
+    if process.globals.is_empty() {
+        process.status.send_modify(|status| status.are_globals_loaded = true);
+    } else {
+        let job: Job = Box::new(|process| Box::pin(global::run(process)));
+        threads.extend(spawn(process, "streams-global".to_owned(), job));
     }
     for thread in 0..process.settings.threads {
         let job: Job = Box::new(move |process| Box::pin(worker::run(process, thread)));
         threads.extend(spawn(process, format!("streams-{}", thread + 1), job));
     }
-    run(process, Box::new(move |process| Box::pin(keep_up(process, idle_after))));
+    run(process, Box::new(move |process| Box::pin(run_upkeep(process, idle_after))));
     for thread in threads {
         // `run` has caught and reported a panic.
         let _ = thread.join();
@@ -48,45 +50,59 @@ fn supervise(process: &Arc<Process>, idle_after: Option<Duration>) {
     if let Err(cause) = process.state.close() {
         process.fail(upkeep::state_failure(&cause));
     }
-    process.board.send_modify(|board| board.is_stopped = true);
+    process.status.send_modify(|status| status.is_stopped = true);
 }
 
+/// Runs `job` on a new thread. If there is no thread, the instance fails.
 fn spawn(process: &Arc<Process>, name: String, job: Job) -> Option<JoinHandle<()>> {
     let shared = process.clone();
-    let spawned = std::thread::Builder::new().name(name).spawn(move || run(&shared, job));
-    spawned.map_err(|cause| process.fail(no_thread(&cause))).ok()
+    match std::thread::Builder::new().name(name).spawn(move || run(&shared, job)) {
+        Ok(thread) => Some(thread),
+        Err(cause) => {
+            process.fail(no_thread(&cause));
+            None
+        }
+    }
 }
 
+/// Runs `job` to its end on this thread, with a runtime of its own. After a panic, the instance fails.
 fn run(process: &Arc<Process>, job: Job) {
     let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
         Ok(runtime) => runtime,
         Err(cause) => return process.fail(no_thread(&cause)),
     };
-    if let Err(panic) = catch_unwind(AssertUnwindSafe(|| runtime.block_on(job(process.clone())))) {
-        let text =
-            panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref::<&str>().copied());
-        process.fail(Error::new(
-            ErrorKind::State,
-            format!("a thread has panicked: {}", text.unwrap_or("no message")),
-        ));
+    let ended = catch_unwind(AssertUnwindSafe(|| runtime.block_on(job(process.clone()))));
+    if let Err(panic) = ended {
+        let text = format!("a thread has panicked: {}", panic_message(&*panic));
+        process.fail(Error::new(ErrorKind::State, text));
     }
-    // A lookup of a host name may still block.
+    // Dropping the runtime would wait for its blocking calls, and a lookup of a host name may still block.
     runtime.shutdown_background();
 }
 
+fn panic_message(panic: &(dyn Any + Send)) -> &str {
+    if let Some(text) = panic.downcast_ref::<String>() {
+        return text;
+    }
+    panic.downcast_ref::<&str>().copied().unwrap_or("no message")
+}
+
 async fn leave(process: Arc<Process>) {
-    if let Some(seat) = &process.seat {
-        seat.leave().await;
+    if let Some(sole_member) = &process.sole_member {
+        sole_member.leave().await;
     }
 }
 
-async fn keep_up(process: Arc<Process>, idle_after: Option<Duration>) {
+/// Does the periodic work until the instance closes, or until that work finds a fault.
+async fn run_upkeep(process: Arc<Process>, idle_after: Option<Duration>) {
     let cluster = process.settings.clients.admin.cluster("admin");
+    let watches_inputs = idle_after.is_some();
+    let idle_after = idle_after.unwrap_or_default();
     let ended = tokio::select! {
         () = process.closing() => Ok(()),
         ended = upkeep::tend_state(&process) => ended,
         ended = upkeep::watch_topics(&process, &cluster) => ended,
-        ended = upkeep::watch_inputs(&process, &cluster, idle_after.unwrap_or_default()), if idle_after.is_some() => ended,
+        ended = upkeep::watch_inputs(&process, &cluster, idle_after), if watches_inputs => ended,
     };
     if let Err(error) = ended {
         process.fail(error);

@@ -1,4 +1,5 @@
-//! The periodic work of a process: it reports and cleans local state, watches its topics, and notices idle inputs.
+//! The periodic work of a process: it reports and cleans local state, watches its topics, and notices idle
+//! inputs.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -13,7 +14,7 @@ use klamm_streams_task::metadata::Metadata;
 use klamm_streams_task::plan::TopicId;
 use klamm_streams_task::task::TaskId;
 
-use super::extent::{self, Shape};
+use super::extent::{self, TopicMetadata};
 use super::idle::{Idleness, Observed};
 use super::interruption::{Interruption, Outcome};
 use super::process::Process;
@@ -21,8 +22,10 @@ use super::statistics::{Phase, TaskPhase};
 use crate::error::{Error, ErrorKind, Result};
 use crate::group::TaskOffsets;
 
+/// Time between two checks of the topics, and maximum time between two reports of the local state.
 const INTERVAL: Duration = Duration::from_secs(5);
-/// Number of checks in a row at which a topic must be missing. A broker that has just started may not know it.
+/// Number of checks in a row at which a topic must be missing. A broker that has just started may not know
+/// it.
 const MISSING_CHECKS: u32 = 3;
 
 pub fn state_failure(cause: &std::io::Error) -> Error {
@@ -37,30 +40,41 @@ pub fn report_state(process: &Process) -> Result<()> {
             *positions.entry(task).or_default() += checkpoint.position;
         }
     }
-    let tasks = process.board.borrow().statistics().tasks;
-    let ends = tasks.iter().filter_map(|it| {
-        let task = TaskId { subtopology: it.subtopology, partition: it.partition };
-        let lag = if it.phase == TaskPhase::Running { 0 } else { it.lag? };
-        Some((task, positions.get(&task)?.saturating_add_unsigned(lag)))
-    });
-    let ends = ends.collect();
+    let tasks = process.status.borrow().statistics().tasks;
+    let mut ends = Vec::new();
+    for statistics in &tasks {
+        let task = TaskId { subtopology: statistics.subtopology, partition: statistics.partition };
+        // The lag of a running task is that of its inputs. It is at the ends of its changelogs.
+        let lag = if statistics.phase == TaskPhase::Running { Some(0) } else { statistics.lag };
+        if let Some(lag) = lag
+            && let Some(position) = positions.get(&task)
+        {
+            ends.push((task, position.saturating_add_unsigned(lag)));
+        }
+    }
     process.offsets.send_replace(TaskOffsets { positions: positions.into_iter().collect(), ends });
     Ok(())
 }
 
+/// The task of a local storage; `None` for a global table, and if the topology has no such store or task.
 fn task_of(process: &Process, store: &str, partition: i32) -> Option<TaskId> {
-    let subtopology = process.subtopology_of(process.application.plan.store_named(store)?)?;
-    (partition < process.prepared.task_counts[subtopology]).then_some(TaskId { subtopology, partition })
+    let store = process.application.plan.store_named(store)?;
+    let subtopology = process.subtopology_of(store)?;
+    if partition >= process.prepared.task_counts[subtopology] {
+        return None;
+    }
+    Some(TaskId { subtopology, partition })
 }
 
-/// Returns only with a fault.
+/// Removes unused local state, and reports the rest. Returns only with a fault.
 pub async fn tend_state(process: &Process) -> Result<()> {
     let started = Instant::now();
     let delay = process.settings.state.cleanup_delay;
+    let interval = delay.clamp(Duration::from_secs(1), INTERVAL);
     loop {
-        tokio::time::sleep(INTERVAL.min(delay.max(Duration::from_secs(1)))).await;
-        // Before that, the tasks of this process are not known.
-        if started.elapsed() >= delay && process.board.borrow().phase() == Phase::Running {
+        tokio::time::sleep(interval).await;
+        // In other phases, the tasks of this process may not be known.
+        if started.elapsed() >= delay && process.status.borrow().phase() == Phase::Running {
             clean(process, delay).map_err(|cause| state_failure(&cause))?;
         }
         report_state(process)?;
@@ -69,12 +83,15 @@ pub async fn tend_state(process: &Process) -> Result<()> {
 
 /// Removes the stores of tasks that have moved away, and those that the topology no longer has.
 fn clean(process: &Process, delay: Duration) -> std::io::Result<()> {
+    // A lease is kept for all stores of its task: once released, the task would not be free for `delay`.
     let mut leases = SortedMap::new();
     for (name, partition, _) in process.state.local()? {
-        let store = process.application.plan.store_named(&name);
         let is_unused = match task_of(process, &name, partition) {
-            Some(task) => leases.entry(task).or_insert_with(|| process.leases.take(task, delay)).is_some(),
-            None => partition != 0 || !process.globals.iter().any(|(global, _)| Some(*global) == store),
+            Some(task) => {
+                let lease = leases.entry(task).or_insert_with(|| process.leases.take(task, delay));
+                lease.is_some()
+            }
+            None => !is_global_table(process, &name, partition),
         };
         if is_unused {
             tracing::info!(
@@ -86,19 +103,28 @@ fn clean(process: &Process, delay: Duration) -> std::io::Result<()> {
     Ok(())
 }
 
-/// Before a task loads stores into memory, removes those of tasks that no thread holds. Together they could exceed
-/// `state.memory.bytes`.
+fn is_global_table(process: &Process, store: &str, partition: i32) -> bool {
+    let Some(store) = process.application.plan.store_named(store) else { return false };
+    partition == 0 && process.globals.iter().any(|(global, _)| *global == store)
+}
+
+/// Before a task loads stores into memory, removes those of tasks that no thread holds. Together they could
+/// exceed `state.memory.bytes`.
 pub fn make_room(process: &Process, task: TaskId) -> std::io::Result<()> {
     let application = &process.application;
-    if !application.plan.subtopologies[task.subtopology].stores.iter().any(|it| application.is_in_memory(*it))
-    {
+    let stores = &application.plan.subtopologies[task.subtopology].stores;
+    if !stores.iter().any(|store| application.is_in_memory(*store)) {
         return Ok(());
     }
-    let in_memory = process.state.local()?.into_iter().filter_map(|(name, partition, _)| {
-        application.plan.store_named(&name).filter(|store| application.is_in_memory(*store))?;
-        Some((task_of(process, &name, partition)?, name))
-    });
-    let in_memory: Vec<(TaskId, String)> = in_memory.collect();
+    let mut in_memory: Vec<(TaskId, String)> = Vec::new();
+    for (name, partition, _) in process.state.local()? {
+        let Some(store) = application.plan.store_named(&name) else { continue };
+        if application.is_in_memory(store)
+            && let Some(owner) = task_of(process, &name, partition)
+        {
+            in_memory.push((owner, name));
+        }
+    }
     // After a rollback the task has its stores, and other tasks may be about to take theirs again.
     if in_memory.iter().any(|(other, _)| *other == task) {
         return Ok(());
@@ -115,29 +141,37 @@ pub fn make_room(process: &Process, task: TaskId) -> std::io::Result<()> {
 pub async fn watch_topics(process: &Process, cluster: &Cluster) -> Result<()> {
     let application = &process.application;
     let plan = &process.application.plan;
-    let sources = plan.subtopologies.iter().flat_map(|it| &it.sources).map(|(_, topic)| *topic);
-    let read: Vec<TopicId> = sources.chain(plan.stores.iter().map(|store| store.log.topic())).collect();
-    let mut absences: SortedMap<TopicId, u32> = (0..plan.topics.len()).map(|it| (TopicId(it), 0)).collect();
+    let sources = plan.subtopologies.iter().flat_map(|subtopology| &subtopology.sources);
+    let mut read_topics: Vec<TopicId> = sources.map(|(_, topic)| *topic).collect();
+    read_topics.extend(plan.stores.iter().map(|store| store.log.topic()));
+    // For each topic, the number of checks in a row at which it was missing.
+    let mut absences: SortedMap<TopicId, u32> =
+        (0..plan.topics.len()).map(|index| (TopicId(index), 0)).collect();
     let names: BTreeSet<String> =
-        absences.keys().map(|it| application.topic(*it).to_string()).collect_by_inserting();
+        absences.keys().map(|topic| application.topic(*topic).to_string()).collect_by_inserting();
     loop {
         tokio::time::sleep(INTERVAL).await;
-        names.iter().for_each(|name| cluster.forget_topic(name));
+        for name in &names {
+            cluster.forget_topic(name);
+        }
         // The threads report a cluster that cannot be reached.
-        let Ok(found) = cluster.topics(&names, false).await else { continue };
+        let Ok(described) = cluster.topics(&names, false).await else { continue };
         for (&topic, absences) in &mut absences {
             let name = application.topic(topic);
-            match found.get(&**name) {
-                Some(Ok(found)) => {
+            match described.get(&**name) {
+                Some(Ok(current)) => {
                     *absences = 0;
-                    if read.contains(&topic) {
-                        process.check_topic(topic, Shape::of(found))?;
+                    if read_topics.contains(&topic) {
+                        process.check_topic(topic, TopicMetadata::of(current))?;
                     }
                 }
-                Some(Err(fault)) if fault.error_code() == Some(ErrorCode::UnknownTopicOrPartition) => {
-                    *absences += u32::from(process.has_seen(topic));
+                Some(Err(fault)) => {
+                    let is_missing = fault.error_code() == Some(ErrorCode::UnknownTopicOrPartition);
+                    if is_missing && process.has_seen(topic) {
+                        *absences += 1;
+                    }
                 }
-                _ => {}
+                None => {}
             }
             if *absences >= MISSING_CHECKS {
                 return Err(Error::new(
@@ -155,8 +189,9 @@ pub async fn watch_inputs(process: &Process, cluster: &Cluster, after: Duration)
     let mut idleness = Idleness::new(&process.application.plan, millis(after));
     let started = Instant::now();
     let mut log = RepeatedFaultLog::default();
+    let interval = (after / 4).clamp(Duration::from_millis(100), Duration::from_secs(1));
     loop {
-        tokio::time::sleep((after / 4).clamp(Duration::from_millis(100), Duration::from_secs(1))).await;
+        tokio::time::sleep(interval).await;
         match observe(process, cluster).await {
             Ok(inputs) => {
                 log.end();
@@ -164,30 +199,38 @@ pub async fn watch_inputs(process: &Process, cluster: &Cluster, after: Duration)
                     process.advance.send_replace(Arc::new(advance));
                 }
             }
-            Err(fault) => log.report(format!("Idle windows stay open: {}", fault.cause()?), false),
+            Err(fault) => {
+                let cause = fault.cause()?;
+                log.report(format!("Idle windows stay open: {cause}"), false);
+            }
         }
     }
 }
 
+/// Reads the committed offsets of all inputs of the application, and then their ends.
 async fn observe(process: &Process, cluster: &Cluster) -> Outcome<Vec<Observed>> {
     let application = &process.application;
-    let sources = application.plan.subtopologies.iter().filter(|it| !it.is_global).flat_map(|it| &it.sources);
-    let inputs = sources.flat_map(|&(_, topic)| {
-        let partitions = 0..process.prepared.partitions[topic.0];
-        partitions.map(move |index| (topic, TopicPartition::new(application.topic(topic).clone(), index)))
-    });
-    let inputs: Vec<(TopicId, TopicPartition)> = inputs.collect();
-    let partitions: BTreeSet<TopicPartition> = inputs.iter().map(|it| it.1.clone()).collect_by_inserting();
-    let committed = cluster.retry(|| commits::fetch(cluster, &application.id, Some(&partitions), true)).await;
+    let inputs = process.prepared.input_partitions();
+    let partitions: BTreeSet<TopicPartition> =
+        inputs.iter().map(|(_, partition)| partition.clone()).collect_by_inserting();
+    let require_stable = true;
+    let fetch = || commits::fetch(cluster, &application.id, Some(&partitions), require_stable);
+    let committed = cluster.retry(fetch).await;
     let committed =
         committed.map_err(|fault| Interruption::of_request("cannot read the committed offsets", &fault))?;
     let ends =
         extent::offsets(cluster, &partitions, OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await?;
-    let observed = inputs.iter().map(|(topic, partition)| {
-        let committed = committed.get(partition);
-        let time = committed.and_then(|it| Metadata::decode(&it.metadata)).unwrap_or_default().partition_time;
-        let committed = committed.map(|it| it.offset);
-        Observed { topic: *topic, partition: partition.partition, committed, time, end: ends[partition] }
-    });
-    Ok(observed.collect())
+    let mut observed = Vec::new();
+    for (topic, partition) in &inputs {
+        let stored = committed.get(partition);
+        let metadata = stored.and_then(|stored| Metadata::decode(&stored.metadata)).unwrap_or_default();
+        observed.push(Observed {
+            topic: *topic,
+            partition: partition.partition,
+            committed: stored.map(|stored| stored.offset),
+            time: metadata.partition_time,
+            end: ends[partition],
+        });
+    }
+    Ok(observed)
 }

@@ -1,4 +1,5 @@
-//! One thread: follows its member's assignment, and recovers from faults (Kafka: `StreamThread`, `TaskManager`).
+//! One thread: follows its member's assignment, and recovers from faults (Kafka: `StreamThread`,
+//! `TaskManager`).
 //!
 //! | Event | Reaction |
 //! |---|---|
@@ -17,56 +18,64 @@ use klamm_streams_task::task::TaskId;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
-use super::board::ThreadReport;
 use super::idle::Advance;
 use super::interruption::{Interruption, Outcome};
 use super::process::Process;
 use super::restoration::Restoration;
 use super::running::{REMOVED, Running};
-use super::stall::{self, Series};
+use super::stall::{self, FaultSeries};
 use super::statistics::{Statistics, TaskPhase};
+use super::status::ThreadReport;
 use super::survey::{Role, Surveyor};
 use super::{offsets, pace};
 use crate::error::{Error, ErrorKind, Result};
 use crate::group::{Change, Endpoints, Member, TaskOffsets, Tasks};
 
-/// Maximum time for the last commit, and that after a fault, which may keep it from ever ending.
+/// Maximum time for the last commit.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(30);
+/// Maximum time for the last commit of an instance that has failed. The fault may keep it from ever ending.
 const FAILED_CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
+/// Minimum time between two periodic reports of a thread's statistics.
 const REPORT_INTERVAL: Duration = Duration::from_millis(100);
 /// Maximum time between two polls of the member.
 const SLEEP_MAX: Duration = Duration::from_secs(1);
 /// After this time without a fault, pauses are short again.
-const CALM: Duration = Duration::from_secs(30);
+const BACKOFF_RESET: Duration = Duration::from_secs(30);
 
 struct Worker {
     process: Arc<Process>,
+    /// The index of the thread, from 0. Names and messages count from 1.
     thread: usize,
     cluster: Cluster,
     member: Member,
-    /// `None` while it joins.
+    /// The last assignment; `None` while the thread joins.
     assigned: Option<Tasks>,
     running: Running,
     restoration: Restoration,
     /// The producer has ended the transaction of its predecessor.
     is_initialized: bool,
+    /// How far idle tasks may advance their stream time.
     advance: watch::Receiver<Arc<Advance>>,
+    /// The positions of the local state, which the member passes to the group.
     task_offsets: watch::Receiver<TaskOffsets>,
-    /// The last ones from its member. The board has the newest of all threads.
+    /// The endpoints that the member had at the last report. The status has the newest of all threads.
     endpoints: Arc<Endpoints>,
+    /// At most one request that deletes processed records of repartition topics.
     purges: JoinSet<()>,
     purged_at: Instant,
     reported_at: Instant,
-    /// Number of recent faults, and the time of the last one.
-    failures: (u32, Instant),
+    /// Number of faults that have followed each other within [`BACKOFF_RESET`].
+    recent_faults: u32,
+    last_fault_at: Instant,
     /// The refusals since a task last began to run.
-    refusals: Series,
+    refusals: FaultSeries,
     rollbacks: u64,
     offset_resets: u64,
 }
 
+/// Runs a thread until the instance closes or fails.
 pub async fn run(process: Arc<Process>, thread: usize) {
-    process.wait_for(|board| board.are_globals_loaded || board.is_closing).await;
+    process.wait_for(|status| status.are_globals_loaded || status.is_closing).await;
     if process.is_closing() {
         return;
     }
@@ -75,7 +84,7 @@ pub async fn run(process: Arc<Process>, thread: usize) {
         process.closing().await;
         let timeout = if process.has_failed() { FAILED_CLOSE_TIMEOUT } else { CLOSE_TIMEOUT };
         tokio::time::sleep(timeout).await;
-        Err(unfinished(format!("no response within {} s", timeout.as_secs())))
+        Err(last_commit_failed(format!("no response within {} s", timeout.as_secs())))
     };
     let ended = tokio::select! {
         biased;
@@ -90,10 +99,15 @@ pub async fn run(process: Arc<Process>, thread: usize) {
     worker.member.leave().await;
 }
 
-fn unfinished(cause: String) -> Error {
+fn last_commit_failed(cause: String) -> Error {
     let text =
         format!("the last commit has failed, so the next start may process its records again: {cause}");
     Error::new(ErrorKind::Cluster, text)
+}
+
+fn task_names(tasks: &SortedSet<TaskId>) -> String {
+    let names: Vec<String> = tasks.iter().map(ToString::to_string).collect();
+    names.join(" ")
 }
 
 impl Worker {
@@ -111,10 +125,10 @@ impl Worker {
         };
         let process_id = process.state.process_id().to_string();
         let task_offsets = process.offsets.subscribe();
-        let local = task_offsets.borrow().clone();
-        let member = match &process.seat {
-            Some(seat) => Member::alone(seat, &process.prepared, thread, settings.threads),
-            None => Member::start(settings, &process.prepared, &process_id, thread, local),
+        let local_offsets = task_offsets.borrow().clone();
+        let member = match &process.sole_member {
+            Some(sole_member) => Member::alone(sole_member, &process.prepared, thread, settings.threads),
+            None => Member::start(settings, &process.prepared, &process_id, thread, local_offsets),
         };
         Worker {
             endpoints: member.endpoints(),
@@ -128,8 +142,9 @@ impl Worker {
             purges: JoinSet::new(),
             purged_at: now,
             reported_at: now,
-            failures: (0, now),
-            refusals: Series::default(),
+            recent_faults: 0,
+            last_fault_at: now,
+            refusals: FaultSeries::default(),
             rollbacks: 0,
             offset_resets: 0,
             process,
@@ -141,23 +156,25 @@ impl Worker {
     async fn work(&mut self) -> Result<()> {
         while !self.process.is_closing() {
             if let Err(fault) = self.step().await {
-                let cause = self.count(fault)?;
+                let cause = self.count_fault(fault)?;
                 self.recover(&cause).await;
             }
         }
+        // The group would refuse the commit of a member that it has removed.
         if let Some(Change::Lost) = self.member.poll()? {
             return Ok(());
         }
         match self.running.commit(&self.member).await {
             Ok(()) => Ok(()),
-            Err(fault) => Err(unfinished(fault.cause()?)),
+            Err(fault) => Err(last_commit_failed(fault.cause()?)),
         }
     }
 
-    /// Returns the cause of a fault after which the thread continues.
-    fn count(&mut self, fault: Interruption) -> Result<String> {
+    /// Returns the cause if the thread can continue. Fails if the fault is fatal or has repeated too long.
+    fn count_fault(&mut self, fault: Interruption) -> Result<String> {
         let limit = self.process.settings.task_timeout;
         match &fault {
+            // Without a running task, only the thread itself can count the refusals.
             Interruption::Refused(cause) if self.running.feed.tasks.is_empty() => {
                 if self.refusals.is_endless(Instant::now(), limit) {
                     return Err(stall::endless(&format!("thread {}", self.thread + 1), limit, cause));
@@ -171,8 +188,10 @@ impl Worker {
         fault.cause()
     }
 
+    /// One iteration of the thread's loop. It sleeps if there is no work.
     async fn step(&mut self) -> Outcome {
-        // This comes first, so that a thread without a transaction coordinator still releases tasks and reports refusals.
+        // This comes first, so that a thread without a transaction coordinator still releases tasks and
+        // reports refusals.
         if let Some(change) = self.member.poll()? {
             return self.follow(change).await;
         }
@@ -187,29 +206,41 @@ impl Worker {
         }
         let now = Instant::now();
         let is_restoring = self.restoration.step(now)?;
-        let restored = self.restoration.take_restored();
-        self.offset_resets += restored.iter().map(|task| task.found.resets).sum::<u64>();
-        if !restored.is_empty() {
-            self.refusals.end();
-        }
-        self.running.start(restored)?;
+        self.start_restored()?;
         let is_processing = self.running.step(&self.member).await?;
         if self.advance.has_changed().unwrap_or(false) {
             let advance = self.advance.borrow_and_update().clone();
             self.running.advance(&advance, &self.member).await?;
         }
-        let is_reported = now >= self.reported_at + REPORT_INTERVAL;
-        if is_reported {
+        let is_report_due = now >= self.reported_at + REPORT_INTERVAL;
+        if is_report_due {
             self.report();
             self.purge();
         }
-        match is_restoring || is_processing {
-            true => tokio::task::yield_now().await,
-            false => self.sleep(if is_reported { SLEEP_MAX } else { REPORT_INTERVAL }).await,
+        if is_restoring || is_processing {
+            // The connections run on this thread too.
+            tokio::task::yield_now().await;
+        } else if is_report_due {
+            self.sleep(SLEEP_MAX).await;
+        } else {
+            // The last work is not reported yet.
+            self.sleep(REPORT_INTERVAL).await;
         }
         Ok(())
     }
 
+    fn start_restored(&mut self) -> Outcome {
+        let restored = self.restoration.take_restored();
+        for task in &restored {
+            self.offset_resets += task.survey.resets;
+        }
+        if !restored.is_empty() {
+            self.refusals.end();
+        }
+        self.running.start(restored)
+    }
+
+    /// Waits until there may be work, but not so long that the member misses `max.poll.interval.ms`.
     async fn sleep(&mut self, longest: Duration) {
         let longest = longest.min(self.process.settings.clients.poll_interval_max / 2);
         let duration = self.running.until_due().map_or(longest, |due| due.min(longest));
@@ -217,6 +248,7 @@ impl Worker {
             () = self.running.feed.responded() => {}
             () = self.restoration.changed() => {}
             () = self.member.changed() => {}
+            // The wait has marked the value as seen, but the next step still has to apply it.
             Ok(()) = self.advance.changed() => self.advance.mark_changed(),
             () = self.process.closing() => {}
             () = tokio::time::sleep(duration) => {}
@@ -226,10 +258,8 @@ impl Worker {
     async fn follow(&mut self, change: Change) -> Outcome {
         match change {
             Change::Assigned(tasks) => {
-                let names =
-                    |tasks: &SortedSet<TaskId>| tasks.iter().map(ToString::to_string).collect::<Vec<_>>();
-                let active = names(&tasks.active).join(" ");
-                let standby = names(&tasks.standby).join(" ");
+                let active = task_names(&tasks.active);
+                let standby = task_names(&tasks.standby);
                 tracing::info!(
                     "Thread {} has the active tasks [{active}] and the standby tasks [{standby}]",
                     self.thread + 1
@@ -251,13 +281,20 @@ impl Worker {
         Ok(())
     }
 
+    /// Restores the assigned tasks that do not run, and tells the member that the thread has no others.
     /// The running tasks must be among the assigned ones.
     fn restore_assigned(&mut self) {
         let Some(tasks) = &self.assigned else { return };
-        let active =
-            tasks.active.iter().filter(|task| !self.running.has(**task)).map(|task| (*task, Role::Active));
-        self.restoration
-            .assign(&tasks.standby.iter().map(|task| (*task, Role::Standby)).chain(active).collect());
+        let mut roles = SortedMap::new();
+        for &task in &tasks.standby {
+            roles.insert(task, Role::Standby);
+        }
+        for &task in &tasks.active {
+            if !self.running.has(task) {
+                roles.insert(task, Role::Active);
+            }
+        }
+        self.restoration.assign(&roles);
         self.member.own(tasks.clone());
     }
 
@@ -267,20 +304,27 @@ impl Worker {
         self.is_initialized = false;
     }
 
+    /// Drops all tasks and pauses. The next steps restore them, as after a crash.
     async fn recover(&mut self, cause: &str) {
         tracing::warn!("Thread {} returns to its last commit: {cause}", self.thread + 1);
-        let (count, last) = self.failures;
-        let count = if last.elapsed() < CALM { count } else { 0 };
-        self.failures = (count + 1, Instant::now());
-        self.rollbacks = self.rollbacks + 1;
+        if self.last_fault_at.elapsed() >= BACKOFF_RESET {
+            self.recent_faults = 0;
+        }
+        let pause = pace::backoff(self.recent_faults);
+        self.recent_faults += 1;
+        self.last_fault_at = Instant::now();
+        self.rollbacks += 1;
         self.drop_tasks().await;
         // Revoked tasks must not wait for the next producer.
-        self.assigned.iter().for_each(|tasks| self.member.own(tasks.clone()));
+        if let Some(tasks) = &self.assigned {
+            self.member.own(tasks.clone());
+        }
         self.report();
-        // The time is over, or the caller sees that the instance closes.
-        let _ = tokio::time::timeout(pace::backoff(count), self.process.closing()).await;
+        // The pause ends early if the instance closes, which the caller then sees.
+        let _ = tokio::time::timeout(pause, self.process.closing()).await;
     }
 
+    /// Begins to delete the processed records of repartition topics, if that is due and not under way.
     fn purge(&mut self) {
         while self.purges.try_join_next().is_some() {}
         if self.purges.is_empty() && self.purged_at.elapsed() >= self.process.settings.purge_interval {
@@ -292,6 +336,7 @@ impl Worker {
         }
     }
 
+    /// Publishes the thread's tasks and statistics, and passes new positions of local state to the member.
     fn report(&mut self) {
         self.reported_at = Instant::now();
         if self.task_offsets.has_changed().unwrap_or(false) {
@@ -299,20 +344,34 @@ impl Worker {
         }
         let (records, mut tasks) = self.running.feed.statistics(TaskPhase::Running);
         tasks.extend(self.restoration.statistics());
-        let restored = self.restoration.restored;
-        let commits = self.running.commits;
-        let rollbacks = self.rollbacks;
-        let offset_resets = self.offset_resets;
-        let statistics = Statistics { records, restored, commits, rollbacks, offset_resets, tasks };
-        let assigned =
-            self.assigned.as_ref().filter(|it| !it.active.is_empty() || !self.member.is_starting());
-        let report = ThreadReport { active: assigned.map(|tasks| tasks.active.clone()), statistics };
+        let statistics = Statistics {
+            records,
+            restored: self.restoration.restored,
+            commits: self.running.commits,
+            rollbacks: self.rollbacks,
+            offset_resets: self.offset_resets,
+            tasks,
+        };
+        let report = ThreadReport { active: self.assigned_active_tasks(), statistics };
         let endpoints = self.member.endpoints();
-        self.process.board.send_modify(|board| {
-            board.workers[self.thread] = report;
-            if !Arc::ptr_eq(&std::mem::replace(&mut self.endpoints, endpoints.clone()), &endpoints) {
-                board.endpoints = endpoints;
+        // Unchanged endpoints could replace newer ones that another thread has published.
+        let has_new_endpoints = !Arc::ptr_eq(&self.endpoints, &endpoints);
+        self.endpoints = endpoints.clone();
+        self.process.status.send_modify(|status| {
+            status.workers[self.thread] = report;
+            if has_new_endpoints {
+                status.endpoints = endpoints;
             }
         });
+    }
+
+    /// `None` until the group has assigned its tasks. The first assignment of a new group is empty; if it
+    /// counted, queries would point elsewhere and the cleanup could remove state that is needed.
+    fn assigned_active_tasks(&self) -> Option<SortedSet<TaskId>> {
+        let tasks = self.assigned.as_ref()?;
+        if tasks.active.is_empty() && self.member.is_starting() {
+            return None;
+        }
+        Some(tasks.active.clone())
     }
 }

@@ -9,6 +9,7 @@ use klamm_streams_task::task::TaskId;
 use super::statistics::{Phase, Statistics, TaskPhase};
 use crate::group::Endpoints;
 
+/// What a worker thread has last reported.
 #[derive(Clone, Default, PartialEq)]
 pub struct ThreadReport {
     /// The active tasks that the group has assigned; `None` while the thread joins.
@@ -16,29 +17,42 @@ pub struct ThreadReport {
     pub statistics: Statistics,
 }
 
+/// The threads write it, and the handle and queries read it.
 #[derive(Default)]
-pub struct Board {
+pub struct ProcessStatus {
+    /// The report of each worker thread, by its index.
     pub workers: Vec<ThreadReport>,
+    /// The statistics of the thread that fills global tables.
     pub global: Statistics,
+    /// The workers start only after this is set.
     pub are_globals_loaded: bool,
     pub endpoints: Arc<Endpoints>,
     pub is_closing: bool,
     pub is_stopped: bool,
 }
 
-impl Board {
+impl ThreadReport {
+    fn runs_all_active_tasks(&self) -> bool {
+        let Some(active) = &self.active else { return false };
+        let running = self.statistics.tasks.iter().filter(|task| task.phase == TaskPhase::Running);
+        running.count() == active.len()
+    }
+
+    /// A thread that is joining may still get any task.
+    fn is_known_to_lack(&self, task: TaskId) -> bool {
+        self.active.as_ref().is_some_and(|active| !active.contains(&task))
+    }
+}
+
+impl ProcessStatus {
     pub fn phase(&self) -> Phase {
-        let runs_all = |report: &ThreadReport| {
-            let running = report.statistics.tasks.iter().filter(|task| task.phase == TaskPhase::Running);
-            report.active.as_ref().is_some_and(|active| active.len() == running.count())
-        };
         if self.is_stopped {
             Phase::Stopped
         } else if self.is_closing {
             Phase::Closing
         } else if self.workers.iter().any(|report| report.active.is_none()) {
             Phase::Starting
-        } else if self.workers.iter().all(runs_all) {
+        } else if self.workers.iter().all(ThreadReport::runs_all_active_tasks) {
             Phase::Running
         } else {
             Phase::Restoring
@@ -46,14 +60,15 @@ impl Board {
     }
 
     /// Whether the group is known to have given an active task to no thread of this process.
-    pub fn lacks(&self, task: TaskId) -> bool {
-        !self.is_closing
-            && self.workers.iter().all(|it| it.active.as_ref().is_some_and(|all| !all.contains(&task)))
+    pub fn is_known_to_lack(&self, task: TaskId) -> bool {
+        !self.is_closing && self.workers.iter().all(|report| report.is_known_to_lack(task))
     }
 
     pub fn statistics(&self) -> Statistics {
         let mut total = self.global.clone();
-        self.workers.iter().for_each(|report| total.add(&report.statistics));
+        for report in &self.workers {
+            total.add(&report.statistics);
+        }
         sort_by_key(&mut total.tasks, |task| (task.subtopology, task.partition));
         total
     }
