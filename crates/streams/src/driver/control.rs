@@ -2,13 +2,24 @@
 
 use std::time::Duration;
 
-use klamm_streams_task::Task;
+use klamm_streams_task::{Outbox, Task};
 
 use super::handle::{Quiet, TestDriver};
 use super::instance::{CommitStep, Instance};
 use super::topics;
 use crate::data::millis;
 use crate::error::{Error, ErrorKind, Result};
+
+/// Number of records by which each record of the test raises the limit for cycles.
+const CYCLE_RECORDS_PER_INPUT: usize = 100;
+
+/// What happens to uncommitted work when no record is left.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Remainder {
+    Commit,
+    /// It waits until [`TestDriver::commit_every`] makes a commit due.
+    Keep,
+}
 
 /// Processing, time and crashes.
 impl TestDriver {
@@ -47,7 +58,8 @@ impl TestDriver {
     /// ```
     pub fn run(&mut self) -> Result<()> {
         // With the default, the results of timers are committed too.
-        self.work(self.setup.commit_every == 1)
+        let remainder = if self.setup.commit_every == 1 { Remainder::Commit } else { Remainder::Keep };
+        self.work(remainder)
     }
 
     /// As [`TestDriver::run`], and commits until no work is left, also behind repartition topics.
@@ -66,32 +78,39 @@ impl TestDriver {
     /// # Ok::<(), BoxError>(())
     /// ```
     pub fn commit(&mut self) -> Result<()> {
-        self.work(true)
+        self.work(Remainder::Commit)
     }
 
     pub(super) fn run_unless_held(&mut self) -> Result<()> {
         if self.is_held { Ok(()) } else { self.run() }
     }
 
-    fn work(&mut self, commits_all: bool) -> Result<()> {
+    /// Processes records and commits until nothing is left to do. A commit can make more records visible.
+    fn work(&mut self, remainder: Remainder) -> Result<()> {
         self.is_held = false;
-        let limit = match topics::may_have_cycle(&self.instance()?.application) {
-            true => self.setup.cycle_limit.saturating_add(100 * self.sent),
-            false => usize::MAX,
+        let may_have_cycle = topics::may_have_cycle(&self.instance()?.application);
+        let limit = if may_have_cycle {
+            self.setup.cycle_limit.saturating_add(CYCLE_RECORDS_PER_INPUT * self.sent)
+        } else {
+            usize::MAX
         };
         let mut processed = 0;
         while processed <= limit {
             let has_processed = self.attempt(Instance::step)?;
-            processed += usize::from(has_processed);
-            self.uncommitted += usize::from(has_processed);
-            let is_due = self.uncommitted >= self.setup.commit_every || (commits_all && !has_processed);
+            if has_processed {
+                processed += 1;
+                self.uncommitted += 1;
+            }
+            let commits_remainder = remainder == Remainder::Commit && !has_processed;
+            let is_due = self.uncommitted >= self.setup.commit_every || commits_remainder;
             let has_committed = is_due && self.commit_once()?;
             if !has_processed && !has_committed {
                 return Ok(());
             }
         }
         let problem = format!(
-            "the topology reads its own results, and has not ended after {limit} records; if it does end, raise TestDriver::cycle_limit"
+            "the topology reads its own results, and has not ended after {limit} records; if it does end, \
+             raise TestDriver::cycle_limit"
         );
         Err(self.stop(Error::new(ErrorKind::Topology, problem)))
     }
@@ -128,19 +147,31 @@ impl TestDriver {
             return Ok(());
         }
         self.run()?;
-        let quiet = *self.quiet.get_or_insert(Quiet { since_ms, latest: None });
-        let quiet_ms = now_ms.saturating_sub(quiet.since_ms);
-        if self.topology.idle_after.is_none_or(|after| quiet_ms < millis(after)) {
-            return Ok(());
-        }
-        let latest = quiet.latest.or(self.commit_for_latest_time()?);
-        self.quiet = Some(Quiet { latest, ..quiet });
-        latest.map_or(Ok(()), |latest| self.advance_to(latest.saturating_add(quiet_ms).min(now_ms)))
+        self.advance_if_idle(since_ms, now_ms)
     }
 
-    /// Lets this much time pass after the latest record, in all tasks, and commits: windows close, and timers of stream time run.
+    /// Lets stream time follow the clock, which has moved from `since_ms` to `now_ms`, if the inputs have had
+    /// no records for the time of `close_when_idle`.
+    fn advance_if_idle(&mut self, since_ms: i64, now_ms: i64) -> Result<()> {
+        let quiet = *self.quiet.get_or_insert(Quiet { since_ms, latest: None });
+        let quiet_ms = now_ms.saturating_sub(quiet.since_ms);
+        let is_idle = self.topology.idle_after.is_some_and(|after| quiet_ms >= millis(after));
+        if !is_idle {
+            return Ok(());
+        }
+        let stream_time = self.commit_for_latest_time()?;
+        // Once stream time has followed the clock, it is no longer the time of the latest record.
+        let latest = quiet.latest.or(stream_time);
+        self.quiet = Some(Quiet { latest, ..quiet });
+        let Some(latest) = latest else { return Ok(()) };
+        self.advance_to(latest.saturating_add(quiet_ms).min(now_ms))
+    }
+
+    /// Lets this much time pass after the latest record, in all tasks, and commits: windows close, and timers
+    /// of stream time run.
     ///
-    /// In a cluster, that takes a later record **in each partition**, or [`close_when_idle`](crate::Topology::close_when_idle).
+    /// In a cluster, that takes a later record **in each partition**, or
+    /// [`close_when_idle`](crate::Topology::close_when_idle).
     ///
     /// ```
     /// # use klamm_streams::*;
@@ -160,7 +191,7 @@ impl TestDriver {
         self.advance_to(latest.unwrap_or(0).saturating_add(millis(by)))
     }
 
-    /// The latest stream time of all tasks, once no work is left.
+    /// Commits until no work is left, and returns the latest stream time of all tasks, if any has one.
     fn commit_for_latest_time(&mut self) -> Result<Option<i64>> {
         self.commit()?;
         let plan = self.topology.plan.clone();
@@ -169,25 +200,27 @@ impl TestDriver {
         Ok(tasks.map(Task::stream_time).max().filter(|time| *time >= 0))
     }
 
+    /// Advances the stream time of all tasks.
     fn advance_to(&mut self, time: i64) -> Result<()> {
         let plan = self.topology.plan.clone();
         // A later subtopology receives all results of the earlier ones before its time moves.
-        // Within one, each store can hold results back until a commit.
-        let rounds = |number: usize| std::iter::repeat_n(number, plan.subtopologies[number].stores.len() + 1);
-        for subtopology in plan.upstream_first().into_iter().flat_map(rounds) {
-            self.attempt(|instance| {
-                instance.each_task(&|task, now_ms, outbox| match task.id().subtopology == subtopology {
-                    true => task.advance(time, now_ms, outbox),
-                    false => Ok(()),
-                })
-            })?;
-            self.commit()?;
+        for subtopology in plan.upstream_first() {
+            let advance = |task: &mut Task, now_ms: i64, outbox: &mut Outbox| {
+                if task.id().subtopology == subtopology { task.advance(time, now_ms, outbox) } else { Ok(()) }
+            };
+            // Each store can hold results back until a commit, and so needs one more round.
+            let rounds = plan.subtopologies[subtopology].stores.len() + 1;
+            for _ in 0..rounds {
+                self.attempt(|instance| instance.each_task(&advance))?;
+                self.commit()?;
+            }
         }
         Ok(())
     }
 
-    /// Ends the instance without a commit, and deletes its local state. Another instance restores the stores from their
-    /// changelogs, and continues at the committed offsets. This also restarts an application that has stopped with an error.
+    /// Ends the instance without a commit, and deletes its local state. Another instance restores the stores
+    /// from their changelogs, and continues at the committed offsets. This also restarts an application that
+    /// has stopped with an error.
     ///
     /// ```
     /// # use klamm_streams::*;

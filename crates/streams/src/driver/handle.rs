@@ -13,8 +13,8 @@ use crate::graph::Topology;
 
 /// Runs the tasks of a topology on topics in memory, with a manual clock. It needs no broker and no runtime.
 ///
-/// By default there is one partition, and each record is processed and committed in a transaction before `send` returns. A
-/// running application differs from that, so test with these options too:
+/// By default there is one partition, and each record is processed and committed in a transaction before
+/// `send` returns. A running application differs from that, so test with these options too:
 ///
 /// | In a cluster | In a test |
 /// |---|---|
@@ -23,8 +23,8 @@ use crate::graph::Topology;
 /// | tasks run in any order, so repartitioned records overtake each other | [`hold`](TestDriver::hold), [`seed`](TestDriver::seed) |
 /// | by default, a crash repeats records | [`at_least_once`](TestDriver::at_least_once), [`crash_in_commit`](TestDriver::crash_in_commit) |
 ///
-/// It cannot show that a global table lags behind its topic, that a topic is missing, that a broker refuses a timestamp, or that
-/// the state exceeds `state.memory.bytes`.
+/// It cannot show that a global table lags behind its topic, that a topic is missing, that a broker refuses a
+/// timestamp, or that the state exceeds `state.memory.bytes`.
 ///
 /// ```
 /// use klamm_streams::{Builder, TestDriver, Topic};
@@ -45,7 +45,9 @@ use crate::graph::Topology;
 pub struct TestDriver {
     pub(super) topology: Topology,
     pub(super) setup: Setup,
+    /// `None` until the application starts.
     pub(super) instance: Option<Instance>,
+    /// Sent records wait until [`TestDriver::run`].
     pub(super) is_held: bool,
     /// Number of records that the test has sent.
     pub(super) sent: usize,
@@ -53,10 +55,11 @@ pub struct TestDriver {
     pub(super) uncommitted: usize,
     /// The fault at which the instance has stopped.
     pub(super) failure: Option<String>,
-    /// For [`Topology::close_when_idle`]: the inputs have had no new records.
+    /// Set while the clock advances without new records, for [`Topology::close_when_idle`].
     pub(super) quiet: Option<Quiet>,
 }
 
+/// A period in which the inputs have had no new records.
 #[derive(Clone, Copy)]
 pub(super) struct Quiet {
     pub since_ms: i64,
@@ -64,6 +67,7 @@ pub(super) struct Quiet {
     pub latest: Option<i64>,
 }
 
+/// The options, which the functions in [`super::setup`] set and describe.
 pub(super) struct Setup {
     pub options: Options,
     pub partitions: u16,
@@ -138,12 +142,13 @@ impl TestDriver {
         Ok(instance)
     }
 
-    /// A fault stops the application.
+    /// Runs `work` on the instance. A fault stops the application.
     pub(super) fn attempt<T>(&mut self, work: impl FnOnce(&mut Instance) -> Result<T, Fault>) -> Result<T> {
         let result = work(self.instance()?);
         result.map_err(|fault| self.stop(Error::of_task(fault)))
     }
 
+    /// Remembers an error, so that later calls fail too, and returns it.
     pub(super) fn stop(&mut self, error: Error) -> Error {
         self.failure = Some(error.to_string());
         error

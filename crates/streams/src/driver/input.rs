@@ -81,7 +81,9 @@ impl TestDriver {
         let (keys, values) = self.codecs(topic)?;
         let key = encode(&keys, Field::key(topic.name()), Some(&record.key))?;
         let value = encode(&values, Field::value(topic.name()), record.value.as_ref())?;
-        let placement = placement(key.as_deref().map(|key| &key[..key.len() - keys.suffix()]));
+        // A windowed key is placed without the times at its end.
+        let hashed = key.as_deref().map(|key| &key[..key.len() - keys.suffix()]);
+        let placement = placement(hashed);
         self.append(topic.name(), placement, record.with_key(key).with_value(value))
     }
 
@@ -139,22 +141,28 @@ impl TestDriver {
         record: Record<Option<Bytes>, Option<Bytes>>,
     ) -> Result<()> {
         let instance = self.instance()?;
-        let Some(is_global) = topics::reader(&instance.application, topic).map(|it| it.is_global) else {
+        let Some(reader) = topics::reader(&instance.application, topic) else {
             let problem = format!("the topology does not read the topic {topic}");
             return Err(Error::new(ErrorKind::Usage, problem));
         };
+        let is_global = reader.is_global;
         let Record { key, value, timestamp_ms, headers } = record;
         let record = InputRecord { offset: 0, timestamp_ms, key, value, headers };
         instance.log.append(Sent { topic: topic.into(), placement, record });
         self.sent += 1;
-        self.quiet.take_if(|_| !is_global);
+        // As in a cluster, records of global tables do not end an idle period.
+        if !is_global {
+            self.quiet = None;
+        }
         self.run_unless_held()
     }
 
     pub(super) fn codecs<K: Data, V: Data>(&self, topic: &Topic<K, V>) -> Result<(Codec<K>, Codec<V>)> {
         let formats = &self.topology.formats;
         let missing = |problem| Error::new(ErrorKind::Usage, problem);
-        Ok((topic.key_codec(formats).map_err(missing)?, topic.value_codec(formats).map_err(missing)?))
+        let keys = topic.key_codec(formats).map_err(missing)?;
+        let values = topic.value_codec(formats).map_err(missing)?;
+        Ok((keys, values))
     }
 }
 
@@ -163,12 +171,16 @@ fn placement(key: Option<&[u8]>) -> Placement {
 }
 
 fn encode<T>(codec: &Codec<T>, field: Field<'_>, data: Option<&T>) -> Result<Option<Bytes>> {
-    let (Some(data), mut bytes) = (data, Vec::new()) else { return Ok(None) };
+    let Some(data) = data else { return Ok(None) };
+    let mut bytes = Vec::new();
     let is_present = codec.encode(field, data, &mut bytes).map_err(|fault| of_data(field.topic, fault))?;
     Ok(is_present.then(|| bytes.into()))
 }
 
+/// Data that does not suit its format is a mistake of the test. Other faults are reported as in a task.
 pub(super) fn of_data(topic: &str, fault: DataFault) -> Error {
-    let usage = |cause| Error::new(ErrorKind::Usage, format!("topic {topic}: {cause}"));
-    fault.into_bad().map_or_else(Error::of_task, usage)
+    match fault.into_bad() {
+        Ok(cause) => Error::new(ErrorKind::Usage, format!("topic {topic}: {cause}")),
+        Err(fault) => Error::of_task(fault),
+    }
 }

@@ -10,11 +10,12 @@ use klamm_streams_task::storage::MemoryStorage;
 use klamm_streams_task::task::{Assigned, Operators, TaskId};
 use klamm_streams_task::{Application, Fault, Outbox, Restorer, Storage, Task};
 
-use super::log::{Log, Sent};
+use super::log::{CommittedOffset, Log, Sent};
 use crate::query::{Partition, Partitions};
 use crate::runtime::RecordCounts;
 
-/// A point in a commit at which [`TestDriver::crash_in_commit`](crate::TestDriver::crash_in_commit) ends the instance.
+/// A point in a commit at which [`TestDriver::crash_in_commit`](crate::TestDriver::crash_in_commit) ends the
+/// instance.
 ///
 /// ```
 /// # use klamm_streams::*;
@@ -33,13 +34,14 @@ use crate::runtime::RecordCounts;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum CommitStep {
-    /// Results and changes of state have been sent, but the offsets are not committed. Without transactions, the records are
-    /// processed twice.
+    /// Results and changes of state have been sent, but the offsets are not committed. Without transactions,
+    /// the records are processed twice.
     Sent,
     /// The offsets are committed, but the local stores lack the changes.
     Committed,
 }
 
+/// The storages by store and partition.
 type Storages = SortedMap<(StoreId, i32), Arc<dyn Storage>>;
 
 impl Partitions for Storages {
@@ -52,8 +54,15 @@ impl Partitions for Storages {
 
 struct Running {
     task: Task,
-    /// Each input with the number of its records that the task has received.
-    inputs: Vec<(TopicId, i32, usize)>,
+    inputs: Vec<Input>,
+}
+
+/// A partition that a task reads.
+struct Input {
+    topic: TopicId,
+    partition: i32,
+    /// The offset of the next record that the task receives.
+    position: usize,
 }
 
 pub struct Instance {
@@ -64,14 +73,25 @@ pub struct Instance {
     pub storages: Storages,
     tasks: Vec<Running>,
     /// The totals of the tasks that have crashed.
-    earlier: RecordCounts,
+    crashed_counts: RecordCounts,
     outbox: Outbox,
     /// The records of the open transaction, or `None` for at least once.
     transaction: Option<Vec<Sent>>,
     pub now_ms: i64,
-    /// Chooses the next task. Without it, that with the earliest record runs.
+    /// Chooses the next task. Without it, the task with the earliest record runs.
     pub rng: Option<SeededRng>,
+    /// The step at which the next commit crashes.
     pub crash_in_commit: Option<CommitStep>,
+}
+
+/// The index of the input whose first new record is the oldest in the log; `None` if none has new records.
+fn next_input(application: &Application, log: &Log, inputs: &[Input]) -> Option<usize> {
+    let first_records = inputs.iter().enumerate().filter_map(|(index, input)| {
+        let number = log.number(application.topic(input.topic), input.partition, input.position)?;
+        Some((number, index))
+    });
+    let (_, index) = first_records.min()?;
+    Some(index)
 }
 
 impl Instance {
@@ -88,7 +108,7 @@ impl Instance {
             log,
             storages: SortedMap::default(),
             tasks: Vec::new(),
-            earlier: RecordCounts::default(),
+            crashed_counts: RecordCounts::default(),
             outbox: Outbox::default(),
             transaction: is_exactly_once.then(Vec::new),
             now_ms,
@@ -109,32 +129,36 @@ impl Instance {
     }
 
     pub fn counts(&self) -> RecordCounts {
-        let mut sum = self.earlier;
-        self.tasks().for_each(|task| sum.add(RecordCounts::of(task.counts())));
+        let mut sum = self.crashed_counts;
+        for task in self.tasks() {
+            sum.add(RecordCounts::of(task.counts()));
+        }
         sum
     }
 
-    /// The storages themselves stay, because readers have them.
+    /// Empties the storages. They are not replaced, because readers have them.
     pub fn lose_local_state(&mut self) -> Result<(), Fault> {
-        self.storages.iter().try_for_each(|((store, _), storage)| {
-            storage.clear().map_err(|cause| Fault::of_store(&self.application.store(*store).name, cause))
-        })
+        for ((store, _), storage) in &self.storages {
+            let name = &self.application.store(*store).name;
+            storage.clear().map_err(|cause| Fault::of_store(name, cause))?;
+        }
+        Ok(())
     }
 
-    /// Loses all that is not committed, restores the stores, and starts the tasks again, those of global tables first.
+    /// Loses all that is not committed, restores the stores, and starts the tasks again.
     pub fn restart(&mut self) -> Result<(), Fault> {
-        self.earlier = self.counts();
+        self.crashed_counts = self.counts();
         self.tasks.clear();
         self.outbox.clear();
-        self.transaction.iter_mut().for_each(Vec::clear);
+        if let Some(transaction) = &mut self.transaction {
+            transaction.clear();
+        }
         let plan = self.application.plan.clone();
+        // Global tables come first, because the other tasks need their storages.
         for is_global in [true, false] {
-            for (subtopology, _) in
-                plan.subtopologies.iter().enumerate().filter(|(_, it)| it.is_global == is_global)
-            {
-                for partition in 0..self.task_count(subtopology) as i32 {
-                    let running = self.open(TaskId { subtopology, partition })?;
-                    self.tasks.push(running);
+            for (number, subtopology) in plan.subtopologies.iter().enumerate() {
+                if subtopology.is_global == is_global {
+                    self.open_tasks(number)?;
                 }
             }
             self.load_global_tables()?;
@@ -142,97 +166,123 @@ impl Instance {
         self.each_task(&|task, now_ms, outbox| task.start(now_ms, outbox))
     }
 
+    fn open_tasks(&mut self, subtopology: usize) -> Result<(), Fault> {
+        for partition in 0..self.task_count(subtopology) as i32 {
+            let running = self.open(TaskId { subtopology, partition })?;
+            self.tasks.push(running);
+        }
+        Ok(())
+    }
+
+    /// Restores the stores of a task, and creates it at its committed offsets.
     fn open(&mut self, id: TaskId) -> Result<Running, Fault> {
         let application = self.application.clone();
         let subtopology = &application.plan.subtopologies[id.subtopology];
         let mut assigned = Vec::new();
         for &(_, topic) in &subtopology.sources {
-            let partitions = 0..self.log.partitions(application.topic(topic)) as i32;
-            for partition in
-                partitions.filter(|partition| subtopology.is_global || *partition == id.partition)
-            {
-                let committed = self.log.committed.get(&(topic, partition));
-                let metadata = committed.and_then(|(_, text)| Metadata::decode(text)).unwrap_or_default();
-                assigned.push(Assigned { topic, partition, committed: committed.map(|it| it.0), metadata });
+            for partition in 0..self.log.partitions(application.topic(topic)) as i32 {
+                // The task of a global table reads all partitions.
+                if subtopology.is_global || partition == id.partition {
+                    assigned.push(self.assigned(topic, partition));
+                }
             }
         }
         for &store in &subtopology.stores {
             self.restore(store, id.partition, &assigned)?;
         }
-        let is_needed = |(store, partition): (StoreId, i32)| match application.store(store).log {
-            StoreLog::Global(_) => true,
-            _ => partition == id.partition && subtopology.stores.contains(&store),
-        };
-        let storages = self.storages.iter().filter(|(key, _)| is_needed(**key));
-        let storages: Vec<_> = storages.map(|((store, _), storage)| (*store, storage.clone())).collect();
+        let mut storages = Vec::new();
+        for (&(store, partition), storage) in &self.storages {
+            let is_global = matches!(application.store(store).log, StoreLog::Global(_));
+            let is_of_task = partition == id.partition && subtopology.stores.contains(&store);
+            if is_global || is_of_task {
+                storages.push((store, storage.clone()));
+            }
+        }
         let task = Task::new(application.clone(), self.operators.clone(), id, &assigned, &storages)?;
-        let inputs = assigned.iter().map(|it| (it.topic, it.partition, it.committed.unwrap_or(0) as usize));
+        let inputs = assigned.iter().map(|input| Input {
+            topic: input.topic,
+            partition: input.partition,
+            position: input.committed.unwrap_or(0) as usize,
+        });
         Ok(Running { task, inputs: inputs.collect() })
     }
 
+    fn assigned(&self, topic: TopicId, partition: i32) -> Assigned {
+        let stored = self.log.committed.get(&(topic, partition));
+        let metadata = stored.and_then(|stored| Metadata::decode(&stored.metadata)).unwrap_or_default();
+        Assigned { topic, partition, committed: stored.map(|stored| stored.offset), metadata }
+    }
+
+    /// Applies the records that a storage lacks, and creates the storage if it is missing.
     fn restore(&mut self, store: StoreId, partition: i32, assigned: &[Assigned]) -> Result<(), Fault> {
         let storage =
             self.storages.entry((store, partition)).or_insert_with(|| Arc::new(MemoryStorage::default()));
         let mut restorer = Restorer::open(self.application.clone(), store, storage.clone(), None)?;
-        assigned.iter().for_each(|input| restorer.learn_committed(&input.metadata));
+        for input in assigned {
+            restorer.learn_committed(&input.metadata);
+        }
         restorer.learn_time(self.now_ms);
         let records = self.log.records(self.application.topic_of_store(store), partition);
         let end = match self.application.store(store).log {
             StoreLog::Changelog(_) => records.len() as i64,
-            StoreLog::Source(topic) => self.log.committed.get(&(topic, partition)).map_or(0, |it| it.0),
+            StoreLog::Source(topic) => {
+                self.log.committed.get(&(topic, partition)).map_or(0, |stored| stored.offset)
+            }
+            // Its own task fills a global table.
             StoreLog::Global(_) => 0,
         };
-        restorer.apply(
-            &records[restorer.checkpoint().position as usize..end as usize],
-            end,
-            Some(self.now_ms),
-        )
+        let start = restorer.checkpoint().position;
+        restorer.apply(&records[start as usize..end as usize], end, Some(self.now_ms))
     }
 
-    /// Global tables have no transactions, and commit no offsets: each start reads their topics again.
+    /// Passes new records to all tasks, and lets those of global tables process theirs at once. Global tables
+    /// have no transactions, and commit no offsets: each start reads their topics again.
     fn load_global_tables(&mut self) -> Result<(), Fault> {
         self.deliver();
         for running in &mut self.tasks {
             let task = &mut running.task;
-            if self.application.plan.subtopologies[task.id().subtopology].is_global
-                && task.first_timestamp().is_some()
-            {
+            let is_global = self.application.plan.subtopologies[task.id().subtopology].is_global;
+            let has_records = task.first_timestamp().is_some();
+            if is_global && has_records {
                 while task.process(usize::MAX, self.now_ms, &mut self.outbox)? > 0 {}
                 task.prepare_commit(self.now_ms, &mut self.outbox)?;
                 task.committed(&|_| None, self.now_ms)?;
             }
         }
-        Sent::take_all(&self.application, &mut self.outbox).into_iter().for_each(|sent| self.log.write(sent));
+        let sent = Sent::take_all(&self.application, &mut self.outbox);
+        self.log.write(sent);
         Ok(())
     }
 
-    /// Inputs receive their records in the order in which these were written, which decides between equal times.
+    /// Passes all new records to the tasks. The inputs receive them in the order in which their first new
+    /// records were written, which decides between equal times.
     fn deliver(&mut self) {
         for Running { task, inputs } in &mut self.tasks {
-            let name = |topic| self.application.topic(topic);
-            let first_new = |(index, &(topic, partition, received)): (usize, &(TopicId, i32, usize))| {
-                Some((self.log.number(name(topic), partition, received)?, index))
-            };
-            while let Some((_, index)) = inputs.iter().enumerate().filter_map(first_new).min() {
-                let (topic, partition, received) = &mut inputs[index];
-                let records = self.log.records(name(*topic), *partition);
-                records[*received..].iter().for_each(|record| task.receive(index, record.clone()));
-                *received = records.len();
+            while let Some(index) = next_input(&self.application, &self.log, inputs) {
+                let input = &mut inputs[index];
+                let records = self.log.records(self.application.topic(input.topic), input.partition);
+                for record in &records[input.position..] {
+                    task.receive(index, record.clone());
+                }
+                input.position = records.len();
             }
-            for (index, (_, _, received)) in inputs.iter().enumerate() {
-                task.set_position(index, Some(*received as i64), Some(0));
+            let lag = Some(0);
+            for (index, input) in inputs.iter().enumerate() {
+                task.set_position(index, Some(input.position as i64), lag);
             }
         }
     }
 
+    /// Empties the outbox into the open transaction, or without transactions into the log.
     fn send(&mut self) {
         let sent = Sent::take_all(&self.application, &mut self.outbox);
         match &mut self.transaction {
             Some(transaction) => transaction.extend(sent),
-            None => sent.into_iter().for_each(|sent| self.log.write(sent)),
+            None => self.log.write(sent),
         }
     }
 
+    /// Calls a function with each task and the time of the clock, and sends the results.
     pub fn each_task(
         &mut self,
         call: &dyn Fn(&mut Task, i64, &mut Outbox) -> Result<(), Fault>,
@@ -247,9 +297,13 @@ impl Instance {
     /// Processes one record, and returns whether there was one.
     pub fn step(&mut self) -> Result<bool, Fault> {
         self.load_global_tables()?;
-        let waiting =
-            self.tasks.iter().enumerate().filter_map(|(index, it)| Some((it.task.first_timestamp()?, index)));
-        let waiting: Vec<(i64, usize)> = waiting.collect();
+        // The time of the first record and the index of each task that has records.
+        let mut waiting: Vec<(i64, usize)> = Vec::new();
+        for (index, running) in self.tasks.iter().enumerate() {
+            if let Some(timestamp) = running.task.first_timestamp() {
+                waiting.push((timestamp, index));
+            }
+        }
         let chosen = match &mut self.rng {
             Some(rng) if !waiting.is_empty() => waiting.get(rng.below(waiting.len() as u64) as usize),
             _ => waiting.iter().min(),
@@ -258,6 +312,12 @@ impl Instance {
         let count = self.tasks[index].task.process(1, self.now_ms, &mut self.outbox)?;
         self.send();
         Ok(count > 0)
+    }
+
+    /// Carries out the crash that the test has planned for a commit. It happens only once.
+    fn crash(&mut self) -> Result<(), Fault> {
+        self.crash_in_commit = None;
+        self.restart()
     }
 
     /// Commits the work of all tasks, and returns whether there was any.
@@ -275,17 +335,21 @@ impl Instance {
             offsets.extend(self.tasks[index].task.prepare_commit(self.now_ms, &mut self.outbox)?);
         }
         self.send();
-        if self.crash_in_commit.take_if(|step| *step == CommitStep::Sent).is_some() {
-            return self.restart().map(|()| true);
+        if self.crash_in_commit == Some(CommitStep::Sent) {
+            self.crash()?;
+            return Ok(true);
         }
-        self.transaction.iter_mut().flat_map(std::mem::take).for_each(|sent| self.log.write(sent));
+        if let Some(transaction) = &mut self.transaction {
+            let sent = std::mem::take(transaction);
+            self.log.write(sent);
+        }
         for offset in offsets {
-            self.log
-                .committed
-                .insert((offset.topic, offset.partition), (offset.offset, offset.metadata.encode()));
+            let committed = CommittedOffset { offset: offset.offset, metadata: offset.metadata.encode() };
+            self.log.committed.insert((offset.topic, offset.partition), committed);
         }
-        if self.crash_in_commit.take().is_some() {
-            return self.restart().map(|()| true);
+        if self.crash_in_commit == Some(CommitStep::Committed) {
+            self.crash()?;
+            return Ok(true);
         }
         for index in committing {
             let task = &mut self.tasks[index].task;

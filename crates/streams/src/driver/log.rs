@@ -16,18 +16,18 @@ pub struct Sent {
 }
 
 impl Sent {
+    /// Empties the outbox.
     pub fn take_all(application: &Application, outbox: &mut Outbox) -> Vec<Sent> {
-        let sent = outbox.iter().map(|it| {
-            let key = it.key.map(Bytes::copy_from_slice);
-            let value = it.value.map(Bytes::copy_from_slice);
+        let sent = outbox.iter().map(|outgoing| {
             let record = InputRecord {
                 offset: 0,
-                timestamp_ms: it.timestamp_ms,
-                key,
-                value,
-                headers: it.headers.clone(),
+                timestamp_ms: outgoing.timestamp_ms,
+                key: outgoing.key.map(Bytes::copy_from_slice),
+                value: outgoing.value.map(Bytes::copy_from_slice),
+                headers: outgoing.headers.clone(),
             };
-            Sent { topic: it.destination.name(application).clone(), placement: it.placement, record }
+            let topic = outgoing.destination.name(application).clone();
+            Sent { topic, placement: outgoing.placement, record }
         });
         let sent = sent.collect();
         outbox.clear();
@@ -37,22 +37,30 @@ impl Sent {
 
 #[derive(Default)]
 pub struct TopicLog {
+    /// The records of each partition. The offset of a record is its index.
     pub partitions: Vec<Vec<InputRecord>>,
-    /// For each of these records, how many the whole log had before it.
+    /// For each of these records, the number of records that all topics together had before it.
     numbers: Vec<Vec<u64>>,
     /// Partition and offset of each record, in the order in which they were appended.
     pub order: Vec<(usize, usize)>,
-    /// Number of those that the test has taken.
+    /// Number of entries of `order` whose records the test has taken.
     pub taken: usize,
     /// The application has written to it.
     pub is_written: bool,
 }
 
+pub struct CommittedOffset {
+    pub offset: i64,
+    /// It is encoded as for a broker, so that a restart reads what a real one would.
+    pub metadata: String,
+}
+
 pub struct Log {
     pub topics: SortedMap<Arc<str>, TopicLog>,
-    /// The offset and its metadata for each input partition.
-    pub committed: SortedMap<(TopicId, i32), (i64, String)>,
+    /// The committed offset of each input partition.
+    pub committed: SortedMap<(TopicId, i32), CommittedOffset>,
     default_partitions: usize,
+    /// Number of records in all topics.
     count: u64,
 }
 
@@ -77,10 +85,8 @@ impl Log {
     }
 
     pub fn records(&self, name: &str, partition: i32) -> &[InputRecord] {
-        self.topics
-            .get(name)
-            .and_then(|topic| topic.partitions.get(partition as usize))
-            .map_or(&[], Vec::as_slice)
+        let Some(topic) = self.topics.get(name) else { return &[] };
+        topic.partitions.get(partition as usize).map_or(&[], Vec::as_slice)
     }
 
     /// The place of a record among those of all topics, if it exists.
@@ -88,20 +94,24 @@ impl Log {
         self.topics.get(name)?.numbers.get(partition as usize)?.get(offset).copied()
     }
 
-    /// Appends a record of the application.
-    pub fn write(&mut self, sent: Sent) {
-        self.topic(&sent.topic, None).is_written = true;
-        self.append(sent);
+    /// Appends records of the application.
+    pub fn write(&mut self, records: Vec<Sent>) {
+        for sent in records {
+            self.topic(&sent.topic, None).is_written = true;
+            self.append(sent);
+        }
     }
 
-    /// Records without a key go to the partitions in turn.
+    /// Appends a record. Records without a key go to the partitions in turn.
     pub fn append(&mut self, sent: Sent) {
         let number = self.count;
         self.count += 1;
         let topic = self.topic(&sent.topic, None);
         let count = topic.partitions.len();
-        let partition =
-            sent.placement.among(count as i32).map_or(topic.order.len() % count, |it| it as usize);
+        let partition = match sent.placement.among(count as i32) {
+            Some(partition) => partition as usize,
+            None => topic.order.len() % count,
+        };
         topic.numbers[partition].push(number);
         let records = &mut topic.partitions[partition];
         topic.order.push((partition, records.len()));

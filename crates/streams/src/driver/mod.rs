@@ -1,7 +1,12 @@
 //! Runs a topology without a broker.
 //!
-//! - [`handle`]: the driver; its functions are in [`setup`], [`input`], [`control`] and [`output`]
-//! - [`instance`]: the tasks and their commits; [`log`]: records and offsets; [`topics`]: names and partitions
+//! | Modules | Purpose |
+//! |---|---|
+//! | [`handle`] | the type [`TestDriver`] |
+//! | [`setup`], [`input`], [`control`], [`output`] | its functions, in the order in which a test needs them |
+//! | [`instance`] | the tasks, and their commits and restarts |
+//! | [`log`] | the records and committed offsets, in place of a cluster |
+//! | [`topics`] | which topics exist, and their numbers of partitions |
 
 mod control;
 mod handle;

@@ -17,8 +17,8 @@ use crate::runtime::RecordCounts;
 
 /// Results. Topics can also be read after the application has stopped. Internal ones begin with `test-`.
 impl TestDriver {
-    /// Keys and values that were committed to a topic since the last call, in their order. Null values are left out, unless
-    /// their type is an `Option` or `()`.
+    /// Keys and values that were committed to a topic since the last call, in their order. Null values are
+    /// left out, unless their type is an `Option` or `()`.
     ///
     /// ```
     /// # use klamm_streams::*;
@@ -34,12 +34,19 @@ impl TestDriver {
     /// ```
     pub fn take<K: Data, V: Data>(&mut self, topic: &Topic<K, V>) -> Result<Vec<(K, V)>> {
         let (_, values) = self.codecs(topic)?;
+        // The value that stands for null, if the type has one.
         let null = values.decode(Field::value(topic.name()), None, &Headers::default()).ok();
-        let records = self.take_records(topic)?.into_iter();
-        Ok(records.filter_map(|record| Some((record.key, record.value.or_else(|| null.clone())?))).collect())
+        let mut pairs = Vec::new();
+        for record in self.take_records(topic)? {
+            if let Some(value) = record.value.or_else(|| null.clone()) {
+                pairs.push((record.key, value));
+            }
+        }
+        Ok(pairs)
     }
 
-    /// As [`TestDriver::take`], with timestamps, headers and null values. If a record cannot be decoded, none is taken.
+    /// As [`TestDriver::take`], with timestamps, headers and null values. If a record cannot be decoded, none
+    /// is taken.
     ///
     /// ```
     /// # use klamm_streams::*;
@@ -60,13 +67,11 @@ impl TestDriver {
         let name = topic.name();
         self.take_with(name, &|InputRecord { key, value, timestamp_ms, headers, .. }| {
             let key = keys.decode(Field::key(name), key.as_ref(), headers)?;
-            let value = value.as_ref().map(|value| values.decode(Field::value(name), Some(value), headers));
-            Ok(Record {
-                key,
-                value: value.transpose()?,
-                timestamp_ms: *timestamp_ms,
-                headers: headers.clone(),
-            })
+            let value = match value {
+                Some(bytes) => Some(values.decode(Field::value(name), Some(bytes), headers)?),
+                None => None,
+            };
+            Ok(Record { key, value, timestamp_ms: *timestamp_ms, headers: headers.clone() })
         })
     }
 
@@ -96,16 +101,19 @@ impl TestDriver {
         name: &str,
         decode: &dyn Fn(&InputRecord) -> Result<T, DataFault>,
     ) -> Result<Vec<T>> {
+        // `self.instance()` fails once the application has stopped, but its topics can still be read.
         let instance = match &mut self.instance {
             Some(instance) => instance,
             None => self.instance()?,
         };
         topics::check_known(&instance.application, name)?;
         let Some(topic) = instance.log.topics.get_mut(name) else { return Ok(Vec::new()) };
-        let new = topic.order[topic.taken..]
-            .iter()
-            .map(|&(partition, offset)| &topic.partitions[partition][offset]);
-        let records = new.map(decode).collect::<Result<_, _>>().map_err(|fault| of_data(name, fault))?;
+        let mut records = Vec::new();
+        for &(partition, offset) in &topic.order[topic.taken..] {
+            let record =
+                decode(&topic.partitions[partition][offset]).map_err(|fault| of_data(name, fault))?;
+            records.push(record);
+        }
         topic.taken = topic.order.len();
         Ok(records)
     }
@@ -147,7 +155,8 @@ impl TestDriver {
         Reader::new(instance.application.clone(), formats, Arc::new(instance.storages.clone()), store)
     }
 
-    /// The numbers of processed, dropped and skipped records. One that is processed again after a crash counts again.
+    /// The numbers of processed, dropped and skipped records. One that is processed again after a crash
+    /// counts again.
     ///
     /// ```
     /// # use klamm_streams::*;

@@ -15,7 +15,8 @@ impl TestDriver {
         self
     }
 
-    /// The number of partitions of all inputs and outputs. Those of internal topics are derived as in a cluster.
+    /// The number of partitions of all inputs and outputs. Those of internal topics are derived as in a
+    /// cluster.
     ///
     /// ```
     /// # use klamm_streams::*;
@@ -31,8 +32,8 @@ impl TestDriver {
         self.configure(|setup| setup.partitions = partitions)
     }
 
-    /// The number of partitions of one input or output. As in a cluster, the application does not start if topics that it
-    /// joins have different numbers.
+    /// The number of partitions of one input or output. As in a cluster, the application does not start if
+    /// topics that it joins have different numbers.
     ///
     /// ```
     /// # use klamm_streams::*;
@@ -48,8 +49,8 @@ impl TestDriver {
         self.configure(|setup| setup.exceptions.push((topic.to_owned(), partitions)))
     }
 
-    /// Ends an endless cycle with an error. If a topology can read its own results, one call may process this number of
-    /// records, and 100 more for each that the test has sent. The default is 10,000.
+    /// Ends an endless cycle with an error. If a topology can read its own results, one call may process this
+    /// number of records, and 100 more for each that the test has sent. The default is 10,000.
     ///
     /// ```
     /// # use klamm_streams::*;
@@ -65,8 +66,8 @@ impl TestDriver {
         self.configure(|setup| setup.cycle_limit = records)
     }
 
-    /// Lets tasks take turns in a random order, which is the same for the same seed. By default the task with the earliest
-    /// record is next.
+    /// Lets tasks take turns in a random order, which is the same for the same seed. By default the task with
+    /// the earliest record is next.
     ///
     /// ```
     /// # use klamm_streams::*;
@@ -91,8 +92,8 @@ impl TestDriver {
         self.configure(|setup| setup.seed = Some(seed))
     }
 
-    /// Commits only after this number of records, and in [`TestDriver::commit`]. Until then, results are not visible, tables
-    /// combine their updates, and a crash loses the work.
+    /// Commits only after this number of records, and in [`TestDriver::commit`]. Until then, results are not
+    /// visible, tables combine their updates, and a crash loses the work.
     ///
     /// ```
     /// # use klamm_streams::*;
@@ -131,8 +132,8 @@ impl TestDriver {
         self.configure(|setup| setup.options.is_cached = false)
     }
 
-    /// Has no transactions, as with `processing.guarantee=at_least_once`: results are visible before their commit, and a crash
-    /// repeats them.
+    /// Has no transactions, as with `processing.guarantee=at_least_once`: results are visible before their
+    /// commit, and a crash repeats them.
     ///
     /// ```
     /// # use klamm_streams::*;
@@ -151,8 +152,8 @@ impl TestDriver {
         self.configure(|setup| setup.is_exactly_once = false)
     }
 
-    /// Writes bad records to this topic, as with `errors.dead.letter.queue.topic.name`. A dead letter has the time of its
-    /// record, or that of the clock if this is earlier.
+    /// Writes bad records to this topic, as with `errors.dead.letter.queue.topic.name`. A dead letter has the
+    /// time of its record, or that of the clock if this is earlier.
     ///
     /// ```
     /// # use klamm_streams::*;

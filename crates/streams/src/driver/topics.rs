@@ -7,9 +7,11 @@ use super::log::Log;
 use crate::cluster::derive_partitions;
 use crate::error::{Error, ErrorKind, Result};
 
-/// Creates the topics of the plan. Others are created with their first record.
+/// Creates the topics of the plan. Others are created with their first record. `exceptions` has the external
+/// topics with another number of partitions than `partitions`.
 pub fn create(application: &Application, partitions: u16, exceptions: &[(String, u16)]) -> Result<Log> {
     let mut log = Log::new(partitions.into());
+    // The first creation of a topic counts, so in reverse order the last call of `partitions_of` wins.
     for (name, count) in exceptions.iter().rev() {
         check_known(application, name)?;
         if kind_of(application, name).is_some_and(|kind| kind != TopicKind::External) {
@@ -36,11 +38,13 @@ fn kind_of(application: &Application, name: &str) -> Option<TopicKind> {
     Some(application.plan.topics[index].kind)
 }
 
+/// Whether the topology chooses a topic for each record, so that it may write to any topic.
 fn has_dynamic_sink(application: &Application) -> bool {
     application.plan.nodes.iter().any(|node| node.kind == NodeKind::Sink(None))
 }
 
-/// A test with a misspelled name would see an empty topic, and might pass.
+/// Fails if the topology cannot use this topic. A test with a misspelled name would see an empty topic, and
+/// might pass.
 pub fn check_known(application: &Application, name: &str) -> Result<()> {
     let is_for_dead_letters = application.options.dead_letter_topic.as_deref() == Some(name);
     if kind_of(application, name).is_some() || is_for_dead_letters || has_dynamic_sink(application) {
@@ -49,20 +53,28 @@ pub fn check_known(application: &Application, name: &str) -> Result<()> {
     Err(Error::new(ErrorKind::Usage, format!("the topology does not use the topic {name}")))
 }
 
+/// The first subtopology that reads this topic.
 pub fn reader<'a>(application: &'a Application, name: &str) -> Option<&'a Subtopology> {
-    let reads = |it: &&Subtopology| it.sources.iter().any(|(_, topic)| **application.topic(*topic) == *name);
+    let reads = |subtopology: &&Subtopology| {
+        subtopology.sources.iter().any(|(_, topic)| **application.topic(*topic) == *name)
+    };
     application.plan.subtopologies.iter().find(reads)
 }
 
 /// Whether a record can reach the subtopology that has written it.
 pub fn may_have_cycle(application: &Application) -> bool {
-    let reads_dead_letters =
-        application.options.dead_letter_topic.as_ref().is_some_and(|it| reader(application, it).is_some());
+    let dead_letter_topic = application.options.dead_letter_topic.as_ref();
+    let reads_dead_letters = dead_letter_topic.is_some_and(|name| reader(application, name).is_some());
+    has_planned_cycle(application) || reads_dead_letters || has_dynamic_sink(application)
+}
+
+/// Removes one subtopology after another that none of the remaining ones feeds. Only a cycle keeps any.
+fn has_planned_cycle(application: &Application) -> bool {
     let feeds =
-        |from: &Subtopology, to: &Subtopology| to.sources.iter().any(|(_, it)| from.sinks.contains(it));
-    let mut left: Vec<&Subtopology> = application.plan.subtopologies.iter().collect();
-    while let Some(first) = left.iter().position(|to| !left.iter().any(|from| feeds(from, to))) {
-        left.remove(first);
+        |from: &Subtopology, to: &Subtopology| to.sources.iter().any(|(_, topic)| from.sinks.contains(topic));
+    let mut remaining: Vec<&Subtopology> = application.plan.subtopologies.iter().collect();
+    while let Some(index) = remaining.iter().position(|to| !remaining.iter().any(|from| feeds(from, to))) {
+        remaining.remove(index);
     }
-    !left.is_empty() || reads_dead_letters || has_dynamic_sink(application)
+    !remaining.is_empty()
 }
