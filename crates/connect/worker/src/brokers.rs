@@ -1,4 +1,5 @@
-//! Finds out quickly why the brokers or the config topic cannot be reached. Ordinary requests retry for a minute first.
+//! Finds out quickly why the brokers or the config topic cannot be reached. Ordinary requests retry for a
+//! minute first.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -36,7 +37,7 @@ impl Brokers {
         };
         match timeout(limit, responded).await {
             Ok(result) => result.map_err(|fault| self.failure(&fault)),
-            Err(_) => Err(self.silence(limit)),
+            Err(_) => Err(self.no_response(limit)),
         }
     }
 
@@ -45,13 +46,18 @@ impl Brokers {
         self.reach(ANSWER_TIME_MAX).await?;
         let name = self.setting(CONFIG_TOPIC);
         let listed = timeout(ANSWER_TIME_MAX, self.cluster.all_topics()).await;
-        let topics =
-            listed.map_err(|_| self.silence(ANSWER_TIME_MAX))?.map_err(|fault| self.failure(&fault))?;
+        let topics = match listed {
+            Ok(Ok(topics)) => topics,
+            Ok(Err(fault)) => return Err(self.failure(&fault)),
+            Err(_) => return Err(self.no_response(ANSWER_TIME_MAX)),
+        };
         let Some(topic) = topics.get(name) else {
             let others: Vec<&str> = topics.keys().map(String::as_str).collect();
             return Err(Failure::fatal(self.config.hide(&missing_topic(name, &others))));
         };
-        let cause = match topic.as_ref().map(|topic| topic.partition(0).and_then(|first| first.leader)) {
+        // The config topic has only one partition.
+        let leader = topic.as_ref().map(|topic| topic.partition(0).and_then(|first| first.leader));
+        let cause = match leader {
             Err(fault) => fault.to_string(),
             Ok(None) => "it has no leader".to_owned(),
             Ok(Some(leader)) => match timeout(ANSWER_TIME_MAX, self.cluster.node(leader)).await {
@@ -65,12 +71,14 @@ impl Brokers {
         Err(Failure::transient(self.config.hide(&format!("cannot read the topic {name}: {cause}"))))
     }
 
+    /// Describes a client's fault for the operator, without the worker's secrets.
     pub fn failure(&self, fault: &ClientFault) -> Failure {
         let kind = if fault.is_retriable() { FailureKind::Transient } else { FailureKind::Fatal };
         let cause = match fault {
             // A listener with TLS or SASL closes the connection of a client without them.
             ClientFault::Disconnected { .. } => format!("{fault}; check security.protocol"),
-            // Without the fault's advice about advertised addresses, since all others have failed too.
+            // The fault's own text gives advice about advertised addresses. It is left out here, because all
+            // other addresses have failed too.
             ClientFault::Unreachable { address, source } if fault.authentication().is_none() => {
                 format!("{address} is not reachable: {source}")
             }
@@ -79,7 +87,7 @@ impl Brokers {
         Failure { kind, message: self.config.hide(&format!("cannot reach bootstrap.servers: {cause}")) }
     }
 
-    fn silence(&self, limit: Duration) -> Failure {
+    fn no_response(&self, limit: Duration) -> Failure {
         let servers = self.setting("bootstrap.servers");
         let message = format!("cannot reach bootstrap.servers: no response from {servers} within {limit:?}");
         Failure::transient(self.config.hide(&message))
@@ -97,9 +105,10 @@ fn missing_topic(name: &str, topics: &[&str]) -> String {
         Some(similar) => vec![similar],
         None => usual.take(SUGGESTIONS_MAX).collect(),
     };
-    let advice = match candidates.is_empty() {
-        true => "Use the file of a worker that has run".to_owned(),
-        false => format!("Did you mean {}?", candidates.join(" or ")),
+    let advice = if candidates.is_empty() {
+        "Use the file of a worker that has run".to_owned()
+    } else {
+        format!("Did you mean {}?", candidates.join(" or "))
     };
     format!("the topic {name} of {CONFIG_TOPIC} does not exist, or this user may not describe it. {advice}")
 }

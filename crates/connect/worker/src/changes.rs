@@ -1,5 +1,6 @@
-//! Wakes the parts of a worker when its state has changed. Each part then compares what is with what should be, so none
-//! depends on seeing every step.
+//! Wakes the parts of a worker when its state has changed. A notification does not say what has changed: each
+//! part compares the current state with the desired one. So it does no harm if several notifications arrive
+//! as one.
 
 use tokio::sync::watch;
 
@@ -15,9 +16,13 @@ impl Changes {
         self.0.subscribe()
     }
 
-    /// Tests the condition now and after each change.
+    /// Waits until the condition holds. It is tested now, and again after each change.
     pub async fn until(&self, condition: &dyn Fn() -> bool) {
         let mut changes = self.subscribe();
-        while !condition() && changes.changed().await.is_ok() {}
+        while !condition() {
+            if changes.changed().await.is_err() {
+                return;
+            }
+        }
     }
 }

@@ -26,9 +26,10 @@ impl fmt::Display for WorkerFault {
                 f.write_str(
                     "Change or move them, or let them fail with klamm.connect.join.with.unsupported=true:",
                 )?;
-                connectors
-                    .iter()
-                    .try_for_each(|(name, reasons)| write!(f, "\n  {name}: {}", reasons.join("; ")))
+                for (name, reasons) in connectors {
+                    write!(f, "\n  {name}: {}", reasons.join("; "))?;
+                }
+                Ok(())
             }
         }
     }

@@ -1,10 +1,10 @@
-//! What a group divides among its workers.
+//! Jobs are the units of work that a group divides among its workers: connectors and their tasks.
 
 use std::fmt;
 
 use klamm_base::SortedSet;
 
-/// A connector or one of its tasks.
+/// A connector or one of its tasks. Jobs sort by connector, and a connector comes before its tasks.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Job {
     pub connector: String,
@@ -34,6 +34,9 @@ impl Job {
 impl fmt::Display for Job {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.connector)?;
-        self.task.map_or(Ok(()), |task| write!(f, "-{task}"))
+        if let Some(task) = self.task {
+            write!(f, "-{task}")?;
+        }
+        Ok(())
     }
 }

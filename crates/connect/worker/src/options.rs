@@ -11,7 +11,8 @@ use klamm_http::{Request, Response};
 /// Everything that a worker needs. Several workers may run in one process.
 pub struct Options {
     pub mode: Mode,
-    /// The worker's file, with unresolved placeholders. Names that begin with `klamm.connect.access.` are left to the program.
+    /// The worker's file, with unresolved placeholders. Names that begin with `klamm.connect.access.` are
+    /// left to the program.
     pub properties: Properties,
     pub plugins: Plugins,
     /// The folders in which connectors may read and write data, unless the properties name others.
@@ -19,19 +20,21 @@ pub struct Options {
     pub log_levels: Rc<dyn LogLevels>,
     /// Without it, every client has all rights.
     pub access: Option<Rc<dyn Access>>,
-    /// Called once, when the listeners are bound and the worker is ready. The URL has no `/` at its end; it is `None` for a
-    /// worker without a listener.
+    /// Called once, when the listeners are bound and the worker is ready. The URL has no `/` at its end; it
+    /// is `None` for a worker without a listener.
     pub on_ready: Box<dyn FnOnce(Option<String>)>,
 }
 
 /// Where a worker keeps its connectors.
 pub enum Mode {
-    /// In memory, beginning with these. The worker does not start if one of them is invalid.
+    /// In memory. The worker creates these connectors at its start. It does not start if one of them is
+    /// invalid.
     Standalone(Vec<NewConnector>),
     /// In the topics that it shares with the other workers of its group.
     Distributed,
-    /// Like [`Mode::Distributed`], for MirrorMaker: the leader stores each of `connectors` whose configuration differs from the
-    /// stored one. There is no listener, so the leader runs all connectors, and the group shares their tasks.
+    /// Like [`Mode::Distributed`], for MirrorMaker: the leader stores each of `connectors` whose
+    /// configuration differs from the stored one. There is no listener, so the leader runs all connectors,
+    /// and the group shares their tasks.
     Dedicated { connectors: Vec<NewConnector>, api: LocalApi },
 }
 
@@ -49,7 +52,7 @@ pub struct NewConnector {
 /// A connector in a config topic.
 pub struct StoredConnector {
     pub name: String,
-    /// With unresolved placeholders.
+    /// Its placeholders are not resolved.
     pub config: Properties,
     pub target_state: TargetState,
 }
@@ -87,7 +90,8 @@ pub enum Rights {
     ReadOnly,
 }
 
-/// Decides who may use the REST API. It is not asked about `/health`, nor about the requests between workers, which are signed.
+/// Decides who may use the REST API. It is not asked about `/health`, nor about the requests between workers,
+/// which are signed.
 pub trait Access {
     /// # Errors
     /// The response that refuses the request.

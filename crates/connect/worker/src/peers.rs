@@ -1,5 +1,6 @@
 //! Requests to the other workers of the group (Kafka: `RestClient`).
 
+use std::fmt::Display;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -20,6 +21,7 @@ pub struct Call {
     pub method: Method,
     /// Path and query, encoded, without the first `/`.
     pub target: String,
+    /// Additional HTTP header fields.
     pub fields: Vec<(&'static str, String)>,
     pub body: Bytes,
 }
@@ -31,21 +33,31 @@ pub struct Unanswered {
     pub is_unsent: bool,
 }
 
+impl Unanswered {
+    /// The other worker has certainly not handled the request.
+    fn unsent(worker: &str, cause: &dyn Display) -> Unanswered {
+        let advice = "check that it runs, and its rest.advertised.host.name";
+        Unanswered { refusal: io_error(worker, &format!("{cause}; {advice}")), is_unsent: true }
+    }
+
+    /// The other worker may have handled the request, so it must not be sent again.
+    fn maybe_handled(worker: &str, cause: &dyn Display) -> Unanswered {
+        Unanswered { refusal: io_error(worker, cause), is_unsent: false }
+    }
+}
+
+fn io_error(worker: &str, cause: &dyn Display) -> Refusal {
+    Refusal::failed(format!("IO Error trying to forward REST request: {worker}: {cause}"))
+}
+
+/// Sends a request to the worker whose URL is `worker`.
+///
 /// # Errors
 /// The worker cannot be reached, is starting or stopping, or has not responded.
 pub async fn call(worker: &str, call: Call, tls: Option<&TlsConnector>) -> Result<Response, Unanswered> {
-    let unanswered = |is_unsent: bool, cause: &dyn std::fmt::Display| {
-        let advice = if is_unsent { "; check that it runs, and its rest.advertised.host.name" } else { "" };
-        Unanswered {
-            refusal: Refusal::failed(format!(
-                "IO Error trying to forward REST request: {worker}: {cause}{advice}"
-            )),
-            is_unsent,
-        }
-    };
     let url = Url::parse(&format!("{}/{}", worker.trim_end_matches('/'), call.target));
-    let mut fetch = Fetch::new(call.method, url.map_err(|fault| unanswered(true, &fault))?)
-        .with_body("application/json", call.body);
+    let url = url.map_err(|fault| Unanswered::unsent(worker, &fault))?;
+    let mut fetch = Fetch::new(call.method, url).with_body("application/json", call.body);
     fetch.fields.extend(call.fields);
     fetch.fields.push(("Accept", "application/json".to_owned()));
     fetch.tls = tls.cloned();
@@ -53,11 +65,15 @@ pub async fn call(worker: &str, call: Call, tls: Option<&TlsConnector>) -> Resul
     fetch.body_bytes_max = BODY_BYTES_MAX;
     fetch.connect_timeout = CONNECT_TIME_MAX;
     fetch.timeout = REQUEST_TIME_MAX;
-    let stream = fetch.connect().await.map_err(|fault| unanswered(true, &fault))?;
-    let fetched = fetch.send_on(stream).await.map_err(|fault| unanswered(false, &fault))?;
+    // Connecting is a step of its own, because only after its failure is the request known to be unsent.
+    let stream = fetch.connect().await.map_err(|fault| Unanswered::unsent(worker, &fault))?;
+    let fetched = fetch.send_on(stream).await.map_err(|fault| Unanswered::maybe_handled(worker, &fault))?;
     match Status::of_code(fetched.status) {
-        Some(Status::ServiceUnavailable) => Err(unanswered(true, &"it is not ready")),
+        Some(Status::ServiceUnavailable) => Err(Unanswered::unsent(worker, &"it is not ready")),
         Some(status) => Ok(Response::new(status, "application/json", fetched.body)),
-        None => Err(unanswered(false, &format!("it has responded with status {}", fetched.status))),
+        None => {
+            let cause = format!("it has responded with status {}", fetched.status);
+            Err(Unanswered::maybe_handled(worker, &cause))
+        }
     }
 }

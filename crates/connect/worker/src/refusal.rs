@@ -7,6 +7,7 @@ use serde_json::json;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Refusal {
+    /// The status and the message of the response.
     Error(Status, String),
     /// The worker with this URL must handle the request.
     Elsewhere(String),
@@ -38,12 +39,18 @@ impl Refusal {
         Refusal::Error(Status::InternalServerError, message.into())
     }
 
-    /// With the message that Java's framework has for this status.
+    /// An error with the message that Java's REST framework has for this status.
     pub fn http(status: Status) -> Refusal {
         Refusal::Error(status, format!("HTTP {}", status.line()))
     }
 
-    pub fn into_parts(self) -> (Status, String) {
+    pub fn into_message(self) -> String {
+        let (_, message) = self.into_parts();
+        message
+    }
+
+    /// A request that is for another worker, but was not forwarded to it, ends as a conflict.
+    fn into_parts(self) -> (Status, String) {
         match self {
             Refusal::Error(status, message) => (status, message),
             Refusal::Elsewhere(_) => (
@@ -56,11 +63,8 @@ impl Refusal {
 
     pub fn into_response(self) -> Response {
         let (status, message) = self.into_parts();
-        Response::new(
-            status,
-            "application/json",
-            json!({"error_code": status.code(), "message": message}).to_string(),
-        )
+        let body = json!({"error_code": status.code(), "message": message});
+        Response::new(status, "application/json", body.to_string())
     }
 }
 

@@ -1,5 +1,5 @@
-//! The worker's settings for its group and its REST API (Kafka: `DistributedConfig`, `RestServerConfig`). The others are those of
-//! `klamm_connect_runtime`.
+//! The worker's settings for its group and its REST API (Kafka: `DistributedConfig`, `RestServerConfig`). The
+//! others are those of `klamm_connect_runtime`.
 
 use klamm_connect_api::settings::{Kind, Rule};
 use klamm_connect_api::{Properties, Setting, Settings};
@@ -79,20 +79,25 @@ pub fn read(properties: &Properties) -> Result<Settings, String> {
     let settings = Settings::new(TABLE, properties.clone()).map_err(|problems| {
         problems.into_iter().map(|problem| problem.message).collect::<Vec<_>>().join("\n")
     })?;
-    let signature = settings.text(&SIGNATURE_ALGORITHM);
     if settings.number(&HEARTBEAT_INTERVAL) >= settings.number(&SESSION_TIMEOUT) {
-        Err(format!("{} must be less than {}", HEARTBEAT_INTERVAL.name, SESSION_TIMEOUT.name))
-    } else if !settings.list(&VERIFIED_ALGORITHMS).iter().any(|name| name.eq_ignore_ascii_case(signature)) {
-        Err(format!("{} must contain the value of {}", VERIFIED_ALGORITHMS.name, SIGNATURE_ALGORITHM.name))
-    } else {
-        Ok(settings)
+        return Err(format!("{} must be less than {}", HEARTBEAT_INTERVAL.name, SESSION_TIMEOUT.name));
     }
+    let signs_with = settings.text(&SIGNATURE_ALGORITHM);
+    let accepts_own_signatures =
+        settings.list(&VERIFIED_ALGORITHMS).iter().any(|name| name.eq_ignore_ascii_case(signs_with));
+    if !accepts_own_signatures {
+        return Err(format!(
+            "{} must contain the value of {}",
+            VERIFIED_ALGORITHMS.name, SIGNATURE_ALGORITHM.name
+        ));
+    }
+    Ok(settings)
 }
 
 fn refuse_extensions(classes: &str) -> Option<String> {
     let reason = "Klamm cannot load Java's extensions, so they would not protect the API. \
                   Remove the setting, and use klamm.connect.access.* to require logins";
-    (!classes.is_empty()).then(|| reason.to_owned())
+    if classes.is_empty() { None } else { Some(reason.to_owned()) }
 }
 
 #[cfg(test)]

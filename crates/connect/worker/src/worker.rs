@@ -1,4 +1,5 @@
-//! The start of a worker: settings, listeners, topics, group. The listeners come first, so that `/health` can say "starting".
+//! The start of a worker: settings, listeners, topics, group. The listeners come first, so that `/health` can
+//! say "starting".
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -16,8 +17,8 @@ use crate::brokers::{ANSWER_TIME_MAX, Brokers};
 use crate::changes::Changes;
 use crate::configs::{ConfigState, ConfigStore};
 use crate::fault::WorkerFault;
-use crate::herder::{Herder, Parts, Put};
-use crate::options::{Mode, NewConnector, Options, StoredConnector};
+use crate::herder::{Herder, Parts, Probe, Put};
+use crate::options::{LocalApi, Mode, NewConnector, Options, StoredConnector};
 use crate::rest::{Api, Listeners, Phase};
 use crate::settings::{self, JOINS_WITH_UNSUPPORTED};
 use crate::statuses::StatusStore;
@@ -25,38 +26,83 @@ use crate::statuses::StatusStore;
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 const WARNING_INTERVAL: Duration = Duration::from_secs(30);
 
+/// What the [`Mode`] of a worker means for its start.
+struct Startup {
+    runtime_mode: runtime::Mode,
+    /// The connectors that a standalone worker creates.
+    initial: Vec<NewConnector>,
+    /// The connectors of MirrorMaker, which the leader stores.
+    dedicated: Vec<NewConnector>,
+    /// If there is one, the worker has no listener.
+    local_api: Option<LocalApi>,
+}
+
+impl Startup {
+    fn new(mode: Mode) -> Startup {
+        let distributed = Startup {
+            runtime_mode: runtime::Mode::Distributed,
+            initial: Vec::new(),
+            dedicated: Vec::new(),
+            local_api: None,
+        };
+        match mode {
+            Mode::Standalone(connectors) => Startup {
+                runtime_mode: runtime::Mode::Standalone,
+                initial: with_name_setting(connectors),
+                ..distributed
+            },
+            Mode::Distributed => distributed,
+            Mode::Dedicated { connectors, api } => {
+                Startup { dedicated: with_name_setting(connectors), local_api: Some(api), ..distributed }
+            }
+        }
+    }
+}
+
+/// The parts of a worker that exist only after the brokers have responded.
+struct Opened {
+    cluster_id: Option<String>,
+    worker: Worker,
+    configs: ConfigStore,
+    statuses: StatusStore,
+}
+
 pub async fn run(options: Options, mut stop: LocalFuture<'static, ()>) -> Result<(), WorkerFault> {
     let Options { mode, properties, plugins, file_folders, log_levels, access, on_ready } = options;
-    let (kind, initial, dedicated, local) = match mode {
-        Mode::Standalone(initial) => (runtime::Mode::Standalone, named(initial), Vec::new(), None),
-        Mode::Distributed => (runtime::Mode::Distributed, Vec::new(), Vec::new(), None),
-        Mode::Dedicated { connectors, api } => {
-            (runtime::Mode::Distributed, Vec::new(), named(connectors), Some(api))
-        }
-    };
-    let config = Arc::new(WorkerConfig::new(&properties, kind, file_folders).map_err(invalid)?);
-    let hidden = |message: String| WorkerFault::Settings(config.hide(&message));
-    let settings = settings::read(config.properties()).map_err(hidden)?;
-    remarks(&config, &dedicated).iter().for_each(|remark| warn!("{remark}"));
-    initial.iter().chain(&dedicated).try_for_each(|connector| check_given(&config, &plugins, connector))?;
+    let Startup { runtime_mode, initial, dedicated, local_api } = Startup::new(mode);
+    let config = Arc::new(WorkerConfig::new(&properties, runtime_mode, file_folders).map_err(invalid)?);
+    let without_secrets = |message: String| WorkerFault::Settings(config.hide(&message));
+    let settings = settings::read(config.properties()).map_err(without_secrets)?;
+    for remark in remarks(&config, &dedicated) {
+        warn!("{remark}");
+    }
+    for connector in initial.iter().chain(&dedicated) {
+        check_given(&config, &plugins, connector)?;
+    }
 
     let brokers = Brokers::new(&config).map_err(invalid)?;
-    let api = Rc::new(Api::new(&settings, access, brokers.clone()).map_err(hidden)?);
-    local.iter().for_each(|local| api.offer(local));
-    let listeners = if local.is_some() { None } else { Some(Listeners::bind(&settings).await?) };
-    let (url, tls) = listeners.as_ref().map(|bound| (bound.url.clone(), bound.tls.clone())).unzip();
+    let api = Rc::new(Api::new(&settings, access, brokers.clone()).map_err(without_secrets)?);
+    let listeners = match &local_api {
+        Some(local_api) => {
+            api.offer(local_api);
+            None
+        }
+        None => Some(Listeners::bind(&settings).await?),
+    };
+    let url = listeners.as_ref().map(|bound| bound.url.clone());
+    let tls = listeners.as_ref().and_then(|bound| bound.tls.clone());
     let worker_id = listeners.as_ref().map_or_else(unique_id, |bound| bound.worker_id.clone());
+    // The listeners accept connections until this is dropped.
     let _serving = listeners.map(|bound| bound.serve(&api));
 
     let changes = Changes::default();
     let (sender, events) = unbounded_channel();
-    let may_lack = settings.flag(&JOINS_WITH_UNSUPPORTED);
-    let (cluster_id, worker, configs, statuses) = tokio::select! {
-        opened = open(&config, &brokers, &plugins, (&changes, sender), (&dedicated, may_lack)) => opened?,
+    let joins_with_unsupported = settings.flag(&JOINS_WITH_UNSUPPORTED);
+    let opening = open(&config, &brokers, &plugins, &changes, sender, &dedicated, joins_with_unsupported);
+    let Opened { cluster_id, worker, configs, statuses } = tokio::select! {
+        opened = opening => opened?,
         () = &mut stop => return Ok(()),
     };
-    let with_path = url.as_ref().map(|url| format!("{url}/"));
-    let tls = tls.flatten();
     let herder = Rc::new(Herder::new(Parts {
         settings,
         worker,
@@ -65,7 +111,7 @@ pub async fn run(options: Options, mut stop: LocalFuture<'static, ()>) -> Result
         changes,
         log_levels,
         worker_id,
-        url: with_path,
+        url: url.as_ref().map(|url| format!("{url}/")),
         tls,
     }));
     let serving = async {
@@ -73,6 +119,7 @@ pub async fn run(options: Options, mut stop: LocalFuture<'static, ()>) -> Result
             become_ready(&herder, &initial).await?;
             api.phase.replace(Phase::Ready(herder.clone(), cluster_id));
             on_ready(url);
+            // From here on, only `stop` ends the serving.
             std::future::pending().await
         };
         tokio::select! { result = ready => result, () = stop => Ok(()) }
@@ -89,12 +136,15 @@ pub async fn read_connectors(properties: Properties) -> Result<Vec<StoredConnect
     let config =
         Arc::new(WorkerConfig::new(&properties, runtime::Mode::Distributed, Vec::new()).map_err(invalid)?);
     let brokers = Brokers::new(&config).map_err(invalid)?;
-    settings::read(config.properties())
-        .and_then(|settings| Api::new(&settings, None, brokers.clone()))
-        .map_err(|message| WorkerFault::Settings(config.hide(&message)))?;
-    let unread = |failure: Failure| WorkerFault::Cluster(failure.message);
-    brokers.reach_config_topic().await.map_err(unread)?;
-    let store = ConfigStore::open(&config, false, Changes::default()).await.map_err(unread)?;
+    let without_secrets = |message: String| WorkerFault::Settings(config.hide(&message));
+    let settings = settings::read(config.properties()).map_err(without_secrets)?;
+    // The API is not served. It is built only to find the settings that would stop a worker's start.
+    Api::new(&settings, None, brokers.clone()).map_err(without_secrets)?;
+
+    let unreadable = |failure: Failure| WorkerFault::Cluster(failure.message);
+    brokers.reach_config_topic().await.map_err(unreadable)?;
+    let may_create = false;
+    let store = ConfigStore::open(&config, may_create, Changes::default()).await.map_err(unreadable)?;
     let configs = store.state();
     let stored = configs.connectors.iter().map(|(name, connector)| StoredConnector {
         name: name.clone(),
@@ -104,22 +154,27 @@ pub async fn read_connectors(properties: Properties) -> Result<Vec<StoredConnect
     Ok(stored.collect())
 }
 
-/// MirrorMaker gives some settings of its connectors, such as `tasks.max`, to the worker too.
+/// The warnings about settings without effect. MirrorMaker gives some settings of its connectors, such as
+/// `tasks.max`, to the worker too. These do have an effect, so they get no warning.
 fn remarks(config: &WorkerConfig, dedicated: &[NewConnector]) -> Vec<String> {
-    let is_of_connectors = |name: &str| {
-        ["tasks.", "replication.policy."].iter().any(|prefix| name.starts_with(prefix))
-            && dedicated.iter().any(|connector| connector.config.contains_key(name))
-    };
-    let remarks =
-        config.remarks(settings::TABLE).into_iter().filter(|remark| !is_of_connectors(&remark.name));
-    remarks.map(|remark| remark.message).collect()
+    let mut messages = Vec::new();
+    for remark in config.remarks(settings::TABLE) {
+        let name = remark.name.as_str();
+        let has_shared_prefix = name.starts_with("tasks.") || name.starts_with("replication.policy.");
+        let is_for_connectors =
+            has_shared_prefix && dedicated.iter().any(|connector| connector.config.contains_key(name));
+        if !is_for_connectors {
+            messages.push(remark.message);
+        }
+    }
+    messages
 }
 
 fn invalid(failure: Failure) -> WorkerFault {
     WorkerFault::Settings(failure.message)
 }
 
-fn named(mut connectors: Vec<NewConnector>) -> Vec<NewConnector> {
+fn with_name_setting(mut connectors: Vec<NewConnector>) -> Vec<NewConnector> {
     for connector in &mut connectors {
         connector.config.insert("name".to_owned(), connector.name.clone());
     }
@@ -139,47 +194,57 @@ fn obstacles(config: &WorkerConfig, plugins: &Plugins, connector: &Properties) -
     }
 }
 
+/// Checks a connector that the program has passed in [`Mode`].
 fn check_given(
     config: &WorkerConfig,
     plugins: &Plugins,
     connector: &NewConnector,
 ) -> Result<(), WorkerFault> {
-    match obstacles(config, plugins, &connector.config).as_slice() {
-        [] => Ok(()),
-        reasons => Err(WorkerFault::Settings(format!(
-            "connector {} is invalid:\n  {}",
-            connector.name,
-            reasons.join("\n  ")
-        ))),
+    let reasons = obstacles(config, plugins, &connector.config);
+    if reasons.is_empty() {
+        return Ok(());
     }
+    let message = format!("connector {} is invalid:\n  {}", connector.name, reasons.join("\n  "));
+    Err(WorkerFault::Settings(message))
 }
 
-/// Members do not tell each other their plug-ins, so a worker would get jobs that can only fail.
+/// Checks that this worker can run the connectors of the config topic, except those that are about to be
+/// `replaced`. Members do not tell each other their plug-ins, so the worker would otherwise get jobs that can
+/// only fail.
 fn check_stored(
     config: &WorkerConfig,
     plugins: &Plugins,
     configs: &ConfigState,
     replaced: &[NewConnector],
 ) -> Result<(), WorkerFault> {
-    let kept =
-        configs.connectors.iter().filter(|(name, _)| replaced.iter().all(|other| other.name != **name));
-    let judged = kept.map(|(name, connector)| (name.clone(), obstacles(config, plugins, &connector.config)));
-    let unsupported: Vec<_> = judged.filter(|(_, reasons)| !reasons.is_empty()).collect();
+    let mut unsupported = Vec::new();
+    for (name, connector) in &configs.connectors {
+        if replaced.iter().any(|replacement| replacement.name == *name) {
+            continue;
+        }
+        let reasons = obstacles(config, plugins, &connector.config);
+        if !reasons.is_empty() {
+            unsupported.push((name.clone(), reasons));
+        }
+    }
     if unsupported.is_empty() { Ok(()) } else { Err(WorkerFault::Unsupported(unsupported)) }
 }
 
-/// Waits for the brokers, which may start at the same time as the worker, and reads the topics. Returns the cluster's id first.
+/// Waits for the brokers, which may start at the same time as the worker, and reads the topics.
 async fn open(
     config: &Arc<WorkerConfig>,
     brokers: &Brokers,
     plugins: &Plugins,
-    (changes, events): (&Changes, UnboundedSender<Event>),
-    (dedicated, may_lack): (&[NewConnector], bool),
-) -> Result<(Option<String>, Worker, ConfigStore, StatusStore), WorkerFault> {
-    let description = persist(&|| {
+    changes: &Changes,
+    events: UnboundedSender<Event>,
+    dedicated: &[NewConnector],
+    joins_with_unsupported: bool,
+) -> Result<Opened, WorkerFault> {
+    let description = retry_while_transient(&|| {
         Box::pin(async {
             brokers.reach(ANSWER_TIME_MAX).await?;
-            describe_cluster(&brokers.cluster, false).await.map_err(|fault| brokers.failure(&fault))
+            let include_fenced = false;
+            describe_cluster(&brokers.cluster, include_fenced).await.map_err(|fault| brokers.failure(&fault))
         })
     })
     .await?;
@@ -189,19 +254,27 @@ async fn open(
             (ConfigStore::in_memory(changes.clone()), StatusStore::in_memory(changes.clone()))
         }
         runtime::Mode::Distributed => {
-            let configs = persist(&|| Box::pin(ConfigStore::open(config, true, changes.clone()))).await?;
-            if !may_lack {
+            let may_create = true;
+            let configs =
+                retry_while_transient(&|| Box::pin(ConfigStore::open(config, may_create, changes.clone())))
+                    .await?;
+            if !joins_with_unsupported {
                 check_stored(config, plugins, &configs.state(), dedicated)?;
             }
-            (configs, persist(&|| Box::pin(StatusStore::open(config, changes.clone()))).await?)
+            let statuses =
+                retry_while_transient(&|| Box::pin(StatusStore::open(config, changes.clone()))).await?;
+            (configs, statuses)
         }
     };
-    let worker = persist(&|| Worker::start(config.clone(), plugins.clone(), events.clone())).await?;
-    Ok((cluster_id, worker, configs, statuses))
+    let worker =
+        retry_while_transient(&|| Worker::start(config.clone(), plugins.clone(), events.clone())).await?;
+    Ok(Opened { cluster_id, worker, configs, statuses })
 }
 
 /// Repeats a step while its failures are transient.
-async fn persist<'a, T>(step: &dyn Fn() -> LocalFuture<'a, Result<T, Failure>>) -> Result<T, WorkerFault> {
+async fn retry_while_transient<'a, T>(
+    step: &dyn Fn() -> LocalFuture<'a, Result<T, Failure>>,
+) -> Result<T, WorkerFault> {
     let mut next_warning = Instant::now();
     loop {
         match step().await {
@@ -217,16 +290,17 @@ async fn persist<'a, T>(step: &dyn Fn() -> LocalFuture<'a, Result<T, Failure>>) 
     }
 }
 
-/// The other systems of initial connectors are not asked: they may start later than the worker.
+/// Waits until the group is stable, and creates the initial connectors. Their external systems are not
+/// probed, because these may start later than the worker.
 async fn become_ready(herder: &Herder, initial: &[NewConnector]) -> Result<(), WorkerFault> {
     herder.changes.until(&|| herder.is_stable()).await;
     for NewConnector { name, config, initial_state } in initial {
         let created = async {
-            herder.approve(name, config, &[], false).await?;
+            herder.approve(name, config, &[], Probe::Skip).await?;
             herder.put(name, config, Put::Create(*initial_state)).await
         };
         created.await.map_err(|refusal| {
-            WorkerFault::Settings(format!("cannot create connector {name}: {}", refusal.into_parts().1))
+            WorkerFault::Settings(format!("cannot create connector {name}: {}", refusal.into_message()))
         })?;
     }
     info!("worker {} is ready", herder.worker_id);

@@ -7,22 +7,29 @@ use serde_json::{Value, json};
 use crate::job::Job;
 use crate::options::TargetState;
 
-/// Each record but the session key begins with the name of a connector or a logger. They have no `Debug` outside tests,
-/// because they contain secrets.
+/// Each record but the session key begins with the name of a connector or a logger. They have no `Debug`
+/// outside tests, because they contain secrets.
 #[derive(Clone, PartialEq)]
 #[cfg_attr(test, derive(Debug))]
 pub enum ConfigRecord {
     /// `None` deletes the connector.
     Connector(String, Option<Properties>),
-    /// Takes effect with the next commit.
-    Task(String, u32, Properties),
-    /// With the number of tasks.
+    /// The configuration of one task. It takes effect with the connector's next commit.
+    Task {
+        connector: String,
+        task: u32,
+        config: Properties,
+    },
+    /// Replaces the connector's tasks with this number of tasks, whose records precede it.
     Commit(String, u32),
+    /// The state that the user wants for the connector. `None` removes it, when the connector is deleted.
     Target(String, Option<TargetState>),
-    /// The producers of earlier tasks are fenced. With the number of tasks that may have producers from now on.
+    /// The producers of earlier tasks are fenced. The number is that of the tasks that may have producers
+    /// from now on.
     Fenced(String, u32),
     Restart(String, Restart),
     SessionKey(SessionKey),
+    /// Asks all workers to set the logger to this level.
     LoggerLevel(String, String),
 }
 
@@ -35,7 +42,9 @@ pub struct Restart {
 
 impl Restart {
     pub fn applies_to(self, job: &Job, has_failed: bool) -> bool {
-        (self.includes_tasks || job.task.is_none()) && (has_failed || !self.is_only_failed)
+        let includes_job = self.includes_tasks || job.task.is_none();
+        let includes_state = has_failed || !self.is_only_failed;
+        includes_job && includes_state
     }
 }
 
@@ -51,16 +60,22 @@ pub struct SessionKey {
 impl ConfigRecord {
     /// The records that replace the tasks of a connector.
     pub fn tasks(connector: &str, configs: &[Properties]) -> Vec<ConfigRecord> {
-        let tasks = (0..)
-            .zip(configs)
-            .map(|(task, config)| ConfigRecord::Task(connector.to_owned(), task, config.clone()));
-        tasks.chain([ConfigRecord::Commit(connector.to_owned(), configs.len() as u32)]).collect()
+        let mut records = Vec::new();
+        for (task, config) in (0..).zip(configs) {
+            records.push(ConfigRecord::Task {
+                connector: connector.to_owned(),
+                task,
+                config: config.clone(),
+            });
+        }
+        records.push(ConfigRecord::Commit(connector.to_owned(), configs.len() as u32));
+        records
     }
 
     pub fn key(&self) -> String {
         match self {
             ConfigRecord::Connector(name, _) => format!("connector-{name}"),
-            ConfigRecord::Task(name, task, _) => format!("task-{name}-{task}"),
+            ConfigRecord::Task { connector, task, .. } => format!("task-{connector}-{task}"),
             ConfigRecord::Commit(name, _) => format!("commit-{name}"),
             ConfigRecord::Target(name, _) => format!("target-state-{name}"),
             ConfigRecord::Fenced(name, _) => format!("tasks-fencing-{name}"),
@@ -70,10 +85,11 @@ impl ConfigRecord {
         }
     }
 
+    /// `None` is a tombstone.
     pub fn value(&self) -> Option<String> {
         let value = match self {
             ConfigRecord::Connector(_, None) | ConfigRecord::Target(_, None) => return None,
-            ConfigRecord::Connector(_, Some(config)) | ConfigRecord::Task(_, _, config) => {
+            ConfigRecord::Connector(_, Some(config)) | ConfigRecord::Task { config, .. } => {
                 json!({"properties": config})
             }
             ConfigRecord::Commit(_, count) => json!({"tasks": count}),
@@ -83,6 +99,7 @@ impl ConfigRecord {
             ConfigRecord::Target(_, Some(TargetState::Paused)) => {
                 json!({"state": "PAUSED", "state.v2": "PAUSED"})
             }
+            // Older workers read only `state`, and do not know STOPPED (KIP-875).
             ConfigRecord::Target(_, Some(TargetState::Stopped)) => {
                 json!({"state": "PAUSED", "state.v2": "STOPPED"})
             }
@@ -100,29 +117,40 @@ impl ConfigRecord {
 
     /// `None` for a record that workers ignore: its key is unknown or its value malformed.
     pub fn decode(key: &str, value: Option<&[u8]>) -> Option<ConfigRecord> {
-        let value: Value = value.map_or(Some(Value::Null), |bytes| serde_json::from_slice(bytes).ok())?;
-        let after = |prefix: &str| key.strip_prefix(prefix).map(str::to_owned);
+        let value: Value = match value {
+            Some(bytes) => serde_json::from_slice(bytes).ok()?,
+            None => Value::Null,
+        };
+        let name_after = |prefix: &str| key.strip_prefix(prefix).map(str::to_owned);
         let count = |field: &str| u32::try_from(value[field].as_u64()?).ok();
-        Some(if let Some(name) = after("connector-") {
-            ConfigRecord::Connector(name, if value.is_null() { None } else { Some(properties(&value)?) })
-        } else if let Some(name) = after("target-state-") {
-            ConfigRecord::Target(name, if value.is_null() { None } else { Some(target_state(&value)?) })
-        } else if let Some(task) = after("task-") {
-            let job = Job::parse_task(&task)?;
-            ConfigRecord::Task(job.connector, job.task?, properties(&value)?)
-        } else if let Some(name) = after("commit-") {
-            ConfigRecord::Commit(name, count("tasks")?)
-        } else if let Some(name) = after("tasks-fencing-") {
-            ConfigRecord::Fenced(name, count("task-count")?)
-        } else if let Some(name) = after("restart-connector-").filter(|_| value.is_object()) {
-            let includes_tasks = value["include-tasks"] == true;
-            let is_only_failed = value["only-failed"] == true;
-            ConfigRecord::Restart(name, Restart { includes_tasks, is_only_failed })
-        } else if let Some(name) = after("logger-cluster-") {
-            ConfigRecord::LoggerLevel(name, value["level"].as_str()?.to_owned())
-        } else {
-            ConfigRecord::SessionKey(session_key(&value).filter(|_| key == "session-key")?)
-        })
+        if let Some(name) = name_after("connector-") {
+            let config = if value.is_null() { None } else { Some(properties(&value)?) };
+            return Some(ConfigRecord::Connector(name, config));
+        }
+        if let Some(name) = name_after("target-state-") {
+            let state = if value.is_null() { None } else { Some(target_state(&value)?) };
+            return Some(ConfigRecord::Target(name, state));
+        }
+        if let Some(name) = name_after("task-") {
+            let Job { connector, task } = Job::parse_task(&name)?;
+            return Some(ConfigRecord::Task { connector, task: task?, config: properties(&value)? });
+        }
+        if let Some(name) = name_after("commit-") {
+            return Some(ConfigRecord::Commit(name, count("tasks")?));
+        }
+        if let Some(name) = name_after("tasks-fencing-") {
+            return Some(ConfigRecord::Fenced(name, count("task-count")?));
+        }
+        if let Some(name) = name_after("restart-connector-") {
+            return Some(ConfigRecord::Restart(name, restart(&value)?));
+        }
+        if let Some(name) = name_after("logger-cluster-") {
+            return Some(ConfigRecord::LoggerLevel(name, value["level"].as_str()?.to_owned()));
+        }
+        if key == "session-key" {
+            return Some(ConfigRecord::SessionKey(session_key(&value)?));
+        }
+        None
     }
 }
 
@@ -130,7 +158,9 @@ impl ConfigRecord {
 fn properties(value: &Value) -> Option<Properties> {
     let mut properties = Properties::new();
     for (name, value) in value["properties"].as_object()? {
-        properties.extend(value.as_str().map(|text| (name.clone(), text.to_owned())));
+        if let Some(text) = value.as_str() {
+            properties.insert(name.clone(), text.to_owned());
+        }
     }
     Some(properties)
 }
@@ -142,6 +172,16 @@ fn target_state(value: &Value) -> Option<TargetState> {
         "STOPPED" => Some(TargetState::Stopped),
         _ => None,
     }
+}
+
+/// A flag that is missing counts as false.
+fn restart(value: &Value) -> Option<Restart> {
+    if !value.is_object() {
+        return None;
+    }
+    let includes_tasks = value["include-tasks"] == true;
+    let is_only_failed = value["only-failed"] == true;
+    Some(Restart { includes_tasks, is_only_failed })
 }
 
 fn session_key(value: &Value) -> Option<SessionKey> {

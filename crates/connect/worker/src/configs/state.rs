@@ -31,15 +31,17 @@ pub struct Connector {
     pub config_version: Version,
     pub tasks: Vec<Properties>,
     pub tasks_version: Version,
-    /// The number in the last commit. It differs from that of `tasks` if their records are incomplete.
+    /// Number of tasks in the last commit. If some of their records were missing, `tasks` is empty instead.
     pub task_count: u32,
     /// Whether a complete commit follows the last configuration.
     is_planned: bool,
 }
 
 impl Connector {
-    /// Whether committing these tasks would change nothing. Each record of the connector needs a later commit, even an equal one:
-    /// tasks use its configuration, and after compaction new workers ignore an earlier commit.
+    /// Whether committing these tasks would change nothing.
+    ///
+    /// Each record with the connector's configuration needs a commit after it, even if the tasks are equal.
+    /// Tasks use that configuration too, and after compaction, new workers ignore a commit that precedes it.
     pub fn has_tasks(&self, tasks: &[Properties]) -> bool {
         self.is_planned && self.tasks == tasks
     }
@@ -52,9 +54,12 @@ pub struct ConfigState {
     pub connectors: SortedMap<String, Connector>,
     pub session_key: Option<SessionKey>,
     targets: SortedMap<String, TargetState>,
+    /// The configurations of tasks that wait for their commit.
     uncommitted: SortedMap<Job, Properties>,
-    /// These two outlast a connector, because its producers may too.
+    /// Number of tasks that may have producers, from each connector's last fencing record. An entry stays
+    /// when its connector is deleted, because the producers may still exist.
     producer_counts: SortedMap<String, u32>,
+    /// The connectors whose last commit has no fencing record after it. These entries stay too.
     unfenced: SortedSet<String>,
 }
 
@@ -80,12 +85,16 @@ impl ConfigState {
         match record {
             Some(ConfigRecord::Connector(name, Some(config))) => self.configure(name, config),
             Some(ConfigRecord::Connector(name, None)) => self.remove(&name),
-            Some(ConfigRecord::Task(name, task, config)) => {
-                drop(self.uncommitted.insert(Job::task(&name, task), config))
+            Some(ConfigRecord::Task { connector, task, config }) => {
+                self.uncommitted.insert(Job::task(&connector, task), config);
             }
             Some(ConfigRecord::Commit(name, count)) => self.commit(name, count),
-            Some(ConfigRecord::Target(name, Some(state))) => _ = self.targets.insert(name, state),
-            Some(ConfigRecord::Target(name, None)) => _ = self.targets.remove(&name),
+            Some(ConfigRecord::Target(name, Some(state))) => {
+                self.targets.insert(name, state);
+            }
+            Some(ConfigRecord::Target(name, None)) => {
+                self.targets.remove(&name);
+            }
             Some(ConfigRecord::Fenced(name, count)) => {
                 self.unfenced.remove(&name);
                 self.producer_counts.insert(name, count);
@@ -104,7 +113,9 @@ impl ConfigState {
         let mut jobs = Jobs::new();
         for (name, connector) in &self.connectors {
             jobs.insert(Job::connector(name));
-            jobs.extend((0..connector.tasks.len() as u32).map(|task| Job::task(name, task)));
+            for task in 0..connector.tasks.len() as u32 {
+                jobs.insert(Job::task(name, task));
+            }
         }
         jobs
     }
@@ -120,12 +131,17 @@ impl ConfigState {
 
     /// The number of producers to fence before the connector's tasks may start; `None` if they may.
     pub fn producers_to_fence(&self, name: &str) -> Option<u32> {
-        let connector = self.connectors.get(name).filter(|_| self.unfenced.contains(name))?;
-        Some(match self.producer_counts.get(name) {
+        if !self.unfenced.contains(name) {
+            return None;
+        }
+        let connector = self.connectors.get(name)?;
+        let count = match self.producer_counts.get(name) {
             // A single task fences its predecessor itself, because both have the same transactional id.
             Some(1) if connector.task_count == 1 => 0,
-            count => count.copied().unwrap_or(0),
-        })
+            Some(count) => *count,
+            None => 0,
+        };
+        Some(count)
     }
 
     fn configure(&mut self, name: String, config: Properties) {
@@ -146,6 +162,7 @@ impl ConfigState {
     }
 
     fn commit(&mut self, name: String, count: u32) {
+        // This is `None` if the record of any task is missing.
         let tasks: Option<Vec<Properties>> =
             (0..count).map(|task| self.uncommitted.remove(&Job::task(&name, task))).collect();
         self.uncommitted.retain(|job, _| job.connector != name);

@@ -19,6 +19,7 @@ use crate::changes::Changes;
 /// Maximum time for reading to the end of the topic before or after a write.
 const READ_TIME_MAX: Duration = Duration::from_secs(30);
 
+/// What the store shares with the follower of the topic, which applies each record to it.
 #[derive(Default)]
 struct Replayed {
     state: Mutex<ConfigState>,
@@ -30,11 +31,13 @@ struct Replayed {
 impl Replayed {
     fn receive(&self, offset: i64, key: &[u8], value: Option<&[u8]>) {
         let decoded = ConfigRecord::decode(&String::from_utf8_lossy(key), value);
-        if let (None, Some(value)) = (&decoded, value) {
+        if decoded.is_none()
+            && let Some(value) = value
+        {
             warn!("ignoring the malformed record at offset {offset} of the config topic");
-            // Java's version does not count a value that is not JSON, and the members of a group compare their versions.
-            let first = serde_json::Deserializer::from_slice(value).into_iter::<serde_json::Value>().next();
-            if matches!(first, Some(Err(_))) {
+            // Java's version does not count a value that is not JSON, and the members of a group compare
+            // their versions.
+            if begins_with_invalid_json(value) {
                 return;
             }
         }
@@ -50,10 +53,18 @@ impl Replayed {
     }
 }
 
+/// Only the first JSON value counts: what follows it is not examined.
+fn begins_with_invalid_json(bytes: &[u8]) -> bool {
+    let mut values = serde_json::Deserializer::from_slice(bytes).into_iter::<serde_json::Value>();
+    matches!(values.next(), Some(Err(_)))
+}
+
 pub struct ConfigStore {
     replayed: Arc<Replayed>,
+    /// `None` in standalone mode.
     topic: Option<Follower>,
-    /// The leader's transactional producer. It is taken out during a transaction, so that a failed or cancelled one drops it.
+    /// The leader's transactional producer. It is taken out during a transaction, so that a failed or
+    /// cancelled one drops it.
     producer: Cell<Option<Producer>>,
     /// Whether the leader may write only with that producer.
     is_transactional: bool,
@@ -72,7 +83,7 @@ impl ConfigStore {
         }
     }
 
-    /// Reads the topic to its end. The requests that it has by then are ignored.
+    /// Reads the topic to its end. The restarts and logger levels that it has by then are ignored.
     ///
     /// # Errors
     /// The topic cannot be created or read.
@@ -100,6 +111,7 @@ impl ConfigStore {
         self.replayed.state.lock()
     }
 
+    /// Takes the restarts and logger levels that have arrived since the last call.
     pub fn take_requests(&self) -> Vec<ConfigRecord> {
         std::mem::take(&mut self.replayed.requests.lock())
     }
@@ -116,7 +128,8 @@ impl ConfigStore {
             .map_err(|failure| failure.context("cannot read the config topic"))
     }
 
-    /// With exactly-once support, fences the previous leader and aborts its transaction, unless that is done.
+    /// Prepares this worker for writing as the leader. With exactly-once support, it creates the
+    /// transactional producer if there is none, which fences the previous leader and aborts its transaction.
     ///
     /// # Errors
     /// The transaction coordinator cannot be reached, or refuses.
@@ -125,14 +138,14 @@ impl ConfigStore {
         let term = self.term.get();
         if claimed.is_none() && self.is_transactional {
             let id = format!("connect-cluster-{}", config.group_id());
-            let producer =
-                claimed.insert(config.producer(&format!("{client_id}-configs-leader"), Some(&id))?);
+            let mut producer = config.producer(&format!("{client_id}-configs-leader"), Some(&id))?;
             let initialized = producer.init_transactions().await;
             initialized.map_err(|fault| {
                 Failure::transient(format!("cannot use the transactional id {id}: {fault}"))
             })?;
+            claimed = Some(producer);
         }
-        self.keep(claimed, term);
+        self.put_back(claimed, term);
         Ok(())
     }
 
@@ -142,9 +155,11 @@ impl ConfigStore {
         self.term.set(self.term.get() + 1);
     }
 
-    /// A producer does not outlast its term, since the next one must fence the leaders in between.
-    fn keep(&self, producer: Option<Producer>, term: u64) {
-        self.producer.set(producer.filter(|_| term == self.term.get()));
+    /// Puts back a producer that was taken out in `term`. If that term has ended meanwhile, the producer is
+    /// dropped: the next term needs a new one, which fences the workers that have led in between.
+    fn put_back(&self, producer: Option<Producer>, term: u64) {
+        let is_same_term = term == self.term.get();
+        self.producer.set(if is_same_term { producer } else { None });
     }
 
     /// Writes records directly after [`ConfigStore::claim`], and reads them back.
@@ -152,19 +167,21 @@ impl ConfigStore {
     /// # Errors
     /// The records may or may not be written.
     pub async fn write_as_leader(&self, records: Vec<ConfigRecord>) -> Result<(), Failure> {
-        let Some(topic) = self.topic.as_ref().filter(|_| self.is_transactional) else {
-            return self.write(records).await;
+        let topic = match &self.topic {
+            Some(topic) if self.is_transactional => topic,
+            _ => return self.write(records).await,
         };
-        let (term, Some(mut producer)) = (self.term.get(), self.producer.take()) else {
+        let term = self.term.get();
+        let Some(mut producer) = self.producer.take() else {
             return Err(Failure::transient(
                 "Failed to write to config topic, because the leader has changed; the request can be safely retried",
             ));
         };
-        commit(&mut producer, topic.topic(), &records).await.map_err(|fault| {
+        write_in_transaction(&mut producer, topic.topic(), &records).await.map_err(|fault| {
             let advice = "this may be due to a transient error and the request can be safely retried";
             Failure::transient(format!("Failed to write to config topic; {advice}: {fault}"))
         })?;
-        self.keep(Some(producer), term);
+        self.put_back(Some(producer), term);
         self.refresh().await
     }
 
@@ -175,17 +192,17 @@ impl ConfigStore {
     pub async fn write(&self, records: Vec<ConfigRecord>) -> Result<(), Failure> {
         let Some(topic) = &self.topic else {
             for record in records {
+                // The version is the offset of the next record, except that it is -1 before the first one.
                 let offset = self.state().version.max(0);
                 self.replayed.replay(offset, Some(record));
             }
             return Ok(());
         };
-        // A commit waits for its tasks, since the broker may refuse one of them.
+        // Each commit record begins a new batch. So it is sent only after its tasks are written, of which the
+        // broker may refuse one.
         for batch in records.chunk_by(|_, next| !matches!(next, ConfigRecord::Commit(..))) {
-            topic
-                .write(batch.iter().map(encode).collect())
-                .await
-                .map_err(|failure| failure.context("cannot write to the config topic"))?;
+            let written = topic.write(batch.iter().map(encode).collect()).await;
+            written.map_err(|failure| failure.context("cannot write to the config topic"))?;
         }
         self.refresh().await
     }
@@ -195,7 +212,7 @@ fn encode(record: &ConfigRecord) -> (Bytes, Option<Bytes>) {
     (record.key().into(), record.value().map(Bytes::from))
 }
 
-async fn commit(
+async fn write_in_transaction(
     producer: &mut Producer,
     topic: &str,
     records: &[ConfigRecord],

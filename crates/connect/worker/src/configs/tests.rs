@@ -17,6 +17,10 @@ fn name() -> String {
     "a-1".to_owned()
 }
 
+fn task(number: u32, config: Properties) -> ConfigRecord {
+    Task { connector: name(), task: number, config }
+}
+
 fn append(state: &mut ConfigState, records: impl IntoIterator<Item = ConfigRecord>) {
     records.into_iter().for_each(|record| state.replay(state.version.max(0), Some(record)));
 }
@@ -24,13 +28,14 @@ fn append(state: &mut ConfigState, records: impl IntoIterator<Item = ConfigRecor
 #[test]
 fn tasks_take_effect_with_their_commit() {
     let mut state = ConfigState::default();
-    append(&mut state, [Connector(name(), Some(config(1))), Task(name(), 0, config(2))]);
+    append(&mut state, [Connector(name(), Some(config(1))), task(0, config(2))]);
     assert_eq!((state.jobs().len(), state.jobs_version), (1, 1));
     append(&mut state, [Commit(name(), 1)]);
     assert_eq!((state.version_of(&Job::task("a-1", 0)), state.jobs_version), (Some(3), 3));
     assert!(state.connectors["a-1"].has_tasks(&[config(2)]));
 
-    // Equal tasks must be committed again after an equal configuration too, since compaction removes the earlier one.
+    // Equal tasks must be committed again after an equal configuration too, since compaction removes the
+    // earlier one.
     append(&mut state, [Connector(name(), Some(config(1)))]);
     assert!(!state.connectors["a-1"].has_tasks(&[config(2)]));
     append(&mut state, [Connector(name(), Some(config(3)))]);
@@ -41,7 +46,7 @@ fn tasks_take_effect_with_their_commit() {
 #[test]
 fn incomplete_tasks_do_not_run_and_are_planned_again() {
     let mut state = ConfigState::default();
-    let records = [Connector(name(), Some(config(1))), Task(name(), 1, config(1)), Commit(name(), 2)];
+    let records = [Connector(name(), Some(config(1))), task(1, config(1)), Commit(name(), 2)];
     append(&mut state, records);
     assert_eq!((state.jobs().len(), state.connectors["a-1"].task_count), (1, 2));
     assert!(!state.connectors["a-1"].has_tasks(&[]));

@@ -1,6 +1,8 @@
-//! The jobs that the group has given to this worker, and when it must join again (Kafka: `WorkerCoordinator`).
+//! The jobs that the group has given to this worker, and when it must join again
+//! (Kafka: `WorkerCoordinator`).
 //!
-//! Heartbeats have their own connection, so they go on while tasks stop and while the coordinator holds a JoinGroup.
+//! Heartbeats have their own connection, so they go on while tasks stop and while the coordinator holds a
+//! JoinGroup.
 //!
 //! | Event | Jobs | Joins again |
 //! |---|---|---|
@@ -12,7 +14,8 @@
 //! | ILLEGAL_GENERATION otherwise, UNKNOWN_MEMBER_ID | lost | yes |
 //! | no response for a session timeout | lost | yes |
 //!
-//! The member's session timeout is a little shorter than the coordinator's, so that its tasks have ended when others get them.
+//! The member's session timeout is a little shorter than the coordinator's, so that its tasks have ended when
+//! others get them.
 
 use std::time::Duration;
 
@@ -27,7 +30,7 @@ use crate::job::{Job, Jobs};
 pub enum Leader {
     Unknown,
     Local,
-    /// With its URL.
+    /// Another worker leads, which has this URL.
     Remote(String),
 }
 
@@ -36,15 +39,18 @@ pub struct Membership {
     /// Empty until the coordinator has assigned one.
     pub member_id: String,
     pub generation: i32,
-    /// The last assignment, in which `assigned` has all jobs of this worker. `None` while it is not in the group.
+    /// The last assignment, in which `assigned` has all jobs of this worker. `None` while it is not in the
+    /// group.
     pub assignment: Option<Assignment>,
     /// Number of assignments so far.
     pub rebalances: u64,
+    /// The configured timeout, minus a margin.
     session_timeout_ms: i64,
-    /// Shortly before the coordinator could remove this member.
+    /// When this member gives up its jobs. That is shortly before the coordinator could remove it.
     session_end: Mono,
+    /// When this member must join again: `Mono::ZERO` is at once, and `Mono::NEVER` only for another reason.
     rejoin_at: Mono,
-    /// While joining: the jobs that the leader is told of.
+    /// The jobs that this member has reported in its JoinGroup. `None` unless it is joining.
     claimed: Option<Jobs>,
 }
 
@@ -73,21 +79,31 @@ impl Membership {
     }
 
     pub fn must_join(&self, configs: &ConfigState, now: Mono) -> bool {
-        let Some(assignment) = self.assignment.as_ref().filter(|_| now < self.rejoin_at) else { return true };
-        // Until then, the jobs that exist are not known.
-        configs.version >= assignment.config_version
-            && (configs.jobs_version > assignment.config_version
-                || assignment.revoked.iter().any(|job| configs.version_of(job).is_some()))
+        let Some(assignment) = &self.assignment else { return true };
+        if now >= self.rejoin_at {
+            return true;
+        }
+        // Until this worker has read the config topic as far as the leader, it does not know which jobs
+        // exist.
+        if configs.version < assignment.config_version {
+            return false;
+        }
+        let has_unassigned_changes = configs.jobs_version > assignment.config_version;
+        // A revoked job gets its next owner only in another round.
+        let has_revoked_job = assignment.revoked.iter().any(|job| configs.version_of(job).is_some());
+        has_unassigned_changes || has_revoked_job
     }
 
     /// Whether this worker knows of no reason for a rebalance.
     pub fn is_stable(&self, configs: &ConfigState, now: Mono) -> bool {
-        let is_read =
-            self.assignment.as_ref().is_some_and(|assignment| configs.version >= assignment.config_version);
-        is_read && self.claimed.is_none() && !self.must_join(configs, now)
+        let Some(assignment) = &self.assignment else { return false };
+        let has_caught_up = configs.version >= assignment.config_version;
+        let is_joining = self.claimed.is_some();
+        has_caught_up && !is_joining && !self.must_join(configs, now)
     }
 
-    /// The next time at which [`Membership::expire`] or [`Membership::must_join`] has another result.
+    /// The next time at which [`Membership::expire`] or [`Membership::must_join`] has another result. `None`
+    /// while this worker is not in the group.
     pub fn deadline(&self, now: Mono) -> Option<Mono> {
         self.assignment.as_ref()?;
         Some(if self.rejoin_at > now { self.rejoin_at.min(self.session_end) } else { self.session_end })
@@ -96,7 +112,11 @@ impl Membership {
     /// Returns what to send with JoinGroup.
     pub fn join(&mut self, url: &str, config_version: Version) -> Metadata {
         let current = self.assignment.clone().map(|last| Assignment { revoked: Jobs::new(), ..last });
-        self.claimed = Some(current.as_ref().map(|current| current.assigned.clone()).unwrap_or_default());
+        let claimed = match &current {
+            Some(current) => current.assigned.clone(),
+            None => Jobs::new(),
+        };
+        self.claimed = Some(claimed);
         self.rejoin_at = Mono::ZERO;
         Metadata { url: url.to_owned(), config_version, current }
     }
@@ -108,14 +128,17 @@ impl Membership {
         self.session_end = now.plus_ms(self.session_timeout_ms);
     }
 
-    /// SyncGroup has succeeded. The leader counts on the claimed jobs, even if this member has stopped them meanwhile.
+    /// SyncGroup has succeeded. The leader counts on the claimed jobs, even if this member has stopped them
+    /// meanwhile.
     pub fn assigned(&mut self, mut assignment: Assignment, now: Mono) {
         let claimed = self.claimed.take().unwrap_or_default();
         assignment.assigned.extend(claimed.difference(&assignment.revoked).cloned());
-        self.rejoin_at = match assignment.delay_ms {
-            _ if assignment.has_failed => Mono::ZERO,
-            ..=0 => Mono::NEVER,
-            delay_ms => now.plus_ms(delay_ms.into()),
+        self.rejoin_at = if assignment.has_failed {
+            Mono::ZERO
+        } else if assignment.delay_ms > 0 {
+            now.plus_ms(assignment.delay_ms.into())
+        } else {
+            Mono::NEVER
         };
         self.assignment = Some(assignment);
         self.session_end = now.plus_ms(self.session_timeout_ms);
@@ -123,17 +146,25 @@ impl Membership {
     }
 
     /// Applies the response to a heartbeat that was sent at `sent`. Returns false if the jobs are lost.
-    pub fn heartbeat(&mut self, (member_id, generation): (&str, i32), error: ErrorCode, sent: Mono) -> bool {
+    pub fn heartbeat(&mut self, member_id: &str, generation: i32, error: ErrorCode, sent: Mono) -> bool {
+        let is_outdated = member_id != self.member_id || generation != self.generation;
+        if is_outdated {
+            return true;
+        }
         match error {
-            _ if member_id != self.member_id || generation != self.generation => {}
             ErrorCode::None | ErrorCode::RebalanceInProgress => {
                 self.session_end = self.session_end.max(sent.plus_ms(self.session_timeout_ms));
                 if error == ErrorCode::RebalanceInProgress {
                     self.rejoin_at = Mono::ZERO;
                 }
             }
+            // The generation that this member is joining may have begun before the response to its JoinGroup
+            // arrives.
             ErrorCode::IllegalGeneration if self.claimed.is_some() => {}
-            ErrorCode::IllegalGeneration | ErrorCode::UnknownMemberId => return !self.lose(),
+            ErrorCode::IllegalGeneration | ErrorCode::UnknownMemberId => {
+                let was_in_group = self.lose();
+                return !was_in_group;
+            }
             _ => {}
         }
         true
@@ -141,28 +172,28 @@ impl Membership {
 
     /// Returns whether the jobs are lost now, because the session is over.
     pub fn expire(&mut self, now: Mono) -> bool {
-        now >= self.session_end && self.lose()
+        if now < self.session_end {
+            return false;
+        }
+        self.lose()
     }
 
-    /// Returns whether it was in the group.
+    /// Gives up the assignment and its jobs. Returns whether this worker had one.
     pub fn lose(&mut self) -> bool {
         self.assignment.take().is_some()
     }
 
     /// In standalone mode: this worker leads, and has all jobs. Returns whether they have changed.
     pub fn own_all(&mut self, configs: &ConfigState) -> bool {
-        let must_join = self.must_join(configs, Mono::ZERO);
-        if must_join {
-            self.assigned(
-                Assignment {
-                    assigned: configs.jobs(),
-                    config_version: configs.version,
-                    ..Assignment::default()
-                },
-                Mono::ZERO,
-            );
+        // Without a coordinator there are no deadlines, so the time does not matter.
+        let now = Mono::ZERO;
+        if !self.must_join(configs, now) {
+            return false;
         }
-        must_join
+        let assignment =
+            Assignment { assigned: configs.jobs(), config_version: configs.version, ..Assignment::default() };
+        self.assigned(assignment, now);
+        true
     }
 }
 

@@ -1,4 +1,5 @@
-//! The decisions of a worker's group, without I/O. Java's workers can be in the same group, and either kind can lead it.
+//! The decisions of a worker's group, without I/O. Java's workers can be in the same group, and either kind
+//! can lead it.
 //!
 //! - `protocol`: metadata and assignments; `membership`: what a member has, and when it joins; `assignor`: the leader's part
 
@@ -6,6 +7,6 @@ mod assignor;
 mod membership;
 mod protocol;
 
-pub use assignor::{Assignor, Claim};
+pub use assignor::{Assignor, Change, Claim};
 pub use membership::{Leader, Membership};
 pub use protocol::{Assignment, Metadata};

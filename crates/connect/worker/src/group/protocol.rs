@@ -1,4 +1,5 @@
-//! What the members of a group tell each other in the protocol `sessioned` (Kafka: `IncrementalCooperativeConnectProtocol`).
+//! What the members of a group tell each other in the protocol `sessioned`
+//! (Kafka: `IncrementalCooperativeConnectProtocol`).
 
 use bytes::{Buf, BufMut, Bytes};
 use klamm_base::SortedMap;
@@ -8,8 +9,10 @@ use klamm_wire::join_group::JoinGroupRequestProtocol;
 use crate::job::{Job, Jobs};
 
 const VERSION: i16 = 2;
-/// The number of the task that is the connector itself.
+/// In a list of task numbers, this one stands for the connector itself.
 const CONNECTOR: i32 = -1;
+/// The size of bytes that are null.
+const NULL_SIZE: i32 = -1;
 
 /// What a member sends when it joins.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -41,18 +44,24 @@ impl Metadata {
         let mut out = VERSION.to_be_bytes().to_vec();
         put_text(&mut out, &self.url);
         out.put_i64(self.config_version);
-        let current = self.current.as_ref().map(Assignment::encode);
-        out.put_i32(current.as_ref().map_or(-1, |bytes| bytes.len() as i32));
-        out.put_slice(&current.unwrap_or_default());
+        match &self.current {
+            Some(current) => {
+                let bytes = current.encode();
+                out.put_i32(bytes.len() as i32);
+                out.put_slice(&bytes);
+            }
+            None => out.put_i32(NULL_SIZE),
+        }
         out.into()
     }
 
     pub fn decode(mut bytes: &[u8]) -> Option<Metadata> {
-        bytes.try_get_i16().ok()?;
+        let _version = bytes.try_get_i16().ok()?;
         let url = text(&mut bytes)?;
         let config_version = bytes.try_get_i64().ok()?;
         let current = match usize::try_from(bytes.try_get_i32().ok()?) {
             Ok(size) => Some(Assignment::decode(bytes.get(..size)?)?),
+            // A negative size means null.
             Err(_) => None,
         };
         Some(Metadata { url, config_version, current })
@@ -83,7 +92,7 @@ impl Assignment {
     }
 
     pub fn decode(mut bytes: &[u8]) -> Option<Assignment> {
-        bytes.try_get_i16().ok()?;
+        let _version = bytes.try_get_i16().ok()?;
         Some(Assignment {
             has_failed: bytes.try_get_i16().ok()? != 0,
             leader_id: text(&mut bytes)?,
@@ -96,7 +105,7 @@ impl Assignment {
     }
 }
 
-/// The REST API refuses names that do not fit.
+/// The length fits into an i16, because the REST API refuses longer names of connectors.
 fn put_text(out: &mut Vec<u8>, text: &str) {
     out.put_i16(text.len() as i16);
     out.put_slice(text.as_bytes());
@@ -105,13 +114,16 @@ fn put_text(out: &mut Vec<u8>, text: &str) {
 fn put_jobs(out: &mut Vec<u8>, jobs: &Jobs) {
     let mut by_connector: SortedMap<&str, Vec<i32>> = SortedMap::new();
     for job in jobs {
-        by_connector.entry(&job.connector).or_default().push(job.task.map_or(CONNECTOR, u32::cast_signed));
+        let task = job.task.map_or(CONNECTOR, u32::cast_signed);
+        by_connector.entry(&job.connector).or_default().push(task);
     }
     out.put_i32(by_connector.len() as i32);
     for (connector, tasks) in by_connector {
         put_text(out, connector);
         out.put_i32(tasks.len() as i32);
-        tasks.into_iter().for_each(|task| out.put_i32(task));
+        for task in tasks {
+            out.put_i32(task);
+        }
     }
 }
 
@@ -120,16 +132,18 @@ fn text(bytes: &mut &[u8]) -> Option<String> {
     String::from_utf8(bytes.split_off(..size)?.to_vec()).ok()
 }
 
-/// A list that is null has the length -1.
+/// A list that is null has the length -1, and is read as an empty one.
 fn jobs(bytes: &mut &[u8]) -> Option<Jobs> {
     let mut jobs = Jobs::new();
-    for _ in 0..bytes.try_get_i32().ok()? {
+    let connector_count = bytes.try_get_i32().ok()?;
+    for _ in 0..connector_count {
         let connector = text(bytes)?;
-        for _ in 0..bytes.try_get_i32().ok()? {
-            jobs.insert(Job {
-                connector: connector.clone(),
-                task: bytes.try_get_i32().ok()?.try_into().ok(),
-            });
+        let task_count = bytes.try_get_i32().ok()?;
+        for _ in 0..task_count {
+            let number = bytes.try_get_i32().ok()?;
+            // A negative number, such as `CONNECTOR`, becomes `None`.
+            let task = u32::try_from(number).ok();
+            jobs.insert(Job { connector: connector.clone(), task });
         }
     }
     Some(jobs)

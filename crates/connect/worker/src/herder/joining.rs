@@ -16,25 +16,27 @@ use tracing::{info, warn};
 use super::shared::Herder;
 use crate::configs::Version;
 use crate::fault::WorkerFault;
-use crate::group::{Assignment, Assignor, Claim, Metadata};
+use crate::group::{Assignment, Assignor, Change, Claim, Metadata};
 use crate::settings::{REBALANCE_DELAY, REBALANCE_TIMEOUT, SESSION_TIMEOUT, SYNC_TIMEOUT};
 
-/// Pause after a fault, and after one that lasts until an operator acts.
+/// Pause after a fault that may pass by itself.
 const PAUSE: Duration = Duration::from_millis(100);
+/// Pause after a fault that lasts until an operator acts.
 const LONG_PAUSE: Duration = Duration::from_secs(2);
 
 impl Herder {
-    /// Returns only if the group refuses this worker before its first assignment.
-    pub(super) async fn take_part(&self, cluster: &Cluster) -> WorkerFault {
+    /// Joins the group for each rebalance. Returns only if the group refuses this worker before its first
+    /// assignment.
+    pub(super) async fn stay_in_group(&self, cluster: &Cluster) -> WorkerFault {
         let mut fault_log = RepeatedFaultLog::default();
         loop {
-            self.changes
-                .until(&|| self.membership.borrow().must_join(&self.configs.state(), self.now()))
-                .await;
-            // So the tasks that have caused this rebalance stop on all workers before their successors start. If the topic
-            // cannot be read, they stop when the assignment shows that they are outdated.
+            let must_join = || self.membership.borrow().must_join(&self.configs.state(), self.now());
+            self.changes.until(&must_join).await;
+            // Each worker reads the config topic and stops its outdated tasks before it joins. So the tasks
+            // that have caused this rebalance have stopped on all workers before their successors start. If
+            // the topic cannot be read, they stop when the assignment shows that they are outdated.
             let _ = timeout(self.settings.millis(&SYNC_TIMEOUT), self.configs.refresh()).await;
-            self.changes.until(&|| self.is_quiet() && !self.is_stopping.get()).await;
+            self.changes.until(&|| self.has_nothing_to_stop() && !self.is_stopping.get()).await;
             let result = self.join(cluster).await;
             self.changes.notify();
             match result {
@@ -47,8 +49,9 @@ impl Herder {
                     return WorkerFault::Cluster(self.describe(&fault));
                 }
                 Err(fault) => {
-                    fault_log.report(self.describe(&fault), !fault.is_retriable());
-                    sleep(if fault.is_retriable() { PAUSE } else { LONG_PAUSE }).await;
+                    let is_permanent = !fault.is_retriable();
+                    fault_log.report(self.describe(&fault), is_permanent);
+                    sleep(if is_permanent { LONG_PAUSE } else { PAUSE }).await;
                 }
             }
         }
@@ -60,23 +63,27 @@ impl Herder {
         if fault.error_code() != Some(ErrorCode::InconsistentGroupProtocol) {
             return failure.message;
         }
-        failure
-            .remedy("only Connect's workers with connect.protocol=sessioned may have this group.id")
-            .message
+        let remedy = "only Connect's workers with connect.protocol=sessioned may have this group.id";
+        failure.remedy(remedy).message
     }
 
-    /// One attempt. Returns the version of the config topic that the assignment is for; `None` if the member must join again.
+    /// Sends JoinGroup and then SyncGroup. Returns the version of the config topic that the assignment is
+    /// for, or `None` if the member must join again.
     async fn join(&self, cluster: &Cluster) -> Result<Option<Version>, ClientFault> {
         let mut member = self.new_member();
         loop {
             let response = member.request().send(cluster, member.response_timeout()).await?;
             let event = match member.receive(response) {
                 Ok(event) => event,
-                Err(error) => return self.refused(error, member.id()).map(|()| None),
+                Err(error) => {
+                    self.handle_refusal(error, member.id())?;
+                    return Ok(None);
+                }
             };
             self.membership.borrow_mut().joined(member.id(), member.generation_id(), self.now());
             match event {
                 Event::Elected(group) => member.assign(self.assign(&group).await),
+                // Another worker leads, so what this one remembers as the leader becomes outdated.
                 Event::Joined | Event::Confirmed => *self.assignor.borrow_mut() = Assignor::default(),
                 Event::Assigned(bytes) => {
                     let assignment =
@@ -107,99 +114,120 @@ impl Herder {
             heartbeat_timeout: session_timeout,
         };
         let mut membership = self.membership.borrow_mut();
-        let metadata =
-            membership.join(self.url.as_ref().unwrap_or(&self.worker_id), self.configs.state().version);
+        let metadata = membership.join(self.url_in_group(), self.configs.state().version);
         Member::new(options, Arc::new(metadata), membership.member_id.clone())
     }
 
-    fn refused(&self, error: ErrorCode, member_id: &str) -> Result<(), ClientFault> {
+    /// The protocol identifies a worker by its URL. One without a listener uses its id instead.
+    fn url_in_group(&self) -> &str {
+        self.url.as_deref().unwrap_or(self.worker_id.as_str())
+    }
+
+    /// Succeeds if the error only means that the member must join again.
+    fn handle_refusal(&self, error: ErrorCode, member_id: &str) -> Result<(), ClientFault> {
         let mut membership = self.membership.borrow_mut();
         membership.member_id = member_id.to_owned();
         match Refusal::of(error) {
             Refusal::Fault => return Err(ClientFault::refused(error)),
-            Refusal::Lost { .. } if membership.lose() => {
-                self.abandon_jobs("the group has removed this worker")
+            Refusal::Lost { .. } => {
+                let was_in_group = membership.lose();
+                if was_in_group {
+                    self.abandon_jobs("the group has removed this worker");
+                }
             }
-            Refusal::Lost { .. } | Refusal::Rejoin => {}
+            Refusal::Rejoin => {}
         }
         Ok(())
     }
 
+    /// As the leader, computes the assignment of each member.
     async fn assign(&self, group: &JoinGroupResponse) -> Vec<SyncGroupRequestAssignment> {
-        let members: Vec<Metadata> = group
+        let all_metadata: Vec<Metadata> = group
             .members
             .iter()
             .map(|member| Metadata::decode(&member.metadata).unwrap_or_default())
             .collect();
-        let newest = members.iter().map(|member| member.config_version).max().unwrap_or(-1);
+        // The leader must have read the config topic at least as far as every member.
+        let newest = all_metadata.iter().map(|metadata| metadata.config_version).max().unwrap_or(-1);
+        let has_caught_up = self.wait_for_version(newest).await;
         let mut common = Assignment {
-            has_failed: !self.reach(newest).await,
+            has_failed: !has_caught_up,
             leader_id: group.leader.clone(),
-            leader_url: self.url.clone().unwrap_or_else(|| self.worker_id.clone()),
+            leader_url: self.url_in_group().to_owned(),
             config_version: newest.max(self.configs.state().version),
             ..Assignment::default()
         };
-        let claim = |(metadata, id): (Metadata, &String)| Claim {
-            url: metadata.url,
-            jobs: metadata.current.map(|current| current.assigned).unwrap_or_default(),
-            // Without a listener, only the leader's connectors can store their tasks.
-            takes_connectors: self.url.is_some() || *id == group.leader,
-        };
-        let ids = group.members.iter().map(|member| &member.member_id);
-        let claims: Vec<Claim> = members.into_iter().zip(ids.clone()).map(claim).collect();
-        let (changes, delay_ms) = match common.has_failed {
-            true => (vec![Default::default(); claims.len()], 0),
-            false => {
-                let configs = self.configs.state();
-                common.config_version = configs.version;
-                self.assignor.borrow_mut().assign(
-                    &configs.jobs(),
-                    &claims,
-                    self.now(),
-                    self.settings.number(&REBALANCE_DELAY),
-                )
-            }
+        let claims = self.claims(group, all_metadata);
+        let (changes, delay_ms) = if has_caught_up {
+            let configs = self.configs.state();
+            common.config_version = configs.version;
+            let delay_max_ms = self.settings.number(&REBALANCE_DELAY);
+            self.assignor.borrow_mut().assign(&configs.jobs(), &claims, self.now(), delay_max_ms)
+        } else {
+            // All members keep their jobs, and join again.
+            (vec![Change::default(); claims.len()], 0)
         };
         common.delay_ms = delay_ms.try_into().unwrap_or(i32::MAX);
-        let assignments = changes.into_iter().map(|change| Assignment {
-            assigned: change.assigned,
-            revoked: change.revoked,
-            ..common.clone()
-        });
-        ids.zip(assignments)
-            .map(|(id, assignment)| SyncGroupRequestAssignment {
-                member_id: id.clone(),
+
+        let mut assignments = Vec::new();
+        for (member, change) in group.members.iter().zip(changes) {
+            let assignment =
+                Assignment { assigned: change.assigned, revoked: change.revoked, ..common.clone() };
+            assignments.push(SyncGroupRequestAssignment {
+                member_id: member.member_id.clone(),
                 assignment: assignment.encode(),
-            })
-            .collect()
+            });
+        }
+        assignments
     }
 
-    /// Whether the config topic is read as far as `version` in time.
-    async fn reach(&self, version: Version) -> bool {
-        timeout(
-            self.settings.millis(&SYNC_TIMEOUT),
-            self.changes.until(&|| self.configs.state().version >= version),
-        )
-        .await
-        .is_ok()
+    /// `all_metadata` and the result are in the order of the group's members.
+    fn claims(&self, group: &JoinGroupResponse, all_metadata: Vec<Metadata>) -> Vec<Claim> {
+        let mut claims = Vec::new();
+        for (member, metadata) in group.members.iter().zip(all_metadata) {
+            claims.push(Claim {
+                url: metadata.url,
+                jobs: metadata.current.map(|current| current.assigned).unwrap_or_default(),
+                // Without a listener, only the leader's connectors can store their tasks.
+                takes_connectors: self.url.is_some() || member.member_id == group.leader,
+            });
+        }
+        claims
     }
 
-    /// Compaction may have removed records that the leader has read earlier.
+    /// Waits until the config topic is read as far as `version`. Returns false after
+    /// `worker.sync.timeout.ms`.
+    async fn wait_for_version(&self, version: Version) -> bool {
+        let is_read = || self.configs.state().version >= version;
+        let waited = timeout(self.settings.millis(&SYNC_TIMEOUT), self.changes.until(&is_read)).await;
+        waited.is_ok()
+    }
+
+    /// The leader may assign a job that this worker does not know, if compaction has removed records since
+    /// the leader has read them.
     fn warn_of_unknown_jobs(&self) {
-        let is_stable = self.is_stable();
+        if !self.is_stable() {
+            return;
+        }
         let membership = self.membership.borrow();
-        let assigned = membership.assignment.iter().filter(|_| is_stable).flat_map(|it| &it.assigned);
-        for job in assigned.filter(|job| self.configs.state().version_of(job).is_none()) {
-            warn!(
-                "{job} cannot start, because the config topic no longer has it; stop and resume its connector"
-            );
+        let Some(assignment) = &membership.assignment else { return };
+        for job in &assignment.assigned {
+            let is_known = self.configs.state().version_of(job).is_some();
+            if !is_known {
+                warn!(
+                    "{job} cannot start, because the config topic no longer has it; \
+                     stop and resume its connector"
+                );
+            }
         }
     }
 
-    /// A worker that cannot read the configuration of its jobs leaves them to the others until it can.
+    /// Waits until the config topic is read as far as the assignment needs. A worker that cannot read the
+    /// configuration of its jobs leaves them to the others until it can.
     async fn catch_up(&self, cluster: &Cluster, version: Version) {
-        if self.reach(version).await {
-            return self.warn_of_unknown_jobs();
+        if self.wait_for_version(version).await {
+            self.warn_of_unknown_jobs();
+            return;
         }
         warn!(
             "leaving the group, because the config topic was not read to offset {version} within {}",
@@ -209,7 +237,8 @@ impl Herder {
         self.changes.notify();
         // No heartbeats follow, so the jobs can commit only in the rest of the session.
         let left = self.membership.borrow().session_left(self.now());
-        if timeout(left, self.changes.until(&|| self.is_quiet())).await.is_err() {
+        let stopped = timeout(left, self.changes.until(&|| self.has_nothing_to_stop())).await;
+        if stopped.is_err() {
             self.abandon_jobs("the session has ended");
         }
         self.leave(cluster).await;

@@ -19,7 +19,8 @@ use crate::settings::{KEY_ALGORITHM, KEY_BITS, KEY_LIFETIME};
 use crate::signature::Algorithm;
 
 const RETRY_PAUSE: Duration = Duration::from_millis(500);
-/// Maximum time between two looks at the wall clock, which may jump.
+/// Maximum time between two checks of the session key's age. It is measured with the wall clock, which may
+/// jump.
 const WAIT_MAX_MS: i64 = 600_000;
 
 impl Herder {
@@ -35,83 +36,102 @@ impl Herder {
         }
     }
 
+    /// Runs while this worker leads. It repeats its duties when the session key expires, or a source needs
+    /// fencing.
     async fn serve_term(&self, mut dedicated: &[NewConnector]) -> Infallible {
         let mut fault_log = RepeatedFaultLog::default();
         loop {
             if let Err(refusal) = self.do_duties(&mut dedicated).await {
-                fault_log.report(format!("cannot act as the leader: {}", refusal.into_parts().1), false);
+                let is_permanent = false;
+                fault_log
+                    .report(format!("cannot act as the leader: {}", refusal.into_message()), is_permanent);
                 sleep(RETRY_PAUSE).await;
                 continue;
             }
             fault_log.end();
-            let wait = Duration::from_millis(
-                self.key_time_left_ms(&self.configs.state()).clamp(0, WAIT_MAX_MS).unsigned_abs(),
-            );
+            let key_time_left_ms = self.key_time_left_ms(&self.configs.state());
+            let wait = Duration::from_millis(key_time_left_ms.clamp(0, WAIT_MAX_MS).unsigned_abs());
             let _ = timeout(wait, self.changes.until(&|| !self.unfenced_sources().is_empty())).await;
         }
     }
 
-    /// `dedicated` becomes empty when they are stored.
+    /// `dedicated` becomes empty when its connectors are stored, so that this happens only once in a term.
     async fn do_duties(&self, dedicated: &mut &[NewConnector]) -> Result<(), Refusal> {
-        self.decide(&|configs| {
-            let mut records = Vec::from_iter((self.key_time_left_ms(configs) <= 0).then(|| self.new_key()));
-            for NewConnector { name, config, initial_state } in *dedicated {
-                let stored = configs.connectors.get(name).map(|connector| &connector.config);
-                records.extend(
-                    initial_state
-                        .filter(|_| stored.is_none())
-                        .map(|state| ConfigRecord::Target(name.clone(), Some(state))),
-                );
-                records.extend(
-                    (stored != Some(config))
-                        .then(|| ConfigRecord::Connector(name.clone(), Some(config.clone()))),
-                );
-            }
-            Ok(records)
-        })
-        .await?;
+        let connectors: &[NewConnector] = dedicated;
+        // With exactly-once support, `decide` fences the previous leader even if there are no records.
+        self.decide(&|configs| Ok(self.due_records(configs, connectors))).await?;
         *dedicated = &[];
+        // A failure does not keep the other sources from being fenced. The first one is returned.
         let mut result = Ok(());
         for name in self.unfenced_sources() {
-            result = result.and(self.fence(&name).await);
+            let fenced = self.fence(&name).await;
+            result = result.and(fenced);
         }
         result
     }
 
+    /// A new session key if one is due, and the connectors whose configuration differs from the stored one.
+    fn due_records(&self, configs: &ConfigState, dedicated: &[NewConnector]) -> Vec<ConfigRecord> {
+        let mut records = Vec::new();
+        if self.key_time_left_ms(configs) <= 0 {
+            records.push(self.new_key());
+        }
+        for NewConnector { name, config, initial_state } in dedicated {
+            let stored = configs.connectors.get(name).map(|connector| &connector.config);
+            if stored.is_none() && initial_state.is_some() {
+                records.push(ConfigRecord::Target(name.clone(), *initial_state));
+            }
+            if stored != Some(config) {
+                records.push(ConfigRecord::Connector(name.clone(), Some(config.clone())));
+            }
+        }
+        records
+    }
+
     /// The sources whose tasks cannot ask for their fencing, because there is no listener.
     fn unfenced_sources(&self) -> Vec<String> {
-        if self.url.is_some() || !matches!(self.worker.config().exactly_once(), ExactlyOnce::Enabled) {
+        let is_exactly_once = matches!(self.worker.config().exactly_once(), ExactlyOnce::Enabled);
+        if self.url.is_some() || !is_exactly_once {
             return Vec::new();
         }
         let configs = self.configs.state();
-        let unfenced =
-            configs.connectors.iter().filter(|(name, _)| configs.producers_to_fence(name).is_some());
-        unfenced
-            .filter(|(_, connector)| self.is_source(&connector.config))
-            .map(|(name, _)| name.clone())
-            .collect()
-    }
-
-    /// The algorithm and the size of new keys.
-    fn key_kind(&self) -> (&str, usize) {
-        let name = self.settings.text(&KEY_ALGORITHM);
-        let (name, bytes) =
-            Algorithm::named(name).map_or((name, 0), |algorithm| (algorithm.name(), algorithm.key_bytes()));
-        (name, self.settings.optional_number(&KEY_BITS).map_or(bytes, |bits| (bits as usize).div_ceil(8)))
-    }
-
-    fn key_time_left_ms(&self, configs: &ConfigState) -> i64 {
-        let session = configs
-            .session_key
-            .as_ref()
-            .filter(|session| (&*session.algorithm, session.key.len()) == self.key_kind());
-        match (session, self.settings.number(&KEY_LIFETIME)) {
-            (None, _) => 0,
-            (Some(_), 0) => i64::MAX,
-            (Some(session), lifetime_ms) => {
-                session.created_ms.saturating_add(lifetime_ms).saturating_sub(now_ms())
+        let mut names = Vec::new();
+        for (name, connector) in &configs.connectors {
+            if configs.producers_to_fence(name).is_some() && self.is_source(&connector.config) {
+                names.push(name.clone());
             }
         }
+        names
+    }
+
+    /// The name of the algorithm of new keys, and their size in bytes.
+    fn key_kind(&self) -> (&str, usize) {
+        let configured = self.settings.text(&KEY_ALGORITHM);
+        let (name, default_bytes) = match Algorithm::named(configured) {
+            Some(algorithm) => (algorithm.name(), algorithm.key_bytes()),
+            None => (configured, 0),
+        };
+        let bytes = match self.settings.optional_number(&KEY_BITS) {
+            Some(bits) => (bits as usize).div_ceil(8),
+            None => default_bytes,
+        };
+        (name, bytes)
+    }
+
+    /// The time until the session key must be replaced. It is 0 if there is no key, or the settings ask for
+    /// another kind.
+    fn key_time_left_ms(&self, configs: &ConfigState) -> i64 {
+        let Some(session) = &configs.session_key else { return 0 };
+        let (algorithm, bytes) = self.key_kind();
+        if session.algorithm != algorithm || session.key.len() != bytes {
+            return 0;
+        }
+        let lifetime_ms = self.settings.number(&KEY_LIFETIME);
+        let never_expires = lifetime_ms == 0;
+        if never_expires {
+            return i64::MAX;
+        }
+        session.created_ms.saturating_add(lifetime_ms).saturating_sub(now_ms())
     }
 
     fn new_key(&self) -> ConfigRecord {

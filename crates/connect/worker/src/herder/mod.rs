@@ -1,5 +1,5 @@
-//! Makes this worker run its part of what the config topic says (Kafka: `DistributedHerder`, `StandaloneHerder`). A standalone
-//! worker is a leader that has all jobs, and whose topics are in memory.
+//! Makes this worker run its part of what the config topic says (Kafka: `DistributedHerder`,
+//! `StandaloneHerder`). A standalone worker is a leader that has all jobs, and whose topics are in memory.
 //!
 //! - `shared`: the state of all parts; `run`: runs them, and stops the worker
 //! - `roster`: decides which jobs start and stop; `supervisor`: does it, and reports their statuses
@@ -20,5 +20,5 @@ mod supervisor;
 #[cfg(test)]
 mod tests;
 
-pub use requests::Put;
+pub use requests::{Probe, Put};
 pub use shared::{Herder, Parts, VERSION};

@@ -1,4 +1,5 @@
-//! Has the leader store the tasks that the connectors on this worker want.
+//! Has the leader store the tasks that the connectors on this worker want. A connector's list of task
+//! configurations is called its plan.
 
 use std::convert::Infallible;
 use std::time::Duration;
@@ -11,7 +12,7 @@ use serde_json::json;
 use tokio::time::sleep;
 
 use super::shared::Herder;
-use crate::configs::ConfigRecord;
+use crate::configs::{ConfigRecord, ConfigState};
 use crate::job::Job;
 use crate::refusal::Refusal;
 
@@ -28,10 +29,10 @@ impl Herder {
             let mut has_failed = false;
             for job in self.connectors_with_plans() {
                 if let Err(refusal) = self.store_plan(&job).await {
-                    fault_log.report(
-                        format!("cannot store the tasks of connector {job}: {}", refusal.into_parts().1),
-                        false,
-                    );
+                    let line =
+                        format!("cannot store the tasks of connector {job}: {}", refusal.into_message());
+                    let is_permanent = false;
+                    fault_log.report(line, is_permanent);
                     has_failed = true;
                 }
             }
@@ -52,39 +53,45 @@ impl Herder {
     }
 
     async fn store_plan(&self, job: &Job) -> Result<(), Refusal> {
-        let stored = self
-            .decide(&|configs| {
-                let roster = self.roster.borrow();
-                Ok(roster
-                    .unstored_plan(job, configs)
-                    .map(|plan| ConfigRecord::tasks(&job.connector, plan))
-                    .unwrap_or_default())
-            })
-            .await;
-        match stored {
+        match self.decide(&|configs| Ok(self.plan_records(job, configs))).await {
             Err(Refusal::Elsewhere(leader)) => {
-                let body = self
-                    .roster
-                    .borrow()
-                    .unstored_plan(job, &self.configs.state())
-                    .map(|plan| json!(plan).to_string());
-                let Some(body) = body else { return Ok(()) };
-                self.ask_leader(&leader, (Method::Post, &job.connector, "tasks"), body).await
+                let Some(body) = self.plan_json(job) else { return Ok(()) };
+                self.ask_leader(&leader, Method::Post, &job.connector, "tasks", body).await
             }
             result => result,
         }
     }
 
+    /// The records with which the leader stores a plan. There are none if it is stored or outdated by now.
+    fn plan_records(&self, job: &Job, configs: &ConfigState) -> Vec<ConfigRecord> {
+        let roster = self.roster.borrow();
+        match roster.unstored_plan(job, configs) {
+            Some(plan) => ConfigRecord::tasks(&job.connector, plan),
+            None => Vec::new(),
+        }
+    }
+
+    /// The body with which another worker sends a plan to the leader. `None` if it is stored or outdated by
+    /// now.
+    fn plan_json(&self, job: &Job) -> Option<String> {
+        let roster = self.roster.borrow();
+        let configs = self.configs.state();
+        let plan = roster.unstored_plan(job, &configs)?;
+        Some(json!(plan).to_string())
+    }
+
     /// Stores the tasks that another worker has sent.
     pub async fn put_tasks(&self, name: &str, tasks: &[Properties]) -> Result<(), Refusal> {
-        self.decide(&|configs| match configs.connectors.contains_key(name) {
-            false => Err(Refusal::no_connector(name)),
-            true if !tasks.is_empty() && configs.target(name) == Target::Stopped => {
-                Err(Refusal::bad_request(format!(
-                    "Cannot submit non-empty set of task configs for stopped connector {name}"
-                )))
+        self.decide(&|configs| {
+            if !configs.connectors.contains_key(name) {
+                return Err(Refusal::no_connector(name));
             }
-            true => Ok(ConfigRecord::tasks(name, tasks)),
+            if !tasks.is_empty() && configs.target(name) == Target::Stopped {
+                return Err(Refusal::bad_request(format!(
+                    "Cannot submit non-empty set of task configs for stopped connector {name}"
+                )));
+            }
+            Ok(ConfigRecord::tasks(name, tasks))
         })
         .await
     }

@@ -1,4 +1,5 @@
-//! The changes that users ask for, with Java's messages. A change that is for another worker is refused with its URL.
+//! The changes that users ask for, with Java's messages. A change that is for another worker is refused with
+//! its URL.
 
 use std::cell::Cell;
 use std::time::Duration;
@@ -21,27 +22,34 @@ const PLAN_TIME_MAX: Duration = Duration::from_secs(2);
 /// How a configuration is stored.
 #[derive(Clone, Copy)]
 pub enum Put<'a> {
-    /// With the initial state. The connector must not exist.
+    /// The connector must not exist. It begins in this state, if there is one.
     Create(Option<Target>),
     CreateOrReplace,
     /// The connector must still have this configuration.
     Replace(&'a Properties),
 }
 
+/// Whether a validation also tries the configuration against the system that the connector reads or writes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Probe {
+    Skip,
+    ExternalSystem,
+}
+
 impl Herder {
-    /// `nulls` are the settings whose values were null in the request. With `probe`, the other system is asked too.
+    /// `nulls` are the settings whose values were null in the request.
     pub async fn validate(
         &self,
         config: &Properties,
         nulls: &[String],
-        probe: bool,
+        probe: Probe,
     ) -> Result<Validation, Refusal> {
-        let mut validation =
-            self.worker.validate(config.clone(), probe).await.map_err(Refusal::bad_request)?;
-        nulls.iter().for_each(|name| {
+        let validated = self.worker.validate(config.clone(), probe == Probe::ExternalSystem).await;
+        let mut validation = validated.map_err(Refusal::bad_request)?;
+        for name in nulls {
             validation
-                .add_error(name, "Null value can not be supplied as the configuration value.".to_owned())
-        });
+                .add_error(name, "Null value can not be supplied as the configuration value.".to_owned());
+        }
         Ok(validation)
     }
 
@@ -51,15 +59,20 @@ impl Herder {
         name: &str,
         config: &Properties,
         nulls: &[String],
-        probe: bool,
+        probe: Probe,
     ) -> Result<(), Refusal> {
-        self.lead().await?;
+        self.ensure_leader().await?;
+        // The group's protocol has an i16 for the length of a name.
         if name.len() > i16::MAX as usize {
             return Err(Refusal::bad_request("The name of the connector is longer than 32767 bytes"));
         }
         let validation = self.validate(config, nulls, probe).await?;
-        validation.refusal().map_or(Ok(()), |message| Err(Refusal::bad_request(message)))?;
-        validation.remarks.iter().for_each(|remark| warn!("connector {name}: {}", remark.message));
+        if let Some(message) = validation.refusal() {
+            return Err(Refusal::bad_request(message));
+        }
+        for remark in &validation.remarks {
+            warn!("connector {name}: {}", remark.message);
+        }
         Ok(())
     }
 
@@ -81,7 +94,8 @@ impl Herder {
                 Put::Create(state @ Some(_)) => {
                     Ok(vec![ConfigRecord::Target(name.to_owned(), state), record])
                 }
-                // Only the connector restarts. Its record would need a new commit, which restarts the tasks.
+                // An unchanged configuration restarts only the connector. Writing it again would need a new
+                // commit, which restarts the tasks too.
                 _ if stored == Some(config) => {
                     let restart = Restart { includes_tasks: false, is_only_failed: false };
                     Ok(vec![ConfigRecord::Restart(name.to_owned(), restart)])
@@ -99,7 +113,7 @@ impl Herder {
 
     /// The configuration of a connector, after all changes so far.
     pub async fn current_config(&self, name: &str) -> Result<Properties, Refusal> {
-        self.lead().await?;
+        self.ensure_leader().await?;
         self.configs.refresh().await?;
         self.config_of(name)
     }
@@ -107,7 +121,7 @@ impl Herder {
     pub async fn delete(&self, name: &str) -> Result<(), Refusal> {
         let records =
             vec![ConfigRecord::Connector(name.to_owned(), None), ConfigRecord::Target(name.to_owned(), None)];
-        self.change(name, records, Refusal::no_connector(name)).await?;
+        self.change_existing(name, records, Refusal::no_connector(name)).await?;
         info!("deleted connector {name}");
         Ok(())
     }
@@ -117,66 +131,78 @@ impl Herder {
         let record = ConfigRecord::Target(name.to_owned(), Some(target));
         let unknown = Refusal::not_found(format!("Unknown connector {name}"));
         if target == Target::Stopped {
-            return self.change(name, vec![ConfigRecord::Commit(name.to_owned(), 0), record], unknown).await;
+            let remove_tasks = ConfigRecord::Commit(name.to_owned(), 0);
+            return self.change_existing(name, vec![remove_tasks, record], unknown).await;
         }
         self.configs.refresh().await?;
-        self.config_of(name).map_err(|_| unknown)?;
+        if self.config_of(name).is_err() {
+            return Err(unknown);
+        }
         Ok(self.configs.write(vec![record]).await?)
     }
 
     /// Asks all workers to restart their parts of a connector.
     pub async fn request_restart(&self, name: &str, restart: Restart) -> Result<(), Refusal> {
-        self.change(
-            name,
-            vec![ConfigRecord::Restart(name.to_owned(), restart)],
-            Refusal::unknown_connector(name),
-        )
-        .await
+        let record = ConfigRecord::Restart(name.to_owned(), restart);
+        self.change_existing(name, vec![record], Refusal::unknown_connector(name)).await
     }
 
-    /// Restarts one job, and waits until it has stopped. Only the leader knows where the jobs of others are.
+    /// Restarts one job, and waits until it has stopped.
     pub async fn restart(&self, job: &Job) -> Result<(), Refusal> {
         self.configs.refresh().await?;
-        self.settle().await;
-        self.config_of(&job.connector).map_err(|_| Refusal::unknown_connector(&job.connector))?;
-        self.configs
-            .state()
-            .version_of(job)
-            .ok_or_else(|| Refusal::not_found(format!("Unknown task: {job}")))?;
-        if !self.membership.borrow().owns(job) {
-            let next = if let Leader::Remote(url) = self.leader() {
-                Some(url)
-            } else {
-                self.assignor.borrow().owners.get(job).cloned()
-            };
-            return Err(next.map_or_else(
-                || Refusal::conflict(format!("Cannot restart {job}, because no worker has it now")),
-                Refusal::Elsewhere,
-            ));
+        self.wait_until_settled().await;
+        if self.config_of(&job.connector).is_err() {
+            return Err(Refusal::unknown_connector(&job.connector));
         }
-        self.roster.borrow_mut().runs.get_mut(job).into_iter().for_each(|run| run.must_restart = true);
+        if self.configs.state().version_of(job).is_none() {
+            return Err(Refusal::not_found(format!("Unknown task: {job}")));
+        }
+        if !self.membership.borrow().owns(job) {
+            return Err(self.redirect_restart(job));
+        }
+        if let Some(run) = self.roster.borrow_mut().runs.get_mut(job) {
+            run.must_restart = true;
+        }
         self.changes.notify();
-        self.changes.until(&|| self.roster.borrow().runs.get(job).is_none_or(|run| !run.must_restart)).await;
+        // The entry is removed when the job has stopped, and the next one begins without the flag.
+        let has_stopped = || self.roster.borrow().runs.get(job).is_none_or(|run| !run.must_restart);
+        self.changes.until(&has_stopped).await;
         Ok(())
     }
 
-    /// Changes the offsets of a stopped connector, or removes them if there is no request. Returns the response's message.
+    /// Only the leader knows which worker has a job. So the request goes to the leader, and from there to the
+    /// owner.
+    fn redirect_restart(&self, job: &Job) -> Refusal {
+        if let Leader::Remote(leader) = self.leader() {
+            return Refusal::Elsewhere(leader);
+        }
+        match self.assignor.borrow().owners.get(job) {
+            Some(owner) => Refusal::Elsewhere(owner.clone()),
+            None => Refusal::conflict(format!("Cannot restart {job}, because no worker has it now")),
+        }
+    }
+
+    /// Changes the offsets of a stopped connector, or removes them if there is no request. Returns the
+    /// response's message.
     pub async fn modify_offsets(&self, name: &str, request: Option<Value>) -> Result<String, Refusal> {
         let config = self.stopped_config(name).await?;
-        // Tasks commit when they stop, and their workers join only afterwards.
-        self.settle().await;
+        // Tasks commit their offsets when they stop, and their workers join only afterwards. So when the
+        // group is stable, no such commit can overwrite the change.
+        self.wait_until_settled().await;
         if self.is_source(&config) && matches!(self.worker.config().exactly_once(), ExactlyOnce::Enabled) {
             self.fence(name).await?;
         }
-        Ok(self.worker.modify_offsets(name, self.stopped_config(name).await?, request).await?)
+        // The connector may have been resumed or changed during the waits above.
+        let config = self.stopped_config(name).await?;
+        Ok(self.worker.modify_offsets(name, config, request).await?)
     }
 
+    /// The configuration of a connector, if it is stopped and has no tasks.
     async fn stopped_config(&self, name: &str) -> Result<Properties, Refusal> {
         let config = self.current_config(name).await?;
         let configs = self.configs.state();
-        if configs.target(name) == Target::Stopped
-            && configs.connectors.get(name).is_some_and(|connector| connector.task_count == 0)
-        {
+        let has_no_tasks = configs.connectors.get(name).is_some_and(|connector| connector.task_count == 0);
+        if configs.target(name) == Target::Stopped && has_no_tasks {
             return Ok(config);
         }
         Err(Refusal::bad_request(format!(
@@ -185,14 +211,20 @@ impl Herder {
         )))
     }
 
-    /// Writes records if the connector exists. A standalone worker also waits for the jobs that they stop.
-    async fn change(&self, name: &str, records: Vec<ConfigRecord>, unknown: Refusal) -> Result<(), Refusal> {
+    /// Writes records if the connector exists, and otherwise refuses with `unknown`. A standalone worker also
+    /// waits for the jobs that the records stop.
+    async fn change_existing(
+        &self,
+        name: &str,
+        records: Vec<ConfigRecord>,
+        unknown: Refusal,
+    ) -> Result<(), Refusal> {
         self.decide(&|configs| {
             if configs.connectors.contains_key(name) { Ok(records.clone()) } else { Err(unknown.clone()) }
         })
         .await?;
         if self.is_standalone() {
-            self.settle().await;
+            self.wait_until_settled().await;
         }
         Ok(())
     }
@@ -202,11 +234,12 @@ impl Herder {
         let job = Job::connector(name);
         let roster = self.roster.borrow();
         let configs = self.configs.state();
-        let Some(run) = roster.runs.get(&job).filter(|run| configs.version_of(&job) == Some(run.version))
-        else {
+        let Some(run) = roster.runs.get(&job) else { return false };
+        if configs.version_of(&job) != Some(run.version) {
             return false;
-        };
+        }
         let is_idle = run.reported.as_ref().is_some_and(|(state, _)| *state != State::Running);
-        is_idle || (run.plan.is_some() && roster.unstored_plan(&job, &configs).is_none())
+        let is_plan_stored = run.plan.is_some() && roster.unstored_plan(&job, &configs).is_none();
+        is_idle || is_plan_stored
     }
 }

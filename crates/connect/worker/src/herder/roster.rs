@@ -20,13 +20,14 @@ use crate::job::Job;
 pub enum Action {
     Start(Job),
     Stop(Job),
-    /// For a connector and its tasks.
+    /// Applies to a connector and all of its tasks.
     SetTarget(String, Target),
 }
 
 /// A job between its start and the end of its stop.
 #[derive(Default)]
-pub struct Run {
+pub struct RunningJob {
+    /// The version of the configuration with which it was started.
     pub version: Version,
     pub must_restart: bool,
     pub is_stopping: bool,
@@ -37,7 +38,7 @@ pub struct Run {
     target: Target,
 }
 
-impl Run {
+impl RunningJob {
     fn may_go_on(&self, job: &Job, configs: &ConfigState, assignment: Option<&Assignment>) -> bool {
         let is_assigned = assignment.is_some_and(|assignment| assignment.assigned.contains(job));
         is_assigned
@@ -49,14 +50,36 @@ impl Run {
 
 #[derive(Default)]
 pub struct Roster {
-    pub runs: SortedMap<Job, Run>,
+    pub runs: SortedMap<Job, RunningJob>,
 }
 
 impl Roster {
-    /// The caller must carry out the actions.
+    /// Compares the running jobs with the config topic and the assignment. The caller must carry out the
+    /// actions, because the roster counts them as begun.
     pub fn step(&mut self, configs: &ConfigState, assignment: Option<&Assignment>) -> Vec<Action> {
+        let mut actions = self.stop_or_update(configs, assignment);
+        let Some(assignment) = assignment else { return actions };
+        if configs.version < assignment.config_version {
+            return actions;
+        }
+        for job in &assignment.assigned {
+            let Some(version) = configs.version_of(job) else { continue };
+            if self.may_start(job, version, assignment) {
+                let target = configs.target(&job.connector);
+                self.runs.insert(job.clone(), RunningJob { version, target, ..RunningJob::default() });
+                actions.push(Action::Start(job.clone()));
+            }
+        }
+        actions
+    }
+
+    /// The actions for the jobs that are running.
+    fn stop_or_update(&mut self, configs: &ConfigState, assignment: Option<&Assignment>) -> Vec<Action> {
         let mut actions = Vec::new();
-        for (job, run) in self.runs.iter_mut().filter(|(_, run)| !run.is_stopping) {
+        for (job, run) in &mut self.runs {
+            if run.is_stopping {
+                continue;
+            }
             let target = configs.target(&job.connector);
             if !run.may_go_on(job, configs, assignment) {
                 run.is_stopping = true;
@@ -65,45 +88,48 @@ impl Roster {
                 // The plan stays: a connector that misses a short stop does not report it again.
                 run.target = target;
                 let action = Action::SetTarget(job.connector.clone(), target);
-                actions.extend((!actions.contains(&action)).then_some(action));
-            }
-        }
-        let Some(assignment) = assignment.filter(|assignment| configs.version >= assignment.config_version)
-        else {
-            return actions;
-        };
-        for job in &assignment.assigned {
-            let Some(version) = configs.version_of(job).filter(|_| !self.runs.contains_key(job)) else {
-                continue;
-            };
-            let mut tasks =
-                self.runs.range(Job::task(&job.connector, 0)..=Job::task(&job.connector, u32::MAX));
-            if job.task.is_none()
-                || (version <= assignment.config_version && tasks.all(|(_, run)| run.version == version))
-            {
-                self.runs.insert(
-                    job.clone(),
-                    Run { version, target: configs.target(&job.connector), ..Run::default() },
-                );
-                actions.push(Action::Start(job.clone()));
+                if !actions.contains(&action) {
+                    actions.push(action);
+                }
             }
         }
         actions
     }
 
-    /// A job has stopped.
-    pub fn remove(&mut self, job: &Job) -> Option<Run> {
+    /// Whether an assigned job, whose configuration has this version, may start now.
+    fn may_start(&self, job: &Job, version: Version, assignment: &Assignment) -> bool {
+        if self.runs.contains_key(job) {
+            return false;
+        }
+        if job.task.is_none() {
+            return true;
+        }
+        // Tasks that the leader has not seen need another rebalance, before which all workers stop the
+        // earlier ones.
+        let is_known_to_leader = version <= assignment.config_version;
+        let mut siblings =
+            self.runs.range(Job::task(&job.connector, 0)..=Job::task(&job.connector, u32::MAX));
+        is_known_to_leader && siblings.all(|(_, run)| run.version == version)
+    }
+
+    /// Forgets a job that has stopped.
+    pub fn remove(&mut self, job: &Job) -> Option<RunningJob> {
         self.runs.remove(job)
     }
 
-    /// Whether no job is stopping or must stop. Only then may the worker join, since others may get what it does not claim.
-    pub fn is_quiet(&self, configs: &ConfigState, assignment: Option<&Assignment>) -> bool {
+    /// Whether no job is stopping or must stop. Only then may the worker join, since others may get what it
+    /// does not claim.
+    pub fn has_nothing_to_stop(&self, configs: &ConfigState, assignment: Option<&Assignment>) -> bool {
         self.runs.iter().all(|(job, run)| run.may_go_on(job, configs, assignment))
     }
 
+    /// Marks the jobs that a restart applies to. The next steps stop and start them.
     pub fn restart(&mut self, connector: &str, restart: Restart) {
-        for (job, run) in self.runs.iter_mut().filter(|(job, _)| job.connector == connector) {
-            run.must_restart |= restart.applies_to(job, matches!(run.reported, Some((State::Failed, _))));
+        for (job, run) in &mut self.runs {
+            let has_failed = matches!(run.reported, Some((State::Failed, _)));
+            if job.connector == connector && restart.applies_to(job, has_failed) {
+                run.must_restart = true;
+            }
         }
     }
 
@@ -114,7 +140,8 @@ impl Roster {
         let is_current = !run.is_stopping
             && run.version == connector.config_version
             && configs.target(&job.connector) == Target::Started;
-        run.plan.as_deref().filter(|plan| is_current && !connector.has_tasks(plan))
+        let plan = run.plan.as_deref()?;
+        if is_current && !connector.has_tasks(plan) { Some(plan) } else { None }
     }
 }
 

@@ -19,7 +19,8 @@ use crate::options::NewConnector;
 const FLUSH_TIME_MAX: Duration = Duration::from_secs(3);
 
 impl Herder {
-    /// Runs until `serving` completes. Then all jobs stop, while heartbeats go on, and the worker leaves its group.
+    /// Runs until `serving` completes. Then all jobs stop, while heartbeats go on, and the worker leaves its
+    /// group.
     ///
     /// # Errors
     /// That of `serving`, or the group refuses this worker.
@@ -29,14 +30,12 @@ impl Herder {
         dedicated: &[NewConnector],
         serving: LocalFuture<'_, Result<(), WorkerFault>>,
     ) -> Result<(), WorkerFault> {
-        let cluster = self
-            .worker
-            .config()
-            .cluster(&self.client_id())
-            .map_err(|failure| WorkerFault::Settings(failure.message))?;
+        let cluster = self.worker.config().cluster(&self.client_id());
+        let cluster = cluster.map_err(|failure| WorkerFault::Settings(failure.message))?;
         let serving = async {
             let result = serving.await;
-            // An open transaction would delay the next start until its timeout.
+            // A write to the config topic may finish first. If it were cancelled, its open transaction would
+            // delay the next start until it times out.
             let _ = timeout(FLUSH_TIME_MAX, self.writing.lock()).await;
             result
         };
@@ -44,7 +43,7 @@ impl Herder {
             let result = tokio::select! {
                 result = serving => result,
                 never = self.store_plans() => match never {},
-                fault = self.take_part(&cluster), if !self.is_standalone() => Err(fault),
+                fault = self.stay_in_group(&cluster), if !self.is_standalone() => Err(fault),
                 never = self.lead_when_elected(dedicated), if !self.is_standalone() => match never {},
             };
             self.stop_jobs().await;
@@ -59,17 +58,18 @@ impl Herder {
         result
     }
 
+    /// Runs the parts that are still needed while the jobs stop. The caller cancels it afterwards.
     async fn run_until_jobs_have_stopped(
         self: &Rc<Herder>,
         events: UnboundedReceiver<Event>,
         cluster: &Cluster,
     ) -> Infallible {
         let heartbeats = cluster.with_own_connections();
-        let (asking, questions) = unbounded_channel();
+        let (request_sender, task_requests) = unbounded_channel();
         tokio::select! {
-            never = self.supervise(events, asking) => never,
+            never = self.supervise(events, request_sender) => never,
             never = self.statuses.send() => never,
-            never = self.answer_tasks(questions) => never,
+            never = self.answer_tasks(task_requests) => never,
             never = self.send_heartbeats(&heartbeats), if !self.is_standalone() => never,
             never = self.watch_deadlines(), if !self.is_standalone() => never,
         }

@@ -18,7 +18,8 @@ const RETRY_PAUSE: Duration = Duration::from_millis(100);
 const LEAVE_TIME_MAX: Duration = Duration::from_secs(3);
 
 impl Herder {
-    /// `cluster` needs connections of its own, since the coordinator holds a JoinGroup until all members have joined.
+    /// `cluster` needs connections of its own, since the coordinator holds a JoinGroup until all members have
+    /// joined.
     pub(super) async fn send_heartbeats(&self, cluster: &Cluster) -> Infallible {
         loop {
             self.changes.until(&|| self.membership.borrow().assignment.is_some()).await;
@@ -27,6 +28,7 @@ impl Herder {
         }
     }
 
+    /// Returns whether the coordinator has responded.
     async fn send_heartbeat(&self, cluster: &Cluster) -> bool {
         let member_id = self.membership.borrow().member_id.clone();
         let generation_id = self.membership.borrow().generation;
@@ -37,17 +39,16 @@ impl Herder {
             member_id: member_id.clone(),
             group_instance_id: None,
         };
-        // A paused coordinator answers nothing. The rest of the session is left for finding its successor.
         let sent = self.now();
+        // A paused coordinator answers nothing. The limit leaves the rest of the session for finding its
+        // successor.
         let limit = self.settings.millis(&SESSION_TIMEOUT) / 3;
         let request = GroupRequest::Heartbeat(request);
-        let Ok(Ok(GroupResponse::Heartbeat(response))) =
-            timeout(limit * 2, request.send(cluster, limit)).await
-        else {
-            return false;
-        };
+        let outcome = timeout(limit * 2, request.send(cluster, limit)).await;
+        let Ok(Ok(GroupResponse::Heartbeat(response))) = outcome else { return false };
         let error = ErrorCode::from_code(response.error_code);
-        if !self.membership.borrow_mut().heartbeat((&member_id, generation_id), error, sent) {
+        let keeps_jobs = self.membership.borrow_mut().heartbeat(&member_id, generation_id, error, sent);
+        if !keeps_jobs {
             self.abandon_jobs("the group has removed this worker");
         }
         self.changes.notify();
@@ -59,17 +60,15 @@ impl Herder {
         let mut changes = self.changes.subscribe();
         loop {
             let now = self.now();
-            if self.membership.borrow_mut().expire(now) {
+            let has_expired = self.membership.borrow_mut().expire(now);
+            if has_expired {
                 self.abandon_jobs(&format!(
                     "the group's coordinator has not responded for nearly {}",
                     SESSION_TIMEOUT.name
                 ));
             }
-            let wait = self
-                .membership
-                .borrow()
-                .deadline(now)
-                .map(|deadline| Duration::from_micros(deadline.micros_since(now)));
+            let deadline = self.membership.borrow().deadline(now);
+            let wait = deadline.map(|deadline| Duration::from_micros(deadline.micros_since(now)));
             tokio::select! {
                 () = sleep(wait.unwrap_or_default()), if wait.is_some() => self.changes.notify(),
                 _ = changes.changed() => {}
@@ -81,12 +80,16 @@ impl Herder {
     pub(super) fn abandon_jobs(&self, cause: &str) {
         self.worker.abandon_all();
         warn!("{cause}; abandoning all connectors and tasks until this worker has joined again");
-        // A JoinGroup that is under way may return the jobs before the roster has seen their loss.
-        self.roster.borrow_mut().runs.values_mut().for_each(|run| run.must_restart = true);
+        // A JoinGroup that is under way may return the jobs before the roster has seen their loss. The roster
+        // would then take the abandoned jobs for running ones.
+        for run in self.roster.borrow_mut().runs.values_mut() {
+            run.must_restart = true;
+        }
         self.changes.notify();
     }
 
-    /// Leaves the group, so that the others need not wait for the end of the session. All jobs must have stopped.
+    /// Leaves the group, so that the others need not wait for the end of the session. All jobs must have
+    /// stopped.
     pub(super) async fn leave(&self, cluster: &Cluster) {
         let member_id = std::mem::take(&mut self.membership.borrow_mut().member_id);
         let group = self.worker.config().group_id();

@@ -1,4 +1,5 @@
-//! The state that the parts of a herder share, and how its leader writes. No borrow or lock lasts across an `await`.
+//! The state that the parts of a herder share, and how its leader writes. No borrow or lock lasts across an
+//! `await`.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -29,7 +30,8 @@ pub const VERSION: &str = "4.4.0";
 /// Returns the records of a change, from the current state of the config topic.
 pub type Decision<'a> = &'a dyn Fn(&ConfigState) -> Result<Vec<ConfigRecord>, Refusal>;
 
-/// What a herder is made of.
+/// What a herder gets at the worker's start. [`Herder`] dereferences to it, so these fields are used like its
+/// own.
 pub struct Parts {
     pub settings: Settings,
     pub worker: Worker,
@@ -39,7 +41,7 @@ pub struct Parts {
     pub log_levels: Rc<dyn LogLevels>,
     /// `host:port`, as statuses show it.
     pub worker_id: String,
-    /// With a `/` at its end, as Java's. `None` without a listener.
+    /// The advertised URL, with a `/` at its end as in Java. `None` without a listener.
     pub url: Option<String>,
     /// For requests to other workers.
     pub tls: Option<TlsConnector>,
@@ -52,9 +54,9 @@ pub struct Herder {
     pub(super) assignor: RefCell<Assignor>,
     pub(super) roster: RefCell<Roster>,
     pub(super) is_stopping: Cell<bool>,
-    /// Held from a decision until its records are read back.
+    /// Held from a decision until its records are read back, so that the next decision sees them.
     pub(super) writing: Mutex<()>,
-    /// For each connector whose producers are being fenced, a lock.
+    /// A lock for each connector whose producers are being fenced.
     pub(super) fencings: RefCell<SortedMap<String, Rc<Mutex<()>>>>,
 }
 
@@ -117,17 +119,21 @@ impl Herder {
         }
     }
 
-    pub(super) fn is_quiet(&self) -> bool {
-        self.roster.borrow().is_quiet(&self.configs.state(), self.membership.borrow().assignment.as_ref())
+    /// See [`Roster::has_nothing_to_stop`].
+    pub(super) fn has_nothing_to_stop(&self) -> bool {
+        let roster = self.roster.borrow();
+        let configs = self.configs.state();
+        let membership = self.membership.borrow();
+        roster.has_nothing_to_stop(&configs, membership.assignment.as_ref())
     }
 
     /// Waits until the group is stable, and the jobs here that must stop have stopped.
-    pub(super) async fn settle(&self) {
-        self.changes.until(&|| self.is_stable() && self.is_quiet()).await;
+    pub(super) async fn wait_until_settled(&self) {
+        self.changes.until(&|| self.is_stable() && self.has_nothing_to_stop()).await;
     }
 
     /// Waits until the leader is known, and refuses if it is another worker.
-    pub(super) async fn lead(&self) -> Result<(), Refusal> {
+    pub(super) async fn ensure_leader(&self) -> Result<(), Refusal> {
         self.changes.until(&|| self.leader() != Leader::Unknown).await;
         match self.leader() {
             Leader::Remote(url) => Err(Refusal::Elsewhere(url)),
@@ -135,7 +141,7 @@ impl Herder {
         }
     }
 
-    /// Cancels `work` as soon as `leader` is not known to lead.
+    /// Runs `work`, but cancels it as soon as the leader is another one than `leader`, or is unknown.
     pub(super) async fn while_led_by<T>(
         &self,
         leader: Leader,
@@ -149,12 +155,14 @@ impl Herder {
         }
     }
 
-    /// As the leader, decides on the whole config topic, writes the records and reads them back.
+    /// Changes the config topic as the leader: reads it to its end, lets `decision` choose the records,
+    /// writes them, and reads them back.
     pub(super) async fn decide(&self, decision: Decision<'_>) -> Result<(), Refusal> {
         let _writing = self.writing.lock().await;
-        self.lead().await?;
+        self.ensure_leader().await?;
         self.configs.claim(self.worker.config(), &self.client_id()).await?;
         self.configs.refresh().await?;
+        // The group may have rebalanced while the steps above have waited.
         if self.leader() != Leader::Local {
             return Err(Refusal::conflict(
                 "Cannot complete request because this worker is no longer the leader",
@@ -167,18 +175,22 @@ impl Herder {
         Ok(())
     }
 
-    /// Sends a signed request about a connector to the leader, and reads what it has written.
+    /// Sends a signed request for `/connectors/{connector}/{resource}` to the leader, and reads what it has
+    /// written.
     pub(super) async fn ask_leader(
         &self,
         leader: &str,
-        request: (Method, &str, &str),
+        method: Method,
+        connector: &str,
+        resource: &str,
         body: String,
     ) -> Result<(), Refusal> {
-        match self.send_signed(leader, request, body.clone()).await {
+        let target = format!("connectors/{}/{resource}", encode_segment(connector));
+        match self.send_signed(leader, method, target.clone(), body.clone()).await {
             // The leader may just have written another key.
             Err(Refusal::Error(Status::Forbidden, _)) => {
                 self.configs.refresh().await?;
-                self.send_signed(leader, request, body).await
+                self.send_signed(leader, method, target, body).await
             }
             result => result,
         }
@@ -187,23 +199,25 @@ impl Herder {
     async fn send_signed(
         &self,
         leader: &str,
-        (method, connector, resource): (Method, &str, &str),
+        method: Method,
+        target: String,
         body: String,
     ) -> Result<(), Refusal> {
         let algorithm = Algorithm::named(self.settings.text(&SIGNATURE_ALGORITHM));
-        let (Some(algorithm), Some(session)) = (algorithm, self.configs.state().session_key.clone()) else {
+        let session = self.configs.state().session_key.clone();
+        let (Some(algorithm), Some(session)) = (algorithm, session) else {
             return Err(Refusal::failed("the leader has not written a session key yet"));
         };
         let fields = vec![
             (SIGNATURE_FIELD, algorithm.sign(&session.key, body.as_bytes())),
             (ALGORITHM_FIELD, algorithm.name().to_owned()),
         ];
-        let target = format!("connectors/{}/{resource}", encode_segment(connector));
         let call = Call { method, target, fields, body: body.into() };
-        // A frozen leader never responds, and these requests can be repeated with its successor.
-        let called = self
-            .while_led_by(Leader::Remote(leader.to_owned()), peers::call(leader, call, self.tls.as_ref()));
-        let response = called.await?.map_err(|unanswered| unanswered.refusal)?;
+        // A frozen leader never responds. So the request ends with its term, and can be repeated with its
+        // successor.
+        let request = peers::call(leader, call, self.tls.as_ref());
+        let outcome = self.while_led_by(Leader::Remote(leader.to_owned()), request).await?;
+        let response = outcome.map_err(|unanswered| unanswered.refusal)?;
         if response.status.code() >= 300 {
             let error: serde_json::Value = serde_json::from_slice(&response.body).unwrap_or_default();
             let message = error["message"].as_str().unwrap_or(response.status.line());

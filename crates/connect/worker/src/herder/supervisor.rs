@@ -8,29 +8,30 @@ use klamm_connect_runtime::{Event, State, TaskId, TaskStart};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender};
 use tokio::task::JoinSet;
 
-use super::fencing::{Question, TaskHooks};
+use super::fencing::{TaskHooks, TaskRequest};
 use super::roster::Action;
 use super::shared::{Herder, VERSION};
-use crate::configs::ConfigRecord;
+use crate::configs::{ConfigRecord, ConfigState};
 use crate::group::Leader;
 use crate::job::Job;
 use crate::settings::TRACKS_TOPICS;
-use crate::statuses::{Status, StatusRecord};
+use crate::statuses::{Discovery, Status, StatusRecord};
 
 /// Maximum length of an error in a status, so that the broker accepts the record.
 const TRACE_CHARS_MAX: usize = 16 << 10;
 
 impl Herder {
+    /// Runs one round after each event of a job, each completed stop, and each change of the worker's state.
     pub(super) async fn supervise(
         &self,
         mut events: UnboundedReceiver<Event>,
-        questions: UnboundedSender<Question>,
+        task_requests: UnboundedSender<TaskRequest>,
     ) -> Infallible {
         let mut changes = self.changes.subscribe();
         let mut stops = JoinSet::new();
         loop {
             self.obey_requests();
-            self.step(&mut stops, &questions);
+            self.step(&mut stops, &task_requests);
             self.repair_statuses();
             self.remove_statuses();
             let stopped = tokio::select! {
@@ -43,11 +44,12 @@ impl Herder {
                 self.receive(event);
             }
             if let Some(job) = stopped {
-                self.end(job);
+                self.finish_stop(job);
             }
         }
     }
 
+    /// Acts on the restarts and logger levels that have arrived in the config topic.
     fn obey_requests(&self) {
         for request in self.configs.take_requests() {
             match request {
@@ -55,21 +57,26 @@ impl Herder {
                     self.roster.borrow_mut().restart(&connector, restart)
                 }
                 ConfigRecord::LoggerLevel(name, level) => {
-                    drop(self.log_levels.set(&name, &level.to_ascii_uppercase()))
+                    self.log_levels.set(&name, &level.to_ascii_uppercase());
                 }
                 _ => {}
             }
         }
     }
 
-    fn step(&self, stops: &mut JoinSet<Job>, questions: &UnboundedSender<Question>) {
+    /// Carries out the roster's actions. Each stop is added to `stops`, which returns its job when it has
+    /// completed.
+    fn step(&self, stops: &mut JoinSet<Job>, task_requests: &UnboundedSender<TaskRequest>) {
         let configs = self.configs.state();
         let mut membership = self.membership.borrow_mut();
-        let has_other_jobs = self.is_standalone() && membership.own_all(&configs);
-        if !self.is_standalone() {
+        let has_other_jobs = if self.is_standalone() {
+            membership.own_all(&configs)
+        } else {
             self.worker.set_lease(membership.session_left(self.now()));
-        }
-        let assignment = membership.assignment.as_ref().filter(|_| !self.is_stopping.get());
+            false
+        };
+        // Without an assignment, the roster stops all jobs.
+        let assignment = if self.is_stopping.get() { None } else { membership.assignment.as_ref() };
         let actions = self.roster.borrow_mut().step(&configs, assignment);
         if has_other_jobs || !actions.is_empty() {
             self.changes.notify();
@@ -78,41 +85,41 @@ impl Herder {
             match action {
                 Action::SetTarget(connector, target) => self.worker.set_target(&connector, target),
                 Action::Stop(job) => {
-                    let stop = task_id(&job).map_or_else(
-                        || self.worker.stop_connector(&job.connector),
-                        |id| self.worker.stop_task(&id),
-                    );
+                    let stop = match task_id(&job) {
+                        Some(id) => self.worker.stop_task(&id),
+                        None => self.worker.stop_connector(&job.connector),
+                    };
                     stops.spawn_local(async move {
                         stop.await;
                         job
                     });
                 }
-                Action::Start(job) => {
-                    let connector = &configs.connectors[&job.connector];
-                    let target = configs.target(&job.connector);
-                    let connector_config = connector.config.clone();
-                    let Some(id) = task_id(&job) else {
-                        self.worker.start_connector(&job.connector, connector_config, target);
-                        continue;
-                    };
-                    let task_config = connector.tasks[id.task as usize].clone();
-                    let task_count = connector.tasks.len();
-                    let hooks = Arc::new(TaskHooks {
-                        job,
-                        version: connector.tasks_version,
-                        questions: questions.clone(),
-                    });
-                    self.worker.start_task(TaskStart {
-                        id,
-                        connector_config,
-                        task_config,
-                        task_count,
-                        target,
-                        hooks: Some(hooks),
-                    });
-                }
+                Action::Start(job) => self.start_job(job, &configs, task_requests),
             }
         }
+    }
+
+    /// The job must exist in `configs`.
+    fn start_job(&self, job: Job, configs: &ConfigState, task_requests: &UnboundedSender<TaskRequest>) {
+        let connector = &configs.connectors[&job.connector];
+        let target = configs.target(&job.connector);
+        let connector_config = connector.config.clone();
+        let Some(id) = task_id(&job) else {
+            self.worker.start_connector(&job.connector, connector_config, target);
+            return;
+        };
+        let task_config = connector.tasks[id.task as usize].clone();
+        let task_count = connector.tasks.len();
+        let hooks =
+            Arc::new(TaskHooks { job, version: connector.tasks_version, requests: task_requests.clone() });
+        self.worker.start_task(TaskStart {
+            id,
+            connector_config,
+            task_config,
+            task_count,
+            target,
+            hooks: Some(hooks),
+        });
     }
 
     fn receive(&self, event: Event) {
@@ -127,40 +134,43 @@ impl Herder {
                 }
                 self.changes.notify();
             }
-            Event::TopicUsed { id, topic } => {
-                let is_known = self
-                    .statuses
-                    .state()
-                    .topics
-                    .get(&id.connector)
-                    .is_some_and(|topics| topics.contains(&topic));
-                if !is_known && self.settings.flag(&TRACKS_TOPICS) {
-                    self.statuses.put(StatusRecord::Topic {
-                        connector: id.connector,
-                        topic,
-                        found: Some((id.task, now_ms())),
-                    });
-                }
-            }
+            Event::TopicUsed { id, topic } => self.note_topic(id, topic),
         }
     }
 
-    /// The last status of a job is written when its stop has completed.
+    fn note_topic(&self, id: TaskId, topic: String) {
+        let is_known =
+            self.statuses.state().topics.get(&id.connector).is_some_and(|topics| topics.contains(&topic));
+        if !is_known && self.settings.flag(&TRACKS_TOPICS) {
+            let found = Some(Discovery { task: id.task, time_ms: now_ms() });
+            self.statuses.put(StatusRecord::Topic { connector: id.connector, topic, found });
+        }
+    }
+
     fn note_state(&self, job: Job, state: State, trace: Option<String>) {
-        let mut roster = self.roster.borrow_mut();
-        if let Some(run) = roster.runs.get_mut(&job).filter(|_| state != State::Unassigned) {
-            let trace = trace.map(|trace| trace.chars().take(TRACE_CHARS_MAX).collect());
-            run.reported = Some((state, trace.clone()));
-            self.report(job, state, trace);
+        // `finish_stop` writes the last status of a job, when its stop has completed.
+        if state == State::Unassigned {
+            return;
         }
+        let mut roster = self.roster.borrow_mut();
+        let Some(run) = roster.runs.get_mut(&job) else { return };
+        let trace: Option<String> = trace.map(|trace| trace.chars().take(TRACE_CHARS_MAX).collect());
+        run.reported = Some((state, trace.clone()));
+        self.report(job, state, trace);
     }
 
-    fn end(&self, job: Job) {
-        let must_restart = self.roster.borrow_mut().remove(&job).is_some_and(|run| run.must_restart);
+    /// Writes the last status of a job that has stopped, or removes its status if the job no longer exists.
+    fn finish_stop(&self, job: Job) {
+        let run = self.roster.borrow_mut().remove(&job);
+        let must_restart = run.is_some_and(|run| run.must_restart);
         self.changes.notify();
-        if self.configs.state().version_of(&job).is_some() {
-            let restarts = must_restart && !self.is_stopping.get() && self.membership.borrow().owns(&job);
-            return self.report(job, if restarts { State::Restarting } else { State::Unassigned }, None);
+        let still_exists = self.configs.state().version_of(&job).is_some();
+        if still_exists {
+            let restarts_here =
+                must_restart && !self.is_stopping.get() && self.membership.borrow().owns(&job);
+            let state = if restarts_here { State::Restarting } else { State::Unassigned };
+            self.report(job, state, None);
+            return;
         }
         if !self.configs.state().connectors.contains_key(&job.connector) {
             self.reset_topics(&job.connector);
@@ -172,7 +182,8 @@ impl Herder {
         let worker_id = self.worker_id.clone();
         let generation = self.membership.borrow().generation;
         let status = Status { state, trace, worker_id, generation, version: Some(VERSION.to_owned()) };
-        // The owner is right in any generation, since these begin again when a group has expired.
+        // The owner may write even if the stored status has a later generation, because generations begin
+        // again when a group has expired.
         if self.membership.borrow().owns(&job) || self.statuses.state().may_write(&job, &status) {
             self.statuses.put(StatusRecord::Job(job, Some(status)));
         }
@@ -180,24 +191,26 @@ impl Herder {
 
     /// Writes the status of a job again if a late record has replaced or removed it.
     fn repair_statuses(&self) {
-        let news = self.statuses.take_news();
+        let updates = self.statuses.take_updates();
         let generation = self.membership.borrow().generation;
-        news.resets.iter().for_each(|connector| self.worker.forget_topics(connector));
-        for job in news.jobs {
-            let is_late =
+        for connector in &updates.topic_resets {
+            self.worker.forget_topics(connector);
+        }
+        for job in updates.jobs {
+            let is_from_former_owner =
                 |stored: &Status| stored.worker_id != self.worker_id && stored.generation < generation;
-            let is_wrong = self.statuses.state().jobs.get(&job).is_none_or(is_late);
-            let reported = self
-                .roster
-                .borrow()
-                .runs
-                .get(&job)
-                .filter(|run| is_wrong && !run.is_stopping)
-                .and_then(|run| run.reported.clone());
-            if let Some((state, trace)) = reported {
+            let is_wrong = self.statuses.state().jobs.get(&job).is_none_or(is_from_former_owner);
+            if is_wrong && let Some((state, trace)) = self.last_report(&job) {
                 self.report(job, state, trace);
             }
         }
+    }
+
+    /// The last state and error of a job that runs on this worker and is not stopping.
+    fn last_report(&self, job: &Job) -> Option<(State, Option<String>)> {
+        let roster = self.roster.borrow();
+        let run = roster.runs.get(job)?;
+        if run.is_stopping { None } else { run.reported.clone() }
     }
 
     /// As the leader, removes the statuses and topics of jobs that do not exist.
@@ -205,21 +218,35 @@ impl Herder {
         if self.leader() != Leader::Local || !self.is_stable() {
             return;
         }
+        // The records are collected first, because in standalone mode `put` locks the statuses too.
+        for record in self.obsolete_status_tombstones() {
+            self.statuses.put(record);
+        }
+    }
+
+    fn obsolete_status_tombstones(&self) -> Vec<StatusRecord> {
         let configs = self.configs.state();
         let statuses = self.statuses.state();
-        let jobs = statuses.jobs.keys().filter(|job| configs.version_of(job).is_none());
-        let connectors = statuses.topics.keys().filter(|name| !configs.connectors.contains_key(*name));
-        let records = jobs.map(|job| StatusRecord::Job(job.clone(), None));
-        let records: Vec<_> =
-            records.chain(connectors.flat_map(|name| statuses.forget_topics(name))).collect();
-        drop((configs, statuses));
-        records.into_iter().for_each(|record| self.statuses.put(record));
+        let mut records = Vec::new();
+        for job in statuses.jobs.keys() {
+            if configs.version_of(job).is_none() {
+                records.push(StatusRecord::Job(job.clone(), None));
+            }
+        }
+        for connector in statuses.topics.keys() {
+            if !configs.connectors.contains_key(connector) {
+                records.extend(statuses.forget_topics(connector));
+            }
+        }
+        records
     }
 
     /// Forgets which topics a connector has used.
     pub fn reset_topics(&self, connector: &str) {
         let records = self.statuses.state().forget_topics(connector);
-        records.into_iter().for_each(|record| self.statuses.put(record));
+        for record in records {
+            self.statuses.put(record);
+        }
     }
 }
 

@@ -21,7 +21,8 @@ use crate::statuses::StatusStore;
 use crate::tests::harness::{Levels, in_local_set, properties};
 use crate::tests::plugins;
 
-/// The test gets a leader with the connector `c`, whose earlier tasks are not fenced, and the URL of the silent server.
+/// The test gets a leader with the connector `c`, whose earlier tasks are not fenced, and the URL of the
+/// silent server.
 fn with_herder(test: impl AsyncFnOnce(&Herder, &str)) {
     let (silent, folder) = (TcpListener::bind("127.0.0.1:0").unwrap(), tempfile::tempdir().unwrap());
     let (address, offsets) = (silent.local_addr().unwrap().to_string(), folder.path().join("offsets"));
@@ -78,7 +79,7 @@ fn a_follower_does_not_wait_for_a_deposed_leader() {
         let assignment =
             Assignment { leader_id: "other".into(), leader_url: url.into(), ..Assignment::default() };
         herder.membership.borrow_mut().assigned(assignment, Mono::ZERO);
-        assert_ends_with_the_term(herder, herder.ask_leader(url, (Method::Put, "c", "fence"), String::new()))
+        assert_ends_with_the_term(herder, herder.ask_leader(url, Method::Put, "c", "fence", String::new()))
             .await;
     });
 }

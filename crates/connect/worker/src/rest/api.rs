@@ -1,4 +1,5 @@
-//! The way of a request: its route, the client's rights, its resource, and the worker that must handle it.
+//! Handles a request in steps: finds its route, checks the client's rights, and calls its resource. If the
+//! request is for another worker, it is forwarded.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -25,10 +26,11 @@ use crate::signature::{ALGORITHM_FIELD, SIGNATURE_FIELD};
 /// Pause before a request is handled again, because the worker that it was for cannot be reached.
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
 
+/// Only a worker that is ready handles requests. Otherwise it responds with status 503.
 #[derive(Clone)]
 pub enum Phase {
     Starting,
-    /// With the id of the Kafka cluster.
+    /// The text is the id of the Kafka cluster.
     Ready(Rc<Herder>, Option<String>),
     Stopping,
 }
@@ -37,6 +39,7 @@ pub enum Phase {
 #[derive(Clone, Copy)]
 pub struct Scope {
     pub has_main: bool,
+    /// Whether it serves `/admin/loggers`.
     pub has_admin: bool,
 }
 
@@ -71,20 +74,24 @@ impl Api {
 
     pub async fn respond(&self, request: Request, scope: Scope) -> Response {
         let result = timeout(REQUEST_TIME_MAX, self.admit(&request, scope)).await;
-        let mut response = result
-            .unwrap_or_else(|_| Err(Refusal::failed("Request timed out")))
-            .unwrap_or_else(Refusal::into_response);
+        let mut response = match result {
+            Ok(Ok(response)) => response,
+            Ok(Err(refusal)) => refusal.into_response(),
+            Err(_) => Refusal::failed("Request timed out").into_response(),
+        };
         self.browser.add_fields(&request.head, &mut response);
         response
     }
 
+    /// Handles a request if its origin, its listener and its client's rights allow it.
     async fn admit(&self, request: &Request, scope: Scope) -> Result<Response, Refusal> {
         let head = &request.head;
         if self.browser.refuses(head) {
             let message = "Pages of other sites may not change anything; \
                            see access.control.allow.origin and access.control.allow.methods";
             return Err(Refusal::Error(Status::Forbidden, message.to_owned()));
-        } else if head.method == Method::Options {
+        }
+        if head.method == Method::Options {
             return Ok(empty(Status::NoContent));
         }
         let route = Route::of(head.method, &head.path)?;
@@ -92,12 +99,12 @@ impl Api {
         if !is_served {
             return Err(Refusal::http(Status::NotFound));
         }
-        let rights = match self.access.as_ref().filter(|_| !route.is_open()) {
-            None => Rights::Full,
-            Some(access) => match access.check(request).await {
+        let rights = match &self.access {
+            Some(access) if route.needs_login() => match access.check(request).await {
                 Ok(rights) => rights,
                 Err(response) => return Ok(response),
             },
+            _ => Rights::Full,
         };
         if rights == Rights::ReadOnly && !matches!(head.method, Method::Get | Method::Head) {
             return Err(Refusal::Error(Status::Forbidden, "This user may only read".to_owned()));
@@ -114,8 +121,9 @@ impl Api {
         let phase = self.phase.borrow().clone();
         let (word, message) = match phase {
             Phase::Ready(herder, cluster_id) => {
-                let cluster = (&self.broker_check, cluster_id.as_deref());
-                return handle_or_forward(Views { herder: &herder, rights }, request, route, cluster).await;
+                let views = Views { herder: &herder, rights };
+                return handle_or_forward(views, request, route, &self.broker_check, cluster_id.as_deref())
+                    .await;
             }
             Phase::Starting => ("starting", "Worker is still starting up."),
             Phase::Stopping => ("unhealthy", "Worker is shutting down."),
@@ -128,25 +136,30 @@ impl Api {
     }
 }
 
-/// A request takes at most two hops: to the leader, and from there to the owner of a job.
+/// A request takes at most two hops: to the leader, and from there to the owner of a job. The parameter
+/// `forward` counts them: a client sends none, the first hop has `true`, and the second has `false`.
 async fn handle_or_forward(
     views: Views<'_>,
     request: &Request,
     route: &Route,
-    cluster: (&BrokerCheck, Option<&str>),
+    broker_check: &BrokerCheck,
+    cluster_id: Option<&str>,
 ) -> Result<Response, Refusal> {
     let herder = views.herder;
-    let may_forward = flag(&request.head, "forward");
+    let forward = flag(&request.head, "forward");
+    let may_forward = forward != Some(false);
+    let may_forward_again = forward.is_none();
     // By then, a worker that has crashed is no longer in the group, and this one knows that.
     let retries_end = Instant::now()
         + herder.settings.millis(&SESSION_TIMEOUT)
         + herder.settings.millis(&HEARTBEAT_INTERVAL) * 2;
     loop {
-        let worker = match handle(views, request, route, cluster).await {
-            Err(Refusal::Elsewhere(worker)) if may_forward != Some(false) => worker,
+        let worker = match handle(views, request, route, broker_check, cluster_id).await {
+            Err(Refusal::Elsewhere(worker)) if may_forward => worker,
             result => return result,
         };
-        match peers::call(&worker, forwarded(request, may_forward.is_none()), herder.tls.as_ref()).await {
+        let call = forwarded(request, may_forward_again);
+        match peers::call(&worker, call, herder.tls.as_ref()).await {
             Ok(response) => return Ok(relay(herder, response).await),
             Err(unanswered) if unanswered.is_unsent && Instant::now() < retries_end => {
                 sleep(RETRY_PAUSE).await
@@ -160,7 +173,8 @@ async fn handle(
     views: Views<'_>,
     request: &Request,
     route: &Route,
-    (broker_check, cluster_id): (&BrokerCheck, Option<&str>),
+    broker_check: &BrokerCheck,
+    cluster_id: Option<&str>,
 ) -> Result<Response, Refusal> {
     let herder = views.herder;
     let body = match route {
@@ -170,10 +184,12 @@ async fn handle(
         Route::Create => return connectors::create(views, request).await,
         Route::Connector(name, action) => return connectors::handle(views, request, name, *action).await,
         Route::PutTasks(name) => {
-            return internal::put_tasks(herder, request, name).await.map(|()| empty(Status::NoContent));
+            internal::put_tasks(herder, request, name).await?;
+            return Ok(empty(Status::NoContent));
         }
         Route::Fence(name) => {
-            return internal::fence(herder, request, name).await.map(|()| empty(Status::NoContent));
+            internal::fence(herder, request, name).await?;
+            return Ok(empty(Status::NoContent));
         }
         Route::SetLogger(name) => return server::set_logger(herder, request, name).await,
         Route::Root => server::root(cluster_id),
@@ -188,26 +204,38 @@ async fn handle(
 
 fn forwarded(request: &Request, may_forward_again: bool) -> Call {
     let head = &request.head;
-    // Encoded again, so that Java finds the same connector: it drops what follows a semicolon.
+    // The path is encoded again, so that a Java worker finds the same connector: it drops what follows a
+    // plain semicolon.
     let segments = head.path.trim_matches('/').split('/').filter_map(klamm_base::percent::decode);
     let path = segments.map(|segment| encode_segment(&segment)).collect::<Vec<_>>().join("/");
     let mut target = format!("{path}?forward={may_forward_again}");
     for name in ["includeTasks", "onlyFailed"] {
-        target.extend(flag(head, name).map(|value| format!("&{name}={value}")));
+        if let Some(value) = flag(head, name) {
+            target.push_str(&format!("&{name}={value}"));
+        }
     }
-    let fields = ["authorization", SIGNATURE_FIELD, ALGORITHM_FIELD].map(|name| (name, head.field(name)));
-    let fields = fields.into_iter().filter(|(_, value)| !value.is_empty()).collect();
+    let mut fields = Vec::new();
+    for name in ["authorization", SIGNATURE_FIELD, ALGORITHM_FIELD] {
+        let value = head.field(name);
+        if !value.is_empty() {
+            fields.push((name, value));
+        }
+    }
     Call { method: head.method, target, fields, body: request.body.clone() }
 }
 
-/// Passes on the response of another worker, when this one shows the change too.
+/// Passes on the response of another worker. After a success, this worker first reads the config topic, so
+/// that the client's next request to it shows the change.
 async fn relay(herder: &Herder, response: Response) -> Response {
     if response.status.code() < 300 {
         let _ = timeout(herder.settings.millis(&SYNC_TIMEOUT), herder.configs.refresh()).await;
     }
-    let created: Option<serde_json::Value> =
-        serde_json::from_slice(&response.body).ok().filter(|_| response.status == Status::Created);
-    match created.as_ref().and_then(|info| info["name"].as_str()) {
+    if response.status != Status::Created {
+        return response;
+    }
+    // A call returns no header fields, so `location` is derived from the body.
+    let created: serde_json::Value = serde_json::from_slice(&response.body).unwrap_or_default();
+    match created["name"].as_str() {
         Some(name) => response.with_field("location", format!("/connectors/{}", encode_segment(name))),
         None => response,
     }

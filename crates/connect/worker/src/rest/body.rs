@@ -44,12 +44,12 @@ impl Config {
     pub fn named(mut self, name: &str) -> Result<Config, String> {
         self.nulls.retain(|null| null != "name");
         let included = self.values.entry("name".to_owned()).or_insert_with(|| name.to_owned());
-        match included == name {
-            true => Ok(self),
-            false => Err(format!(
+        if included != name {
+            return Err(format!(
                 "Connector name configuration ({included}) doesn't match connector name in the URL ({name})"
-            )),
+            ));
         }
+        Ok(self)
     }
 }
 
@@ -68,18 +68,19 @@ pub fn config(request: &Request) -> Result<Config, Refusal> {
     Config::of(&json(request)?).map_err(Refusal::bad_request)
 }
 
-/// Editors on Windows begin files with a byte-order mark.
+/// Skips a byte-order mark, with which editors on Windows begin files.
 pub fn parse(text: &[u8]) -> Result<Value, String> {
-    serde_json::from_slice(text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text))
-        .map_err(|fault| format!("Invalid JSON: {fault}"))
+    let text = text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text);
+    serde_json::from_slice(text).map_err(|fault| format!("Invalid JSON: {fault}"))
 }
 
 /// Reads the body of `POST /connectors`. Also returns the settings that are null.
 pub fn creation(json: &Value) -> Result<(NewConnector, Vec<String>), String> {
-    // `tasks` and `type` are in the response to GET, which users send again.
-    let is_unknown =
-        |field: &&String| !["name", "config", "initial_state", "tasks", "type"].contains(&field.as_str());
-    if let Some(field) = json.as_object().into_iter().flat_map(|fields| fields.keys()).find(is_unknown) {
+    // `tasks` and `type` are ignored. They are in the response to GET, which users send again.
+    const FIELDS: [&str; 5] = ["name", "config", "initial_state", "tasks", "type"];
+    if let Some(fields) = json.as_object()
+        && let Some(field) = fields.keys().find(|field| !FIELDS.contains(&field.as_str()))
+    {
         return Err(format!("Unrecognized field \"{field}\"; the fields are name, config and initial_state"));
     }
     let name = match &json["name"] {
@@ -101,11 +102,16 @@ pub fn creation(json: &Value) -> Result<(NewConnector, Vec<String>), String> {
 /// See [`NewConnector::from_json`].
 pub fn new_connector(text: &[u8]) -> Result<NewConnector, String> {
     let json = parse(text)?;
-    let (connector, nulls) = match json["config"].is_object() {
-        true => creation(&json)?,
-        false => creation(&serde_json::json!({"name": json["name"], "config": json}))?,
+    let is_only_config = !json["config"].is_object();
+    let (connector, nulls) = if is_only_config {
+        creation(&serde_json::json!({"name": json["name"], "config": json}))?
+    } else {
+        creation(&json)?
     };
-    nulls.first().map_or(Ok(connector), |name| Err(format!("The value of {name} must not be null")))
+    if let Some(name) = nulls.first() {
+        return Err(format!("The value of {name} must not be null"));
+    }
+    Ok(connector)
 }
 
 #[cfg(test)]

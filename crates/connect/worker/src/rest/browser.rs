@@ -1,4 +1,5 @@
-//! What pages of other sites may do through a user's browser, and the fields that the settings add to all responses.
+//! What pages of other sites may do through a user's browser, and the fields that the settings add to all
+//! responses.
 
 use klamm_connect_api::Settings;
 use klamm_http::{Head, Method, Response, is_cross_site_change};
@@ -25,12 +26,11 @@ impl BrowserRules {
                 ALLOWED_ORIGINS.name
             ));
         }
-        let methods = Some(settings.list(&ALLOWED_METHODS)).filter(|methods| !methods.is_empty());
-        let methods = methods
-            .unwrap_or_else(|| vec!["GET", "POST", "HEAD"])
-            .into_iter()
-            .map(str::to_ascii_uppercase)
-            .collect();
+        let mut methods = settings.list(&ALLOWED_METHODS);
+        if methods.is_empty() {
+            methods = vec!["GET", "POST", "HEAD"];
+        }
+        let methods = methods.into_iter().map(str::to_ascii_uppercase).collect();
         Ok(BrowserRules { origins, methods, fields: fields(settings.text(&RESPONSE_FIELDS))? })
     }
 
@@ -38,19 +38,20 @@ impl BrowserRules {
     pub fn refuses(&self, head: &Head) -> bool {
         let may_use_method =
             head.method == Method::Options || self.methods.iter().any(|method| method == head.method.name());
-        is_cross_site_change(head) && !(self.allowed_origin(head).is_some() && may_use_method)
+        let is_allowed = self.allowed_origin(head).is_some() && may_use_method;
+        is_cross_site_change(head) && !is_allowed
     }
 
+    /// Adds the configured header fields, and those of CORS if the request's origin is allowed.
     pub fn add_fields(&self, head: &Head, response: &mut Response) {
         response.fields.extend(self.fields.iter().cloned());
         let Some(origin) = self.allowed_origin(head) else { return };
-        response
-            .fields
-            .extend([("access-control-allow-origin", origin.to_owned()), ("vary", "origin".to_owned())]);
+        response.fields.push(("access-control-allow-origin", origin.to_owned()));
+        response.fields.push(("vary", "origin".to_owned()));
         // With `*`, every site could use the login that a browser remembers.
-        response
-            .fields
-            .extend((origin != "*").then(|| ("access-control-allow-credentials", "true".to_owned())));
+        if origin != "*" {
+            response.fields.push(("access-control-allow-credentials", "true".to_owned()));
+        }
         if head.method == Method::Options {
             response.fields.push(("access-control-allow-methods", self.methods.join(",")));
             response.fields.push((
@@ -60,8 +61,12 @@ impl BrowserRules {
         }
     }
 
+    /// The entry of `access.control.allow.origin` that matches the request: its origin, or `*`.
     fn allowed_origin(&self, head: &Head) -> Option<&str> {
-        let origin = Some(head.field("origin")).filter(|origin| !origin.is_empty())?;
+        let origin = head.field("origin");
+        if origin.is_empty() {
+            return None;
+        }
         self.origins.iter().map(String::as_str).find(|allowed| *allowed == "*" || *allowed == origin)
     }
 }
@@ -69,8 +74,10 @@ impl BrowserRules {
 /// Reads rules such as `add X-Frame-Options: DENY, "set Cache-Control: no-cache, no-store"`.
 fn fields(rules: &str) -> Result<Vec<(&'static str, String)>, String> {
     let mut is_quoted = false;
-    let rules = rules.split(|next| {
-        is_quoted ^= next == '"';
+    let rules = rules.split(|next: char| {
+        if next == '"' {
+            is_quoted = !is_quoted;
+        }
         next == ',' && !is_quoted
     });
     let mut fields: Vec<(&'static str, String)> = Vec::new();
@@ -82,18 +89,18 @@ fn fields(rules: &str) -> Result<Vec<(&'static str, String)>, String> {
             )
         };
         let (action, field) = rule.split_once(char::is_whitespace).ok_or_else(invalid)?;
-        let (name, value) = field
-            .split_once(':')
-            .map(|(name, value)| (name.trim().to_ascii_lowercase(), value.trim()))
-            .ok_or_else(invalid)?;
-        let is_name = klamm_http::is_field_name(&name) && !RESERVED.contains(&name.as_str());
+        let (name, value) = field.split_once(':').ok_or_else(invalid)?;
+        let name = name.trim().to_ascii_lowercase();
+        if !klamm_http::is_field_name(&name) || RESERVED.contains(&name.as_str()) {
+            return Err(invalid());
+        }
         match action.to_ascii_lowercase().as_str() {
-            "set" if is_name => fields.retain(|(other, _)| *other != name),
-            "add" if is_name => {}
+            "set" => fields.retain(|(other, _)| *other != name),
+            "add" => {}
             _ => return Err(invalid()),
         }
-        // Once for each start of a worker.
-        fields.push((name.leak(), value.to_owned()));
+        // Responses need static names. The leak is small, because it happens only at the start of a worker.
+        fields.push((name.leak(), value.trim().to_owned()));
     }
     Ok(fields)
 }

@@ -11,7 +11,7 @@ use super::body::{self, Config};
 use super::route::{Action, View, flag, values};
 use super::views::{Views, empty, respond};
 use crate::configs::Restart;
-use crate::herder::{Herder, Put};
+use crate::herder::{Herder, Probe, Put};
 use crate::job::Job;
 use crate::refusal::Refusal;
 use crate::settings::{RESETS_TOPICS, TRACKS_TOPICS};
@@ -38,8 +38,10 @@ pub fn list(views: Views<'_>, request: &Request) -> Response {
 
 pub async fn create(views: Views<'_>, request: &Request) -> Result<Response, Refusal> {
     let (new, nulls) = body::creation(&body::json(request)?).map_err(Refusal::bad_request)?;
-    // Scripts create their connectors at each start, also while the other system is down.
-    let probe = !views.herder.configs.state().connectors.contains_key(&new.name);
+    // Scripts create their connectors at each start, also while the external system is down. They must then
+    // learn that the connector exists, and not that its probe has failed.
+    let exists = views.herder.configs.state().connectors.contains_key(&new.name);
+    let probe = if exists { Probe::Skip } else { Probe::ExternalSystem };
     views.herder.approve(&new.name, &new.config, &nulls, probe).await?;
     store(views, &new.name, &new.config, Put::Create(new.initial_state)).await
 }
@@ -77,20 +79,31 @@ async fn show(views: Views<'_>, name: &str, view: View) -> Result<Value, Refusal
             .status(name, None)
             .ok_or_else(|| Refusal::not_found(format!("No status found for connector {name}"))),
         View::Tasks => views.tasks(name),
-        View::TaskStatus(task) => (u32::try_from(task).ok())
-            .and_then(|task| views.task_status(&Job::task(name, task)))
-            .ok_or_else(|| Refusal::not_found(format!("No status found for task {name}-{task}"))),
-        View::Topics => tracks_topics(views.herder).map(|()| views.topics(name)),
-        View::Offsets => Ok(views.herder.worker.offsets(name, views.herder.config_of(name)?).await?),
+        View::TaskStatus(task) => task_status(views, name, task),
+        View::Topics => {
+            tracks_topics(views.herder)?;
+            Ok(views.topics(name))
+        }
+        View::Offsets => {
+            let config = views.herder.config_of(name)?;
+            Ok(views.herder.worker.offsets(name, config).await?)
+        }
     }
+}
+
+fn task_status(views: Views<'_>, name: &str, task: i32) -> Result<Value, Refusal> {
+    let not_found = || Refusal::not_found(format!("No status found for task {name}-{task}"));
+    let number = u32::try_from(task).map_err(|_| not_found())?;
+    views.task_status(&Job::task(name, number)).ok_or_else(not_found)
 }
 
 async fn put_config(views: Views<'_>, name: &str, config: Config, put: Put<'_>) -> Result<Response, Refusal> {
     let Config { values, nulls } = config.named(name).map_err(Refusal::bad_request)?;
-    views.herder.approve(name, &values, &nulls, true).await?;
+    views.herder.approve(name, &values, &nulls, Probe::ExternalSystem).await?;
     store(views, name, &values, put).await
 }
 
+/// A null in the patch removes its setting.
 async fn patch_config(views: Views<'_>, name: &str, patch: Config) -> Result<Response, Refusal> {
     let stored = views.herder.current_config(name).await?;
     let mut values = stored.clone();
@@ -100,26 +113,28 @@ async fn patch_config(views: Views<'_>, name: &str, patch: Config) -> Result<Res
 }
 
 async fn store(views: Views<'_>, name: &str, config: &Properties, put: Put<'_>) -> Result<Response, Refusal> {
-    Ok(match views.herder.put(name, config, put).await? {
-        true => respond(Status::Created, &views.info(name)?)
-            .with_field("location", format!("/connectors/{}", encode_segment(name))),
-        false => respond(Status::Ok, &views.info(name)?),
-    })
+    let is_new = views.herder.put(name, config, put).await?;
+    let info = views.info(name)?;
+    if !is_new {
+        return Ok(respond(Status::Ok, &info));
+    }
+    let location = format!("/connectors/{}", encode_segment(name));
+    Ok(respond(Status::Created, &info).with_field("location", location))
 }
 
 async fn restart(views: Views<'_>, request: &Request, name: &str) -> Result<Response, Refusal> {
     let is_set = |parameter| flag(&request.head, parameter) == Some(true);
     let restart = Restart { includes_tasks: is_set("includeTasks"), is_only_failed: is_set("onlyFailed") };
     if !restart.includes_tasks && !restart.is_only_failed {
-        return views.herder.restart(&Job::connector(name)).await.map(|()| empty(Status::NoContent));
+        views.herder.restart(&Job::connector(name)).await?;
+        return Ok(empty(Status::NoContent));
     }
-    // Afterwards, failed jobs may already run again.
+    // The status is read before the restart, because afterwards the failed jobs may already run again.
     let status = views.status(name, Some(restart));
     views.herder.request_restart(name, restart).await?;
-    Ok(respond(
-        Status::Accepted,
-        &status.ok_or_else(|| Refusal::not_found(format!("Status for connector {name} not found")))?,
-    ))
+    let status =
+        status.ok_or_else(|| Refusal::not_found(format!("Status for connector {name} not found")))?;
+    Ok(respond(Status::Accepted, &status))
 }
 
 async fn restart_task(herder: &Herder, name: &str, task: i32) -> Result<(), Refusal> {
@@ -132,7 +147,8 @@ async fn restart_task(herder: &Herder, name: &str, task: i32) -> Result<(), Refu
 
 async fn modify_offsets(herder: &Herder, name: &str, body: Option<Value>) -> Result<Response, Refusal> {
     let body = body.as_ref().map(last_changes).transpose()?;
-    Ok(respond(Status::Ok, &json!({"message": herder.modify_offsets(name, body).await?})))
+    let message = herder.modify_offsets(name, body).await?;
+    Ok(respond(Status::Ok, &json!({"message": message})))
 }
 
 /// As in Java, only the last change of each partition counts.
@@ -141,11 +157,15 @@ fn last_changes(body: &Value) -> Result<Value, Refusal> {
         Refusal::bad_request("Partitions / offsets need to be provided for an alter offsets request")
     })?;
     let mut seen = SortedSet::new();
-    let mut last: Vec<&Value> =
-        changes.iter().rev().filter(|change| seen.insert(change["partition"].to_string())).collect();
+    let mut last: Vec<&Value> = Vec::new();
+    for change in changes.iter().rev() {
+        let is_last_for_partition = seen.insert(change["partition"].to_string());
+        if is_last_for_partition {
+            last.push(change);
+        }
+    }
     last.reverse();
-    let parts = last.iter().flat_map(|change| [&change["partition"], &change["offset"]]);
-    if parts.filter_map(Value::as_object).flat_map(|fields| fields.values()).any(exceeds_64_bits) {
+    if last.iter().any(|change| has_huge_number(&change["partition"]) || has_huge_number(&change["offset"])) {
         return Err(Refusal::bad_request(
             "A number in a partition or an offset must be between -2^63 and 2^63",
         ));
@@ -153,17 +173,21 @@ fn last_changes(body: &Value) -> Result<Value, Refusal> {
     Ok(json!({"offsets": last}))
 }
 
-/// Such an integer would be rounded. From 2^64 on, the parser has already done that.
+fn has_huge_number(object: &Value) -> bool {
+    object.as_object().is_some_and(|fields| fields.values().any(exceeds_64_bits))
+}
+
+/// Whether a number does not fit into an i64, so that storing it would round it. From 2^64 on, the parser has
+/// already done that.
 fn exceeds_64_bits(value: &Value) -> bool {
     !value.is_i64() && value.as_f64().is_some_and(|number| number.abs() >= i64::MAX as f64)
 }
 
 fn tracks_topics(herder: &Herder) -> Result<(), Refusal> {
-    herder
-        .settings
-        .flag(&TRACKS_TOPICS)
-        .then_some(())
-        .ok_or_else(|| Refusal::Error(Status::Forbidden, "Topic tracking is disabled.".to_owned()))
+    if !herder.settings.flag(&TRACKS_TOPICS) {
+        return Err(Refusal::Error(Status::Forbidden, "Topic tracking is disabled.".to_owned()));
+    }
+    Ok(())
 }
 
 fn reset_topics(herder: &Herder, name: &str) -> Result<(), Refusal> {

@@ -17,8 +17,12 @@ pub async fn put_tasks(herder: &Herder, request: &Request, name: &str) -> Result
     verify(herder, request)?;
     let json = body::parse(&request.body).map_err(Refusal::bad_request)?;
     let tasks = json.as_array().ok_or_else(|| Refusal::bad_request("The tasks must be a JSON array"))?;
-    let tasks: Result<Vec<_>, String> = tasks.iter().map(|task| Ok(Config::of(task)?.values)).collect();
-    herder.put_tasks(name, &tasks.map_err(Refusal::bad_request)?).await
+    let mut configs = Vec::new();
+    for task in tasks {
+        let config = Config::of(task).map_err(Refusal::bad_request)?;
+        configs.push(config.values);
+    }
+    herder.put_tasks(name, &configs).await
 }
 
 pub async fn fence(herder: &Herder, request: &Request, name: &str) -> Result<(), Refusal> {
@@ -31,6 +35,7 @@ pub async fn fence(herder: &Herder, request: &Request, name: &str) -> Result<(),
     herder.fence(name).await
 }
 
+/// Checks that the body is signed with the current session key.
 fn verify(herder: &Herder, request: &Request) -> Result<(), Refusal> {
     let signature = request.head.field(SIGNATURE_FIELD);
     let name = request.head.field(ALGORITHM_FIELD);
@@ -38,9 +43,9 @@ fn verify(herder: &Herder, request: &Request) -> Result<(), Refusal> {
         return Err(Refusal::bad_request("Internal request missing required signature"));
     }
     let allowed = herder.settings.list(&VERIFIED_ALGORITHMS);
-    let Some(algorithm) =
-        Algorithm::named(&name).filter(|_| allowed.iter().any(|other| other.eq_ignore_ascii_case(&name)))
-    else {
+    let is_allowed = allowed.iter().any(|other| other.eq_ignore_ascii_case(&name));
+    let algorithm = if is_allowed { Algorithm::named(&name) } else { None };
+    let Some(algorithm) = algorithm else {
         return Err(Refusal::bad_request(format!(
             "This worker does not support the '{name}' key signing algorithm used by other workers. This worker is currently \
              configured to use: [{}]. Check that all workers' configuration files permit the same set of signature algorithms, and \

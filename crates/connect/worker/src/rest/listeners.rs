@@ -26,20 +26,74 @@ const METHODS: &[Method] =
 
 struct Listener {
     socket: TcpListener,
-    /// As configured, without brackets.
+    /// The host as it is configured, without the brackets of an IPv6 address. Empty for all interfaces.
     host: String,
     port: u16,
     tls: Option<TlsAcceptor>,
     scope: Scope,
 }
 
-/// Bound sockets.
+/// The settings and the resources of the main listeners, or of the admin listeners.
+struct ListenerKind {
+    addresses: Setting,
+    https_prefix: Setting,
+    scope: Scope,
+}
+
+/// The parts of a listener's URL.
+struct Address<'a> {
+    is_https: bool,
+    host: &'a str,
+    port: u16,
+}
+
+/// How other workers reach this one.
+struct Advertised {
+    scheme: &'static str,
+    host: String,
+    port: u16,
+}
+
+impl Listener {
+    /// Binds the listener whose URL is `text`. With `https`, it also returns a connector that has the same
+    /// credentials.
+    async fn bind(
+        settings: &Settings,
+        kind: &ListenerKind,
+        text: &str,
+    ) -> Result<(Listener, Option<TlsConnector>), WorkerFault> {
+        let setting = kind.addresses.name;
+        let Some(address) = parse(text) else {
+            return Err(WorkerFault::Settings(format!(
+                "{setting}: {text} is not of the form http://host:port or https://host:port"
+            )));
+        };
+        let (acceptor, connector) = if address.is_https {
+            let (acceptor, connector) = tls(settings, &kind.https_prefix)
+                .map_err(|cause| WorkerFault::Settings(format!("listener {text}: {cause}")))?;
+            (Some(acceptor), Some(connector))
+        } else {
+            (None, None)
+        };
+        let cannot_listen = |error: std::io::Error| {
+            WorkerFault::Listener(format!("cannot listen on {text}: {error}; see {setting}"))
+        };
+        let socket = bind_socket(address.host, address.port).await.map_err(cannot_listen)?;
+        // If the configured port is 0, the system has chosen one.
+        let port = socket.local_addr().map_err(cannot_listen)?.port();
+        let listener =
+            Listener { socket, host: address.host.to_owned(), port, tls: acceptor, scope: kind.scope };
+        Ok((listener, connector))
+    }
+}
+
+/// The bound sockets of a worker.
 pub struct Listeners {
     all: Vec<Listener>,
     advertised_host: String,
     /// `host:port`
     pub worker_id: String,
-    /// Without a path.
+    /// The advertised URL, without a path.
     pub url: String,
     /// For requests to other workers, if this one has a listener with `https`.
     pub tls: Option<TlsConnector>,
@@ -49,39 +103,29 @@ impl Listeners {
     /// # Errors
     /// A setting is invalid, or a socket cannot be bound.
     pub async fn bind(settings: &Settings) -> Result<Listeners, WorkerFault> {
+        let main = ListenerKind {
+            addresses: LISTENERS,
+            https_prefix: HTTPS,
+            scope: Scope { has_main: true, has_admin: !settings.is_set(&ADMIN_LISTENERS) },
+        };
+        let admin = ListenerKind {
+            addresses: ADMIN_LISTENERS,
+            https_prefix: ADMIN_HTTPS,
+            scope: Scope { has_main: false, has_admin: true },
+        };
         let mut all = Vec::new();
-        let mut connector = None;
-        let main = Scope { has_main: true, has_admin: !settings.is_set(&ADMIN_LISTENERS) };
-        for (list, https, scope) in [
-            (&LISTENERS, &HTTPS, main),
-            (&ADMIN_LISTENERS, &ADMIN_HTTPS, Scope { has_main: false, has_admin: true }),
-        ] {
-            for text in settings.list(list) {
-                let invalid = || {
-                    WorkerFault::Settings(format!(
-                        "{}: {text} is not of the form http://host:port or https://host:port",
-                        list.name
-                    ))
-                };
-                let (is_https, host, port) = parse(text).ok_or_else(invalid)?;
-                let tls = is_https.then(|| tls(settings, https)).transpose();
-                let (tls, to_workers) =
-                    tls.map_err(|cause| WorkerFault::Settings(format!("listener {text}: {cause}")))?.unzip();
-                connector = connector.or(to_workers.filter(|_| scope.has_main));
-                let unbound = |error| {
-                    WorkerFault::Listener(format!("cannot listen on {text}: {error}; see {}", list.name))
-                };
-                let socket = bind(host, port).await.map_err(unbound)?;
-                all.push(Listener {
-                    port: socket.local_addr().map_err(unbound)?.port(),
-                    socket,
-                    host: host.to_owned(),
-                    tls,
-                    scope,
-                });
+        let mut connector: Option<TlsConnector> = None;
+        for kind in [main, admin] {
+            for text in settings.list(&kind.addresses) {
+                let (listener, listener_connector) = Listener::bind(settings, &kind, text).await?;
+                // Requests to other workers use the credentials of the first main listener with `https`.
+                if kind.scope.has_main && connector.is_none() {
+                    connector = listener_connector;
+                }
+                all.push(listener);
             }
         }
-        let (scheme, advertised_host, port) = advertised(settings, &all).await?;
+        let Advertised { scheme, host: advertised_host, port } = advertised(settings, &all).await?;
         let worker_id = if advertised_host.contains(':') {
             format!("[{advertised_host}]:{port}")
         } else {
@@ -125,19 +169,18 @@ impl Listeners {
     }
 }
 
-/// Whether a listener has `https`, its host and its port.
-fn parse(listener: &str) -> Option<(bool, &str, u16)> {
+fn parse(listener: &str) -> Option<Address<'_>> {
     let (scheme, address) = listener.split_once("://")?;
     let (host, port) = address.trim_end_matches('/').rsplit_once(':')?;
     let is_https = scheme.eq_ignore_ascii_case("https");
-    (is_https || scheme.eq_ignore_ascii_case("http")).then_some((
-        is_https,
-        host.trim_matches(['[', ']']),
-        port.parse().ok()?,
-    ))
+    if !is_https && !scheme.eq_ignore_ascii_case("http") {
+        return None;
+    }
+    Some(Address { is_https, host: host.trim_matches(['[', ']']), port: port.parse().ok()? })
 }
 
-async fn bind(host: &str, port: u16) -> std::io::Result<TcpListener> {
+/// An empty host means all interfaces: with IPv6 if that is possible, and otherwise with IPv4.
+async fn bind_socket(host: &str, port: u16) -> std::io::Result<TcpListener> {
     if !host.is_empty() {
         // Java prefers IPv4 for names such as localhost.
         let addresses: Vec<_> = lookup_host((host, port)).await?.collect();
@@ -156,16 +199,14 @@ async fn bind(host: &str, port: u16) -> std::io::Result<TcpListener> {
 /// As in Java, the worker's own `ssl.*` settings count only if no setting has the prefix.
 fn tls(settings: &Settings, prefix: &Setting) -> Result<(TlsAcceptor, TlsConnector), String> {
     let prefixed = settings.with_prefix(prefix.name);
-    let options =
-        TlsOptions::from_properties(if prefixed.is_empty() { settings.properties() } else { &prefixed });
-    let options = options.map_err(|fault| {
-        fault.advice().map_or_else(|| fault.to_string(), |advice| format!("{fault}; {advice}"))
+    let properties = if prefixed.is_empty() { settings.properties() } else { &prefixed };
+    let options = TlsOptions::from_properties(properties).map_err(|fault| match fault.advice() {
+        Some(advice) => format!("{fault}; {advice}"),
+        None => fault.to_string(),
     })?;
-    // Otherwise the customers of every public authority would be admitted.
-    if options.client_auth != ClientAuth::None
-        && options.trust_store.is_none()
-        && java_options().trust_store.is_none()
-    {
+    // Without a trust store, a certificate from any public authority would be enough to be admitted.
+    let checks_clients = options.client_auth != ClientAuth::None;
+    if checks_clients && options.trust_store.is_none() && java_options().trust_store.is_none() {
         return Err(format!(
             "ssl.client.auth needs a trust store; set {}ssl.truststore.location",
             prefix.name
@@ -176,42 +217,44 @@ fn tls(settings: &Settings, prefix: &Setting) -> Result<(TlsAcceptor, TlsConnect
     both.map_err(|fault| format!("{fault}; see {}ssl.*", prefix.name))
 }
 
-/// Scheme, host and port.
-async fn advertised(
-    settings: &Settings,
-    all: &[Listener],
-) -> Result<(&'static str, String, u16), WorkerFault> {
-    let wanted = settings.optional(&ADVERTISED_LISTENER).map(|scheme| scheme.eq_ignore_ascii_case("https"));
-    let suitable = all.iter().filter(|listener| {
-        listener.scope.has_main && wanted.is_none_or(|is_https| is_https == listener.tls.is_some())
-    });
-    let Some(listener) = suitable.min_by_key(|listener| listener.tls.is_some()) else {
+/// Chooses the first main listener with the protocol of `rest.advertised.listener`. Without that setting,
+/// `http` is preferred. The settings for the advertised host and port replace those of the listener.
+async fn advertised(settings: &Settings, all: &[Listener]) -> Result<Advertised, WorkerFault> {
+    let first_with = |is_https: bool| {
+        all.iter().find(|listener| listener.scope.has_main && listener.tls.is_some() == is_https)
+    };
+    let http = first_with(false);
+    let https = first_with(true);
+    let chosen = match settings.optional(&ADVERTISED_LISTENER) {
+        Some(scheme) if scheme.eq_ignore_ascii_case("https") => https,
+        Some(_) => http,
+        None => http.or(https),
+    };
+    let Some(listener) = chosen else {
         return Err(WorkerFault::Settings(format!(
             "{} names a protocol that is not in {}",
             ADVERTISED_LISTENER.name, LISTENERS.name
         )));
     };
+    let is_on_all_interfaces =
+        listener.host.is_empty() || listener.host.parse().is_ok_and(|ip: IpAddr| ip.is_unspecified());
     let host = match settings.text(&ADVERTISED_HOST).trim_matches(['[', ']']) {
-        "" if listener.host.is_empty()
-            || listener.host.parse().is_ok_and(|ip: IpAddr| ip.is_unspecified()) =>
-        {
-            own_address().await
-        }
+        "" if is_on_all_interfaces => own_address().await,
         "" => listener.host.clone(),
         host => host.to_owned(),
     };
     let port = settings.optional_number(&ADVERTISED_PORT).map_or(listener.port, |port| port as u16);
-    Ok((if listener.tls.is_some() { "https" } else { "http" }, host, port))
+    let scheme = if listener.tls.is_some() { "https" } else { "http" };
+    Ok(Advertised { scheme, host, port })
 }
 
 /// The address of the machine's name. In a container, other workers cannot resolve the name itself.
 async fn own_address() -> String {
     let name = rustix::system::uname().nodename().to_string_lossy().into_owned();
     let addresses = lookup_host((name, 0)).await.into_iter().flatten().map(|address| address.ip());
-    addresses
-        .min_by_key(|ip| (ip.is_ipv6(), ip.is_loopback()))
-        .unwrap_or(Ipv4Addr::LOCALHOST.into())
-        .to_string()
+    // IPv4 is preferred, and then an address that is not the loopback.
+    let best = addresses.min_by_key(|ip| (ip.is_ipv6(), ip.is_loopback()));
+    best.unwrap_or(Ipv4Addr::LOCALHOST.into()).to_string()
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! The REST API, for both modes (Kafka: `rest/resources`).
 //!
 //! - `listeners`: sockets, TLS and the advertised URL; `browser`: other sites, and further fields of responses
-//! - `api`: the way of a request, including rights and forwarding; `route`: its resource; `body`: its JSON
+//! - `api`: handles a request, including rights and forwarding; `route`: its resource; `body`: its JSON
 //! - `connectors`, `plugins`, `internal`, `server`: the resources; `views`: the JSON of connectors; `secrets`: masks passwords
 
 mod api;

@@ -10,14 +10,16 @@ use serde_json::{Value, json};
 
 use super::body;
 use super::route::flag;
-use crate::herder::{Herder, VERSION};
+use crate::herder::{Herder, Probe, VERSION};
 use crate::refusal::Refusal;
 
-/// In the order of Java's list. The first two are connectors.
+/// The types of plug-ins, in the order of Java's list.
 const TYPES: [&str; 6] = ["sink", "source", "transformation", "predicate", "converter", "header_converter"];
+const CONNECTOR_TYPES: [&str; 2] = ["sink", "source"];
 
 pub fn list(plugins: &Plugins, request: &Request) -> Value {
-    let types = if flag(&request.head, "connectorsOnly") == Some(false) { &TYPES[..] } else { &TYPES[..2] };
+    let only_connectors = flag(&request.head, "connectorsOnly").unwrap_or(true);
+    let types: &[&str] = if only_connectors { &CONNECTOR_TYPES } else { &TYPES };
     let mut classes: Vec<&Class> = plugins.classes().iter().collect();
     sorting::sort_by_key(&mut classes, |class| class.name);
     let mut list = Vec::new();
@@ -36,16 +38,18 @@ pub fn definitions(plugins: &Plugins, name: &str) -> Result<Value, Refusal> {
 
 pub async fn validate(herder: &Herder, request: &Request, name: &str) -> Result<Value, Refusal> {
     let config = body::config(request)?;
-    if let Some(included) =
-        config.values.get("connector.class").filter(|class| !shortened(class).ends_with(shortened(name)))
+    if let Some(included) = config.values.get("connector.class")
+        && !shortened(included).ends_with(shortened(name))
     {
         return Err(Refusal::bad_request(format!(
             "Included connector type {included} does not match request type {name}"
         )));
     }
-    Ok(herder.validate(&config.values, &config.nulls, true).await?.to_json())
+    let validation = herder.validate(&config.values, &config.nulls, Probe::ExternalSystem).await?;
+    Ok(validation.to_json())
 }
 
+/// A class may be named without the suffix `Connector`.
 fn shortened(class: &str) -> &str {
     class.strip_suffix("Connector").filter(|rest| !rest.is_empty()).unwrap_or(class)
 }
@@ -53,11 +57,14 @@ fn shortened(class: &str) -> &str {
 fn has_type(class: &Class, kind: &str) -> bool {
     match class.factory {
         Factory::Connector(functions) => {
-            kind == if matches!(functions.direction, Direction::Sink { .. }) { "sink" } else { "source" }
+            let is_sink = matches!(functions.direction, Direction::Sink { .. });
+            let class_type = if is_sink { "sink" } else { "source" };
+            kind == class_type
         }
-        Factory::Converter { roles, .. } => roles
-            .iter()
-            .any(|role| kind == if matches!(role, Role::Header) { "header_converter" } else { "converter" }),
+        Factory::Converter { roles, .. } => roles.iter().any(|role| {
+            let role_type = if matches!(role, Role::Header) { "header_converter" } else { "converter" };
+            kind == role_type
+        }),
         Factory::Transform(_) => kind == "transformation",
         Factory::Predicate(_) => kind == "predicate",
     }

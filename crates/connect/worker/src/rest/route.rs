@@ -6,6 +6,8 @@ use klamm_http::{Method, Status};
 
 use crate::refusal::Refusal;
 
+/// A resource and a method. The text in a variant is the name of the connector, the class or the logger in
+/// the path.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Route {
     Root,
@@ -13,13 +15,12 @@ pub enum Route {
     Metrics,
     List,
     Create,
-    /// With the name of the connector.
     Connector(String, Action),
-    /// A signed request of another worker, with the name of the connector.
+    /// The signed request with which another worker stores tasks.
     PutTasks(String),
+    /// The signed request with which another worker has producers fenced.
     Fence(String),
     Plugins,
-    /// With the name of the class.
     Definitions(String),
     Validate(String),
     Loggers,
@@ -62,19 +63,22 @@ impl Route {
             path.trim_end_matches('/').split('/').skip(1).map(decode).collect();
         let segments = segments.ok_or_else(|| Refusal::http(Status::BadRequest))?;
         let segments: Vec<&str> = segments.iter().map(String::as_str).collect();
-        find(if method == Head { Get } else { method }, &segments).ok_or_else(|| {
-            let exists = [Get, Post, Put].into_iter().any(|other| find(other, &segments).is_some());
-            Refusal::http(if exists { Status::MethodNotAllowed } else { Status::NotFound })
-        })
+        let method = if method == Head { Get } else { method };
+        if let Some(route) = find(method, &segments) {
+            return Ok(route);
+        }
+        // Each resource has at least one of these methods.
+        let exists = [Get, Post, Put].into_iter().any(|other| find(other, &segments).is_some());
+        Err(Refusal::http(if exists { Status::MethodNotAllowed } else { Status::NotFound }))
     }
 
     pub fn is_admin(&self) -> bool {
         matches!(self, Route::Loggers | Route::Logger(_) | Route::SetLogger(_))
     }
 
-    /// Whether it needs no login.
-    pub fn is_open(&self) -> bool {
-        matches!(self, Route::Health | Route::PutTasks(_) | Route::Fence(_))
+    /// Health checks need no login, and the requests of other workers are signed instead.
+    pub fn needs_login(&self) -> bool {
+        !matches!(self, Route::Health | Route::PutTasks(_) | Route::Fence(_))
     }
 }
 
@@ -85,6 +89,7 @@ fn find(method: Method, segments: &[&str]) -> Option<Route> {
         (Get, ["metrics"]) => Route::Metrics,
         (Get, ["connectors"]) => Route::List,
         (Post, ["connectors"]) => Route::Create,
+        // The name of a connector or a class must not be empty.
         (_, [_, "", ..]) => return None,
         (Post, ["connectors", name, "tasks"]) => Route::PutTasks((*name).to_owned()),
         (Put, ["connectors", name, "fence"]) => Route::Fence((*name).to_owned()),

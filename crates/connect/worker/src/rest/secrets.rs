@@ -1,5 +1,5 @@
-//! Masks the secrets in configurations for users who may only read. Others get them, because tools read a configuration, change
-//! it and write it back.
+//! Masks the secrets in configurations for users who may only read. Others get them, because tools read a
+//! configuration, change it and write it back.
 
 use klamm_connect_api::settings::Kind;
 use klamm_connect_api::{Plugins, Properties, Setting};
@@ -27,15 +27,20 @@ const VALUES: [&str; 5] = ["password=", "secret=", "token=", "key=", "signature=
 /// Masks values of `config`, which is that of the connector or of one of its tasks.
 pub fn mask(plugins: &Plugins, connector: &Properties, mut config: Properties) -> Properties {
     for (name, value) in &mut config {
-        let lower_name = name.to_ascii_lowercase().replace(['_', '-'], ".");
-        let lower_value = value.to_ascii_lowercase();
-        let is_secret = NAMES.iter().any(|part| lower_name.contains(part))
-            || VALUES.iter().any(|part| lower_value.contains(part));
-        if !value.is_empty() && (is_secret || has_login(value) || is_password(plugins, connector, name)) {
+        if !value.is_empty() && (looks_secret(name, value) || is_password(plugins, connector, name)) {
             MASK.clone_into(value);
         }
     }
     config
+}
+
+/// Guesses from the text alone whether a setting has a secret.
+fn looks_secret(name: &str, value: &str) -> bool {
+    let lower_name = name.to_ascii_lowercase().replace(['_', '-'], ".");
+    let lower_value = value.to_ascii_lowercase();
+    NAMES.iter().any(|part| lower_name.contains(part))
+        || VALUES.iter().any(|part| lower_value.contains(part))
+        || has_login(value)
 }
 
 /// Whether a value has a URL with a user.
@@ -43,18 +48,33 @@ fn has_login(value: &str) -> bool {
     value.split("://").skip(1).any(|rest| rest.contains('@'))
 }
 
-/// Whether the table of the connector, or that of one of its converters, transforms or predicates, says so.
+/// Whether a setting is a password in the table of the connector, or of one of its converters, transforms or
+/// predicates.
 fn is_password(plugins: &Plugins, connector: &Properties, name: &str) -> bool {
-    connector.iter().any(|(key, class)| {
-        let own_name = match key.strip_suffix("type") {
-            _ if key == "connector.class" => Some(name),
-            Some(prefix) => name.strip_prefix(prefix),
-            None => name.strip_prefix(key.as_str()).and_then(|rest| rest.strip_prefix('.')),
-        };
-        let row = own_name
-            .and_then(|own_name| Setting::find(find_class(plugins, class.trim())?.settings, own_name));
-        row.is_some_and(|row| row.kind == Kind::Password)
+    // Each value of the configuration is tried as the name of a class.
+    connector.iter().any(|(class_key, class_name)| {
+        let Some(short_name) = name_in_plugin(class_key, name) else { return false };
+        let Some(class) = find_class(plugins, class_name.trim()) else { return false };
+        Setting::find(class.settings, short_name).is_some_and(|row| row.kind == Kind::Password)
     })
+}
+
+/// The name that a setting has in the table of the plug-in whose class is the value of `class_key`. `None` if
+/// the setting is not for that plug-in.
+///
+/// | `class_key` | The setting `pin` of the plug-in is named |
+/// |---|---|
+/// | `connector.class` | `pin` |
+/// | `transforms.t.type` | `transforms.t.pin` |
+/// | `key.converter` | `key.converter.pin` |
+fn name_in_plugin<'a>(class_key: &str, name: &'a str) -> Option<&'a str> {
+    if class_key == "connector.class" {
+        return Some(name);
+    }
+    match class_key.strip_suffix("type") {
+        Some(prefix) => name.strip_prefix(prefix),
+        None => name.strip_prefix(class_key)?.strip_prefix('.'),
+    }
 }
 
 #[cfg(test)]

@@ -1,4 +1,5 @@
-//! The resources about the worker itself: its version, health, metrics and loggers (Kafka: `RootResource`, `LoggingResource`).
+//! The resources about the worker itself: its version, health, metrics and loggers (Kafka: `RootResource`,
+//! `LoggingResource`).
 
 use std::time::Duration;
 
@@ -28,7 +29,8 @@ pub fn root(cluster_id: Option<&str>) -> Value {
 /// What `/health` says about the brokers.
 pub struct BrokerCheck {
     pub brokers: Brokers,
-    /// `/health` needs no login, and the cause can have addresses and the name of the worker's user.
+    /// False if the API has logins: `/health` needs none, and the cause of an outage can reveal addresses and
+    /// the name of the worker's user.
     pub shows_cause: bool,
 }
 
@@ -58,34 +60,30 @@ pub async fn health(herder: &Herder, check: &BrokerCheck) -> Response {
 
 pub fn metrics(herder: &Herder) -> Response {
     let mut text = herder.worker.metrics();
-    let rebalances = herder.membership.borrow().rebalances;
-    let generation = herder.membership.borrow().generation;
-    let rows = [
-        (
-            "completed_rebalances_total",
-            "counter",
-            "Number of assignments that this worker has received.",
-            rebalances as i64,
-        ),
-        ("epoch", "gauge", "The generation of the group.", generation.into()),
-        (
-            "rebalancing",
-            "gauge",
-            "1 while this worker waits for an assignment.",
-            (!herder.is_stable()).into(),
-        ),
-        (
-            "is_leader",
-            "gauge",
-            "1 if this worker leads its group.",
-            (herder.leader() == Leader::Local).into(),
-        ),
-    ];
-    for (name, kind, help, value) in rows.into_iter().filter(|_| !herder.is_standalone()) {
-        let name = format!("kafka_connect_worker_rebalance_{name}");
-        text += &format!("# HELP {name} {help}\n# TYPE {name} {kind}\n{name} {value}\n");
+    if !herder.is_standalone() {
+        append_group_metrics(&mut text, herder);
     }
     Response::new(Status::Ok, "text/plain; version=0.0.4; charset=utf-8", text)
+}
+
+fn append_group_metrics(text: &mut String, herder: &Herder) {
+    let mut append = |name: &str, kind: &str, help: &str, value: i64| {
+        let name = format!("kafka_connect_worker_rebalance_{name}");
+        text.push_str(&format!("# HELP {name} {help}\n# TYPE {name} {kind}\n{name} {value}\n"));
+    };
+    let rebalances = herder.membership.borrow().rebalances as i64;
+    let generation = i64::from(herder.membership.borrow().generation);
+    let is_rebalancing = i64::from(!herder.is_stable());
+    let is_leader = i64::from(herder.leader() == Leader::Local);
+    append(
+        "completed_rebalances_total",
+        "counter",
+        "Number of assignments that this worker has received.",
+        rebalances,
+    );
+    append("epoch", "gauge", "The generation of the group.", generation);
+    append("rebalancing", "gauge", "1 while this worker waits for an assignment.", is_rebalancing);
+    append("is_leader", "gauge", "1 if this worker leads its group.", is_leader);
 }
 
 pub fn loggers(herder: &Herder) -> Value {
@@ -93,12 +91,10 @@ pub fn loggers(herder: &Herder) -> Value {
 }
 
 pub fn logger(herder: &Herder, name: &str) -> Result<Value, Refusal> {
-    herder
-        .log_levels
-        .get(name)
-        .as_ref()
-        .map(level_json)
-        .ok_or_else(|| Refusal::not_found(format!("Logger {name} not found.")))
+    match herder.log_levels.get(name) {
+        Some(logger) => Ok(level_json(&logger)),
+        None => Err(Refusal::not_found(format!("Logger {name} not found."))),
+    }
 }
 
 pub async fn set_logger(herder: &Herder, request: &Request, name: &str) -> Result<Response, Refusal> {
@@ -109,8 +105,11 @@ pub async fn set_logger(herder: &Herder, request: &Request, name: &str) -> Resul
     if !LEVELS.contains(&level.as_str()) {
         return Err(Refusal::not_found(format!("invalid log level '{given}'.")));
     }
-    if !request.head.parameter("scope").is_some_and(|scope| scope.eq_ignore_ascii_case("cluster")) {
-        return Ok(respond(Status::Ok, &json!(herder.log_levels.set(name, &level))));
+    let is_for_cluster =
+        request.head.parameter("scope").is_some_and(|scope| scope.eq_ignore_ascii_case("cluster"));
+    if !is_for_cluster {
+        let changed_loggers = herder.log_levels.set(name, &level);
+        return Ok(respond(Status::Ok, &json!(changed_loggers)));
     }
     herder.configs.write(vec![ConfigRecord::LoggerLevel(name.to_owned(), level)]).await?;
     Ok(empty(Status::NoContent))

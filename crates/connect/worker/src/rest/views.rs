@@ -21,7 +21,7 @@ pub fn empty(status: Status) -> Response {
     Response::new(status, "application/json", "")
 }
 
-/// What one user sees.
+/// Shows connectors to one user. If the user may only read, their secrets are masked.
 #[derive(Clone, Copy)]
 pub struct Views<'a> {
     pub herder: &'a Herder,
@@ -39,10 +39,9 @@ impl Views<'_> {
         let connector = configs.connectors.get(name).ok_or_else(|| Refusal::no_connector(name))?;
         let tasks: Vec<Value> =
             (0..connector.tasks.len()).map(|task| json!({"connector": name, "task": task})).collect();
-        let config = &connector.config;
-        Ok(
-            json!({"name": name, "config": self.visible(config, config), "tasks": tasks, "type": self.type_of(config)}),
-        )
+        let config = self.visible(&connector.config, &connector.config);
+        let kind = self.type_of(&connector.config);
+        Ok(json!({"name": name, "config": config, "tasks": tasks, "type": kind}))
     }
 
     pub fn tasks(self, name: &str) -> Result<Value, Refusal> {
@@ -55,40 +54,47 @@ impl Views<'_> {
         Ok(connector.tasks.iter().enumerate().map(task).collect())
     }
 
-    /// With `restart`, the jobs that it applies to are shown as RESTARTING. `None` if the connector has no status.
+    /// With `restart`, the jobs that it applies to are shown as RESTARTING. `None` if the connector has no
+    /// status.
     pub fn status(self, name: &str, restart: Option<Restart>) -> Option<Value> {
         let configs = self.herder.configs.state();
         let statuses = self.herder.statuses.state();
-        let (config, _) = (&configs.connectors.get(name)?.config, statuses.jobs.get(&Job::connector(name))?);
+        let config = &configs.connectors.get(name)?.config;
+        if !statuses.jobs.contains_key(&Job::connector(name)) {
+            return None;
+        }
         let existing = statuses.of_connector(name).filter(|(job, _)| configs.version_of(job).is_some());
         let mut shown = existing.map(|(job, status)| {
             let restarts =
                 restart.is_some_and(|restart| restart.applies_to(job, status.state == State::Failed));
-            job_status(job, if restarts { State::Restarting } else { status.state }, status)
+            let state = if restarts { State::Restarting } else { status.state };
+            job_status(job, state, status)
         });
+        // The connector's own status comes before those of its tasks.
         let connector = shown.next()?;
-        Some(
-            json!({"name": name, "connector": connector, "tasks": shown.collect::<Value>(), "type": self.type_of(config)}),
-        )
+        let tasks: Value = shown.collect();
+        Some(json!({"name": name, "connector": connector, "tasks": tasks, "type": self.type_of(config)}))
     }
 
     pub fn task_status(self, job: &Job) -> Option<Value> {
         let exists = self.herder.configs.state().version_of(job).is_some();
-        self.herder
-            .statuses
-            .state()
-            .jobs
-            .get(job)
-            .filter(|_| exists)
-            .map(|status| job_status(job, status.state, status))
+        if !exists {
+            return None;
+        }
+        let statuses = self.herder.statuses.state();
+        let status = statuses.jobs.get(job)?;
+        Some(job_status(job, status.state, status))
     }
 
     pub fn topics(self, name: &str) -> Value {
-        let topics: Value =
-            self.herder.statuses.state().topics.get(name).into_iter().flatten().cloned().collect();
+        let topics: Vec<String> = match self.herder.statuses.state().topics.get(name) {
+            Some(topics) => topics.iter().cloned().collect(),
+            None => Vec::new(),
+        };
         json!({name: {"topics": topics}})
     }
 
+    /// `config` is the configuration of the connector itself, or of one of its tasks.
     fn visible(self, connector: &Properties, config: &Properties) -> Value {
         match self.rights {
             Rights::Full => json!(config),

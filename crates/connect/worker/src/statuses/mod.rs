@@ -6,5 +6,5 @@ mod record;
 mod state;
 mod store;
 
-pub use record::{Status, StatusRecord};
+pub use record::{Discovery, Status, StatusRecord};
 pub use store::StatusStore;

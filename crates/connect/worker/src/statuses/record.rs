@@ -17,15 +17,23 @@ pub struct Status {
     pub version: Option<String>,
 }
 
+/// How a worker has learnt that a connector uses a topic.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Discovery {
+    /// The task that has used the topic.
+    pub task: u32,
+    pub time_ms: i64,
+}
+
 /// `None` removes a status or a topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StatusRecord {
     Job(Job, Option<Status>),
-    /// A connector uses a topic: with the task that has found it, and when.
+    /// A connector uses a topic.
     Topic {
         connector: String,
         topic: String,
-        found: Option<(u32, i64)>,
+        found: Option<Discovery>,
     },
 }
 
@@ -40,6 +48,7 @@ impl StatusRecord {
         }
     }
 
+    /// `None` is a tombstone.
     pub fn value(&self) -> Option<String> {
         let value = match self {
             StatusRecord::Job(_, status) => {
@@ -50,7 +59,7 @@ impl StatusRecord {
                 })
             }
             StatusRecord::Topic { connector, topic, found } => {
-                let (task, time_ms) = (*found)?;
+                let Discovery { task, time_ms } = found.as_ref()?;
                 json!({"topic": {"name": topic, "connector": connector, "task": task, "discoverTimestamp": time_ms}})
             }
         };
@@ -59,7 +68,10 @@ impl StatusRecord {
 
     /// `None` for a record that workers ignore: its key is unknown or its value malformed.
     pub fn decode(key: &str, value: Option<&[u8]>) -> Option<StatusRecord> {
-        let value: Value = value.map_or(Some(Value::Null), |bytes| serde_json::from_slice(bytes).ok())?;
+        let value: Value = match value {
+            Some(bytes) => serde_json::from_slice(bytes).ok()?,
+            None => Value::Null,
+        };
         if let Some(names) = key.strip_prefix("status-topic-") {
             let (topic, connector) = names.split_once(":connector-")?;
             let found = if value.is_null() { None } else { Some(discovery(&value["topic"])?) };
@@ -73,12 +85,15 @@ impl StatusRecord {
             Some(name) => Job::connector(name),
             None => Job::parse_task(key.strip_prefix("status-task-")?)?,
         };
-        Some(StatusRecord::Job(job, if value.is_null() { None } else { Some(status(&value)?) }))
+        let reported = if value.is_null() { None } else { Some(status(&value)?) };
+        Some(StatusRecord::Job(job, reported))
     }
 }
 
-fn discovery(topic: &Value) -> Option<(u32, i64)> {
-    Some((topic["task"].as_u64()?.try_into().ok()?, topic["discoverTimestamp"].as_i64()?))
+fn discovery(topic: &Value) -> Option<Discovery> {
+    let task = u32::try_from(topic["task"].as_u64()?).ok()?;
+    let time_ms = topic["discoverTimestamp"].as_i64()?;
+    Some(Discovery { task, time_ms })
 }
 
 fn status(value: &Value) -> Option<Status> {

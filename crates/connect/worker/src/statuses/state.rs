@@ -24,30 +24,37 @@ pub struct StatusState {
 impl StatusState {
     pub fn replay(&mut self, record: StatusRecord) {
         match record {
-            StatusRecord::Job(job, None) => drop(self.jobs.remove(&job)),
-            StatusRecord::Job(job, Some(status)) if self.is_late(&job, &status) => {}
-            StatusRecord::Job(job, Some(status)) => drop(self.jobs.insert(job, status)),
-            StatusRecord::Topic { connector, topic, found: Some(_) } => {
-                _ = self.topics.entry(connector).or_default().insert(topic)
+            StatusRecord::Job(job, None) => {
+                self.jobs.remove(&job);
             }
-            StatusRecord::Topic { connector, topic, found: None } => {
-                if self
-                    .topics
-                    .get_mut(&connector)
-                    .is_some_and(|topics| topics.remove(&topic) && topics.is_empty())
-                {
-                    self.topics.remove(&connector);
+            StatusRecord::Job(job, Some(status)) => {
+                if !self.is_late(&job, &status) {
+                    self.jobs.insert(job, status);
                 }
             }
+            StatusRecord::Topic { connector, topic, found: Some(_) } => {
+                self.topics.entry(connector).or_default().insert(topic);
+            }
+            StatusRecord::Topic { connector, topic, found: None } => self.remove_topic(&connector, &topic),
+        }
+    }
+
+    fn remove_topic(&mut self, connector: &str, topic: &str) {
+        let Some(topics) = self.topics.get_mut(connector) else { return };
+        let was_used = topics.remove(topic);
+        if was_used && topics.is_empty() {
+            self.topics.remove(connector);
         }
     }
 
     /// Whether a worker that no longer has the job may write this status.
     pub fn may_write(&self, job: &Job, status: &Status) -> bool {
-        let is_newer =
-            |stored: &Status| stored.worker_id != status.worker_id && stored.generation > status.generation;
-        !matches!(status.state, State::Unassigned | State::Failed)
-            || !self.jobs.get(job).is_some_and(is_newer)
+        if !matches!(status.state, State::Unassigned | State::Failed) {
+            return true;
+        }
+        let Some(stored) = self.jobs.get(job) else { return true };
+        let is_from_successor = stored.worker_id != status.worker_id && stored.generation > status.generation;
+        !is_from_successor
     }
 
     /// The statuses of a connector and its tasks, in this order.
@@ -57,29 +64,30 @@ impl StatusState {
 
     /// The records that remove the topics of a connector.
     pub fn forget_topics(&self, connector: &str) -> Vec<StatusRecord> {
-        let forget = |topic: &String| StatusRecord::Topic {
+        let Some(topics) = self.topics.get(connector) else { return Vec::new() };
+        let tombstone = |topic: &String| StatusRecord::Topic {
             connector: connector.to_owned(),
             topic: topic.clone(),
             found: None,
         };
-        self.topics.get(connector).into_iter().flatten().map(forget).collect()
+        topics.iter().map(tombstone).collect()
     }
 
+    /// Whether a former owner reports a task as UNASSIGNED after the next owner has reported it as RUNNING.
     fn is_late(&self, job: &Job, status: &Status) -> bool {
-        let runs_elsewhere = |stored: &Status| {
-            stored.state == State::Running
-                && stored.worker_id != status.worker_id
-                && stored.generation >= status.generation
-        };
-        job.task.is_some()
-            && status.state == State::Unassigned
-            && self.jobs.get(job).is_some_and(runs_elsewhere)
+        if job.task.is_none() || status.state != State::Unassigned {
+            return false;
+        }
+        let Some(stored) = self.jobs.get(job) else { return false };
+        let runs_elsewhere = stored.state == State::Running && stored.worker_id != status.worker_id;
+        runs_elsewhere && stored.generation >= status.generation
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::statuses::record::Discovery;
 
     fn status(state: State, worker_id: &str, generation: i32) -> Status {
         Status { state, trace: None, worker_id: worker_id.to_owned(), generation, version: None }
@@ -103,8 +111,8 @@ mod tests {
     fn the_topics_of_a_connector_can_be_forgotten() {
         let mut statuses = StatusState::default();
         for (connector, topic) in [("a", "t"), ("a", "u"), ("a:connector-b", "t")] {
-            let record =
-                StatusRecord::Topic { connector: connector.into(), topic: topic.into(), found: Some((0, 1)) };
+            let found = Some(Discovery { task: 0, time_ms: 1 });
+            let record = StatusRecord::Topic { connector: connector.into(), topic: topic.into(), found };
             statuses.replay(
                 StatusRecord::decode(&record.key(), record.value().as_deref().map(str::as_bytes)).unwrap(),
             );

@@ -20,18 +20,20 @@ use crate::job::Jobs;
 
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
-/// What records have changed since the last look.
+/// What the records since the last [`StatusStore::take_updates`] have concerned.
 #[derive(Default)]
-pub struct News {
+pub struct Updates {
+    /// The jobs whose status was written or removed.
     pub jobs: Jobs,
-    /// The connectors that have lost a topic.
-    pub resets: SortedSet<String>,
+    /// The connectors for which a used topic was removed.
+    pub topic_resets: SortedSet<String>,
 }
 
+/// What the store shares with the follower of the topic, which applies each record to it.
 #[derive(Default)]
 struct Replayed {
     state: Mutex<StatusState>,
-    news: Mutex<News>,
+    updates: Mutex<Updates>,
     changes: Changes,
 }
 
@@ -39,9 +41,11 @@ impl Replayed {
     fn replay(&self, record: StatusRecord) {
         self.state.lock().replay(record.clone());
         match record {
-            StatusRecord::Job(job, _) => _ = self.news.lock().jobs.insert(job),
+            StatusRecord::Job(job, _) => {
+                self.updates.lock().jobs.insert(job);
+            }
             StatusRecord::Topic { connector, found: None, .. } => {
-                _ = self.news.lock().resets.insert(connector)
+                self.updates.lock().topic_resets.insert(connector);
             }
             StatusRecord::Topic { .. } => {}
         }
@@ -52,11 +56,13 @@ impl Replayed {
 #[derive(Default)]
 pub struct StatusStore {
     replayed: Arc<Replayed>,
+    /// `None` in standalone mode.
     topic: Option<Follower>,
-    /// The last value of each key, so that an outage needs bounded memory and old values are not written after new ones.
+    /// The records that wait to be written. Only the last value of each key is kept, so that an outage needs
+    /// bounded memory, and old values are not written after new ones.
     unsent: RefCell<SortedMap<Bytes, Option<Bytes>>>,
     is_sending: Cell<bool>,
-    /// Concerns only `unsent` and `is_sending`.
+    /// Notified when `unsent` or `is_sending` changes. The other parts of the worker need not wake for that.
     progress: Changes,
 }
 
@@ -81,7 +87,8 @@ impl StatusStore {
                 replayed.replay(record);
             }
         });
-        store.topic = Some(Follower::start(config, InternalTopic::Statuses, true, on_record).await?);
+        let may_create = true;
+        store.topic = Some(Follower::start(config, InternalTopic::Statuses, may_create, on_record).await?);
         Ok(store)
     }
 
@@ -89,14 +96,15 @@ impl StatusStore {
         self.replayed.state.lock()
     }
 
-    pub fn take_news(&self) -> News {
-        std::mem::take(&mut self.replayed.news.lock())
+    pub fn take_updates(&self) -> Updates {
+        std::mem::take(&mut self.replayed.updates.lock())
     }
 
-    /// Queues a record.
+    /// Queues a record for [`StatusStore::send`]. In standalone mode, applies it at once.
     pub fn put(&self, record: StatusRecord) {
         if self.topic.is_none() {
-            return self.replayed.replay(record);
+            self.replayed.replay(record);
+            return;
         }
         self.unsent.borrow_mut().insert(record.key().into(), record.value().map(Bytes::from));
         self.progress.notify();
@@ -118,11 +126,10 @@ impl StatusStore {
             match topic.write(records.clone().into_iter().collect()).await {
                 Ok(()) => fault_log.end(),
                 Err(failure) => {
-                    fault_log.report(
-                        format!("cannot write statuses: {failure}"),
-                        failure.kind != FailureKind::Transient,
-                    );
+                    let is_permanent = failure.kind != FailureKind::Transient;
+                    fault_log.report(format!("cannot write statuses: {failure}"), is_permanent);
                     sleep(RETRY_PAUSE).await;
+                    // Values that were queued meanwhile replace the older ones that have failed.
                     records.extend(self.unsent.take());
                     self.unsent.replace(records);
                 }

@@ -63,10 +63,10 @@ fn a_member_joins_when_it_has_read_jobs_that_the_leader_has_not_seen() {
 #[test]
 fn jobs_are_lost_a_session_timeout_after_the_last_answered_heartbeat_was_sent() {
     let mut member = member_with(&["a"]);
-    assert!(member.heartbeat(("m", 1), ErrorCode::None, at(30)));
+    assert!(member.heartbeat("m", 1, ErrorCode::None, at(30)));
     member.join("u", 2);
-    assert!(member.heartbeat(("m", 1), ErrorCode::RebalanceInProgress, at(60)));
-    assert!(member.heartbeat(("m", 1), ErrorCode::IllegalGeneration, at(90)));
+    assert!(member.heartbeat("m", 1, ErrorCode::RebalanceInProgress, at(60)));
+    assert!(member.heartbeat("m", 1, ErrorCode::IllegalGeneration, at(90)));
     assert_eq!((member.expire(at(159)), member.leader()), (false, Leader::Local));
     assert_eq!((member.expire(at(160)), member.leader()), (true, Leader::Unknown));
 
@@ -79,10 +79,10 @@ fn jobs_are_lost_a_session_timeout_after_the_last_answered_heartbeat_was_sent() 
 #[test]
 fn responses_about_an_earlier_generation_are_ignored() {
     let (mut member, configs) = (member_with(&["a"]), configs(&["a", "b"]));
-    assert!(member.heartbeat(("m", 0), ErrorCode::RebalanceInProgress, at(0)));
-    assert!(member.heartbeat(("old", 1), ErrorCode::UnknownMemberId, at(0)));
+    assert!(member.heartbeat("m", 0, ErrorCode::RebalanceInProgress, at(0)));
+    assert!(member.heartbeat("old", 1, ErrorCode::UnknownMemberId, at(0)));
     assert!(member.is_stable(&configs, at(0)));
-    assert!(!member.heartbeat(("m", 1), ErrorCode::UnknownMemberId, at(0)));
+    assert!(!member.heartbeat("m", 1, ErrorCode::UnknownMemberId, at(0)));
     assert_eq!(member.join("u", 2).current, None);
 }
 

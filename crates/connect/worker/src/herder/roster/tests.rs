@@ -48,7 +48,7 @@ impl Script {
     }
 
     fn stopped(&mut self, job: Job) -> Vec<Action> {
-        assert!(!self.roster.is_quiet(&self.configs, self.assignment.as_ref()));
+        assert!(!self.roster.has_nothing_to_stop(&self.configs, self.assignment.as_ref()));
         assert!(self.roster.remove(&job).unwrap().is_stopping);
         self.step()
     }
