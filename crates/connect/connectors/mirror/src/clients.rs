@@ -1,7 +1,8 @@
 //! The clients of both clusters, from a connector's settings (Kafka: `MirrorConnectorConfig`).
 //!
-//! The consumer of the source cluster takes the address, TLS and SASL from `source.cluster.*`, then `consumer.*`, then
-//! `source.consumer.*`; the last value counts. The other clients are configured in the same way.
+//! The consumer of the source cluster takes the address, TLS and SASL from `source.cluster.*`, then
+//! `consumer.*`, then `source.consumer.*`; the last value counts. The other clients are configured in the
+//! same way.
 
 use klamm_base::SortedMap;
 use klamm_client_core::consumer::{OffsetReset, OffsetSpec};
@@ -21,7 +22,7 @@ pub enum Side {
 
 impl Side {
     /// The cluster that has the offset syncs.
-    pub fn of_syncs(settings: &Settings) -> Side {
+    pub fn with_syncs_topic(settings: &Settings) -> Side {
         if settings.is(&SYNCS_LOCATION, "source") { Side::Source } else { Side::Target }
     }
 
@@ -34,7 +35,11 @@ impl Side {
 
     /// The name of the topic of offset syncs, if it is in this cluster.
     pub fn syncs_topic(self, policy: &Policy) -> String {
-        policy.syncs_topic(if self == Side::Source { &policy.target } else { &policy.source })
+        let other_alias = match self {
+            Side::Source => &policy.target,
+            Side::Target => &policy.source,
+        };
+        policy.syncs_topic(other_alias)
     }
 }
 
@@ -57,13 +62,20 @@ impl ClientKind {
 }
 
 /// Whether all clients of a cluster share the property.
-pub fn is_of_cluster(name: &str) -> bool {
-    name == "bootstrap.servers" || is_of_security(name)
+pub fn is_cluster_property(name: &str) -> bool {
+    name == "bootstrap.servers" || is_security_property(name)
 }
 
 /// Whether the property is about TLS or SASL.
-pub fn is_of_security(name: &str) -> bool {
+pub fn is_security_property(name: &str) -> bool {
     name == "security.protocol" || name.starts_with("ssl.") || name.starts_with("sasl.")
+}
+
+/// The setting of the connector from which a property of a client comes.
+struct Given<'a> {
+    /// The whole name, with its prefix. Messages use it, because it is what the user has written.
+    setting: &'a str,
+    value: &'a str,
 }
 
 /// The properties of one client. They may contain secrets.
@@ -71,22 +83,23 @@ pub struct ClientConfig<'a> {
     settings: &'a Settings,
     side: Side,
     kind: ClientKind,
-    /// The name of the connector's setting and its value, by the name of the client's property.
-    given: SortedMap<&'a str, (&'a str, &'a str)>,
+    /// The keys are the names of the client's properties.
+    given: SortedMap<&'a str, Given<'a>>,
 }
 
 impl<'a> ClientConfig<'a> {
     pub fn new(settings: &'a Settings, side: Side, kind: ClientKind) -> ClientConfig<'a> {
         let cluster = side.name();
         let client = kind.name();
-        let prefixes = [format!("{cluster}.cluster."), format!("{client}."), format!("{cluster}.{client}.")];
+        let cluster_prefix = format!("{cluster}.cluster.");
         let mut given = SortedMap::new();
-        for (level, prefix) in prefixes.iter().enumerate() {
+        // The values of a later prefix replace those of an earlier one.
+        for prefix in [cluster_prefix.clone(), format!("{client}."), format!("{cluster}.{client}.")] {
+            let is_for_all_clients = prefix == cluster_prefix;
             for (setting, value) in settings.properties() {
-                if let Some(name) = setting.strip_prefix(prefix.as_str())
-                    && (level > 0 || is_of_cluster(name))
-                {
-                    given.insert(name, (setting.as_str(), value.as_str()));
+                let Some(name) = setting.strip_prefix(prefix.as_str()) else { continue };
+                if !is_for_all_clients || is_cluster_property(name) {
+                    given.insert(name, Given { setting: setting.as_str(), value: value.as_str() });
                 }
             }
         }
@@ -95,14 +108,15 @@ impl<'a> ClientConfig<'a> {
 
     /// The value that the user has given.
     pub fn get(&self, name: &str) -> Option<&'a str> {
-        self.given.get(name).map(|(_, value)| value.trim())
+        self.given.get(name).map(|given| given.value.trim())
     }
 
     /// The properties as Java's client gets them. `role` is the last part of `client.id`.
     pub fn properties(&self, role: &str) -> Properties {
         let mut properties = Properties::new();
-        properties
-            .extend(self.given.iter().map(|(name, (_, value))| ((*name).to_owned(), (*value).to_owned())));
+        for (name, given) in &self.given {
+            properties.insert((*name).to_owned(), given.value.to_owned());
+        }
         if self.kind == ClientKind::Consumer {
             properties.insert("enable.auto.commit".to_owned(), "false".to_owned());
             properties.entry("auto.offset.reset".to_owned()).or_insert_with(|| "earliest".to_owned());
@@ -122,20 +136,22 @@ impl<'a> ClientConfig<'a> {
 
     /// Finds an invalid property, or one that names a Java class. It reads no files.
     pub fn check(&self) -> Option<Problem> {
-        if let Some((_, (setting, _))) =
-            self.given.iter().find(|(name, (_, value))| needs_java(name, value.trim()))
-        {
-            let message =
-                format!("{setting} is not supported, because Klamm loads no Java classes; remove it");
-            return Some(Problem { name: (*setting).to_owned(), message });
+        for (name, given) in &self.given {
+            if needs_java(name, given.value.trim()) {
+                let setting = given.setting;
+                let message =
+                    format!("{setting} is not supported, because Klamm loads no Java classes; remove it");
+                return Some(Problem { name: setting.to_owned(), message });
+            }
         }
         if self.get("bootstrap.servers").is_none() {
             let name = format!("{}.cluster.bootstrap.servers", self.side.name());
             let message = format!("Missing required configuration \"{name}\" which has no default value.");
             return Some(Problem { name, message });
         }
+        // The properties of TLS and SASL name files, so they are left to `probe`.
         let mut plain = self.properties("");
-        plain.retain(|name, _| !is_of_security(name));
+        plain.retain(|name, _| !is_security_property(name));
         let fault = match self.kind {
             ClientKind::Admin => properties::admin(&plain).err(),
             ClientKind::Consumer => properties::consumer(&plain).err(),
@@ -149,6 +165,7 @@ impl<'a> ClientConfig<'a> {
         self.secured("").err()
     }
 
+    /// Loads what TLS and SASL need. Also returns the remaining properties, with MirrorMaker's defaults.
     fn secured(&self, role: &str) -> Result<(Security, Properties), Problem> {
         if let Some(problem) = self.check() {
             return Err(problem);
@@ -156,22 +173,24 @@ impl<'a> ClientConfig<'a> {
         let mut properties = self.properties(role);
         let security =
             Security::take(&mut properties).map_err(|fault| self.problem(&fault, "security.protocol"))?;
-        // One poll is one transaction by default, and has a fixed cost in the worker.
-        let defaults = [("max.poll.records", "2000"), ("allow.auto.create.topics", "false")];
-        for (name, value) in defaults.into_iter().filter(|_| self.kind == ClientKind::Consumer) {
-            properties.entry(name.to_owned()).or_insert_with(|| value.to_owned());
+        if self.kind == ClientKind::Consumer {
+            // Polls are large, because each is one transaction by default, and has a fixed cost in the
+            // worker.
+            properties.entry("max.poll.records".to_owned()).or_insert_with(|| "2000".to_owned());
+            properties.entry("allow.auto.create.topics".to_owned()).or_insert_with(|| "false".to_owned());
         }
         let timeout_ms = self.settings.number(&ADMIN_TIMEOUT).clamp(0, i32::MAX.into());
         properties.entry("default.api.timeout.ms".to_owned()).or_insert_with(|| timeout_ms.to_string());
         Ok((security, properties))
     }
 
-    /// Assigns a fault to the setting whose property it mentions, or else to that of `usual`.
+    /// Assigns a fault to the setting whose property it mentions, or else to that of the property `usual`.
+    /// The longest name counts, because one name can be a part of another.
     fn problem(&self, fault: &PropertiesFault, usual: &str) -> Problem {
         let text = fault.to_string();
         let mentioned = self.given.keys().filter(|name| text.contains(**name)).max_by_key(|name| name.len());
         let name = match self.given.get(mentioned.copied().unwrap_or(usual)) {
-            Some((setting, _)) => (*setting).to_owned(),
+            Some(given) => given.setting.to_owned(),
             None => format!("{}.cluster.{usual}", self.side.name()),
         };
         Problem { message: format!("{name}: {text}"), name }
@@ -182,6 +201,7 @@ impl<'a> ClientConfig<'a> {
     }
 }
 
+/// Whether a property names a Java class that is not Kafka's own.
 fn needs_java(name: &str, value: &str) -> bool {
     match name {
         // The providers of a client would also read files that the worker's do not allow.
@@ -196,10 +216,12 @@ pub fn problems(
     clients: &[(Side, ClientKind)],
     find: fn(&ClientConfig<'_>) -> Option<Problem>,
 ) -> Vec<Problem> {
-    let mut problems = Vec::new();
+    let mut problems: Vec<Problem> = Vec::new();
     for &(side, kind) in clients {
-        let problem = find(&ClientConfig::new(settings, side, kind));
-        problems.extend(problem.filter(|problem| !problems.contains(problem)));
+        let Some(problem) = find(&ClientConfig::new(settings, side, kind)) else { continue };
+        if !problems.contains(&problem) {
+            problems.push(problem);
+        }
     }
     problems
 }

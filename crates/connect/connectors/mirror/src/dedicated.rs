@@ -1,4 +1,5 @@
-//! The dedicated mode: the workers and connectors that an `mm2.properties` describes (Kafka: `MirrorMakerConfig`).
+//! The dedicated mode: the workers and connectors that an `mm2.properties` describes
+//! (Kafka: `MirrorMakerConfig`).
 //!
 //! | Property | Is for |
 //! |---|---|
@@ -10,7 +11,7 @@ use klamm_connect_api::settings::Kind;
 use klamm_connect_api::{Failure, Properties, Setting};
 use klamm_java::java_trim;
 
-use crate::clients::{is_of_cluster, is_of_security};
+use crate::clients::{is_cluster_property, is_security_property};
 use crate::settings::heartbeat::EMITS_HEARTBEATS;
 use crate::settings::source::DEFAULTS_FROM;
 use crate::settings::{ENABLED, SOURCE_ALIAS, SOURCE_TABLE, TARGET_ALIAS};
@@ -19,11 +20,13 @@ const CONNECTORS: [&str; 3] =
     ["MirrorSourceConnector", "MirrorHeartbeatConnector", "MirrorCheckpointConnector"];
 const CLIENTS: [&str; 3] = ["producer", "consumer", "admin"];
 
-/// The producer's default of 1 MiB would stop a task at a record that both topics accept. This is its `buffer.memory`.
+/// A property of the workers, and its default here. The producer's own default of 1 MiB would stop a task at
+/// a larger record that both topics accept. The value is the size of the producer's `buffer.memory`.
 pub(crate) const REQUEST_SIZE: (&str, &str) = ("producer.max.request.size", "33554432");
 
 /// Beginnings of the properties that workers and connectors both get.
 const SHARED_PREFIXES: [&str; 2] = ["config.providers", "replication.policy"];
+/// Beginnings of the properties that the workers of all flows get.
 const WORKER_PREFIXES: [&str; 8] = [
     "offset.storage",
     "config.storage",
@@ -36,7 +39,7 @@ const WORKER_PREFIXES: [&str; 8] = [
 ];
 
 /// The settings of every connector of Kafka Connect (Kafka: `ConnectorConfig`).
-const OF_ALL_CONNECTORS: [&str; 19] = [
+const COMMON_CONNECTOR_SETTINGS: [&str; 19] = [
     "name",
     "connector.class",
     "connector.plugin.version",
@@ -58,8 +61,8 @@ const OF_ALL_CONNECTORS: [&str; 19] = [
     "errors.log.include.messages",
 ];
 
-/// One direction between two clusters. It is run by a distributed worker on the target cluster. The properties may
-/// contain secrets, so the type has no `Debug`.
+/// One direction between two clusters. It is run by a distributed worker on the target cluster. The
+/// properties may contain secrets, so the type has no `Debug`.
 pub struct Flow {
     pub source: String,
     pub target: String,
@@ -69,8 +72,8 @@ pub struct Flow {
     pub connectors: Vec<(String, Properties)>,
 }
 
-/// Returns the flows whose target is among `clusters`, or all flows if that is empty. A flow that is not enabled exists
-/// for its heartbeats, unless these are disabled too.
+/// Returns the flows whose target is among `clusters`, or all flows if that is empty. A flow that is not
+/// enabled exists for its heartbeats, unless these are disabled too.
 ///
 /// # Errors
 /// The property `clusters` is missing, a property that selects flows has a placeholder, or there is no flow.
@@ -98,6 +101,7 @@ fn aliases(properties: &Properties) -> Result<Vec<&str>, Failure> {
     let list = literal(properties, "clusters")?.ok_or_else(|| {
         Failure::fatal("Missing required configuration \"clusters\" which has no default value.")
     })?;
+    // The order of the list is kept, without repetitions.
     let mut aliases = Vec::new();
     for alias in list.split(',').map(java_trim) {
         if !alias.is_empty() && !aliases.contains(&alias) {
@@ -107,7 +111,8 @@ fn aliases(properties: &Properties) -> Result<Vec<&str>, Failure> {
     Ok(aliases)
 }
 
-/// A property that is needed before any worker has providers.
+/// Reads a property that must have no placeholder, because it is needed before any worker has config
+/// providers.
 fn literal<'a>(properties: &'a Properties, name: &str) -> Result<Option<&'a str>, Failure> {
     match properties.get(name) {
         Some(value) if value.contains("${") => Err(Failure::fatal(format!(
@@ -117,11 +122,15 @@ fn literal<'a>(properties: &'a Properties, name: &str) -> Result<Option<&'a str>
     }
 }
 
+/// A flow needs a worker if it is enabled, or has heartbeats. It has them by default.
 fn has_worker(properties: &Properties, source: &str, target: &str) -> Result<bool, Failure> {
-    let of_flow = |setting: &Setting| literal(properties, &format!("{source}->{target}.{}", setting.name));
-    let heartbeats = of_flow(&EMITS_HEARTBEATS)?.or(literal(properties, EMITS_HEARTBEATS.name)?);
+    let flow_value = |setting: &Setting| literal(properties, &format!("{source}->{target}.{}", setting.name));
     let is_true = |value: &str| java_trim(value).eq_ignore_ascii_case("true");
-    Ok(of_flow(&ENABLED)?.is_some_and(is_true) || heartbeats.is_none_or(is_true))
+    let flow_heartbeats = flow_value(&EMITS_HEARTBEATS)?;
+    let global_heartbeats = literal(properties, EMITS_HEARTBEATS.name)?;
+    let has_heartbeats = flow_heartbeats.or(global_heartbeats).is_none_or(is_true);
+    let is_enabled = flow_value(&ENABLED)?.is_some_and(is_true);
+    Ok(is_enabled || has_heartbeats)
 }
 
 fn flow(properties: &Properties, source: &str, target: &str) -> Flow {
@@ -157,9 +166,10 @@ fn worker_properties(properties: &Properties, source: &str, target: &str) -> Pro
 
 fn connector_config(properties: &Properties, source: &str, target: &str, name: &str) -> Properties {
     let mut config =
-        selected(properties, &|name| is_of_connectors(name) || has_prefix(name, &SHARED_PREFIXES));
+        selected(properties, &|name| is_connector_setting(name) || has_prefix(name, &SHARED_PREFIXES));
     for (side, alias) in [("source", source), ("target", target)] {
         for (name, value) in cluster_properties(properties, alias) {
+            // `A.consumer.x` becomes `source.consumer.x`, and any other `A.x` becomes `source.cluster.x`.
             let infix = if has_prefix(&name, &CLIENTS) { "" } else { "cluster." };
             config.insert(format!("{side}.{infix}{name}"), value);
         }
@@ -176,8 +186,10 @@ fn connector_config(properties: &Properties, source: &str, target: &str, name: &
 /// The properties of a cluster. Those about its addresses, TLS and SASL are repeated for each kind of client.
 fn cluster_properties(properties: &Properties, alias: &str) -> Properties {
     let mut cluster = without_prefix(properties, &format!("{alias}."));
-    let own = selected(&cluster, &is_of_cluster);
-    for (name, value) in own.iter().chain(&selected(properties, &is_of_cluster)) {
+    let specific = selected(&cluster, &is_cluster_property);
+    let global = selected(properties, &is_cluster_property);
+    // The first value counts, so those of this cluster take precedence.
+    for (name, value) in specific.iter().chain(&global) {
         set_default(&mut cluster, name, value);
         for client in CLIENTS {
             set_default(&mut cluster, &format!("{client}.{name}"), value);
@@ -186,11 +198,14 @@ fn cluster_properties(properties: &Properties, alias: &str) -> Properties {
     cluster
 }
 
-/// The table of one connector also has the settings of the others.
-fn is_of_connectors(name: &str) -> bool {
+/// Whether the connectors get a property that has no prefix. One table is enough to decide that, because the
+/// table of each connector also has the settings of the others.
+fn is_connector_setting(name: &str) -> bool {
     // Java reads `use.defaults.from` only with the prefix of a flow.
     let defines = |row: &Setting| row.name == name && row.kind != Kind::Prefix && name != DEFAULTS_FROM.name;
-    is_of_security(name) || OF_ALL_CONNECTORS.contains(&name) || SOURCE_TABLE.iter().any(defines)
+    is_security_property(name)
+        || COMMON_CONNECTOR_SETTINGS.contains(&name)
+        || SOURCE_TABLE.iter().any(defines)
 }
 
 fn has_prefix(name: &str, prefixes: &[&str]) -> bool {
@@ -206,8 +221,11 @@ fn selected(properties: &Properties, is_selected: &dyn Fn(&str) -> bool) -> Prop
 fn without_prefix(properties: &Properties, prefix: &str) -> Properties {
     let mut found = Properties::new();
     for (name, value) in properties {
-        let rest = name.strip_prefix(prefix).filter(|rest| !rest.is_empty());
-        found.extend(rest.map(|rest| (rest.to_owned(), value.clone())));
+        if let Some(rest) = name.strip_prefix(prefix)
+            && !rest.is_empty()
+        {
+            found.insert(rest.to_owned(), value.clone());
+        }
     }
     found
 }

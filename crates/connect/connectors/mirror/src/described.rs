@@ -1,6 +1,8 @@
-//! The ids and leaders of topics at one moment. A topic that is created again has another id, and other records at its offsets.
+//! The ids and leaders of topics at one moment. A topic that is created again has another id, and other
+//! records at its offsets.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use klamm_base::{SortedMap, SortedSet, Uuid};
 use klamm_client_core::admin::topics::describe_topics;
@@ -8,39 +10,42 @@ use klamm_client_core::consumer::{IsolationLevel, OffsetSpec, list_offsets};
 use klamm_client_core::{ClientFault, Cluster, ErrorCode};
 use klamm_connect_api::TopicPartition;
 
-use crate::requests::is_error;
+use crate::requests::{RESPONSE_PARTITIONS_MAX, is_error};
 
-/// The topics that exist. The id is zero if the cluster has no ids, or the client may not see it.
+/// What a cluster has answered about some topics.
 #[derive(Debug, Default)]
-pub struct Described {
+pub struct DescribedTopics {
+    /// The topics that exist. An id is zero if the cluster has no ids, or the client may not see it.
     pub ids: SortedMap<String, Uuid>,
     /// The partitions that have a leader. A request for another one would be repeated until its deadline.
-    led: SortedSet<TopicPartition>,
+    with_leader: SortedSet<TopicPartition>,
 }
 
-impl Described {
-    /// Never uses cached metadata.
+impl DescribedTopics {
+    /// Asks the cluster. It never uses cached metadata, which could have the id of a deleted topic.
     ///
     /// # Errors
     /// The cluster has not answered.
-    pub async fn ask(cluster: &Cluster, topics: &SortedSet<String>) -> Result<Described, ClientFault> {
+    pub async fn describe(
+        cluster: &Cluster,
+        topics: &SortedSet<String>,
+    ) -> Result<DescribedTopics, ClientFault> {
         let names = Vec::from_iter(topics.iter().cloned());
-        let mut described = Described::default();
-        for (name, topic) in describe_topics(cluster, &names, 2000).await? {
+        let mut described = DescribedTopics::default();
+        for (name, topic) in describe_topics(cluster, &names, RESPONSE_PARTITIONS_MAX).await? {
             let id = match topic {
                 Ok(topic) => {
-                    let shared: std::sync::Arc<str> = name.as_str().into();
+                    let shared_name: Arc<str> = name.as_str().into();
                     for partition in topic.partitions.iter().filter(|partition| partition.leader.is_some()) {
-                        described.led.insert(TopicPartition::new(shared.clone(), partition.index));
+                        described
+                            .with_leader
+                            .insert(TopicPartition::new(shared_name.clone(), partition.index));
                     }
                     topic.id
                 }
                 Err(fault) if is_error(&fault, ErrorCode::TopicAuthorizationFailed) => Uuid::ZERO,
-                Err(fault)
-                    if fault.is_retriable() && !is_error(&fault, ErrorCode::UnknownTopicOrPartition) =>
-                {
-                    return Err(fault);
-                }
+                Err(fault) if is_error(&fault, ErrorCode::UnknownTopicOrPartition) => continue,
+                Err(fault) if fault.is_retriable() => return Err(fault),
                 Err(_) => continue,
             };
             described.ids.insert(name, id);
@@ -48,12 +53,14 @@ impl Described {
         Ok(described)
     }
 
-    /// Whether offsets that were noted with `id` apply to the topic. Those without an id do.
+    /// Whether offsets that were noted with this topic id still apply to the topic. An id of zero always
+    /// passes, since it says nothing.
     pub fn is_current(&self, topic: &str, id: Uuid) -> bool {
         id.is_zero() || self.ids.get(topic).is_some_and(|current| may_be_same(*current, id))
     }
 
-    /// Leaves out the partitions that have no leader or do not answer.
+    /// Asks for the offset of each partition at `spec`. Leaves out the partitions that have no leader or do
+    /// not answer.
     pub async fn offsets(
         &self,
         cluster: &Cluster,
@@ -64,12 +71,14 @@ impl Described {
         let mut wanted = BTreeMap::new();
         let mut offsets = SortedMap::new();
         for partition in partitions {
-            if self.led.contains(partition) {
+            if self.with_leader.contains(partition) {
                 wanted.insert(partition.clone(), spec);
             }
         }
         for (partition, found) in list_offsets(cluster, &wanted, isolation).await {
-            offsets.extend(found.ok().map(|found| (partition, found.offset)));
+            if let Ok(found) = found {
+                offsets.insert(partition, found.offset);
+            }
         }
         offsets
     }

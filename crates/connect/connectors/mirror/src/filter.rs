@@ -10,14 +10,20 @@ impl Patterns {
     /// An expression is invalid.
     pub fn new(settings: &Settings, setting: &Setting) -> Result<Patterns, Failure> {
         let list = settings.list(setting);
-        let pattern = (!list.is_empty()).then(|| Pattern::new(&list.join("|"))).transpose();
-        pattern.map(Patterns).map_err(|failure| failure.context(setting.name))
+        if list.is_empty() {
+            return Ok(Patterns(None));
+        }
+        let pattern = Pattern::new(&list.join("|")).map_err(|failure| failure.context(setting.name))?;
+        Ok(Patterns(Some(pattern)))
     }
 
     /// # Errors
     /// An expression needs too much backtracking.
     pub fn matches(&self, name: &str) -> Result<bool, Failure> {
-        self.0.as_ref().map_or(Ok(false), |pattern| pattern.matches(name))
+        match &self.0 {
+            Some(pattern) => pattern.matches(name),
+            None => Ok(false),
+        }
     }
 }
 

@@ -8,7 +8,8 @@
 //!
 //! Numbers are big-endian. A text is its length as an i16, and UTF-8.
 //!
-//! The 16 bytes of the copy's topic id may follow the value of a sync or a checkpoint. Java does not read them.
+//! The 16 bytes of the copy's topic id may follow the value of a sync or a checkpoint. Java does not read
+//! them.
 
 use klamm_base::Uuid;
 use klamm_connect_api::{Bytes, Failure, Record, Schema, SchemaAndValue, TopicPartition, Type};
@@ -65,8 +66,10 @@ impl OffsetSync {
     }
 
     pub fn decode(key: &[u8], value: &[u8]) -> Option<OffsetSync> {
+        let partition = Reader(key).partition()?;
         let mut value = Reader(value);
-        Some(OffsetSync { partition: Reader(key).partition()?, offsets: value.pair()?, copy_id: value.id() })
+        let offsets = value.pair()?;
+        Some(OffsetSync { partition, offsets, copy_id: value.id() })
     }
 }
 
@@ -114,7 +117,9 @@ pub fn heartbeat(source: &str, target: &str, timestamp_ms: i64) -> Result<Encode
     let mut key = Vec::new();
     append_text(&mut key, source)?;
     append_text(&mut key, target)?;
-    Ok(Encoded { key: key.into(), value: [&VERSION[..], &timestamp_ms.to_be_bytes()].concat().into() })
+    let mut value = VERSION.to_vec();
+    value.extend_from_slice(&timestamp_ms.to_be_bytes());
+    Ok(Encoded { key: key.into(), value: value.into() })
 }
 
 fn append_text(bytes: &mut Vec<u8>, text: &str) -> Result<(), Failure> {
@@ -161,9 +166,12 @@ impl<'a> Reader<'a> {
     }
 
     fn partition(&mut self) -> Option<TopicPartition> {
-        Some(TopicPartition::new(self.text()?, i32::from_be_bytes(self.array()?)))
+        let topic = self.text()?;
+        let index = i32::from_be_bytes(self.array()?);
+        Some(TopicPartition::new(topic, index))
     }
 
+    /// Zero if the value ends without an id, as those of Java do.
     fn id(&mut self) -> Uuid {
         self.array().map_or(Uuid::ZERO, Uuid)
     }
@@ -171,6 +179,9 @@ impl<'a> Reader<'a> {
     fn pair(&mut self) -> Option<OffsetPair> {
         let upstream = i64::from_be_bytes(self.array()?);
         let downstream = i64::from_be_bytes(self.array()?);
-        (upstream >= 0 && downstream >= 0).then_some(OffsetPair { upstream, downstream })
+        if upstream < 0 || downstream < 0 {
+            return None;
+        }
+        Some(OffsetPair { upstream, downstream })
     }
 }

@@ -1,4 +1,5 @@
-//! Writes a record to the target cluster in each interval (Kafka: `MirrorHeartbeatConnector`, `MirrorHeartbeatTask`).
+//! Writes a record to the target cluster in each interval (Kafka: `MirrorHeartbeatConnector`,
+//! `MirrorHeartbeatTask`).
 
 use klamm_client_core::runtime::now_ms;
 use klamm_connect_api::{
@@ -34,7 +35,9 @@ impl Connector for MirrorHeartbeat {
     }
 
     async fn alter_offsets(_: &Settings, _: &Context, changes: &[SourceOffset]) -> Result<bool, Failure> {
-        offsets::check_changes(changes, &offsets::of_heartbeats("", ""), 0)
+        let example = offsets::partition_for_heartbeats("", "");
+        let offset_max = 0;
+        offsets::check_changes(changes, &example, offset_max)
     }
 
     async fn open(settings: &Settings, _: &Context) -> Result<MirrorHeartbeat, Failure> {
@@ -45,7 +48,7 @@ impl Connector for MirrorHeartbeat {
 
 impl Source for MirrorHeartbeat {
     async fn plan(settings: &Settings, _: &Context, tasks: &Tasks) -> Result<(), Failure> {
-        if Periodic::new(settings, &EMITS_HEARTBEATS, &INTERVAL).due().is_none() {
+        if !Periodic::new(settings, &EMITS_HEARTBEATS, &INTERVAL).is_enabled() {
             tasks.set(Vec::new());
             return Ok(());
         }
@@ -56,14 +59,16 @@ impl Source for MirrorHeartbeat {
     }
 
     async fn poll(&mut self, batch: &mut Batch) -> Result<(), Failure> {
-        if timeout(Batch::WAIT, wait_for_any(&[&self.heartbeats])).await == Ok(false) {
+        let waited = timeout(Batch::WAIT, wait_for_any(&[&self.heartbeats])).await;
+        // With disabled heartbeats, the wait ends at once. The worker would then poll without a pause.
+        if waited == Ok(false) {
             tokio::time::sleep(Batch::WAIT).await;
         }
-        if self.heartbeats.take() {
+        if self.heartbeats.take_if_due() {
             let Policy { source, target, .. } = &self.policy;
             let now_ms = now_ms();
             batch.push(formats::heartbeat(source, target, now_ms)?.into_record(HEARTBEATS, now_ms));
-            batch.set_offset(&offsets::of_heartbeats(source, target), offsets::zero());
+            batch.set_offset(&offsets::partition_for_heartbeats(source, target), offsets::zero());
         }
         Ok(())
     }

@@ -1,4 +1,9 @@
-//! MirrorMaker 2: connectors that copy topics and the positions of groups to another cluster (Kafka: `connect/mirror`).
+//! MirrorMaker 2: connectors that copy topics and the positions of groups to another cluster
+//! (Kafka: `connect/mirror`).
+//!
+//! A topic of the source cluster is called the *original*, and the topic that gets its records in the target
+//! cluster is its *copy* (Kafka: remote topic). An *upstream* offset is in the original, and a *downstream*
+//! offset is in the copy.
 //!
 //! - `source`: copies records, settings and ACLs of topics; `checkpoint`: translates the offsets of groups; `heartbeat`
 //! - [`dedicated`]: the workers and connectors of an `mm2.properties`

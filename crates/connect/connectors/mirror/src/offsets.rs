@@ -8,26 +8,26 @@ pub const OFFSET: &str = "offset";
 const PARTITION: &str = "partition";
 
 /// The source partition of copied records.
-pub fn of_records(source: &str, partition: &TopicPartition) -> Fields {
+pub fn partition_for_records(source: &str, partition: &TopicPartition) -> Fields {
     let fields = Fields::default().with("cluster", source).with(PARTITION, partition.partition);
     fields.with("topic", partition.topic.clone())
 }
 
-/// The partition in the source cluster that [`of_records`] has got.
+/// The inverse of [`partition_for_records`]: the partition in the source cluster that these fields name.
 pub fn partition_of(fields: &Fields) -> Option<TopicPartition> {
     let index = fields.get(PARTITION)?.as_i64()?.try_into().ok()?;
     Some(TopicPartition::new(fields.get("topic")?.as_str()?, index))
 }
 
 /// The source partition of a group's checkpoints for a partition of the target cluster.
-pub fn of_checkpoints(group: &str, partition: &TopicPartition) -> Fields {
+pub fn partition_for_checkpoints(group: &str, partition: &TopicPartition) -> Fields {
     let fields =
         Fields::default().with(PARTITION, partition.partition).with("topic", partition.topic.clone());
     fields.with("group", group)
 }
 
 /// The source partition of heartbeats.
-pub fn of_heartbeats(source: &str, target: &str) -> Fields {
+pub fn partition_for_heartbeats(source: &str, target: &str) -> Fields {
     Fields::default().with("sourceClusterAlias", source).with("targetClusterAlias", target)
 }
 
@@ -36,8 +36,9 @@ pub fn zero() -> Fields {
     Fields::default().with(OFFSET, 0_i64)
 }
 
-/// Checks that changed offsets are between 0 and `max`, and that their partitions have the fields of `example`. Any
-/// offset may be removed.
+/// Checks that changed offsets are between 0 and `max`, and that their partitions have the fields of
+/// `example`. Any offset may be removed. The values of `example` only show which fields are texts and which
+/// are numbers.
 ///
 /// # Errors
 /// A field is missing or has an invalid value.
@@ -45,23 +46,34 @@ pub fn check_changes(changes: &[SourceOffset], example: &Fields, max: i64) -> Re
     for SourceOffset { partition, offset } in changes {
         let Some(offset) = offset else { continue };
         for (name, value) in &example.0 {
-            let max = value.as_i64().map(|_| i64::from(i32::MAX));
-            check_field("partition", partition, name, max)?;
+            // The only number in a source partition is the index of a topic's partition.
+            let is_number = value.as_i64().is_some();
+            let expected =
+                if is_number { Expected::Number { max: i64::from(i32::MAX) } } else { Expected::Text };
+            check_field("partition", partition, name, expected)?;
         }
-        check_field("offset", offset, OFFSET, Some(max))?;
+        check_field("offset", offset, OFFSET, Expected::Number { max })?;
     }
     Ok(true)
 }
 
-/// Without `max`, the field must be a text.
-fn check_field(what: &str, fields: &Fields, name: &str, max: Option<i64>) -> Result<(), Failure> {
-    let reason = match (fields.get(name), max) {
+/// What the value of a field must be.
+enum Expected {
+    Text,
+    /// An integer from 0 to `max`.
+    Number {
+        max: i64,
+    },
+}
+
+fn check_field(what: &str, fields: &Fields, name: &str, expected: Expected) -> Result<(), Failure> {
+    let reason = match (fields.get(name), expected) {
         (None, _) => format!("is missing the '{name}' key, which is required"),
-        (Some(Value::String(_)), None) => return Ok(()),
-        (Some(value), None) => {
+        (Some(Value::String(_)), Expected::Text) => return Ok(()),
+        (Some(value), Expected::Text) => {
             format!("has an invalid value {value} for the '{name}' key, which must be a string")
         }
-        (Some(value), Some(max)) => {
+        (Some(value), Expected::Number { max }) => {
             let rule = match value.as_i64() {
                 Some(number) if (0..=max).contains(&number) => return Ok(()),
                 Some(_) if max == 0 => "; the only accepted value is 0",

@@ -9,6 +9,7 @@ use crate::settings::TASK_INDEX;
 
 /// An interval of 0 seconds must not keep a cluster busy.
 const INTERVAL_MIN: Duration = Duration::from_millis(100);
+/// Minimum time for which a poll waits while receipts are outstanding.
 const POLL_TIMEOUT_MIN: Duration = Duration::from_millis(10);
 
 /// The times at which some work is due.
@@ -26,18 +27,21 @@ impl Periodic {
 
     /// As [`Periodic::every`], from a flag and a number of seconds. A negative number disables the work too.
     pub fn new(settings: &Settings, enabled: &Setting, seconds: &Setting) -> Periodic {
-        match u32::try_from(settings.number(seconds).min(u32::MAX.into())) {
-            Ok(seconds) if settings.flag(enabled) => Periodic::every(Duration::from_secs(seconds.into())),
-            _ => Periodic { interval: Duration::ZERO, due: None },
+        let seconds = settings.number(seconds);
+        if !settings.flag(enabled) || seconds < 0 {
+            return Periodic { interval: Duration::ZERO, due: None };
         }
+        // The limit keeps the addition to an `Instant` from overflowing.
+        let seconds = u32::try_from(seconds).unwrap_or(u32::MAX);
+        Periodic::every(Duration::from_secs(seconds.into()))
     }
 
-    pub fn due(&self) -> Option<Instant> {
-        self.due
+    pub fn is_enabled(&self) -> bool {
+        self.due.is_some()
     }
 
     /// Whether the work is due. If so, the next interval begins.
-    pub fn take(&mut self) -> bool {
+    pub fn take_if_due(&mut self) -> bool {
         let now = Instant::now();
         let is_due = self.due.is_some_and(|due| due <= now);
         if is_due {
@@ -47,7 +51,7 @@ impl Periodic {
     }
 
     /// Makes the work due after at most `pause`, unless it is disabled.
-    pub fn hasten(&mut self, pause: Duration) {
+    pub fn make_due_within(&mut self, pause: Duration) {
         self.due = self.due.map(|due| due.min(Instant::now() + pause));
     }
 }
@@ -59,19 +63,25 @@ pub async fn wait_for_any(work: &[&Periodic]) -> bool {
     true
 }
 
-/// The time for which a poll waits. The worker delivers receipts between polls, so a long one would add to the measured
-/// latencies. `unacknowledged` is the time of the last batch, if it lacks receipts.
+/// The time for which a poll waits. `unacknowledged` is the time of the last batch, if it lacks receipts.
+///
+/// The worker delivers receipts only between polls, so a long poll would add to the measured latencies. A
+/// poll therefore waits only about as long as the last batch has waited already.
 pub fn poll_timeout(unacknowledged: Option<Instant>) -> Duration {
-    unacknowledged.map_or(Batch::WAIT, |sent| sent.elapsed().clamp(POLL_TIMEOUT_MIN, Batch::WAIT))
+    match unacknowledged {
+        Some(sent) => sent.elapsed().clamp(POLL_TIMEOUT_MIN, Batch::WAIT),
+        None => Batch::WAIT,
+    }
 }
 
-/// Deals the items to at most `max` tasks, each of which has its own in the list `assigned`.
+/// Divides the items among at most `max` tasks, round-robin. Returns what each task gets in addition to the
+/// connector's settings: its items in the list `assigned`, and its index.
 pub fn divide(items: &[String], max: usize, assigned: &Setting) -> Vec<Properties> {
     let count = max.min(items.len());
     let task = |index: usize| {
-        let own: Vec<&str> = items.iter().skip(index).step_by(count).map(String::as_str).collect();
+        let share: Vec<&str> = items.iter().skip(index).step_by(count).map(String::as_str).collect();
         let mut additions = Properties::new();
-        additions.insert(assigned.name.to_owned(), own.join(","));
+        additions.insert(assigned.name.to_owned(), share.join(","));
         additions.insert(TASK_INDEX.name.to_owned(), index.to_string());
         additions
     };
@@ -102,12 +112,12 @@ mod tests {
             Periodic::new(&settings, &table[0], &table[1])
         };
         let (mut work, start) = (periodic("true", "600"), Instant::now());
-        assert_eq!([work.take(), work.take()], [true, false]);
-        assert!(wait_for_any(&[&work]).await && work.take());
-        work.hasten(Duration::from_secs(60));
-        assert!(wait_for_any(&[&work]).await && work.take());
+        assert_eq!([work.take_if_due(), work.take_if_due()], [true, false]);
+        assert!(wait_for_any(&[&work]).await && work.take_if_due());
+        work.make_due_within(Duration::from_secs(60));
+        assert!(wait_for_any(&[&work]).await && work.take_if_due());
         assert_eq!(start.elapsed().as_secs(), 660);
-        assert!(periodic("true", "9223372036854775807").take());
+        assert!(periodic("true", "9223372036854775807").take_if_due());
         assert!(!wait_for_any(&[&periodic("false", "1"), &periodic("true", "-1")]).await);
     }
 }

@@ -1,4 +1,5 @@
-//! The names of copies and of internal topics (Kafka: `DefaultReplicationPolicy`, `IdentityReplicationPolicy`).
+//! The names of copies and of internal topics (Kafka: `DefaultReplicationPolicy`,
+//! `IdentityReplicationPolicy`).
 
 use std::iter::successors;
 
@@ -15,7 +16,7 @@ pub const HEARTBEATS: &str = "heartbeats";
 pub struct Policy {
     pub source: String,
     pub target: String,
-    /// Only copies of heartbeats get a prefix.
+    /// True for `IdentityReplicationPolicy`, with which only the copies of heartbeats get a prefix.
     keeps_names: bool,
     separator: String,
     internal_separator: String,
@@ -36,9 +37,10 @@ impl Policy {
 
     /// The name of a topic's copy in the target cluster.
     pub fn remote_topic(&self, topic: &str) -> String {
-        match self.has_prefixes(topic) {
-            true => format!("{}{}{topic}", self.source, self.separator),
-            false => topic.to_owned(),
+        if self.has_prefixes(topic) {
+            format!("{}{}{topic}", self.source, self.separator)
+        } else {
+            topic.to_owned()
         }
     }
 
@@ -53,7 +55,8 @@ impl Policy {
 
     /// Whether the topic has heartbeats, or a copy of them.
     pub fn is_heartbeats(&self, topic: &str) -> bool {
-        self.origins(topic).last().map_or(topic, |(_, original)| original) == HEARTBEATS
+        let first_name = self.origins(topic).last().map_or(topic, |(_, original)| original);
+        first_name == HEARTBEATS
     }
 
     /// Whether the topic belongs to Kafka or to MirrorMaker.
@@ -70,28 +73,35 @@ impl Policy {
         if !self.has_prefixes(topic) {
             return self.source == self.target;
         }
-        self.has_been_in(topic, &self.target) || (!self.keeps_names && self.has_been_in(topic, &self.source))
+        let comes_from_target = self.has_been_in(topic, &self.target);
+        let has_returned_to_source = !self.keeps_names && self.has_been_in(topic, &self.source);
+        comes_from_target || has_returned_to_source
     }
 
+    /// Whether the alias is one of the prefixes of the name.
     fn has_been_in(&self, topic: &str, alias: &str) -> bool {
         if self.separator.is_empty() || !alias.contains(&self.separator) {
             return self.origins(topic).any(|(origin, _)| origin == alias);
         }
-        // Splitting the name would divide such an alias too.
+        // The alias contains the separator, so splitting the name would divide it too. Instead, it is
+        // compared with the beginning of each name that the topic has had.
         let mut names = self.origins(topic).map(|(_, upstream)| upstream).chain([topic]);
         names.any(|name| name.strip_prefix(alias).is_some_and(|rest| rest.starts_with(&self.separator)))
     }
 
+    /// Whether a copy of this topic gets the alias of its source as a prefix.
     fn has_prefixes(&self, topic: &str) -> bool {
         !self.keeps_names || topic.ends_with(HEARTBEATS)
     }
 
-    /// Each cluster that the topic was copied from, with its name there, from the last to the first.
+    /// Each cluster that the topic was copied from, with its name there, from the last to the first. For
+    /// `B.A.t`, these are `("B", "A.t")` and `("A", "t")`.
     fn origins<'a>(&'a self, topic: &'a str) -> impl Iterator<Item = (&'a str, &'a str)> {
         successors(self.split(topic), |&(_, upstream)| self.split(upstream))
     }
 
-    /// As Java's `split`: empty parts at the end do not count, and an empty separator is between all characters.
+    /// Splits a name into its first alias and the rest. As in Java's `split`, empty parts at the end do not
+    /// count, and an empty separator is between all characters.
     fn split<'a>(&self, topic: &'a str) -> Option<(&'a str, &'a str)> {
         if !self.has_prefixes(topic) {
             return None;
@@ -100,6 +110,7 @@ impl Policy {
             "" => topic.split_at_checked(1)?,
             separator => topic.split_once(separator)?,
         };
-        rest.split(self.separator.as_str()).any(|part| !part.is_empty()).then_some((alias, rest))
+        let has_name = rest.split(self.separator.as_str()).any(|part| !part.is_empty());
+        if has_name { Some((alias, rest)) } else { None }
     }
 }

@@ -1,4 +1,5 @@
-//! What the connectors' requests have in common: the kinds of their faults, and the creation of internal topics.
+//! What the connectors' requests have in common: the kinds of their faults, and the creation of internal
+//! topics.
 
 use std::fmt::Display;
 
@@ -6,8 +7,11 @@ use klamm_client_core::admin::topics::{CreatableTopic, CreatableTopicConfig, cre
 use klamm_client_core::{ClientFault, Cluster, ErrorCode};
 use klamm_connect_api::{Failure, Setting, Settings};
 
-/// A request's fault as a failure. Refused credentials and missing rights are transient: the work continues when an
-/// operator has corrected them in the cluster.
+/// Maximum number of partitions in one response that describes topics. It is Kafka's default.
+pub const RESPONSE_PARTITIONS_MAX: i32 = 2000;
+
+/// Turns a request's fault into a failure. Refused credentials and missing rights are transient: the work
+/// continues when an operator has corrected them in the cluster.
 pub fn failure(what: impl Display, fault: &ClientFault) -> Failure {
     let is_lasting = match fault {
         ClientFault::UnsupportedVersion { .. } | ClientFault::Malformed { .. } => true,
@@ -46,8 +50,8 @@ pub fn new_topic(
     }
 }
 
-/// Creates a compacted topic with one partition, unless it exists. A refusal is only logged, because operators may
-/// create the topic themselves.
+/// Creates a compacted topic with one partition, unless it exists. A refusal is only logged, because
+/// operators may create the topic themselves.
 ///
 /// # Errors
 /// The cluster has not answered.
@@ -58,14 +62,23 @@ pub async fn create_internal_topic(
     replication_factor: &Setting,
 ) -> Result<(), Failure> {
     let configs = vec![("cleanup.policy".to_owned(), "compact".to_owned())];
-    let topic = new_topic(name, 1, settings.number(replication_factor), configs);
+    let partitions = 1;
+    let topic = new_topic(name, partitions, settings.number(replication_factor), configs);
     let failed = |fault: &ClientFault| failure(format_args!("cannot create the topic {name}"), fault);
-    let mut results = create_topics(cluster, vec![topic], false).await.map_err(|fault| failed(&fault))?;
+    let validate_only = false;
+    let mut results =
+        create_topics(cluster, vec![topic], validate_only).await.map_err(|fault| failed(&fault))?;
     let Some(Err(fault)) = results.remove(name) else { return Ok(()) };
     if fault.is_retriable() {
         return Err(failed(&fault));
     }
-    if !is_error(&fault, ErrorCode::TopicAlreadyExists) && cluster.topic(name, false).await.is_err() {
+    if is_error(&fault, ErrorCode::TopicAlreadyExists) {
+        return Ok(());
+    }
+    // A client without the right to create topics is refused even if the topic exists.
+    let may_create = false;
+    let exists = cluster.topic(name, may_create).await.is_ok();
+    if !exists {
         let remedy =
             format!("check {} and the connector's rights, or create the topic", replication_factor.name);
         tracing::error!("{}", failed(&fault).remedy(remedy));

@@ -9,7 +9,7 @@ pub const WINDOW: Duration = Duration::from_secs(30);
 
 /// A summary of some durations in milliseconds.
 #[derive(Clone, Copy, Debug)]
-pub struct Spread {
+pub struct Summary {
     count: u64,
     sum: f64,
     min: i64,
@@ -17,87 +17,114 @@ pub struct Spread {
     last: i64,
 }
 
-impl Default for Spread {
-    fn default() -> Spread {
-        Spread { count: 0, sum: 0.0, min: i64::MAX, max: i64::MIN, last: 0 }
+impl Default for Summary {
+    fn default() -> Summary {
+        Summary { count: 0, sum: 0.0, min: i64::MAX, max: i64::MIN, last: 0 }
     }
 }
 
-impl Spread {
+impl Summary {
     #[inline]
     pub fn add(&mut self, millis: i64) {
-        self.count = self.count + 1;
-        self.sum = self.sum + millis as f64;
+        self.count += 1;
+        self.sum += millis as f64;
         self.min = self.min.min(millis);
         self.max = self.max.max(millis);
         self.last = millis;
     }
 
-    /// Adds all of `other`, each longer by `later`.
-    pub fn merge(&mut self, other: &Spread, later: i64) {
+    /// Adds all durations of `other`, each made longer by `extra_ms`.
+    pub fn merge(&mut self, other: &Summary, extra_ms: i64) {
         if other.count > 0 {
             self.count += other.count;
-            self.sum += other.sum + other.count as f64 * later as f64;
-            self.min = self.min.min(other.min.saturating_add(later));
-            self.max = self.max.max(other.max.saturating_add(later));
-            self.last = other.last.saturating_add(later);
+            self.sum += other.sum + other.count as f64 * extra_ms as f64;
+            self.min = self.min.min(other.min.saturating_add(extra_ms));
+            self.max = self.max.max(other.max.saturating_add(extra_ms));
+            self.last = other.last.saturating_add(extra_ms);
         }
     }
 }
 
-/// The series `NAME` with the last duration, and `NAME_min`, `NAME_max` and `NAME_avg`, which are NaN without recent ones.
+/// The series `NAME` with the last duration, and `NAME_min`, `NAME_max` and `NAME_avg`, which are NaN without
+/// recent ones.
 pub struct Durations {
-    pub current: Spread,
-    previous: Spread,
-    gauges: [Gauge; 4],
+    /// The durations of the current window.
+    pub current: Summary,
+    previous: Summary,
+    last: Gauge,
+    min: Gauge,
+    max: Gauge,
+    avg: Gauge,
 }
 
 impl Durations {
     pub fn new(metrics: &Metrics, name: &str, labels: &[(&str, &str)]) -> Durations {
-        let gauges = ["", "_min", "_max", "_avg"].map(|end| metrics.gauge(&format!("{name}{end}"), labels));
-        let mut durations = Durations { current: Spread::default(), previous: Spread::default(), gauges };
-        durations.publish(false);
+        let gauge = |suffix: &str| metrics.gauge(&format!("{name}{suffix}"), labels);
+        let durations = Durations {
+            current: Summary::default(),
+            previous: Summary::default(),
+            last: gauge(""),
+            min: gauge("_min"),
+            max: gauge("_max"),
+            avg: gauge("_avg"),
+        };
+        durations.publish();
         durations
     }
 
-    pub fn publish(&mut self, ends_window: bool) {
-        let [last, recent @ ..] = &self.gauges;
-        let mut all = self.previous;
-        all.merge(&self.current, 0);
-        if all.count > 0 {
-            last.set(all.last as f64);
+    /// Sets the series from the previous window and the current one.
+    pub fn publish(&self) {
+        let mut recent = self.previous;
+        recent.merge(&self.current, 0);
+        if recent.count == 0 {
+            self.min.set(f64::NAN);
+            self.max.set(f64::NAN);
+            self.avg.set(f64::NAN);
+            return;
         }
-        for (gauge, value) in recent.iter().zip([all.min as f64, all.max as f64, all.sum / all.count as f64])
-        {
-            gauge.set(if all.count > 0 { value } else { f64::NAN });
-        }
-        if ends_window {
-            self.previous = std::mem::take(&mut self.current);
-        }
+        self.last.set(recent.last as f64);
+        self.min.set(recent.min as f64);
+        self.max.set(recent.max as f64);
+        self.avg.set(recent.sum / recent.count as f64);
+    }
+
+    /// Forgets the previous window, and begins a new one.
+    pub fn end_window(&mut self) {
+        self.previous = std::mem::take(&mut self.current);
     }
 }
 
 /// The series `NAME_count` and `NAME_rate`.
 pub struct Amount {
     pub total: u64,
-    /// The total at the beginning of the previous window and of the current one.
-    earlier: [u64; 2],
-    gauges: [Gauge; 2],
+    total_before_previous_window: u64,
+    total_before_current_window: u64,
+    count: Gauge,
+    rate: Gauge,
 }
 
 impl Amount {
     pub fn new(metrics: &Metrics, name: &str, labels: &[(&str, &str)]) -> Amount {
-        let gauges = ["_count", "_rate"].map(|end| metrics.gauge(&format!("{name}{end}"), labels));
-        Amount { total: 0, earlier: [0; 2], gauges }
+        Amount {
+            total: 0,
+            total_before_previous_window: 0,
+            total_before_current_window: 0,
+            count: metrics.gauge(&format!("{name}_count"), labels),
+            rate: metrics.gauge(&format!("{name}_rate"), labels),
+        }
     }
 
     /// `span` is the time since the beginning of the previous window.
-    pub fn publish(&mut self, span: Duration, ends_window: bool) {
-        self.gauges[0].set(self.total as f64);
-        self.gauges[1].set((self.total - self.earlier[0]) as f64 / span.max(WINDOW).as_secs_f64());
-        if ends_window {
-            self.earlier = [self.earlier[1], self.total];
-        }
+    pub fn publish(&self, span: Duration) {
+        let recent = self.total - self.total_before_previous_window;
+        self.count.set(self.total as f64);
+        self.rate.set(recent as f64 / span.max(WINDOW).as_secs_f64());
+    }
+
+    /// Forgets the previous window, and begins a new one.
+    pub fn end_window(&mut self) {
+        self.total_before_previous_window = self.total_before_current_window;
+        self.total_before_current_window = self.total;
     }
 }
 
@@ -113,8 +140,10 @@ mod tests {
         let mut shown = |values: &[i64]| {
             values.iter().for_each(|value| durations.current.add(*value));
             amount.total += values.len() as u64 * 60;
-            durations.publish(true);
-            amount.publish(WINDOW * 2, true);
+            durations.publish();
+            durations.end_window();
+            amount.publish(WINDOW * 2);
+            amount.end_window();
             let names = ["d", "d_min", "d_max", "d_avg", "a_count", "a_rate"];
             names.map(|name| metrics.value(name, &[]).expect("a series").to_string()).join(" ")
         };

@@ -9,12 +9,13 @@ use klamm_client_core::group::Committed;
 use klamm_client_core::{ClientFault, Cluster, ErrorCode};
 use klamm_connect_api::TopicPartition;
 
-use crate::described::{Described, topics_of};
+use crate::described::{DescribedTopics, topics_of};
 use crate::formats::Checkpoint;
 
 type Offsets = BTreeMap<TopicPartition, Committed>;
 
-/// Only moves offsets forward, because the group may have read in the target cluster.
+/// Commits the translated offsets, unless the group has members in the target cluster. It only moves offsets
+/// forward, because the group may have read in the target cluster.
 ///
 /// # Errors
 /// The cluster has not answered, or has refused an offset.
@@ -24,31 +25,40 @@ pub async fn commit(
     mut checkpoints: Vec<Checkpoint>,
 ) -> Result<(), ClientFault> {
     let current = committed_offsets(&target, &group).await?;
-    checkpoints
-        .retain(|it| current.get(&it.partition).is_none_or(|current| current.offset < it.offsets.downstream));
+    checkpoints.retain(|checkpoint| {
+        let committed = current.get(&checkpoint.partition);
+        committed.is_none_or(|committed| committed.offset < checkpoint.offsets.downstream)
+    });
     if checkpoints.is_empty() || has_members(&target, &group).await {
         return Ok(());
     }
     let partitions = Vec::from_iter(checkpoints.iter().map(|checkpoint| checkpoint.partition.clone()));
     let topics = topics_of(&partitions);
-    let before = Described::ask(&target, &topics).await?;
+    let before = DescribedTopics::describe(&target, &topics).await?;
     checkpoints.retain(|checkpoint| before.is_current(&checkpoint.partition.topic, checkpoint.copy_id));
     let offsets = within_copies(&target, &before, &partitions, checkpoints).await;
     if offsets.is_empty() {
         return Ok(());
     }
+    // Even a write that has failed may have committed some offsets, so the ids are compared in any case.
     let written = write(&target, &group, &offsets).await;
-    let resets = resets(offsets, &before, &Described::ask(&target, &topics).await?);
+    let after = DescribedTopics::describe(&target, &topics).await?;
+    let resets = resets(offsets, &before, &after);
     if resets.is_empty() { written } else { write(&target, &group, &resets).await }
 }
 
-/// A commit names its topic, which may have been created again since the check. Returns what undoes such commits.
-fn resets(mut offsets: Offsets, before: &Described, after: &Described) -> Offsets {
-    offsets.retain(|partition, committed| {
-        committed.offset = 0;
-        after.ids.get(&*partition.topic).is_some_and(|id| !before.is_current(&partition.topic, *id))
-    });
-    offsets
+/// A commit identifies its topic only by name, and the topic may have been created again since its id was
+/// checked. The group would then skip records of the new topic. Returns the offsets that set such partitions
+/// back to 0.
+fn resets(offsets: Offsets, before: &DescribedTopics, after: &DescribedTopics) -> Offsets {
+    let mut resets = Offsets::new();
+    for (partition, committed) in offsets {
+        let Some(id) = after.ids.get(&*partition.topic) else { continue };
+        if !before.is_current(&partition.topic, *id) {
+            resets.insert(partition, Committed { offset: 0, ..committed });
+        }
+    }
+    resets
 }
 
 /// A group that gets members after the check is still safe: its coordinator refuses the commit.
@@ -57,10 +67,11 @@ async fn has_members(target: &Cluster, group: &str) -> bool {
     described.into_values().flatten().any(|described| !described.members.is_empty())
 }
 
-/// A consumer would replace an offset outside the copy by `auto.offset.reset`, whose default skips all records.
+/// The offsets to commit, each between the start and the end of its copy. A consumer would replace an offset
+/// outside the copy by `auto.offset.reset`, whose default skips all records.
 async fn within_copies(
     target: &Cluster,
-    copies: &Described,
+    copies: &DescribedTopics,
     partitions: &[TopicPartition],
     checkpoints: Vec<Checkpoint>,
 ) -> Offsets {
@@ -71,8 +82,10 @@ async fn within_copies(
     for Checkpoint { group, partition, offsets, metadata, .. } in checkpoints {
         let range = starts.get(&partition).copied().zip(ends.get(&partition).copied());
         match place(offsets.downstream, range) {
-            Ok(offset) => drop(within.insert(partition, Committed { offset, leader_epoch: -1, metadata })),
-            // The checkpoints of a deleted copy stay for ever.
+            Ok(offset) => {
+                within.insert(partition, Committed { offset, leader_epoch: -1, metadata });
+            }
+            // The checkpoints of a deleted copy stay for ever, and so would a warning about them.
             Err(_) if !copies.ids.contains_key(&*partition.topic) => {}
             Err(reason) => tracing::warn!(
                 "offset {} of {partition} is not committed for the group {group}: {reason}",
@@ -86,7 +99,10 @@ async fn within_copies(
 /// The offset to commit in a copy with this start and end, or why there is none.
 fn place(downstream: i64, range: Option<(i64, i64)>) -> Result<i64, String> {
     let (start, end) = range.ok_or("the copy has no leader, or the connector may not describe it")?;
-    if downstream > end { Err(format!("the copy ends at offset {end}")) } else { Ok(downstream.max(start)) }
+    if downstream > end {
+        return Err(format!("the copy ends at offset {end}"));
+    }
+    Ok(downstream.max(start))
 }
 
 async fn write(target: &Cluster, group: &str, offsets: &Offsets) -> Result<(), ClientFault> {
@@ -113,7 +129,7 @@ mod tests {
     #[test]
     fn a_commit_is_undone_only_for_a_topic_that_has_another_id_afterwards() {
         let (mut offsets, mut before, mut after) =
-            (Offsets::new(), Described::default(), Described::default());
+            (Offsets::new(), DescribedTopics::default(), DescribedTopics::default());
         let [old, new] = [1, 2].map(|low| Uuid::from_halves(1, low));
         for (topic, id) in
             [("same", Some(old)), ("new", Some(new)), ("hidden", Some(Uuid::ZERO)), ("gone", None)]

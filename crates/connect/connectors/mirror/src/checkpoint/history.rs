@@ -8,30 +8,31 @@
 //! | beyond the next sync or the last one, so the copy was truncated | the translation, or 0 |
 //! | otherwise | the translation, if it is greater |
 //!
-//! A checkpoint that is too far must be replaced in the topic, where the next task and applications would find it.
+//! A checkpoint that is too far must be replaced in the topic, where the next task and applications would
+//! find it.
 
 use klamm_base::{SortedMap, Uuid};
 use klamm_client_core::group::Committed;
 use klamm_connect_api::TopicPartition;
 
-use super::sync_store::{Kept, SyncStore};
-use crate::described::Described;
+use super::sync_store::{PartitionSyncs, SyncStore};
+use crate::described::DescribedTopics;
 use crate::formats::{Checkpoint, OffsetPair};
 use crate::policy::Policy;
 
-struct Last {
+struct LastCheckpoint {
     checkpoint: Checkpoint,
     /// False if the group no longer has an offset for the original.
     is_used: bool,
 }
 
-/// The checkpoints of a task's groups, by the partitions of the target cluster.
-pub struct History(SortedMap<String, SortedMap<TopicPartition, Last>>);
+/// For each group of a task, the last checkpoint of each partition of the target cluster.
+pub struct History(SortedMap<String, SortedMap<TopicPartition, LastCheckpoint>>);
 
-/// What translations are made of.
-pub struct Basis<'a> {
+/// What is needed to translate an offset.
+pub struct TranslationInputs<'a> {
     pub syncs: &'a SyncStore,
-    pub copies: &'a Described,
+    pub copies: &'a DescribedTopics,
     pub policy: &'a Policy,
 }
 
@@ -43,12 +44,12 @@ impl History {
     /// Adds the next checkpoint of the topic, unless its group is another task's.
     pub fn load(&mut self, checkpoint: Checkpoint) {
         if let Some(last) = self.0.get_mut(&checkpoint.group) {
-            last.insert(checkpoint.partition.clone(), Last { checkpoint, is_used: true });
+            last.insert(checkpoint.partition.clone(), LastCheckpoint { checkpoint, is_used: true });
         }
     }
 
-    /// The last checkpoints for the offsets that a group has.
-    pub fn of(&self, group: &str) -> impl Iterator<Item = &Checkpoint> {
+    /// The last checkpoints of a group, for the partitions in which it still has offsets.
+    pub fn checkpoints(&self, group: &str) -> impl Iterator<Item = &Checkpoint> {
         let all = self.0.get(group).into_iter().flat_map(SortedMap::values);
         all.filter(|last| last.is_used).map(|last| &last.checkpoint)
     }
@@ -59,9 +60,9 @@ impl History {
     }
 
     /// Returns the new checkpoints that replace those of copies which no longer exist.
-    pub fn reset_stale(&mut self, copies: &Described) -> Vec<Checkpoint> {
+    pub fn reset_stale(&mut self, copies: &DescribedTopics) -> Vec<Checkpoint> {
         let mut new = Vec::new();
-        for Last { checkpoint, .. } in self.0.values_mut().flat_map(SortedMap::values_mut) {
+        for LastCheckpoint { checkpoint, .. } in self.0.values_mut().flat_map(SortedMap::values_mut) {
             if !copies.is_current(&checkpoint.partition.topic, checkpoint.copy_id) {
                 checkpoint.offsets.downstream = 0;
                 checkpoint.copy_id = Uuid::ZERO;
@@ -76,37 +77,56 @@ impl History {
         &mut self,
         group: &str,
         offsets: Vec<(TopicPartition, Committed)>,
-        Basis { syncs, copies, policy }: &Basis<'_>,
+        inputs: &TranslationInputs<'_>,
     ) -> Vec<Checkpoint> {
-        let (Some(all), mut new) = (self.0.get_mut(group), Vec::new()) else { return Vec::new() };
-        all.values_mut().for_each(|last| last.is_used = false);
+        let TranslationInputs { syncs, copies, policy } = inputs;
+        let Some(all) = self.0.get_mut(group) else { return Vec::new() };
+        for last in all.values_mut() {
+            last.is_used = false;
+        }
+        let mut new = Vec::new();
         for (original, Committed { offset: upstream, metadata, .. }) in offsets {
             let partition = TopicPartition::new(policy.remote_topic(&original.topic), original.partition);
-            let kept = syncs.of(&original).filter(|kept| copies.is_current(&partition.topic, kept.copy_id));
-            let last = all.get_mut(&partition).map(|last| {
+            // Syncs of an earlier copy with the same name say nothing about the current one.
+            let usable_syncs =
+                syncs.get(&original).filter(|found| copies.is_current(&partition.topic, found.copy_id));
+            let mut last_offsets = None;
+            if let Some(last) = all.get_mut(&partition) {
                 last.is_used = true;
-                last.checkpoint.offsets
-            });
-            if let Some((downstream, copy_id)) = next(last, kept, upstream) {
+                last_offsets = Some(last.checkpoint.offsets);
+            }
+            if let Some((downstream, copy_id)) = next_checkpoint(last_offsets, usable_syncs, upstream) {
                 let group = group.to_owned();
                 let offsets = OffsetPair { upstream, downstream };
                 let checkpoint =
                     Checkpoint { group, partition: partition.clone(), offsets, metadata, copy_id };
                 new.push(checkpoint.clone());
-                all.insert(partition, Last { checkpoint, is_used: true });
+                all.insert(partition, LastCheckpoint { checkpoint, is_used: true });
             }
         }
         new
     }
 }
 
-/// The offset of a new checkpoint, and the id of its copy.
-fn next(last: Option<OffsetPair>, kept: Option<&Kept>, upstream: i64) -> Option<(i64, Uuid)> {
-    let translated = kept.and_then(|kept| Some((kept.translate(upstream)?, kept.copy_id)));
+/// The offset of a new checkpoint and the id of its copy, by the table at the top of this file. `None` if the
+/// last checkpoint stays.
+fn next_checkpoint(
+    last: Option<OffsetPair>,
+    syncs: Option<&PartitionSyncs>,
+    upstream: i64,
+) -> Option<(i64, Uuid)> {
+    let translated = syncs.and_then(|syncs| Some((syncs.translate(upstream)?, syncs.copy_id)));
     let Some(last) = last else { return translated };
-    let limit = kept.and_then(|kept| kept.limit(last.upstream));
-    if upstream < last.upstream || limit.is_some_and(|limit| last.downstream > limit) {
-        return translated.or((last.downstream > 0).then_some((0, Uuid::ZERO)));
+    let has_group_gone_back = upstream < last.upstream;
+    let limit = syncs.and_then(|syncs| syncs.limit(last.upstream));
+    let is_copy_truncated = limit.is_some_and(|limit| last.downstream > limit);
+    if has_group_gone_back || is_copy_truncated {
+        // The last checkpoint could skip records. Without a translation, only offset 0 is safe, and it is so
+        // in any copy.
+        if translated.is_none() && last.downstream > 0 {
+            return Some((0, Uuid::ZERO));
+        }
+        return translated;
     }
     translated.filter(|(downstream, _)| *downstream > last.downstream)
 }

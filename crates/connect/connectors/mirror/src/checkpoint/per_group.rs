@@ -1,4 +1,5 @@
-//! Runs a request for each group in the background, so that a group whose coordinator is down holds up no other.
+//! Runs a request for each group in the background, so that a group whose coordinator is down holds up no
+//! other.
 
 use std::time::Duration;
 
@@ -10,9 +11,10 @@ use tokio::time::{Instant, sleep_until, timeout_at};
 /// Time between the beginnings of two requests.
 const SPACING: Duration = Duration::from_millis(1);
 
-/// At most one request for each group. Dropping it ends them.
+/// Runs at most one request for each group. Dropping it cancels all requests.
 pub struct PerGroup<T> {
     running: JoinSet<(String, T)>,
+    /// The groups whose request runs, or whose result has not been taken.
     groups: SortedSet<String>,
     next_start: Instant,
 }
@@ -22,24 +24,30 @@ impl<T: Send + 'static> PerGroup<T> {
         PerGroup { running: JoinSet::new(), groups: SortedSet::default(), next_start: Instant::now() }
     }
 
-    /// Starts a request, unless the group's last one has not been taken.
+    /// Starts a request, unless the result of the group's last one has not been taken yet.
     pub fn start(&mut self, group: &str, request: BoxFuture<'static, T>) {
-        if self.groups.insert(group.to_owned()) {
-            let group = group.to_owned();
-            let start = self.next_start.max(Instant::now());
-            self.next_start = start + SPACING;
-            self.running.spawn(async move {
-                sleep_until(start).await;
-                (group, request.await)
-            });
+        if self.groups.contains(group) {
+            return;
         }
+        let group = group.to_owned();
+        self.groups.insert(group.clone());
+        let start = self.next_start.max(Instant::now());
+        self.next_start = start + SPACING;
+        self.running.spawn(async move {
+            sleep_until(start).await;
+            (group, request.await)
+        });
     }
 
     /// The next result, or `None` at once if no request runs. Cancelling it loses no result.
     pub async fn next(&mut self) -> Option<(String, T)> {
         let (group, result) = match self.running.join_next().await? {
             Ok(ended) => ended,
-            Err(error) => std::panic::resume_unwind(error.try_into_panic().ok()?),
+            Err(error) => {
+                // The panic of a request continues in the caller.
+                let panic = error.try_into_panic().ok()?;
+                std::panic::resume_unwind(panic)
+            }
         };
         self.groups.remove(&group);
         Some((group, result))

@@ -25,7 +25,7 @@ use crate::settings::checkpoint::{
 use crate::settings::{ENABLED, EXCLUDED_TOPICS, TOPICS};
 
 /// Maximum time for which a search waits for the offsets of the next group.
-const PATIENCE: Duration = Duration::from_secs(5);
+const READ_TIME_MAX: Duration = Duration::from_secs(5);
 /// Time until the next search after one that was incomplete.
 const RETRY: Duration = Duration::from_secs(60);
 
@@ -90,40 +90,53 @@ impl SourceGroups {
         let failed = |fault| failure("cannot list the groups of the source cluster", &fault);
         // A broker that has left would be asked until the deadline.
         self.cluster.retry(|| self.cluster.refresh()).await.map_err(failed)?;
-        let mut lists = list_groups(&self.cluster, &GroupFilter::default()).await.map_err(failed)?;
-        let mut names = SortedSet::default();
-        let count = lists.len();
-        let faults =
-            Vec::from_iter(lists.extract_if(.., |(_, list)| list.is_err()).filter_map(|it| it.1.err()));
-        match faults.into_iter().next().map(failed) {
-            Some(failure) if lists.is_empty() => return Err(failure),
-            Some(failure) => tracing::warn!("{}", failure.remedy("the connector will try again")),
-            None => {}
+        let lists = list_groups(&self.cluster, &GroupFilter::default()).await.map_err(failed)?;
+        let broker_count = lists.len();
+        let mut listed: Vec<GroupListing> = Vec::new();
+        let mut faults: Vec<ClientFault> = Vec::new();
+        for (_, list) in lists {
+            match list {
+                Ok(groups) => listed.extend(groups),
+                Err(fault) => faults.push(fault),
+            }
         }
-        let is_complete = lists.len() == count;
-        for group in lists.into_iter().flat_map(|(_, list)| list.unwrap_or_default()).filter(has_consumers) {
-            if self.groups.selects(&group.group_id)? {
+        let is_complete = faults.is_empty();
+        let have_all_failed = faults.len() == broker_count;
+        if let Some(first_fault) = faults.into_iter().next() {
+            let failure = failed(first_fault);
+            if have_all_failed {
+                return Err(failure);
+            }
+            tracing::warn!("{}", failure.remedy("the connector will try again"));
+        }
+        let mut names = SortedSet::default();
+        for group in listed {
+            if has_consumers(&group) && self.groups.selects(&group.group_id)? {
                 names.insert(group.group_id);
             }
         }
         Ok((names, is_complete))
     }
 
-    /// The sorted names of the selected groups that have offsets, or whose offsets cannot be read now. If the list of
-    /// groups is incomplete, it says so, and keeps those that are `assigned`.
+    /// The sorted names of the selected groups that have offsets, or whose offsets cannot be read now; and
+    /// whether all brokers have listed their groups. If some have not, the groups that are `assigned` to
+    /// tasks are kept.
     async fn find(&self, assigned: &[String]) -> Result<(Vec<String>, bool), Failure> {
         let (mut names, is_complete) = self.list().await?;
         let mut reads = PerGroup::new();
         for name in names.iter() {
             reads.start(name, self.read(name));
         }
-        while let Some((name, read)) = reads.next_before(Instant::now() + PATIENCE).await {
+        while let Some((name, read)) = reads.next_before(Instant::now() + READ_TIME_MAX).await {
             if self.select(&name, read).is_ok_and(|offsets| offsets.is_empty()) {
                 names.remove(&name);
             }
         }
-        names.extend(assigned.iter().filter(|_| !is_complete).cloned());
-        Ok((names.into_iter().filter(|name| fits_into_list(name)).collect(), is_complete))
+        if !is_complete {
+            names.extend(assigned.iter().cloned());
+        }
+        let names = names.into_iter().filter(|name| fits_into_list(name)).collect();
+        Ok((names, is_complete))
     }
 }
 
@@ -134,6 +147,8 @@ pub fn is_enabled(settings: &Settings) -> bool {
         && settings.number(&CHECKPOINTS_INTERVAL) >= 0
 }
 
+/// Gives the groups to tasks, and does so again whenever a search finds other groups.
+///
 /// # Errors
 /// A setting is invalid, or a cluster has not answered at the start.
 pub async fn plan(settings: &Settings, tasks: &Tasks) -> Result<(), Failure> {
@@ -142,30 +157,35 @@ pub async fn plan(settings: &Settings, tasks: &Tasks) -> Result<(), Failure> {
         return Ok(());
     }
     let target = clients::admin(settings, Side::Target, "checkpoint-target-admin")?;
-    create_internal_topic(&target, &Policy::new(settings).checkpoints_topic(), settings, &REPLICATION_FACTOR)
-        .await?;
+    let topic = Policy::new(settings).checkpoints_topic();
+    create_internal_topic(&target, &topic, settings, &REPLICATION_FACTOR).await?;
     drop(target);
     let source = SourceGroups::new(settings)?;
     let mut refresh = Periodic::new(settings, &REFRESHES_GROUPS, &REFRESH_INTERVAL);
-    refresh.take();
+    // The first search counts as a refresh, so the next one is due after an interval.
+    refresh.take_if_due();
     let (mut assigned, mut is_complete) = source.find(&[]).await?;
     tasks.set(divide(&assigned, tasks.max(), &ASSIGNED_GROUPS));
-    while refresh.due().is_some() || !is_complete {
+    while refresh.is_enabled() || !is_complete {
         let timers = [&refresh];
         tokio::select! {
             true = wait_for_any(&timers) => {}
             () = sleep(RETRY), if !is_complete => {}
         }
-        refresh.take();
+        refresh.take_if_due();
         let found = source.find(&assigned).await;
-        is_complete = matches!(found, Ok((_, true)));
         match found {
-            Ok((groups, _)) if groups == assigned => {}
-            Ok((groups, _)) => {
-                tasks.set(divide(&groups, tasks.max(), &ASSIGNED_GROUPS));
-                assigned = groups;
+            Ok((groups, has_all_brokers)) => {
+                is_complete = has_all_brokers;
+                if groups != assigned {
+                    tasks.set(divide(&groups, tasks.max(), &ASSIGNED_GROUPS));
+                    assigned = groups;
+                }
             }
-            Err(failure) => tracing::warn!("{failure}; the connector will try again"),
+            Err(failure) => {
+                is_complete = false;
+                tracing::warn!("{failure}; the connector will try again");
+            }
         }
     }
     Ok(())
@@ -176,7 +196,8 @@ fn has_consumers(group: &GroupListing) -> bool {
         && matches!(group.protocol_type.as_str(), "" | "consumer")
 }
 
-/// The list of a task is split at commas and trimmed, and the worker would replace a placeholder in it by a secret.
+/// Whether a task's configuration can hold the name, with a warning if not. Its list of groups is split at
+/// commas and trimmed, and the worker would replace a placeholder in it by a secret.
 fn fits_into_list(group: &str) -> bool {
     let fits = !group.is_empty()
         && klamm_java::java_trim(group) == group

@@ -10,11 +10,12 @@ use tokio::time::Instant;
 
 use crate::requests::is_error;
 
-/// A poll does not return when only the markers of transactions have moved the position.
+/// It is short, because a poll does not return early when only the markers of transactions have moved the
+/// position.
 const POLL_TIMEOUT: Duration = Duration::from_millis(100);
 
-/// Gets the key and the value of a record, and returns `None` if they are invalid.
-type Apply<'a> = &'a mut dyn FnMut(&[u8], &[u8]) -> Option<()>;
+/// Gets the key and the value of a record, and returns whether they are valid.
+type Apply<'a> = &'a mut dyn FnMut(&[u8], &[u8]) -> bool;
 
 /// A consumer that begins at the first record.
 pub struct Reader {
@@ -40,14 +41,18 @@ impl Reader {
     pub async fn read_to_end(&mut self, apply: Apply<'_>) -> Result<(), ClientFault> {
         let Some(end) = self.end().await? else { return Ok(()) };
         let mut progressed = Instant::now();
-        let mut invalid = 0;
-        // A position after the end is in a topic that was created again. The poll resets it.
+        let mut invalid: u64 = 0;
+        // A position after the end does not count here: it is from a topic that has been created again since,
+        // and needs a poll, which resets it.
         let mut is_read = self.position() == Some(end);
         while !is_read {
             for record in self.consumer.poll(POLL_TIMEOUT).await? {
                 progressed = Instant::now();
                 let Some(value) = record.value else { continue };
-                invalid += u64::from(apply(&record.key.unwrap_or_default(), &value).is_none());
+                let is_valid = apply(&record.key.unwrap_or_default(), &value);
+                if !is_valid {
+                    invalid += 1;
+                }
             }
             is_read = self.position().is_some_and(|position| position >= end);
             if !is_read && progressed.elapsed() > self.consumer.cluster().options().api_timeout {
@@ -64,12 +69,15 @@ impl Reader {
     }
 
     fn position(&self) -> Option<i64> {
-        self.consumer.progress(&self.partition)?.0
+        let (position, _) = self.consumer.progress(&self.partition)?;
+        position
     }
 
+    /// The end offset of the partition, or `None` if the topic does not exist.
     async fn end(&self) -> Result<Option<i64>, ClientFault> {
         let cluster = self.consumer.cluster();
-        if let Err(fault) = cluster.topic(self.topic(), false).await
+        let may_create = false;
+        if let Err(fault) = cluster.topic(self.topic(), may_create).await
             && is_error(&fault, ErrorCode::UnknownTopicOrPartition)
         {
             tracing::warn!("the topic {} does not exist yet", self.topic());
@@ -77,6 +85,7 @@ impl Reader {
         }
         let wanted = BTreeMap::from([(self.partition.clone(), OffsetSpec::Latest)]);
         let mut found = list_offsets(cluster, &wanted, self.consumer.options().isolation_level).await;
-        found.remove(&self.partition).map(|found| found.map(|found| found.offset)).transpose()
+        let Some(result) = found.remove(&self.partition) else { return Ok(None) };
+        Ok(Some(result?.offset))
     }
 }

@@ -1,4 +1,7 @@
 //! The periodic requests of a checkpoint task: it translates offsets, and commits them in the target cluster.
+//!
+//! A round reads the new offset syncs and the ids of the copies, and then starts a read of each group's
+//! offsets. These are translated as they arrive. Commits have an interval of their own.
 
 use std::time::Duration;
 
@@ -8,13 +11,13 @@ use klamm_connect_api::{Failure, Settings};
 use tokio::time::Instant;
 
 use super::commit::commit;
-use super::history::{Basis, History};
+use super::history::{History, TranslationInputs};
 use super::per_group::PerGroup;
 use super::plan::{GroupOffsets, SourceGroups};
 use super::reader::Reader;
 use super::sync_store::SyncStore;
 use crate::clients::{self, Side};
-use crate::described::Described;
+use crate::described::DescribedTopics;
 use crate::formats::{Checkpoint, OffsetSync};
 use crate::planning::{Periodic, wait_for_any};
 use crate::policy::Policy;
@@ -24,7 +27,7 @@ use crate::settings::checkpoint::{
 };
 
 /// Time for which the offsets of further groups are awaited, so that their checkpoints share a batch.
-const GATHERING: Duration = Duration::from_millis(100);
+const BATCHING_TIME: Duration = Duration::from_millis(100);
 
 /// The state of a checkpoint task.
 pub struct Rounds {
@@ -34,13 +37,15 @@ pub struct Rounds {
     target: Cluster,
     syncs: SyncStore,
     syncs_reader: Reader,
-    copies: Described,
+    copies: DescribedTopics,
     history: History,
     /// Reads the checkpoints of earlier tasks, before the first round.
     history_reader: Option<Reader>,
     translations: Periodic,
     commits: Periodic,
+    /// The running requests for the groups' offsets in the source cluster.
     reads: PerGroup<GroupOffsets>,
+    /// The running commits in the target cluster.
     writes: PerGroup<Result<(), ClientFault>>,
     /// The groups whose first read has not ended. Their first commit follows it.
     unread: SortedSet<String>,
@@ -53,19 +58,20 @@ impl Rounds {
     /// A setting is invalid.
     pub fn new(settings: &Settings) -> Result<Rounds, Failure> {
         let policy = Policy::new(settings);
-        let side = Side::of_syncs(settings);
+        let side = Side::with_syncs_topic(settings);
         let groups: Vec<String> = settings.list(&ASSIGNED_GROUPS).into_iter().map(str::to_owned).collect();
-        let of_syncs =
+        let syncs_consumer =
             clients::internal_consumer(settings, side, &format!("offset-syncs-{}-consumer", side.name()))?;
-        let of_history = clients::internal_consumer(settings, Side::Target, "checkpoints-target-consumer")?;
+        let history_consumer =
+            clients::internal_consumer(settings, Side::Target, "checkpoints-target-consumer")?;
         Ok(Rounds {
             source: SourceGroups::new(settings)?,
             target: clients::admin(settings, Side::Target, "checkpoint-target-admin")?,
             syncs: SyncStore::default(),
-            syncs_reader: Reader::new(of_syncs, &side.syncs_topic(&policy)),
-            copies: Described::default(),
+            syncs_reader: Reader::new(syncs_consumer, &side.syncs_topic(&policy)),
+            copies: DescribedTopics::default(),
             history: History::new(&groups),
-            history_reader: Some(Reader::new(of_history, &policy.checkpoints_topic())),
+            history_reader: Some(Reader::new(history_consumer, &policy.checkpoints_topic())),
             translations: Periodic::new(settings, &EMITS_CHECKPOINTS, &CHECKPOINTS_INTERVAL),
             commits: Periodic::new(settings, &SYNCS_OFFSETS, &OFFSETS_INTERVAL),
             reads: PerGroup::new(),
@@ -85,7 +91,7 @@ impl Rounds {
         if let Some(reader) = self.history_reader.take() {
             self.load(reader).await?;
         }
-        if self.translations.due().is_none() {
+        if !self.translations.is_enabled() {
             return std::future::pending().await;
         }
         loop {
@@ -100,10 +106,14 @@ impl Rounds {
         }
     }
 
+    /// Reads the checkpoints that earlier tasks have written.
     async fn load(&mut self, mut reader: Reader) -> Result<(), Failure> {
         let history = &mut self.history;
-        let mut load =
-            |key: &[u8], value: &[u8]| Checkpoint::decode(key, value).map(|last| history.load(last));
+        let mut load = |key: &[u8], value: &[u8]| {
+            let Some(checkpoint) = Checkpoint::decode(key, value) else { return false };
+            history.load(checkpoint);
+            true
+        };
         let Err(fault) = reader.read_to_end(&mut load).await else { return Ok(()) };
         let failure = failure(format_args!("cannot read the topic {}", reader.topic()), &fault);
         if !is_error(&fault, ErrorCode::TopicAuthorizationFailed) {
@@ -113,11 +123,14 @@ impl Rounds {
             "{}",
             failure.remedy("without the right to read it, groups that are behind get no checkpoints")
         );
+        // The earlier checkpoints are unknown, and a translation with an older sync could go back behind
+        // them.
         self.read_syncs().await?;
         self.syncs.forget_older();
         Ok(())
     }
 
+    /// Handles the next response or timer. Returns the new checkpoints, which are often none.
     async fn step(&mut self) -> Result<Vec<Checkpoint>, Failure> {
         let timers = [&self.translations, &self.commits];
         tokio::select! {
@@ -126,27 +139,32 @@ impl Rounds {
             Some((group, result)) = self.writes.next() => warn_of_commit(&group, result),
             _ = wait_for_any(&timers) => {}
         }
-        if self.commits.take() {
+        if self.commits.take_if_due() {
             self.start_commits();
         }
-        if self.translations.take() { self.begin_round().await } else { Ok(Vec::new()) }
+        if self.translations.take_if_due() { self.begin_round().await } else { Ok(Vec::new()) }
     }
 
     async fn read_syncs(&mut self) -> Result<(), Failure> {
         let syncs = &mut self.syncs;
-        let mut add = |key: &[u8], value: &[u8]| OffsetSync::decode(key, value).map(|sync| syncs.add(sync));
+        let mut add = |key: &[u8], value: &[u8]| {
+            let Some(sync) = OffsetSync::decode(key, value) else { return false };
+            syncs.add(sync);
+            true
+        };
         let result = self.syncs_reader.read_to_end(&mut add).await;
         result.map_err(|fault| {
             failure(format_args!("cannot read the topic {}", self.syncs_reader.topic()), &fault)
         })
     }
 
+    /// Returns the checkpoints that replace those of copies which no longer exist.
     async fn begin_round(&mut self) -> Result<Vec<Checkpoint>, Failure> {
         self.read_syncs().await?;
         let mut topics: SortedSet<String> =
-            self.syncs.topics().map(|it| self.policy.remote_topic(it)).collect();
+            self.syncs.topics().map(|original| self.policy.remote_topic(original)).collect();
         topics.extend(self.history.topics().map(str::to_owned));
-        let copies = Described::ask(&self.target, &topics).await;
+        let copies = DescribedTopics::describe(&self.target, &topics).await;
         self.copies =
             copies.map_err(|fault| failure("cannot describe the copies in the target cluster", &fault))?;
         for group in &self.groups {
@@ -155,27 +173,32 @@ impl Rounds {
         Ok(self.history.reset_stale(&self.copies))
     }
 
+    /// Translates the offsets of the group that has responded first, and of those that follow within
+    /// [`BATCHING_TIME`].
     async fn translate(&mut self, first: (String, GroupOffsets)) -> Result<Vec<Checkpoint>, Failure> {
         let mut checkpoints = Vec::new();
         let mut next = Some(first);
-        let deadline = Instant::now() + GATHERING;
+        let deadline = Instant::now() + BATCHING_TIME;
         while let Some((group, offsets)) = next {
             match self.source.select(&group, offsets) {
                 Ok(offsets) => {
-                    let basis = Basis { syncs: &self.syncs, copies: &self.copies, policy: &self.policy };
-                    checkpoints.extend(self.history.translate(&group, offsets, &basis));
+                    let inputs =
+                        TranslationInputs { syncs: &self.syncs, copies: &self.copies, policy: &self.policy };
+                    checkpoints.extend(self.history.translate(&group, offsets, &inputs));
                     self.failing.remove(&group);
                 }
                 Err(failure) => {
                     self.failing.insert(group.clone());
-                    // The task's status shows an outage of the whole cluster.
+                    // The task fails only if all groups do, so that its status shows an outage of the whole
+                    // cluster.
                     if self.failing.len() == self.groups.len() {
                         return Err(failure);
                     }
                     tracing::warn!("{}", failure.remedy("its checkpoints stay as they are"));
                 }
             }
-            if self.unread.remove(&group) {
+            let was_first_read = self.unread.remove(&group);
+            if was_first_read {
                 self.start_commit(&group);
             }
             next = self.reads.next_before(deadline).await;
@@ -192,14 +215,16 @@ impl Rounds {
     }
 
     fn start_commit(&mut self, group: &str) {
-        let checkpoints = Vec::from_iter(self.history.of(group).cloned());
-        if self.commits.due().is_some() && !checkpoints.is_empty() {
+        let checkpoints = Vec::from_iter(self.history.checkpoints(group).cloned());
+        if self.commits.is_enabled() && !checkpoints.is_empty() {
             self.writes.start(group, Box::pin(commit(self.target.clone(), group.to_owned(), checkpoints)));
         }
     }
 
-    /// When the source cluster is down, groups need their last checkpoints in the target cluster.
+    /// Commits for all groups before the task fails. When the source cluster is down, groups need their last
+    /// checkpoints in the target cluster.
     async fn commit_last(&mut self) {
+        // This cancels the running commits, which would keep their groups from starting a newer one.
         self.writes = PerGroup::new();
         self.unread.clear();
         self.start_commits();

@@ -1,8 +1,8 @@
 //! Translates offsets of the source cluster with the offset syncs (Kafka: `OffsetSyncStore`).
 //!
-//! A sync says that one record was copied to one offset. All later records are after that offset too, but at unknown
-//! distances: logs have gaps, and transforms drop records. So a position after a sync translates to the offset after the
-//! sync's. Adding the distance would skip records (KAFKA-12468).
+//! A sync says that one record was copied to one offset. All later records are after that offset too, but at
+//! unknown distances: logs have gaps, and transforms drop records. So a position after a sync translates to
+//! the offset after the sync's. Adding the distance would skip records (KAFKA-12468).
 
 use klamm_base::{SortedMap, Uuid};
 use klamm_connect_api::TopicPartition;
@@ -13,13 +13,14 @@ use crate::formats::{OffsetPair, OffsetSync};
 /// Number of new syncs of a partition after which old ones are dropped.
 const THINNING_STEP: usize = 16;
 
-/// Some syncs of each partition: fewer than 256, and the more the closer to the end of the log.
+/// Keeps fewer than 256 syncs of each partition. They are the denser, the closer they are to the end of the
+/// log.
 #[derive(Default)]
-pub struct SyncStore(SortedMap<TopicPartition, Kept>);
+pub struct SyncStore(SortedMap<TopicPartition, PartitionSyncs>);
 
 /// The syncs of one partition. Both offsets ascend.
 #[derive(Default)]
-pub struct Kept {
+pub struct PartitionSyncs {
     /// The topic id of their copy; zero if no sync has had one.
     pub copy_id: Uuid,
     syncs: Vec<OffsetPair>,
@@ -33,7 +34,7 @@ impl SyncStore {
         self.0.entry(sync.partition).or_default().add(sync.offsets, sync.copy_id);
     }
 
-    pub fn of(&self, partition: &TopicPartition) -> Option<&Kept> {
+    pub fn get(&self, partition: &TopicPartition) -> Option<&PartitionSyncs> {
         self.0.get(partition)
     }
 
@@ -50,21 +51,30 @@ impl SyncStore {
     }
 }
 
-impl Kept {
-    /// An offset in the copy, at or after which are all records from `upstream` on. `None` before the first sync.
+impl PartitionSyncs {
+    /// An offset in the copy, at or after which are all records from `upstream` on. `None` before the first
+    /// sync.
     pub fn translate(&self, upstream: i64) -> Option<i64> {
         let sync = self.syncs.iter().rfind(|sync| sync.upstream <= upstream)?;
-        Some(sync.downstream.saturating_add((sync.upstream < upstream).into()))
+        if sync.upstream == upstream {
+            Some(sync.downstream)
+        } else {
+            Some(sync.downstream.saturating_add(1))
+        }
     }
 
     /// The greatest translation of `upstream` that these syncs do not contradict.
     pub fn limit(&self, upstream: i64) -> Option<i64> {
-        let next = self.syncs.iter().find(|sync| sync.upstream >= upstream).map(|sync| sync.downstream);
-        next.or(Some(self.syncs.last()?.downstream.saturating_add(1)))
+        if let Some(next) = self.syncs.iter().find(|sync| sync.upstream >= upstream) {
+            return Some(next.downstream);
+        }
+        let last = self.syncs.last()?;
+        Some(last.downstream.saturating_add(1))
     }
 
     fn add(&mut self, new: OffsetPair, copy_id: Uuid) {
-        // The copy was truncated or created again, or the sync is a zombie's late one.
+        // A sync goes back if the copy was truncated or created again, or if it is a late one of a zombie
+        // task.
         let goes_back = self.syncs.last().is_some_and(|last| new.downstream <= last.downstream);
         if goes_back || !may_be_same(self.copy_id, copy_id) {
             self.syncs = Vec::new();
@@ -72,8 +82,9 @@ impl Kept {
         } else if !copy_id.is_zero() {
             self.copy_id = copy_id;
         }
-        // Records are copied again. The syncs before them stay valid.
-        self.syncs.truncate(self.syncs.partition_point(|old| old.upstream < new.upstream));
+        // If records are copied again, only the syncs before them stay.
+        let earlier_count = self.syncs.partition_point(|old| old.upstream < new.upstream);
+        self.syncs.truncate(earlier_count);
         self.syncs.push(new);
         self.added += 1;
         if self.added == THINNING_STEP {
@@ -82,19 +93,21 @@ impl Kept {
         }
     }
 
-    /// Drops a sync if the gap that it leaves is at most half the distance to the end. So a group that is translated
-    /// repeats at most half of its lag, or the records between two syncs.
+    /// Drops a sync if the gap that it leaves is at most half the distance to the end. So a group that is
+    /// translated repeats at most half of its lag, or the records between two syncs.
     fn thin(&mut self, end: i64) {
-        let mut count = 1;
-        for place in 1..self.syncs.len() {
-            let before = self.syncs[count - 1].upstream;
-            let after = self.syncs.get(place + 1).map(|after| after.upstream);
-            if after.is_none_or(|after| after - before > (end - after) / 2) {
-                self.syncs[count] = self.syncs[place];
-                count += 1;
+        // The syncs that stay are moved to the front. The first and the last one always stay.
+        let mut kept_count = 1;
+        for index in 1..self.syncs.len() {
+            let before = self.syncs[kept_count - 1].upstream;
+            let after = self.syncs.get(index + 1).map(|after| after.upstream);
+            let must_stay = after.is_none_or(|after| after - before > (end - after) / 2);
+            if must_stay {
+                self.syncs[kept_count] = self.syncs[index];
+                kept_count += 1;
             }
         }
-        self.syncs.truncate(count);
+        self.syncs.truncate(kept_count);
     }
 }
 
@@ -116,7 +129,7 @@ mod tests {
     }
 
     fn translate(store: &SyncStore, upstream: i64) -> Option<i64> {
-        store.of(&partition())?.translate(upstream)
+        store.get(&partition())?.translate(upstream)
     }
 
     #[test]

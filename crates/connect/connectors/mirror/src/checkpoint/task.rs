@@ -18,7 +18,8 @@ use crate::policy::Policy;
 use crate::settings::CHECKPOINT_TABLE;
 use crate::settings::EMITS_SYNCS;
 
-/// Owns the task's state until it is over, because it may last for several polls.
+/// A call of [`Rounds::next`]. It may last for several polls, so it owns the task's state, and returns it
+/// with its result.
 type Round = LocalFuture<'static, (Box<Rounds>, Result<Vec<Checkpoint>, Failure>)>;
 
 /// A task of the checkpoint connector.
@@ -48,7 +49,9 @@ impl Connector for MirrorCheckpoint {
     }
 
     async fn alter_offsets(_: &Settings, _: &Context, changes: &[SourceOffset]) -> Result<bool, Failure> {
-        offsets::check_changes(changes, &offsets::of_checkpoints("", &TopicPartition::new("", 0)), 0)
+        let example = offsets::partition_for_checkpoints("", &TopicPartition::new("", 0));
+        let offset_max = 0;
+        offsets::check_changes(changes, &example, offset_max)
     }
 
     async fn open(settings: &Settings, context: &Context) -> Result<MirrorCheckpoint, Failure> {
@@ -72,17 +75,21 @@ impl Source for MirrorCheckpoint {
 
     async fn poll(&mut self, batch: &mut Batch) -> Result<(), Failure> {
         self.latencies.expire();
-        let wait = poll_timeout(self.latencies.awaits_receipts().then_some(self.sent));
+        let unacknowledged = self.latencies.awaits_receipts().then_some(self.sent);
+        let wait = poll_timeout(unacknowledged);
+        // After a timeout, the next poll continues the same round.
         let Ok((rounds, checkpoints)) = timeout(wait, &mut self.round).await else { return Ok(()) };
         self.round = next_round(rounds);
         self.sent = Instant::now();
         let now_ms = now_ms();
         for checkpoint in checkpoints? {
-            // A round has one checkpoint for each source partition.
-            let partition = offsets::of_checkpoints(&checkpoint.group, &checkpoint.partition);
+            // A round has at most one checkpoint for each source partition, so the search of
+            // `Batch::set_offset` is not needed.
+            let partition = offsets::partition_for_checkpoints(&checkpoint.group, &checkpoint.partition);
             batch.offsets.push(SourceOffset { partition, offset: Some(offsets::zero()) });
             let record = checkpoint.encode()?.into_record(&self.topic, now_ms);
-            batch.push_tracked(record, self.latencies.track(checkpoint, now_ms));
+            let token = self.latencies.track(checkpoint, now_ms);
+            batch.push_tracked(record, token);
         }
         Ok(())
     }
@@ -101,11 +108,13 @@ fn next_round(mut rounds: Box<Rounds>) -> Round {
 }
 
 fn used_clients(settings: &Settings) -> Vec<(Side, ClientKind)> {
-    let used = vec![
+    if !is_enabled(settings) {
+        return Vec::new();
+    }
+    vec![
         (Side::Source, ClientKind::Admin),
         (Side::Target, ClientKind::Admin),
         (Side::Target, ClientKind::Consumer),
-        (Side::of_syncs(settings), ClientKind::Consumer),
-    ];
-    if is_enabled(settings) { used } else { Vec::new() }
+        (Side::with_syncs_topic(settings), ClientKind::Consumer),
+    ]
 }

@@ -26,7 +26,7 @@ pub const OFFSETS_INTERVAL: Setting = Setting::long("sync.group.offsets.interval
 pub const REPLICATION_FACTOR: Setting = replication_factor("checkpoints.topic.replication.factor");
 pub const ASSIGNED_GROUPS: Setting = Setting::list("task.assigned.groups").internal();
 
-pub const OWN: &[Setting] = &[
+pub const SETTINGS: &[Setting] = &[
     GROUPS,
     EXCLUDED_GROUPS,
     REFRESHES_GROUPS,

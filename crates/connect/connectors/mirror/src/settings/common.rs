@@ -81,7 +81,7 @@ pub const EMITS_SYNCS: Setting = Setting::boolean("emit.offset-syncs.enabled", t
     .doc("Whether offset syncs are written. Checkpoints need them.");
 
 /// Settings that the source and checkpoint connectors share.
-pub const OF_TOPICS: &[Setting] = &[
+pub const SOURCE_AND_CHECKPOINT: &[Setting] = &[
     TOPICS,
     EXCLUDED_TOPICS,
     SYNCS_LOCATION,

@@ -9,4 +9,4 @@ pub const EMITS_HEARTBEATS: Setting =
 pub const INTERVAL: Setting =
     Setting::long("emit.heartbeats.interval.seconds").default("1").doc("Time between two heartbeats.");
 pub const REPLICATION_FACTOR: Setting = replication_factor("heartbeats.topic.replication.factor");
-pub const OWN: &[Setting] = &[EMITS_HEARTBEATS, INTERVAL, REPLICATION_FACTOR];
+pub const SETTINGS: &[Setting] = &[EMITS_HEARTBEATS, INTERVAL, REPLICATION_FACTOR];

@@ -44,7 +44,7 @@ pub const ACLS_INTERVAL: Setting = Setting::long("sync.topic.acls.interval.secon
     .doc("Time between two copies of the ACLs.");
 pub const ASSIGNED_PARTITIONS: Setting = Setting::list("task.assigned.partitions").internal();
 
-pub const OWN: &[Setting] = &[
+pub const SETTINGS: &[Setting] = &[
     EXCLUDED_CONFIGS,
     DEFAULTS_FROM,
     REPLICATION_FACTOR,

@@ -12,9 +12,9 @@ use tokio::sync::oneshot;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::deliveries::{Deliveries, Ends};
+use super::deliveries::{Deliveries, Ends, SurveyScope};
 use crate::clients::{self, Side};
-use crate::described::{Described, topics_of};
+use crate::described::{DescribedTopics, topics_of};
 use crate::formats::OffsetSync;
 use crate::planning::Periodic;
 use crate::policy::Policy;
@@ -24,7 +24,8 @@ use crate::statistics::WINDOW;
 
 /// Time between two writes of offset syncs, and between two updates of the metrics.
 const TICK: Duration = Duration::from_secs(1);
-/// Time between two requests for the ids of idle copies, and for the ends of the originals while the task does not poll.
+/// Time between two requests for the ids of idle copies, and for the ends of the originals while the task
+/// does not poll.
 const IDLE_TICK: Duration = Duration::from_secs(10);
 /// Maximum time for finding the ends of the originals.
 const ENDS_TIMEOUT: Duration = Duration::from_secs(10);
@@ -35,6 +36,7 @@ const WARNING_PAUSE: Duration = Duration::from_secs(60);
 
 /// Dropping it ends the work, and drops the syncs that are not sent.
 pub struct Background {
+    /// Nothing is sent through it. Dropping it tells the writer to send its last syncs and end.
     stop: oneshot::Sender<()>,
     writer: JoinSet<()>,
     _publishers: JoinSet<()>,
@@ -47,6 +49,7 @@ struct Originals {
     isolation: IsolationLevel,
 }
 
+/// Checks the new offset syncs against both clusters, and writes those that are safe.
 struct SyncWriter {
     deliveries: Arc<Mutex<Deliveries>>,
     originals: Originals,
@@ -71,19 +74,17 @@ impl Background {
         publishers.spawn(publish_metrics(deliveries.clone()));
         publishers.spawn(follow_ends(deliveries.clone(), originals.clone()));
         if settings.flag(&EMITS_SYNCS) {
-            let side = Side::of_syncs(settings);
+            let side = Side::with_syncs_topic(settings);
+            let producer_role = format!("offset-syncs-{}-producer", side.name());
             let syncs = SyncWriter {
                 deliveries: deliveries.clone(),
                 originals,
                 target: clients::admin(settings, Side::Target, "replication-target-admin")?,
-                producer: clients::producer(
-                    settings,
-                    side,
-                    &format!("offset-syncs-{}-producer", side.name()),
-                )?,
+                producer: clients::producer(settings, side, &producer_role)?,
                 topic: side.syncs_topic(&Policy::new(settings)),
             };
-            syncs.survey(true).await?;
+            // A record gets a sync only if the id of its copy was known before it was sent.
+            syncs.survey(SurveyScope::AllCopies).await?;
             writer.spawn(syncs.run(stopped));
         }
         Ok(Background { stop, writer, _publishers: publishers })
@@ -101,14 +102,19 @@ impl Background {
 impl SyncWriter {
     async fn run(self, mut stopped: oneshot::Receiver<()>) {
         let mut warnings = Periodic::every(WARNING_PAUSE);
-        let mut of_all = Periodic::every(IDLE_TICK);
-        of_all.take();
+        let mut full_surveys = Periodic::every(IDLE_TICK);
+        // The start has just made the first one.
+        full_surveys.take_if_due();
         loop {
             let is_last = timeout(TICK, &mut stopped).await.is_ok();
-            let surveyed = self.survey(of_all.take()).await;
+            let scope =
+                if full_surveys.take_if_due() { SurveyScope::AllCopies } else { SurveyScope::NewSyncs };
+            let surveyed = self.survey(scope).await;
+            // Even if this survey has failed, syncs of earlier ones may have become safe.
             let syncs = self.deliveries.lock().take_syncs();
-            if let Err(failure) = self.send(&syncs).await.and(surveyed)
-                && warnings.take()
+            let sent = self.send(&syncs).await;
+            if let Err(failure) = sent.and(surveyed)
+                && warnings.take_if_due()
             {
                 tracing::error!("checkpoints do not advance: {failure}");
             }
@@ -118,34 +124,37 @@ impl SyncWriter {
         }
     }
 
-    async fn survey(&self, of_all_copies: bool) -> Result<(), Failure> {
-        let survey = self.deliveries.lock().survey(of_all_copies);
+    /// Asks both clusters what the new syncs need, and applies the answers. If one cluster fails, the answer
+    /// of the other is still applied.
+    async fn survey(&self, scope: SurveyScope) -> Result<(), Failure> {
+        let survey = self.deliveries.lock().survey(scope);
         let (copies, ends) = tokio::join!(
-            Described::ask(&self.target, &survey.copies),
+            DescribedTopics::describe(&self.target, &survey.copies),
             self.originals.ends(&survey.originals)
         );
         let no_ends = Ends::new();
         self.deliveries.lock().complete(survey, copies.as_ref().ok(), ends.as_ref().unwrap_or(&no_ends));
         copies.map_err(|fault| failure("cannot describe the copies in the target cluster", &fault))?;
-        ends.map(drop)
-            .map_err(|fault| failure("cannot find the ends of topics in the source cluster", &fault))
+        ends.map_err(|fault| failure("cannot find the ends of topics in the source cluster", &fault))?;
+        Ok(())
     }
 
     async fn send(&self, syncs: &[OffsetSync]) -> Result<(), Failure> {
         if syncs.is_empty() {
             return Ok(());
         }
+        // All keys and values share one buffer, from which the records borrow when it is complete.
         let mut bytes = Vec::new();
-        let mut places = Vec::with_capacity(syncs.len());
+        let mut ranges = Vec::with_capacity(syncs.len());
         for sync in syncs {
-            let key = bytes.len();
+            let key_start = bytes.len();
             sync.append_key(&mut bytes)?;
-            let value = bytes.len();
+            let value_start = bytes.len();
             sync.append_value(&mut bytes);
-            places.push((key..value, value..bytes.len()));
+            ranges.push((key_start..value_start, value_start..bytes.len()));
         }
         let mut records = Vec::with_capacity(syncs.len());
-        for (key, value) in places {
+        for (key, value) in ranges {
             let key = Some(&bytes[key]);
             let value = Some(&bytes[value]);
             records.push(RecordRef { partition: Some(0), key, value, ..RecordRef::default() });
@@ -161,18 +170,20 @@ impl SyncWriter {
 }
 
 impl Originals {
-    /// Leaves out the partitions without a leader.
+    /// Asks for the end offsets. Leaves out the partitions without a leader.
     async fn ends(&self, partitions: &[TopicPartition]) -> Result<Ends, ClientFault> {
         let ask = async {
             let topics = topics_of(partitions);
-            let before = Described::ask(&self.cluster, &topics).await?;
+            let before = DescribedTopics::describe(&self.cluster, &topics).await?;
             let offsets = before.offsets(&self.cluster, partitions, OffsetSpec::Latest, self.isolation).await;
-            // An end is that of the topic which the task has read only if the topic has its id afterwards.
-            let after = Described::ask(&self.cluster, &topics).await?;
+            // The ids are read after the ends. If a topic then still has the id that the task has seen, it
+            // was not created again in between, and the end belongs to it.
+            let after = DescribedTopics::describe(&self.cluster, &topics).await?;
             let mut ends = Ends::new();
             for (partition, end) in offsets {
-                let id = after.ids.get(&*partition.topic);
-                ends.extend(id.map(|id| (partition, (*id, end))));
+                if let Some(id) = after.ids.get(&*partition.topic) {
+                    ends.insert(partition, (*id, end));
+                }
             }
             Ok(ends)
         };
@@ -181,32 +192,40 @@ impl Originals {
 }
 
 async fn publish_metrics(deliveries: Arc<Mutex<Deliveries>>) {
-    // The beginnings of the previous window and of the current one.
-    let mut windows = [Instant::now(); 2];
+    let mut previous_window_start = Instant::now();
+    let mut current_window_start = previous_window_start;
     loop {
         sleep(TICK).await;
-        let span = windows[0].elapsed();
-        let ends_window = windows[1].elapsed() >= WINDOW;
-        for lane in &mut deliveries.lock().lanes {
-            lane.meter.publish(span, ends_window);
+        let span = previous_window_start.elapsed();
+        let ends_window = current_window_start.elapsed() >= WINDOW;
+        for state in &mut deliveries.lock().partitions {
+            state.meter.publish(span);
+            if ends_window {
+                state.meter.end_window();
+            }
         }
         if ends_window {
-            windows = [windows[1], Instant::now()];
+            previous_window_start = current_window_start;
+            current_window_start = Instant::now();
         }
     }
 }
 
-/// Lets the lag grow while the task is paused or waits for the target cluster.
+/// Asks for the ends of the originals while the task does not poll. So the lag still grows while the task is
+/// paused or waits for the target cluster.
 async fn follow_ends(deliveries: Arc<Mutex<Deliveries>>, originals: Originals) {
-    let partitions = Vec::from_iter(deliveries.lock().lanes.iter().map(|lane| lane.partition.clone()));
+    let partitions = Vec::from_iter(deliveries.lock().partitions.iter().map(|state| state.partition.clone()));
     loop {
         sleep(IDLE_TICK).await;
-        if std::mem::take(&mut deliveries.lock().has_ends) {
+        let has_task_set_ends = std::mem::take(&mut deliveries.lock().has_ends);
+        if has_task_set_ends {
             continue;
         }
         let Ok(ends) = originals.ends(&partitions).await else { continue };
-        for lane in &mut deliveries.lock().lanes {
-            lane.meter.end = ends.get(&lane.partition).map(|(_, end)| *end).or(lane.meter.end);
+        for state in &mut deliveries.lock().partitions {
+            if let Some((_, end)) = ends.get(&state.partition) {
+                state.meter.end = Some(*end);
+            }
         }
     }
 }

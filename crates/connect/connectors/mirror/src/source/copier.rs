@@ -1,7 +1,8 @@
 //! Turns the records of one partition into those of its copy, and notices when the original has lost records.
 //!
-//! A stored offset has Java's field `offset`, that of the last copied record. Java ignores two more: `topic_id` reveals a
-//! topic that was created again while the task was stopped, and `leader_epoch` a log that was truncated in that time.
+//! A stored offset has Java's field `offset`, that of the last copied record. Java ignores two more:
+//! `topic_id` reveals a topic that was created again while the task was stopped, and `leader_epoch` a log
+//! that was truncated in that time.
 
 use std::sync::Arc;
 
@@ -11,13 +12,15 @@ use klamm_connect_api::{
     Batch, Bytes, Fields, Header, Record, Schema, SchemaAndValue, SourceOffset, TopicPartition, Type, Value,
 };
 
-use super::deliveries::{Deliveries, Part};
+use super::deliveries::{Deliveries, RecordSpan};
 use super::syncs::{Sent, Stretch};
 use crate::offsets::{self, OFFSET};
 use crate::policy::Policy;
 
 const TOPIC_ID: &str = "topic_id";
 const LEADER_EPOCH: &str = "leader_epoch";
+const NO_EPOCH: i32 = -1;
+const NO_TIMESTAMP: i64 = -1;
 /// Maximum number of header keys that are kept besides those of the last record.
 const SPARE_KEYS_MAX: usize = 32;
 
@@ -29,7 +32,8 @@ pub struct Shared {
     lag_max: i64,
     bytes: Schema,
     optional_bytes: Schema,
-    /// The header keys of the last record, and then some earlier ones. Most records have the keys of their predecessor.
+    /// The header keys of the last record, and then some earlier ones. Most records have the keys of their
+    /// predecessor.
     header_keys: Vec<Arc<str>>,
 }
 
@@ -41,7 +45,8 @@ impl Shared {
     }
 
     fn value(&self, bytes: Option<Bytes>) -> SchemaAndValue {
-        SchemaAndValue::new(if bytes.is_some() { &self.bytes } else { &self.optional_bytes }, bytes)
+        let schema = if bytes.is_some() { &self.bytes } else { &self.optional_bytes };
+        SchemaAndValue::new(schema, bytes)
     }
 
     fn headers(&mut self, headers: Vec<(Bytes, Option<Bytes>)>) -> Vec<Header> {
@@ -55,22 +60,27 @@ impl Shared {
         converted
     }
 
-    /// Records of several kinds may alternate, so the keys that were replaced are searched before one is allocated.
+    /// Puts `key` at `place` in `header_keys`. Records of several kinds may alternate, so the keys that were
+    /// replaced are searched before a new one is allocated.
     fn learn_header_key(&mut self, place: usize, key: &[u8]) {
         let keys = &mut self.header_keys;
-        let found = keys.iter().skip(place).position(|known| known.as_bytes() == key).map(|at| place + at);
-        let found = found.unwrap_or_else(|| {
-            keys.truncate(place + SPARE_KEYS_MAX);
-            keys.push(String::from_utf8_lossy(key).into());
-            keys.len() - 1
-        });
+        // The keys before `place` belong to the earlier headers of this record, and must stay where they are.
+        let distance = keys.iter().skip(place).position(|known| known.as_bytes() == key);
+        let found = match distance {
+            Some(distance) => place + distance,
+            None => {
+                keys.truncate(place + SPARE_KEYS_MAX);
+                keys.push(String::from_utf8_lossy(key).into());
+                keys.len() - 1
+            }
+        };
         keys.swap(place, found);
     }
 }
 
 /// The state of one partition of the source cluster.
 pub struct Copier {
-    /// Its place in [`Deliveries`].
+    /// The partition's index in [`Deliveries`].
     pub slot: usize,
     source_partition: Fields,
     remote_topic: Arc<str>,
@@ -78,7 +88,8 @@ pub struct Copier {
     topic_id: Option<Uuid>,
     /// Number of times that reading has begun again.
     jumps: u32,
-    /// The last offset for the worker. The next one differs only in its numbers, unless the topic has another id.
+    /// The last offset for the worker, and the topic id in it. Its fields are used again, because the next
+    /// offset usually differs only in its numbers.
     stored: Option<(Option<Uuid>, Fields)>,
     /// Offset of the last copied record.
     last_offset: Option<i64>,
@@ -90,7 +101,7 @@ impl Copier {
     pub fn new(policy: &Policy, partition: &TopicPartition, slot: usize) -> Copier {
         Copier {
             slot,
-            source_partition: offsets::of_records(&policy.source, partition),
+            source_partition: offsets::partition_for_records(&policy.source, partition),
             remote_topic: policy.remote_topic(&partition.topic).into(),
             topic_id: None,
             jumps: 0,
@@ -112,29 +123,43 @@ impl Copier {
         let offset = last.saturating_add(1);
         let epoch =
             stored.get(LEADER_EPOCH).and_then(Value::as_i64).and_then(|epoch| i32::try_from(epoch).ok());
-        Some(epoch.map_or(StartAt::Offset(offset), |leader_epoch| StartAt::Behind { offset, leader_epoch }))
+        match epoch {
+            Some(leader_epoch) => Some(StartAt::Behind { offset, leader_epoch }),
+            None => Some(StartAt::Offset(offset)),
+        }
     }
 
-    /// Begins at `offset`. Returns what to store, so that the next task begins there too: -1 stands before offset 0.
+    /// Begins at `offset`. Returns what to store, so that the next task begins there too. A stored offset is
+    /// that of the last copied record, so it is -1 for a beginning at 0.
     pub fn begin_at(&mut self, offset: i64, topic_id: Option<Uuid>) -> SourceOffset {
         self.last_offset = Some(offset - 1);
         self.topic_id = topic_id.filter(|id| !id.is_zero());
-        self.source_offset(offset - 1, -1)
+        self.source_offset(offset - 1, NO_EPOCH)
     }
 
-    /// Learns the current id of the topic. Returns whether it has had another one: then its offsets begin again.
+    /// Learns the current id of the topic. Returns whether it has had another one: then its offsets begin
+    /// again.
     pub fn is_created_again(&mut self, topic_id: Uuid) -> bool {
-        let is_new =
-            !topic_id.is_zero() && self.topic_id.replace(topic_id).is_some_and(|old| old != topic_id);
+        if topic_id.is_zero() {
+            return false;
+        }
+        let previous = self.topic_id.replace(topic_id);
+        let is_new = previous.is_some_and(|previous| previous != topic_id);
         if is_new {
             self.begin_again();
         }
         is_new
     }
 
-    /// Returns the offset of the last copied record if the next one is not after it, because the log was truncated.
+    /// Returns the offset of the last copied record if the next one is not after it, because the log was
+    /// truncated. The copier then begins again.
     pub fn truncated_from(&mut self, next_offset: i64) -> Option<i64> {
-        self.last_offset.filter(|last| next_offset <= *last).inspect(|_| self.begin_again())
+        let last = self.last_offset?;
+        if next_offset > last {
+            return None;
+        }
+        self.begin_again();
+        Some(last)
     }
 
     /// Forgets the position, so that the next record may have any offset, and gets a sync.
@@ -149,6 +174,9 @@ impl Copier {
     }
 
     /// Adds all records that a poll has returned for this partition, and the offset after them.
+    ///
+    /// Only two kinds of records get a receipt, and with it an offset sync: one after every `lag_max`
+    /// records, and the last one of the poll.
     pub fn copy(
         &mut self,
         records: impl ExactSizeIterator<Item = ConsumedRecord>,
@@ -158,23 +186,24 @@ impl Copier {
     ) {
         let mut left = records.len();
         let mut last = None;
-        let mut part = Part::default();
+        let mut span = RecordSpan::default();
         for record in records {
             left -= 1;
             let upstream = record.offset;
             last = Some((upstream, record.leader_epoch));
-            part.count += 1;
-            part.bytes += record.value.as_ref().map_or(0, |value| value.len() as u64);
+            span.count += 1;
+            span.bytes += record.value.as_ref().map_or(0, |value| value.len() as u64);
             if record.timestamp_ms >= 0 {
-                part.ages.add(shared.now_ms - record.timestamp_ms);
+                span.ages.add(shared.now_ms - record.timestamp_ms);
             }
             let is_periodic = self.until_sync <= 0;
             self.until_sync = if is_periodic { shared.lag_max } else { self.until_sync - 1 };
             let record = self.convert(record, shared);
             if is_periodic || left == 0 {
-                let sent = Sent { stretch: self.stretch(), upstream, count: part.count, is_periodic };
-                let part = std::mem::take(&mut part);
-                batch.push_tracked(record, deliveries.track(self.slot, sent, &part, shared.now_ms));
+                let sent = Sent { stretch: self.stretch(), upstream, count: span.count, is_periodic };
+                let token = deliveries.track(self.slot, sent, &span, shared.now_ms);
+                batch.push_tracked(record, token);
+                span = RecordSpan::default();
             } else {
                 batch.records.push(record);
             }
@@ -190,7 +219,7 @@ impl Copier {
         Record {
             topic: self.remote_topic.clone(),
             partition: Some(record.partition.partition),
-            timestamp_ms: Some(record.timestamp_ms).filter(|timestamp_ms| *timestamp_ms != -1),
+            timestamp_ms: Some(record.timestamp_ms).filter(|timestamp_ms| *timestamp_ms != NO_TIMESTAMP),
             key: SchemaAndValue::new(&shared.optional_bytes, record.key),
             value: shared.value(record.value),
             headers: shared.headers(record.headers),
@@ -199,18 +228,31 @@ impl Copier {
 
     fn source_offset(&mut self, offset: i64, leader_epoch: i32) -> SourceOffset {
         let has_epoch = leader_epoch >= 0;
-        self.stored
-            .take_if(|(id, last)| *id != self.topic_id || last.get(LEADER_EPOCH).is_some() != has_epoch);
-        let (_, fields) = self.stored.get_or_insert_with(|| {
-            let mut fields = Fields::default().with(OFFSET, Value::Null);
-            fields.0.extend(has_epoch.then(|| (LEADER_EPOCH.into(), Value::Null)));
-            fields.0.extend(self.topic_id.map(|id| (TOPIC_ID.into(), id.to_string().into())));
-            (self.topic_id, fields)
+        let topic_id = self.topic_id;
+        let has_same_fields = self.stored.as_ref().is_some_and(|(stored_id, fields)| {
+            *stored_id == topic_id && fields.get(LEADER_EPOCH).is_some() == has_epoch
         });
+        if !has_same_fields {
+            self.stored = None;
+        }
+        let (_, fields) = self.stored.get_or_insert_with(|| (topic_id, offset_fields(has_epoch, topic_id)));
         fields.0[0].1 = offset.into();
         if has_epoch {
             fields.0[1].1 = leader_epoch.into();
         }
         SourceOffset { partition: self.source_partition.clone(), offset: Some(fields.clone()) }
     }
+}
+
+/// The fields of a stored offset, without their numbers. The offset is the first field, and the leader epoch
+/// the second.
+fn offset_fields(has_epoch: bool, topic_id: Option<Uuid>) -> Fields {
+    let mut fields = Fields::default().with(OFFSET, Value::Null);
+    if has_epoch {
+        fields = fields.with(LEADER_EPOCH, Value::Null);
+    }
+    if let Some(id) = topic_id {
+        fields = fields.with(TOPIC_ID, id.to_string());
+    }
+    fields
 }

@@ -1,4 +1,7 @@
 //! Turns the receipts of a task's records into offset syncs and metrics. Only a few records get a receipt.
+//!
+//! A receipt is the worker's report of the offset that a record has got in the target cluster. It names its
+//! record by a token, and tokens are consecutive numbers.
 
 use std::collections::VecDeque;
 
@@ -6,22 +9,25 @@ use klamm_base::{SortedMap, SortedSet, Uuid};
 use klamm_connect_api::{Metrics, Receipt, TopicPartition};
 
 use super::meter::Meter;
-use super::syncs::{Others, Question, Sent, Stretch, Syncs};
-use crate::described::{Described, may_be_same};
+use super::syncs::{Candidates, OtherWriters, Sent, Stretch, Syncs};
+use crate::described::{DescribedTopics, may_be_same};
 use crate::formats::OffsetSync;
 use crate::policy::Policy;
-use crate::statistics::Spread;
+use crate::statistics::Summary;
 
-/// Maximum number of records that wait for a receipt, and about that of the syncs that wait.
+/// Maximum number of records that wait for a receipt. The partitions also divide this number for their
+/// waiting syncs.
 const WAITING_MAX: usize = 1 << 16;
+/// Number of syncs that may wait in each partition, however many partitions there are.
+const PARTITION_SYNCS_MIN: usize = 64;
 
-/// The id of its topic and the end of each partition of the source cluster.
+/// For each partition of the source cluster, the id of its topic and its end offset.
 pub type Ends = SortedMap<TopicPartition, (Uuid, i64)>;
 
 /// What the worker does with the records of a task.
 #[derive(Clone, Copy)]
-pub struct Handling {
-    pub others: Others,
+pub struct RecordHandling {
+    pub others: OtherWriters,
     /// Whether a transform chooses their topics, so that the ids of the copies say nothing.
     pub is_routed: bool,
     pub has_syncs: bool,
@@ -29,23 +35,26 @@ pub struct Handling {
 
 /// The records of one partition after the last one with a receipt, up to the next.
 #[derive(Default)]
-pub struct Part {
+pub struct RecordSpan {
     pub count: u32,
     pub bytes: u64,
     /// Their ages when they were read.
-    pub ages: Spread,
+    pub ages: Summary,
 }
 
+/// A record that waits for its receipt.
 struct Tracked {
     slot: usize,
     sent: Sent,
+    /// The id that the copy was known to have when the record was read.
     copy_id: Option<Uuid>,
-    ages: Spread,
+    /// The ages of the records of its [`RecordSpan`], at the time `read_ms`.
+    ages: Summary,
     read_ms: i64,
 }
 
 /// One partition of the source cluster.
-pub struct Lane {
+pub struct PartitionState {
     pub partition: TopicPartition,
     pub meter: Meter,
     /// The name of the copy, unless the records are routed.
@@ -57,23 +66,34 @@ pub struct Lane {
     end_token: u64,
 }
 
+/// The copies whose ids a survey asks for. It always includes those whose id is not known yet.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum SurveyScope {
+    /// Only the copies that have new syncs.
+    NewSyncs,
+    /// Also the idle ones.
+    AllCopies,
+}
+
 /// What the clusters must be asked before new syncs are safe.
 #[derive(Default)]
 pub struct Survey {
-    questions: Vec<(usize, Question)>,
+    /// The syncs that wait for this survey, with the slot of their partition.
+    candidates: Vec<(usize, Candidates)>,
     /// The topics of the target cluster whose ids are needed.
     pub copies: SortedSet<String>,
     /// The partitions of the source cluster whose ends are needed.
     pub originals: Vec<TopicPartition>,
 }
 
-/// The state of all partitions of a task. A partition's slot is its place in the list that [`Deliveries::new`] has got.
+/// The state of all partitions of a task. A partition's slot is its place in the list that
+/// [`Deliveries::new`] has got.
 pub struct Deliveries {
-    pub lanes: Vec<Lane>,
+    pub partitions: Vec<PartitionState>,
     /// Whether the task has set the ends in the meters since this was cleared.
     pub has_ends: bool,
     has_syncs: bool,
-    /// They have consecutive tokens.
+    /// These records have consecutive tokens, beginning with `first_token`.
     tracked: VecDeque<Tracked>,
     first_token: u64,
     /// All records with a lower token are acknowledged. It is before `first_token` if too many have waited.
@@ -84,41 +104,49 @@ impl Deliveries {
     pub fn new(
         partitions: &[TopicPartition],
         policy: &Policy,
-        handling: Handling,
+        handling: RecordHandling,
         metrics: &Metrics,
     ) -> Deliveries {
-        let lane = |partition: &TopicPartition| Lane {
-            partition: partition.clone(),
-            meter: Meter::new(metrics, policy, partition),
-            copy: (!handling.is_routed).then(|| policy.remote_topic(&partition.topic)),
-            copy_id: handling.is_routed.then_some(Uuid::ZERO),
-            syncs: Syncs::new(handling.others, (WAITING_MAX / partitions.len()).max(64)),
-            end_token: 0,
-        };
-        let lanes = partitions.iter().map(lane).collect();
-        let has_syncs = handling.has_syncs;
+        let mut states = Vec::with_capacity(partitions.len());
+        for partition in partitions {
+            // Routed records have no known copy. Their syncs get the id zero, which matches any topic.
+            let (copy, copy_id) = if handling.is_routed {
+                (None, Some(Uuid::ZERO))
+            } else {
+                (Some(policy.remote_topic(&partition.topic)), None)
+            };
+            let syncs_max = (WAITING_MAX / partitions.len()).max(PARTITION_SYNCS_MIN);
+            states.push(PartitionState {
+                partition: partition.clone(),
+                meter: Meter::new(metrics, policy, partition),
+                copy,
+                copy_id,
+                syncs: Syncs::new(handling.others, syncs_max),
+                end_token: 0,
+            });
+        }
         Deliveries {
-            lanes,
+            partitions: states,
             has_ends: false,
-            has_syncs,
+            has_syncs: handling.has_syncs,
             tracked: VecDeque::new(),
             first_token: 0,
             open_token: 0,
         }
     }
 
-    /// Returns the token for the receipt of a part's last record.
-    pub fn track(&mut self, slot: usize, sent: Sent, part: &Part, read_ms: i64) -> u64 {
+    /// Returns the token for the receipt of `sent`, which is the last record of `span`.
+    pub fn track(&mut self, slot: usize, sent: Sent, span: &RecordSpan, read_ms: i64) -> u64 {
         if self.tracked.len() == WAITING_MAX {
             self.pop(read_ms);
         }
-        let lane = &mut self.lanes[slot];
+        let state = &mut self.partitions[slot];
         let token = self.first_token + self.tracked.len() as u64;
-        lane.end_token = token + 1;
-        lane.meter.bytes.total += part.bytes;
-        lane.meter.age.current.merge(&part.ages, 0);
-        lane.meter.position.get_or_insert(sent.upstream);
-        self.tracked.push_back(Tracked { slot, sent, copy_id: lane.copy_id, ages: part.ages, read_ms });
+        state.end_token = token + 1;
+        state.meter.bytes.total += span.bytes;
+        state.meter.age.current.merge(&span.ages, 0);
+        state.meter.position.get_or_insert(sent.upstream);
+        self.tracked.push_back(Tracked { slot, sent, copy_id: state.copy_id, ages: span.ages, read_ms });
         token
     }
 
@@ -133,8 +161,10 @@ impl Deliveries {
             while self.first_token <= receipt.token
                 && let Some(Tracked { slot, sent, copy_id, .. }) = self.pop(now_ms)
             {
-                let syncs = &mut self.lanes[slot].syncs;
-                if self.first_token > receipt.token && receipt.offset >= 0 && self.has_syncs {
+                let syncs = &mut self.partitions[slot].syncs;
+                let is_record_of_receipt = self.first_token > receipt.token;
+                let is_offset_known = receipt.offset >= 0;
+                if is_record_of_receipt && is_offset_known && self.has_syncs {
                     syncs.written(&sent, copy_id, receipt.offset);
                 } else {
                     syncs.advance(sent.stretch, sent.upstream.saturating_add(1));
@@ -143,9 +173,11 @@ impl Deliveries {
         }
     }
 
-    /// The worker has stored an offset. If it is that of the last record, no receipt follows: the rest was filtered.
+    /// The worker has stored an offset. If it is that of the last record, no receipt follows: the rest was
+    /// filtered.
     pub fn stored(&mut self, slot: usize, upstream: i64, now_ms: i64) {
         if self.tracked.back().is_some_and(|last| last.slot == slot && last.sent.upstream == upstream) {
+            // A receipt without an offset ends the wait of all records, and causes no sync.
             let token = self.first_token + self.tracked.len() as u64 - 1;
             self.delivered(&[Receipt { token, partition: 0, offset: -1 }], now_ms);
         }
@@ -153,71 +185,88 @@ impl Deliveries {
 
     /// The task has returned all records before `position`, which also passes the markers of transactions.
     pub fn read_up_to(&mut self, slot: usize, stretch: Stretch, position: i64) {
-        let lane = &mut self.lanes[slot];
-        if lane.end_token <= self.open_token {
-            lane.syncs.advance(stretch, position);
-            lane.meter.position = Some(position);
+        let state = &mut self.partitions[slot];
+        let is_all_acknowledged = state.end_token <= self.open_token;
+        if is_all_acknowledged {
+            state.syncs.advance(stretch, position);
+            state.meter.position = Some(position);
         }
     }
 
-    /// Begins a survey for the new syncs. With `of_all_copies`, it also has the copies without any.
-    pub fn survey(&mut self, of_all_copies: bool) -> Survey {
+    /// Begins a survey for the new syncs. The caller asks the clusters, and passes their answers to
+    /// [`Deliveries::complete`].
+    pub fn survey(&mut self, scope: SurveyScope) -> Survey {
         let mut survey = Survey::default();
-        for (slot, lane) in self.lanes.iter_mut().enumerate() {
-            let question = lane.syncs.ask();
-            if of_all_copies || question.is_some() || lane.copy_id.is_none() {
-                survey.copies.extend(lane.copy.clone());
+        for (slot, state) in self.partitions.iter_mut().enumerate() {
+            let candidates = state.syncs.take_candidates();
+            let needs_copy_id =
+                scope == SurveyScope::AllCopies || candidates.is_some() || state.copy_id.is_none();
+            if needs_copy_id && let Some(copy) = &state.copy {
+                survey.copies.insert(copy.clone());
             }
-            if let Some(question) = question {
-                survey.originals.extend(question.needs_end.then(|| lane.partition.clone()));
-                survey.questions.push((slot, question));
+            let Some(candidates) = candidates else { continue };
+            if candidates.needs_end {
+                survey.originals.push(state.partition.clone());
             }
+            survey.candidates.push((slot, candidates));
         }
         survey
     }
 
     /// Ends a survey. `copies` is `None` if the target cluster has not answered.
-    pub fn complete(&mut self, survey: Survey, copies: Option<&Described>, ends: &Ends) {
-        for (slot, question) in survey.questions {
-            let lane = &mut self.lanes[slot];
-            let original = ends.get(&lane.partition).copied();
-            match (&lane.copy, copies) {
-                (None, _) => lane.syncs.answer(question, lane.copy_id, original),
+    pub fn complete(&mut self, survey: Survey, copies: Option<&DescribedTopics>, ends: &Ends) {
+        for (slot, candidates) in survey.candidates {
+            let state = &mut self.partitions[slot];
+            let original = ends.get(&state.partition).copied();
+            match (&state.copy, copies) {
+                // The records are routed, so there is no id to compare.
+                (None, _) => state.syncs.apply_survey(candidates, state.copy_id, original),
                 (Some(copy), Some(copies)) => {
-                    lane.syncs.answer(question, copies.ids.get(copy).copied(), original)
+                    state.syncs.apply_survey(candidates, copies.ids.get(copy).copied(), original)
                 }
-                (Some(_), None) => lane.syncs.put_back(question),
+                (Some(_), None) => state.syncs.put_back(candidates),
             }
         }
-        for lane in &mut self.lanes {
-            let Some(&id) = lane.copy.as_ref().and_then(|copy| copies?.ids.get(copy)) else { continue };
-            if lane.copy_id.replace(id).is_some_and(|old| !may_be_same(old, id)) {
+        if let Some(copies) = copies {
+            self.update_copy_ids(copies);
+        }
+    }
+
+    fn update_copy_ids(&mut self, copies: &DescribedTopics) {
+        for state in &mut self.partitions {
+            let Some(copy) = &state.copy else { continue };
+            let Some(&id) = copies.ids.get(copy) else { continue };
+            let previous = state.copy_id.replace(id);
+            if previous.is_some_and(|previous| !may_be_same(previous, id)) {
                 tracing::error!(
                     "the copy of {} was deleted and created again, so it lacks the records that were copied before. To \
                      copy them again, remove the connector's offset for this partition",
-                    lane.partition
+                    state.partition
                 );
             }
         }
     }
 
-    /// The syncs that have become safe. Those of a partition follow each other, in the order of their records.
+    /// The syncs that have become safe. Those of a partition follow each other, in the order of their
+    /// records.
     pub fn take_syncs(&mut self) -> Vec<OffsetSync> {
         let mut syncs = Vec::new();
-        for Lane { partition, syncs: own, .. } in &mut self.lanes {
-            let sync = |(offsets, copy_id)| OffsetSync { partition: partition.clone(), offsets, copy_id };
-            syncs.extend(own.release().map(sync));
+        for state in &mut self.partitions {
+            for (offsets, copy_id) in state.syncs.release() {
+                syncs.push(OffsetSync { partition: state.partition.clone(), offsets, copy_id });
+            }
         }
         syncs
     }
 
+    /// Removes the oldest waiting record, and counts its [`RecordSpan`] in the metrics.
     fn pop(&mut self, now_ms: i64) -> Option<Tracked> {
         let tracked = self.tracked.pop_front()?;
         self.first_token += 1;
-        let lane = &mut self.lanes[tracked.slot];
-        lane.meter.records.total += u64::from(tracked.sent.count);
-        lane.meter.latency.current.merge(&tracked.ages, now_ms - tracked.read_ms);
-        lane.meter.position = Some(tracked.sent.upstream.saturating_add(1));
+        let state = &mut self.partitions[tracked.slot];
+        state.meter.records.total += u64::from(tracked.sent.count);
+        state.meter.latency.current.merge(&tracked.ages, now_ms - tracked.read_ms);
+        state.meter.position = Some(tracked.sent.upstream.saturating_add(1));
         Some(tracked)
     }
 }

@@ -9,7 +9,7 @@ use crate::statistics::{Amount, Durations};
 
 const PREFIX: &str = "kafka_connect_mirror_mirrorsourceconnector";
 
-/// Its series change only when it publishes them.
+/// The task updates the fields. The series change only with [`Meter::publish`].
 pub struct Meter {
     pub records: Amount,
     pub bytes: Amount,
@@ -46,14 +46,21 @@ impl Meter {
         }
     }
 
-    /// The arguments are those of [`Amount::publish`].
-    pub fn publish(&mut self, span: Duration, ends_window: bool) {
-        self.records.publish(span, ends_window);
-        self.bytes.publish(span, ends_window);
-        self.age.publish(ends_window);
-        self.latency.publish(ends_window);
+    /// `span` is the time since the beginning of the previous window.
+    pub fn publish(&self, span: Duration) {
+        self.records.publish(span);
+        self.bytes.publish(span);
+        self.age.publish();
+        self.latency.publish();
         if let (Some(end), Some(position)) = (self.end, self.position) {
             self.lag.set(end.saturating_sub(position).max(0) as f64);
         }
+    }
+
+    pub fn end_window(&mut self) {
+        self.records.end_window();
+        self.bytes.end_window();
+        self.age.end_window();
+        self.latency.end_window();
     }
 }

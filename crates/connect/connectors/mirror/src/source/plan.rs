@@ -1,11 +1,11 @@
-//! The periodic work of the source connector. A failure at the start ends it. After a later one, the tasks continue with
-//! their partitions.
+//! The periodic work of the source connector. A failure at the start ends it. After a later one, the tasks
+//! continue with their partitions.
 
 use std::time::Duration;
 
 use klamm_connect_api::{Failure, Settings, Tasks};
 
-use super::topics::{Sizes, Topics};
+use super::topics::{PartitionCounts, Topics};
 use crate::clients::{self, Side};
 use crate::planning::{Periodic, divide, wait_for_any};
 use crate::policy::Policy;
@@ -24,7 +24,7 @@ struct Plan<'a> {
     tasks: &'a Tasks,
     refresh: Periodic,
     /// The topics that the tasks have; `None` at first.
-    assigned: Option<Sizes>,
+    assigned: Option<PartitionCounts>,
 }
 
 /// # Errors
@@ -39,18 +39,25 @@ pub async fn plan(settings: &Settings, tasks: &Tasks) -> Result<(), Failure> {
     }
     let refresh = Periodic::new(settings, &REFRESHES_TOPICS, &REFRESH_INTERVAL);
     let mut plan = Plan { topics: Topics::new(settings)?, tasks, refresh, assigned: None };
-    plan.refresh.take();
+    // The first assignment counts as a refresh, so the next one is due after an interval.
+    plan.refresh.take_if_due();
     plan.assign().await?;
     let mut configs = Periodic::new(settings, &SYNCS_CONFIGS, &CONFIGS_INTERVAL);
     let mut acls = Periodic::new(settings, &SYNCS_ACLS, &ACLS_INTERVAL);
     while wait_for_any(&[&plan.refresh, &configs, &acls]).await {
-        if plan.refresh.take() {
-            warn_of(plan.assign().await.inspect_err(|_| plan.refresh.hasten(RETRY)));
+        if plan.refresh.take_if_due() {
+            let result = plan.assign().await;
+            if result.is_err() {
+                plan.refresh.make_due_within(RETRY);
+            }
+            warn_of(result);
         }
-        if let Some(originals) = plan.assigned.as_ref().filter(|_| configs.take()) {
+        if let Some(originals) = &plan.assigned
+            && configs.take_if_due()
+        {
             warn_of(plan.topics.sync_configs(originals).await);
         }
-        if acls.take() {
+        if acls.take_if_due() {
             warn_of(plan.topics.sync_acls().await);
         }
     }
@@ -58,12 +65,15 @@ pub async fn plan(settings: &Settings, tasks: &Tasks) -> Result<(), Failure> {
 }
 
 impl Plan<'_> {
-    /// Partitions get a task even if their copies could not be created: a transform may send their records to other
-    /// topics, and otherwise the task's status shows what is missing.
+    /// Finds the originals, creates their copies, and divides their partitions into tasks.
+    ///
+    /// Partitions get a task even if their copies could not be created: a transform may send their records to
+    /// other topics, and otherwise the task's status shows what is missing.
     async fn assign(&mut self) -> Result<(), Failure> {
         let originals = self.topics.originals().await?;
-        if !self.topics.create_copies(&originals).await? {
-            self.refresh.hasten(RETRY);
+        let has_all_copies = self.topics.create_copies(&originals).await?;
+        if !has_all_copies {
+            self.refresh.make_due_within(RETRY);
         }
         if self.assigned.as_ref() != Some(&originals) {
             let mut partitions = Vec::new();
@@ -79,7 +89,7 @@ impl Plan<'_> {
 }
 
 async fn create_syncs_topic(settings: &Settings) -> Result<(), Failure> {
-    let side = Side::of_syncs(settings);
+    let side = Side::with_syncs_topic(settings);
     let cluster = clients::admin(settings, side, &format!("offset-syncs-{}-admin", side.name()))?;
     let topic = side.syncs_topic(&Policy::new(settings));
     create_internal_topic(&cluster, &topic, settings, &SYNCS_REPLICATION_FACTOR).await

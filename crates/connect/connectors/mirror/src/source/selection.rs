@@ -12,12 +12,14 @@ use crate::settings::{EXCLUDED_TOPICS, TOPICS};
 /// A setting of a topic, with the origin of its value.
 pub type TopicConfig = DescribeConfigsResourceResult;
 
-/// Values of `config_source`.
-const OF_TOPIC: i8 = 1;
-const OF_BROKER_FILE: i8 = 4;
-const DEFAULT: i8 = 5;
+/// Values of `config_source`, with Kafka's names.
+const DYNAMIC_TOPIC_CONFIG: i8 = 1;
+const STATIC_BROKER_CONFIG: i8 = 4;
+const DEFAULT_CONFIG: i8 = 5;
 
-/// With the original's value, a copy would refuse the records of a backlog. Java's default excludes only the broker's name.
+/// With the original's value of this setting, a copy would refuse the old records of a backlog. Java's
+/// default for `config.properties.exclude` has only the name of the broker's setting, which begins with
+/// `log.`.
 const AGE_LIMIT: &str = "message.timestamp.before.max.ms";
 
 /// The filters of a source connector.
@@ -26,6 +28,7 @@ pub struct Selection {
     topics: Filter,
     copies_heartbeats: bool,
     excluded_configs: Patterns,
+    /// Whether a copy gets no limit instead of the original's [`AGE_LIMIT`].
     lifts_age_limit: bool,
     copies_defaults: bool,
 }
@@ -63,17 +66,16 @@ impl Selection {
     ) -> Result<Vec<Change>, Failure> {
         let mut changes = Vec::new();
         for config in original {
-            let is_local = config.read_only || config.is_sensitive || config.config_source == OF_BROKER_FILE;
+            let is_local =
+                config.read_only || config.is_sensitive || config.config_source == STATIC_BROKER_CONFIG;
             if is_local || self.excluded_configs.matches(&config.name)? {
                 continue;
             }
-            let mut wanted =
-                config.value.clone().filter(|_| self.copies_defaults || config.config_source != DEFAULT);
-            if self.lifts_age_limit && config.name == AGE_LIMIT {
-                wanted = wanted.map(|_| i64::MAX.to_string());
-            }
-            let own = copy.iter().find(|other| other.name == config.name && other.config_source == OF_TOPIC);
-            if wanted.as_ref() != own.and_then(|own| own.value.as_ref()) {
+            let wanted = self.value_for_copy(config);
+            let current = copy
+                .iter()
+                .find(|other| other.name == config.name && other.config_source == DYNAMIC_TOPIC_CONFIG);
+            if wanted.as_ref() != current.and_then(|current| current.value.as_ref()) {
                 let operation = if wanted.is_some() { Operation::Set } else { Operation::Delete };
                 changes.push(Change { name: config.name.clone(), operation, value: wanted });
             }
@@ -81,7 +83,20 @@ impl Selection {
         Ok(changes)
     }
 
-    /// The ACL of a copy for one of a topic. It never allows writing, because only the connector writes to copies.
+    /// `None` if the copy should have the default of the target cluster.
+    fn value_for_copy(&self, original: &TopicConfig) -> Option<String> {
+        if original.config_source == DEFAULT_CONFIG && !self.copies_defaults {
+            return None;
+        }
+        let value = original.value.as_ref()?;
+        if self.lifts_age_limit && original.name == AGE_LIMIT {
+            return Some(i64::MAX.to_string());
+        }
+        Some(value.clone())
+    }
+
+    /// Turns an ACL of an original into that of its copy, if the copy gets one. It never allows writing,
+    /// because only the connector writes to copies.
     ///
     /// # Errors
     /// As [`Selection::copies`].

@@ -18,8 +18,8 @@ use tokio::time::Instant;
 
 use super::background::Background;
 use super::copier::{Copier, Shared};
-use super::deliveries::{Deliveries, Handling};
-use super::syncs::Others;
+use super::deliveries::{Deliveries, RecordHandling};
+use super::syncs::OtherWriters;
 use crate::clients::{self, ClientConfig, ClientKind, Side};
 use crate::offsets;
 use crate::planning::{Periodic, poll_timeout};
@@ -46,11 +46,12 @@ pub struct MirrorSource {
     background: Background,
     /// The time of the last batch with records.
     sent: Instant,
-    /// False after a poll that has failed or was cancelled.
+    /// Whether the copiers have got all records that the consumer has returned. It is false after a poll that
+    /// has failed or was cancelled.
     is_in_step: bool,
     ticks: Periodic,
     warnings: Periodic,
-    /// The last tick with a connection to the source cluster.
+    /// The time of the last tick at which the source cluster was reachable.
     reached: Instant,
     /// The offsets of partitions that begin at a time or at their end. The first poll returns them.
     first_offsets: Vec<SourceOffset>,
@@ -63,9 +64,8 @@ impl Connector for MirrorSource {
         let mut problems = clients::problems(settings, &used_clients(settings), |client| client.check());
         let name = "exactly.once.support";
         let support = settings.properties().get(name);
-        if support.is_some_and(|it| it.trim().eq_ignore_ascii_case("required"))
-            && !Self::supports_exactly_once(settings)
-        {
+        let is_required = support.is_some_and(|value| value.trim().eq_ignore_ascii_case("required"));
+        if is_required && !Self::supports_exactly_once(settings) {
             let message = "exactly.once.support=required needs source.consumer.isolation.level=read_committed, because \
                            records of aborted transactions would be copied otherwise";
             problems.push(Problem { name: name.to_owned(), message: message.to_owned() });
@@ -78,25 +78,27 @@ impl Connector for MirrorSource {
     }
 
     async fn alter_offsets(_: &Settings, _: &Context, changes: &[SourceOffset]) -> Result<bool, Failure> {
-        offsets::check_changes(changes, &offsets::of_records("", &TopicPartition::new("", 0)), i64::MAX)
+        let example = offsets::partition_for_records("", &TopicPartition::new("", 0));
+        offsets::check_changes(changes, &example, i64::MAX)
     }
 
     async fn open(settings: &Settings, context: &Context) -> Result<MirrorSource, Failure> {
         let policy = Policy::new(settings);
         let handling = handling(settings, context);
-        let assigned = settings.list(&ASSIGNED_PARTITIONS).into_iter().map(parse_partition);
-        let partitions = Vec::from_iter(assigned.collect::<Result<SortedSet<_>, _>>()?);
-        let copier = |(slot, partition): (usize, &TopicPartition)| {
-            (partition.clone(), Copier::new(&policy, partition, slot))
-        };
+        let partitions = assigned_partitions(settings)?;
+        let mut copiers = SortedMap::new();
+        for (slot, partition) in partitions.iter().enumerate() {
+            copiers.insert(partition.clone(), Copier::new(&policy, partition, slot));
+        }
+        let lag_max = if handling.has_syncs { settings.number(&OFFSET_LAG_MAX) } else { i64::MAX };
         let consumer = clients::consumer(settings, Side::Source, "replication-consumer")?;
         let deliveries =
             Arc::new(Mutex::new(Deliveries::new(&partitions, &policy, handling, &context.metrics)));
         let mut task = MirrorSource {
             background: Background::start(settings, &consumer, &deliveries).await?,
             consumer,
-            copiers: partitions.iter().enumerate().map(copier).collect(),
-            shared: Shared::new(if handling.has_syncs { settings.number(&OFFSET_LAG_MAX) } else { i64::MAX }),
+            copiers,
+            shared: Shared::new(lag_max),
             deliveries,
             sent: Instant::now(),
             is_in_step: true,
@@ -132,14 +134,19 @@ impl Source for MirrorSource {
             return Ok(());
         }
         self.is_in_step = false;
-        let wait = poll_timeout(self.deliveries.lock().awaits_receipts().then_some(self.sent));
+        let unacknowledged = self.deliveries.lock().awaits_receipts().then_some(self.sent);
+        let wait = poll_timeout(unacknowledged);
         let mut records = match self.consumer.poll(wait).await {
             Ok(records) => records,
-            Err(fault) => self.cannot_read(&fault).map(|()| VecDeque::new())?,
+            Err(fault) => {
+                self.handle_read_fault(&fault)?;
+                VecDeque::new()
+            }
         };
-        // Records of a partition that begins again will be read once more.
         for (partition, offset) in self.consumer.take_missing_offsets() {
-            if self.missed(&partition, offset)? {
+            let begins_again = self.handle_missing_offset(&partition, offset)?;
+            // The records of a partition that begins again will be read once more.
+            if begins_again {
                 records.retain(|record| record.partition != partition);
             }
         }
@@ -151,7 +158,7 @@ impl Source for MirrorSource {
         while !records.is_empty() {
             self.copy_first_partition(&mut records, batch)?;
         }
-        if self.ticks.take() {
+        if self.ticks.take_if_due() {
             self.tick()?;
         }
         self.is_in_step = true;
@@ -166,11 +173,13 @@ impl Source for MirrorSource {
     async fn committed(&mut self, stored: &[SourceOffset]) -> Result<(), Failure> {
         let mut deliveries = self.deliveries.lock();
         for SourceOffset { partition, offset } in stored {
-            if deliveries.awaits_receipts()
-                && let Some(copier) = offsets::partition_of(partition).and_then(|it| self.copiers.get(&it))
-                && let Some(upstream) =
-                    offset.as_ref().and_then(|offset| offset.get(offsets::OFFSET)?.as_i64())
-            {
+            if !deliveries.awaits_receipts() {
+                break;
+            }
+            let Some(original) = offsets::partition_of(partition) else { continue };
+            let Some(copier) = self.copiers.get(&original) else { continue };
+            let upstream = offset.as_ref().and_then(|offset| offset.get(offsets::OFFSET)?.as_i64());
+            if let Some(upstream) = upstream {
                 deliveries.stored(copier.slot, upstream, now_ms());
             }
         }
@@ -179,7 +188,8 @@ impl Source for MirrorSource {
 }
 
 impl MirrorSource {
-    /// A partition begins after its stored offset, else at the offset of the consumer's group, else at the reset.
+    /// Tells the consumer where each partition begins: after its stored offset, or else at the offset of the
+    /// consumer's group, or else where `auto.offset.reset` says.
     async fn assign(&mut self, context: &Context, group: Option<&str>) -> Result<(), Failure> {
         let partitions: Vec<Fields> =
             self.copiers.values().map(|copier| copier.source_partition().clone()).collect();
@@ -193,27 +203,34 @@ impl MirrorSource {
         let beginning = self.beginning();
         let mut starts = Vec::new();
         for ((partition, copier), stored) in self.copiers.iter_mut().zip(stored) {
-            let of_group = committed.get(partition).map(|committed| StartAt::Offset(committed.offset));
-            let start = stored.and_then(|stored| copier.resume(&stored)).or(of_group);
-            starts.push((partition.clone(), start.unwrap_or(beginning)));
+            let after_stored = stored.and_then(|stored| copier.resume(&stored));
+            let at_group = committed.get(partition).map(|committed| StartAt::Offset(committed.offset));
+            let start = after_stored.or(at_group).unwrap_or(beginning);
+            starts.push((partition.clone(), start));
         }
-        self.fix_starts(&mut starts).await?;
+        self.resolve_starts(&mut starts).await?;
         self.consumer.assign(starts);
         self.reached = Instant::now();
         Ok(())
     }
 
-    /// Replaces the starts that depend on the time with offsets. Otherwise a restart would skip what has arrived since.
-    async fn fix_starts(&mut self, starts: &mut [(TopicPartition, StartAt)]) -> Result<(), Failure> {
-        let moving = starts.iter().filter_map(|(partition, start)| match start {
-            StartAt::Spec(spec) if *spec != OffsetSpec::Earliest => Some((partition.clone(), *spec)),
-            _ => None,
-        });
-        let wanted: BTreeMap<_, _> = moving.collect();
-        let latest = wanted.keys().map(|partition| (partition.clone(), OffsetSpec::Latest)).collect();
+    /// Replaces the starts that depend on the time with offsets. Otherwise a restart would skip what has
+    /// arrived since.
+    async fn resolve_starts(&mut self, starts: &mut [(TopicPartition, StartAt)]) -> Result<(), Failure> {
+        let mut wanted = BTreeMap::new();
+        let mut latest = BTreeMap::new();
+        for (partition, start) in starts.iter() {
+            if let StartAt::Spec(spec) = start
+                && *spec != OffsetSpec::Earliest
+            {
+                wanted.insert(partition.clone(), *spec);
+                latest.insert(partition.clone(), OffsetSpec::Latest);
+            }
+        }
         let cluster = self.consumer.cluster();
         let isolation = self.consumer.options().isolation_level;
-        // The ends come first: one applies if no record is as new as the wanted time.
+        // If no record is as new as the wanted time, the partition begins at its end. The ends are asked for
+        // first, so that a record which arrives between the two requests is not skipped.
         let ends = list_offsets(cluster, &latest, isolation).await;
         let found = list_offsets(cluster, &wanted, isolation).await;
         for (partition, start) in starts {
@@ -228,8 +245,9 @@ impl MirrorSource {
                 _ => continue,
             };
             let topic_id = cluster.known_topic(&partition.topic).map(|topic| topic.id);
-            self.first_offsets
-                .extend(self.copiers.get_mut(partition).map(|copier| copier.begin_at(offset, topic_id)));
+            if let Some(copier) = self.copiers.get_mut(partition) {
+                self.first_offsets.push(copier.begin_at(offset, topic_id));
+            }
             *start = StartAt::Offset(offset);
         }
         Ok(())
@@ -239,7 +257,8 @@ impl MirrorSource {
         StartAt::Spec(self.consumer.reset().unwrap_or(OffsetSpec::Earliest))
     }
 
-    /// The records of a partition follow each other in a poll.
+    /// Takes the records of the first partition from `records`, and copies them. In a poll, the records of a
+    /// partition follow each other.
     fn copy_first_partition(
         &mut self,
         records: &mut VecDeque<ConsumedRecord>,
@@ -247,32 +266,36 @@ impl MirrorSource {
     ) -> Result<(), Failure> {
         let partition = records[0].partition.clone();
         let offset = records[0].offset;
-        // They share the topic's name, so only the first record of another partition needs a comparison of texts.
-        let is_own = |TopicPartition { topic, partition: index }: &TopicPartition| {
-            *index == partition.partition
-                && (Arc::ptr_eq(topic, &partition.topic) || *topic == partition.topic)
+        // The records of a partition share one `Arc` with the topic's name. So comparing pointers is enough,
+        // except for the first record of another partition.
+        let is_same_partition = |other: &TopicPartition| {
+            other.partition == partition.partition
+                && (Arc::ptr_eq(&other.topic, &partition.topic) || other.topic == partition.topic)
         };
-        let count = records.iter().take_while(|record| is_own(&record.partition)).count();
-        let own = records.drain(..count);
+        let count = records.iter().take_while(|record| is_same_partition(&record.partition)).count();
+        // They leave `records` even if they are not copied.
+        let taken = records.drain(..count);
         if self.restarts_in_new_topic(&partition)? {
             return Ok(());
         }
         let Some(copier) = self.copiers.get_mut(&partition) else { return Ok(()) };
         let truncated_from = copier.truncated_from(offset);
-        copier.copy(own, &mut self.shared, &mut self.deliveries.lock(), batch);
+        copier.copy(taken, &mut self.shared, &mut self.deliveries.lock(), batch);
         let Some(last) = truncated_from else { return Ok(()) };
-        self.report(&format!(
+        self.report_loss(&format!(
             "{partition} was truncated in the source cluster: offset {offset} follows offset {last}, so the copy has \
              records that the original has lost"
         ))
     }
 
+    /// Looks for topics that were created again, notes the positions, and fails if the source cluster is
+    /// unreachable.
     fn tick(&mut self) -> Result<(), Failure> {
         for partition in Vec::from_iter(self.copiers.keys().cloned()) {
             self.restarts_in_new_topic(&partition)?;
         }
         self.note_positions();
-        // The consumer would try for ever, while the task's status shows nothing.
+        // Without this check, the consumer would try for ever, while the task's status shows nothing.
         let cluster = self.consumer.cluster();
         match cluster.unreachable() {
             None => self.reached = Instant::now(),
@@ -284,27 +307,29 @@ impl MirrorSource {
         Ok(())
     }
 
-    /// The copiers must have got all records that the consumer has returned, and know of its jumps.
+    /// Passes the consumer's positions and the ends of the originals to `deliveries`. The copiers must have
+    /// got all records that the consumer has returned, and know of its jumps.
     fn note_positions(&self) {
         let mut deliveries = self.deliveries.lock();
         deliveries.has_ends = true;
         for (partition, copier) in &self.copiers {
             let Some((position, progress)) = self.consumer.progress(partition) else { continue };
-            deliveries.lanes[copier.slot].meter.end = progress.ends.map(|ends| ends.readable);
+            deliveries.partitions[copier.slot].meter.end = progress.ends.map(|ends| ends.readable);
             if let Some(position) = position {
                 deliveries.read_up_to(copier.slot, copier.stretch(), position);
             }
         }
     }
 
-    /// Returns whether the partition's topic has a new id, so that reading begins again.
+    /// If the partition's topic has a new id, reports that, and lets the consumer begin again. Returns
+    /// whether it has.
     fn restarts_in_new_topic(&mut self, partition: &TopicPartition) -> Result<bool, Failure> {
-        let topic = self.consumer.cluster().known_topic(&partition.topic);
-        let copier = self.copiers.get_mut(partition);
-        if !topic.zip(copier).is_some_and(|(topic, copier)| copier.is_created_again(topic.id)) {
+        let Some(topic) = self.consumer.cluster().known_topic(&partition.topic) else { return Ok(false) };
+        let Some(copier) = self.copiers.get_mut(partition) else { return Ok(false) };
+        if !copier.is_created_again(topic.id) {
             return Ok(false);
         }
-        self.report(&format!(
+        self.report_loss(&format!(
             "the topic of {partition} was deleted and created again in the source cluster, so its last records may be \
              missing in the copy"
         ))?;
@@ -312,15 +337,16 @@ impl MirrorSource {
         Ok(true)
     }
 
-    /// The consumer has reset a position that does not exist. Returns whether reading begins again once more.
-    fn missed(&mut self, partition: &TopicPartition, offset: i64) -> Result<bool, Failure> {
+    /// The consumer has reset a position that does not exist. Returns whether the cause is a new topic, in
+    /// which the consumer is then moved once more.
+    fn handle_missing_offset(&mut self, partition: &TopicPartition, offset: i64) -> Result<bool, Failure> {
         if self.restarts_in_new_topic(partition)? {
             return Ok(true);
         }
         if let Some(copier) = self.copiers.get_mut(partition) {
             copier.begin_again();
         }
-        self.report(&format!(
+        self.report_loss(&format!(
             "{partition} has no offset {offset} in the source cluster: records were deleted before they were copied, or \
              the log was truncated"
         ))?;
@@ -328,7 +354,7 @@ impl MirrorSource {
     }
 
     /// `auto.offset.reset` decides whether the task continues after a loss.
-    fn report(&self, loss: &str) -> Result<(), Failure> {
+    fn report_loss(&self, loss: &str) -> Result<(), Failure> {
         if self.consumer.reset().is_none() {
             return Err(Failure::fatal(loss).remedy(HOW_TO_CONTINUE));
         }
@@ -339,12 +365,12 @@ impl MirrorSource {
     }
 
     /// A topic that the consumer may not read keeps its position, and does not stop the others.
-    fn cannot_read(&mut self, fault: &ClientFault) -> Result<(), Failure> {
+    fn handle_read_fault(&mut self, fault: &ClientFault) -> Result<(), Failure> {
         let failure = failure(CANNOT_READ, fault);
         match fault.error_code() {
             Some(ErrorCode::OffsetOutOfRange) => Err(failure.remedy(HOW_TO_CONTINUE)),
             Some(ErrorCode::TopicAuthorizationFailed) => {
-                if self.warnings.take() {
+                if self.warnings.take_if_due() {
                     tracing::error!(
                         "{}",
                         failure.remedy("allow reading, or add the topic to topics.exclude")
@@ -357,16 +383,19 @@ impl MirrorSource {
     }
 }
 
-fn handling(settings: &Settings, context: &Context) -> Handling {
+/// Derives from the connector's settings what the worker does with the records.
+fn handling(settings: &Settings, context: &Context) -> RecordHandling {
     let given = |name: &str| settings.properties().get(name).map_or("", |value| value.trim());
     let may_drop = !given("transforms").is_empty() || given("errors.tolerance").eq_ignore_ascii_case("all");
-    let others = match (context.is_exactly_once, may_drop) {
-        (true, _) => Others::Fenced,
-        (false, true) => Others::Hidden,
-        (false, false) => Others::Counted,
+    let others = if context.is_exactly_once {
+        OtherWriters::Fenced
+    } else if may_drop {
+        OtherWriters::Hidden
+    } else {
+        OtherWriters::Counted
     };
     let is_router = |alias: &str| given(&format!("transforms.{}.type", alias.trim())).contains("Router");
-    Handling {
+    RecordHandling {
         others,
         is_routed: given("transforms").split(',').any(is_router),
         has_syncs: settings.flag(&EMITS_SYNCS),
@@ -378,20 +407,35 @@ fn consumer_config(settings: &Settings) -> ClientConfig<'_> {
 }
 
 fn used_clients(settings: &Settings) -> Vec<(Side, ClientKind)> {
+    if !settings.flag(&ENABLED) {
+        return Vec::new();
+    }
     let mut used = vec![
         (Side::Source, ClientKind::Consumer),
         (Side::Source, ClientKind::Admin),
         (Side::Target, ClientKind::Admin),
     ];
-    used.extend(settings.flag(&EMITS_SYNCS).then(|| (Side::of_syncs(settings), ClientKind::Producer)));
-    if settings.flag(&ENABLED) { used } else { Vec::new() }
+    if settings.flag(&EMITS_SYNCS) {
+        used.push((Side::with_syncs_topic(settings), ClientKind::Producer));
+    }
+    used
 }
 
-fn parse_partition(text: &str) -> Result<TopicPartition, Failure> {
-    let parsed = text
-        .rsplit_once('-')
-        .and_then(|(topic, index)| Some(TopicPartition::new(topic, index.parse().ok()?)));
-    parsed.ok_or_else(|| Problem::invalid(&ASSIGNED_PARTITIONS, text, "expected TOPIC-PARTITION").into())
+/// The partitions of this task, sorted and without repetitions.
+fn assigned_partitions(settings: &Settings) -> Result<Vec<TopicPartition>, Failure> {
+    let mut partitions = SortedSet::new();
+    for text in settings.list(&ASSIGNED_PARTITIONS) {
+        let Some(partition) = parse_partition(text) else {
+            return Err(Problem::invalid(&ASSIGNED_PARTITIONS, text, "expected TOPIC-PARTITION").into());
+        };
+        partitions.insert(partition);
+    }
+    Ok(partitions.into_iter().collect())
+}
+
+fn parse_partition(text: &str) -> Option<TopicPartition> {
+    let (topic, index) = text.rsplit_once('-')?;
+    Some(TopicPartition::new(topic, index.parse().ok()?))
 }
 
 #[cfg(test)]
@@ -410,9 +454,9 @@ mod tests {
             (handling.others, handling.is_routed)
         };
         let router = ("transforms.b.type", "org.apache.kafka.connect.transforms.RegexRouter");
-        assert_eq!(of(&[router]), (Others::Counted, false));
-        assert_eq!(of(&[("errors.tolerance", "ALL")]), (Others::Hidden, false));
-        assert_eq!(of(&[("transforms", "a"), router]), (Others::Hidden, false));
-        assert_eq!(of(&[("transforms", "a, b"), router]), (Others::Hidden, true));
+        assert_eq!(of(&[router]), (OtherWriters::Counted, false));
+        assert_eq!(of(&[("errors.tolerance", "ALL")]), (OtherWriters::Hidden, false));
+        assert_eq!(of(&[("transforms", "a"), router]), (OtherWriters::Hidden, false));
+        assert_eq!(of(&[("transforms", "a, b"), router]), (OtherWriters::Hidden, true));
     }
 }

@@ -10,16 +10,16 @@ use klamm_client_core::admin::configs::{Resource, ResourceType, alter_configs, d
 use klamm_client_core::admin::topics::{
     CreatePartitionsTopic, create_partitions, create_topics, describe_topics, list_topics,
 };
-use klamm_client_core::{Cluster, ErrorCode};
+use klamm_client_core::{ClientFault, Cluster, ErrorCode};
 use klamm_connect_api::{Failure, Settings};
 
 use super::selection::{Selection, TopicConfig};
 use crate::clients::{self, Side};
-use crate::requests::{failure, is_error, new_topic};
+use crate::requests::{RESPONSE_PARTITIONS_MAX, failure, is_error, new_topic};
 use crate::settings::source::REPLICATION_FACTOR;
 
 /// The number of partitions of each topic.
-pub type Sizes = SortedMap<String, i32>;
+pub type PartitionCounts = SortedMap<String, i32>;
 
 /// The topics of both clusters.
 pub struct Topics {
@@ -45,32 +45,34 @@ impl Topics {
     ///
     /// # Errors
     /// The cluster has not answered.
-    pub async fn originals(&self) -> Result<Sizes, Failure> {
+    pub async fn originals(&self) -> Result<PartitionCounts, Failure> {
         let listed = list_topics(&self.source).await;
+        let topics =
+            listed.map_err(|fault| failure("cannot list the topics of the source cluster", &fault))?;
         let mut names = Vec::new();
-        for topic in
-            listed.map_err(|fault| failure("cannot list the topics of the source cluster", &fault))?
-        {
+        for topic in topics {
             if !topic.is_internal && self.selection.copies(&topic.name)? {
                 names.push(topic.name);
             }
         }
-        sizes(&self.source, &names, Side::Source).await
+        partition_counts(&self.source, &names, Side::Source).await
     }
 
     /// Creates the missing copies and partitions. Returns whether the target cluster has all of them now.
     ///
     /// # Errors
     /// A cluster has not answered.
-    pub async fn create_copies(&self, originals: &Sizes) -> Result<bool, Failure> {
-        let copies = sizes(&self.target, &self.remote_topics(originals), Side::Target).await?;
-        let mut missing = Sizes::new();
+    pub async fn create_copies(&self, originals: &PartitionCounts) -> Result<bool, Failure> {
+        let copies = partition_counts(&self.target, &self.remote_topics(originals), Side::Target).await?;
+        let mut missing = PartitionCounts::new();
         let mut smaller = Vec::new();
         for (topic, &count) in originals {
             let name = self.selection.policy.remote_topic(topic);
             match copies.get(&name) {
-                None => drop(missing.insert(topic.clone(), count)),
-                Some(&has) if has < count => {
+                None => {
+                    missing.insert(topic.clone(), count);
+                }
+                Some(&copy_count) if copy_count < count => {
                     smaller.push(CreatePartitionsTopic { name, count, assignments: None })
                 }
                 Some(_) => {}
@@ -81,27 +83,30 @@ impl Topics {
         Ok(has_topics && has_partitions)
     }
 
-    fn remote_topics(&self, originals: &Sizes) -> Vec<String> {
+    fn remote_topics(&self, originals: &PartitionCounts) -> Vec<String> {
         originals.keys().map(|topic| self.selection.policy.remote_topic(topic)).collect()
     }
 
-    async fn add_topics(&self, missing: &Sizes) -> Result<bool, Failure> {
+    /// Creates the copies of these originals. Returns whether all are created.
+    async fn add_topics(&self, missing: &PartitionCounts) -> Result<bool, Failure> {
+        let original_configs = configs(&self.source, missing.keys().cloned().collect(), Side::Source).await?;
         let mut topics = Vec::new();
-        for (topic, original) in
-            configs(&self.source, missing.keys().cloned().collect(), Side::Source).await?
-        {
+        for (topic, original) in original_configs {
             let changes = self.selection.config_changes(&original, &[])?;
             let values =
                 changes.into_iter().filter_map(|change| Some((change.name, change.value?))).collect();
             let name = self.selection.policy.remote_topic(&topic);
-            let count = missing.get(&topic);
-            topics.extend(count.map(|&count| new_topic(&name, count, self.replication_factor, values)));
+            if let Some(&count) = missing.get(&topic) {
+                topics.push(new_topic(&name, count, self.replication_factor, values));
+            }
         }
+        // An original whose settings cannot be read gets no copy yet.
         let mut is_complete = topics.len() == missing.len();
-        let results = create_topics(&self.target, topics, false).await;
-        for (topic, result) in
-            results.map_err(|fault| failure("cannot create topics in the target cluster", &fault))?
-        {
+        let validate_only = false;
+        let results = create_topics(&self.target, topics, validate_only).await;
+        let results =
+            results.map_err(|fault| failure("cannot create topics in the target cluster", &fault))?;
+        for (topic, result) in results {
             match result {
                 Ok(_) => tracing::info!("created the topic {topic} in the target cluster"),
                 Err(fault) => {
@@ -116,8 +121,10 @@ impl Topics {
         Ok(is_complete)
     }
 
+    /// Returns whether all topics have got their partitions.
     async fn add_partitions(&self, topics: Vec<CreatePartitionsTopic>) -> Result<bool, Failure> {
-        let results = create_partitions(&self.target, topics, false).await;
+        let validate_only = false;
+        let results = create_partitions(&self.target, topics, validate_only).await;
         let results =
             results.map_err(|fault| failure("cannot add partitions in the target cluster", &fault))?;
         for (topic, result) in &results {
@@ -135,23 +142,24 @@ impl Topics {
     ///
     /// # Errors
     /// A cluster has not answered.
-    pub async fn sync_configs(&self, originals: &Sizes) -> Result<(), Failure> {
+    pub async fn sync_configs(&self, originals: &PartitionCounts) -> Result<(), Failure> {
         let copies = configs(&self.target, self.remote_topics(originals), Side::Target).await?;
+        let original_configs =
+            configs(&self.source, originals.keys().cloned().collect(), Side::Source).await?;
         let mut changes = BTreeMap::new();
-        for (topic, original) in
-            configs(&self.source, originals.keys().cloned().collect(), Side::Source).await?
-        {
+        for (topic, original) in original_configs {
             let name = self.selection.policy.remote_topic(&topic);
             let Some(copy) = copies.get(&name) else { continue };
-            let own = self.selection.config_changes(&original, copy)?;
-            if !own.is_empty() {
-                changes.insert(Resource { kind: ResourceType::Topic, name }, own);
+            let topic_changes = self.selection.config_changes(&original, copy)?;
+            if !topic_changes.is_empty() {
+                changes.insert(Resource { kind: ResourceType::Topic, name }, topic_changes);
             }
         }
         if changes.is_empty() {
             return Ok(());
         }
-        let results = alter_configs(&self.target, changes, false).await;
+        let validate_only = false;
+        let results = alter_configs(&self.target, changes, validate_only).await;
         let results =
             results.map_err(|fault| failure("cannot change settings in the target cluster", &fault))?;
         for (Resource { name, .. }, result) in results {
@@ -177,38 +185,50 @@ impl Topics {
         };
         let mut acls = Vec::new();
         for acl in originals {
-            acls.extend(self.selection.remote_acl(acl)?);
+            if let Some(remote) = self.selection.remote_acl(acl)? {
+                acls.push(remote);
+            }
         }
         if acls.is_empty() {
             return Ok(());
         }
-        let created =
-            create_acls(&self.target, &acls).await.and_then(|results| results.into_iter().collect());
-        created.map_err(|fault| failure("cannot create ACLs in the target cluster", &fault))
+        let failed = |fault: ClientFault| failure("cannot create ACLs in the target cluster", &fault);
+        let results = create_acls(&self.target, &acls).await.map_err(failed)?;
+        for result in results {
+            result.map_err(failed)?;
+        }
+        Ok(())
     }
 }
 
-/// Leaves out the topics that do not exist, or that the client may not see.
-async fn sizes(cluster: &Cluster, names: &[String], side: Side) -> Result<Sizes, Failure> {
-    let mut sizes = Sizes::new();
+/// Asks for the numbers of partitions. Leaves out the topics that do not exist, or that the client may not
+/// see.
+async fn partition_counts(
+    cluster: &Cluster,
+    names: &[String],
+    side: Side,
+) -> Result<PartitionCounts, Failure> {
+    let mut counts = PartitionCounts::new();
     let side = side.name();
     if names.is_empty() {
-        return Ok(sizes);
+        return Ok(counts);
     }
-    let described = describe_topics(cluster, names, 2000).await;
+    let described = describe_topics(cluster, names, RESPONSE_PARTITIONS_MAX).await;
     let failed = |fault| failure(format_args!("cannot describe the topics of the {side} cluster"), &fault);
     for (name, topic) in described.map_err(failed)? {
         match topic {
-            Ok(topic) => drop(sizes.insert(name, topic.partitions.len() as i32)),
+            Ok(topic) => {
+                counts.insert(name, topic.partitions.len() as i32);
+            }
             Err(fault) if is_error(&fault, ErrorCode::UnknownTopicOrPartition) => {}
             Err(fault) if fault.is_retriable() => return Err(failed(fault)),
             Err(fault) => tracing::warn!("cannot describe the topic {name} in the {side} cluster: {fault}"),
         }
     }
-    Ok(sizes)
+    Ok(counts)
 }
 
-/// Leaves out the topics whose settings cannot be read.
+/// Asks for the settings of topics. Leaves out the topics whose settings cannot be read.
 async fn configs(
     cluster: &Cluster,
     names: Vec<String>,
@@ -226,7 +246,9 @@ async fn configs(
         |fault| failure(format_args!("cannot read settings of topics in the {side} cluster"), &fault);
     for (Resource { name, .. }, found) in described.map_err(failed)? {
         match found {
-            Ok(found) => drop(configs.insert(name, found)),
+            Ok(found) => {
+                configs.insert(name, found);
+            }
             Err(fault) if is_error(&fault, ErrorCode::UnknownTopicOrPartition) => {}
             Err(fault) => {
                 tracing::warn!("cannot read the settings of the topic {name} in the {side} cluster: {fault}")

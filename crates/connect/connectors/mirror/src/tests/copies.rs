@@ -11,9 +11,9 @@ use super::model::{Clusters, partition};
 use super::{consumed, settings};
 use crate::source::MirrorSource;
 use crate::source::copier::{Copier, Shared};
-use crate::source::deliveries::{Deliveries, Ends, Handling};
+use crate::source::deliveries::{Deliveries, Ends, RecordHandling, SurveyScope};
 use crate::source::selection::{Selection, TopicConfig};
-use crate::source::syncs::Others;
+use crate::source::syncs::OtherWriters;
 use crate::statistics::WINDOW;
 
 fn selection(pairs: &[(&str, &str)]) -> Selection {
@@ -33,9 +33,9 @@ struct Task {
 }
 
 impl Task {
-    fn new(others: Others, lag_max: i64) -> Task {
+    fn new(others: OtherWriters, lag_max: i64) -> Task {
         let (handling, metrics) =
-            (Handling { others, is_routed: false, has_syncs: true }, Metrics::default());
+            (RecordHandling { others, is_routed: false, has_syncs: true }, Metrics::default());
         let deliveries = Deliveries::new(&[partition()], &selection(&[]).policy, handling, &metrics);
         let mut task = Task { copier: copier(), shared: Shared::new(lag_max), deliveries, metrics };
         task.syncs(0);
@@ -57,7 +57,8 @@ impl Task {
 
     /// The syncs after a survey that finds this end of the original.
     fn syncs(&mut self, end: i64) -> Vec<(i64, i64)> {
-        let (survey, ends) = (self.deliveries.survey(false), Ends::from([(partition(), (Uuid::ZERO, end))]));
+        let (survey, ends) =
+            (self.deliveries.survey(SurveyScope::NewSyncs), Ends::from([(partition(), (Uuid::ZERO, end))]));
         self.deliveries.complete(survey, Some(&Clusters::new().copies()), &ends);
         self.deliveries
             .take_syncs()
@@ -80,7 +81,7 @@ fn a_copy_has_the_partition_time_and_headers_of_its_original() {
         },
         ConsumedRecord { value: Some(bytes("v")), headers: with_headers(&["b", "b", "c"]), ..consumed(9) },
     ];
-    let batch = Task::new(Others::Counted, 100).copy(records);
+    let batch = Task::new(OtherWriters::Counted, 100).copy(records);
     let [first, second] = &batch.records[..] else { panic!("two records") };
     assert_eq!(
         (&*first.topic, first.partition, first.timestamp_ms, second.timestamp_ms),
@@ -95,7 +96,7 @@ fn a_copy_has_the_partition_time_and_headers_of_its_original() {
 
 #[test]
 fn the_first_every_few_and_the_newest_record_get_syncs_during_a_backlog() {
-    let mut task = Task::new(Others::Counted, 2);
+    let mut task = Task::new(OtherWriters::Counted, 2);
     for offsets in [0..5, 5..8, 8..9] {
         task.write(offsets.clone(), offsets.start);
     }
@@ -105,7 +106,7 @@ fn the_first_every_few_and_the_newest_record_get_syncs_during_a_backlog() {
 
 #[test]
 fn a_zombie_writes_no_sync_before_it_has_copied_all_that_its_successor_may_have() {
-    let mut task = Task::new(Others::Counted, 10_000);
+    let mut task = Task::new(OtherWriters::Counted, 10_000);
     task.write(0..100, 0);
     assert_eq!(task.syncs(100), [(0, 0), (99, 99)]);
     task.write(100..101, 5000);
@@ -119,11 +120,11 @@ fn a_zombie_writes_no_sync_before_it_has_copied_all_that_its_successor_may_have(
 #[test]
 fn the_end_of_an_original_that_was_created_again_releases_no_sync() {
     let [old, new] = [1, 2].map(|low| Uuid::from_halves(1, low));
-    let mut task = Task::new(Others::Counted, 100);
+    let mut task = Task::new(OtherWriters::Counted, 100);
     task.copier.is_created_again(old);
     task.write(100..101, 5000);
     let mut released = |id| {
-        let survey = task.deliveries.survey(false);
+        let survey = task.deliveries.survey(SurveyScope::NewSyncs);
         task.deliveries.complete(
             survey,
             Some(&Clusters::new().copies()),
@@ -136,7 +137,7 @@ fn the_end_of_an_original_that_was_created_again_releases_no_sync() {
 
 #[test]
 fn a_stored_offset_releases_the_syncs_before_filtered_records() {
-    let mut task = Task::new(Others::Hidden, 100);
+    let mut task = Task::new(OtherWriters::Hidden, 100);
     task.write(0..5, 7);
     task.copy(vec![consumed(5)]);
     task.deliveries.stored(0, 4, 0);
@@ -147,7 +148,7 @@ fn a_stored_offset_releases_the_syncs_before_filtered_records() {
 
 #[test]
 fn metrics_cover_the_records_without_a_receipt_too() {
-    let mut task = Task::new(Others::Counted, 100);
+    let mut task = Task::new(OtherWriters::Counted, 100);
     let record = |(offset, timestamp_ms)| ConsumedRecord {
         timestamp_ms,
         value: Some("abc".into()),
@@ -156,9 +157,9 @@ fn metrics_cover_the_records_without_a_receipt_too() {
     task.shared.now_ms = 1000;
     let tracked = task.copy(Vec::from([(10, 900), (11, 400), (12, -1), (13, 800)].map(record))).tracked;
     let shown = |task: &mut Task| {
-        let meter = &mut task.deliveries.lanes[0].meter;
+        let meter = &mut task.deliveries.partitions[0].meter;
         meter.end = Some(20);
-        meter.publish(WINDOW, false);
+        meter.publish(WINDOW);
         let samples = task.metrics.samples().into_iter().filter(|sample| !sample.name.ends_with("_rate"));
         Vec::from_iter(samples.map(|sample| sample.value.to_string())).join(" ")
     };
@@ -175,7 +176,7 @@ fn metrics_cover_the_records_without_a_receipt_too() {
 #[test]
 fn a_stored_offset_reveals_a_new_topic_and_a_truncated_log() {
     let [old, new] = [1, 2].map(|seed| rng::random_uuid(&mut rng::SeededRng::new(seed)));
-    let mut first = Task::new(Others::Counted, 100);
+    let mut first = Task::new(OtherWriters::Counted, 100);
     first.copy(vec![consumed(7)]);
     assert!(!first.copier.is_created_again(old));
     first.copy(vec![ConsumedRecord { leader_epoch: 3, ..consumed(8) }]);

@@ -36,10 +36,10 @@ fn record(words: &[&str]) -> (Encoded, Fields) {
                 (0..encoded.key.len())
                     .all(|end| OffsetSync::decode(&encoded.key[..end], &encoded.value).is_none())
             );
-            (encoded, offsets::of_records(words[2], &partition))
+            (encoded, offsets::partition_for_records(words[2], &partition))
         }
         "checkpoint" => {
-            let fields = offsets::of_checkpoints(words[2], &partition);
+            let fields = offsets::partition_for_checkpoints(words[2], &partition);
             let checkpoint = Checkpoint {
                 group: words[2].into(),
                 partition,
@@ -54,7 +54,7 @@ fn record(words: &[&str]) -> (Encoded, Fields) {
         }
         _ => (
             heartbeat(words[1], words[2], number(5)).expect("short texts"),
-            offsets::of_heartbeats(words[1], words[2]),
+            offsets::partition_for_heartbeats(words[1], words[2]),
         ),
     }
 }

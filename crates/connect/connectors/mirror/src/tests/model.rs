@@ -1,5 +1,5 @@
-//! One partition, its copy, and the source tasks that copy it. Each request of a task is a step of its own, so any
-//! other event can happen between two of them.
+//! One partition, its copy, and the source tasks that copy it. Each request of a task is a step of its own,
+//! so any other event can happen between two of them.
 
 use std::collections::VecDeque;
 
@@ -8,12 +8,12 @@ use klamm_base::rng::{Rng, SeededRng};
 use klamm_connect_api::{Batch, Metrics, Receipt, TopicPartition};
 
 use super::consumed;
-use crate::described::Described;
+use crate::described::DescribedTopics;
 use crate::formats::OffsetSync;
 use crate::policy::Policy;
 use crate::source::copier::{Copier, Shared};
-use crate::source::deliveries::{Deliveries, Ends, Handling, Survey};
-use crate::source::syncs::Others;
+use crate::source::deliveries::{Deliveries, Ends, RecordHandling, Survey, SurveyScope};
+use crate::source::syncs::OtherWriters;
 
 pub fn partition() -> TopicPartition {
     TopicPartition::new("t", 0)
@@ -54,8 +54,8 @@ impl Clusters {
         }
     }
 
-    pub fn copies(&self) -> Described {
-        let mut described = Described::default();
+    pub fn copies(&self) -> DescribedTopics {
+        let mut described = DescribedTopics::default();
         described.ids.insert("A.t".to_owned(), self.copy_id);
         described
     }
@@ -78,7 +78,7 @@ impl Clusters {
 pub struct Task {
     /// It reads no more records, and sends what it has.
     pub is_closing: bool,
-    others: Others,
+    others: OtherWriters,
     copier: Copier,
     shared: Shared,
     deliveries: Deliveries,
@@ -89,15 +89,15 @@ pub struct Task {
     unsent: VecDeque<(Original, Option<u64>)>,
     receipts: Vec<Receipt>,
     /// The running survey, and its answers so far.
-    survey: Option<(Survey, Option<Described>, Option<Ends>)>,
+    survey: Option<(Survey, Option<DescribedTopics>, Option<Ends>)>,
     unsent_syncs: Vec<OffsetSync>,
 }
 
 impl Task {
-    pub fn open(clusters: &Clusters, policy: &Policy, others: Others, lag_max: i64) -> Task {
-        let handling = Handling { others, is_routed: false, has_syncs: true };
+    pub fn open(clusters: &Clusters, policy: &Policy, others: OtherWriters, lag_max: i64) -> Task {
+        let handling = RecordHandling { others, is_routed: false, has_syncs: true };
         let mut deliveries = Deliveries::new(&[partition()], policy, handling, &Metrics::default());
-        let survey = deliveries.survey(true);
+        let survey = deliveries.survey(SurveyScope::AllCopies);
         deliveries.complete(survey, Some(&clusters.copies()), &Ends::new());
         let mut copier = Copier::new(policy, &partition(), 0);
         copier.is_created_again(clusters.stored.0);
@@ -166,13 +166,13 @@ impl Task {
     fn write(&mut self, clusters: &mut Clusters, max: usize) {
         for ((id, upstream), token) in self.unsent.drain(..self.unsent.len().min(max)) {
             self.written = (id, upstream + 1);
-            if self.others == Others::Counted || !is_filtered(upstream) {
+            if self.others == OtherWriters::Counted || !is_filtered(upstream) {
                 let offset = clusters.copy.len() as i64;
                 self.receipts.extend(token.map(|token| Receipt { token, partition: 0, offset }));
                 clusters.copy.push(Some((id, upstream)));
             }
         }
-        if self.others == Others::Fenced {
+        if self.others == OtherWriters::Fenced {
             clusters.copy.push(None);
             clusters.stored = self.written;
         }
@@ -184,7 +184,7 @@ impl Task {
 
     fn survey(&mut self, clusters: &Clusters, fails: bool) {
         match self.survey.take() {
-            None => self.survey = Some((self.deliveries.survey(true), None, None)),
+            None => self.survey = Some((self.deliveries.survey(SurveyScope::AllCopies), None, None)),
             Some((survey, None, _)) if !fails => self.survey = Some((survey, Some(clusters.copies()), None)),
             Some((survey, copies, None)) if !fails => {
                 let end =

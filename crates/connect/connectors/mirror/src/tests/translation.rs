@@ -1,5 +1,5 @@
-//! A group that fails over at any moment skips no record: with gaps, filtered records, lost and compacted syncs, restarts,
-//! zombies, rewinds, and topics that are created again.
+//! A group that fails over at any moment skips no record: with gaps, filtered records, lost and compacted
+//! syncs, restarts, zombies, rewinds, and topics that are created again.
 
 use klamm_base::Uuid;
 use klamm_base::rng::SeededRng;
@@ -8,17 +8,17 @@ use klamm_connect_api::Connector;
 
 use super::model::{Clusters, Task, below, is_filtered, partition};
 use super::settings;
-use crate::checkpoint::history::{Basis, History};
+use crate::checkpoint::history::{History, TranslationInputs};
 use crate::checkpoint::sync_store::SyncStore;
 use crate::formats::{Checkpoint, OffsetPair, OffsetSync};
 use crate::policy::Policy;
 use crate::source::MirrorSource;
-use crate::source::syncs::Others;
+use crate::source::syncs::OtherWriters;
 
 struct Simulation {
     rng: SeededRng,
     policy: Policy,
-    others: Others,
+    others: OtherWriters,
     lag_max: i64,
     /// One in this number of faults happens. With frequent ones, few tasks get past their first held sync.
     calm: usize,
@@ -44,7 +44,12 @@ impl Simulation {
     fn new(seed: u64) -> Simulation {
         let (mut rng, policy) = (SeededRng::new(seed), Policy::new(&settings(MirrorSource::SETTINGS, &[])));
         let mut simulation = Simulation {
-            others: [Others::Counted, Others::Counted, Others::Hidden, Others::Fenced][below(&mut rng, 4)],
+            others: [
+                OtherWriters::Counted,
+                OtherWriters::Counted,
+                OtherWriters::Hidden,
+                OtherWriters::Fenced,
+            ][below(&mut rng, 4)],
             lag_max: [0, 3, 100][below(&mut rng, 3)],
             calm: [1, 4, 8][below(&mut rng, 3)],
             clusters: Clusters::new(),
@@ -95,7 +100,7 @@ impl Simulation {
     }
 
     fn start_task(&mut self, leaves_zombies: bool) {
-        let count = if leaves_zombies && self.others != Others::Fenced { 2 } else { 0 };
+        let count = if leaves_zombies && self.others != OtherWriters::Fenced { 2 } else { 0 };
         self.tasks.drain(..self.tasks.len().saturating_sub(count));
         self.are_zombies_frozen = true;
         for zombie in &mut self.tasks {
@@ -135,8 +140,8 @@ impl Simulation {
         let copies = self.clusters.copies();
         let mut new = self.history.reset_stale(&copies);
         let committed = Committed { offset: self.position, leader_epoch: -1, metadata: String::new() };
-        let basis = Basis { syncs: &self.syncs, copies: &copies, policy: &self.policy };
-        new.extend(self.history.translate("g", vec![(partition(), committed)], &basis));
+        let inputs = TranslationInputs { syncs: &self.syncs, copies: &copies, policy: &self.policy };
+        new.extend(self.history.translate("g", vec![(partition(), committed)], &inputs));
         if let Some(encoded) = new.pop().map(|checkpoint| checkpoint.encode().expect("short names")) {
             self.checkpoint = Checkpoint::decode(&encoded.key, &encoded.value);
         }

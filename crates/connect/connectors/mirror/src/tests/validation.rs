@@ -114,12 +114,17 @@ async fn altered<T: Connector>(partition: &Fields, offset: Option<i64>) -> Resul
 #[tokio::test]
 async fn changed_offsets_need_the_fields_of_their_connector() {
     let partition = TopicPartition::new("t", 1);
-    let (records, checkpoints) =
-        (offsets::of_records("A", &partition), offsets::of_checkpoints("g", &partition));
+    let (records, checkpoints) = (
+        offsets::partition_for_records("A", &partition),
+        offsets::partition_for_checkpoints("g", &partition),
+    );
     assert_eq!(altered::<MirrorSource>(&records, Some(7)).await, Ok(true));
     assert_eq!(altered::<MirrorSource>(&checkpoints, None).await, Ok(true));
     assert_eq!(altered::<MirrorCheckpoint>(&checkpoints, Some(0)).await, Ok(true));
-    assert_eq!(altered::<MirrorHeartbeat>(&offsets::of_heartbeats("A", "B"), Some(0)).await, Ok(true));
+    assert_eq!(
+        altered::<MirrorHeartbeat>(&offsets::partition_for_heartbeats("A", "B"), Some(0)).await,
+        Ok(true)
+    );
     let textual = Fields::default().with("cluster", "A").with("partition", "1");
     for (result, end) in [
         (
