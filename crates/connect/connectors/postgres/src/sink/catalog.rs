@@ -4,8 +4,10 @@ use klamm_connect_api::Failure;
 
 use crate::connection::{Connection, Error};
 
-/// The types have no length, and domains are replaced by their base types: a cast to `varchar(5)` would cut a longer text
-/// off, but an assignment to the column refuses it.
+/// Returns for each column of the table `$1` the fields of a [`Column`], in their order.
+///
+/// The types have no length, and domains are replaced by their base types: a cast to `varchar(5)` would cut a
+/// longer text off, but an assignment to the column refuses it.
 const COLUMNS: &str = "\
     WITH RECURSIVE columns(name, type, not_null, has_default, identity) AS (\
         SELECT attname, atttypid, attnotnull, atthasdef OR attidentity <> '', attidentity FROM pg_attribute \
@@ -15,18 +17,19 @@ const COLUMNS: &str = "\
     SELECT name, format_type(type, -1), not_null AND NOT has_default, identity = 'a' \
     FROM columns JOIN pg_type t ON t.oid = type WHERE typtype <> 'd'";
 
-/// The SQLSTATE of a name with another database.
+/// The SQLSTATE for a table name that begins with the name of another database.
 const NOT_SUPPORTED: &str = "0A000";
-/// The SQLSTATEs of a `CREATE TABLE IF NOT EXISTS` at the same time as another task's.
+/// The SQLSTATEs with which `CREATE TABLE IF NOT EXISTS` fails if another task creates the table at the same
+/// time.
 const CREATED_BY_ANOTHER: [&str; 3] = ["23505", "42P07", "42710"];
 
-/// The columns of a table. One that does not exist has none.
+/// The columns of a table. A table that does not exist has none.
 #[derive(Default)]
 pub struct Columns(Vec<Column>);
 
 struct Column {
     name: String,
-    /// As SQL.
+    /// The type as it is written in SQL.
     type_name: String,
     /// It is NOT NULL and has no default.
     is_required: bool,
@@ -35,7 +38,7 @@ struct Column {
 }
 
 impl Columns {
-    /// `table` is SQL.
+    /// `table` is the quoted name, as it is written in SQL.
     pub async fn load(connection: &mut Connection, table: &str) -> Result<Columns, Failure> {
         let result = connection.query_with(COLUMNS, &[table]).await.map_err(|error| match error.code() {
             Some(NOT_SUPPORTED) => {
@@ -52,7 +55,7 @@ impl Columns {
         Ok(Columns(columns.collect()))
     }
 
-    pub fn exist(&self) -> bool {
+    pub fn table_exists(&self) -> bool {
         !self.0.is_empty()
     }
 
@@ -76,9 +79,12 @@ impl Columns {
 pub async fn define(connection: &mut Connection, sql: &str) -> Result<(), Error> {
     tracing::info!("changing the database: {sql}");
     match connection.query(sql).await {
+        Ok(_) => Ok(()),
+        // The table exists now, so the second attempt has nothing to create.
         Err(error) if error.code().is_some_and(|code| CREATED_BY_ANOTHER.contains(&code)) => {
-            connection.query(sql).await.map(drop)
+            connection.query(sql).await?;
+            Ok(())
         }
-        result => result.map(drop),
+        Err(error) => Err(error),
     }
 }

@@ -17,12 +17,14 @@ use super::zone::Zone;
 pub enum Action {
     Insert,
     Upsert,
-    /// An upsert that lacks required columns, or those of unchanged TOAST values.
+    /// An upsert of rows that lack required columns, or those of unchanged TOAST values. It is an update, and
+    /// an insert of the rows that do not exist.
     Merge,
     Update,
     Delete,
 }
 
+/// `pk.mode`: where the key of a row comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KeyMode {
     None,
@@ -32,23 +34,31 @@ pub enum KeyMode {
 }
 
 pub struct Config {
-    /// For records with a value.
+    /// The action for records with a value, from `insert.mode`.
     pub action: Action,
     pub key_mode: KeyMode,
+    /// `pk.fields`.
     pub key_fields: Vec<String>,
+    /// `fields.whitelist`.
     pub whitelist: Vec<String>,
     pub names: Names,
     pub placeholders: Placeholders,
     /// `None` for UTC.
     pub zone: Option<Rc<Zone>>,
-    /// As SQL.
+    /// The quoted name of the table for exactly-once writes.
     pub offsets_table: Option<String>,
     pub batch_size: usize,
+    /// `delete.enabled`.
     pub deletes: bool,
+    /// `auto.create`.
     pub creates: bool,
+    /// `auto.evolve`.
     pub evolves: bool,
+    /// `replace.null.with.default`.
     pub uses_defaults: bool,
+    /// `klamm.debezium.column.types`.
     pub has_debezium_types: bool,
+    /// `trim.sensitive.log`.
     pub hides_values: bool,
 }
 
@@ -73,22 +83,27 @@ impl Config {
             has_debezium_types: settings.flag(&DEBEZIUM_TYPES),
             hides_values: settings.flag(&TRIMS_LOG),
         };
-        config.conflict().map_or(Ok(config), Err)
+        config.check()?;
+        Ok(config)
     }
 
-    fn conflict(&self) -> Option<Problem> {
+    fn check(&self) -> Result<(), Problem> {
         if self.deletes && self.key_mode != KeyMode::RecordKey {
-            Some(Problem::new(&PK_MODE, "delete.enabled=true needs pk.mode=record_key"))
-        } else if self.action != Action::Insert && self.key_mode == KeyMode::None {
-            Some(Problem::new(&PK_MODE, "insert.mode upsert and update need a pk.mode other than none"))
-        } else if self.key_mode == KeyMode::Kafka && !matches!(self.key_fields.len(), 0 | 3) {
-            Some(Problem::new(
+            return Err(Problem::new(&PK_MODE, "delete.enabled=true needs pk.mode=record_key"));
+        }
+        if self.action != Action::Insert && self.key_mode == KeyMode::None {
+            return Err(Problem::new(
+                &PK_MODE,
+                "insert.mode upsert and update need a pk.mode other than none",
+            ));
+        }
+        if self.key_mode == KeyMode::Kafka && !matches!(self.key_fields.len(), 0 | 3) {
+            return Err(Problem::new(
                 &PK_FIELDS,
                 "pk.mode=kafka needs no pk.fields, or three: topic, partition, offset",
-            ))
-        } else {
-            None
+            ));
         }
+        Ok(())
     }
 }
 
@@ -111,10 +126,11 @@ fn key_mode(settings: &Settings) -> KeyMode {
 
 fn offsets_table(settings: &Settings, names: &Names) -> Result<Option<String>, Problem> {
     let name = settings.text(&OFFSETS_TABLE);
+    if name.is_empty() {
+        return Ok(None);
+    }
     match names.qualified(name) {
-        None if !name.is_empty() => {
-            Err(Problem::invalid(&OFFSETS_TABLE, name, "expected table or schema.table"))
-        }
-        table => Ok(table),
+        Some(table) => Ok(Some(table)),
+        None => Err(Problem::invalid(&OFFSETS_TABLE, name, "expected table or schema.table")),
     }
 }

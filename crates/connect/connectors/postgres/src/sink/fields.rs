@@ -6,8 +6,9 @@ use klamm_base::SortedSet;
 use klamm_connect_api::{Failure, Schema, Type};
 
 use super::config::{Config, KeyMode};
-use super::shape::{Shape, Shapes};
+use super::shape::{RecordShape, Shape};
 
+/// The default columns of the key with `pk.mode=kafka`.
 pub const KAFKA_NAMES: [&str; 3] = ["__connect_topic", "__connect_partition", "__connect_offset"];
 
 /// Where a column's value is in a record.
@@ -16,15 +17,17 @@ pub enum Source {
     Topic,
     Partition,
     Offset,
+    /// The record's key, if it has no fields.
     WholeKey,
-    /// The position of a field.
+    /// The field of the record's key with this position.
     Key(usize),
+    /// The field of the record's value with this position.
     Value(usize),
 }
 
 /// A field that is written.
 #[derive(Clone)]
-pub struct Selected {
+pub struct SelectedField {
     /// The name of its column.
     pub name: Arc<str>,
     pub schema: Option<Schema>,
@@ -32,90 +35,120 @@ pub struct Selected {
     pub is_key: bool,
 }
 
-/// The fields of the row's key, and then the others.
-pub fn select(shapes: &Shapes, config: &Config) -> Result<Vec<Selected>, Failure> {
-    let of_value = of_value(&shapes.value, config)?;
-    let mut selected = keys(shapes, &of_value, config)?;
-    let is_listed = |name: &str| config.whitelist.is_empty() || config.whitelist.iter().any(|it| it == name);
+/// Selects the fields that are written: first those of the row's key, and then the others.
+pub fn select(shapes: &RecordShape, config: &Config) -> Result<Vec<SelectedField>, Failure> {
+    let value_fields = value_fields(&shapes.value, config)?;
+    let mut selected = key_fields(shapes, &value_fields, config)?;
     let key_count = selected.len();
-    for field in of_value {
-        if is_listed(&field.name) && !selected[..key_count].iter().any(|key| key.name == field.name) {
+    for field in value_fields {
+        let is_listed =
+            config.whitelist.is_empty() || config.whitelist.iter().any(|name| **name == *field.name);
+        let is_in_key = selected[..key_count].iter().any(|key| key.name == field.name);
+        if is_listed && !is_in_key {
             selected.push(field);
         }
     }
-    if selected.is_empty() || key_count == 0 && config.key_mode != KeyMode::None {
+    let lacks_key = key_count == 0 && config.key_mode != KeyMode::None;
+    if selected.is_empty() || lacks_key {
         return Err(Failure::bad_record("the record has no fields to write, or none for the key of its row"));
     }
     name_columns(&mut selected, config)?;
     Ok(selected)
 }
 
-fn of_value(shape: &Shape, config: &Config) -> Result<Vec<Selected>, Failure> {
+fn value_fields(shape: &Shape, config: &Config) -> Result<Vec<SelectedField>, Failure> {
     match shape {
         Shape::Null if config.deletes => Ok(Vec::new()),
         Shape::Null => {
             Err(Failure::bad_record("the record is a tombstone; set delete.enabled=true, or filter it out"))
         }
-        _ => all(shape, Source::Value).ok_or_else(|| {
+        _ => all_fields(shape, Source::Value).ok_or_else(|| {
             Failure::bad_record("the value is neither a struct nor a JSON object; check value.converter")
         }),
     }
 }
 
-fn all(shape: &Shape, source: fn(usize) -> Source) -> Option<Vec<Selected>> {
-    let select = |(at, (name, schema))| Selected { name, schema, source: source(at), is_key: false };
-    Some(shape.fields()?.into_iter().enumerate().map(select).collect())
+/// `source` is [`Source::Key`] or [`Source::Value`]. Returns `None` if the shape cannot have fields.
+fn all_fields(shape: &Shape, source: fn(usize) -> Source) -> Option<Vec<SelectedField>> {
+    let mut fields = Vec::new();
+    for (index, (name, schema)) in shape.fields()?.into_iter().enumerate() {
+        fields.push(SelectedField { name, schema, source: source(index), is_key: false });
+    }
+    Some(fields)
 }
 
-fn keys(shapes: &Shapes, of_value: &[Selected], config: &Config) -> Result<Vec<Selected>, Failure> {
+/// The fields that form the key of the row. `shapes` has a key only with `pk.mode=record_key`.
+fn key_fields(
+    shapes: &RecordShape,
+    value_fields: &[SelectedField],
+    config: &Config,
+) -> Result<Vec<SelectedField>, Failure> {
     match (&shapes.key, config.key_mode) {
         (Some(Shape::Null), _) => {
             Err(Failure::bad_record("the record has no key, but pk.mode is record_key"))
         }
         (Some(Shape::Single(schema)), _) => match &config.key_fields[..] {
-            [name] => Ok(vec![key(name, schema.clone(), Source::WholeKey)]),
+            [name] => Ok(vec![key_field(name, schema.clone(), Source::WholeKey)]),
             _ => Err(Failure::bad_record("the key has no fields, so pk.fields must name exactly one column")),
         },
-        (Some(shape), _) => named(&all(shape, Source::Key).unwrap_or_default(), "key", config),
-        (None, KeyMode::RecordValue) => named(of_value, "value", config),
-        (None, KeyMode::Kafka) => Ok(coordinates(config)),
+        (Some(shape), _) => {
+            let fields = all_fields(shape, Source::Key).unwrap_or_default();
+            apply_pk_fields(&fields, "key", config)
+        }
+        (None, KeyMode::RecordValue) => apply_pk_fields(value_fields, "value", config),
+        (None, KeyMode::Kafka) => Ok(kafka_coordinates(config)),
         (None, _) => Ok(Vec::new()),
     }
 }
 
-fn key(name: &str, schema: Option<Schema>, source: Source) -> Selected {
-    Selected { name: name.into(), schema, source, is_key: true }
+fn key_field(name: &str, schema: Option<Schema>, source: Source) -> SelectedField {
+    SelectedField { name: name.into(), schema, source, is_key: true }
 }
 
-/// The fields that `pk.fields` names, or all.
-fn named(fields: &[Selected], part: &str, config: &Config) -> Result<Vec<Selected>, Failure> {
-    let as_key = |field: &Selected| Selected { is_key: true, ..field.clone() };
-    let find = |name: &String| {
-        let found = fields.iter().find(|field| *field.name == **name).map(as_key);
-        found.ok_or_else(|| Failure::bad_record(format!("the {part} lacks the field {name} of pk.fields")))
-    };
-    match config.key_fields.is_empty() {
-        true => Ok(fields.iter().map(as_key).collect()),
-        false => config.key_fields.iter().map(find).collect(),
+/// Returns the fields that `pk.fields` names, or all if it is empty. `part` says in a message whether they
+/// are those of the record's key or of its value.
+fn apply_pk_fields(
+    fields: &[SelectedField],
+    part: &str,
+    config: &Config,
+) -> Result<Vec<SelectedField>, Failure> {
+    let as_key = |field: &SelectedField| SelectedField { is_key: true, ..field.clone() };
+    if config.key_fields.is_empty() {
+        return Ok(fields.iter().map(as_key).collect());
     }
+    let mut keys = Vec::new();
+    for name in &config.key_fields {
+        let Some(field) = fields.iter().find(|field| *field.name == **name) else {
+            return Err(Failure::bad_record(format!("the {part} lacks the field {name} of pk.fields")));
+        };
+        keys.push(as_key(field));
+    }
+    Ok(keys)
 }
 
-fn coordinates(config: &Config) -> Vec<Selected> {
-    let parts =
-        [(Type::String, Source::Topic), (Type::Int32, Source::Partition), (Type::Int64, Source::Offset)];
-    let name = |at: usize| config.key_fields.get(at).map_or(KAFKA_NAMES[at], String::as_str);
-    let select = |(at, (kind, source))| key(name(at), Some(Schema::required(kind)), source);
-    parts.into_iter().enumerate().map(select).collect()
+/// The key with `pk.mode=kafka`: topic, partition and offset. `pk.fields` may give their columns other names.
+fn kafka_coordinates(config: &Config) -> Vec<SelectedField> {
+    let name = |index: usize| config.key_fields.get(index).map_or(KAFKA_NAMES[index], String::as_str);
+    vec![
+        key_field(name(0), Some(Schema::required(Type::String)), Source::Topic),
+        key_field(name(1), Some(Schema::required(Type::Int32)), Source::Partition),
+        key_field(name(2), Some(Schema::required(Type::Int64)), Source::Offset),
+    ]
 }
 
-/// Replaces the names of fields by those of their columns.
-fn name_columns(selected: &mut [Selected], config: &Config) -> Result<(), Failure> {
+/// Replaces the names of fields by those of their columns. Two fields can get the same one, because names are
+/// cut off and may be changed to lower case.
+fn name_columns(selected: &mut [SelectedField], config: &Config) -> Result<(), Failure> {
+    let invalid =
+        |name: &str| Failure::bad_record(format!("the field {name:?} has no column name of its own"));
     let mut seen = SortedSet::new();
     for field in selected {
-        let name = config.names.stored(&field.name).filter(|name| seen.insert(name.clone()));
-        let invalid =
-            || Failure::bad_record(format!("the field {:?} has no column name of its own", field.name));
-        field.name = name.ok_or_else(invalid)?.into();
+        let Some(column) = config.names.stored(&field.name) else { return Err(invalid(&field.name)) };
+        let is_unique = seen.insert(column.clone());
+        if !is_unique {
+            return Err(invalid(&field.name));
+        }
+        field.name = column.into();
     }
     Ok(())
 }

@@ -1,4 +1,5 @@
-//! The types of fields and columns. Both decide a value's text: Debezium's timestamp stays a number in a `bigint` column.
+//! The types of fields and columns. The text of a value depends on both: Debezium's timestamp is written as a
+//! time to a `timestamp` column, but stays a number in a `bigint` column.
 
 use klamm_connect_api::{Logical, Schema, Type};
 
@@ -43,7 +44,8 @@ pub struct Format {
     pub is_array: bool,
 }
 
-const MILLIS: u32 = 3;
+// The number of digits after the seconds in each unit.
+pub const MILLIS: u32 = 3;
 const MICROS: u32 = 6;
 const NANOS: u32 = 9;
 /// Maximum length of a bit string in PostgreSQL.
@@ -76,13 +78,15 @@ const DEBEZIUM: [(&str, Meaning, &str); 20] = [
 impl Format {
     /// `column_type` is a name without a length, as PostgreSQL's `format_type` or [`column_type`] returns it.
     pub fn new(schema: Option<&Schema>, column_type: &str) -> Format {
-        let target = match column_type.split([' ', '[']).next().unwrap_or_default() {
+        let first_word = column_type.split([' ', '[']).next().unwrap_or_default();
+        let target = match first_word {
             "date" | "time" | "timetz" | "timestamp" | "timestamptz" | "interval" => Target::Temporal,
             "smallint" | "integer" | "bigint" => Target::Integer,
             "json" | "jsonb" => Target::Json,
             "bytea" => Target::Bytes,
             "\"bit\"" => Target::Bit,
             "point" => Target::Point,
+            // The type of an extension may have the name of its schema before it.
             name if name.rsplit('.').next() == Some("hstore") => Target::Hstore,
             _ => Target::Other,
         };
@@ -100,29 +104,39 @@ pub fn is_local(column_type: &str) -> bool {
     matches!(name, "date" | "time" | "timestamp")
 }
 
-fn debezium(schema: &Schema) -> Option<(Meaning, &'static str)> {
+/// The meaning and the column type of a schema that is one of Debezium's logical types.
+fn debezium_type(schema: &Schema) -> Option<(Meaning, &'static str)> {
     let name = schema.name.as_deref()?.strip_prefix("io.debezium.")?;
-    DEBEZIUM
-        .iter()
-        .find(|(known, ..)| *known == name)
-        .map(|(_, meaning, column_type)| (*meaning, *column_type))
+    let (_, meaning, column_type) = DEBEZIUM.iter().find(|(known, ..)| *known == name)?;
+    Some((*meaning, *column_type))
 }
 
 fn meaning(schema: &Schema) -> Meaning {
-    match (&schema.kind, debezium(schema)) {
-        (Type::Array(element), _) => meaning(element),
-        (_, Some((Meaning::Bits(_), _))) => {
-            let length = schema.parameter("length").and_then(|length| length.parse().ok());
-            length.filter(|length| *length <= BITS_MAX).map_or(Meaning::Plain, Meaning::Bits)
+    if let Type::Array(element) = &schema.kind {
+        return meaning(element);
+    }
+    match debezium_type(schema) {
+        Some((Meaning::Bits(_), _)) => {
+            let length = schema.parameter("length").and_then(|length| length.parse::<usize>().ok());
+            match length {
+                Some(length) if length <= BITS_MAX => Meaning::Bits(length),
+                _ => Meaning::Plain,
+            }
         }
-        (_, found) => found.map_or(Meaning::Plain, |(meaning, _)| meaning),
+        Some((meaning, _)) => meaning,
+        None => Meaning::Plain,
     }
 }
 
-/// The type of a new column. The JDBC sinks have none for structs and maps, and ignore Debezium's logical types.
+/// The type of a new column.
+///
+/// The JDBC sinks ignore Debezium's logical types, so these count only with `has_debezium_types`. Structs are
+/// an exception, because the JDBC sinks have no type for them, nor for maps.
 pub fn column_type(schema: &Schema, has_debezium_types: bool) -> String {
     let is_struct = matches!(schema.kind, Type::Struct(_));
-    if let Some((_, name)) = debezium(schema).filter(|_| has_debezium_types || is_struct) {
+    if (has_debezium_types || is_struct)
+        && let Some((_, name)) = debezium_type(schema)
+    {
         return name.to_owned();
     }
     let name = match (schema.logical(), &schema.kind) {

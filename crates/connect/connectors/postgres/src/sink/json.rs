@@ -10,41 +10,48 @@ pub fn write_json(out: &mut String, value: &Value) -> Result {
         Value::Null => out.write_str("null"),
         Value::String(text) => write_string(out, text),
         Value::Bytes(bytes) => write_string(out, &base64::encode(bytes)),
+        // JSON has no numbers for NaN and the infinities.
         Value::Float32(number) if !number.is_finite() => write_string(out, &value.to_string()),
         Value::Float64(number) if !number.is_finite() => write_string(out, &value.to_string()),
         Value::Date(number) | Value::Time(number) => write!(out, "{number}"),
         Value::Timestamp(number) => write!(out, "{number}"),
-        Value::Array(elements) => write_all(out, ['[', ']'], &mut elements.iter().map(|it| (None, it))),
+        Value::Array(elements) => write_array(out, elements),
         Value::Struct(fields) => {
-            write_all(out, ['{', '}'], &mut fields.iter().map(|(it, value)| (Some(&*it.name), value)))
+            let mut members = fields.iter().map(|(field, value)| (&*field.name, value));
+            write_object(out, &mut members)
         }
         Value::Map(entries) => {
             let names: Vec<String> = entries.iter().map(|(key, _)| key.to_string()).collect();
-            write_all(
-                out,
-                ['{', '}'],
-                &mut names.iter().zip(entries).map(|(name, entry)| (Some(&**name), &entry.1)),
-            )
+            let values = entries.iter().map(|(_, value)| value);
+            let mut members = names.iter().map(String::as_str).zip(values);
+            write_object(out, &mut members)
         }
         _ => write!(out, "{value}"),
     }
 }
 
-fn write_all(
-    out: &mut String,
-    [open, close]: [char; 2],
-    members: &mut dyn Iterator<Item = (Option<&str>, &Value)>,
-) -> Result {
-    out.push(open);
-    for (at, (name, value)) in members.enumerate() {
-        out.push_str(if at == 0 { "" } else { "," });
-        if let Some(name) = name {
-            write_string(out, name)?;
-            out.push(':');
+fn write_array(out: &mut String, elements: &[Value]) -> Result {
+    out.push('[');
+    for (index, element) in elements.iter().enumerate() {
+        if index > 0 {
+            out.push(',');
         }
+        write_json(out, element)?;
+    }
+    out.write_char(']')
+}
+
+fn write_object(out: &mut String, members: &mut dyn Iterator<Item = (&str, &Value)>) -> Result {
+    out.push('{');
+    for (index, (name, value)) in members.enumerate() {
+        if index > 0 {
+            out.push(',');
+        }
+        write_string(out, name)?;
+        out.push(':');
         write_json(out, value)?;
     }
-    out.write_char(close)
+    out.write_char('}')
 }
 
 fn write_string(out: &mut String, text: &str) -> Result {

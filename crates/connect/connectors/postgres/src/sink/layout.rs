@@ -8,15 +8,15 @@ use klamm_connect_api::{Logical, Schema, Type, Value};
 
 use super::catalog::Columns;
 use super::config::{Action, Config};
-use super::fields::{Selected, Source};
+use super::fields::{SelectedField, Source};
 use super::format::{Format, Meaning, Target, is_local};
-use super::shape::{Shape, Shapes};
+use super::shape::{RecordShape, Shape};
 use super::sql::{Column, statement};
 use super::zone::Zone;
 use crate::connection::quote_identifier;
 
-/// A field with its column.
-pub struct Slot {
+/// Binds a field to its column: where the value is in a record, and how it becomes text.
+pub struct Binding {
     pub name: Arc<str>,
     pub source: Source,
     pub format: Format,
@@ -28,59 +28,79 @@ pub struct Slot {
     has_one_spelling: bool,
 }
 
+/// How records of one shape are written: their statement, and the field for each of its parameters.
 pub struct Layout {
-    pub shapes: Shapes,
-    /// As SQL.
+    pub shapes: RecordShape,
+    /// The quoted name of the table.
     pub table: String,
     pub action: Action,
-    /// Those of the key come first.
-    pub slots: Vec<Slot>,
+    /// The first `key_count` of them are the key of the row.
+    pub bindings: Vec<Binding>,
     pub key_count: usize,
     pub sql: String,
-    /// The columns that have a placeholder, until a warning has named them.
+    /// The columns that are left out because their fields hold the placeholder. The list is emptied when a
+    /// warning names them, so that each layout warns only once.
     unavailable: Cell<Vec<Arc<str>>>,
 }
 
 impl Layout {
-    /// `None` if such records change nothing. The table has the columns of all fields.
+    /// Returns `None` if such records change nothing. The table must have the columns of all fields.
     pub fn new(
-        shapes: Shapes,
+        shapes: RecordShape,
         table: &str,
         columns: &Columns,
-        fields: &[Selected],
+        fields: &[SelectedField],
         config: &Config,
     ) -> Option<Layout> {
-        let is_unchanged =
-            |it: &Selected| !it.is_key && shapes.unchanged.iter().any(|at| it.source == Source::Value(*at));
-        let written = fields.iter().filter(|field| !is_unchanged(field));
+        let mut bindings = Vec::new();
+        let mut sql_columns = Vec::new();
+        let mut unavailable = Vec::new();
+        for field in fields {
+            if holds_placeholder(field, &shapes) {
+                unavailable.push(field.name.clone());
+                continue;
+            }
+            let (binding, column) = bind(field, columns, config);
+            bindings.push(binding);
+            sql_columns.push(column);
+        }
         let lacks_required = columns.required().any(|name| fields.iter().all(|field| *field.name != *name));
-        let (slots, columns): (Vec<_>, Vec<_>) = written.map(|field| slot(field, columns, config)).unzip();
+        let lacks_unchanged = bindings.len() < fields.len();
         let action = match (&shapes.value, config.action) {
             (Shape::Null, _) => Action::Delete,
-            (_, Action::Upsert) if lacks_required || slots.len() < fields.len() => Action::Merge,
+            (_, Action::Upsert) if lacks_required || lacks_unchanged => Action::Merge,
             (_, action) => action,
         };
         let key_count = fields.iter().filter(|field| field.is_key).count();
-        let has_effect = slots.len() > if action == Action::Update { key_count } else { 0 };
-        let sql = statement(action, table, &columns, key_count);
-        let unavailable =
-            Cell::new(fields.iter().filter(|it| is_unchanged(it)).map(|it| it.name.clone()).collect());
-        has_effect.then(|| Layout {
+        // An update needs a column to set besides those of the key.
+        let has_effect =
+            if action == Action::Update { bindings.len() > key_count } else { !bindings.is_empty() };
+        if !has_effect {
+            return None;
+        }
+        let sql = statement(action, table, &sql_columns, key_count);
+        Some(Layout {
             shapes,
             table: table.to_owned(),
             action,
-            slots,
+            bindings,
             key_count,
             sql,
-            unavailable,
+            unavailable: Cell::new(unavailable),
         })
     }
 
-    /// The warning for a statement that has reported this number of rows, if it is the first to have added rows without
-    /// the values of placeholders. A merge reports only the rows that it has added.
+    /// Returns a warning for the first statement that adds rows without the values of placeholders. `count`
+    /// is the number of rows that the statement has reported; a merge reports only those that it has added.
     pub fn warning(&self, count: u64) -> Option<String> {
         let adds_rows = count > 0 && matches!(self.action, Action::Insert | Action::Merge);
-        let columns = Some(adds_rows.then(|| self.unavailable.take())?).filter(|it| !it.is_empty())?;
+        if !adds_rows {
+            return None;
+        }
+        let columns = self.unavailable.take();
+        if columns.is_empty() {
+            return None;
+        }
         Some(format!(
             "New rows of {} lack the values of {columns:?}, because their records have Debezium's placeholder there, as \
              after a change of the key; set REPLICA IDENTITY FULL for the source's table",
@@ -88,45 +108,65 @@ impl Layout {
         ))
     }
 
-    /// Whether keys of both layouts mean the same row exactly if their texts are equal.
-    pub fn has_keys_of(&self, other: &Layout) -> bool {
-        let own = &self.slots[..self.key_count];
-        let others = &other.slots[..other.key_count];
-        self.table == other.table
-            && own.iter().chain(others).all(|slot| slot.has_one_spelling)
-            && own.iter().map(|slot| &slot.name).eq(others.iter().map(|slot| &slot.name))
+    /// Whether the keys of both layouts can be compared by their texts: they mean the same row exactly if
+    /// their texts are equal.
+    pub fn has_comparable_keys(&self, other: &Layout) -> bool {
+        let keys = &self.bindings[..self.key_count];
+        let other_keys = &other.bindings[..other.key_count];
+        if self.table != other.table || keys.len() != other_keys.len() {
+            return false;
+        }
+        keys.iter().zip(other_keys).all(|(a, b)| a.name == b.name && a.has_one_spelling && b.has_one_spelling)
     }
 }
 
-fn slot(field: &Selected, columns: &Columns, config: &Config) -> (Slot, Column) {
+/// Whether the field is an unchanged TOAST value. A field of the key is always written.
+fn holds_placeholder(field: &SelectedField, shapes: &RecordShape) -> bool {
+    match field.source {
+        Source::Value(index) => !field.is_key && shapes.unchanged.contains(&index),
+        _ => false,
+    }
+}
+
+/// Returns how a field's values become text, and how the statement turns that text into the column's type.
+fn bind(field: &SelectedField, columns: &Columns, config: &Config) -> (Binding, Column) {
     let schema = field.schema.as_ref();
     let column_type = columns.type_of(&field.name).unwrap_or("text");
     let format = Format::new(schema, column_type);
-    let default =
-        schema.and_then(|it| it.default.clone()).filter(|_| config.uses_defaults).unwrap_or_default();
-    let first_cast = schema.and_then(|it| first_cast(it, format, column_type));
+    let default = match schema {
+        Some(schema) if config.uses_defaults => schema.default.clone().unwrap_or_default(),
+        _ => Value::Null,
+    };
+    let first_cast = schema.and_then(|schema| first_cast(schema, format, column_type));
     let column = Column {
         name: quote_identifier(&field.name),
         cast: format!("{}::{column_type}", first_cast.unwrap_or_default()),
         is_generated: columns.is_generated(&field.name),
     };
-    let is_text = schema.is_some_and(|it| matches!(it.kind, Type::String));
-    let has_one_spelling = matches!(column_type, "text" | "character varying")
-        || (format.target == Target::Integer && first_cast.is_none() && !is_text);
-    let zone = config.zone.clone().filter(|_| is_local(column_type));
-    (Slot { name: field.name.clone(), source: field.source, format, default, zone, has_one_spelling }, column)
+    let is_text_field = schema.is_some_and(|schema| matches!(schema.kind, Type::String));
+    let is_text_column = matches!(column_type, "text" | "character varying");
+    // A text such as `01`, or a fraction that is rounded, would be another spelling of an integer.
+    let is_plain_integer = format.target == Target::Integer && first_cast.is_none() && !is_text_field;
+    let has_one_spelling = is_text_column || is_plain_integer;
+    let zone = if is_local(column_type) { config.zone.clone() } else { None };
+    let binding =
+        Binding { name: field.name.clone(), source: field.source, format, default, zone, has_one_spelling };
+    (binding, column)
 }
 
-/// As with JDBC, PostgreSQL converts a fraction from the field's type to the column's: 5.00 fits an integer column.
+/// The cast to the field's own type, if one must precede that to the column's type. As with JDBC, PostgreSQL
+/// then converts a fraction as a number and not as text, so that 5.00 fits an integer column.
 fn first_cast(schema: &Schema, format: Format, column_type: &str) -> Option<&'static str> {
     let is_integer = format.target == Target::Integer && !format.is_array;
     let takes_floats = is_integer
         || matches!(column_type, "real" | "double precision" | "numeric" | "text" | "character varying");
     let is_decimal = schema.logical() == Some(Logical::Decimal) || format.meaning == Meaning::VariableDecimal;
     match schema.kind {
-        Type::Float32 => takes_floats.then_some("::real"),
-        Type::Float64 => takes_floats.then_some("::double precision"),
-        _ => (is_integer && is_decimal).then_some("::numeric"),
+        Type::Float32 | Type::Float64 if !takes_floats => None,
+        Type::Float32 => Some("::real"),
+        Type::Float64 => Some("::double precision"),
+        _ if is_integer && is_decimal => Some("::numeric"),
+        _ => None,
     }
 }
 
@@ -148,7 +188,7 @@ mod tests {
             ("pk.fields", "id"),
         ];
         let config = Config::new(&Settings::of(TABLE, &pairs).unwrap()).unwrap();
-        let shapes = Shapes::of(&change(1, Some("__debezium_unavailable_value")), &config);
+        let shapes = RecordShape::new(&change(1, Some("__debezium_unavailable_value")), &config);
         let fields = select(&shapes, &config).unwrap();
         let layout = Layout::new(shapes, "t", &Columns::default(), &fields, &config).unwrap();
         assert!(!layout.sql.contains("\"v\""), "{}", layout.sql);

@@ -7,40 +7,37 @@ use crate::connection::quote_identifier;
 
 /// Maximum length of a name. PostgreSQL cuts off the rest.
 const NAME_BYTES_MAX: usize = 63;
+/// Maximum number of parts of a table's name: database, schema and table.
+const PARTS_MAX: usize = 3;
 
 pub struct Names {
     format: String,
     normalizes: bool,
-    /// Topics with their tables.
+    /// The pairs of topic and table in `topics.to.tables.mapping`.
     mapping: Vec<(String, String)>,
     keeps_case: bool,
 }
 
 impl Names {
     pub fn new(settings: &Settings) -> Result<Names, Problem> {
-        let pair = |entry: &str| match entry.split_once(':') {
-            Some((topic, table)) => Ok((topic.trim().to_owned(), table.trim().to_owned())),
-            None => Err(Problem::invalid(&MAPPING, entry, "expected topic:table")),
-        };
+        let mut mapping = Vec::new();
+        for entry in settings.list(&MAPPING) {
+            let Some((topic, table)) = entry.split_once(':') else {
+                return Err(Problem::invalid(&MAPPING, entry, "expected topic:table"));
+            };
+            mapping.push((topic.trim().to_owned(), table.trim().to_owned()));
+        }
         Ok(Names {
             format: settings.text(&TABLE_FORMAT).to_owned(),
             normalizes: settings.flag(&NORMALIZES),
-            mapping: settings.list(&MAPPING).into_iter().map(pair).collect::<Result<_, _>>()?,
+            mapping,
             keeps_case: settings.is(&QUOTES, "always") && settings.flag(&AIVEN_QUOTES),
         })
     }
 
-    /// The table of a topic, as SQL.
+    /// The quoted name of a topic's table.
     pub fn table(&self, topic: &str) -> Result<String, Failure> {
-        let mut name = self.format.replace("${topic}", topic);
-        if !self.mapping.is_empty() {
-            let pair = self.mapping.iter().find(|(known, _)| known == topic);
-            name.clone_from(
-                &pair.ok_or_else(|| Failure::fatal(format!("{} lacks the topic {topic}", MAPPING.name)))?.1,
-            );
-        } else if self.normalizes {
-            name = name.replace(|it: char| !it.is_ascii_alphanumeric(), "_");
-        }
+        let name = self.unquoted_table(topic)?;
         self.qualified(&name).ok_or_else(|| {
             Failure::fatal(format!(
                 "{name:?} is not a table, schema.table or database.schema.table; set table.name.format"
@@ -48,10 +45,25 @@ impl Names {
         })
     }
 
-    /// Up to three names between dots, as SQL. A name in double quotes may contain dots.
+    fn unquoted_table(&self, topic: &str) -> Result<String, Failure> {
+        if !self.mapping.is_empty() {
+            return match self.mapping.iter().find(|(known, _)| known == topic) {
+                Some((_, table)) => Ok(table.clone()),
+                None => Err(Failure::fatal(format!("{} lacks the topic {topic}", MAPPING.name))),
+            };
+        }
+        let name = self.format.replace("${topic}", topic);
+        if self.normalizes {
+            return Ok(name.replace(|character: char| !character.is_ascii_alphanumeric(), "_"));
+        }
+        Ok(name)
+    }
+
+    /// Quotes each part of a name such as `schema.table`. A part in double quotes may contain dots. Returns
+    /// `None` if the name is invalid.
     pub fn qualified(&self, mut rest: &str) -> Option<String> {
         let mut parts = Vec::new();
-        while parts.len() < 3 {
+        while parts.len() < PARTS_MAX {
             let (part, after) = match rest.strip_prefix('"') {
                 Some(quoted) => quoted.split_once('"')?,
                 None => rest.split_at(rest.find('.').unwrap_or(rest.len())),
@@ -65,11 +77,13 @@ impl Names {
         None
     }
 
-    /// A name as PostgreSQL stores it, if it can.
+    /// A name as PostgreSQL stores it; `None` if it is empty or contains a zero byte.
     pub fn stored(&self, name: &str) -> Option<String> {
         let name = &name[..name.floor_char_boundary(NAME_BYTES_MAX)];
-        let is_valid = !name.is_empty() && !name.contains('\0');
-        is_valid.then(|| if self.keeps_case { name.to_owned() } else { name.to_ascii_lowercase() })
+        if name.is_empty() || name.contains('\0') {
+            return None;
+        }
+        Some(if self.keeps_case { name.to_owned() } else { name.to_ascii_lowercase() })
     }
 }
 

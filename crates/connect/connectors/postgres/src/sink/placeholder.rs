@@ -4,22 +4,30 @@ use klamm_base::base64;
 use klamm_connect_api::{Bytes, Value};
 use klamm_security::md5::md5;
 
-/// The placeholder in each type that has one, also as JSON without a schema returns it.
+/// All forms of the placeholder: one for each type that has it, and those that JSON without a schema turns
+/// them into.
 pub struct Placeholders(Vec<Value>);
 
 impl Placeholders {
-    /// An empty text is no placeholder.
+    /// With an empty text, no value counts as a placeholder.
     pub fn new(text: &str) -> Placeholders {
         if text.is_empty() {
             return Placeholders(Vec::new());
         }
-        let single: [Value; 3] = [
+        // A text, bytes, and bytes in JSON without a schema.
+        let scalars: [Value; 3] = [
             text.into(),
             Bytes::copy_from_slice(text.as_bytes()).into(),
             base64::encode(text.as_bytes()).into(),
         ];
-        let mut all = single.to_vec();
-        all.extend(single.into_iter().chain([name_uuid(text).into()]).map(|value| Value::Array(vec![value])));
+        let mut all = scalars.to_vec();
+        // An array has the placeholder as its only element, and an array of UUIDs has one that is derived
+        // from it.
+        for scalar in scalars {
+            all.push(Value::Array(vec![scalar]));
+        }
+        all.push(Value::Array(vec![Value::from(name_uuid(text))]));
+        // An array of integers has one element for each byte.
         all.push(Value::Array(text.bytes().map(|byte| Value::Int32(byte.cast_signed().into())).collect()));
         all.push(Value::Array(text.bytes().map(|byte| Value::Int64(byte.cast_signed().into())).collect()));
         // Both forms of hstore.
@@ -36,7 +44,10 @@ impl Placeholders {
 
 /// The UUID of version 3, as Java's `UUID.nameUUIDFromBytes`.
 fn name_uuid(text: &str) -> String {
-    let hex = format!("{:032x}", md5(text.as_bytes()) & !(0xf << 76 | 0x3 << 62) | 0x3 << 76 | 0x2 << 62);
+    const VERSION_AND_VARIANT_MASK: u128 = (0xf << 76) | (0b11 << 62);
+    const VERSION_AND_VARIANT: u128 = (3 << 76) | (0b10 << 62);
+    let bits = (md5(text.as_bytes()) & !VERSION_AND_VARIANT_MASK) | VERSION_AND_VARIANT;
+    let hex = format!("{bits:032x}");
     [&hex[..8], &hex[8..12], &hex[12..16], &hex[16..20], &hex[20..]].join("-")
 }
 

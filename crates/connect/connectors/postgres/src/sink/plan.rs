@@ -24,26 +24,36 @@ pub struct Statement<'a> {
 #[derive(Default)]
 struct Plan<'a> {
     statements: Vec<Statement<'a>>,
-    /// The first statement that a row may still join.
-    open: usize,
-    /// The last row of each key in the open statements: its statement, and its position there.
-    keys: HashMap<&'a str, (usize, usize)>,
+    /// The first statement that a row may still join. Those before it are closed.
+    first_open: usize,
+    /// Where the last row of each key is in the open statements.
+    last_rows: HashMap<&'a str, LastRow>,
 }
 
+struct LastRow {
+    /// A further row of the key may join this statement or a later one.
+    statement: usize,
+    /// The position of the row in its statement; `None` while the key's first row is being added.
+    position: Option<usize>,
+}
+
+/// The statements that write the rows in `range`, in the order in which they must run.
 pub fn plan(rows: &Rows, range: Range<usize>) -> Vec<Statement<'_>> {
     let mut plan = Plan::default();
-    for at in range {
-        let row = &rows.rows[at];
+    for index in range {
+        let row = &rows.rows[index];
         plan.close_before(&row.layout);
         match row.layout.action {
-            Action::Insert => plan.add_insert(&row.layout, at),
-            _ => plan.add_change(&row.layout, rows.key(row), at),
+            Action::Insert => plan.add_insert(&row.layout, index),
+            _ => plan.add_change(&row.layout, rows.key(row), index),
         }
     }
-    // These statements take the last of the rows whose keys are equal in their columns.
+    // Keys with different texts can be equal in their columns. Of such rows, a merge or an update takes the
+    // last in its arrays. A row that has replaced another one is at that one's position, so the order is
+    // restored here.
     for statement in &mut plan.statements {
         if matches!(statement.layout.action, Action::Merge | Action::Update) {
-            sorting::sort_by_key(&mut statement.rows, |at| *at);
+            sorting::sort_by_key(&mut statement.rows, |index| *index);
         }
     }
     plan.statements
@@ -52,39 +62,43 @@ pub fn plan(rows: &Rows, range: Range<usize>) -> Vec<Statement<'_>> {
 impl<'a> Plan<'a> {
     /// Closes the statements that a row with this layout must not overtake.
     fn close_before(&mut self, layout: &Rc<Layout>) {
-        let Some(last) = self.statements.last().filter(|last| !Rc::ptr_eq(last.layout, layout)) else {
+        let Some(last) = self.statements.last() else { return };
+        if Rc::ptr_eq(last.layout, layout) {
             return;
-        };
+        }
         let actions = [last.layout.action, layout.action];
-        if actions.contains(&Action::Insert)
-            || actions.contains(&Action::Delete)
-            || !last.layout.has_keys_of(layout)
-        {
-            self.open = self.statements.len();
-            self.keys.clear();
+        let has_insert = actions.contains(&Action::Insert);
+        let has_delete = actions.contains(&Action::Delete);
+        if has_insert || has_delete || !last.layout.has_comparable_keys(layout) {
+            self.first_open = self.statements.len();
+            self.last_rows.clear();
         }
     }
 
     fn add_insert(&mut self, layout: &'a Rc<Layout>, row: usize) {
-        match self.statements[self.open..].last_mut() {
+        match self.statements[self.first_open..].last_mut() {
             Some(statement) => statement.rows.push(row),
             None => self.statements.push(Statement { layout, rows: vec![row] }),
         }
     }
 
     fn add_change(&mut self, layout: &'a Rc<Layout>, key: &'a str, row: usize) {
-        let last = self.keys.entry(key).or_insert((self.open, usize::MAX));
-        let found =
-            (last.0..self.statements.len()).rfind(|at| Rc::ptr_eq(self.statements[*at].layout, layout));
-        let at = found.unwrap_or_else(|| {
-            self.statements.push(Statement { layout, rows: Vec::new() });
-            self.statements.len() - 1
-        });
-        let rows = &mut self.statements[at].rows;
-        match rows.get_mut(last.1).filter(|_| at == last.0) {
-            Some(earlier) => *earlier = row,
+        let last =
+            self.last_rows.entry(key).or_insert(LastRow { statement: self.first_open, position: None });
+        let mut candidates = last.statement..self.statements.len();
+        let found = candidates.rfind(|index| Rc::ptr_eq(self.statements[*index].layout, layout));
+        let statement = match found {
+            Some(statement) => statement,
             None => {
-                *last = (at, rows.len());
+                self.statements.push(Statement { layout, rows: Vec::new() });
+                self.statements.len() - 1
+            }
+        };
+        let rows = &mut self.statements[statement].rows;
+        match last.position {
+            Some(position) if statement == last.statement => rows[position] = row,
+            _ => {
+                *last = LastRow { statement, position: Some(rows.len()) };
                 rows.push(row);
             }
         }
@@ -97,7 +111,7 @@ mod tests {
     use super::super::config::Config;
     use super::super::fields::select;
     use super::super::settings::TABLE;
-    use super::super::shape::Shapes;
+    use super::super::shape::RecordShape;
     use super::*;
     use crate::tests::records::{at_offset, change};
     use klamm_connect_api::Settings;
@@ -108,7 +122,7 @@ mod tests {
         let pairs = [&keys[..], &[("connection.url", ""), ("insert.mode", mode)]].concat();
         let config = Config::new(&Settings::of(TABLE, &pairs).unwrap()).unwrap();
         let layouts = [("t", Some("v")), ("t", None), ("u", Some("v")), ("u", None)].map(|(table, value)| {
-            let shapes = Shapes::of(&change(0, value), &config);
+            let shapes = RecordShape::new(&change(0, value), &config);
             let fields = select(&shapes, &config).unwrap();
             Rc::new(Layout::new(shapes, table, &Columns::default(), &fields, &config).unwrap())
         });

@@ -9,7 +9,7 @@ use super::config::{Config, KeyMode};
 /// The shape of a key or a value.
 pub enum Shape {
     Null,
-    /// Has no fields.
+    /// A value without fields, such as a number or a text.
     Single(Option<Schema>),
     Struct(Schema),
     /// The keys of a map, such as a JSON object without a schema.
@@ -17,7 +17,7 @@ pub enum Shape {
 }
 
 /// The shape of a record.
-pub struct Shapes {
+pub struct RecordShape {
     /// `None` if the key is not written.
     pub key: Option<Shape>,
     pub value: Shape,
@@ -26,13 +26,18 @@ pub struct Shapes {
 }
 
 impl Shape {
-    fn of(data: &SchemaAndValue) -> Shape {
+    fn new(data: &SchemaAndValue) -> Shape {
         match &data.value {
             Value::Null => Shape::Null,
             Value::Struct(fields) => Shape::Struct(fields.schema().clone()),
             Value::Map(entries) => {
-                let names: Option<_> = entries.iter().map(|(key, _)| key.as_str().map(Arc::from)).collect();
-                names.map_or_else(|| Shape::Single(data.schema.clone()), Shape::Names)
+                // Only a map whose keys are all texts has fields.
+                let names: Option<Vec<Arc<str>>> =
+                    entries.iter().map(|(key, _)| key.as_str().map(Arc::from)).collect();
+                match names {
+                    Some(names) => Shape::Names(names),
+                    None => Shape::Single(data.schema.clone()),
+                }
             }
             _ => Shape::Single(data.schema.clone()),
         }
@@ -56,7 +61,9 @@ impl Shape {
     pub fn fields(&self) -> Option<Vec<(Arc<str>, Option<Schema>)>> {
         match self {
             Shape::Struct(schema) => {
-                Some(schema.fields().iter().map(|it| (it.name.clone(), Some(it.schema.clone()))).collect())
+                let fields =
+                    schema.fields().iter().map(|field| (field.name.clone(), Some(field.schema.clone())));
+                Some(fields.collect())
             }
             Shape::Names(names) => Some(names.iter().map(|name| (name.clone(), None)).collect()),
             Shape::Null | Shape::Single(_) => None,
@@ -64,13 +71,14 @@ impl Shape {
     }
 }
 
-impl Shapes {
-    pub fn of(record: &Record, config: &Config) -> Shapes {
-        let key = (config.key_mode == KeyMode::RecordKey).then(|| Shape::of(&record.key));
-        Shapes { key, value: Shape::of(&record.value), unchanged: unchanged(record, config) }
+impl RecordShape {
+    pub fn new(record: &Record, config: &Config) -> RecordShape {
+        let key = if config.key_mode == KeyMode::RecordKey { Some(Shape::new(&record.key)) } else { None };
+        RecordShape { key, value: Shape::new(&record.value), unchanged: unchanged_positions(record, config) }
     }
 
-    /// `unchanged` is the result of [`unchanged`] for the record.
+    /// `unchanged` is the result of [`unchanged_positions`] for the record. The caller computes it once for
+    /// all shapes that it tries.
     pub fn matches(&self, record: &Record, unchanged: &[usize]) -> bool {
         self.value.matches(&record.value)
             && self.key.as_ref().is_none_or(|key| key.matches(&record.key))
@@ -78,10 +86,17 @@ impl Shapes {
     }
 }
 
-/// See [`Shapes::unchanged`].
-pub fn unchanged(record: &Record, config: &Config) -> Vec<usize> {
-    let values = (0..).map_while(|at| field(&record.value.value, at));
-    values.enumerate().filter(|(_, value)| config.placeholders.contains(value)).map(|(at, _)| at).collect()
+/// The positions of the value's fields that hold Debezium's placeholder.
+pub fn unchanged_positions(record: &Record, config: &Config) -> Vec<usize> {
+    let mut positions = Vec::new();
+    let mut position = 0;
+    while let Some(value) = field(&record.value.value, position) {
+        if config.placeholders.contains(value) {
+            positions.push(position);
+        }
+        position += 1;
+    }
+    positions
 }
 
 /// The value of a struct's field or a map's entry.

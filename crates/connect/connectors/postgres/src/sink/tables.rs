@@ -11,13 +11,13 @@ use super::config::Config;
 use super::ddl;
 use super::fields::select;
 use super::layout::Layout;
-use super::shape::{Shape, Shapes, unchanged};
+use super::shape::{RecordShape, Shape, unchanged_positions};
 use crate::connection::Connection;
 
 /// Maximum number of layouts of a topic. JSON without a schema can have a new one in each record.
 const LAYOUTS_MAX: usize = 100;
 
-/// By topic. The writer replaces it regularly, which bounds its size.
+/// The table of each topic. The writer replaces the whole map regularly, which bounds its size.
 #[derive(Default)]
 pub struct Tables(HashMap<Arc<str>, Table>);
 
@@ -28,17 +28,15 @@ struct Table {
 }
 
 impl Tables {
+    /// The layout of a record, if an earlier record of its topic had the same shape.
     pub fn find(&self, record: &Record, config: &Config) -> Option<Rc<Layout>> {
-        let unchanged = unchanged(record, config);
-        self.0
-            .get(&record.topic)?
-            .layouts
-            .iter()
-            .find(|layout| layout.shapes.matches(record, &unchanged))
-            .cloned()
+        let unchanged = unchanged_positions(record, config);
+        let table = self.0.get(&record.topic)?;
+        table.layouts.iter().find(|layout| layout.shapes.matches(record, &unchanged)).cloned()
     }
 
-    /// Makes the layout of a record, and creates or extends its table. `None` if the record changes nothing.
+    /// Makes the layout of a record, and creates or extends its table. Returns `None` if the record changes
+    /// nothing.
     pub async fn add(
         &mut self,
         record: &Record,
@@ -46,17 +44,19 @@ impl Tables {
         connection: &mut Connection,
     ) -> Result<Option<Rc<Layout>>, Failure> {
         let name = config.names.table(&record.topic)?;
-        let shapes = Shapes::of(record, config);
+        let shapes = RecordShape::new(record, config);
         let fields = select(&shapes, config)?;
         let table = self.0.entry(record.topic.clone()).or_default();
-        if fields.iter().any(|field| table.columns.type_of(&field.name).is_none()) {
+        let lacks_column = fields.iter().any(|field| table.columns.type_of(&field.name).is_none());
+        if lacks_column {
             table.columns = Columns::load(connection, &name).await?;
         }
         // A table that is created from a tombstone would have only the columns of the key.
-        if matches!(shapes.value, Shape::Null) && config.creates && !table.columns.exist() {
+        if matches!(shapes.value, Shape::Null) && config.creates && !table.columns.table_exists() {
             return Ok(None);
         }
-        // Twice, because another task may create the table at the same time, from another schema.
+        // A second statement can be needed, because another task may create the table at the same time, from
+        // another schema.
         for _ in 0..2 {
             let Some(sql) = ddl::change(&name, &table.columns, &fields, &shapes.value, config)? else {
                 break;
@@ -67,6 +67,7 @@ impl Tables {
             table.columns = Columns::load(connection, &name).await?;
         }
         let layout = Layout::new(shapes, &name, &table.columns, &fields, config).map(Rc::new);
+        // When the list is full, the new layout replaces the latest one.
         table.layouts.truncate(LAYOUTS_MAX - 1);
         table.layouts.extend(layout.clone());
         Ok(layout)

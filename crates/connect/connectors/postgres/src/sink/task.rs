@@ -10,23 +10,35 @@ use super::offsets::OffsetsTable;
 use super::settings::{PASSWORD, TABLE, URL};
 use super::url;
 use super::writer::Writer;
-use crate::connection::{Connection, Error};
+use crate::connection::Connection;
 
 /// The SQLSTATE of a wrong password or an unknown user.
 const WRONG_PASSWORD: &str = "28P01";
 
 /// Writes records to tables of PostgreSQL, with the settings of the JDBC sink connectors.
-pub struct PostgresSink(Writer);
+pub struct PostgresSink {
+    writer: Writer,
+}
 
 impl Connector for PostgresSink {
     const SETTINGS: &'static [Setting] = TABLE;
 
     fn check(settings: &Settings) -> Vec<Problem> {
-        url::options(settings).err().into_iter().chain(Config::new(settings).err()).collect()
+        let mut problems = Vec::new();
+        if let Err(problem) = url::options(settings) {
+            problems.push(problem);
+        }
+        if let Err(problem) = Config::new(settings) {
+            problems.push(problem);
+        }
+        problems
     }
 
     async fn probe(settings: &Settings, _context: &Context) -> Vec<Problem> {
-        log_in(settings).await.err().into_iter().collect()
+        match log_in(settings).await {
+            Ok(()) => Vec::new(),
+            Err(problem) => vec![problem],
+        }
     }
 
     async fn alter_offsets(
@@ -45,11 +57,12 @@ impl Connector for PostgresSink {
     async fn open(settings: &Settings, context: &Context) -> Result<PostgresSink, Failure> {
         let config = Config::new(settings)?;
         let connection = Connection::open(&url::options(settings)?).await?;
-        Writer::new(config, connection, context).await.map(PostgresSink)
+        let writer = Writer::new(config, connection, context).await?;
+        Ok(PostgresSink { writer })
     }
 
     async fn close(self) {
-        self.0.connection.close().await;
+        self.writer.connection.close().await;
     }
 }
 
@@ -62,25 +75,28 @@ impl Sink for PostgresSink {
         partitions: &[TopicPartition],
         offsets: &mut SinkOffsets,
     ) -> Result<(), Failure> {
-        match &mut self.0.offsets {
-            Some(table) => table.load(partitions, offsets, &mut self.0.connection).await,
+        match &mut self.writer.offsets {
+            Some(table) => table.load(partitions, offsets, &mut self.writer.connection).await,
             None => Ok(()),
         }
     }
 
     async fn put(&mut self, records: Vec<SinkRecord>) -> Result<(), Failure> {
-        for batch in records.chunks(self.0.config.batch_size) {
-            self.0.write(batch).await?;
+        for batch in records.chunks(self.writer.config.batch_size) {
+            self.writer.write(batch).await?;
         }
         Ok(())
     }
 }
 
 async fn log_in(settings: &Settings) -> Result<(), Problem> {
-    let connection = Connection::open(&url::options(settings)?).await;
-    let problem = |error: Error| {
-        Problem::new(if error.code() == Some(WRONG_PASSWORD) { &PASSWORD } else { &URL }, error)
-    };
-    connection.map_err(problem)?.close().await;
-    Ok(())
+    let options = url::options(settings)?;
+    match Connection::open(&options).await {
+        Ok(connection) => {
+            connection.close().await;
+            Ok(())
+        }
+        Err(error) if error.code() == Some(WRONG_PASSWORD) => Err(Problem::new(&PASSWORD, error)),
+        Err(error) => Err(Problem::new(&URL, error)),
+    }
 }

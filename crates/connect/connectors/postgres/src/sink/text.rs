@@ -5,11 +5,12 @@ use std::fmt::{self, Write};
 use klamm_base::base64;
 use klamm_connect_api::{Decimal, Value};
 
-use super::format::{Format, Meaning, Target};
+use super::format::{Format, MILLIS, Meaning, Target};
 use super::json::write_json;
 use super::time::{write_clock, write_date, write_digits, write_instant, write_iso};
 
-/// Maximum number of zeros that are added to a bit string. Its length is from the record's schema.
+/// Maximum number of zeros that are added to a bit string. Its length is from the record's schema, so without
+/// a limit a small record could need a very long text.
 const PADDING_BITS_MAX: usize = 4096;
 
 /// Why a value does not fit its column.
@@ -24,25 +25,35 @@ impl From<fmt::Error> for Unfit {
 /// Appends a value as an element of an array of texts.
 pub fn write_element(out: &mut String, value: &Value, format: Format) -> Result<(), Unfit> {
     if value.is_null() {
-        return Ok(out.write_str("NULL")?);
+        out.push_str("NULL");
+        return Ok(());
     }
     out.push('"');
+    // Most values need no escapes, so the value is written in place, and only written again if it does.
     let start = out.len();
     write_value(out, value, format)?;
-    // Without an early exit, the compiler checks many bytes at a time.
-    if out.as_bytes()[start..].iter().fold(false, |found, byte| found | matches!(byte, b'"' | b'\\')) {
+    if needs_escapes(&out.as_bytes()[start..]) {
         let text = out.split_off(start);
         push_escaped(out, &text);
     }
-    Ok(out.write_char('"')?)
+    out.push('"');
+    Ok(())
 }
 
+fn needs_escapes(text: &[u8]) -> bool {
+    // Unlike `any`, this has no early exit, so the compiler checks many bytes at a time.
+    text.iter().fold(false, |found, byte| found | matches!(byte, b'"' | b'\\'))
+}
+
+/// Appends a text with a backslash before each quote and backslash.
 fn push_escaped(out: &mut String, text: &str) {
     let mut start = 0;
-    for (at, _) in text.bytes().enumerate().filter(|(_, byte)| matches!(byte, b'"' | b'\\')) {
-        out.push_str(&text[start..at]);
-        out.push('\\');
-        start = at;
+    for (index, byte) in text.bytes().enumerate() {
+        if matches!(byte, b'"' | b'\\') {
+            out.push_str(&text[start..index]);
+            out.push('\\');
+            start = index;
+        }
     }
     out.push_str(&text[start..]);
 }
@@ -51,26 +62,28 @@ fn push_escaped(out: &mut String, text: &str) {
 pub fn write_value(out: &mut String, value: &Value, format: Format) -> Result<(), Unfit> {
     match (value, format.target, format.meaning) {
         (Value::Array(elements), ..) if format.is_array => return write_array(out, elements, format),
+        // Without a schema, bytes arrive as the base64 text that JSON has for them.
         (Value::String(text), Target::Bytes, Meaning::Unknown) => {
-            write_hex(out, &base64::decode(text).ok_or(Unfit("the text is not base64"))?);
+            let bytes = base64::decode(text).ok_or(Unfit("the text is not base64"))?;
+            write_hex(out, &bytes);
         }
         (Value::String(text), Target::Temporal, Meaning::IsoMoment) => write_iso(out, text),
         (Value::String(text), ..) => out.push_str(text),
         (Value::Map(entries), Target::Hstore, _) => write_hstore(out, entries)?,
         (Value::Struct(_), _, Meaning::VariableDecimal) => {
-            write!(
-                out,
-                "{}",
-                variable_decimal(value).ok_or(Unfit("the value is not a VariableScaleDecimal"))?
-            )?;
+            let decimal = variable_decimal(value).ok_or(Unfit("the value is not a VariableScaleDecimal"))?;
+            write!(out, "{decimal}")?;
         }
         (Value::Struct(_), Target::Point, Meaning::Point) => {
-            let (x, y) = value.get("x").zip(value.get("y")).ok_or(Unfit("the point lacks x or y"))?;
+            let (Some(x), Some(y)) = (value.get("x"), value.get("y")) else {
+                return Err(Unfit("the point lacks x or y"));
+            };
             write!(out, "({x},{y})")?;
         }
         (Value::Array(_) | Value::Map(_) | Value::Struct(_), ..) | (_, Target::Json, _) => {
             write_json(out, value)?
         }
+        // Connect's own dates and times carry their unit, and are left to `write_plain`.
         (_, Target::Temporal, meaning) if value.as_millis().is_none() => write_temporal(out, value, meaning)?,
         (Value::Bytes(bytes), Target::Bit, Meaning::Bits(length)) => write_bits(out, bytes, length)?,
         (Value::Boolean(is_set), Target::Bit, _) => write_bits(out, &[u8::from(*is_set)], 1)?,
@@ -87,14 +100,15 @@ fn write_plain(out: &mut String, value: &Value) -> fmt::Result {
         Value::Float32(number) => write!(out, "{number}")?,
         Value::Float64(number) => write!(out, "{number}")?,
         Value::Date(days) => write_date(out, (*days).into()),
-        Value::Time(millis) => write_clock(out, (*millis).into(), 3),
-        Value::Timestamp(millis) => write_instant(out, *millis, 3),
+        Value::Time(millis) => write_clock(out, (*millis).into(), MILLIS),
+        Value::Timestamp(millis) => write_instant(out, *millis, MILLIS),
         _ => write!(out, "{value}")?,
     }
     Ok(())
 }
 
-/// A number without a unit is refused here, because PostgreSQL would read some as dates: 200101 is 2020-01-01.
+/// Appends a number as the date or time that it means. A number without a unit is refused here, because
+/// PostgreSQL would read some as dates: 200101 is 2020-01-01.
 fn write_temporal(out: &mut String, value: &Value, meaning: Meaning) -> Result<(), Unfit> {
     match (value.as_i64(), meaning) {
         (Some(days), Meaning::Days) if i32::try_from(days).is_ok() => write_date(out, days),
@@ -111,24 +125,29 @@ fn write_temporal(out: &mut String, value: &Value, meaning: Meaning) -> Result<(
 
 fn write_array(out: &mut String, elements: &[Value], format: Format) -> Result<(), Unfit> {
     out.push('{');
-    for (at, element) in elements.iter().enumerate() {
-        out.push_str(if at == 0 { "" } else { "," });
+    for (index, element) in elements.iter().enumerate() {
+        if index > 0 {
+            out.push(',');
+        }
         match element {
             Value::Array(inner) => write_array(out, inner, format)?,
             _ => write_element(out, element, format)?,
         }
     }
-    Ok(out.write_char('}')?)
+    out.push('}');
+    Ok(())
 }
 
 /// `hstore` quotes its keys and values like the elements of an array.
 fn write_hstore(out: &mut String, entries: &[(Value, Value)]) -> Result<(), Unfit> {
     let format = Format { meaning: Meaning::Plain, target: Target::Other, is_array: false };
-    for (at, (key, value)) in entries.iter().enumerate() {
+    for (index, (key, value)) in entries.iter().enumerate() {
         if key.is_null() {
             return Err(Unfit("a key of the map is null"));
         }
-        out.push_str(if at == 0 { "" } else { "," });
+        if index > 0 {
+            out.push(',');
+        }
         write_element(out, key, format)?;
         out.push_str("=>");
         write_element(out, value, format)?;
@@ -142,18 +161,21 @@ fn write_hex(out: &mut String, bytes: &[u8]) {
     out.extend(bytes.iter().flat_map(|byte| [digit(byte >> 4), digit(byte & 15)]));
 }
 
+/// Appends `length` bits, the highest one first. `bytes` has the lowest byte first, and may lack the leading
+/// zeros.
 fn write_bits(out: &mut String, bytes: &[u8], length: usize) -> Result<(), Unfit> {
     if length > 8 * bytes.len() + PADDING_BITS_MAX {
         return Err(Unfit("the length in the schema is far above that of the bit string"));
     }
-    let is_set = |bit: usize| bytes.get(bit / 8).is_some_and(|byte| byte >> (bit % 8) & 1 == 1);
+    let is_set = |bit: usize| bytes.get(bit / 8).is_some_and(|byte| (byte >> (bit % 8)) & 1 == 1);
     out.extend((0..length).rev().map(|bit| if is_set(bit) { '1' } else { '0' }));
     Ok(())
 }
 
 fn variable_decimal(value: &Value) -> Option<Decimal> {
     let Value::Bytes(unscaled) = value.get("value")? else { return None };
-    Decimal::from_bytes(unscaled, value.get("scale")?.as_i64()?.try_into().ok()?)
+    let scale = value.get("scale")?.as_i64()?;
+    Decimal::from_bytes(unscaled, scale.try_into().ok()?)
 }
 
 #[cfg(test)]

@@ -8,20 +8,26 @@ const INFINITY: i64 = 9_223_372_036_825_200_000;
 const NEGATIVE_INFINITY: i64 = -9_223_372_036_832_400_000;
 
 pub fn write_date(out: &mut String, days: i64) {
-    // Debezium's infinite dates.
     match date_of_days(days) {
+        // Debezium represents the infinite dates by these two.
         (5_877_611, 6, 21) => out.push_str("infinity"),
         (-5_877_611, 6, 22) => out.push_str("-infinity"),
-        date => write_day(out, date, None),
+        (year, month, day) => {
+            write_day(out, year, month, day);
+            write_era(out, year);
+        }
     }
 }
 
-/// A time of day or a duration. `ticks` has `digits` digits after the seconds.
+/// Appends a time of day or a duration. `ticks` is in the unit with `digits` digits after the seconds: 3 for
+/// milliseconds.
 pub fn write_clock(out: &mut String, ticks: i64, digits: u32) {
     let per_second = 10_i64.pow(digits);
     let seconds = (ticks / per_second).abs();
     let fraction = (ticks % per_second).abs();
-    out.push_str(if ticks < 0 { "-" } else { "" });
+    if ticks < 0 {
+        out.push('-');
+    }
     for (part, separator) in [(seconds / 3600, ':'), (seconds / 60 % 60, ':'), (seconds % 60, '.')] {
         write_digits(out, part, 2);
         out.push(separator);
@@ -29,46 +35,60 @@ pub fn write_clock(out: &mut String, ticks: i64, digits: u32) {
     write_digits(out, fraction, digits as usize);
 }
 
-/// The time since 1970. `ticks` has `digits` digits after the seconds.
+/// Appends a timestamp. `ticks` is the time since 1970, in the unit with `digits` digits after the seconds.
 pub fn write_instant(out: &mut String, ticks: i64, digits: u32) {
     let per_day = DAY_SECONDS * 10_i64.pow(digits);
     match ticks {
         INFINITY.. => out.push_str("infinity"),
         ..=NEGATIVE_INFINITY => out.push_str("-infinity"),
         _ => {
-            write_day(out, date_of_days(ticks.div_euclid(per_day)), Some((ticks.rem_euclid(per_day), digits)))
+            let (year, month, day) = date_of_days(ticks.div_euclid(per_day));
+            write_day(out, year, month, day);
+            out.push(' ');
+            write_clock(out, ticks.rem_euclid(per_day), digits);
+            write_era(out, year);
         }
     }
 }
 
-/// A date or timestamp in ISO 8601. PostgreSQL reads no sign before a year, and has no year 0.
+/// Appends a date or timestamp that is given in ISO 8601. PostgreSQL reads no sign before a year, and has no
+/// year 0: the years 0 and -1 are its 1 BC and 2 BC.
 pub fn write_iso(out: &mut String, text: &str) {
     let unsigned = text.strip_prefix(['+', '-']).unwrap_or(text);
     let is_bc = text.starts_with('-') || text.starts_with("0000-");
-    let parts = if is_bc { unsigned.split_once('-') } else { None };
-    match parts.and_then(|(year, rest)| Some((year.parse::<u32>().ok()?, rest))) {
-        Some((year, rest)) => {
-            write_digits(out, i64::from(year) + 1, 4);
-            out.extend(["-", rest, " BC"]);
-        }
-        None => out.push_str(if is_bc { text } else { unsigned }),
+    if !is_bc {
+        out.push_str(unsigned);
+        return;
+    }
+    if let Some((year, rest)) = unsigned.split_once('-')
+        && let Ok(year) = year.parse::<u32>()
+    {
+        write_digits(out, i64::from(year) + 1, 4);
+        out.extend(["-", rest, " BC"]);
+    } else {
+        // The text has no year, like `-infinity`.
+        out.push_str(text);
     }
 }
 
-fn write_day(out: &mut String, (year, month, day): (i64, i64, i64), time: Option<(i64, u32)>) {
-    write_digits(out, if year > 0 { year } else { 1 - year }, 4);
+/// Appends a date. [`write_era`] must follow at the end of the value.
+fn write_day(out: &mut String, year: i64, month: i64, day: i64) {
+    let year_of_era = if year > 0 { year } else { 1 - year };
+    write_digits(out, year_of_era, 4);
     for part in [month, day] {
         out.push('-');
         write_digits(out, part, 2);
     }
-    if let Some((ticks, digits)) = time {
-        out.push(' ');
-        write_clock(out, ticks, digits);
-    }
-    out.push_str(if year > 0 { "" } else { " BC" });
 }
 
-/// A number with at least `width` digits, from 1 to 19. It is several times as fast as `write!`.
+fn write_era(out: &mut String, year: i64) {
+    if year <= 0 {
+        out.push_str(" BC");
+    }
+}
+
+/// Appends a number with at least `width` digits; `width` is from 1 to 19. This is several times as fast as
+/// `write!`.
 pub fn write_digits(out: &mut String, number: i64, width: usize) {
     let mut digits = [b'0'; 19];
     let mut rest = number.unsigned_abs();
@@ -78,8 +98,12 @@ pub fn write_digits(out: &mut String, number: i64, width: usize) {
         digits[start] += (rest % 10) as u8;
         rest /= 10;
     }
-    out.push_str(if number < 0 { "-" } else { "" });
-    out.extend(digits[start.min(digits.len() - width)..].iter().copied().map(char::from));
+    if number < 0 {
+        out.push('-');
+    }
+    // The buffer was filled with zeros, which pad the number.
+    let start = start.min(digits.len() - width);
+    out.extend(digits[start..].iter().copied().map(char::from));
 }
 
 #[cfg(test)]

@@ -1,4 +1,5 @@
-//! The options of a connection, from a JDBC URL and the settings `connection.*`. No message quotes a value.
+//! The options of a connection, from a JDBC URL and the settings `connection.*`. No message quotes a value,
+//! which may be a password.
 
 use std::time::Duration;
 
@@ -26,19 +27,22 @@ const WITHOUT_EFFECT: [&str; 9] = [
 pub fn options(settings: &Settings) -> Result<Options, Problem> {
     let invalid =
         |reason: String| Problem::new(&URL, format!("Invalid connection.url or connection.*: {reason}"));
-    let url = settings.text(&URL).strip_prefix("jdbc:postgresql:");
-    let url =
-        url.ok_or_else(|| invalid("Klamm supports only URLs that begin with jdbc:postgresql:".into()))?;
+    let Some(url) = settings.text(&URL).strip_prefix("jdbc:postgresql:") else {
+        return Err(invalid("Klamm supports only URLs that begin with jdbc:postgresql:".into()));
+    };
     let (address, query) = url.split_once('?').unwrap_or((url, ""));
-    let (mut options, in_url) =
-        parse_address(address).zip(parse_query(query)).ok_or_else(|| invalid(MALFORMED.into()))?;
+    let mut options = parse_address(address).ok_or_else(|| invalid(MALFORMED.into()))?;
+    let url_parameters = parse_query(query).ok_or_else(|| invalid(MALFORMED.into()))?;
     let mut parameters = settings.with_prefix(DRIVER.name);
     for setting in NOT_OF_DRIVER {
         parameters.remove(&setting.name[DRIVER.name.len()..]);
     }
-    parameters.values_mut().for_each(|value| *value = value.trim().to_owned());
-    parameters.extend(in_url);
-    // In the order of their names, sslmode overrides ssl, and sslfactory comes between them.
+    for value in parameters.values_mut() {
+        *value = value.trim().to_owned();
+    }
+    parameters.extend(url_parameters);
+    // The parameters are applied in the order of their names. So `sslmode` overrides `ssl`, and `sslfactory`
+    // comes between them.
     for (name, value) in &parameters {
         apply(&mut options, name, value)
             .map_err(|reason| invalid(format!("the parameter {name} {reason}")))?;
@@ -50,27 +54,35 @@ pub fn options(settings: &Settings) -> Result<Options, Problem> {
     Ok(options)
 }
 
+/// Reads `//host:port/database`, or only the name of a database on `localhost`.
 fn parse_address(address: &str) -> Option<Options> {
     let (server, database) = match address.strip_prefix("//") {
         Some(rest) => rest.split_once('/').unwrap_or((rest, "")),
         None => ("", address.trim_start_matches('/')),
     };
-    let (host, port) = match server.rsplit_once(':').filter(|_| !server.ends_with(']')) {
-        Some((host, port)) => (host, port.parse().ok()?),
-        None => (server, DEFAULT_PORT),
+    // The colons of an IPv6 address are in brackets, and precede no port.
+    let (host, port) = match server.rsplit_once(':') {
+        Some((host, port)) if !server.ends_with(']') => (host, port.parse().ok()?),
+        _ => (server, DEFAULT_PORT),
     };
-    let mut options =
-        Options::new(if host.is_empty() { "localhost" } else { host }, port, "", &decode(database)?);
+    // Several hosts, and a user before the host, are not supported.
+    if host.contains([',', '@']) {
+        return None;
+    }
+    let host = if host.is_empty() { "localhost" } else { host };
+    let mut options = Options::new(host, port, "", &decode(database)?);
     options.parameters.push(("application_name".into(), "klamm-connect".into()));
-    (!host.contains([',', '@'])).then_some(options)
+    Some(options)
 }
 
 fn parse_query(query: &str) -> Option<Vec<(String, String)>> {
-    let parse = |pair: &str| {
+    let mut parameters = Vec::new();
+    for pair in query.split('&').filter(|pair| !pair.is_empty()) {
+        // Only `ssl` may be given without a value.
         let (name, value) = if pair == "ssl" { (pair, "true") } else { pair.split_once('=')? };
-        Some((name.to_owned(), decode(value)?))
-    };
-    query.split('&').filter(|pair| !pair.is_empty()).map(parse).collect()
+        parameters.push((name.to_owned(), decode(value)?));
+    }
+    Some(parameters)
 }
 
 /// Decodes `%41` and `+`.
@@ -78,10 +90,12 @@ fn decode(text: &str) -> Option<String> {
     klamm_base::percent::decode(&text.replace('+', " "))
 }
 
+/// Applies one parameter. The error is the rest of a sentence that begins with the parameter's name.
 fn apply(options: &mut Options, name: &str, value: &str) -> Result<(), &'static str> {
     match name {
         "user" => options.user = value.to_owned(),
         "password" => options.password = Some(Password::new(value)),
+        // `parse_address` has added `application_name` as the first parameter.
         "ApplicationName" => options.parameters[0].1 = value.to_owned(),
         "currentSchema" => options.parameters.push(("search_path".into(), value.into())),
         "options" => options.parameters.push((name.into(), value.into())),
@@ -100,10 +114,16 @@ fn apply_ssl(options: &mut Options, name: &str, value: &str) -> Result<(), &'sta
     let ssl = &mut options.ssl;
     match (name, value) {
         ("ssl", _) => {
-            ssl.mode = if value.is_empty() || flag(value)? { SslMode::VerifyFull } else { ssl.mode }
+            let is_enabled = value.is_empty() || flag(value)?;
+            if is_enabled {
+                ssl.mode = SslMode::VerifyFull;
+            }
         }
         ("sslfactory", "org.postgresql.ssl.NonValidatingFactory") => {
-            ssl.mode = if ssl.mode == SslMode::VerifyFull { SslMode::Require } else { ssl.mode };
+            let validates = ssl.mode == SslMode::VerifyFull;
+            if validates {
+                ssl.mode = SslMode::Require;
+            }
         }
         ("sslmode", _) => {
             ssl.mode = SslMode::parse(value)
@@ -122,7 +142,7 @@ fn flag(value: &str) -> Result<bool, &'static str> {
     value.to_ascii_lowercase().parse().map_err(|_| "must be true or false")
 }
 
-/// For the JDBC driver, 0 is no limit. Here every wait has one.
+/// Reads a timeout. For the JDBC driver, 0 is no limit. Here every wait has one, so 0 keeps `default`.
 fn seconds(value: &str, default: Duration) -> Result<Duration, &'static str> {
     let seconds: u32 = value.parse().map_err(|_| "must be a number of seconds")?;
     Ok(if seconds == 0 { default } else { Duration::from_secs(seconds.into()) })
