@@ -1,4 +1,5 @@
-//! Which records of a partition a share group has consumed (KIP-932). Members and assignments are in [`crate::group`].
+//! Which records of a partition a share group has consumed (KIP-932). Members and assignments are in
+//! [`crate::group`].
 //!
 //! ```text
 //! consumer ─ ShareFetch, ShareAcknowledge ─► leader of the partition ─ WriteShareGroupState ─► share coordinator

@@ -1,7 +1,7 @@
 //! Delivery states of ranges of offsets (Kafka: `PersisterStateBatch`, `PersisterStateBatchCombiner`).
 //!
-//! Where two ranges overlap, the higher delivery count wins, and then the higher state. So writes may be repeated, and may
-//! arrive in any order. An offset that no range contains has never been delivered.
+//! Where two ranges overlap, the higher delivery count wins, and then the higher state. So writes may be
+//! repeated, and may arrive in any order. An offset that no range contains has never been delivered.
 
 use klamm_base::SortedMap;
 
@@ -26,7 +26,8 @@ pub struct StateRange {
 }
 
 impl StateRange {
-    /// Offsets that will not be delivered, in a form that merges with all neighbours of the same form.
+    /// Offsets that will not be delivered. All such ranges have the highest count, so they replace any other
+    /// state and merge with each other.
     pub fn archived(first: i64, last: i64) -> StateRange {
         StateRange { first, last, state: ARCHIVED, count: HIGHEST_COUNT }
     }
@@ -45,6 +46,7 @@ impl StateRange {
         0 <= self.first && self.first <= self.last && self.last < i64::MAX
     }
 
+    /// Of two ranges that overlap, the one with the higher priority wins.
     fn priority(&self) -> (i16, i8) {
         (self.count, self.state)
     }
@@ -53,11 +55,11 @@ impl StateRange {
 /// Disjoint ranges; neighbours with equal state and count are one range.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StateRanges {
-    /// By the last offset, so that the range with an offset is the first one from that offset on.
+    /// The key is the last offset, so that the range with an offset is the first one from that offset on.
     by_last: SortedMap<i64, StateRange>,
     finished_offsets: i64,
-    open_offsets: i64,
-    open_ranges: i64,
+    unfinished_offsets: i64,
+    unfinished_ranges: i64,
 }
 
 impl StateRanges {
@@ -77,7 +79,7 @@ impl StateRanges {
 
     /// The number of ranges if every unfinished offset had its own.
     pub fn len_when_split(&self) -> i64 {
-        self.len() as i64 - self.open_ranges + self.open_offsets
+        self.len() as i64 - self.unfinished_ranges + self.unfinished_offsets
     }
 
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = &StateRange> {
@@ -93,26 +95,28 @@ impl StateRanges {
         self.at_or_after(offset).filter(|range| range.first <= offset)
     }
 
-    /// Applies a valid range.
+    /// Applies a valid range to all its offsets that do not have an equal or a higher priority already.
     pub fn merge(&mut self, new: StateRange) {
         let mut first = new.first;
         while first <= new.last {
-            let old = self.at_or_after(first).copied().filter(|old| old.first <= new.last);
-            let last = match old {
-                None => new.last,
-                Some(old) if old.first > first => old.first - 1,
-                Some(old) => old.last.min(new.last),
-            };
-            match old.filter(|old| old.first <= first) {
-                Some(old) if old.priority() >= new.priority() => {}
-                Some(old) => {
-                    self.remove(old);
-                    self.insert(StateRange { last: first - 1, ..old });
-                    self.insert(StateRange { first: last + 1, ..old });
-                    self.insert_joined(StateRange { first, last, ..new });
+            // Each turn handles offsets that are all in one old range, or all in none.
+            let last = match self.at_or_after(first).copied() {
+                Some(old) if old.first <= first => {
+                    let last = old.last.min(new.last);
+                    if new.priority() > old.priority() {
+                        self.remove(old);
+                        self.insert(StateRange { last: first - 1, ..old });
+                        self.insert(StateRange { first: last + 1, ..old });
+                        self.insert_joined(StateRange { first, last, ..new });
+                    }
+                    last
                 }
-                None => self.insert_joined(StateRange { first, last, ..new }),
-            }
+                next => {
+                    let last = next.map_or(new.last, |next| new.last.min(next.first - 1));
+                    self.insert_joined(StateRange { first, last, ..new });
+                    last
+                }
+            };
             first = last + 1;
         }
     }
@@ -126,9 +130,11 @@ impl StateRanges {
         }
     }
 
+    /// Inserts a range, and merges it with the neighbours that have the same state and count.
     fn insert_joined(&mut self, mut range: StateRange) {
         for neighbour in [range.first - 1, range.last + 1] {
-            if let Some(other) = self.at(neighbour).copied().filter(|it| it.priority() == range.priority()) {
+            let Some(&other) = self.at(neighbour) else { continue };
+            if other.priority() == range.priority() {
                 self.remove(other);
                 range.first = range.first.min(other.first);
                 range.last = range.last.max(other.last);
@@ -137,7 +143,7 @@ impl StateRanges {
         self.insert(range);
     }
 
-    /// Leaves out an empty range.
+    /// Does nothing if the range is empty.
     fn insert(&mut self, range: StateRange) {
         if range.first <= range.last {
             self.tally(&range, 1);
@@ -150,12 +156,13 @@ impl StateRanges {
         self.by_last.remove(&range.last);
     }
 
+    /// Adds a range to the counts if `sign` is 1, and subtracts it if it is -1.
     fn tally(&mut self, range: &StateRange, sign: i64) {
         if range.is_finished() {
             self.finished_offsets += sign * range.size();
         } else {
-            self.open_offsets += sign * range.size();
-            self.open_ranges += sign;
+            self.unfinished_offsets += sign * range.size();
+            self.unfinished_ranges += sign;
         }
     }
 }
@@ -164,7 +171,9 @@ impl FromIterator<StateRange> for StateRanges {
     /// Leaves out invalid ranges.
     fn from_iter<I: IntoIterator<Item = StateRange>>(ranges: I) -> StateRanges {
         let mut all = StateRanges::default();
-        ranges.into_iter().filter(StateRange::is_valid).for_each(|range| all.merge(range));
+        for range in ranges.into_iter().filter(StateRange::is_valid) {
+            all.merge(range);
+        }
         all
     }
 }

@@ -36,6 +36,7 @@ pub struct SessionLimits {
 #[derive(Debug, Default)]
 pub struct ShareSessions {
     by_key: SortedMap<SessionKey, Session>,
+    /// Number of partitions in all sessions.
     partitions: usize,
     last_id: u64,
 }
@@ -55,7 +56,8 @@ impl ShareSessions {
         (self.by_key.len(), self.partitions)
     }
 
-    /// Opens a session without partitions, in the place of the member's earlier one. Its locks remain.
+    /// Opens a session without partitions. It replaces the member's earlier session, but the member keeps its
+    /// locks.
     ///
     /// # Errors
     /// SHARE_SESSION_LIMIT_REACHED
@@ -83,22 +85,27 @@ impl ShareSessions {
         if epoch == OPEN {
             return Err(ErrorCode::InvalidShareSessionEpoch);
         }
-        match self.by_key.get_mut(key).ok_or(ErrorCode::ShareSessionNotFound)? {
-            _ if epoch == CLOSE => {}
-            session if session.next_epoch == epoch => session.next_epoch = epoch.checked_add(1).unwrap_or(1),
-            _ => return Err(ErrorCode::InvalidShareSessionEpoch),
+        let session = self.by_key.get_mut(key).ok_or(ErrorCode::ShareSessionNotFound)?;
+        if epoch == CLOSE {
+            return Ok(());
         }
+        if epoch != session.next_epoch {
+            return Err(ErrorCode::InvalidShareSessionEpoch);
+        }
+        // The highest epoch is followed by 1, because 0 would open a new session.
+        session.next_epoch = epoch.checked_add(1).unwrap_or(1);
         Ok(())
     }
 
-    /// Adds and removes partitions; returns all of the session.
+    /// Adds and removes partitions. Returns all partitions that the session then has.
     ///
     /// # Errors
     /// SHARE_SESSION_LIMIT_REACHED; the session then has its earlier partitions.
     pub fn update(
         &mut self,
         key: &SessionKey,
-        (added, forgotten): (&[TopicIdPartition], &[TopicIdPartition]),
+        added: &[TopicIdPartition],
+        forgotten: &[TopicIdPartition],
         limits: SessionLimits,
     ) -> Result<Vec<TopicIdPartition>, ErrorCode> {
         let partitions = &mut self.by_key.get_mut(key).ok_or(ErrorCode::ShareSessionNotFound)?.partitions;
@@ -107,8 +114,12 @@ impl ShareSessions {
             return Err(ErrorCode::ShareSessionLimitReached);
         }
         self.partitions -= partitions.len();
-        added.iter().for_each(|id| _ = partitions.entry(*id).or_insert(true));
-        forgotten.iter().for_each(|id| _ = partitions.remove(id));
+        for id in added {
+            partitions.entry(*id).or_insert(true);
+        }
+        for id in forgotten {
+            partitions.remove(id);
+        }
         self.partitions += partitions.len();
         Ok(partitions.keys().copied().collect())
     }
@@ -118,10 +129,14 @@ impl ShareSessions {
         self.by_key.get(key).map(|session| session.id)
     }
 
-    /// Whether a response must contain a partition without records. It must also follow each error.
+    /// Whether a response must contain a partition although it has no records. That is so if the partition is
+    /// new in the session, has an error, or had one in the previous response. Notes `has_error` for the next
+    /// response.
     pub fn must_respond(&mut self, key: &SessionKey, id: &TopicIdPartition, has_error: bool) -> bool {
-        let known = self.by_key.get_mut(key).and_then(|session| session.partitions.get_mut(id));
-        known.is_none_or(|must_respond| std::mem::replace(must_respond, has_error)) || has_error
+        let Some(session) = self.by_key.get_mut(key) else { return true };
+        let Some(must_respond) = session.partitions.get_mut(id) else { return true };
+        let was_new_or_failed = std::mem::replace(must_respond, has_error);
+        was_new_or_failed || has_error
     }
 
     /// Removes a session, and returns its partitions.
@@ -133,10 +148,11 @@ impl ShareSessions {
 
     /// The sessions that a connection has opened, with their ids.
     pub fn of_connection(&self, connection: u64) -> Vec<(SessionKey, u64)> {
-        let own = self.by_key.iter().filter(|(_, session)| session.connection == connection);
-        own.map(|(key, session)| (key.clone(), session.id)).collect()
+        let opened = self.by_key.iter().filter(|(_, session)| session.connection == connection);
+        opened.map(|(key, session)| (key.clone(), session.id)).collect()
     }
 
+    /// Whether any member of the group has a session.
     pub fn has_group(&self, group_id: &Arc<str>) -> bool {
         let first = SessionKey { group_id: group_id.clone(), member_id: "".into() };
         self.by_key.range(first..).next().is_some_and(|(key, _)| key.group_id == *group_id)

@@ -8,7 +8,7 @@ use klamm_base::{ErrorCode, Mono, Now};
 use klamm_config::{Properties, ShareGroupConfig, ShareSettings};
 use klamm_coordinator::share::partition::acknowledgement_type::{ACCEPT, GAP, REJECT, RELEASE, RENEW};
 use klamm_coordinator::share::partition::{
-    Acknowledgement, Acquired, Demand, Limit, LogBatch, Scanned, SharePartition, due_ms,
+    Acknowledgement, Acquired, Demand, Limit, LogBatch, Scanned, SharePartition, due_time,
 };
 use klamm_coordinator::share::ranges::{ARCHIVING, StateRange, StateRanges};
 use klamm_coordinator::share::shard::contract::ShareState;
@@ -157,7 +157,7 @@ impl World {
                     key: record.key.filter(|_| request.config.is_ordered),
                 }
             });
-        self.partition.add_scanned(&request, &scanned.collect::<Vec<_>>(), (end, 0), self.now);
+        self.partition.add_scanned(&request, &scanned.collect::<Vec<_>>(), end, 0, self.now);
         // A back-off begins again when its record is read.
         let latest_ms = self.now.wall_ms + (BACKOFF_MS << (LIMIT - 1));
         self.log[request.offset as usize..end as usize]
@@ -441,12 +441,7 @@ fn one_unfinished_record_stops_a_plain_partition_but_not_a_queue() {
     let mut queue =
         SharePartition::new(ShareState::default(), config(&[("klamm.share.retry.backoff.ms", "1")]));
     let request = queue.scan_request(true).unwrap();
-    queue.add_scanned(
-        &request,
-        &[Scanned { first: 0, last: 2_999, due_ms: 0, key: None }],
-        (3_000, 0),
-        at(0),
-    );
+    queue.add_scanned(&request, &[Scanned { first: 0, last: 2_999, due_ms: 0, key: None }], 3_000, 0, at(0));
     assert_eq!(offsets(&queue.acquire_due(&demand("a", 5_000, false), at(0))).len(), 2_000);
     finish(&mut queue, (1, 1_999), ACCEPT, at(0));
     assert_eq!(
@@ -467,7 +462,7 @@ fn fragmented_state_stays_within_one_snapshot() {
         key: None,
     };
     let request = partition.scan_request(true).unwrap();
-    partition.add_scanned(&request, &(0..RECORDS).map(due).collect::<Vec<_>>(), (RECORDS, 0), at(0));
+    partition.add_scanned(&request, &(0..RECORDS).map(due).collect::<Vec<_>>(), RECORDS, 0, at(0));
     let consume = |partition: &mut SharePartition, now| {
         let mut count = 0;
         loop {
@@ -493,7 +488,10 @@ fn fragmented_state_stays_within_one_snapshot() {
 fn due_times_are_the_later_of_header_and_delay_within_the_maximum() {
     let queue =
         config(&[("klamm.share.delay.ms", "50"), ("klamm.share.delay.max.ms", "1000")]).queue.unwrap();
-    let due = |header: Option<&str>| due_ms(&queue, 100, header.map(str::as_bytes));
+    let due = |header: Option<&str>| {
+        let due = due_time(&queue, 100, header.map(str::as_bytes));
+        (due.at_ms, !due.has_invalid_header)
+    };
     assert_eq!(due(None), (Some(150), true));
     assert_eq!(due(Some("120")), (Some(150), true));
     assert_eq!(due(Some("700")), (Some(700), true));

@@ -2,9 +2,9 @@
 
 use klamm_base::{ErrorCode, Now};
 
-use super::SharePartition;
 use super::flights::{Flight, Outcome, Status};
 use super::index::backoff_ms;
+use super::{AT_ONCE_MS, SharePartition};
 use crate::share::ranges::{ACKNOWLEDGED, ARCHIVED, ARCHIVING, AVAILABLE, StateRange};
 use crate::share::shard::contract::StateRefusal;
 
@@ -29,6 +29,13 @@ pub struct Acknowledgement {
     pub kind: i8,
 }
 
+/// Why records are not delivered again although no member has accepted them.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum DeadCause {
+    Rejected,
+    DeliveryLimit,
+}
+
 impl Acknowledgement {
     /// Appends the ranges of one batch of a request. `types` has one type for all offsets, or one for each.
     ///
@@ -36,14 +43,17 @@ impl Acknowledgement {
     /// INVALID_REQUEST if the batch is malformed, or begins before the end of the previous one.
     pub fn add_batch(
         all: &mut Vec<Acknowledgement>,
-        (first, last): (i64, i64),
+        first: i64,
+        last: i64,
         types: &[i8],
         may_renew: bool,
     ) -> Result<(), ErrorCode> {
-        let highest = if may_renew { RENEW } else { REJECT };
-        let has_all = types.len() == 1 || last.checked_sub(first) == Some(types.len() as i64 - 1);
-        let is_ordered = all.last().map_or(-1, |before| before.last) <= first && first <= last;
-        if !is_ordered || !has_all || !types.iter().all(|kind| (GAP..=highest).contains(kind)) {
+        let highest_type = if may_renew { RENEW } else { REJECT };
+        let has_valid_types = types.iter().all(|kind| (GAP..=highest_type).contains(kind));
+        let covers_all_offsets = types.len() == 1 || last.checked_sub(first) == Some(types.len() as i64 - 1);
+        let previous_last = all.last().map_or(-1, |previous| previous.last);
+        let is_ordered = previous_last <= first && first <= last;
+        if !is_ordered || !covers_all_offsets || !has_valid_types {
             return Err(ErrorCode::InvalidRequest);
         }
         if let [kind] = *types {
@@ -61,22 +71,26 @@ impl Acknowledgement {
 }
 
 impl SharePartition {
-    /// Applies all acknowledgements of a member, or none. They are confirmed when [`SharePartition::last_write`] is
-    /// committed.
+    /// Applies all acknowledgements of a member, or none. They are confirmed when
+    /// [`SharePartition::last_write`] is committed.
     ///
     /// # Errors
-    /// INVALID_RECORD_STATE for offsets that the member has not locked, INVALID_REQUEST for those that no member ever had.
+    /// INVALID_RECORD_STATE for offsets that the member has not locked, INVALID_REQUEST for those that no
+    /// member ever had.
     pub fn acknowledge(
         &mut self,
         member_id: &str,
         all: &[Acknowledgement],
         now: Now,
     ) -> Result<(), StateRefusal> {
-        let mut checked_end = i64::MIN;
+        // A batch may begin with the last offset of the previous one. That offset is then no longer acquired,
+        // unless the previous batch only renews its lock.
+        let mut unlocked_below = i64::MIN;
         // Offsets below the start are finished, or no longer in the log.
         for acknowledgement in all.iter().filter(|acknowledgement| acknowledgement.last >= self.start) {
-            self.check_acknowledgement(member_id, acknowledgement, checked_end)?;
-            checked_end = acknowledgement.last + i64::from(acknowledgement.kind != RENEW);
+            self.check_acknowledgement(member_id, acknowledgement, unlocked_below)?;
+            let keeps_lock = acknowledgement.kind == RENEW;
+            unlocked_below = if keeps_lock { acknowledgement.last } else { acknowledgement.last + 1 };
         }
         for &Acknowledgement { first, last, kind } in all {
             for flight in self.flights.take_acquired(member_id, first, last) {
@@ -89,24 +103,27 @@ impl SharePartition {
     /// Releases all records of a member whose session has ended. They get no back-off.
     pub fn release_member(&mut self, member_id: &str) {
         for flight in self.flights.take_acquired(member_id, 0, i64::MAX) {
-            self.release(flight, 0);
+            self.release(flight, AT_ONCE_MS);
         }
     }
 
+    /// Releases the records whose locks have expired.
     pub fn expire_locks(&mut self, now: Now) {
-        if self.flights.next_expiry() <= now.mono {
-            self.flights
-                .take_expired(now.mono)
-                .into_iter()
-                .for_each(|flight| self.apply(flight, RELEASE, now));
+        if self.flights.next_expiry() > now.mono {
+            return;
+        }
+        for flight in self.flights.take_expired(now.mono) {
+            self.apply(flight, RELEASE, now);
         }
     }
 
+    /// Only the member that has locked a record may acknowledge it (invariant 47). Offsets below
+    /// `unlocked_below` count as not locked.
     fn check_acknowledgement(
         &self,
         member_id: &str,
         acknowledgement: &Acknowledgement,
-        checked_end: i64,
+        unlocked_below: i64,
     ) -> Result<(), StateRefusal> {
         let invalid = |message| Err(StateRefusal::new(ErrorCode::InvalidRecordState, message));
         if self.end <= self.start {
@@ -120,11 +137,8 @@ impl SharePartition {
         }
         let mut offset = acknowledgement.first.max(self.start);
         while offset <= acknowledgement.last {
-            match self
-                .flights
-                .at_or_after(offset)
-                .filter(|flight| flight.first <= offset && checked_end <= offset)
-            {
+            let next = self.flights.at_or_after(offset);
+            match next.filter(|flight| flight.first <= offset && unlocked_below <= offset) {
                 Some(flight) if flight.is_acquired_by(member_id) => offset = flight.last + 1,
                 Some(Flight { status: Status::Acquired { .. }, .. }) => {
                     return invalid("Another member has acquired the records.");
@@ -132,22 +146,24 @@ impl SharePartition {
                 _ => return invalid("The records are not acquired; their lock may have expired."),
             }
         }
-        match acknowledgement.kind == RENEW && !self.config.allows_renewal {
-            true => invalid("Renewing acquisition locks is not enabled for the group."),
-            false => Ok(()),
+        if acknowledgement.kind == RENEW && !self.config.allows_renewal {
+            return invalid("Renewing acquisition locks is not enabled for the group.");
         }
+        Ok(())
     }
 
+    /// Applies an acknowledgement to a flight that the caller has taken out of `flights`.
     fn apply(&mut self, mut flight: Flight, kind: i8, now: Now) {
         match kind {
             GAP => self.end_flight(flight, ARCHIVED, Outcome::Finished),
             ACCEPT => self.end_flight(flight, ACKNOWLEDGED, Outcome::Finished),
-            REJECT => self.give_up(flight, true),
+            REJECT => self.give_up(flight, DeadCause::Rejected),
             RELEASE => {
                 let wait_ms =
                     self.config.queue.map_or(0, |queue| backoff_ms(&queue, flight.count, flight.first));
                 self.release(flight, now.wall_ms.saturating_add(wait_ms));
             }
+            // Only RENEW is left.
             _ => {
                 if let Status::Acquired { until, .. } = &mut flight.status {
                     *until = now.mono.plus_ms(self.config.lock_duration_ms.into());
@@ -157,14 +173,19 @@ impl SharePartition {
         }
     }
 
+    /// Makes records available from the time `from_ms` on, unless they have reached the delivery limit
+    /// (invariant 47).
     fn release(&mut self, flight: Flight, from_ms: i64) {
-        match flight.count < self.config.delivery_limit {
-            true => self.end_flight(flight, AVAILABLE, Outcome::Available { from_ms }),
-            false => self.give_up(flight, false),
+        if flight.count < self.config.delivery_limit {
+            self.end_flight(flight, AVAILABLE, Outcome::Available { from_ms });
+        } else {
+            self.give_up(flight, DeadCause::DeliveryLimit);
         }
     }
 
-    fn give_up(&mut self, flight: Flight, is_rejected: bool) {
+    /// Ends the deliveries of records. They go to the dead-letter topic if the group has one.
+    fn give_up(&mut self, flight: Flight, cause: DeadCause) {
+        let is_rejected = cause == DeadCause::Rejected;
         self.totals.dead += flight.size();
         match self.config.dead_letter_topic {
             Some(_) => self.end_flight(flight, ARCHIVING, Outcome::Dead { is_rejected }),
@@ -172,6 +193,7 @@ impl SharePartition {
         }
     }
 
+    /// Adds the new state to the next write. The offsets stay in flight until that write is committed.
     pub(super) fn end_flight(&mut self, flight: Flight, state: i8, outcome: Outcome) {
         self.store(StateRange { first: flight.first, last: flight.last, state, count: flight.count });
         let status = Status::Storing { write: self.last_write(), outcome };

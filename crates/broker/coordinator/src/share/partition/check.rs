@@ -28,7 +28,8 @@ impl SharePartition {
         }
         let end = index.end().max(self.start);
         let available: i64 = self.available(self.start, end - 1).map(|range| range.size()).sum();
-        let in_flight: i64 = self.flights.iter().map(|it| (end.min(it.last + 1) - it.first).max(0)).sum();
+        let in_flight: i64 =
+            self.flights.iter().map(|flight| (end.min(flight.last + 1) - flight.first).max(0)).sum();
         assert_eq!(index.records(), available + in_flight - index.skipped_below(end), "records of the index");
     }
 }

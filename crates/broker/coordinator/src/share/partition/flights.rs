@@ -9,31 +9,26 @@ use klamm_base::{Mono, SortedMap};
 pub struct Flight {
     pub first: i64,
     pub last: i64,
-    /// Number of deliveries, with the present one.
+    /// Number of deliveries, including the present one.
     pub count: i16,
     pub status: Status,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Status {
-    Acquired {
-        member_id: Arc<str>,
-        until: Mono,
-    },
+    /// A member has locked the offsets.
+    Acquired { member_id: Arc<str>, until: Mono },
     /// The outcome takes effect when the write with this number is committed.
-    Storing {
-        write: u64,
-        outcome: Outcome,
-    },
-    Dead {
-        is_rejected: bool,
-    },
+    Storing { write: u64, outcome: Outcome },
+    /// The records wait to be written to the dead-letter topic.
+    Dead { is_rejected: bool },
 }
 
+/// What becomes of offsets when their new state is stored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Outcome {
     Finished,
-    /// Not before this time, in milliseconds since 1970.
+    /// The records may be delivered again from this time on, in milliseconds since 1970.
     Available {
         from_ms: i64,
     },
@@ -53,13 +48,17 @@ impl Flight {
     }
 }
 
-/// Disjoint flights.
+/// All flights of a share partition. They do not overlap, so an offset is locked for at most one member
+/// (invariant 47).
 #[derive(Debug)]
 pub struct Flights {
+    /// The key is the last offset, so that the flight with an offset is the first one from that offset on.
     by_last: SortedMap<i64, Flight>,
-    /// Number of offsets in all flights, in acquired ones and in dead ones.
+    /// Number of offsets in all flights.
     offsets: i64,
+    /// Number of offsets that are acquired.
     acquired: i64,
+    /// Number of offsets that wait for the dead-letter topic.
     dead: i64,
     /// No lock expires earlier.
     next_expiry: Mono,
@@ -121,9 +120,11 @@ impl Flights {
         expired
     }
 
-    /// Removes and returns the offsets from `first` to `last` of the flights that are wanted.
+    /// Removes and returns the offsets from `first` to `last` of the flights that are wanted. A flight that
+    /// reaches beyond these offsets is split, and its other parts stay.
     pub fn take(&mut self, first: i64, last: i64, is_wanted: &dyn Fn(&Flight) -> bool) -> Vec<Flight> {
-        let overlapping = self.by_last.range(first..).map(|(_, it)| it).take_while(|it| it.first <= last);
+        let later = self.by_last.range(first..).map(|(_, flight)| flight);
+        let overlapping = later.take_while(|flight| flight.first <= last);
         let mut taken: Vec<Flight> = overlapping.filter(|flight| is_wanted(flight)).cloned().collect();
         for flight in &mut taken {
             self.tally(flight, -1);
@@ -140,6 +141,7 @@ impl Flights {
         taken
     }
 
+    /// Adds the offsets of a flight to the counts if `sign` is 1, and subtracts them if it is -1.
     fn tally(&mut self, flight: &Flight, sign: i64) {
         self.offsets += sign * flight.size();
         match flight.status {

@@ -1,7 +1,11 @@
-//! The unfinished records of a share partition by due time and key, for groups with delays, back-off or order.
+//! The unfinished records of a share partition by due time and key, for groups with delays, back-off or
+//! order.
 //!
-//! A record is in one of three places: in a [`Run`], where it waits for its time or a consumer; among the `successors`,
-//! where it waits for an earlier record with its key; or in flight.
+//! A record is in one of three places: in a [`Run`], where it waits for its time or a consumer; among the
+//! `successors`, where it waits for an earlier record with its key; or in flight.
+//!
+//! The oldest unfinished record of a key is its *head*, and the later ones are its *successors*. Only a head
+//! gets into a run, so no record is acquired while an earlier one with its key is unfinished (invariant 47).
 
 use klamm_base::{SortedMap, SortedSet};
 use klamm_config::QueueConfig;
@@ -17,6 +21,7 @@ const SUCCESSOR_BYTES: usize = 36;
 
 /// A due time has 48 bits, which last until the year 10889.
 const DUE_MAX: i64 = (1 << 48) - 1;
+/// Maximum number of offsets in a run.
 const RUN_MAX: i64 = u16::MAX as i64;
 
 /// Consecutive offsets of the log, as the leader has read them ahead.
@@ -30,35 +35,67 @@ pub struct Scanned {
     pub key: Option<u64>,
 }
 
+/// The result of [`due_time`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct DueTime {
+    /// In milliseconds since 1970; `None` if the record has no delay.
+    pub at_ms: Option<i64>,
+    /// The header [`DELIVER_AT`] is not a number, and was ignored.
+    pub has_invalid_header: bool,
+}
+
+/// Whether records were delivered before.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Attempt {
+    First,
+    Retry,
+}
+
 pub fn key_hash(key: &[u8]) -> u64 {
     XxHash3_64::oneshot(key)
 }
 
-/// When a record is due; `None` if it has no delay. The second value is false if the header is invalid, and ignored.
-pub fn due_ms(config: &QueueConfig, timestamp: i64, header: Option<&[u8]>) -> (Option<i64>, bool) {
-    let is_number = |text: &&[u8]| !text.is_empty() && text.iter().all(u8::is_ascii_digit);
-    let add_digit = |number: i64, digit: &u8| number.saturating_mul(10).saturating_add((digit - b'0').into());
-    let scheduled = header.filter(is_number).map(|text| text.iter().fold(0, add_digit));
+/// When a record is due: at the time in its `header` or after the delay of the group, whichever is later, but
+/// after the maximum delay at the latest.
+pub fn due_time(config: &QueueConfig, timestamp: i64, header: Option<&[u8]>) -> DueTime {
+    let scheduled = header.and_then(parse_decimal);
     let delayed = (config.delay_ms > 0).then(|| timestamp.saturating_add(config.delay_ms));
-    let due = scheduled.max(delayed).map(|due| due.min(timestamp.saturating_add(config.delay_max_ms)));
-    (due, header.is_none() || scheduled.is_some())
+    let latest = timestamp.saturating_add(config.delay_max_ms);
+    // `None` is less than any time.
+    let at_ms = scheduled.max(delayed).map(|due| due.min(latest));
+    DueTime { at_ms, has_invalid_header: header.is_some() && scheduled.is_none() }
 }
 
-/// The wait after this number of deliveries. Up to a fifth is added, which differs from offset to offset.
+/// Accepts only digits. A number that is too large becomes `i64::MAX`.
+fn parse_decimal(text: &[u8]) -> Option<i64> {
+    if text.is_empty() || !text.iter().all(u8::is_ascii_digit) {
+        return None;
+    }
+    let mut number: i64 = 0;
+    for digit in text {
+        number = number.saturating_mul(10).saturating_add(i64::from(digit - b'0'));
+    }
+    Some(number)
+}
+
+/// The wait after this number of deliveries, which doubles with each one. Up to a fifth is added as jitter,
+/// which differs from offset to offset.
 pub(super) fn backoff_ms(config: &QueueConfig, deliveries: i16, offset: i64) -> i64 {
-    let wait =
-        config.backoff_ms.saturating_mul(1 << (deliveries - 1).clamp(0, 62)).min(config.backoff_max_ms);
-    let random = key_hash(&offset.wrapping_add(i64::from(deliveries) << 48).to_le_bytes());
-    let jitter = random % (wait.unsigned_abs() / 5 + 1);
+    let doublings = (deliveries - 1).clamp(0, 62);
+    let wait = config.backoff_ms.saturating_mul(1 << doublings).min(config.backoff_max_ms);
+    let seed = offset.wrapping_add(i64::from(deliveries) << 48);
+    let jitter = key_hash(&seed.to_le_bytes()) % (wait.unsigned_abs() / 5 + 1);
     wait.saturating_add(jitter as i64).min(config.backoff_max_ms)
 }
 
 /// Consecutive offsets with one due time, in 16 bytes. Runs are ordered by that time, then by offset.
+///
+/// The numbers are split into small parts, so that the struct has no padding. The highest part of each number
+/// comes first, so that the derived order is that of the numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Run {
     due_high: u32,
     due_low: u16,
-    /// The highest bits come first.
     first: [u16; 4],
     size: u16,
 }
@@ -83,6 +120,28 @@ impl Run {
     pub fn last(&self) -> i64 {
         self.first() + i64::from(self.size) - 1
     }
+
+    /// One run for both, if `next` continues this one with the same due time and the sum is not too large.
+    fn joined_with(self, next: Run) -> Option<Run> {
+        if self.due_ms() != next.due_ms() || self.last() + 1 != next.first() {
+            return None;
+        }
+        Some(Run { size: self.size.checked_add(next.size)?, ..self })
+    }
+}
+
+/// A record that waits for an earlier one with its key.
+#[derive(Clone, Copy, Debug)]
+struct Successor {
+    due_ms: i64,
+    attempt: Attempt,
+}
+
+/// The argument and the result of a call of [`Index::new_run_at`].
+#[derive(Clone, Copy, Debug)]
+struct Search {
+    offset: i64,
+    run: Option<Run>,
 }
 
 #[derive(Debug, Default)]
@@ -95,22 +154,26 @@ pub(super) struct Index {
     retries: SortedSet<Run>,
     /// Number of unfinished records.
     records: i64,
-    /// The oldest unfinished record of each key: hashes by offset, and the same hashes alone.
+    /// The hash of each head's key, by the offset of the head.
     heads: SortedMap<i64, u64>,
+    /// The hashes of the keys that have a head.
     busy_keys: SortedSet<u64>,
-    /// By hash and offset: the due time, and whether the record was delivered before.
-    successors: SortedMap<(u64, i64), (i64, bool)>,
-    /// Hashes of the successors that are in flight, by offset. They were acquired before the index was built.
-    early: SortedMap<i64, u64>,
-    /// Due times of the records in flight that are not due, by offset. They were acquired with other settings or another clock.
+    /// The key of this map is the hash of the record's key, and then its offset.
+    successors: SortedMap<(u64, i64), Successor>,
+    /// The hashes of the successors that are in flight, by offset. They were acquired before the index was
+    /// built.
+    successors_in_flight: SortedMap<i64, u64>,
+    /// The due times of the records that are in flight although they are not due, by offset. They were
+    /// acquired with other settings, or before the clock was set back.
     not_due: SortedMap<i64, u64>,
-    /// Offsets without a record for consumers, as first offset by last offset. They are stored only together with a
-    /// finished neighbour, so that they add no range.
+    /// Ranges of offsets without a record for consumers. The map leads from the last offset of a range to its
+    /// first one. They are stored only together with a finished neighbour, so that they add no stored range.
     skipped: SortedMap<i64, i64>,
-    /// Ends of the back-offs in the index before this one: first offset and due time, by last offset.
+    /// The back-offs of the index before this one. The map leads from the last offset of a run to its first
+    /// offset and its due time.
     kept_backoffs: SortedMap<i64, (i64, i64)>,
-    /// The argument and the result of the last [`Index::search_new`], which reads all runs.
-    pub found: Option<(i64, Option<Run>)>,
+    /// A search reads all runs, so its result is kept until the run at its offset changes.
+    last_search: Option<Search>,
 }
 
 impl Index {
@@ -122,6 +185,8 @@ impl Index {
         self.end
     }
 
+    /// Notes that the log was read up to `end`. The kept back-offs below it have been applied, and are
+    /// removed.
     pub fn set_end(&mut self, end: i64) {
         self.end = end;
         while self.kept_backoffs.first_key_value().is_some_and(|(last, _)| *last < end) {
@@ -132,8 +197,9 @@ impl Index {
     /// Lets the back-offs of an earlier index continue, when their records are read again.
     pub fn keep_backoffs_of(&mut self, earlier: &Index) {
         self.kept_backoffs.clone_from(&earlier.kept_backoffs);
-        self.kept_backoffs
-            .extend(earlier.retries.iter().map(|run| (run.last(), (run.first(), run.due_ms()))));
+        for run in earlier.retries.iter() {
+            self.kept_backoffs.insert(run.last(), (run.first(), run.due_ms()));
+        }
     }
 
     /// The last offset and the due time of the kept back-off that contains `offset`.
@@ -142,7 +208,7 @@ impl Index {
         (*first <= offset).then_some((*last, *due_ms))
     }
 
-    /// Number of unfinished records, also those in flight.
+    /// Number of unfinished records, including those in flight.
     pub fn records(&self) -> i64 {
         self.records
     }
@@ -152,98 +218,138 @@ impl Index {
         RUN_BYTES * runs + HEAD_BYTES * self.heads.len() + SUCCESSOR_BYTES * self.successors.len()
     }
 
-    /// The run that is due first, of those that were delivered before and optionally of the others.
-    pub fn first_run(&self, with_new: bool) -> Option<Run> {
-        self.new.first().filter(|_| with_new).into_iter().chain(self.retries.first()).min().copied()
+    /// The run that is due first among the records that were never delivered.
+    pub fn first_new(&self) -> Option<Run> {
+        self.new.first().copied()
     }
 
-    /// The run of records that were never delivered that begins at `offset`.
-    pub fn search_new(&self, offset: i64) -> Option<Run> {
-        self.new.iter().find(|run| run.first() == offset).copied()
+    /// The run that is due first among the records that were delivered before.
+    pub fn first_retry(&self) -> Option<Run> {
+        self.retries.first().copied()
+    }
+
+    /// The run that begins at `offset`, among the records that were never delivered.
+    pub fn new_run_at(&mut self, offset: i64) -> Option<Run> {
+        if let Some(search) = self.last_search
+            && search.offset == offset
+        {
+            return search.run;
+        }
+        let run = self.new.iter().find(|run| run.first() == offset).copied();
+        self.last_search = Some(Search { offset, run });
+        run
     }
 
     pub fn runs(&self) -> impl Iterator<Item = &Run> {
         self.new.iter().chain(self.retries.iter())
     }
 
-    /// Takes the offsets of a run up to `last`.
+    /// Takes the offsets of a run up to `last`, because they are acquired. The rest of the run stays.
     pub fn take(&mut self, run: Run, last: i64) {
-        let is_retry = !self.new.remove(&run) && self.retries.remove(&run);
-        if self.found.is_some_and(|(offset, _)| offset == run.first()) {
-            self.found = Some((run.first(), None));
+        let was_new = self.new.remove(&run);
+        let was_retry = !was_new && self.retries.remove(&run);
+        if let Some(search) = &mut self.last_search
+            && search.offset == run.first()
+        {
+            search.run = None;
         }
-        self.insert(last + 1, run.last(), is_retry, run.due_ms());
+        let attempt = if was_retry { Attempt::Retry } else { Attempt::First };
+        self.insert(last + 1, run.last(), attempt, run.due_ms());
     }
 
     /// Adds records that were read ahead and are available.
-    pub fn add(&mut self, records: Scanned, is_retry: bool) {
+    pub fn add(&mut self, records: Scanned, attempt: Attempt) {
         self.records += records.last - records.first + 1;
-        match records.key.filter(|key| !self.claim(*key, records.first)) {
-            Some(key) => _ = self.successors.insert((key, records.first), (records.due_ms, is_retry)),
-            None => self.insert(records.first, records.last, is_retry, records.due_ms),
+        if let Some(key) = records.key
+            && !self.claim(key, records.first)
+        {
+            self.successors.insert((key, records.first), Successor { due_ms: records.due_ms, attempt });
+        } else {
+            self.insert(records.first, records.last, attempt, records.due_ms);
         }
     }
 
     /// Adds records that were read ahead and are in flight.
     pub fn add_in_flight(&mut self, records: Scanned, now_ms: i64) {
         if records.due_ms > now_ms {
-            self.not_due
-                .extend((records.first..=records.last).map(|offset| (offset, records.due_ms.unsigned_abs())));
+            for offset in records.first..=records.last {
+                self.not_due.insert(offset, records.due_ms.unsigned_abs());
+            }
         }
         self.records += records.last - records.first + 1;
-        if let Some(key) = records.key.filter(|key| !self.claim(*key, records.first)) {
-            self.successors.insert((key, records.first), (records.due_ms, true));
-            self.early.insert(records.first, key);
+        if let Some(key) = records.key
+            && !self.claim(key, records.first)
+        {
+            let successor = Successor { due_ms: records.due_ms, attempt: Attempt::Retry };
+            self.successors.insert((key, records.first), successor);
+            self.successors_in_flight.insert(records.first, key);
         }
     }
 
-    /// Records in flight are available again. Those that are not read yet are added then.
-    pub fn put_back(&mut self, mut first: i64, last: i64, is_retry: bool, due_ms: i64) {
-        for (offset, own_ms) in take_range(&mut self.not_due, first, last) {
-            self.put_back(first, offset - 1, is_retry, due_ms);
-            self.put_back(offset, offset, is_retry, due_ms.max(own_ms.cast_signed()));
+    /// Makes records in flight available again from `due_ms` on. Those that the leader has not read ahead yet
+    /// are added when it reads them.
+    pub fn put_back(&mut self, mut first: i64, last: i64, attempt: Attempt, due_ms: i64) {
+        // A record that was acquired before it was due also waits for its own time.
+        for (offset, record_due_ms) in take_range(&mut self.not_due, first, last) {
+            self.put_back(first, offset - 1, attempt, due_ms);
+            self.put_back(offset, offset, attempt, due_ms.max(record_due_ms.cast_signed()));
             first = offset + 1;
         }
         let last = last.min(self.end - 1);
-        for (offset, key) in take_range(&mut self.early, first, last) {
-            self.successors.entry((key, offset)).and_modify(|(due, _)| *due = due_ms.max(*due));
-            self.insert(first, offset - 1, is_retry, due_ms);
+        // A successor gets into no run, because it must wait for the head of its key.
+        for (offset, key) in take_range(&mut self.successors_in_flight, first, last) {
+            if let Some(successor) = self.successors.get_mut(&(key, offset)) {
+                successor.due_ms = successor.due_ms.max(due_ms);
+            }
+            self.insert(first, offset - 1, attempt, due_ms);
             first = offset + 1;
         }
-        self.insert(first, last, is_retry, due_ms);
+        self.insert(first, last, attempt, due_ms);
     }
 
-    /// Records in flight are finished: the next record of each key may be delivered.
+    /// Removes records in flight that are finished. The next record of each of their keys may then be
+    /// delivered.
     pub fn finish(&mut self, first: i64, last: i64) {
-        self.records -= (last.min(self.end - 1) - first + 1).max(0);
+        let last_scanned = last.min(self.end - 1);
+        self.records -= (last_scanned - first + 1).max(0);
         take_range(&mut self.not_due, first, last);
-        for (offset, key) in take_range(&mut self.early, first, last) {
+        for (offset, key) in take_range(&mut self.successors_in_flight, first, last) {
             self.successors.remove(&(key, offset));
         }
         for (_, key) in take_range(&mut self.heads, first, last) {
-            let next = self.successors.range((key, 0)..=(key, i64::MAX)).next().map(|(at, due)| (at.1, *due));
-            let Some((offset, (due_ms, is_retry))) = next else {
-                self.busy_keys.remove(&key);
-                continue;
-            };
-            self.successors.remove(&(key, offset));
-            self.heads.insert(offset, key);
-            if self.early.remove(&offset).is_none() {
-                self.insert(offset, offset, is_retry, due_ms);
-            }
+            self.promote_successor(key);
         }
     }
 
+    /// Makes the oldest successor of a key its head, or frees the key if it has no successor.
+    fn promote_successor(&mut self, key: u64) {
+        let oldest = self.successors.range((key, 0)..=(key, i64::MAX)).next();
+        let Some((&(_, offset), &successor)) = oldest else {
+            self.busy_keys.remove(&key);
+            return;
+        };
+        self.successors.remove(&(key, offset));
+        self.heads.insert(offset, key);
+        let is_in_flight = self.successors_in_flight.remove(&offset).is_some();
+        if !is_in_flight {
+            self.insert(offset, offset, successor.attempt, successor.due_ms);
+        }
+    }
+
+    /// Notes offsets that have no record for consumers.
     pub fn add_skipped(&mut self, first: i64, last: i64) {
         let (first, last) = self.join_skipped(first, last);
         self.skipped.insert(last, first);
     }
 
-    /// Extends a range by the skipped offsets next to it, and forgets these.
+    /// Extends a range by the skipped offsets next to it, and forgets these. Returns its new first and last
+    /// offset.
     pub fn join_skipped(&mut self, first: i64, last: i64) -> (i64, i64) {
         let first = self.skipped.remove(&(first - 1)).unwrap_or(first);
-        let next = self.skipped.range(last + 1..).next().filter(|(_, first)| **first == last + 1);
-        let last = next.map_or(last, |(last, _)| *last);
+        let last = match self.skipped.range(last + 1..).next() {
+            Some((&next_last, &next_first)) if next_first == last + 1 => next_last,
+            _ => last,
+        };
         self.skipped.remove(&last);
         (first, last)
     }
@@ -253,7 +359,7 @@ impl Index {
         self.skipped.iter().map(|(last, first)| (end.min(last + 1) - first).max(0)).sum()
     }
 
-    /// Makes a record the head of its key; false if the key has one.
+    /// Makes a record the head of its key. Returns false if the key has a head already.
     fn claim(&mut self, key: u64, offset: i64) -> bool {
         let is_free = self.busy_keys.insert(key);
         if is_free {
@@ -262,19 +368,25 @@ impl Index {
         is_free
     }
 
-    fn insert(&mut self, mut first: i64, last: i64, is_retry: bool, due_ms: i64) {
-        self.found.take_if(|(offset, _)| (first..=last).contains(offset));
-        let runs = if is_retry { &mut self.retries } else { &mut self.new };
+    /// Adds the offsets from `first` to `last` as runs. Does nothing if `first` is greater than `last`.
+    fn insert(&mut self, mut first: i64, last: i64, attempt: Attempt, due_ms: i64) {
+        if self.last_search.is_some_and(|search| (first..=last).contains(&search.offset)) {
+            self.last_search = None;
+        }
+        let runs = match attempt {
+            Attempt::First => &mut self.new,
+            Attempt::Retry => &mut self.retries,
+        };
         while first <= last {
             let mut run = Run::new(due_ms, first, (last - first + 1).min(RUN_MAX));
             first = run.last() + 1;
-            // Records with keys arrive one by one.
-            let before =
-                runs.last().copied().filter(|it| it.due_ms() == run.due_ms() && it.last() + 1 == run.first());
-            if let Some((before, size)) = before.and_then(|it| Some((it, it.size.checked_add(run.size)?))) {
+            // Records with keys arrive one by one, and would otherwise need a run each.
+            if let Some(joined) = runs.last().and_then(|previous| previous.joined_with(run)) {
                 runs.pop_last();
-                self.found.take_if(|(offset, _)| *offset == before.first());
-                run = Run { size, ..before };
+                if self.last_search.is_some_and(|search| search.offset == joined.first()) {
+                    self.last_search = None;
+                }
+                run = joined;
             }
             runs.insert(run);
         }
@@ -285,6 +397,8 @@ impl Index {
 fn take_range(map: &mut SortedMap<i64, u64>, first: i64, last: i64) -> Vec<(i64, u64)> {
     let within = map.range(first..).take_while(|(offset, _)| **offset <= last);
     let taken: Vec<(i64, u64)> = within.map(|(offset, key)| (*offset, *key)).collect();
-    taken.iter().for_each(|(offset, _)| _ = map.remove(offset));
+    for (offset, _) in &taken {
+        map.remove(offset);
+    }
     taken
 }

@@ -1,5 +1,5 @@
-//! A share partition at the leader of its partition: which records are delivered next, and which are locked (Kafka:
-//! `SharePartition`).
+//! A share partition at the leader of its partition: which records are delivered next, and which are locked
+//! (Kafka: `SharePartition`).
 //!
 //! ```text
 //! from        on                                           stored as      then, when the write is committed
@@ -12,10 +12,14 @@
 //! dead        written to the dead-letter topic             ARCHIVED       finished
 //! any         aborted, or no longer in the log             ARCHIVED       (finished at once)
 //! ```
-//! Nothing is rolled back: when a write fails for good, the leader drops the share partition and loads it again.
+//! Nothing is rolled back, because a write that has failed may have been committed. When a write fails for
+//! good, the leader drops the share partition and loads it again. These transitions keep invariant 47.
 //!
-//! - `flights`: offsets that are acquired, being stored or dead; `acknowledge`: how they end; `writes`: their storage
-//! - `window`: chooses records as Kafka does; `queue`: chooses them by time and key, with an `index` of waiting records
+//! - `flights`: the offsets that are acquired, being stored or dead
+//! - `acknowledge`: how locks end
+//! - `writes`: how changes reach the share coordinator
+//! - `window`: chooses records in the order of the log, as Kafka does
+//! - `queue`: chooses records by due time and key, with an `index` of the waiting records
 
 mod acknowledge;
 mod check;
@@ -32,20 +36,23 @@ use klamm_config::ShareGroupConfig;
 
 pub use self::acknowledge::{Acknowledgement, acknowledgement_type};
 use self::flights::{Flight, Flights, Status};
-use self::index::Index;
-pub use self::index::{DELIVER_AT, Scanned, due_ms, key_hash};
+use self::index::{Attempt, Index};
+pub use self::index::{DELIVER_AT, DueTime, Scanned, due_time, key_hash};
 pub use self::queue::{Counts, Limit, ScanRequest};
 pub use self::window::{LogBatch, ReadPlan};
 pub use self::writes::DeadRange;
 use super::ranges::{ARCHIVING, HIGHEST_COUNT, StateRange, StateRanges};
 use super::shard::contract::ShareState;
 
-/// Smaller corrections of the wall clock do not affect an index.
+/// An index is built again if the wall clock is set back by more than this.
 const CLOCK_STEP_MS: i64 = 1_000;
-/// With this many stored ranges, finished ones are stored in a form that merges, also without an index.
+/// From this number of stored ranges on, finished offsets are stored as [`StateRange::archived`], which
+/// merges with its neighbours. A share partition with an index always stores them in that form.
 const MANY_RANGES: usize = 20_000;
+/// A due time that has always passed.
+const AT_ONCE_MS: i64 = 0;
 
-/// Offsets that a member has got, with the number of this delivery.
+/// Offsets that a member has acquired, with the number of this delivery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Acquired {
     pub first: i64,
@@ -60,7 +67,7 @@ pub struct Demand {
     pub max_records: i64,
     /// Whether `max_records` is exact. Otherwise a batch of the log is acquired completely.
     pub is_exact: bool,
-    /// Number of records after which the acquired range is split at the next batch.
+    /// Number of records after which the acquired range is split, at the start of the next batch of the log.
     pub batch_size: i64,
 }
 
@@ -73,32 +80,36 @@ pub struct SharePartition {
     start: i64,
     /// No offset from here on has been delivered or stored.
     end: i64,
-    /// What the coordinator has from `start` on, when all writes are committed.
+    /// The ranges from `start` on that the coordinator will have when all writes are committed.
     stored: StateRanges,
     flights: Flights,
     /// Dead records below `start`, which were removed from the log before their letters were written.
     deleted_dead: Vec<DeadRange>,
     writes: writes::Writes,
-    /// Without an index: the ranges in which offsets were first acquired, as first offset by last offset. They are
-    /// delivered again in the same ranges.
+    /// The ranges in which offsets were first acquired, so that they are delivered again in the same ranges.
+    /// The map leads from the last offset of a range to its first one. It is empty if there is an index.
     batches: SortedMap<i64, i64>,
-    /// Set for groups with delays, back-off or order.
+    /// Only groups with delays, back-off or order have an index.
     index: Option<Box<Index>>,
-    /// Number of indexes that were begun, so that no index gets what was read for an earlier one.
+    /// Increases whenever the index is replaced, so that a new index ignores what was read for an earlier
+    /// one.
     generation: u64,
-    /// The reading of the clocks with the latest wall time.
+    /// The reading of the clocks with the latest wall time, to notice when the wall clock is set back.
     latest: Now,
+    /// The counts that only increase. [`SharePartition::counts`] calculates the others.
     totals: Counts,
 }
 
 impl SharePartition {
-    /// Continues with the state of the coordinator, whose start is an offset.
+    /// Continues with the state that the coordinator has stored. The caller has replaced `NO_START` by an
+    /// offset.
     pub fn new(state: ShareState, config: Arc<ShareGroupConfig>) -> SharePartition {
         let bounded = |range: StateRange| StateRange { count: range.count.clamp(0, HIGHEST_COUNT), ..range };
         let mut stored: StateRanges = state.ranges.into_iter().map(bounded).collect();
         stored.prune(state.start);
         let mut flights = Flights::default();
         for range in stored.iter().filter(|range| range.state == ARCHIVING) {
+            // The cause is not stored, but below the delivery limit only a rejection makes a record dead.
             let status = Status::Dead { is_rejected: range.count < config.delivery_limit };
             flights.insert(Flight { first: range.first, last: range.last, count: range.count, status });
         }
@@ -119,7 +130,7 @@ impl SharePartition {
             totals: Counts::default(),
         };
         partition.advance_start();
-        partition.rebuild();
+        partition.reset_index();
         partition
     }
 
@@ -133,27 +144,29 @@ impl SharePartition {
 
     /// Applies the present settings of the group. Locks remain.
     pub fn set_config(&mut self, config: &Arc<ShareGroupConfig>) {
-        if *self.config != **config {
-            let old = std::mem::replace(&mut self.config, config.clone());
-            if old.queue != config.queue
-                || (config.queue.is_some() && old.reads_committed != config.reads_committed)
-            {
-                self.rebuild();
-            }
+        if *self.config == **config {
+            return;
+        }
+        let old = std::mem::replace(&mut self.config, config.clone());
+        let has_new_isolation = old.reads_committed != config.reads_committed;
+        let is_index_outdated = old.queue != config.queue || (config.queue.is_some() && has_new_isolation);
+        if is_index_outdated {
+            self.reset_index();
         }
     }
 
-    /// Builds the index again if the wall clock was set back, because its due times were calculated from that clock.
+    /// Builds the index again if the wall clock was set back, because its due times were calculated from that
+    /// clock.
     pub fn follow_clock(&mut self, now: Now) {
-        let back_ms = self.latest.wall_ms - now.wall_ms;
-        // A thread may pass an old reading, in which both clocks are behind.
-        let age_ms = (self.latest.mono.0.saturating_sub(now.mono.0) / 1_000) as i64;
-        let is_set_back = back_ms - age_ms > CLOCK_STEP_MS;
-        if back_ms <= 0 || is_set_back {
+        let wall_behind_ms = self.latest.wall_ms - now.wall_ms;
+        // A thread may pass an old reading. Both clocks are behind in it, although neither was set back.
+        let mono_behind_ms = (self.latest.mono.0.saturating_sub(now.mono.0) / 1_000) as i64;
+        let is_set_back = wall_behind_ms - mono_behind_ms > CLOCK_STEP_MS;
+        if wall_behind_ms <= 0 || is_set_back {
             self.latest = now;
         }
         if is_set_back && self.index.is_some() {
-            self.rebuild();
+            self.reset_index();
         }
     }
 
@@ -167,78 +180,93 @@ impl SharePartition {
         self.flights.next_expiry()
     }
 
-    /// Retention or DeleteRecords has removed the records below `log_start`. Returns whether any of them was unfinished.
+    /// Moves the start to `log_start`, because retention or DeleteRecords has removed the records below it.
+    /// Returns whether any of them was unfinished.
     pub fn skip_to(&mut self, log_start: i64) -> bool {
         if log_start <= self.start {
             return false;
         }
-        let finished = self.stored.finished_offsets();
+        let finished_before = self.stored.finished_offsets();
         self.stored.prune(log_start);
         let removed = self.flights.take(0, log_start - 1, &|_| true);
-        self.deleted_dead.extend(removed.iter().filter_map(DeadRange::of));
-        let in_flight: i64 = removed.iter().map(Flight::size).sum();
+        self.deleted_dead.extend(removed.iter().filter_map(DeadRange::from_flight));
         if let Some(index) = &self.index {
-            let known = index.end().min(log_start) - self.start - index.skipped_below(log_start);
-            self.totals.expired += (known - (finished - self.stored.finished_offsets()) - in_flight).max(0);
+            // Of the removed records that the index has read, those that were still waiting have expired.
+            let scanned = index.end().min(log_start) - self.start - index.skipped_below(log_start);
+            let finished = finished_before - self.stored.finished_offsets();
+            let in_flight: i64 = removed.iter().map(Flight::size).sum();
+            self.totals.expired += (scanned - finished - in_flight).max(0);
         }
         self.start = log_start;
         self.end = self.end.max(log_start);
         self.writes.must_store_start();
         self.advance_start();
         if let Some(earlier) = self.index.take() {
-            self.rebuild();
-            self.index.iter_mut().for_each(|index| index.keep_backoffs_of(&earlier));
+            self.reset_index();
+            if let Some(index) = &mut self.index {
+                index.keep_backoffs_of(&earlier);
+            }
         }
         true
     }
 
-    /// Makes records available again whose response was not sent. This is no delivery.
+    /// Makes acquired records available again because their response was not sent. Their delivery count stays
+    /// what it was before.
     pub fn undo(&mut self, member_id: &str, acquired: &[Acquired]) {
         for range in acquired {
             for flight in self.flights.take_acquired(member_id, range.first, range.last) {
                 if let Some(index) = &mut self.index {
-                    index.put_back(flight.first, flight.last, flight.count > 1, 0);
+                    let attempt = if flight.count > 1 { Attempt::Retry } else { Attempt::First };
+                    index.put_back(flight.first, flight.last, attempt, AT_ONCE_MS);
                 }
             }
         }
     }
 
-    /// Of the offsets that a member has just acquired, those from `first` to `last` have no record for it: they are
-    /// aborted, or compaction has removed them.
-    pub fn discard(&mut self, member_id: &str, acquired: &[Acquired], (first, last): (i64, i64)) {
-        let parts = acquired.iter().filter(|range| range.first <= last && first <= range.last);
-        let flights = parts
-            .flat_map(|it| self.flights.take_acquired(member_id, it.first.max(first), it.last.min(last)));
-        for flight in flights.collect::<Vec<_>>() {
-            if let Some(index) = &mut self.index {
-                index.finish(flight.first, flight.last);
-                self.totals.expired += flight.size();
+    /// Archives the offsets from `first` to `last` among those that a member has just acquired. The log has
+    /// no records for the member there: they are aborted, or compaction has removed them.
+    pub fn discard(&mut self, member_id: &str, acquired: &[Acquired], first: i64, last: i64) {
+        let overlapping = acquired.iter().filter(|range| range.first <= last && first <= range.last);
+        for range in overlapping {
+            let flights = self.flights.take_acquired(member_id, range.first.max(first), range.last.min(last));
+            for flight in flights {
+                if let Some(index) = &mut self.index {
+                    index.finish(flight.first, flight.last);
+                    self.totals.expired += flight.size();
+                }
+                self.store(StateRange::archived(flight.first, flight.last));
             }
-            self.store(StateRange::archived(flight.first, flight.last));
         }
         self.advance_start();
     }
 
     /// Applies a change, and adds it to the next write.
     fn store(&mut self, mut range: StateRange) {
-        if let Some(index) = self.index.as_mut().filter(|_| range.is_finished()) {
-            let (first, last) = index.join_skipped(range.first, range.last);
-            range = StateRange::archived(first, last);
-        } else if range.is_finished() && self.stored.len() >= MANY_RANGES {
-            range = StateRange::archived(range.first, range.last);
+        // All ranges must fit into one snapshot. Finished ranges may give up their state and count, so that
+        // they merge with their neighbours.
+        if range.is_finished() {
+            if let Some(index) = &mut self.index {
+                let (first, last) = index.join_skipped(range.first, range.last);
+                range = StateRange::archived(first, last);
+            } else if self.stored.len() >= MANY_RANGES {
+                range = StateRange::archived(range.first, range.last);
+            }
         }
         self.stored.merge(range);
         self.writes.add(range);
         self.end = self.end.max(range.last + 1);
     }
 
-    /// Moves the start behind the finished offsets whose writes are committed.
+    /// Moves the start past the finished offsets whose writes are committed. It never moves back (invariant
+    /// 47).
     fn advance_start(&mut self) {
-        let in_flight = self.flights.at_or_after(self.start).map_or(i64::MAX, |flight| flight.first);
-        while let Some(range) =
-            self.stored.at(self.start).filter(|it| it.is_finished() && self.start < in_flight)
-        {
-            self.start = in_flight.min(range.last + 1);
+        // `stored` also has the changes that are not committed yet. Their offsets are still in flight.
+        let first_in_flight = self.flights.at_or_after(self.start).map_or(i64::MAX, |flight| flight.first);
+        while self.start < first_in_flight {
+            let Some(finished) = self.stored.at(self.start).filter(|range| range.is_finished()) else {
+                break;
+            };
+            self.start = first_in_flight.min(finished.last + 1);
         }
         self.stored.prune(self.start);
         while self.batches.first_key_value().is_some_and(|(last, _)| *last < self.start) {
@@ -246,8 +274,8 @@ impl SharePartition {
         }
     }
 
-    /// Begins to choose records in the way that the settings demand.
-    fn rebuild(&mut self) {
+    /// Begins again with an empty index, or without one if the settings of the group need none.
+    fn reset_index(&mut self) {
         self.generation += 1;
         self.index = self.config.queue.map(|_| Box::new(Index::new(self.start)));
         self.batches.clear();
@@ -256,7 +284,8 @@ impl SharePartition {
         }
     }
 
-    /// The offsets from `offset` on that are alike, up to `last`.
+    /// The state of `offset`, and how far the following offsets share it. The piece ends at `last` at the
+    /// latest.
     fn piece(&self, offset: i64, last: i64) -> Piece {
         let flight = self.flights.at_or_after(offset);
         let stored = self.stored.at_or_after(offset);
@@ -274,11 +303,13 @@ impl SharePartition {
     }
 
     /// The available offsets from `first` to `last`, with the number of their past deliveries.
-    fn available(&self, mut first: i64, last: i64) -> impl Iterator<Item = Acquired> {
+    fn available(&self, first: i64, last: i64) -> impl Iterator<Item = Acquired> {
+        let mut next = first;
         std::iter::from_fn(move || {
-            while first <= last {
+            while next <= last {
+                let first = next;
                 let piece = self.piece(first, last);
-                let first = std::mem::replace(&mut first, piece.last + 1);
+                next = piece.last + 1;
                 if let PieceKind::Available { count } = piece.kind {
                     return Some(Acquired { first, last: piece.last, count });
                 }
@@ -299,25 +330,35 @@ impl SharePartition {
         Acquired { first, last, count }
     }
 
-    /// How many of `size` records that have failed `deliveries` times are delivered together; `None` means all. From
-    /// half the delivery limit on, the number halves with each delivery, and the last delivery has a single record. A
-    /// record that crashes its consumer then takes no other record with it.
-    fn part_max(&self, deliveries: i16, size: i64) -> Option<i64> {
+    /// How many of `size` records that have failed `deliveries` times are delivered together; `None` means
+    /// all. From half the delivery limit on, the number halves with each delivery, and the last delivery has
+    /// a single record. A record that crashes its consumer then takes no other record with it.
+    fn redelivery_max(&self, deliveries: i16, size: i64) -> Option<i64> {
         let limit = self.config.delivery_limit;
-        let halvings = deliveries - (limit / 2 + limit % 2).max(2) + 1;
-        let is_last = limit > 2 && deliveries >= limit - 1;
-        (halvings > 0).then(|| if is_last { 1 } else { (size >> halvings.min(62)).max(1) })
+        let halving_begins = (limit / 2 + limit % 2).max(2);
+        let halvings = deliveries - halving_begins + 1;
+        if halvings <= 0 {
+            return None;
+        }
+        let is_last_delivery = limit > 2 && deliveries >= limit - 1;
+        if is_last_delivery {
+            return Some(1);
+        }
+        Some((size >> halvings.min(62)).max(1))
     }
 }
 
-/// Offsets up to `last` of one kind.
+/// Consecutive offsets with the same state, from a given offset to `last`.
 struct Piece {
     last: i64,
     kind: PieceKind,
 }
 
 enum PieceKind {
-    Available { count: i16 },
+    /// `count` is the number of past deliveries.
+    Available {
+        count: i16,
+    },
     InFlight,
     Finished,
 }
@@ -329,10 +370,12 @@ impl Acquired {
     }
 }
 
-/// Appends a range, or extends the last one.
+/// Appends a range, or extends the previous one if the range continues it with the same delivery count.
 fn push_joined(all: &mut Vec<Acquired>, range: Acquired) {
     match all.last_mut() {
-        Some(last) if last.last + 1 == range.first && last.count == range.count => last.last = range.last,
+        Some(previous) if previous.last + 1 == range.first && previous.count == range.count => {
+            previous.last = range.last;
+        }
         _ => all.push(range),
     }
 }

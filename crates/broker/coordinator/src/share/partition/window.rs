@@ -1,5 +1,6 @@
-//! Chooses records as Kafka does: in the order of the log, within a window of `share.partition.max.record.locks` offsets
-//! from the start (Kafka: `SharePartition.acquire`). The caller first reads the batches that a [`ReadPlan`] names.
+//! Chooses records as Kafka does: in the order of the log, within a window of
+//! `share.partition.max.record.locks` offsets from the start (Kafka: `SharePartition.acquire`). The caller
+//! first reads the batches that a [`ReadPlan`] names.
 
 use klamm_base::Mono;
 
@@ -13,7 +14,7 @@ pub struct LogBatch {
     pub last: i64,
 }
 
-/// The batches from the one with `first` to the one with `last` are enough for a demand.
+/// What to read for a demand: the batches from the one that has offset `first` to the one that has `last`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ReadPlan {
     pub first: i64,
@@ -25,123 +26,178 @@ struct Acquiring<'a> {
     demand: &'a Demand,
     log: &'a [LogBatch],
     now: Mono,
-    /// Number of records that may still be acquired; a whole batch may exceed it.
-    left: i64,
+    /// Number of records that may still be acquired. A batch that is acquired whole may exceed it.
+    records_left: i64,
     acquired: Vec<Acquired>,
+}
+
+/// What the window allows one acquisition.
+struct Room {
+    records_max: i64,
+    /// The last offset that may be acquired.
+    last: i64,
 }
 
 impl SharePartition {
     /// The first offset that may be acquired, if the log has it; `None` while the window is full.
     pub fn next_offset(&self) -> Option<i64> {
-        let first = self.available(self.start, self.end - 1).next().map_or(self.end, |range| range.first);
-        (first < self.end || self.end - self.start < self.config.locks_max).then_some(first)
+        if let Some(range) = self.available(self.start, self.end - 1).next() {
+            return Some(range.first);
+        }
+        let has_room = self.end - self.start < self.config.locks_max;
+        has_room.then_some(self.end)
     }
 
+    /// The part of the log that has the next `max_records` available offsets; `None` while the window is
+    /// full.
     pub fn plan(&self, max_records: i64) -> Option<ReadPlan> {
         let first = self.next_offset()?;
-        let (mut left, bound) = self.limits(first, max_records);
+        let room = self.room(first, max_records);
+        let mut records_left = room.records_max;
         let mut last = first;
-        for range in self.available(first, bound) {
-            last = range.last.min(range.first.saturating_add(left - 1));
-            left -= last - range.first + 1;
-            if left <= 0 {
+        for range in self.available(first, room.last) {
+            last = range.last.min(range.first.saturating_add(records_left - 1));
+            records_left -= last - range.first + 1;
+            if records_left <= 0 {
                 break;
             }
         }
         // Offsets that were acquired together are delivered together again.
-        let batch = self.batches.range(last..).next().filter(|(_, first)| **first <= last);
-        Some(ReadPlan { first, last: batch.map_or(last, |(last, _)| *last) })
+        if let Some((batch_first, batch_last)) = self.batch_at_or_after(last)
+            && batch_first <= last
+        {
+            last = batch_last;
+        }
+        Some(ReadPlan { first, last })
     }
 
-    /// The log has no records for consumers from `first` to `last`: they are aborted, or compaction has removed them.
+    /// Archives the available offsets from `first` to `last`. The log has no records for consumers there:
+    /// they are aborted, or compaction has removed them.
     pub fn skip_missing(&mut self, first: i64, last: i64) {
         if first > last || self.index.is_some() {
             return;
         }
         let missing: Vec<Acquired> = self.available(first.max(self.start), last).collect();
-        missing.into_iter().for_each(|range| self.store(StateRange::archived(range.first, range.last)));
+        for range in missing {
+            self.store(StateRange::archived(range.first, range.last));
+        }
         self.advance_start();
     }
 
     /// Acquires available offsets of consecutive batches of the log. Returns ascending ranges.
     pub fn acquire(&mut self, demand: &Demand, log: &[LogBatch], now: Mono) -> Vec<Acquired> {
-        let (Some(first), Some(last), None) = (log.first(), log.last(), &self.index) else {
+        if self.index.is_some() {
+            return Vec::new();
+        }
+        let (Some(first_batch), Some(last_batch)) = (log.first(), log.last()) else {
             return Vec::new();
         };
-        let mut offset = first.first.max(self.start);
-        let (left, bound) = self.limits(self.next_offset().unwrap_or(self.end), demand.max_records);
-        let last = last.last.min(bound);
-        let mut acquiring = Acquiring { demand, log, now, left, acquired: Vec::new() };
-        while acquiring.left > 0 {
+        let room = self.room(self.next_offset().unwrap_or(self.end), demand.max_records);
+        let last = last_batch.last.min(room.last);
+        let mut offset = first_batch.first.max(self.start);
+        let mut acquiring =
+            Acquiring { demand, log, now, records_left: room.records_max, acquired: Vec::new() };
+        while acquiring.records_left > 0 {
             let Some(range) = self.available(offset, last).next() else { break };
-            let batch = self.batches.range(range.first..).next().map(|(last, first)| (*first, *last));
-            offset = 1 + match batch {
-                Some((first, end)) if first <= range.first => {
-                    self.acquire_again(&mut acquiring, (range.first, end.min(last)), end - first + 1)
+            let last_handled = match self.batch_at_or_after(range.first) {
+                Some((batch_first, batch_last)) if batch_first <= range.first => {
+                    let last = batch_last.min(last);
+                    self.acquire_again(&mut acquiring, range.first, last, batch_last - batch_first + 1);
+                    last
                 }
-                // Only offsets that were acquired with an index are in no batch and have been delivered.
+                // Offsets that have been delivered are in no batch if they were acquired with an index.
                 _ if range.count > 0 => {
-                    self.acquire_again(&mut acquiring, (range.first, range.last), range.size())
+                    self.acquire_again(&mut acquiring, range.first, range.last, range.size());
+                    range.last
                 }
-                next => {
-                    let last = next.map_or(range.last, |(first, _)| range.last.min(first - 1));
-                    self.acquire_new(&mut acquiring, range.first, last)
+                Some((batch_first, _)) => {
+                    self.acquire_new(&mut acquiring, range.first, range.last.min(batch_first - 1))
                 }
+                None => self.acquire_new(&mut acquiring, range.first, range.last),
             };
+            offset = last_handled + 1;
         }
         acquiring.acquired
     }
 
-    /// Maximum number of records, and the last offset that may be acquired. A full window still allows redeliveries.
-    fn limits(&self, first: i64, max_records: i64) -> (i64, i64) {
-        match self.config.locks_max - (self.end - self.start) {
-            free if free > 0 => (max_records.min(free), i64::MAX - 1),
-            _ => (max_records.min(self.end - first), self.end - 1),
+    /// The first and the last offset of the range in `batches` that contains `offset`, or else of the next
+    /// one.
+    fn batch_at_or_after(&self, offset: i64) -> Option<(i64, i64)> {
+        let (last, first) = self.batches.range(offset..).next()?;
+        Some((*first, *last))
+    }
+
+    /// The room for an acquisition that begins at `first`.
+    fn room(&self, first: i64, max_records: i64) -> Room {
+        let free = self.config.locks_max - (self.end - self.start);
+        if free > 0 {
+            Room { records_max: max_records.min(free), last: i64::MAX - 1 }
+        } else {
+            // A full window does not grow, but the offsets in it may be delivered again.
+            Room { records_max: max_records.min(self.end - first), last: self.end - 1 }
         }
     }
 
-    /// Acquires offsets for the first time; returns the last one that it has decided on.
-    fn acquire_new(&mut self, acquiring: &mut Acquiring<'_>, mut first: i64, last: i64) -> i64 {
-        let Acquiring { demand, log, now, .. } = *acquiring;
-        let wanted = last.min(first.saturating_add(acquiring.left - 1));
-        let batch = log.iter().find(|batch| batch.last >= wanted).filter(|batch| batch.first <= wanted);
-        let last = batch.map_or(wanted, |batch| batch.last.min(last));
-        let splits = log.iter().map(|batch| batch.first).filter(|first| !demand.is_exact && *first <= last);
-        for end in splits.chain([last + 1]) {
-            if end > last || end - first >= demand.batch_size.max(1) {
-                self.batches.insert(end - 1, first);
-                let range =
-                    Acquired { first, last: if demand.is_exact { wanted } else { end - 1 }, count: 0 };
-                acquiring.left -= range.size();
-                acquiring.acquired.push(self.lock(range, demand, now));
-                first = end;
+    /// Acquires offsets from `first` on for the first time, at most up to `last_available`. Returns the last
+    /// offset that it has added to `batches`.
+    fn acquire_new(&mut self, acquiring: &mut Acquiring<'_>, mut first: i64, last_available: i64) -> i64 {
+        let Acquiring { demand, log, records_left, .. } = *acquiring;
+        let last_wanted = last_available.min(first.saturating_add(records_left - 1));
+        // The range extends to the end of the batch that has the last wanted offset.
+        let last = match log.iter().find(|batch| batch.last >= last_wanted) {
+            Some(batch) if batch.first <= last_wanted => batch.last.min(last_available),
+            _ => last_wanted,
+        };
+        if !demand.is_exact {
+            for batch in log.iter().filter(|batch| batch.first <= last) {
+                if batch.first - first >= demand.batch_size.max(1) {
+                    self.batches.insert(batch.first - 1, first);
+                    self.lock_new(acquiring, first, batch.first - 1);
+                    first = batch.first;
+                }
             }
         }
+        self.batches.insert(last, first);
+        let last_locked = if demand.is_exact { last_wanted } else { last };
+        self.lock_new(acquiring, first, last_locked);
         self.end = self.end.max(last + 1);
         last
     }
 
-    /// Acquires the available offsets of a range that had `size` offsets when it was first acquired. Returns `last`.
-    fn acquire_again(&mut self, acquiring: &mut Acquiring<'_>, (first, last): (i64, i64), size: i64) -> i64 {
+    /// Locks offsets that were never delivered.
+    fn lock_new(&mut self, acquiring: &mut Acquiring<'_>, first: i64, last: i64) {
+        let range = Acquired { first, last, count: 0 };
+        acquiring.records_left -= range.size();
+        let locked = self.lock(range, acquiring.demand, acquiring.now);
+        acquiring.acquired.push(locked);
+    }
+
+    /// Acquires the available offsets from `first` to `last`. They belong to a range that had `size` offsets
+    /// when it was first acquired.
+    fn acquire_again(&mut self, acquiring: &mut Acquiring<'_>, first: i64, last: i64, size: i64) {
         let available: Vec<Acquired> = self.available(first, last).collect();
-        let is_failing = available.iter().any(|range| self.part_max(range.count, size).is_some());
-        let mut max = if acquiring.demand.is_exact { acquiring.left } else { i64::MAX };
+        // Records that have failed often get a response of their own, so that no others fail with them.
+        let is_failing = available.iter().any(|range| self.redelivery_max(range.count, size).is_some());
         if is_failing && !acquiring.acquired.is_empty() {
-            max = 0;
+            acquiring.records_left = 0;
+            return;
         }
+        let mut records_max = if acquiring.demand.is_exact { acquiring.records_left } else { i64::MAX };
         let mut taken = 0;
         let mut acquired = Vec::new();
         for range in available {
-            max = max.min(self.part_max(range.count, size).unwrap_or(max));
-            if taken >= max {
+            if let Some(redelivery_max) = self.redelivery_max(range.count, size) {
+                records_max = records_max.min(redelivery_max);
+            }
+            if taken >= records_max {
                 break;
             }
-            let range = Acquired { last: range.first + range.size().min(max - taken) - 1, ..range };
-            taken += range.size();
-            push_joined(&mut acquired, self.lock(range, acquiring.demand, acquiring.now));
+            let part_size = range.size().min(records_max - taken);
+            let part = Acquired { last: range.first + part_size - 1, ..range };
+            taken += part_size;
+            push_joined(&mut acquired, self.lock(part, acquiring.demand, acquiring.now));
         }
-        acquiring.left = if is_failing { 0 } else { acquiring.left - taken };
+        acquiring.records_left = if is_failing { 0 } else { acquiring.records_left - taken };
         acquiring.acquired.append(&mut acquired);
-        last
     }
 }

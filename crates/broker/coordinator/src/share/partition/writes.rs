@@ -1,8 +1,9 @@
-//! Writes of a share partition to its coordinator, and dead letters. One write is in flight at a time, and the next one
-//! has all changes since.
+//! Writes of a share partition to its coordinator, and dead letters. One write is in flight at a time, and
+//! the next one has all changes since.
 
 use super::SharePartition;
 use super::flights::{Flight, Outcome, Status};
+use super::index::Attempt;
 use crate::share::ranges::{ARCHIVED, StateRange, StateRanges};
 use crate::share::shard::contract::ShareState;
 
@@ -11,8 +12,9 @@ use crate::share::shard::contract::ShareState;
 pub(super) struct Writes {
     /// The changes for the next write; `None` if no write is needed.
     next: Option<StateRanges>,
-    /// Numbers of the last write that was begun, and of the last one that was committed.
+    /// The number of the last write that was begun.
     begun: u64,
+    /// The number of the last write that was committed.
     committed: u64,
 }
 
@@ -21,8 +23,13 @@ impl Writes {
         self.next.get_or_insert_default().merge(range);
     }
 
+    /// Asks for a write even if no range changes. Each write contains the start offset.
     pub fn must_store_start(&mut self) {
         self.next.get_or_insert_default();
+    }
+
+    fn is_in_flight(&self) -> bool {
+        self.begun != self.committed
     }
 }
 
@@ -33,16 +40,16 @@ pub struct DeadRange {
     pub last: i64,
     /// Number of deliveries.
     pub count: i16,
-    /// Otherwise they have reached the delivery limit.
+    /// Whether a member has rejected the records. Otherwise they have reached the delivery limit.
     pub is_rejected: bool,
 }
 
 impl DeadRange {
     /// `None` unless the flight is dead, or is being stored as dead.
-    pub(super) fn of(&Flight { first, last, count, ref status }: &Flight) -> Option<DeadRange> {
-        match *status {
+    pub(super) fn from_flight(flight: &Flight) -> Option<DeadRange> {
+        match flight.status {
             Status::Dead { is_rejected } | Status::Storing { outcome: Outcome::Dead { is_rejected }, .. } => {
-                Some(DeadRange { first, last, count, is_rejected })
+                Some(DeadRange { first: flight.first, last: flight.last, count: flight.count, is_rejected })
             }
             _ => None,
         }
@@ -52,7 +59,7 @@ impl DeadRange {
 impl SharePartition {
     /// The number of the write that contains the latest change.
     pub fn last_write(&self) -> u64 {
-        self.writes.begun + u64::from(self.writes.next.is_some())
+        if self.writes.next.is_some() { self.writes.begun + 1 } else { self.writes.begun }
     }
 
     pub fn committed_write(&self) -> u64 {
@@ -61,13 +68,15 @@ impl SharePartition {
 
     /// Whether [`SharePartition::begin_write`] would return a write.
     pub fn needs_write(&self) -> bool {
-        self.writes.next.is_some() && self.writes.begun == self.writes.committed
+        self.writes.next.is_some() && !self.writes.is_in_flight()
     }
 
     /// The next write, unless one is in flight. The caller repeats it until it is committed.
     pub fn begin_write(&mut self, leader_epoch: i32) -> Option<ShareState> {
-        let is_idle = self.writes.begun == self.writes.committed;
-        let mut ranges = self.writes.next.take_if(|_| is_idle)?;
+        if self.writes.is_in_flight() {
+            return None;
+        }
+        let mut ranges = self.writes.next.take()?;
         ranges.prune(self.start);
         self.writes.begun += 1;
         Some(ShareState {
@@ -93,22 +102,28 @@ impl SharePartition {
                 }
                 (Outcome::Finished, Some(index)) => index.finish(flight.first, flight.last),
                 (Outcome::Available { from_ms }, Some(index)) => {
-                    index.put_back(flight.first, flight.last, true, from_ms)
+                    index.put_back(flight.first, flight.last, Attempt::Retry, from_ms)
                 }
+                // Without an index, `stored` alone says which offsets are available.
                 (_, None) => {}
             }
         }
         self.advance_start();
     }
 
-    /// Whether the coordinator's state is what this share partition has written. An administrator may have changed it
-    /// while the group was empty.
+    /// Whether the coordinator's state is what this share partition has written. An administrator may have
+    /// changed it while the group was empty.
     pub fn matches(&self, state: &ShareState) -> bool {
+        if state.state_epoch != self.state_epoch {
+            return false;
+        }
+        // While a write is pending, the coordinator may have the ranges from before or after it.
+        if self.last_write() != self.writes.committed {
+            return true;
+        }
         let mut ranges: StateRanges = state.ranges.iter().copied().collect();
         ranges.prune(self.start);
-        let is_comparable = self.last_write() == self.writes.committed;
-        state.state_epoch == self.state_epoch
-            && (!is_comparable || (state.first_unfinished() == self.start && ranges == self.stored))
+        state.first_unfinished() == self.start && ranges == self.stored
     }
 
     /// Whether no record is in flight, and all changes are committed.
@@ -123,17 +138,22 @@ impl SharePartition {
     /// The records that wait for the dead-letter topic.
     pub fn dead(&self) -> impl Iterator<Item = DeadRange> {
         let stored = self.flights.iter().filter(|flight| matches!(flight.status, Status::Dead { .. }));
-        self.deleted_dead.iter().copied().chain(stored.filter_map(DeadRange::of))
+        self.deleted_dead.iter().copied().chain(stored.filter_map(DeadRange::from_flight))
     }
 
-    /// The dead records from `first` to `last` are in the dead-letter topic, or cannot be written to it.
+    /// Archives the dead records from `first` to `last`. They are in the dead-letter topic now, or cannot be
+    /// written to it.
     pub fn archive_dead(&mut self, first: i64, last: i64) {
-        // The letters of a range are written in the order of their offsets.
+        // The letters of a range are written in the order of their offsets, so a range only shrinks from its
+        // start.
         self.deleted_dead.retain_mut(|range| {
-            range.first = if first <= range.first { range.first.max(last + 1) } else { range.first };
+            if first <= range.first {
+                range.first = range.first.max(last + 1);
+            }
             range.first <= range.last
         });
-        for flight in self.flights.take(first, last, &|flight| matches!(flight.status, Status::Dead { .. })) {
+        let is_dead = |flight: &Flight| matches!(flight.status, Status::Dead { .. });
+        for flight in self.flights.take(first, last, &is_dead) {
             self.end_flight(flight, ARCHIVED, Outcome::Finished);
         }
     }

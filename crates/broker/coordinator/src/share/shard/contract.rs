@@ -39,7 +39,7 @@ pub enum StateRequest {
     Summarize,
 }
 
-/// As the leader epoch of a read, asks for the state without fencing any leader. Kafka refuses it.
+/// A read with this leader epoch returns the state without fencing any leader. Kafka refuses such a read.
 pub const NO_LEADER: i32 = i32::MIN;
 
 /// The state of a share partition, or a change of it.
@@ -57,12 +57,15 @@ pub struct ShareState {
 }
 
 impl ShareState {
-    /// The start, moved behind the finished ranges that follow it.
+    /// The first offset from `start` on that is not finished. The ranges must be ascending.
     pub fn first_unfinished(&self) -> i64 {
-        let finished = self.ranges.iter().filter(|range| range.is_finished());
-        finished.fold(self.start, |start, it| {
-            if it.first <= start { start.max(it.last.saturating_add(1)) } else { start }
-        })
+        let mut offset = self.start;
+        for range in &self.ranges {
+            if range.is_finished() && range.first <= offset {
+                offset = offset.max(range.last.saturating_add(1));
+            }
+        }
+        offset
     }
 }
 

@@ -7,7 +7,8 @@
 //! exists    no snapshot for a long time                 snapshot
 //! exists    Delete; the topic is gone                   tombstone
 //! ```
-//! The topic is not compacted: the coordinator deletes the records before the oldest snapshot that is still needed.
+//! The topic is not compacted: the coordinator deletes the records before the oldest snapshot that is still
+//! needed.
 
 pub mod contract;
 mod record;
@@ -38,13 +39,23 @@ pub type ShareStateResult = CoordinatorResult<ShareStateShard>;
 #[derive(Debug, Default)]
 pub struct ShareStateShard {
     partitions: SortedMap<SharePartitionKey, Stored>,
+    /// Memory of all share partitions.
     bytes: usize,
     /// Offset of the last record that was replayed.
     last_offset: i64,
-    /// When cold partitions get snapshots, and when the log is pruned; `None` until the log is loaded.
-    due: Option<(Mono, Mono)>,
+    /// `None` until the log is loaded.
+    schedule: Option<Schedule>,
 }
 
+/// When the periodic work of a shard is due.
+#[derive(Clone, Copy, Debug)]
+struct Schedule {
+    /// When the share partitions without a recent snapshot get a new one.
+    snapshots_at: Mono,
+    pruning_at: Mono,
+}
+
+/// The state of one share partition.
 #[derive(Clone, Debug, Default, PartialEq)]
 struct Stored {
     /// The last snapshot with all updates applied, but without `state_batches`.
@@ -52,8 +63,9 @@ struct Stored {
     ranges: StateRanges,
     /// The highest leader epoch of all records. An initialization does not reset it.
     leader_epoch_max: i32,
-    /// Offset of the last snapshot, and the number of updates since.
+    /// Offset of the last snapshot.
     snapshot_offset: i64,
+    /// Number of updates since the last snapshot.
     updates: i32,
 }
 
@@ -68,7 +80,9 @@ impl Stored {
         self.header.delivery_complete_count = update.delivery_complete_count;
         self.leader_epoch_max = self.leader_epoch_max.max(update.leader_epoch);
         let ranges = update.state_batches.into_iter().map(StateRange::from);
-        ranges.filter(StateRange::is_valid).for_each(|range| self.ranges.merge(range));
+        for range in ranges.filter(StateRange::is_valid) {
+            self.ranges.merge(range);
+        }
         self.ranges.prune(self.header.start_offset);
         self.updates = self.updates.saturating_add(1);
     }
@@ -84,8 +98,8 @@ impl Stored {
 
     /// Whether a snapshot fits into a batch. If not, the log keeps the earlier one and all updates.
     fn fits_snapshot(&self, key: &SharePartitionKey, limits: &ShareStateLimits) -> bool {
-        SNAPSHOT_BYTES + key.group_id.len() + SNAPSHOT_RANGE_BYTES * self.ranges.len()
-            <= limits.record_bytes_max
+        let bytes = SNAPSHOT_BYTES + key.group_id.len() + SNAPSHOT_RANGE_BYTES * self.ranges.len();
+        bytes <= limits.record_bytes_max
     }
 
     fn bytes(&self, key: &SharePartitionKey) -> usize {
@@ -109,32 +123,43 @@ impl ShareStateShard {
         in_any_batches(gone.map(|key| ShareStateRecord::Snapshot(key.clone(), None)).collect())
     }
 
-    /// Writes old snapshots again, because the log is only pruned below the oldest one. Does nothing if the log has no
-    /// other records from there on.
-    fn renew_snapshots(&self, limits: &ShareStateLimits, now: Now) -> ShareStateResult {
-        let oldest = self.partitions.values().map(|stored| stored.snapshot_offset).min();
-        if oldest.is_none_or(|oldest| self.last_offset - oldest < self.len() as i64) {
-            return ShareStateResult::default();
-        }
-        let since_ms = now.wall_ms - i64::from(limits.settings.cold_snapshot_interval_ms);
-        let cold = self.partitions.iter().filter(|(key, stored)| {
-            stored.header.write_timestamp <= since_ms && stored.fits_snapshot(key, limits)
-        });
-        let renewed = cold.map(|(key, stored)| {
-            let is_kept = limits.metadata.topic_by_id(key.topic_id).is_some();
-            ShareStateRecord::Snapshot(key.clone(), is_kept.then(|| stored.next_snapshot(now.wall_ms)))
-        });
-        in_any_batches(renewed.collect())
+    /// The offset of the oldest snapshot that is still needed; `None` without share partitions.
+    fn oldest_snapshot_offset(&self) -> Option<i64> {
+        self.partitions.values().map(|stored| stored.snapshot_offset).min()
     }
 
-    /// The log may only lose older records when the snapshots that replace them are committed.
+    /// Writes old snapshots again, because the log is only pruned below the oldest one.
+    fn renew_snapshots(&self, limits: &ShareStateLimits, now: Now) -> ShareStateResult {
+        let Some(oldest) = self.oldest_snapshot_offset() else { return ShareStateResult::default() };
+        // With one record for each share partition, new snapshots would not make the log shorter.
+        let has_only_snapshots = self.last_offset - oldest < self.len() as i64;
+        if has_only_snapshots {
+            return ShareStateResult::default();
+        }
+        let cold_until_ms = now.wall_ms - i64::from(limits.settings.cold_snapshot_interval_ms);
+        let mut records = Vec::new();
+        for (key, stored) in &self.partitions {
+            let is_cold = stored.header.write_timestamp <= cold_until_ms;
+            if is_cold && stored.fits_snapshot(key, limits) {
+                // A share partition whose topic is gone gets a tombstone instead.
+                let has_topic = limits.metadata.topic_by_id(key.topic_id).is_some();
+                let snapshot = has_topic.then(|| stored.next_snapshot(now.wall_ms));
+                records.push(ShareStateRecord::Snapshot(key.clone(), snapshot));
+            }
+        }
+        in_any_batches(records)
+    }
+
+    /// Asks for the deletion of the records before the oldest snapshot. The request waits for a commit,
+    /// because the log may only lose records when the snapshots that replace them are committed.
     fn prune(&self) -> ShareStateResult {
-        let needed = self.partitions.values().map(|stored| stored.snapshot_offset).min();
-        let after = vec![ShareStateAfter::Prune(needed.unwrap_or(self.last_offset))];
+        let first_needed = self.oldest_snapshot_offset().unwrap_or(self.last_offset);
+        let after = vec![ShareStateAfter::Prune(first_needed)];
         ShareStateResult { after, ..ShareStateResult::default() }
     }
 }
 
+/// A decision whose records are independent of each other, so they need not be in one batch.
 fn in_any_batches(records: Vec<ShareStateRecord>) -> ShareStateResult {
     ShareStateResult { records, is_replayed: true, is_atomic: false, ..ShareStateResult::default() }
 }
@@ -157,8 +182,7 @@ impl CoordinatorShard for ShareStateShard {
 
     fn replay(&mut self, offset: i64, _producer_id: Option<i64>, record: ShareStateRecord, _now_ms: i64) {
         self.last_offset = offset;
-        let (ShareStateRecord::Snapshot(key, _) | ShareStateRecord::Update(key, _)) = &record;
-        let key = key.clone();
+        let key = record.key().clone();
         self.bytes -= self.partitions.get(&key).map_or(0, |stored| stored.bytes(&key));
         if matches!(record, ShareStateRecord::Snapshot(_, None)) {
             self.partitions.remove(&key);
@@ -171,8 +195,8 @@ impl CoordinatorShard for ShareStateShard {
             ShareStateRecord::Update(_, update) => stored.apply(update),
             ShareStateRecord::Snapshot(_, snapshot) => {
                 let mut header = snapshot.unwrap_or_default();
-                let ranges =
-                    std::mem::take(&mut header.state_batches).into_iter().map(StateRange::from).collect();
+                let batches = std::mem::take(&mut header.state_batches);
+                let ranges = batches.into_iter().map(StateRange::from).collect();
                 let leader_epoch_max = stored.leader_epoch_max.max(header.leader_epoch);
                 *stored = Stored { header, ranges, leader_epoch_max, snapshot_offset: offset, updates: 0 };
             }
@@ -182,25 +206,25 @@ impl CoordinatorShard for ShareStateShard {
 
     fn loaded(&mut self, limits: &ShareStateLimits, now: Now) -> ShareStateResult {
         let after = |ms: i32| now.mono.plus_ms(ms.into());
-        self.due = Some((
-            after(limits.settings.cold_snapshot_interval_ms),
-            after(limits.settings.prune_interval_ms),
-        ));
+        self.schedule = Some(Schedule {
+            snapshots_at: after(limits.settings.cold_snapshot_interval_ms),
+            pruning_at: after(limits.settings.prune_interval_ms),
+        });
         ShareStateResult::default()
     }
 
     fn next_due(&self) -> Option<Mono> {
-        self.due.map(|(snapshots, pruning)| snapshots.min(pruning))
+        self.schedule.map(|schedule| schedule.snapshots_at.min(schedule.pruning_at))
     }
 
     fn advance(&mut self, limits: &ShareStateLimits, now: Now) -> Option<ShareStateResult> {
-        let (snapshots, pruning) = self.due.as_mut()?;
-        if *snapshots <= now.mono {
-            *snapshots = now.mono.plus_ms(limits.settings.cold_snapshot_interval_ms.max(1).into());
+        let schedule = self.schedule.as_mut()?;
+        if schedule.snapshots_at <= now.mono {
+            schedule.snapshots_at = now.mono.plus_ms(limits.settings.cold_snapshot_interval_ms.max(1).into());
             return Some(self.renew_snapshots(limits, now));
         }
-        if *pruning <= now.mono {
-            *pruning = now.mono.plus_ms(limits.settings.prune_interval_ms.max(1).into());
+        if schedule.pruning_at <= now.mono {
+            schedule.pruning_at = now.mono.plus_ms(limits.settings.prune_interval_ms.max(1).into());
             return Some(self.prune());
         }
         None
@@ -220,7 +244,7 @@ impl CoordinatorShard for ShareStateShard {
                 ShareStateResult::respond(request, response)
             }
             ShareStateAfter::Prune(offset) => {
-                let tasks = outcome.ok().map(|()| offset).into_iter().collect();
+                let tasks = if outcome.is_ok() { vec![offset] } else { Vec::new() };
                 ShareStateResult { tasks, ..ShareStateResult::default() }
             }
         }

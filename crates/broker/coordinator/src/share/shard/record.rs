@@ -7,6 +7,7 @@ use crate::prefixed::{self, Written};
 use crate::share::SharePartitionKey;
 use crate::share::records::{ShareSnapshotKey, ShareSnapshotValue, ShareUpdateValue};
 
+/// Numbers of the record types.
 const SNAPSHOT: i16 = 0;
 const UPDATE: i16 = 1;
 
@@ -19,6 +20,13 @@ pub enum ShareStateRecord {
 }
 
 impl ShareStateRecord {
+    pub(super) fn key(&self) -> &SharePartitionKey {
+        match self {
+            ShareStateRecord::Snapshot(key, _) | ShareStateRecord::Update(key, _) => key,
+        }
+    }
+
+    /// The key and the value of the record, as bytes or as their sizes.
     pub(super) fn written<W: Written>(&self) -> (W, Option<W>) {
         let (record_type, key, value) = match self {
             ShareStateRecord::Snapshot(key, value) => {
@@ -33,6 +41,7 @@ impl ShareStateRecord {
         (W::of(record_type, &ShareSnapshotKey { group_id, topic_id, partition }, 0), value)
     }
 
+    /// `None` if the record is malformed or has an unknown type.
     pub(super) fn decode(key: &Bytes, value: Option<&Bytes>) -> Option<ShareStateRecord> {
         let mut key = Reader::new(key.clone());
         let record_type = key.i16().ok()?;

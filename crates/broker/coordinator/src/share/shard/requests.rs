@@ -13,6 +13,7 @@ use crate::share::SharePartitionKey;
 use crate::share::ranges::{StateRange, StateRanges};
 use crate::share::records::{ShareSnapshotValue, ShareUpdateValue};
 
+/// The record to write, if any, and the state for the response.
 type Decided = Result<(Option<ShareStateRecord>, ShareState), StateRefusal>;
 
 impl ShareStateShard {
@@ -38,6 +39,7 @@ impl ShareStateShard {
     }
 }
 
+/// What the decision about one request depends on.
 struct Decision<'a> {
     shard: &'a ShareStateShard,
     key: &'a SharePartitionKey,
@@ -49,44 +51,59 @@ struct Decision<'a> {
 impl<'a> Decision<'a> {
     fn decide(&self, request: &StateRequest) -> Decided {
         check_not_negative(self.key.partition, "The partition id cannot be a negative number.")?;
-        let (record, state) = match request {
-            StateRequest::Initialize { state_epoch, start } => (self.initialize(*state_epoch, *start)?, None),
-            StateRequest::Read { leader_epoch } => {
-                let is_leader = *leader_epoch != NO_LEADER;
-                let stored = self.for_leader(if is_leader { *leader_epoch } else { i32::MAX })?;
-                let ranges = stored.ranges.iter().copied().collect();
-                let fence = ShareUpdateValue { leader_epoch: *leader_epoch, ..unchanged(stored) };
-                let record = (is_leader && stored.leader_epoch_max != *leader_epoch)
-                    .then(|| self.record(stored, fence));
-                (record, Some(ShareState { ranges, ..summary(stored) }))
+        let decided = match request {
+            StateRequest::Initialize { state_epoch, start } => {
+                (self.initialize(*state_epoch, *start)?, ShareState::default())
             }
-            StateRequest::Write(change) => (Some(self.write(change)?), None),
+            StateRequest::Read { leader_epoch } => self.read(*leader_epoch)?,
+            StateRequest::Write(change) => (Some(self.write(change)?), ShareState::default()),
             StateRequest::Delete => {
-                (self.stored.map(|_| ShareStateRecord::Snapshot(self.key.clone(), None)), None)
+                let tombstone = self.stored.map(|_| ShareStateRecord::Snapshot(self.key.clone(), None));
+                (tombstone, ShareState::default())
             }
             StateRequest::Summarize => {
-                let none = ShareState { start: NO_START, finished: -1, ..ShareState::default() };
-                (None, Some(self.stored.map_or(none, summary)))
+                let uninitialized = ShareState { start: NO_START, finished: -1, ..ShareState::default() };
+                (None, self.stored.map_or(uninitialized, summary))
             }
         };
         let topic = self.limits.metadata.topic_by_id(self.key.topic_id);
-        match topic.is_some_and(|topic| self.key.partition < topic.partitions) {
-            true => Ok((record, state.unwrap_or_default())),
-            false => Err(ErrorCode::UnknownTopicOrPartition.into()),
+        let partition_exists = topic.is_some_and(|topic| self.key.partition < topic.partitions);
+        if !partition_exists {
+            return Err(ErrorCode::UnknownTopicOrPartition.into());
         }
+        Ok(decided)
+    }
+
+    /// Returns the whole state. A new leader epoch is stored, which fences the earlier leaders.
+    fn read(&self, leader_epoch: i32) -> Decided {
+        let is_leader = leader_epoch != NO_LEADER;
+        // A reader that is no leader is never fenced.
+        let checked_epoch = if is_leader { leader_epoch } else { i32::MAX };
+        let stored = self.for_leader(checked_epoch)?;
+        let state = ShareState { ranges: stored.ranges.iter().copied().collect(), ..summary(stored) };
+        if !is_leader || stored.leader_epoch_max == leader_epoch {
+            return Ok((None, state));
+        }
+        let fence = ShareUpdateValue { leader_epoch, ..unchanged(stored) };
+        Ok((Some(self.record(stored, fence)), state))
     }
 
     fn initialize(&self, state_epoch: i32, start: i64) -> Result<Option<ShareStateRecord>, StateRefusal> {
         check_not_negative(state_epoch, NEGATIVE_STATE_EPOCH)?;
-        match self.stored.map(|stored| (stored.header.state_epoch, stored.updates)) {
-            Some((epoch, _)) if epoch > state_epoch => return Err(ErrorCode::FencedStateEpoch.into()),
-            // A late copy of the first request. In Kafka, it makes the group skip to the end of the partition.
-            Some((epoch, 1..)) if epoch == state_epoch && start == NO_START => return Ok(None),
-            None if self.shard.bytes + PARTITION_BYTES > self.limits.memory_max => {
-                let message = "The memory for share state (klamm.share.state.memory.max.bytes) is exhausted.";
-                return Err(StateRefusal::new(ErrorCode::PolicyViolation, message));
+        if let Some(stored) = self.stored {
+            if stored.header.state_epoch > state_epoch {
+                return Err(ErrorCode::FencedStateEpoch.into());
             }
-            _ => {}
+            // A late copy of the first request is ignored. In Kafka, it makes the group skip to the end of
+            // the partition.
+            let is_late_copy =
+                stored.header.state_epoch == state_epoch && start == NO_START && stored.updates > 0;
+            if is_late_copy {
+                return Ok(None);
+            }
+        } else if self.shard.bytes + PARTITION_BYTES > self.limits.memory_max {
+            let message = "The memory for share state (klamm.share.state.memory.max.bytes) is exhausted.";
+            return Err(StateRefusal::new(ErrorCode::PolicyViolation, message));
         }
         let snapshot = ShareSnapshotValue {
             snapshot_epoch: self.stored.map_or(0, |stored| stored.header.snapshot_epoch.wrapping_add(1)),
@@ -126,6 +143,7 @@ impl<'a> Decision<'a> {
         if !change.ranges.iter().all(StateRange::is_valid) {
             return Err(StateRefusal::new(ErrorCode::InvalidRequest, "A state batch has invalid offsets."));
         }
+        // The start offset never decreases (invariant 47).
         let start_offset = change.start.max(header.start_offset);
         let mut ranges: StateRanges = change.ranges.iter().copied().collect();
         ranges.prune(start_offset);
@@ -143,7 +161,8 @@ impl<'a> Decision<'a> {
         Ok(self.record(stored, update))
     }
 
-    /// The update, or a snapshot that contains it.
+    /// The record for an update. After many updates it is a snapshot that contains the update, if that fits
+    /// into a batch.
     fn record(&self, stored: &Stored, update: ShareUpdateValue) -> ShareStateRecord {
         if stored.updates < self.limits.settings.updates_per_snapshot {
             return ShareStateRecord::Update(self.key.clone(), update);
@@ -164,7 +183,9 @@ fn check_not_negative(number: i32, message: &str) -> Result<(), StateRefusal> {
     if number < 0 { Err(StateRefusal::new(ErrorCode::InvalidRequest, message)) } else { Ok(()) }
 }
 
-fn summary(Stored { header, .. }: &Stored) -> ShareState {
+/// The state without its ranges.
+fn summary(stored: &Stored) -> ShareState {
+    let header = &stored.header;
     ShareState {
         state_epoch: header.state_epoch,
         leader_epoch: header.leader_epoch,
@@ -175,7 +196,8 @@ fn summary(Stored { header, .. }: &Stored) -> ShareState {
 }
 
 /// An update that changes nothing.
-fn unchanged(Stored { header, .. }: &Stored) -> ShareUpdateValue {
+fn unchanged(stored: &Stored) -> ShareUpdateValue {
+    let header = &stored.header;
     ShareUpdateValue {
         snapshot_epoch: header.snapshot_epoch,
         leader_epoch: header.leader_epoch,

@@ -1,4 +1,5 @@
-//! AlterShareGroupOffsets (key 91), version 0: gives an empty share group new start offsets, and forgets its deliveries.
+//! AlterShareGroupOffsets (key 91), version 0: gives an empty share group new start offsets, and forgets its
+//! deliveries.
 
 use std::sync::Arc;
 
@@ -60,8 +61,9 @@ async fn alter(
     for topic in request.topics {
         let allowed = common.rights(context).check(Operation::Read, Resource::Topic(&topic.topic_name));
         let topic_id = image.topic_id(&topic.topic_name);
-        let partitions = topic.partitions.iter().map(|asked| {
-            let id = TopicIdPartition { topic_id, partition: asked.partition_index };
+        let mut partitions = Vec::with_capacity(topic.partitions.len());
+        for requested in &topic.partitions {
+            let id = TopicIdPartition { topic_id, partition: requested.partition_index };
             let error = match allowed {
                 Err(denied) => denied.into(),
                 Ok(()) if image.topics.partition(topic_id, id.partition).is_none() => {
@@ -69,15 +71,17 @@ async fn alter(
                 }
                 Ok(()) => ErrorCode::None,
             };
-            starts.extend(error.is_none().then_some((id, asked.start_offset)));
-            AlterShareGroupOffsetsResponsePartition {
+            if error.is_none() {
+                starts.push((id, requested.start_offset));
+            }
+            partitions.push(AlterShareGroupOffsetsResponsePartition {
                 partition_index: id.partition,
                 error_code: error.code(),
                 error_message: None,
-            }
-        });
+            });
+        }
         responses.push(AlterShareGroupOffsetsResponseTopic {
-            partitions: partitions.collect(),
+            partitions,
             topic_id,
             topic_name: topic.topic_name,
         });
@@ -86,11 +90,9 @@ async fn alter(
     let group_id = Arc::<str>::from(request.group_id);
     let altering = async move {
         let work = group_state::step(&owner, &group_id, StateStep::Alter(starts)).await?;
-        match work.partitions.is_empty() {
-            true => Ok(group_state::Outcomes::new()),
-            false => group_state::initialize(owner, group_id, work).await,
-        }
+        group_state::initialize(owner, group_id, work).await
     };
+    // The change must end even if the client's connection is closed.
     let outcomes = common.host.tasks.completing(Box::pin(altering)).await?;
     for topic in &mut responses {
         for result in topic.partitions.iter_mut().filter(|result| result.error_code == 0) {

@@ -57,9 +57,8 @@ async fn delete(
         Ok(image.topic(name).ok_or(ErrorCode::UnknownTopicOrPartition)?.id)
     };
     let ids: Vec<_> = request.topics.iter().map(|topic| find(&topic.topic_name)).collect();
-    let outcomes =
-        group_state::delete(coordinators, &request.group_id, Some(ids.iter().flatten().copied().collect()))
-            .await?;
+    let found_ids = ids.iter().flatten().copied().collect();
+    let outcomes = group_state::delete(coordinators, &request.group_id, Some(found_ids)).await?;
     let responses = request.topics.into_iter().zip(ids).map(|(topic, id)| {
         let (topic_id, outcome) = match id.map(|id| (id, outcomes.get(&id))) {
             Ok((id, Some(outcome))) => (id, outcome.clone()),

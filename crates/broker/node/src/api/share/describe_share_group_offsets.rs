@@ -4,8 +4,9 @@
 //! |---|---|
 //! | 1 | the lag: the number of offsets that are not finished (KIP-1226) |
 //!
-//! On request, Klamm adds the numbers of waiting, locked and dead records, which it gets from the leaders. The start
-//! offset is then the first unfinished one. The stored one, which Kafka reports, is from before the last acknowledgement.
+//! On request, Klamm adds the numbers of waiting, locked and dead records, which it gets from the leaders.
+//! The start offset is then the first unfinished one. The stored one, which Kafka reports, is from before the
+//! last acknowledgement.
 
 use std::sync::Arc;
 
@@ -15,9 +16,10 @@ use klamm_coordinator::share::shard::contract::{
     NO_LEADER, NO_START, ShareState, StateRefusal, StateRequest,
 };
 use klamm_wire::describe_share_group_offsets::{
-    DescribeShareGroupOffsetsRequestGroup as AskedGroup, DescribeShareGroupOffsetsRequestTopic as AskedTopic,
-    DescribeShareGroupOffsetsResponseGroup as Group, DescribeShareGroupOffsetsResponsePartition as Partition,
-    DescribeShareGroupOffsetsResponseTopic as Topic, ShareRecordCounts,
+    DescribeShareGroupOffsetsRequestGroup as RequestGroup,
+    DescribeShareGroupOffsetsRequestTopic as RequestTopic, DescribeShareGroupOffsetsResponseGroup as Group,
+    DescribeShareGroupOffsetsResponsePartition as Partition, DescribeShareGroupOffsetsResponseTopic as Topic,
+    ShareRecordCounts,
 };
 use klamm_wire::{ApiKey, DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse};
 
@@ -44,8 +46,10 @@ pub const API: Api = Api {
     handler: handler!(replicas, |context, request| handle(replicas, context, request).await),
 };
 
-/// Values of `klamm_counts`.
+/// With this value of `klamm_counts`, the response has the counts from all leaders.
 const ALL_COUNTS: i8 = 1;
+/// With this value, it has no offsets, and only the counts of the partitions that this broker leads. Brokers
+/// use it to ask each other.
 const ONLY_OWN_COUNTS: i8 = 2;
 /// Maximum time for the counts of another leader.
 const COUNTS_TIMEOUT_MS: u32 = 3_000;
@@ -56,15 +60,15 @@ pub async fn handle(
     request: DescribeShareGroupOffsetsRequest,
 ) -> DescribeShareGroupOffsetsResponse {
     let mut groups = Vec::new();
+    // A request may name a large group often, so the number of partitions in the response is limited.
     let mut room = replicas.common.access.response_max / size_of::<Partition>();
-    for AskedGroup { group_id, topics } in request.groups {
+    for RequestGroup { group_id, topics } in request.groups {
         let describing = Describing {
             replicas,
             context,
             group_id: group_id.as_str().into(),
             counts: request.klamm_counts,
         };
-        // A request may name a large group often.
         let topics = describing.topics(topics).and_then(|topics| {
             let partitions = topics.iter().map(|topic| topic.partitions.len()).sum();
             room = room.checked_sub(partitions).ok_or(ErrorCode::PolicyViolation)?;
@@ -80,16 +84,26 @@ pub async fn handle(
 
 type States = SortedMap<TopicIdPartition, Result<ShareState, StateRefusal>>;
 
+/// The description of one group.
 struct Describing<'a> {
     replicas: &'a ReplicaManager,
     context: &'a RequestContext,
     group_id: Arc<str>,
+    /// The value of `klamm_counts` in the request.
     counts: i8,
+}
+
+/// A partition of the response, with its topic.
+struct Entry<'a> {
+    id: TopicIdPartition,
+    topic_name: &'a str,
+    partition: &'a mut Partition,
 }
 
 impl Describing<'_> {
     /// The topics of the response, without offsets. Those that are unknown or forbidden have no id.
-    fn topics(&self, asked: Option<Vec<AskedTopic>>) -> Result<Vec<Topic>, ErrorCode> {
+    /// If the request names no topics, these are the topics with state that the client may describe.
+    fn topics(&self, requested: Option<Vec<RequestTopic>>) -> Result<Vec<Topic>, ErrorCode> {
         let common = &self.replicas.common;
         let rights = self.replicas.common.rights(self.context);
         let is_broker = self.counts == ONLY_OWN_COUNTS
@@ -98,11 +112,21 @@ impl Describing<'_> {
             check_group(common, self.context, Operation::Describe, &self.group_id)?;
         }
         let image = common.image.get();
-        let is_all = asked.is_none();
-        let topics = asked.map_or_else(|| self.topics_with_state(), Ok)?.into_iter().filter_map(|topic| {
-            let rights = if is_all { rights.quiet() } else { rights };
+        let is_all = requested.is_none();
+        let requested = match requested {
+            Some(topics) => topics,
+            None => self.topics_with_state()?,
+        };
+        // A denial is not logged if the client has not named the topic.
+        let rights = if is_all { rights.quiet() } else { rights };
+        let mut topics = Vec::new();
+        for topic in requested {
             let is_allowed =
                 is_broker || rights.allow(Operation::Describe, Resource::Topic(&topic.topic_name));
+            // The response reveals no name that the client may not describe (invariant 67).
+            if is_all && !is_allowed {
+                continue;
+            }
             let error_code = if is_allowed { 0 } else { ErrorCode::TopicAuthorizationFailed.code() };
             let partition = |partition_index| Partition {
                 partition_index,
@@ -110,16 +134,16 @@ impl Describing<'_> {
                 error_code,
                 ..Default::default()
             };
-            (is_allowed || !is_all).then(|| Topic {
+            topics.push(Topic {
                 topic_id: if is_allowed { image.topic_id(&topic.topic_name) } else { Uuid::ZERO },
                 topic_name: topic.topic_name,
                 partitions: topic.partitions.into_iter().map(partition).collect(),
-            })
-        });
-        Ok(topics.collect())
+            });
+        }
+        Ok(topics)
     }
 
-    fn topics_with_state(&self) -> Result<Vec<AskedTopic>, ErrorCode> {
+    fn topics_with_state(&self) -> Result<Vec<RequestTopic>, ErrorCode> {
         let common = &self.replicas.common;
         let ids: Vec<TopicIdPartition> =
             self.replicas.coordinators.groups.read(&common.settings(), &self.group_id, |shard| {
@@ -128,11 +152,12 @@ impl Describing<'_> {
         let image = common.image.get();
         let topics = ids.chunk_by(|a, b| a.topic_id == b.topic_id).filter_map(|ids| {
             let topic_name = image.topics.by_id(ids[0].topic_id)?.name.to_string();
-            Some(AskedTopic { topic_name, partitions: ids.iter().map(|id| id.partition).collect() })
+            Some(RequestTopic { topic_name, partitions: ids.iter().map(|id| id.partition).collect() })
         });
         Ok(topics.collect())
     }
 
+    /// Adds the offsets and counts that the request asks for.
     async fn fill(&self, mut topics: Vec<Topic>) -> Vec<Topic> {
         let states =
             if self.counts == ONLY_OWN_COUNTS { States::new() } else { self.add_offsets(&mut topics).await };
@@ -145,21 +170,23 @@ impl Describing<'_> {
         topics
     }
 
+    /// Adds the start offsets and lags. Returns the summaries that the share coordinators have sent.
     async fn add_offsets(&self, topics: &mut [Topic]) -> States {
         let common = &self.replicas.common;
-        let partitions = &self.replicas.partitions;
         let image = common.image.get();
-        let exists = |id: &TopicIdPartition| image.topics.partition(id.topic_id, id.partition).is_some();
         // Without the topic, no share partition has state.
         let has_state =
             image.topic(crate::coordinators::SHARE_STATE_TOPIC).is_some() && !self.group_id.is_empty();
-        let ids = each(topics).map(|(id, ..)| id).filter(|id| has_state && exists(id));
-        let requests = ids.map(|id| (id, StateRequest::Summarize)).collect();
+        let mut requests = SortedMap::new();
+        for Entry { id, .. } in entries(topics) {
+            if has_state && image.topics.partition(id.topic_id, id.partition).is_some() {
+                requests.insert(id, StateRequest::Summarize);
+            }
+        }
         let states = persister::ask(&self.replicas.coordinators, &self.group_id, requests).await;
-        let ends = common
-            .end_offsets(each(topics).map(|(id, name, _)| (name.to_owned(), id.partition)).collect())
-            .await;
-        for (id, name, partition) in each(topics) {
+        let names = entries(topics).map(|entry| (entry.topic_name.to_owned(), entry.id.partition)).collect();
+        let ends = common.end_offsets(names).await;
+        for Entry { id, topic_name, partition } in entries(topics) {
             let state = match states.get(&id) {
                 None => continue,
                 Some(Ok(state)) => state,
@@ -171,10 +198,12 @@ impl Describing<'_> {
             };
             partition.start_offset = state.start;
             partition.leader_epoch = state.leader_epoch;
-            let own = partitions.by_id(id.topic_id, id.partition).filter(|own| own.led_since().is_some());
-            match own.map(|own| own.consumer_ends().0).or(ends.get(&(name.to_owned(), id.partition)).copied())
-            {
-                _ if state.start == NO_START || state.finished < 0 => {}
+            let has_lag = state.start != NO_START && state.finished >= 0;
+            if !has_lag {
+                continue;
+            }
+            let reported_end = ends.get(&(topic_name.to_owned(), id.partition)).copied();
+            match self.local_high_watermark(id).or(reported_end) {
                 Some(end) => {
                     partition.lag = end.saturating_sub(state.start).saturating_sub(state.finished.into())
                 }
@@ -184,74 +213,98 @@ impl Describing<'_> {
         states
     }
 
-    /// Moves start offsets behind finished records, and removes the counts from before a reset.
+    /// `None` unless this broker leads the partition.
+    fn local_high_watermark(&self, id: TopicIdPartition) -> Option<i64> {
+        let partition = self.replicas.partitions.by_id(id.topic_id, id.partition);
+        let partition = partition.filter(|partition| partition.led_since().is_some())?;
+        let (high_watermark, _) = partition.consumer_ends();
+        Some(high_watermark)
+    }
+
+    /// Moves start offsets past finished records, and removes the counts from before a reset.
     async fn refine(&self, topics: &mut [Topic], summaries: &States) {
-        let summary = |id: &TopicIdPartition| summaries.get(id)?.as_ref().ok();
-        let ids = each(topics).map(|(id, ..)| id).filter(|id| summary(id).is_some_and(|it| it.finished > 0));
-        let reads = ids.map(|id| (id, StateRequest::Read { leader_epoch: NO_LEADER }));
-        let states = persister::ask(&self.replicas.coordinators, &self.group_id, reads.collect()).await;
-        for (id, _, partition) in each(topics) {
-            partition
-                .klamm_counts
-                .retain(|counts| summary(&id).is_none_or(|it| it.state_epoch == counts.state_epoch));
+        // Only the whole state says which offsets are finished.
+        let mut requests = SortedMap::new();
+        for Entry { id, .. } in entries(topics) {
+            if let Some(Ok(summary)) = summaries.get(&id)
+                && summary.finished > 0
+            {
+                requests.insert(id, StateRequest::Read { leader_epoch: NO_LEADER });
+            }
+        }
+        let states = persister::ask(&self.replicas.coordinators, &self.group_id, requests).await;
+        for Entry { id, partition, .. } in entries(topics) {
+            if let Some(Ok(summary)) = summaries.get(&id) {
+                partition.klamm_counts.retain(|counts| counts.state_epoch == summary.state_epoch);
+            }
             if let Some(Ok(state)) = states.get(&id) {
                 partition.start_offset = state.first_unfinished();
             }
         }
     }
 
+    /// Adds the counts of the share partitions on this broker and, if the request wants all, those of other
+    /// leaders.
     async fn add_counts(&self, topics: &mut [Topic]) {
         let common = &self.replicas.common;
         let shares = &self.replicas.shares;
-        let mut elsewhere: SortedMap<Peer, Vec<AskedTopic>> = SortedMap::new();
-        for (id, name, partition) in each(topics) {
+        let mut elsewhere: SortedMap<Peer, Vec<RequestTopic>> = SortedMap::new();
+        for Entry { id, topic_name, partition } in entries(topics) {
             let key = SharePartitionKey {
                 topic_id: id.topic_id,
                 partition: id.partition,
                 group_id: self.group_id.clone(),
             };
-            partition
-                .klamm_counts
-                .extend(shares.get(&key).and_then(|share| shares.metrics_of(&share)).map(counts_of));
-            if let (ALL_COUNTS, Leader::Elsewhere(peer)) = (self.counts, leader_of(common, id)) {
-                let asked = AskedTopic { topic_name: name.to_owned(), partitions: vec![id.partition] };
-                elsewhere.entry(peer).or_default().push(asked);
+            if let Some(metrics) = shares.get(&key).and_then(|share| shares.metrics_of(&share)) {
+                partition.klamm_counts.push(counts_of(metrics));
+            }
+            if self.counts == ALL_COUNTS
+                && let Leader::Elsewhere(peer) = leader_of(common, id)
+            {
+                let topic =
+                    RequestTopic { topic_name: topic_name.to_owned(), partitions: vec![id.partition] };
+                elsewhere.entry(peer).or_default().push(topic);
             }
         }
-        let calls = elsewhere.into_iter().map(|(peer, topics)| {
-            let groups = vec![AskedGroup { group_id: self.group_id.to_string(), topics: Some(topics) }];
+        // All requests are sent before the first response is awaited.
+        let mut calls = Vec::new();
+        for (peer, topics) in elsewhere {
+            let groups = vec![RequestGroup { group_id: self.group_id.to_string(), topics: Some(topics) }];
             let request = DescribeShareGroupOffsetsRequest { groups, klamm_counts: ONLY_OWN_COUNTS };
-            common.host.peers.call((peer, Channel::Metrics), COUNTS_TIMEOUT_MS, request)
-        });
+            calls.push(common.host.peers.call((peer, Channel::Metrics), COUNTS_TIMEOUT_MS, request));
+        }
         let mut found = SortedMap::new();
-        for call in calls.collect::<Vec<_>>() {
-            for mut group in call.await.map(|response| response.groups).unwrap_or_default() {
-                found.extend(
-                    each(&mut group.topics)
-                        .map(|(id, _, partition)| (id, std::mem::take(&mut partition.klamm_counts))),
-                );
+        for call in calls {
+            let Ok(response) = call.await else { continue };
+            for mut group in response.groups {
+                for Entry { id, partition, .. } in entries(&mut group.topics) {
+                    found.insert(id, std::mem::take(&mut partition.klamm_counts));
+                }
             }
         }
-        for (id, _, partition) in each(topics) {
-            found.remove(&id).into_iter().for_each(|counts| partition.klamm_counts = counts);
+        for Entry { id, partition, .. } in entries(topics) {
+            if let Some(counts) = found.remove(&id) {
+                partition.klamm_counts = counts;
+            }
         }
     }
 }
 
-/// The partitions of all topics that have an id, with the name of their topic.
-fn each(topics: &mut [Topic]) -> impl Iterator<Item = (TopicIdPartition, &str, &mut Partition)> {
-    topics.iter_mut().filter(|topic| topic.topic_id != Uuid::ZERO).flat_map(
-        |Topic { topic_name, topic_id, partitions }| {
-            let name = topic_name.as_str();
-            let topic_id = *topic_id;
-            partitions
-                .iter_mut()
-                .map(move |it| (TopicIdPartition { topic_id, partition: it.partition_index }, name, it))
-        },
-    )
+/// The partitions of all topics that have an id.
+fn entries(topics: &mut [Topic]) -> impl Iterator<Item = Entry<'_>> {
+    let known = topics.iter_mut().filter(|topic| topic.topic_id != Uuid::ZERO);
+    known.flat_map(|topic| {
+        let topic_id = topic.topic_id;
+        let topic_name = topic.topic_name.as_str();
+        topic.partitions.iter_mut().map(move |partition| {
+            let id = TopicIdPartition { topic_id, partition: partition.partition_index };
+            Entry { id, topic_name, partition }
+        })
+    })
 }
 
-fn counts_of(ShareMetrics { counts, blocked, state_epoch, .. }: ShareMetrics) -> ShareRecordCounts {
+fn counts_of(metrics: ShareMetrics) -> ShareRecordCounts {
+    let ShareMetrics { counts, blocked, state_epoch, .. } = metrics;
     ShareRecordCounts {
         waiting: counts.waiting,
         locked: counts.locked,

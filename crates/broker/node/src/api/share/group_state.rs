@@ -1,5 +1,5 @@
-//! Creates, resets and deletes the state of a share group's partitions: the group's coordinator stores its intention, the
-//! share coordinators do the work, and the group's coordinator stores the outcome.
+//! Creates, resets and deletes the state of a share group's partitions: the group's coordinator stores its
+//! intention, the share coordinators do the work, and the group's coordinator stores the outcome.
 
 use std::sync::Arc;
 
@@ -32,10 +32,11 @@ pub async fn step(
     let until = common.host.clock.mono().plus_ms(WAIT_MS);
     loop {
         let now = common.now();
-        let asked = coordinators.groups.ask(&common.settings(), group_id, now, |shard, id, limits, now| {
-            shard.share_state_step(id, group_id, &step, limits, now)
-        });
-        let GroupResponse::Share(answer) = asked?.await else {
+        let responding =
+            coordinators.groups.ask(&common.settings(), group_id, now, |shard, id, limits, now| {
+                shard.share_state_step(id, group_id, &step, limits, now)
+            });
+        let GroupResponse::Share(answer) = responding?.await else {
             unreachable!("a step of {group_id} has another response")
         };
         let message = answer.response.error_message;
@@ -67,19 +68,29 @@ pub async fn initialize(
         partitions.iter().map(|&(id, start)| (id, StateRequest::Initialize { state_epoch, start }));
     let outcomes = persister::ask(&coordinators, &group_id, requests.collect()).await;
     log_first_failure(&coordinators, &group_id, "initialize the state", &outcomes);
-    // A topic that is new to the group succeeds as a whole. Otherwise its failed partitions would count as added ones when they
-    // are tried again, and begin at offset 0. The others stay in the group's intention, so that a deletion finds their state.
-    let is_ok = |id: &TopicIdPartition| outcomes.get(id).is_some_and(Result::is_ok);
-    let failed =
-        SortedSet::from_iter(partitions.iter().filter(|(id, _)| !is_ok(id)).map(|(id, _)| id.topic_id));
-    let ended = partitions
-        .iter()
-        .filter(|(id, start)| !is_ok(id) || *start != NO_START || !failed.contains(&id.topic_id));
-    let done = ended.map(|(id, _)| (*id, is_ok(id))).collect();
-    step(&coordinators, &group_id, StateStep::Initialized(done)).await.map(|_| outcomes)
+    let has_state = |id: &TopicIdPartition| outcomes.get(id).is_some_and(Result::is_ok);
+    let mut failed_topics = SortedSet::new();
+    for (id, _) in &partitions {
+        if !has_state(id) {
+            failed_topics.insert(id.topic_id);
+        }
+    }
+    // A topic that is new to the group succeeds only as a whole. Otherwise its failed partitions would count
+    // as added ones when they are tried again, and begin at offset 0. Its other partitions are not reported,
+    // so they stay in the group's intention, where a deletion finds their state.
+    let mut reported = Vec::new();
+    for (id, start) in &partitions {
+        let is_in_failed_new_topic = *start == NO_START && failed_topics.contains(&id.topic_id);
+        if !has_state(id) || !is_in_failed_new_topic {
+            reported.push((*id, has_state(id)));
+        }
+    }
+    step(&coordinators, &group_id, StateStep::Initialized(reported)).await?;
+    Ok(outcomes)
 }
 
-/// Deletes the state of an empty group in these topics, or in all. Returns the outcome for each topic that had state.
+/// Deletes the state of an empty group in these topics, or in all. Returns the outcome for each topic that
+/// had state.
 ///
 /// # Errors
 /// Those of the group's coordinator.
@@ -101,12 +112,16 @@ pub async fn delete(
         log_first_failure(&coordinators, &group_id, "delete the state", &outcomes);
         let mut topics: SortedMap<Uuid, Result<(), StateRefusal>> = SortedMap::new();
         for (id, outcome) in outcomes {
-            let of_topic = topics.entry(id.topic_id).or_insert(Ok(()));
-            *of_topic = of_topic.clone().and(outcome.map(drop));
+            // A topic gets the first failure among its partitions.
+            let topic_outcome = topics.entry(id.topic_id).or_insert(Ok(()));
+            if topic_outcome.is_ok() {
+                *topic_outcome = outcome.map(drop);
+            }
         }
         let deleted = topics.iter().filter(|(_, outcome)| outcome.is_ok()).map(|(id, _)| *id).collect();
         step(&coordinators, &group_id, StateStep::Deleted(deleted)).await.map(|_| topics)
     };
+    // The deletion must end even if the client's connection is closed.
     tasks.completing(Box::pin(deletion)).await
 }
 

@@ -43,10 +43,8 @@ fn check_group(
 }
 
 fn check_enabled(common: &Common) -> Result<(), ErrorCode> {
-    match common.image.get().features.level(SHARE_VERSION.name) {
-        ..=0 => Err(ErrorCode::UnsupportedVersion),
-        _ => Ok(()),
-    }
+    let level = common.image.get().features.level(SHARE_VERSION.name);
+    if level > 0 { Ok(()) } else { Err(ErrorCode::UnsupportedVersion) }
 }
 
 fn is_member_id(member_id: &str) -> bool {

@@ -20,7 +20,8 @@ use crate::waiting::tasks::Boxed;
 
 /// No attempt begins after this time, so that clients get a response before their own timeout of 30 s.
 const RETRYING_MS: i64 = 15_000;
-/// Maximum time for the response of another broker: twice the default of `share.coordinator.write.timeout.ms`.
+/// Maximum time for the response of another broker: twice the default of
+/// `share.coordinator.write.timeout.ms`.
 const ATTEMPT_MS: u32 = 10_000;
 /// The pause between attempts doubles from the first value to the second.
 const FIRST_PAUSE_MS: i64 = 5;
@@ -28,7 +29,8 @@ const PAUSE_MAX_MS: i64 = 250;
 /// Number of connections to each other broker. Kafka handles only one request of a connection at a time.
 const LANES: u32 = 4;
 
-/// Sends requests of one kind, and repeats those that may succeed later. Returns a response for each partition.
+/// Sends requests of one kind, and repeats those that may succeed later. Returns a response for each
+/// partition.
 pub async fn ask(
     coordinators: &Coordinators,
     group_id: &Arc<str>,
@@ -37,16 +39,19 @@ pub async fn ask(
     let common = &coordinators.common;
     let until = common.host.clock.mono().plus_ms(RETRYING_MS);
     let mut pause_ms = FIRST_PAUSE_MS;
+    // A partition keeps this error if no attempt gets a response for it.
     let mut responses: SortedMap<_, StateResponse> =
         requests.keys().map(|id| (*id, Err(ErrorCode::CoordinatorNotAvailable.into()))).collect();
     while !requests.is_empty() {
         for (id, response) in attempt(coordinators, group_id, &requests).await {
-            if requests.contains_key(&id) {
-                if !response.as_ref().is_err_and(|refusal| is_retriable(common, id, refusal.error)) {
-                    requests.remove(&id);
-                }
-                responses.insert(id, response);
+            if !requests.contains_key(&id) {
+                continue;
             }
+            let must_repeat = response.as_ref().is_err_and(|refusal| is_retriable(common, id, refusal.error));
+            if !must_repeat {
+                requests.remove(&id);
+            }
+            responses.insert(id, response);
         }
         if requests.is_empty() || common.host.clock.mono() >= until {
             break;
@@ -57,7 +62,7 @@ pub async fn ask(
     responses
 }
 
-/// The same for one share partition.
+/// Like [`ask`], for one share partition.
 pub async fn ask_one(
     coordinators: &Coordinators,
     key: &SharePartitionKey,
@@ -102,6 +107,7 @@ async fn attempt(
         let partition = coordinators.shares.partition_for(&settings, &key.to_string());
         match coordinators.shares.ask(&context, partition, &key, request) {
             Ok(response) => here.push((*id, response)),
+            // The coordinator is not on this broker, or is not ready.
             Err(_) => {
                 if let Leader::Elsewhere(peer) = leader_of(common, TopicIdPartition { topic_id, partition }) {
                     elsewhere.entry(peer).or_default().push((*id, request.clone()));
@@ -121,6 +127,8 @@ async fn attempt(
     responses
 }
 
+/// Creates `__share_group_state`. After a success it returns no responses, so the caller repeats all
+/// requests.
 async fn create_state_topic(
     common: &Common,
     requests: &SortedMap<TopicIdPartition, StateRequest>,
@@ -141,7 +149,7 @@ async fn create_state_topic(
     requests.keys().map(|id| (*id, Err(StateRefusal::new(error, &message)))).collect()
 }
 
-/// Sends requests of one kind at once.
+/// Sends requests of one kind to another broker. They leave at once, and not only when the future is polled.
 fn send<'a>(common: &'a Common, peer: Peer, group_id: &str, requests: Requests) -> Boxed<'a, Responses> {
     let call = match requests[0].1 {
         StateRequest::Initialize { .. } => call::<InitializeShareGroupStateRequest>,

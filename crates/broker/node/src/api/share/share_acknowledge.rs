@@ -1,4 +1,5 @@
-//! ShareAcknowledge (key 79), versions 1-2: a member accepts, releases or rejects records, or closes its session.
+//! ShareAcknowledge (key 79), versions 1-2: a member accepts, releases or rejects records, or closes its
+//! session.
 //!
 //! | version | adds |
 //! |---|---|
@@ -13,7 +14,7 @@ use klamm_wire::share_acknowledge::{
 };
 use klamm_wire::{ApiKey, ShareAcknowledgeRequest, ShareAcknowledgeResponse};
 
-use super::leader::member::{Acknowledged, Member, NewLeaders};
+use super::leader::member::{Acknowledgements, Batch, Member, NewLeaders};
 use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::ReplicaManager;
 use crate::broker::authorizer::{Operation, ResourceType};
@@ -37,9 +38,10 @@ pub async fn handle(
     context: &RequestContext,
     request: ShareAcknowledgeRequest,
 ) -> ShareAcknowledgeResponse {
-    let response = acknowledge(replicas, context, request).await;
-    response
-        .unwrap_or_else(|error| ShareAcknowledgeResponse { error_code: error.code(), ..Default::default() })
+    match acknowledge(replicas, context, request).await {
+        Ok(response) => response,
+        Err(error) => ShareAcknowledgeResponse { error_code: error.code(), ..Default::default() },
+    }
 }
 
 async fn acknowledge(
@@ -47,20 +49,25 @@ async fn acknowledge(
     context: &RequestContext,
     request: ShareAcknowledgeRequest,
 ) -> Result<ShareAcknowledgeResponse, ErrorCode> {
-    let member = Member::of(replicas, context, request.group_id, request.member_id)?;
+    let member = Member::from_request(replicas, context, request.group_id, request.member_id)?;
     replicas.shares.sessions.lock().advance(&member.key, request.share_session_epoch)?;
-    let mut acknowledged = Acknowledged::default();
+    let mut acknowledgements = Acknowledgements::default();
     for topic in &request.topics {
-        for partition in topic.partitions.iter().filter(|it| !it.acknowledgement_batches.is_empty()) {
+        for partition in &topic.partitions {
+            if partition.acknowledgement_batches.is_empty() {
+                continue;
+            }
             let id = TopicIdPartition { topic_id: topic.topic_id, partition: partition.partition_index };
-            let mut batches = partition
-                .acknowledgement_batches
-                .iter()
-                .map(|it| ((it.first_offset, it.last_offset), &*it.acknowledge_types));
-            acknowledged.add(id, &mut batches, request.is_renew_ack);
+            let mut batches = partition.acknowledgement_batches.iter().map(|batch| Batch {
+                first: batch.first_offset,
+                last: batch.last_offset,
+                types: &batch.acknowledge_types,
+            });
+            acknowledgements.add(id, &mut batches, request.is_renew_ack);
         }
     }
-    let outcomes = member.acknowledge(acknowledged, request.share_session_epoch == CLOSE).await;
+    let closes_session = request.share_session_epoch == CLOSE;
+    let outcomes = member.acknowledge(acknowledgements, closes_session).await;
     let mut responses = Vec::<ShareAcknowledgeTopicResponse>::new();
     let mut leaders = NewLeaders::default();
     for (id, outcome) in outcomes {

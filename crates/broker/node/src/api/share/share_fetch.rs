@@ -4,7 +4,8 @@
 //! |---|---|
 //! | 2 | an exact limit of records (KIP-1206), renewal of locks (KIP-1222) |
 //!
-//! Acknowledgements are committed before records are acquired, so the response can have the next record of a key.
+//! Acknowledgements are committed before records are acquired, so the response can have the next record of a
+//! key.
 
 use std::sync::Arc;
 
@@ -20,7 +21,7 @@ use klamm_wire::share_fetch::{
 use klamm_wire::{ApiKey, ShareFetchRequest, ShareFetchResponse};
 
 use super::leader::fetch::{Fetch, Fetched, WAITING_BYTES};
-use super::leader::member::{Acknowledged, Member, NewLeaders};
+use super::leader::member::{Acknowledgements, Batch, Member, NewLeaders};
 use super::leader::reading::{Delivery, Payload};
 use crate::api::call::Response;
 use crate::api::partition::fetch::{FEW_PARTITIONS, NO_ROOM_THROTTLE_MS};
@@ -65,8 +66,8 @@ async fn fetch(
     usage: Option<&Usage<'_>>,
     mut request: ShareFetchRequest,
 ) -> Result<Response<ShareFetchResponse>, ErrorCode> {
-    let member = Member::of(replicas, context, request.group_id.take(), request.member_id.take())?;
-    let (named, acknowledged) = partitions_of(&request)?;
+    let member = Member::from_request(replicas, context, request.group_id.take(), request.member_id.take())?;
+    let (named, acknowledgements) = partitions_of(&request)?;
     let ids = match update_session(&member, &request, &named) {
         Err(error @ ErrorCode::ShareSessionLimitReached) => {
             let settings = "group.share.max.share.sessions and klamm.max.fetch.session.partitions";
@@ -83,12 +84,14 @@ async fn fetch(
         context.connection.note_fetches_many();
     }
     let memory = replicas.common.request_memory_of(&context.connection);
-    let held = memory.reserve_for_waiting_fetch(ids.len() * WAITING_BYTES);
-    let (wait_ms, no_room_ms) = match held {
+    // Without memory for waiting, the fetch is answered at once, and the client is told to wait instead.
+    let reservation = memory.reserve_for_waiting_fetch(ids.len() * WAITING_BYTES);
+    let (wait_ms, no_room_ms) = match reservation {
         Some(_) => (request.max_wait_ms, 0),
         None => (0, request.max_wait_ms.clamp(0, NO_ROOM_THROTTLE_MS)),
     };
-    let outcomes = member.acknowledge(acknowledged, request.share_session_epoch == CLOSE).await;
+    let closes_session = request.share_session_epoch == CLOSE;
+    let outcomes = member.acknowledge(acknowledgements, closes_session).await;
     let quota_max = usage.and_then(Usage::fetch_bytes_max);
     let max_bytes =
         request.max_bytes.min(replicas.common.settings().fetch.max_bytes).min(quota_max.unwrap_or(i32::MAX));
@@ -105,11 +108,14 @@ async fn fetch(
         deadline: context.now.mono.plus_ms(wait_ms.into()),
     };
     let mut fetched = fetch.run(ids, request.share_session_epoch).await;
-    let bytes = quota_max.map(|_| fetched.iter().map(|it| PARTITION_BYTES + it.size_in_bytes()).sum());
+    let bytes = quota_max.map(|_| fetched.iter().map(|part| PARTITION_BYTES + part.size_in_bytes()).sum());
     let admitted = usage.map(|usage| usage.admit_fetch(bytes));
     if admitted.is_some_and(|admitted| !admitted.is_admitted) {
-        // Kafka keeps these records locked, although the member does not get them.
-        fetched.drain(..).for_each(|fetched| fetch.undo(&fetched));
+        // The quota allows no records, so other members may have them. Kafka keeps them locked, although this
+        // member does not get them.
+        for part in fetched.drain(..) {
+            fetch.undo(&part);
+        }
     }
     let mut response = respond(&member, fetched, outcomes);
     response.message.throttle_time_ms = admitted.map_or(0, |admitted| admitted.throttle_ms).max(no_room_ms);
@@ -117,31 +123,39 @@ async fn fetch(
 }
 
 /// The partitions that a request names, and its acknowledgements.
-fn partitions_of(request: &ShareFetchRequest) -> Result<(Vec<TopicIdPartition>, Acknowledged), ErrorCode> {
+fn partitions_of(
+    request: &ShareFetchRequest,
+) -> Result<(Vec<TopicIdPartition>, Acknowledgements), ErrorCode> {
     let mut named = Vec::new();
-    let mut acknowledged = Acknowledged::default();
-    let has_acknowledgements =
-        request.topics.iter().flat_map(|it| &it.partitions).any(|it| !it.acknowledgement_batches.is_empty());
+    let mut acknowledgements = Acknowledgements::default();
+    let mut partitions = request.topics.iter().flat_map(|topic| &topic.partitions);
+    let has_acknowledgements = partitions.any(|partition| !partition.acknowledgement_batches.is_empty());
     for topic in &request.topics {
         for partition in &topic.partitions {
             let id = TopicIdPartition { topic_id: topic.topic_id, partition: partition.partition_index };
-            let mut batches = partition
-                .acknowledgement_batches
-                .iter()
-                .map(|it| ((it.first_offset, it.last_offset), &*it.acknowledge_types));
             named.push(id);
             if has_acknowledgements {
-                acknowledged.add(id, &mut batches, request.is_renew_ack);
+                let mut batches = partition.acknowledgement_batches.iter().map(|batch| Batch {
+                    first: batch.first_offset,
+                    last: batch.last_offset,
+                    types: &batch.acknowledge_types,
+                });
+                acknowledgements.add(id, &mut batches, request.is_renew_ack);
             }
         }
     }
     // A request that renews locks must not wait, and gets no records.
-    let asks_for_records =
-        [request.max_bytes, request.min_bytes, request.max_records, request.max_wait_ms] != [0; 4];
-    let is_invalid = (request.is_renew_ack && asks_for_records)
-        || (request.share_session_epoch == OPEN && has_acknowledgements)
-        || !matches!(request.share_acquire_mode, WHOLE_BATCHES | RECORD_LIMIT);
-    if is_invalid { Err(ErrorCode::InvalidRequest) } else { Ok((named, acknowledged)) }
+    let asks_for_records = request.max_bytes != 0
+        || request.min_bytes != 0
+        || request.max_records != 0
+        || request.max_wait_ms != 0;
+    let is_invalid_renewal = request.is_renew_ack && asks_for_records;
+    let acknowledges_in_new_session = request.share_session_epoch == OPEN && has_acknowledgements;
+    let has_known_mode = matches!(request.share_acquire_mode, WHOLE_BATCHES | RECORD_LIMIT);
+    if is_invalid_renewal || acknowledges_in_new_session || !has_known_mode {
+        return Err(ErrorCode::InvalidRequest);
+    }
+    Ok((named, acknowledgements))
 }
 
 /// Applies the request to its session, and returns the partitions to read.
@@ -160,24 +174,26 @@ fn update_session(
     let mut sessions = shares.sessions.lock();
     match request.share_session_epoch {
         OPEN => sessions.open(&member.key, shares.connection_number(&member.context.connection), limits)?,
-        CLOSE => return sessions.advance(&member.key, CLOSE).map(|()| Vec::new()),
+        CLOSE => {
+            // The session is closed later, when its last acknowledgements are applied.
+            sessions.advance(&member.key, CLOSE)?;
+            return Ok(Vec::new());
+        }
         epoch => {
             sessions.advance(&member.key, epoch)?;
             for topic in &request.forgotten_topics_data {
-                forgotten.extend(
-                    topic
-                        .partitions
-                        .iter()
-                        .map(|&partition| TopicIdPartition { topic_id: topic.topic_id, partition }),
-                );
+                for &partition in &topic.partitions {
+                    forgotten.push(TopicIdPartition { topic_id: topic.topic_id, partition });
+                }
             }
         }
     }
-    let ids = sessions.update(&member.key, (named, &forgotten), limits)?;
+    let ids = sessions.update(&member.key, named, &forgotten, limits)?;
     Ok(if request.is_renew_ack { Vec::new() } else { ids })
 }
 
-/// A response has the partitions with records, errors or acknowledgements, and those that are new in the session.
+/// A response has the partitions with records, errors or acknowledgements, and those that are new in the
+/// session.
 fn respond(
     member: &Member<'_>,
     mut fetched: Vec<Fetched>,
@@ -185,12 +201,14 @@ fn respond(
 ) -> Response<ShareFetchResponse> {
     {
         let mut sessions = member.replicas.shares.sessions.lock();
-        fetched.retain(|it| {
-            sessions.must_respond(&member.key, &it.id, it.delivery.is_err()) || it.size_in_bytes() > 0
+        fetched.retain(|part| {
+            // The session must see each partition, because it remembers errors for the next response.
+            let must_respond = sessions.must_respond(&member.key, &part.id, part.delivery.is_err());
+            must_respond || part.size_in_bytes() > 0
         });
     }
     let mut deliveries: SortedMap<_, _> = outcomes.keys().map(|id| (*id, Ok(Delivery::default()))).collect();
-    deliveries.extend(fetched.into_iter().map(|fetched| (fetched.id, fetched.delivery)));
+    deliveries.extend(fetched.into_iter().map(|part| (part.id, part.delivery)));
     let mut responses = Vec::<ShareFetchableTopicResponse>::new();
     let mut leaders = NewLeaders::default();
     let mut slices = Vec::new();
@@ -199,11 +217,21 @@ fn respond(
         let (leader_id, leader_epoch) = leaders.add(member, id, error);
         let outcome = outcomes.get(&id);
         let Delivery { acquired, payload } = delivery.unwrap_or_default();
-        let acquired = acquired.iter().map(|it| AcquiredRecords {
-            first_offset: it.first,
-            last_offset: it.last,
-            delivery_count: it.count,
+        let acquired = acquired.iter().map(|range| AcquiredRecords {
+            first_offset: range.first,
+            last_offset: range.last,
+            delivery_count: range.count,
         });
+        let records = match payload {
+            Payload::None => Records::Bytes(Bytes::new()),
+            Payload::Bytes(bytes) => Records::Bytes(bytes),
+            // The message only has a gap here, which is filled from the file when the response is sent.
+            Payload::Slice(slice) => {
+                let len = slice.len;
+                slices.push(slice);
+                Records::Gap(len)
+            }
+        };
         let data = PartitionData {
             partition_index: id.partition,
             error_code: error.code(),
@@ -211,11 +239,7 @@ fn respond(
             acknowledge_error_code: outcome.map_or(0, |outcome| outcome.error.code()),
             acknowledge_error_message: outcome.and_then(|outcome| outcome.message.clone()),
             current_leader: LeaderIdAndEpoch { leader_id, leader_epoch },
-            records: match payload {
-                Payload::None => Records::Bytes(Bytes::new()),
-                Payload::Bytes(bytes) => Records::Bytes(bytes),
-                Payload::Slice(slice) => Records::Gap(slices.push_mut(slice).len),
-            },
+            records,
             acquired_records: acquired.collect(),
         };
         match responses.last_mut().filter(|topic| topic.topic_id == id.topic_id) {

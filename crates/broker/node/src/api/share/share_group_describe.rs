@@ -32,19 +32,21 @@ pub async fn handle(
     context: &RequestContext,
     request: ShareGroupDescribeRequest,
 ) -> ShareGroupDescribeResponse {
-    let describe = |group_id: String| {
+    let describe_with_size = |group_id: String| {
         let mut group =
             describe(coordinators, context, &group_id).unwrap_or_else(|error| refused(group_id, error));
         if request.include_authorized_operations && group.error_code == 0 {
             group.authorized_operations =
                 coordinators.common.rights(context).operations(Resource::Group(&group.group_id));
         }
-        let bytes = ENTRY_BYTES + group.group_id.len() + group.members.iter().map(size_of).sum::<usize>();
+        let bytes =
+            ENTRY_BYTES + group.group_id.len() + group.members.iter().map(member_bytes).sum::<usize>();
         (group, bytes)
     };
     let refuse = |group_id| refused(group_id, ErrorCode::PolicyViolation);
     let groups =
-        describe_all(request.group_ids, coordinators.common.access.response_max, describe, refuse).await;
+        describe_all(request.group_ids, coordinators.common.access.response_max, describe_with_size, refuse)
+            .await;
     ShareGroupDescribeResponse { groups, ..ShareGroupDescribeResponse::default() }
 }
 
@@ -75,7 +77,7 @@ fn refused(group_id: String, error: ErrorCode) -> DescribedGroup {
 }
 
 /// Approximate size of a member in the response, and in memory.
-fn size_of(member: &Member) -> usize {
+fn member_bytes(member: &Member) -> usize {
     let names = member.subscribed_topic_names.iter().map(|name| 2 * (ENTRY_BYTES + name.len()));
     let partitions = member.assignment.topic_partitions.iter().map(|topic| 4 * topic.partitions.len());
     ENTRY_BYTES + member.client_id.len() + names.chain(partitions).sum::<usize>()

@@ -1,4 +1,5 @@
-//! ShareGroupHeartbeat (key 76), version 1: a member of a share group joins, stays or leaves, and learns its partitions.
+//! ShareGroupHeartbeat (key 76), version 1: a member of a share group joins, stays or leaves, and learns its
+//! partitions.
 
 use std::sync::Arc;
 
@@ -40,7 +41,8 @@ pub async fn handle(
         coordinators.common.log(RequestEvent::LimitReached { refused, settings });
     }
     if !work.partitions.is_empty() {
-        // A later heartbeat gets the partitions, or asks for them again.
+        // The response does not wait for this. A later heartbeat gets the partitions, or has them initialized
+        // again.
         let initializing = group_state::initialize(coordinators.clone(), request.group_id.into(), work);
         coordinators.common.host.tasks.spawn(Box::pin(async move { drop(initializing.await) }));
     }

@@ -1,4 +1,5 @@
-//! The APIs of share coordinators, which only brokers use. They differ only in what they say about each partition.
+//! The APIs of share coordinators, which only brokers use. They differ only in what they say about each
+//! partition.
 //!
 //! | key | API | versions |
 //! |---|---|---|
@@ -6,7 +7,7 @@
 //! | 84 | ReadShareGroupState | 0 |
 //! | 85 | WriteShareGroupState | 0-1; 1 adds the number of finished records |
 //! | 86 | DeleteShareGroupState | 0 |
-//! | 87 | ReadShareGroupStateSummary | 0-1; the same |
+//! | 87 | ReadShareGroupStateSummary | 0-1; 1 adds the number of finished records |
 
 use std::sync::Arc;
 
@@ -26,18 +27,26 @@ pub(super) type Responses = Vec<(TopicIdPartition, StateResponse)>;
 /// Converts the messages of one API to and from the values of the coordinator.
 pub(super) trait StateApi: Request + Send + 'static {
     fn from_requests(group_id: &str, requests: Requests) -> Self;
-    /// `None` for a request with an empty group id or a topic without partitions, which gets an empty response.
+    /// `None` for a request with an empty group id or a topic without partitions, which gets an empty
+    /// response.
     fn into_requests(self) -> Option<(String, Requests)>;
     fn from_responses(responses: Responses) -> Self::Response;
     fn into_responses(response: Self::Response) -> Responses;
 }
 
-/// Defines the row of an API and its conversions. After the names come four rules for one partition: from a request to
-/// the fields of the message and back, and from a state to the fields of the result and back.
+/// Defines the row of an API, and implements [`StateApi`] for its request. The arguments are, in this order:
+///
+/// 1. the name of the row, the API key and the versions
+/// 2. the type of the request and its module, and the types of a topic in the request and in the response
+/// 3. how a [`StateRequest`] becomes the fields of a partition in the request
+/// 4. how such a partition becomes a [`StateRequest`]
+/// 5. how a [`ShareState`] becomes the fields of a partition in the response
+/// 6. how such a partition becomes a [`ShareState`]
 macro_rules! state_api {
     ($row:ident: $key:ident $versions:expr, $message:ident in $module:ident, $topic:ident, $result:ident,
      $request:pat => { $($field:ident: $value:expr),* }, |$partition:pat_param| $decoded:expr,
-     |$state:pat_param| { $($result_field:ident: $result_value:expr),* }, |$found:pat_param| $state_of:expr) => {
+     |$state:pat_param| { $($result_field:ident: $result_value:expr),* },
+     |$found:pat_param| $state_of:expr) => {
         pub const $row: Api = Api {
             key: ApiKey::$key,
             versions: $versions,
@@ -51,7 +60,9 @@ macro_rules! state_api {
                     let requests = klamm_wire::$message::into_requests(request);
                     klamm_wire::$message::from_responses(answer(coordinators, context, requests).await)
                 },
-                denied: |error| klamm_wire::$message::from_responses(refuse(klamm_wire::$message::into_requests(request), error.error))
+                denied: |error| klamm_wire::$message::from_responses(
+                    refuse(klamm_wire::$message::into_requests(request), error.error)
+                )
             ),
         };
 
@@ -60,7 +71,11 @@ macro_rules! state_api {
             fn from_requests(group_id: &str, requests: Requests) -> Self {
                 use klamm_wire::$module::{PartitionData, $topic};
                 let partition = |(id, request): &(TopicIdPartition, StateRequest)| match request.clone() {
-                    $request => PartitionData { partition: id.partition, $($field: $value,)* ..Default::default() },
+                    $request => PartitionData {
+                        partition: id.partition,
+                        $($field: $value,)*
+                        ..Default::default()
+                    },
                     other => unreachable!("{other:?} in {}", ApiKey::$key),
                 };
                 let topics = requests.chunk_by(|a, b| a.0.topic_id == b.0.topic_id).map(|topic| $topic {
@@ -73,20 +88,29 @@ macro_rules! state_api {
             fn into_requests(self) -> Option<(String, Requests)> {
                 let mut requests = Vec::new();
                 for topic in self.topics {
-                    topic.partitions.first()?;
+                    if topic.partitions.is_empty() {
+                        return None;
+                    }
                     for data in topic.partitions {
                         let id = TopicIdPartition { topic_id: topic.topic_id, partition: data.partition };
                         let $partition = data;
                         requests.push((id, $decoded));
                     }
                 }
-                (!self.group_id.is_empty()).then_some((self.group_id, requests))
+                if self.group_id.is_empty() {
+                    return None;
+                }
+                Some((self.group_id, requests))
             }
 
             fn from_responses(responses: Responses) -> Self::Response {
                 use klamm_wire::$module::{PartitionResult, $result};
                 let partition = |(id, response): &(TopicIdPartition, StateResponse)| match response {
-                    Ok($state) => PartitionResult { partition: id.partition, $($result_field: $result_value,)* ..Default::default() },
+                    Ok($state) => PartitionResult {
+                        partition: id.partition,
+                        $($result_field: $result_value,)*
+                        ..Default::default()
+                    },
                     Err(refusal) => PartitionResult {
                         partition: id.partition,
                         error_code: refusal.error.code(),
@@ -119,7 +143,8 @@ macro_rules! state_api {
 }
 
 state_api!(
-    INITIALIZE: InitializeShareGroupState 0..=0, InitializeShareGroupStateRequest in initialize_share_group_state,
+    INITIALIZE: InitializeShareGroupState 0..=0,
+    InitializeShareGroupStateRequest in initialize_share_group_state,
     InitializeStateData, InitializeStateResult,
     StateRequest::Initialize { state_epoch, start } => { state_epoch: state_epoch, start_offset: start },
     |data| StateRequest::Initialize { state_epoch: data.state_epoch, start: data.start_offset },
@@ -127,7 +152,8 @@ state_api!(
 );
 
 state_api!(
-    READ: ReadShareGroupState 0..=0, ReadShareGroupStateRequest in read_share_group_state, ReadStateData, ReadStateResult,
+    READ: ReadShareGroupState 0..=0, ReadShareGroupStateRequest in read_share_group_state,
+    ReadStateData, ReadStateResult,
     StateRequest::Read { leader_epoch } => { leader_epoch: leader_epoch },
     |data| StateRequest::Read { leader_epoch: data.leader_epoch },
     |state| {
@@ -144,7 +170,8 @@ state_api!(
 );
 
 state_api!(
-    WRITE: WriteShareGroupState 0..=1, WriteShareGroupStateRequest in write_share_group_state, WriteStateData, WriteStateResult,
+    WRITE: WriteShareGroupState 0..=1, WriteShareGroupStateRequest in write_share_group_state,
+    WriteStateData, WriteStateResult,
     StateRequest::Write(change) => {
         state_epoch: change.state_epoch,
         leader_epoch: change.leader_epoch,
@@ -170,7 +197,8 @@ state_api!(
 );
 
 state_api!(
-    SUMMARIZE: ReadShareGroupStateSummary 0..=1, ReadShareGroupStateSummaryRequest in read_share_group_state_summary,
+    SUMMARIZE: ReadShareGroupStateSummary 0..=1,
+    ReadShareGroupStateSummaryRequest in read_share_group_state_summary,
     ReadStateSummaryData, ReadStateSummaryResult,
     StateRequest::Summarize => {}, |_| StateRequest::Summarize,
     |state| {
@@ -197,16 +225,16 @@ async fn answer(
     let (group_id, requests) = requests.unwrap_or_default();
     let settings = coordinators.common.settings();
     let group_id = Arc::<str>::from(group_id);
-    let mut asked = Vec::with_capacity(requests.len());
+    let mut pending = Vec::with_capacity(requests.len());
     let shards = coordinators.share_context(context.now);
     for (id, request) in requests {
         let key =
             SharePartitionKey { topic_id: id.topic_id, partition: id.partition, group_id: group_id.clone() };
         let partition = coordinators.shares.partition_for(&settings, &key.to_string());
-        asked.push((id, coordinators.shares.ask(&shards, partition, &key, &request)));
+        pending.push((id, coordinators.shares.ask(&shards, partition, &key, &request)));
     }
-    let mut responses = Vec::with_capacity(asked.len());
-    for (id, response) in asked {
+    let mut responses = Vec::with_capacity(pending.len());
+    for (id, response) in pending {
         responses.push(match response {
             Ok(response) => (id, response.await),
             Err(error) => (id, Err(error.into())),
@@ -216,5 +244,6 @@ async fn answer(
 }
 
 fn refuse(requests: Option<(String, Requests)>, error: ErrorCode) -> Responses {
-    requests.unwrap_or_default().1.into_iter().map(|(id, _)| (id, Err(error.into()))).collect()
+    let (_, requests) = requests.unwrap_or_default();
+    requests.into_iter().map(|(id, _)| (id, Err(error.into()))).collect()
 }

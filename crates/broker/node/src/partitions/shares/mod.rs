@@ -1,9 +1,11 @@
-//! The share partitions that this broker leads, and the sessions of their consumers (Kafka: `SharePartitionManager`).
+//! The share partitions that this broker leads, and the sessions of their consumers (Kafka:
+//! `SharePartitionManager`).
 //!
-//! The crate `coordinator` decides about records. This module has the locks, the waiting requests and the timers, and
-//! `api/share/leader` does the work that takes time. Locks are nested only in this order: a share partition, the agenda.
+//! The crate `coordinator` decides about records. This module has the locks, the waiting requests and the
+//! timers, and `api/share/leader` does the work that takes time. Locks are nested only in this order: a share
+//! partition, the agenda.
 
-mod led;
+mod leader_share;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
@@ -15,7 +17,7 @@ use klamm_coordinator::share::partition::{Counts, Limit};
 use klamm_coordinator::share::session::{SessionKey, ShareSessions};
 use klamm_coordinator::timers::Timers;
 
-pub use self::led::{Led, LedShare, Phase};
+pub use self::leader_share::{LeaderShare, LeaderState, Phase};
 use crate::host::request::Connection;
 use crate::partitions::{Partition, Partitions};
 use crate::waiting::gather::Wakes;
@@ -25,13 +27,16 @@ pub struct Shares {
     pub sessions: Mutex<ShareSessions>,
     /// Number of acknowledged offsets by type.
     pub acknowledged: [AtomicU64; 5],
-    table: RwLock<SortedMap<SharePartitionKey, Arc<LedShare>>>,
-    /// False until the first share partition is loaded, so that other brokers pay one atomic read for each append.
+    table: RwLock<SortedMap<SharePartitionKey, Arc<LeaderShare>>>,
+    /// False until the first share partition is loaded, so that other brokers pay one atomic read for each
+    /// append.
     is_used: AtomicBool,
     agenda: Mutex<Agenda>,
     /// The first timer of the agenda, in microseconds.
     next_due: AtomicU64,
+    /// Whether the agenda has share partitions to visit, or closed connections.
     has_work: AtomicBool,
+    /// The last number that [`Shares::connection_number`] has drawn.
     last_connection: AtomicU64,
     /// Memory of all indexes, and its limit.
     index_bytes: AtomicUsize,
@@ -42,7 +47,9 @@ pub struct Shares {
 #[derive(Default)]
 struct Agenda {
     timers: Timers<SharePartitionKey>,
+    /// The share partitions to visit now.
     due: SortedSet<SharePartitionKey>,
+    /// The numbers of closed connections, whose sessions must be closed too.
     closed: Vec<u64>,
 }
 
@@ -84,15 +91,15 @@ impl Shares {
         }
     }
 
-    pub fn get(&self, key: &SharePartitionKey) -> Option<Arc<LedShare>> {
+    pub fn get(&self, key: &SharePartitionKey) -> Option<Arc<LeaderShare>> {
         self.table.read().get(key).cloned()
     }
 
-    pub fn all(&self) -> Vec<Arc<LedShare>> {
+    pub fn all(&self) -> Vec<Arc<LeaderShare>> {
         self.table.read().values().cloned().collect()
     }
 
-    /// The share partition in the present leadership. The caller loads a new one.
+    /// The share partition of the present leadership. If it is new, the caller must have it loaded.
     ///
     /// # Errors
     /// NOT_LEADER_OR_FOLLOWER, KAFKA_STORAGE_ERROR
@@ -100,7 +107,7 @@ impl Shares {
         &self,
         key: &SharePartitionKey,
         partition: &Partition,
-    ) -> Result<Arc<LedShare>, ErrorCode> {
+    ) -> Result<Arc<LeaderShare>, ErrorCode> {
         let Some(led_since) = partition.led_since() else {
             return Err(partition.leader_epoch().err().unwrap_or(ErrorCode::NotLeaderOrFollower));
         };
@@ -110,30 +117,32 @@ impl Shares {
             None => {}
         }
         self.is_used.store(true, Ordering::SeqCst);
-        let new = || Arc::new(LedShare::new(key.clone(), partition.topic.clone(), led_since));
+        let new = || Arc::new(LeaderShare::new(key.clone(), partition.topic.clone(), led_since));
+        // Another thread may have added it meanwhile.
         Ok(self.table.write().entry(key.clone()).or_insert_with(new).clone())
     }
 
     /// Drops a share partition. Its waiting requests get the error, and the next fetch loads it again.
-    pub fn remove(&self, share: &Arc<LedShare>, error: ErrorCode) {
+    pub fn remove(&self, share: &Arc<LeaderShare>, error: ErrorCode) {
         let mut wakes = Wakes::default();
         self.remove_with(share, error, &mut wakes);
         wakes.wake_all();
     }
 
-    /// Drops the share partitions of leaderships that have ended. The partitions must have applied the newest image.
+    /// Drops the share partitions of leaderships that have ended. The partitions must have applied the newest
+    /// image.
     pub fn follow(&self, partitions: &Partitions, now: &dyn Fn() -> Now, wakes: &mut Wakes) {
         for share in self.all() {
             match partitions.by_id(share.key.topic_id, share.key.partition) {
                 Some(partition) if partition.led_since() == Some(share.led_since) => {
-                    self.extend(&share, partition.consumer_ends(), now(), wakes);
+                    self.advance_ends(&share, partition.consumer_ends(), now(), wakes);
                 }
                 _ => self.remove_with(&share, ErrorCode::NotLeaderOrFollower, wakes),
             }
         }
     }
 
-    /// The high watermark of a partition may have moved.
+    /// Tells the share partitions of a partition that its high watermark may have moved.
     pub fn progressed(&self, partition: &Partition, now: Now, wakes: &mut Wakes) {
         if !self.is_used.load(Ordering::Acquire) {
             return;
@@ -141,18 +150,20 @@ impl Shares {
         let shares = self.of_partition(partition.id.topic_id, partition.id.partition);
         if !shares.is_empty() {
             let ends = partition.consumer_ends();
-            shares.iter().for_each(|share| self.extend(share, ends, now, wakes));
+            for share in &shares {
+                self.advance_ends(share, ends, now, wakes);
+            }
         }
     }
 
-    /// Runs `change` under the lock of a share partition. Then wakes a fetch if there are records for it, and has the
-    /// background thread do what else is needed.
-    pub fn change<T>(&self, share: &LedShare, now: Now, change: impl FnOnce(&mut Led) -> T) -> T {
+    /// Runs `change` under the lock of a share partition. Then wakes a fetch if there are records for it, and
+    /// has the background thread do what else is needed.
+    pub fn change<T>(&self, share: &LeaderShare, now: Now, change: impl FnOnce(&mut LeaderState) -> T) -> T {
         let mut wakes = Wakes::default();
-        let mut led = share.state.lock();
-        let changed = change(&mut led);
-        self.settle(&share.key, &mut led, now, &mut wakes);
-        drop(led);
+        let mut leader = share.state.lock();
+        let changed = change(&mut leader);
+        self.settle(&share.key, &mut leader, now, &mut wakes);
+        drop(leader);
         wakes.wake_all();
         changed
     }
@@ -162,7 +173,7 @@ impl Shares {
         self.index_bytes.load(Ordering::Relaxed) < self.index_bytes_max
     }
 
-    /// With at most `max` share partitions.
+    /// The metrics of the broker, and those of at most `max` share partitions.
     pub fn metrics(&self, max: usize) -> SharesMetrics {
         let (sessions, session_partitions) = self.sessions.lock().counts();
         SharesMetrics {
@@ -175,10 +186,12 @@ impl Shares {
     }
 
     /// `None` until the share partition is loaded.
-    pub fn metrics_of(&self, share: &LedShare) -> Option<ShareMetrics> {
-        let led = share.state.lock();
-        let Phase::Active(partition) = &led.phase else { return None };
-        let has_unread = partition.scanned_end().is_some_and(|end| end < led.end(partition));
+    pub fn metrics_of(&self, share: &LeaderShare) -> Option<ShareMetrics> {
+        let leader = share.state.lock();
+        let Phase::Active(partition) = &leader.phase else { return None };
+        let has_unread = partition.scanned_end().is_some_and(|end| end < leader.end(partition));
+        // The limits of the index only hold back records that are not read yet. The limit of ranges also
+        // holds back records in the index.
         let limit =
             partition.reached_limit(self.has_memory()).filter(|limit| has_unread || *limit == Limit::Ranges);
         let blocked = limit.map(|limit| (limit, partition.start()));
@@ -191,24 +204,25 @@ impl Shares {
         })
     }
 
-    /// The number under which sessions know a connection.
+    /// The number under which sessions know a connection. It gets one with its first session, and has 0 until
+    /// then.
     pub fn connection_number(&self, connection: &Connection) -> u64 {
         let new = self.last_connection.fetch_add(1, Ordering::Relaxed) + 1;
-        connection
-            .share_number
-            .compare_exchange(0, new, Ordering::AcqRel, Ordering::Acquire)
-            .err()
-            .unwrap_or(new)
+        match connection.share_number.compare_exchange(0, new, Ordering::AcqRel, Ordering::Acquire) {
+            Ok(_) => new,
+            Err(existing) => existing,
+        }
     }
 
     /// Has the background thread close the sessions of a connection. Returns false if it has opened none.
     pub fn connection_closed(&self, connection: &Connection) -> bool {
         let number = connection.share_number.load(Ordering::Acquire);
-        if number != 0 {
-            self.agenda.lock().closed.push(number);
-            self.has_work.store(true, Ordering::Release);
+        if number == 0 {
+            return false;
         }
-        number != 0
+        self.agenda.lock().closed.push(number);
+        self.has_work.store(true, Ordering::Release);
+        true
     }
 
     /// When [`Shares::advance`] has something to do. One atomic read.
@@ -232,17 +246,22 @@ impl Shares {
     }
 
     /// Removes and returns the share partitions to visit, and the sessions whose connections are closed.
-    pub fn take_work(&self) -> (Vec<Arc<LedShare>>, Vec<(SessionKey, u64)>) {
+    pub fn take_work(&self) -> (Vec<Arc<LeaderShare>>, Vec<(SessionKey, u64)>) {
         let mut agenda = self.agenda.lock();
         self.has_work.store(false, Ordering::Release);
         let due = std::mem::take(&mut agenda.due);
         let closed = std::mem::take(&mut agenda.closed);
         drop(agenda);
-        let sessions = closed.into_iter().flat_map(|number| self.sessions.lock().of_connection(number));
-        (due.iter().filter_map(|key| self.get(key)).collect(), sessions.collect())
+        let shares = due.iter().filter_map(|key| self.get(key)).collect();
+        let mut sessions = Vec::new();
+        for number in closed {
+            sessions.extend(self.sessions.lock().of_connection(number));
+        }
+        (shares, sessions)
     }
 
-    fn of_partition(&self, topic_id: Uuid, partition: i32) -> Vec<Arc<LedShare>> {
+    /// The share partitions of all groups that read a partition.
+    fn of_partition(&self, topic_id: Uuid, partition: i32) -> Vec<Arc<LeaderShare>> {
         let table = self.table.read();
         let first = SharePartitionKey { topic_id, partition, group_id: Arc::default() };
         let shares = table
@@ -251,37 +270,42 @@ impl Shares {
         shares.map(|(_, share)| share.clone()).collect()
     }
 
-    fn extend(&self, share: &LedShare, ends: (i64, i64), now: Now, wakes: &mut Wakes) {
-        let mut led = share.state.lock();
-        led.extend(ends);
-        self.settle(&share.key, &mut led, now, wakes);
+    /// `ends` is the result of [`Partition::consumer_ends`].
+    fn advance_ends(&self, share: &LeaderShare, ends: (i64, i64), now: Now, wakes: &mut Wakes) {
+        let (high_watermark, last_stable) = ends;
+        let mut leader = share.state.lock();
+        leader.advance_ends(high_watermark, last_stable);
+        self.settle(&share.key, &mut leader, now, wakes);
     }
 
-    fn remove_with(&self, share: &Arc<LedShare>, error: ErrorCode, wakes: &mut Wakes) {
+    fn remove_with(&self, share: &Arc<LeaderShare>, error: ErrorCode, wakes: &mut Wakes) {
         let mut table = self.table.write();
+        // The table may have a newer share partition with the same key.
         if table.get(&share.key).is_some_and(|known| Arc::ptr_eq(known, share)) {
             table.remove(&share.key);
         }
         drop(table);
-        let mut led = share.state.lock();
-        if !matches!(led.phase, Phase::Gone(_)) {
-            led.phase = Phase::Gone(error);
+        let mut leader = share.state.lock();
+        if !matches!(leader.phase, Phase::Gone(_)) {
+            leader.phase = Phase::Gone(error);
         }
-        self.count_memory(&mut led);
-        led.wake_all(wakes);
+        self.count_memory(&mut leader);
+        leader.wake_all(wakes);
     }
 
-    fn settle(&self, key: &SharePartitionKey, led: &mut Led, now: Now, wakes: &mut Wakes) {
-        self.count_memory(led);
-        if let Some(at) = led.settle(self.has_memory(), now, wakes) {
+    fn settle(&self, key: &SharePartitionKey, leader: &mut LeaderState, now: Now, wakes: &mut Wakes) {
+        self.count_memory(leader);
+        if let Some(at) = leader.settle(self.has_memory(), now, wakes) {
             self.visit_at(key, at);
         }
     }
 
-    fn count_memory(&self, led: &mut Led) {
-        let bytes = led.active().map_or(0, |partition| partition.index_bytes());
-        let before = std::mem::replace(&mut led.index_bytes, bytes);
+    /// Updates the memory of all indexes after a change of one share partition.
+    fn count_memory(&self, leader: &mut LeaderState) {
+        let bytes = leader.active().map_or(0, |partition| partition.index_bytes());
+        let before = std::mem::replace(&mut leader.index_bytes, bytes);
         if before != bytes {
+            // If the index has shrunk, both the difference and the sum wrap around, which subtracts.
             self.index_bytes.fetch_add(bytes.wrapping_sub(before), Ordering::Relaxed);
         }
     }

@@ -15,7 +15,7 @@ use crate::api::share::{check_enabled, is_member_id};
 use crate::broker::ReplicaManager;
 use crate::broker::authorizer::{Operation, Resource};
 use crate::host::request::RequestContext;
-use crate::partitions::shares::Led;
+use crate::partitions::shares::LeaderState;
 use crate::waiting::tasks::{Completing, join_all};
 
 /// The sender of a request.
@@ -26,32 +26,42 @@ pub struct Member<'a> {
     pub config: Arc<ShareGroupConfig>,
 }
 
-/// Maximum number of ranges with one type each in a request. A range needs 24 times the byte that describes it.
+/// Maximum number of ranges with one type each in a request. One byte of a request can describe a range,
+/// which then needs 24 bytes of memory.
 const RANGES_MAX: usize = 1_000_000;
 
 /// The acknowledgements of a request.
 #[derive(Default)]
-pub struct Acknowledged {
-    /// With an error if they are malformed.
+pub struct Acknowledgements {
+    /// A partition has an error if its acknowledgements are malformed.
     by_partition: SortedMap<TopicIdPartition, Result<Vec<Acknowledgement>, ErrorCode>>,
+    /// Number of ranges in all partitions.
     ranges: usize,
 }
 
-impl Acknowledged {
-    /// Adds batches, each with its first and last offset and its types.
+/// An acknowledgement batch of either kind of request.
+pub struct Batch<'a> {
+    pub first: i64,
+    pub last: i64,
+    /// One type for all offsets, or one for each.
+    pub types: &'a [i8],
+}
+
+impl Acknowledgements {
+    /// Adds the batches of a partition. The first malformed one replaces all of them by an error.
     pub fn add(
         &mut self,
         id: TopicIdPartition,
-        batches: &mut dyn Iterator<Item = ((i64, i64), &[i8])>,
+        batches: &mut dyn Iterator<Item = Batch<'_>>,
         may_renew: bool,
     ) {
         let entry = self.by_partition.entry(id).or_insert(Ok(Vec::new()));
-        for (offsets, types) in batches {
+        for Batch { first, last, types } in batches {
             let Ok(all) = entry else { return };
             self.ranges += types.chunk_by(i8::eq).count();
             if self.ranges > RANGES_MAX {
                 *entry = Err(ErrorCode::InvalidRequest);
-            } else if let Err(error) = Acknowledgement::add_batch(all, offsets, types, may_renew) {
+            } else if let Err(error) = Acknowledgement::add_batch(all, first, last, types, may_renew) {
                 *entry = Err(error);
             }
         }
@@ -59,9 +69,11 @@ impl Acknowledged {
 }
 
 impl<'a> Member<'a> {
+    /// Checks the ids in a request, and the sender's right to the group.
+    ///
     /// # Errors
     /// UNSUPPORTED_VERSION, GROUP_AUTHORIZATION_FAILED, INVALID_REQUEST
-    pub fn of(
+    pub fn from_request(
         replicas: &'a Arc<ReplicaManager>,
         context: &'a RequestContext,
         group_id: Option<String>,
@@ -96,85 +108,103 @@ impl<'a> Member<'a> {
         key_of(&self.key, id)
     }
 
-    /// Applies acknowledgements, and optionally closes the session. Returns the outcomes when they are committed.
+    /// Applies acknowledgements, and optionally closes the session. Returns the outcomes when they are
+    /// committed.
     pub async fn acknowledge(
         &self,
-        acknowledged: Acknowledged,
-        closes: bool,
+        acknowledgements: Acknowledgements,
+        closes_session: bool,
     ) -> SortedMap<TopicIdPartition, StateRefusal> {
-        let mut outcomes = SortedMap::new();
+        let mut outcomes: SortedMap<TopicIdPartition, StateRefusal> = SortedMap::new();
         let mut ids = Vec::new();
         let mut commits = Vec::new();
-        for (id, all) in acknowledged.by_partition {
-            match self.begin(id, all) {
+        for (id, all) in acknowledgements.by_partition {
+            match self.begin_commit(id, all) {
                 Ok(Some(commit)) => {
                     ids.push(id);
                     commits.push(commit);
                 }
-                other => _ = outcomes.insert(id, other.err().unwrap_or(ErrorCode::None).into()),
+                Ok(None) => {
+                    outcomes.insert(id, ErrorCode::None.into());
+                }
+                Err(error) => {
+                    outcomes.insert(id, error.into());
+                }
             }
         }
-        if closes {
+        if closes_session {
+            // The response waits for these releases too. They come after the commits in `ids`, and have no
+            // outcome in it.
             commits.append(&mut close_session(self.replicas, &self.key, None));
         }
-        let committed = ids.into_iter().zip(join_all(commits).await);
-        outcomes.extend(committed.map(|(id, outcome)| (id, outcome.err().unwrap_or(ErrorCode::None.into()))));
+        let committed = join_all(commits).await;
+        for (id, outcome) in ids.into_iter().zip(committed) {
+            outcomes.insert(id, outcome.err().unwrap_or(ErrorCode::None.into()));
+        }
         outcomes
     }
 
-    fn begin(
+    /// Applies the acknowledgements of a partition, and returns their commit; `None` if there are none.
+    fn begin_commit(
         &self,
         id: TopicIdPartition,
         all: Result<Vec<Acknowledgement>, ErrorCode>,
     ) -> Result<Option<Completing<Result<(), StateRefusal>>>, ErrorCode> {
-        let (key, all) = match (self.check(id), all) {
-            (Err(error @ ErrorCode::UnknownTopicId), _) | (_, Err(error)) | (Err(error), _) => {
-                return Err(error);
-            }
-            (Ok(_), Ok(all)) if all.is_empty() => return Ok(None),
-            (Ok(key), Ok(all)) => (key, all),
-        };
+        // An unknown topic is reported before malformed acknowledgements, and these before the other errors.
+        let checked = self.check(id);
+        if matches!(checked, Err(ErrorCode::UnknownTopicId)) {
+            return Err(ErrorCode::UnknownTopicId);
+        }
+        let all = all?;
+        let key = checked?;
+        if all.is_empty() {
+            return Ok(None);
+        }
         let shares = &self.replicas.shares;
         let now = self.replicas.common.now();
         let share = shares.get(&key).ok_or(ErrorCode::UnknownTopicOrPartition)?;
-        Ok(Some(commit(self.replicas, share, &mut |partition| {
+        let committing = commit(self.replicas, share, &mut |partition| {
             partition.set_config(&self.config);
             partition.acknowledge(&self.key.member_id, &all, now)?;
-            for Acknowledgement { first, last, kind } in &all {
-                shares.acknowledged[*kind as usize]
-                    .fetch_add(last.abs_diff(*first).saturating_add(1), Ordering::Relaxed);
+            for &Acknowledgement { first, last, kind } in &all {
+                let count = last.abs_diff(first).saturating_add(1);
+                shares.acknowledged[kind as usize].fetch_add(count, Ordering::Relaxed);
             }
             Ok(())
-        })))
+        });
+        Ok(Some(committing))
     }
 }
 
-/// Closes a session and releases its records; if an `id` is given, only the session with that id.
-/// After a group's last session, an administrator may change its state.
+/// Closes a member's session and releases its records. Returns the commits of these releases.
+///
+/// With a `session_id`, it closes only that session, and not a later one of the member.
 pub fn close_session(
     replicas: &Arc<ReplicaManager>,
     key: &SessionKey,
-    id: Option<u64>,
+    session_id: Option<u64>,
 ) -> Vec<Completing<Result<(), StateRefusal>>> {
     let shares = &replicas.shares;
-    let (ids, has_others) = {
-        let mut sessions = shares.sessions.lock();
-        if id.is_some() && id != sessions.id(key) {
-            return Vec::new();
-        }
-        (sessions.close(key), sessions.has_group(&key.group_id))
-    };
-    let read = ids.into_iter().filter_map(|id| shares.get(&key_of(key, id)));
-    let releases = read.map(|share| {
-        commit(replicas, share, &mut |partition| {
+    let mut sessions = shares.sessions.lock();
+    if session_id.is_some() && session_id != sessions.id(key) {
+        return Vec::new();
+    }
+    let ids = sessions.close(key);
+    let was_last_session = !sessions.has_group(&key.group_id);
+    drop(sessions);
+
+    let mut releases = Vec::new();
+    for id in ids {
+        let Some(share) = shares.get(&key_of(key, id)) else { continue };
+        releases.push(commit(replicas, share, &mut |partition| {
             partition.release_member(&key.member_id);
             Ok(())
-        })
-    });
-    let releases = releases.collect();
-    if !has_others {
+        }));
+    }
+    // An administrator may now change the state of the group, and no request tells the leaders about that.
+    if was_last_session {
         for share in shares.all().into_iter().filter(|share| share.key.group_id == key.group_id) {
-            shares.change(&share, replicas.common.now(), Led::doubt);
+            shares.change(&share, replicas.common.now(), LeaderState::invalidate);
         }
     }
     releases
@@ -192,14 +222,17 @@ pub struct NewLeaders {
 }
 
 impl NewLeaders {
-    /// The leader and its epoch if the error needs them, else zeros.
+    /// Notes the leader of a partition if the error says that it has moved. Returns the leader's id and epoch
+    /// for the response, and zeros for other errors.
     pub fn add(&mut self, member: &Member<'_>, id: TopicIdPartition, error: ErrorCode) -> (i32, i32) {
         if !matches!(error, ErrorCode::NotLeaderOrFollower | ErrorCode::FencedLeaderEpoch) {
             return (0, 0);
         }
         let image = member.replicas.common.image.get();
         let leader = image.current_leader(id.topic_id, id.partition, &member.context.connection.listener);
-        self.endpoints.extend(leader.endpoint.map(|endpoint| (leader.leader_id, endpoint)));
+        if let Some(endpoint) = leader.endpoint {
+            self.endpoints.insert(leader.leader_id, endpoint);
+        }
         (leader.leader_id, leader.leader_epoch)
     }
 }

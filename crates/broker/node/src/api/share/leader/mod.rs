@@ -1,10 +1,16 @@
 //! The work of a leader for share groups that takes time.
 //!
-//! * [`member`] – the sender of a request and its acknowledgements; [`fetch`] – acquires records, or waits for them
-//! * [`reading`] – the bytes of acquired records; `spans` – the batches of the log; `scan` – reads ahead for an index
-//! * `storage` – reads and writes the state at the share coordinator; `dead_letters` – writes them
+//! * [`member`] – the sender of a request, and its acknowledgements
+//! * [`fetch`] – goes through the partitions of a fetch, and waits until they have records
+//! * `acquire` – acquires the records of one partition
+//! * [`reading`] – reads the bytes of acquired records
+//! * `spans` – finds the batches in a part of the log
+//! * `scan` – reads the log ahead for an index
+//! * `storage` – reads and writes the state at the share coordinator
+//! * `dead_letters` – writes dead records to the dead-letter topic
 //! * [`upkeep`] – what the background thread does
 
+mod acquire;
 mod dead_letters;
 pub mod fetch;
 pub mod member;
@@ -18,6 +24,7 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use klamm_base::ErrorCode;
+use klamm_coordinator::share::partition::SharePartition;
 use klamm_coordinator::share::shard::contract::StateRefusal;
 use klamm_records::Scratch;
 use klamm_wire::ApiKey;
@@ -25,42 +32,52 @@ use klamm_wire::ApiKey;
 use crate::broker::ReplicaManager;
 use crate::host::events::ShareEvent;
 use crate::partitions::Partition;
-use crate::partitions::shares::LedShare;
+use crate::partitions::shares::LeaderShare;
 
 /// Pause while records are on their way from remote storage.
 const REMOTE_RETRY_MS: i64 = 10;
 
 /// The partition of a share partition, while the leadership lasts.
-fn partition_of(replicas: &ReplicaManager, share: &LedShare) -> Result<Arc<Partition>, ErrorCode> {
+fn partition_of(replicas: &ReplicaManager, share: &LeaderShare) -> Result<Arc<Partition>, ErrorCode> {
     let partition = replicas.partitions.by_id(share.key.topic_id, share.key.partition);
     partition
         .filter(|partition| partition.led_since() == Some(share.led_since))
         .ok_or(ErrorCode::NotLeaderOrFollower)
 }
 
+/// Runs `change` under the lock of a share partition. Returns `None` if it is not loaded yet, or was dropped.
+fn change_active<T>(
+    replicas: &ReplicaManager,
+    share: &LeaderShare,
+    change: &mut dyn FnMut(&mut SharePartition) -> T,
+) -> Option<T> {
+    replicas.shares.change(share, replicas.common.now(), |leader| leader.active().ok().map(change))
+}
+
 /// Runs work that reads or decompresses records on a thread of the partition's log directory.
-async fn on_reader<T: Send + 'static>(
+async fn on_reader_thread<T: Send + 'static>(
     partition: &Arc<Partition>,
     work: impl FnOnce(&Partition, &mut Scratch) -> T + Send + 'static,
 ) -> T {
-    let own = partition.clone();
+    let owned = partition.clone();
     partition
         .directory
         .reads
-        .run((ApiKey::ShareFetch, 1), Ipv4Addr::UNSPECIFIED.into(), move |scratch| work(&own, scratch))
+        .run((ApiKey::ShareFetch, 1), Ipv4Addr::UNSPECIFIED.into(), move |scratch| work(&owned, scratch))
         .await
 }
 
 /// Logs a failure, unless another leader or an administrator has taken over.
-fn log_failure(replicas: &ReplicaManager, share: &LedShare, work: &'static str, refusal: StateRefusal) {
+fn log_failure(replicas: &ReplicaManager, share: &LeaderShare, work: &'static str, refusal: StateRefusal) {
     let StateRefusal { error, message } = refusal;
-    if !matches!(
+    let is_expected = matches!(
         error,
         ErrorCode::None
             | ErrorCode::NotLeaderOrFollower
             | ErrorCode::FencedLeaderEpoch
             | ErrorCode::FencedStateEpoch
-    ) {
+    );
+    if !is_expected {
         let group_id = share.key.group_id.to_string();
         let partition = share.name();
         replicas.common.log(ShareEvent::Failed { group_id, partition, work, error, message });

@@ -9,7 +9,7 @@ use klamm_log::FileSlice;
 use klamm_records::compact::select;
 use klamm_records::{BatchView, Limits, Scratch};
 
-use super::on_reader;
+use super::on_reader_thread;
 use super::spans::{Span, SpanRead, Spans};
 use crate::partitions::Partition;
 
@@ -49,17 +49,25 @@ impl Payload {
     }
 }
 
-/// Reads the headers of batches; on another thread if they are not in memory, where it also loads their records.
+/// Reads the headers of batches. If they are not in memory, another thread reads them. It then also loads the
+/// records, so that sending them does not wait for the disk.
 pub(super) async fn spans(partition: &Arc<Partition>, read: SpanRead) -> Result<Spans, ErrorCode> {
     if let Some(spans) = read.run_cached(partition) {
         return spans;
     }
-    let load = |spans: &Spans| spans.slice(0, i64::MAX).iter().for_each(FileSlice::load);
-    Box::pin(on_reader(partition, move |partition, _| read.run(partition).inspect(load))).await
+    let loading = on_reader_thread(partition, move |partition, _| -> Result<Spans, ErrorCode> {
+        let spans = read.run(partition)?;
+        if let Some(slice) = spans.slice(0, i64::MAX) {
+            slice.load();
+        }
+        Ok(spans)
+    });
+    Box::pin(loading).await
 }
 
-/// Reads acquired offsets, which `read` spans. Stored batches are sent if at least half of their offsets are acquired;
-/// of others, the response gets a copy with only the acquired records.
+/// Reads the records of acquired offsets, all of which are within `read`. The stored batches are sent as they
+/// are if at least half of their offsets are acquired. Otherwise the response gets a copy with only the
+/// acquired records.
 pub(super) async fn find(
     partition: &Arc<Partition>,
     read: SpanRead,
@@ -67,16 +75,19 @@ pub(super) async fn find(
     limits: Limits,
 ) -> Result<Found, ErrorCode> {
     let count: i64 = acquired.iter().map(Acquired::size).sum();
-    if read.last - read.first < 2 * count {
+    let is_dense = read.last - read.first < 2 * count;
+    if is_dense {
+        // The batches may have further offsets before and after the acquired ones, or may not all fit.
         let spans = spans(partition, read).await?;
-        let offsets = spans.all.first().map_or(0, |span| spans.end - span.first);
-        if offsets <= 2 * within(acquired, 0, spans.end - 1).map(|range| range.size()).sum::<i64>() {
+        let offsets_read = spans.all.first().map_or(0, |span| spans.end - span.first);
+        let acquired_read: i64 = within(acquired, 0, spans.end - 1).map(|range| range.size()).sum();
+        if offsets_read <= 2 * acquired_read {
             let payload = spans.slice(read.first, read.last).map_or(Payload::None, Payload::Slice);
             return Ok(Found { payload, end: spans.end, missing: gaps(read.first, &spans) });
         }
     }
     let acquired = acquired.to_vec();
-    Box::pin(on_reader(partition, move |partition, scratch| {
+    Box::pin(on_reader_thread(partition, move |partition, scratch| {
         copy(partition, read, &acquired, &limits, scratch)
     }))
     .await
@@ -94,59 +105,73 @@ fn copy(
     let mut missing = Vec::new();
     let mut end = read.first;
     while let Some(next) = within(acquired, end, i64::MAX).next() {
-        let spans =
-            SpanRead { first: next.first, last: next.first, max_bytes: 1, min_one_batch: true, ..read }
-                .run(partition)?;
+        let spans = SpanRead::one_batch(next.first, read.reads_committed).run(partition)?;
         let mut absent = gaps(next.first, &spans);
         let batch = match spans.all.first() {
-            Some(span) => part_of(span, spans.bytes()?, acquired, (limits, scratch), &mut absent)?,
+            Some(span) => acquired_part(span, spans.bytes()?, acquired, limits, scratch, &mut absent)?,
             None => Bytes::new(),
         };
-        let is_first = copied.is_empty() && read.min_one_batch;
-        if spans.end <= next.first || (!is_first && copied.len() + batch.len() > read.max_bytes as usize) {
+        let has_progress = spans.end > next.first;
+        let may_exceed = copied.is_empty() && read.min_one_batch;
+        let fits = may_exceed || copied.len() + batch.len() <= read.max_bytes as usize;
+        if !has_progress || !fits {
             break;
         }
         copied.extend_from_slice(&batch);
         missing.append(&mut absent);
         end = spans.end;
     }
-    Ok(Found {
-        payload: if copied.is_empty() { Payload::None } else { Payload::Bytes(copied.into()) },
-        end,
-        missing,
-    })
+    let payload = if copied.is_empty() { Payload::None } else { Payload::Bytes(copied.into()) };
+    Ok(Found { payload, end, missing })
 }
 
-fn part_of(
+/// A batch with the acquired records of a stored batch; that is the stored one unless a copy is worthwhile.
+/// If it makes a copy, it adds the acquired offsets that have no record to `missing`.
+fn acquired_part(
     span: &Span,
     stored: Vec<u8>,
     acquired: &[Acquired],
-    (limits, scratch): (&Limits, &mut Scratch),
+    limits: &Limits,
+    scratch: &mut Scratch,
     missing: &mut Vec<(i64, i64)>,
 ) -> Result<Bytes, ErrorCode> {
     let offsets: Vec<i64> =
         within(acquired, span.first, span.last).flat_map(|range| range.first..=range.last).collect();
     let is_sparse = span.last - span.first >= 2 * offsets.len() as i64;
+    if !is_sparse {
+        return Ok(stored.into());
+    }
     // Batches of the older formats are sent whole.
-    let Some(batch) = BatchView::parse(&stored).ok().filter(|_| is_sparse) else { return Ok(stored.into()) };
+    let Ok(batch) = BatchView::parse(&stored) else { return Ok(stored.into()) };
     // The copy gets a new checksum, so the consumer could not notice damage.
     batch.check_crc().map_err(|_| ErrorCode::CorruptMessage)?;
     let (part, absent) = select(&batch, &offsets, limits, scratch).map_err(|_| ErrorCode::CorruptMessage)?;
     missing.extend(absent.into_iter().map(|offset| (offset, offset)));
-    // The copy is not compressed.
-    Ok(part.map_or(Bytes::new(), |part| if part.len() < stored.len() { part } else { stored.into() }))
+    let Some(part) = part else { return Ok(Bytes::new()) };
+    // The copy is not compressed, so it may be larger than the whole batch.
+    Ok(if part.len() < stored.len() { part } else { stored.into() })
 }
 
-/// The offsets from `first` on that are in no batch.
-fn gaps(mut first: i64, spans: &Spans) -> Vec<(i64, i64)> {
-    let batches = spans.all.iter().map(|span| (span.first, span.last)).chain([(spans.end, spans.end)]);
-    let gaps = batches.map(|(next, last)| (std::mem::replace(&mut first, last + 1), next - 1));
-    gaps.filter(|(first, last)| first <= last).collect()
+/// The ranges of offsets from `first` to the end of `spans` that are in no batch.
+fn gaps(first: i64, spans: &Spans) -> Vec<(i64, i64)> {
+    let mut gaps = Vec::new();
+    let mut next = first;
+    for span in &spans.all {
+        if next < span.first {
+            gaps.push((next, span.first - 1));
+        }
+        next = span.last + 1;
+    }
+    if next < spans.end {
+        gaps.push((next, spans.end - 1));
+    }
+    gaps
 }
 
-/// The parts of ascending ranges from `first` to `last`.
+/// The parts of ascending ranges that are between `first` and `last`, inclusive.
 pub(super) fn within(acquired: &[Acquired], first: i64, last: i64) -> impl Iterator<Item = Acquired> {
-    let later = acquired[acquired.partition_point(|range| range.last < first)..].iter();
+    let earlier_count = acquired.partition_point(|range| range.last < first);
+    let later = acquired[earlier_count..].iter();
     let overlapping = later.take_while(move |range| range.first <= last && first <= last);
     overlapping.map(move |range| Acquired {
         first: range.first.max(first),
@@ -157,11 +182,12 @@ pub(super) fn within(acquired: &[Acquired], first: i64, last: i64) -> impl Itera
 
 /// The ranges without the ascending `removed` ones, and without the offsets from `end` on.
 pub(super) fn without(acquired: &[Acquired], removed: &[(i64, i64)], end: i64) -> Vec<Acquired> {
-    let mut left = Vec::new();
-    let mut first = 0;
-    for (next, last) in removed.iter().copied().chain([(end, end)]) {
-        left.extend(within(acquired, first, next.min(end) - 1));
-        first = last + 1;
+    let mut kept = Vec::new();
+    let mut next = 0;
+    for &(first_removed, last_removed) in removed {
+        kept.extend(within(acquired, next, first_removed.min(end) - 1));
+        next = last_removed + 1;
     }
-    left
+    kept.extend(within(acquired, next, end - 1));
+    kept
 }

@@ -3,16 +3,17 @@
 use std::sync::Arc;
 
 use klamm_base::ErrorCode;
-use klamm_coordinator::share::partition::{DELIVER_AT, ScanRequest, Scanned, due_ms, key_hash};
+use klamm_coordinator::share::partition::{DELIVER_AT, ScanRequest, Scanned, due_time, key_hash};
 use klamm_records::{AnyBatch, BatchView, Limits, Record, Scratch};
 
 use super::spans::{Span, SpanRead};
-use super::{REMOTE_RETRY_MS, log_failure, on_reader, partition_of};
+use super::{REMOTE_RETRY_MS, log_failure, on_reader_thread, partition_of};
 use crate::broker::ReplicaManager;
 use crate::partitions::Partition;
-use crate::partitions::shares::LedShare;
+use crate::partitions::shares::LeaderShare;
 
-/// Maximum bytes and records of one step, besides those of its last batch. The index gets them under its lock.
+/// Maximum bytes and records of one step, besides those of its last batch. The index gets them under its
+/// lock.
 const STEP_BYTES: u32 = 1 << 20;
 const STEP_RECORDS: i64 = 8_192;
 /// Pause after a failure.
@@ -22,19 +23,20 @@ const RETRY_MS: i64 = 1_000;
 #[derive(Default)]
 struct Step {
     records: Vec<Scanned>,
+    /// The step has read the log up to this offset.
     end: i64,
     invalid_headers: i64,
 }
 
 /// Reads until the index has all records, or is full.
-pub async fn run(replicas: Arc<ReplicaManager>, share: Arc<LedShare>) {
+pub async fn run(replicas: Arc<ReplicaManager>, share: Arc<LeaderShare>) {
     let common = &replicas.common;
     let shares = &replicas.shares;
     loop {
         let request = {
-            let mut led = share.state.lock();
-            let request = led.scan_request(shares.has_memory());
-            led.is_scanning = request.is_some();
+            let mut leader = share.state.lock();
+            let request = leader.scan_request(shares.has_memory());
+            leader.is_scanning = request.is_some();
             request
         };
         let Some(request) = request else { return };
@@ -49,32 +51,36 @@ pub async fn run(replicas: Arc<ReplicaManager>, share: Arc<LedShare>) {
     }
 }
 
-async fn step(replicas: &ReplicaManager, share: &LedShare, request: ScanRequest) -> Result<(), ErrorCode> {
+/// Reads the next part of the log, and adds it to the index.
+async fn step(replicas: &ReplicaManager, share: &LeaderShare, request: ScanRequest) -> Result<(), ErrorCode> {
     let partition = partition_of(replicas, share)?;
     let limits = replicas.batch_limits.for_reading();
     let now_ms = replicas.common.host.clock.wall_ms();
-    let read =
-        on_reader(&partition, move |partition, scratch| read(partition, &request, now_ms, &limits, scratch))
-            .await;
+    let read = on_reader_thread(&partition, move |partition, scratch| {
+        read(partition, &request, now_ms, &limits, scratch)
+    })
+    .await;
     let log_start = partition.log_start();
     let now = replicas.common.now();
-    replicas.shares.change(share, now, |led| match (led.active(), read) {
-        (Err(_), _) => Ok(()),
-        (Ok(partition), Ok(step)) => {
-            partition.add_scanned(&request, &step.records, (step.end, step.invalid_headers), now);
-            Ok(())
-        }
-        (Ok(partition), Err(error)) => {
-            if partition.skip_to(log_start) || request.offset < log_start {
+    replicas.shares.change(share, now, |leader| {
+        let Ok(partition) = leader.active() else { return Ok(()) };
+        match read {
+            Ok(step) => {
+                partition.add_scanned(&request, &step.records, step.end, step.invalid_headers, now);
                 Ok(())
-            } else {
-                Err(error)
+            }
+            Err(error) => {
+                // It is no failure if the records were deleted. The next step begins at the new start of the
+                // log.
+                let has_skipped = partition.skip_to(log_start);
+                if has_skipped || request.offset < log_start { Ok(()) } else { Err(error) }
             }
         }
     })
 }
 
-/// Records without a delay are due at `now_ms`. Records are only decompressed for their headers and keys.
+/// Finds the due times and keys of the next records. Records without a delay are due at `now_ms`. Batches are
+/// only decompressed if the group needs the headers or keys of their records.
 fn read(
     partition: &Partition,
     request: &ScanRequest,
@@ -89,44 +95,43 @@ fn read(
     let needs_records = config.has_schedule || config.is_ordered;
     let bytes = if needs_records { spans.bytes()? } else { Vec::new() };
     let mut step = Step { end: spans.end, ..Step::default() };
+    // The oldest formats have no timestamps.
     let or_now = |timestamp: i64| if timestamp < 0 { now_ms } else { timestamp };
     for span in spans.all.iter().filter(|span| !span.is_control && !span.is_aborted) {
         if !needs_records {
-            let due_ms = due_ms(&config, or_now(span.timestamp), None).0.unwrap_or(now_ms);
+            let due_ms = due_time(&config, or_now(span.timestamp), None).at_ms.unwrap_or(now_ms);
             step.push(Scanned { first: span.first, last: span.last, due_ms, key: None });
             continue;
         }
         each_record(span, &bytes, limits, scratch, &mut |record| {
+            // The first batch may begin before the requested offset.
+            if record.offset < first {
+                return;
+            }
             let headers =
                 record.headers.iter().filter(|header| config.has_schedule && header.key == DELIVER_AT);
-            let (due_ms, is_valid) = due_ms(
-                &config,
-                or_now(record.timestamp),
-                headers.last().map(|it| it.value.unwrap_or_default()),
-            );
-            let key = record.key.filter(|_| config.is_ordered).map(key_hash);
-            if record.offset >= first {
-                step.invalid_headers += i64::from(!is_valid);
-                step.push(Scanned {
-                    first: record.offset,
-                    last: record.offset,
-                    due_ms: due_ms.unwrap_or(now_ms),
-                    key,
-                });
+            let deliver_at = headers.last().map(|header| header.value.unwrap_or_default());
+            let due = due_time(&config, or_now(record.timestamp), deliver_at);
+            if due.has_invalid_header {
+                step.invalid_headers += 1;
             }
+            let due_ms = due.at_ms.unwrap_or(now_ms);
+            let key = if config.is_ordered { record.key.map(key_hash) } else { None };
+            step.push(Scanned { first: record.offset, last: record.offset, due_ms, key });
         })?;
     }
     Ok(step)
 }
 
 impl Step {
+    /// Appends records. They extend the previous entry if both have the same due time and no key.
     fn push(&mut self, next: Scanned) {
+        let continues = |previous: &Scanned| {
+            let has_no_keys = previous.key.is_none() && next.key.is_none();
+            previous.last + 1 == next.first && previous.due_ms == next.due_ms && has_no_keys
+        };
         match self.records.last_mut() {
-            Some(it)
-                if it.last + 1 == next.first && it.due_ms == next.due_ms && it.key.or(next.key).is_none() =>
-            {
-                it.last = next.last
-            }
+            Some(previous) if continues(previous) => previous.last = next.last,
             _ => self.records.push(next),
         }
     }

@@ -16,7 +16,7 @@ const READ_AHEAD_BYTES: usize = 32_768;
 pub struct Span {
     pub first: i64,
     pub last: i64,
-    /// Bytes from the start of the slice.
+    /// The distance in bytes from the first batch of the read.
     pub position: u32,
     pub size: u32,
     /// The latest timestamp of its records; -1 in the oldest formats.
@@ -41,19 +41,34 @@ pub struct SpanRead {
 #[derive(Debug, Default)]
 pub struct Spans {
     pub all: Vec<Span>,
-    /// The log has no other records from the first offset of the read to before this one.
+    /// The read covers the offsets below this one. Those that are in none of the batches have no records.
     pub end: i64,
     slice: Option<FileSlice>,
 }
 
+/// Reads the headers of the batches in a slice, in ascending order.
+struct HeaderReader<'a> {
+    slice: &'a FileSlice,
+    /// The bytes that were read last, and their position in the slice.
+    window: Vec<u8>,
+    window_at: u32,
+}
+
 impl SpanRead {
+    /// Asks for the batch that has `offset`, or else for the next one.
+    pub fn one_batch(offset: i64, reads_committed: bool) -> SpanRead {
+        SpanRead { first: offset, last: offset, max_bytes: 1, min_one_batch: true, reads_committed }
+    }
+
+    /// Blocks on the disk.
+    ///
     /// # Errors
-    /// As [`Partition::read`]. Blocks on the disk.
+    /// As [`Partition::read`].
     pub fn run(&self, partition: &Partition) -> Result<Spans, ErrorCode> {
         self.spans_of(partition.read(&self.read(), None)?)
     }
 
-    /// `None` if that would need the disk.
+    /// Like [`SpanRead::run`], but returns `None` if the read would wait for the disk.
     pub fn run_cached(&self, partition: &Partition) -> Option<Result<Spans, ErrorCode>> {
         match partition.read_cached(&self.read(), None)? {
             Ok(found) => without_waiting(|| self.spans_of(found)),
@@ -76,33 +91,27 @@ impl SpanRead {
     fn spans_of(&self, found: PartitionRead) -> Result<Spans, ErrorCode> {
         let Some(slice) = found.slice else {
             let bound = if self.reads_committed { found.last_stable_offset } else { found.high_watermark };
-            return Ok(Spans {
-                end: if self.min_one_batch { bound.max(self.first) } else { self.first },
-                ..Spans::default()
-            });
+            // With `min_one_batch`, an empty result proves that the log has no batch up to the bound.
+            // Otherwise the next batch may only be too large.
+            let end = if self.min_one_batch { bound.max(self.first) } else { self.first };
+            return Ok(Spans { end, ..Spans::default() });
         };
+        // The aborted transactions are sorted by their first offsets (invariant 31).
         let mut aborted = found.aborted.unwrap_or_default().into_iter().peekable();
+        // These producers have a transaction that is open at `position`, and will be aborted.
         let mut aborting = SortedSet::new();
+        let mut headers = HeaderReader { slice: &slice, window: Vec::new(), window_at: 0 };
         let mut all = Vec::<Span>::new();
         let mut end = self.first;
-        let mut window = Vec::new();
-        let mut window_at = 0;
-        let mut position = 0;
+        let mut position: u32 = 0;
         while end <= self.last && (slice.len - position) as usize >= BatchPrefix::SIZE {
-            let wanted = BatchHeader::SIZE.min((slice.len - position) as usize);
-            if (position - window_at) as usize + wanted > window.len() {
-                let is_small = all.last().is_some_and(|span| span.size < SMALL_BATCH_BYTES);
-                let len =
-                    if is_small { READ_AHEAD_BYTES.min((slice.len - position) as usize) } else { wanted };
-                window = read_bytes(&slice, position, len)?;
-                window_at = position;
-            }
-            let head = &window[(position - window_at) as usize..];
+            let follows_small_batch = all.last().is_some_and(|span| span.size < SMALL_BATCH_BYTES);
+            let head = headers.read(position, follows_small_batch)?;
             let prefix = BatchPrefix::parse(head).map_err(|_| ErrorCode::CorruptMessage)?;
-            let Some(size) =
-                u32::try_from(prefix.size_in_bytes).ok().filter(|size| *size <= slice.len - position)
-            else {
-                break;
+            let size = match u32::try_from(prefix.size_in_bytes) {
+                Ok(size) if size <= slice.len - position => size,
+                // `max_bytes` has cut the last batch.
+                _ => break,
             };
             // The older formats name only the last offset of a batch.
             let mut span = Span {
@@ -119,24 +128,38 @@ impl SpanRead {
                 span.first = header.base_offset;
                 span.last = header.last_offset();
                 span.timestamp = header.max_timestamp;
-                aborting.extend(
-                    std::iter::from_fn(|| aborted.next_if(|it| it.first_offset <= span.last))
-                        .map(|it| it.producer_id),
-                );
                 span.is_control = header.attributes.is_control();
-                match span.is_control {
-                    true => _ = aborting.remove(&header.producer_id),
-                    false => {
-                        span.is_aborted =
-                            header.attributes.is_transactional() && aborting.contains(&header.producer_id)
-                    }
+                while let Some(transaction) = aborted.next_if(|next| next.first_offset <= span.last) {
+                    aborting.insert(transaction.producer_id);
+                }
+                if span.is_control {
+                    // The marker ends the producer's transaction.
+                    aborting.remove(&header.producer_id);
+                } else {
+                    span.is_aborted =
+                        header.attributes.is_transactional() && aborting.contains(&header.producer_id);
                 }
             }
             end = span.last + 1;
-            position = position + size;
+            position += size;
             all.push(span);
         }
         Ok(Spans { all, end, slice: Some(slice) })
+    }
+}
+
+impl HeaderReader<'_> {
+    /// The bytes from `position` on. They contain a whole header, unless the slice ends before.
+    fn read(&mut self, position: u32, reads_ahead: bool) -> Result<&[u8], ErrorCode> {
+        let bytes_left = (self.slice.len - position) as usize;
+        let wanted = BatchHeader::SIZE.min(bytes_left);
+        let is_in_window = (position - self.window_at) as usize + wanted <= self.window.len();
+        if !is_in_window {
+            let len = if reads_ahead { READ_AHEAD_BYTES.min(bytes_left) } else { wanted };
+            self.window = read_bytes(self.slice, position, len)?;
+            self.window_at = position;
+        }
+        Ok(&self.window[(position - self.window_at) as usize..])
     }
 }
 
@@ -151,7 +174,7 @@ impl Spans {
         Some(FileSlice { source: whole.source.clone(), position, len })
     }
 
-    /// Number of bytes that the read has found, also behind the last batch that was asked for.
+    /// Number of bytes that the read has found, including those after the last batch that was asked for.
     pub fn bytes_found(&self) -> i64 {
         self.slice.as_ref().map_or(0, |slice| slice.len.into())
     }
@@ -161,12 +184,13 @@ impl Spans {
     /// # Errors
     /// KAFKA_STORAGE_ERROR
     pub fn bytes(&self) -> Result<Vec<u8>, ErrorCode> {
-        self.slice(0, i64::MAX).map_or(Ok(Vec::new()), |slice| read_bytes(&slice, 0, slice.len as usize))
+        let Some(slice) = self.slice(0, i64::MAX) else { return Ok(Vec::new()) };
+        read_bytes(&slice, 0, slice.len as usize)
     }
 }
 
 impl Span {
-    /// This batch in [`Spans::bytes`].
+    /// The bytes of this batch, out of the result of [`Spans::bytes`].
     pub fn within<'a>(&self, bytes: &'a [u8]) -> &'a [u8] {
         &bytes[self.position as usize..][..self.size as usize]
     }

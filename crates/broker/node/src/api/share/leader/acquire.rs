@@ -1,0 +1,180 @@
+//! Acquires records of one partition for a fetch, and reads them.
+//!
+//! The order of the two steps depends on the group. Without an index, the batches of the log decide which
+//! offsets are acquired, so they are read first. An index knows the offsets, so they are acquired first and
+//! read afterwards. No lock is held during a read.
+
+use std::sync::Arc;
+
+use klamm_base::ErrorCode;
+use klamm_config::ShareGroupConfig;
+use klamm_coordinator::share::partition::{Acquired, Demand, LogBatch, SharePartition};
+
+use super::change_active;
+use super::reading::{self, Delivery, Found, Payload};
+use super::spans::SpanRead;
+use crate::broker::ReplicaManager;
+use crate::partitions::Partition;
+use crate::partitions::shares::LeaderShare;
+
+/// Maximum number of reads of one partition that find nothing for the member, before other requests may run.
+const EMPTY_READS_MAX: usize = 16;
+
+/// A fetch in one partition.
+pub(super) struct Acquiring<'a> {
+    pub replicas: &'a ReplicaManager,
+    pub share: &'a LeaderShare,
+    pub partition: &'a Arc<Partition>,
+    pub config: &'a Arc<ShareGroupConfig>,
+    pub demand: &'a Demand,
+    /// Maximum bytes of records in the delivery.
+    pub max_bytes: u32,
+    /// The first batch comes whole, however large.
+    pub min_one_batch: bool,
+}
+
+/// The result of one attempt to acquire records.
+enum Outcome {
+    Delivered(Delivery),
+    /// No record is available now.
+    Nothing,
+    /// The offsets had no records for the member, or another member was faster. Later offsets may have some.
+    TryAgain,
+}
+
+impl Acquiring<'_> {
+    /// Returns an empty delivery if the partition has no records for the member now.
+    pub async fn run(&self) -> Result<Delivery, ErrorCode> {
+        for _ in 0..EMPTY_READS_MAX {
+            if !self.prepare() {
+                break;
+            }
+            let outcome =
+                if self.config.queue.is_some() { self.by_index().await } else { self.by_log().await };
+            match outcome {
+                Ok(Outcome::Delivered(delivery)) => return Ok(delivery),
+                Ok(Outcome::Nothing) => break,
+                Ok(Outcome::TryAgain) => {}
+                // Retention or DeleteRecords may have removed the next records.
+                Err(ErrorCode::OffsetOutOfRange) => {
+                    let log_start = self.partition.log_start();
+                    let has_skipped = self.change(&mut |partition| partition.skip_to(log_start));
+                    if has_skipped != Some(true) {
+                        break;
+                    }
+                }
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(Delivery::default())
+    }
+
+    /// Updates the settings of the share partition if they differ from those of the fetch. Returns false if
+    /// the share partition may not deliver records, or if the settings of the fetch are outdated.
+    fn prepare(&self) -> bool {
+        let has_same_config = match self.share.state.lock().delivering() {
+            Ok(Some(partition)) => **partition.config() == **self.config,
+            _ => return false,
+        };
+        if has_same_config {
+            return true;
+        }
+        // Either of the two may have the older settings.
+        let newest = self.replicas.common.share_group_config(&self.share.key.group_id);
+        self.change(&mut |partition| partition.set_config(&newest));
+        newest == *self.config
+    }
+
+    /// Reads the next batches of the log, and acquires what is available of them.
+    async fn by_log(&self) -> Result<Outcome, ErrorCode> {
+        let plan = self.share.state.lock().plan(self.demand.max_records);
+        let Some(plan) = plan else { return Ok(Outcome::Nothing) };
+        let spans = reading::spans(self.partition, self.read(plan.first, plan.last)).await?;
+        if spans.end <= plan.first {
+            return Ok(Outcome::Nothing);
+        }
+        let log: Vec<LogBatch> =
+            spans.all.iter().map(|span| LogBatch { first: span.first, last: span.last }).collect();
+        let aborted: Vec<(i64, i64)> =
+            spans.all.iter().filter(|span| span.is_aborted).map(|span| (span.first, span.last)).collect();
+        let first_in_log = log.first().map_or(spans.end, |batch| batch.first);
+        let member_id = &self.demand.member_id;
+        let now = self.replicas.common.host.clock.mono();
+        let acquired = self.change(&mut |partition| {
+            // Compaction has removed the offsets before the first batch.
+            partition.skip_missing(plan.first, first_in_log - 1);
+            let acquired = partition.acquire(self.demand, &log, now);
+            // Aborted offsets are archived, whether or not the member has just acquired them.
+            for &(first, last) in &aborted {
+                partition.discard(member_id, &acquired, first, last);
+                partition.skip_missing(first, last);
+            }
+            acquired
+        });
+        let acquired = reading::without(&acquired.unwrap_or_default(), &aborted, i64::MAX - 1);
+        let Some((first, last)) = bounds(&acquired) else { return Ok(Outcome::TryAgain) };
+        let Some(slice) = spans.slice(first, last) else {
+            // All offsets are in a gap between two batches.
+            self.change(&mut |partition| partition.discard(member_id, &acquired, first, last));
+            return Ok(Outcome::TryAgain);
+        };
+        Ok(Outcome::Delivered(Delivery { acquired, payload: Payload::Slice(slice) }))
+    }
+
+    /// Acquires the records that are due, and reads them.
+    async fn by_index(&self) -> Result<Outcome, ErrorCode> {
+        let replicas = self.replicas;
+        let member_id = &self.demand.member_id;
+        let acquired =
+            self.change(&mut |partition| partition.acquire_due(self.demand, replicas.common.now()));
+        let acquired = acquired.unwrap_or_default();
+        let Some((first, last)) = bounds(&acquired) else { return Ok(Outcome::Nothing) };
+        let limits = replicas.batch_limits.for_reading();
+        let found = reading::find(self.partition, self.read(first, last), &acquired, limits).await;
+        let Found { payload, end, missing } = match found {
+            Ok(found) => found,
+            Err(error) => {
+                self.change(&mut |partition| partition.undo(member_id, &acquired));
+                return Err(error);
+            }
+        };
+        // The member must not keep locks on offsets that the response does not have.
+        if end <= last || !missing.is_empty() {
+            let unsent: Vec<Acquired> = reading::within(&acquired, end, last).collect();
+            self.change(&mut |partition| {
+                for &(first, last) in &missing {
+                    partition.discard(member_id, &acquired, first, last);
+                }
+                partition.undo(member_id, &unsent);
+            });
+        }
+        let acquired = reading::without(&acquired, &missing, end);
+        if !acquired.is_empty() {
+            Ok(Outcome::Delivered(Delivery { acquired, payload }))
+        } else if missing.is_empty() {
+            Ok(Outcome::Nothing)
+        } else {
+            Ok(Outcome::TryAgain)
+        }
+    }
+
+    /// A read of these offsets within the limits of the fetch.
+    fn read(&self, first: i64, last: i64) -> SpanRead {
+        SpanRead {
+            first,
+            last,
+            max_bytes: self.max_bytes,
+            min_one_batch: self.min_one_batch,
+            reads_committed: self.config.reads_committed,
+        }
+    }
+
+    fn change<T>(&self, change: &mut dyn FnMut(&mut SharePartition) -> T) -> Option<T> {
+        change_active(self.replicas, self.share, change)
+    }
+}
+
+/// The first and the last offset of ascending ranges; `None` without ranges.
+fn bounds(acquired: &[Acquired]) -> Option<(i64, i64)> {
+    Some((acquired.first()?.first, acquired.last()?.last))
+}
