@@ -1,5 +1,6 @@
-//! The assignor `simple`: every partition has a member, every member has a partition, and members keep what they have
-//! as far as that is even. With more members than partitions, all partitions have about the same number of members.
+//! The assignor `simple`: every partition has a member, every member has a partition, and members keep what
+//! they have as far as that is even. With more members than partitions, all partitions have about the same
+//! number of members.
 
 use core::cmp::Reverse;
 
@@ -14,52 +15,71 @@ pub struct Subscriber<'a> {
     pub before: &'a Partitions,
 }
 
+/// The number of partitions that a member has yet to get.
+struct Quota {
+    /// The index of the member.
+    member: usize,
+    left: usize,
+}
+
 /// The partitions of each member. If the subscriptions differ, each topic is spread on its own.
 pub fn assign(members: &[Subscriber<'_>], partitions: &[TopicIdPartition]) -> Vec<Partitions> {
     let mut assigned = vec![Partitions::new(); members.len()];
     let is_uniform = members.windows(2).all(|pair| pair[0].topics == pair[1].topics);
     for pool in partitions.chunk_by(|a, b| is_uniform || a.topic_id == b.topic_id) {
-        let readers = (0..members.len()).filter(|at| members[*at].topics.contains(&pool[0].topic_id));
+        let topic_id = pool[0].topic_id;
+        let readers = (0..members.len()).filter(|member| members[*member].topics.contains(&topic_id));
         spread(members, readers.collect(), pool, &mut assigned);
     }
     assigned
 }
 
-/// Spreads partitions over the members with the indexes `readers`.
+/// Spreads the ascending partitions in `pool` over the members with the indexes `readers`.
 fn spread(
     members: &[Subscriber<'_>],
     readers: Vec<usize>,
     pool: &[TopicIdPartition],
     assigned: &mut [Partitions],
 ) {
-    let sharing = readers.len().div_ceil(pool.len());
-    let places = sharing * pool.len();
-    let count = readers.len();
-    let mut readers_of: SortedMap<TopicIdPartition, usize> = pool.iter().map(|id| (*id, 0)).collect();
-    let before = |at: usize| members[at].before.range(pool[0]..=pool[pool.len() - 1]);
-    let had = |at: usize| before(at).filter(|id| readers_of.contains_key(id)).count();
-    // If the places do not divide evenly, those who had most get one more, and then those with the fewest other topics.
-    let mut quotas: Vec<(usize, usize)> = readers.into_iter().map(|at| (at, had(at))).collect();
-    sort_by_key(&mut quotas, |&(at, had)| (Reverse(had), assigned[at].len()));
-    for (rank, (at, quota)) in quotas.iter_mut().enumerate() {
-        *quota = places / count + usize::from(rank < places % count);
-        for id in before(*at) {
-            if let Some(readers) = readers_of.get_mut(id).filter(|readers| **readers < sharing && *quota > 0)
-            {
-                assigned[*at].insert(*id);
-                *readers = *readers + 1;
-                *quota = *quota - 1;
+    // Each partition has the same number of places for members, and together they have a place for every
+    // member.
+    let places_per_partition = readers.len().div_ceil(pool.len());
+    let places = places_per_partition * pool.len();
+    let reader_count = readers.len();
+    let mut taken_places: SortedMap<TopicIdPartition, usize> = pool.iter().map(|id| (*id, 0)).collect();
+    let before = |member: usize| members[member].before.range(pool[0]..=pool[pool.len() - 1]);
+
+    // If the places do not divide evenly, the first members of this ranking get one more: those that had the
+    // most of these partitions, and then those with the fewest partitions of other topics.
+    let had = |member: usize| before(member).filter(|id| taken_places.contains_key(id)).count();
+    let mut ranking: Vec<(usize, usize)> = readers.into_iter().map(|member| (member, had(member))).collect();
+    sort_by_key(&mut ranking, |&(member, had)| (Reverse(had), assigned[member].len()));
+
+    // Members first keep what they had, as far as their quotas and the places of the partitions allow.
+    let mut quotas = Vec::new();
+    for (rank, (member, _)) in ranking.into_iter().enumerate() {
+        let gets_one_more = rank < places % reader_count;
+        let mut left = places / reader_count + usize::from(gets_one_more);
+        for id in before(member) {
+            let Some(taken) = taken_places.get_mut(id) else { continue };
+            if *taken < places_per_partition && left > 0 {
+                assigned[member].insert(*id);
+                *taken += 1;
+                left -= 1;
             }
         }
+        quotas.push(Quota { member, left });
     }
-    let mut by_readers: SortedSet<_> = readers_of.into_iter().map(|(id, readers)| (readers, id)).collect();
-    for (at, quota) in quotas.into_iter().rev() {
-        for _ in 0..quota {
-            let next = by_readers.iter().find(|(_, id)| !assigned[at].contains(id)).copied();
-            let Some((readers, id)) = next else { break };
-            by_readers.remove(&(readers, id));
-            by_readers.insert((readers + 1, id));
-            assigned[at].insert(id);
+
+    // Then they fill their quotas with the partitions that have the fewest members.
+    let mut emptiest_first: SortedSet<_> = taken_places.into_iter().map(|(id, taken)| (taken, id)).collect();
+    for Quota { member, left } in quotas.into_iter().rev() {
+        for _ in 0..left {
+            let next = emptiest_first.iter().find(|(_, id)| !assigned[member].contains(id)).copied();
+            let Some((taken, id)) = next else { break };
+            emptiest_first.remove(&(taken, id));
+            emptiest_first.insert((taken + 1, id));
+            assigned[member].insert(id);
         }
     }
 }

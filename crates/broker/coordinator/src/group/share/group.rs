@@ -33,15 +33,27 @@ pub struct ShareGroup {
     /// `None` until a partition gets state.
     pub(super) state: Option<StatePartitions>,
     pub recent: Recent,
+    /// Memory of the group.
     bytes: usize,
 }
 
-/// What the log does not have. It does not make two groups differ.
+/// State that is only kept in memory. Comparisons of groups ignore it, so that a group equals the one that is
+/// loaded from its records.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Recent {
-    /// The group epoch, the version of the topics and the number of partitions with state at the last heartbeat that
-    /// found nothing to do.
-    pub settled: Option<(i32, i64, usize)>,
+    /// The fingerprint at the last heartbeat, if that found nothing to do. While it stays the same,
+    /// heartbeats need not compare the subscriptions of all members with the topics.
+    pub settled: Option<Fingerprint>,
+}
+
+/// Numbers that change when a group may need a new assignment, or state for further partitions.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Fingerprint {
+    pub group_epoch: i32,
+    /// See [`GroupMetadata::topics_changed_at`].
+    pub topics_changed_at: i64,
+    /// Number of partitions that have state.
+    pub initialized_partitions: usize,
 }
 
 impl PartialEq for Recent {
@@ -55,15 +67,19 @@ pub(super) struct ShareMember {
     pub metadata: ShareGroupMemberMetadataValue,
     pub epoch: i32,
     pub previous_epoch: i32,
+    /// The member's part of the target assignment.
     pub target: Partitions,
+    /// The partitions that the member has been given.
     pub assigned: Partitions,
 }
 
-/// The partitions of the group at the share coordinators.
+/// Which partitions of the group have state at the share coordinators. [`super::partitions`] has the
+/// transitions.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct StatePartitions {
     pub initializing: Partitions,
     pub initialized: Partitions,
+    /// State is deleted for whole topics.
     pub deleting: SortedSet<Uuid>,
 }
 
@@ -98,7 +114,8 @@ impl ShareGroup {
     }
 
     /// Applies a record, but not the tombstone of the group.
-    pub fn replay(&mut self, ShareRecord { member_id, value, .. }: ShareRecord) {
+    pub fn replay(&mut self, record: ShareRecord) {
+        let ShareRecord { member_id, value, .. } = record;
         self.bytes -= self.state_bytes() + self.member_bytes(&member_id);
         match value {
             ShareValue::Group(value) => {
@@ -106,9 +123,13 @@ impl ShareGroup {
                 self.epoch = value.epoch;
                 self.metadata_hash = value.metadata_hash;
             }
-            ShareValue::TargetEpoch(value) => {
-                (self.assignment_epoch, self.assigned_ms) =
-                    value.map_or((-1, 0), |value| (value.assignment_epoch, value.assignment_timestamp));
+            ShareValue::TargetEpoch(Some(value)) => {
+                self.assignment_epoch = value.assignment_epoch;
+                self.assigned_ms = value.assignment_timestamp;
+            }
+            ShareValue::TargetEpoch(None) => {
+                self.assignment_epoch = -1;
+                self.assigned_ms = 0;
             }
             ShareValue::Partitions(value) => self.state = value.map(StatePartitions::from),
             ShareValue::Member(None) => _ = self.members.remove(&member_id),
@@ -118,36 +139,42 @@ impl ShareGroup {
             ShareValue::Target(value) => {
                 let topics = value.unwrap_or_default().topic_partitions;
                 self.member_mut(&member_id).target =
-                    flatten(topics.iter().map(|it| (it.topic_id, &it.partitions)));
+                    flatten(topics.iter().map(|topic| (topic.topic_id, &topic.partitions)));
             }
             ShareValue::Current(value) => {
                 let member = self.member_mut(&member_id);
                 let value = value.unwrap_or_default();
                 member.epoch = value.member_epoch;
                 member.previous_epoch = value.previous_member_epoch;
-                member.assigned =
-                    flatten(value.assigned_partitions.iter().map(|it| (it.topic_id, &it.partitions)));
+                let topics = value.assigned_partitions;
+                member.assigned = flatten(topics.iter().map(|topic| (topic.topic_id, &topic.partitions)));
             }
         }
         self.bytes += self.state_bytes() + self.member_bytes(&member_id);
     }
 
-    /// Maximum memory that the group needs more when these records are applied.
+    /// The additional memory that the group needs when these records are applied; 0 if it needs less.
     pub fn growth(&self, records: &[ShareRecord]) -> usize {
         if records.is_empty() {
             return 0;
         }
         let mut changed = self.clone();
-        records.iter().for_each(|record| changed.replay(record.clone()));
+        for record in records {
+            changed.replay(record.clone());
+        }
         changed.bytes.saturating_sub(self.bytes)
     }
 
     /// The records that delete the group, if no partition has state.
     pub fn deletion(&self) -> Option<Vec<GroupRecord>> {
-        let has_state =
-            self.state.as_ref().is_some_and(|it| it.initialized.len() + it.initializing.len() > 0);
-        let values = [ShareValue::TargetEpoch(None), ShareValue::Partitions(None), ShareValue::Group(None)];
-        (!has_state).then(|| values.map(|value| GroupRecord::Share(self.record("", value))).into())
+        if let Some(state) = &self.state
+            && state.initialized.len() + state.initializing.len() > 0
+        {
+            return None;
+        }
+        let tombstones =
+            [ShareValue::TargetEpoch(None), ShareValue::Partitions(None), ShareValue::Group(None)];
+        Some(tombstones.into_iter().map(|value| GroupRecord::Share(self.group_record(value))).collect())
     }
 
     /// The group for ShareGroupDescribe. Topics that do not exist are left out.
@@ -178,7 +205,12 @@ impl ShareGroup {
         }
     }
 
-    pub(super) fn record(&self, member_id: &str, value: ShareValue) -> ShareRecord {
+    /// A record about the whole group.
+    pub(super) fn group_record(&self, value: ShareValue) -> ShareRecord {
+        ShareRecord { group_id: self.group_id.clone(), member_id: String::new(), value }
+    }
+
+    pub(super) fn member_record(&self, member_id: &str, value: ShareValue) -> ShareRecord {
         ShareRecord { group_id: self.group_id.clone(), member_id: member_id.to_owned(), value }
     }
 
@@ -187,8 +219,8 @@ impl ShareGroup {
     }
 
     fn state_bytes(&self) -> usize {
-        let entries = |it: &StatePartitions| it.initializing.len() + it.initialized.len() + it.deleting.len();
-        PARTITION_BYTES * self.state.as_ref().map_or(0, entries)
+        let Some(state) = &self.state else { return 0 };
+        PARTITION_BYTES * (state.initializing.len() + state.initialized.len() + state.deleting.len())
     }
 
     fn member_bytes(&self, member_id: &str) -> usize {
@@ -207,8 +239,9 @@ impl ShareGroup {
 
 impl From<ShareGroupStatePartitionMetadataValue> for StatePartitions {
     fn from(value: ShareGroupStatePartitionMetadataValue) -> StatePartitions {
-        let all =
-            |topics: &[TopicPartitionsInfo]| flatten(topics.iter().map(|it| (it.topic_id, &it.partitions)));
+        let all = |topics: &[TopicPartitionsInfo]| {
+            flatten(topics.iter().map(|topic| (topic.topic_id, &topic.partitions)))
+        };
         StatePartitions {
             initializing: all(&value.initializing_topics),
             initialized: all(&value.initialized_topics),
@@ -217,6 +250,7 @@ impl From<ShareGroupStatePartitionMetadataValue> for StatePartitions {
     }
 }
 
+/// The reverse of [`by_topic`].
 fn flatten<'a>(topics: impl Iterator<Item = (Uuid, &'a Vec<i32>)>) -> Partitions {
     let mut all = Partitions::new();
     for (topic_id, partitions) in topics {
@@ -225,7 +259,7 @@ fn flatten<'a>(topics: impl Iterator<Item = (Uuid, &'a Vec<i32>)>) -> Partitions
     all
 }
 
-/// The partitions in the form of messages.
+/// Lists the partitions of each topic, as messages do.
 pub(super) fn by_topic(partitions: &Partitions) -> Vec<(Uuid, Vec<i32>)> {
     let mut topics: Vec<(Uuid, Vec<i32>)> = Vec::new();
     for id in partitions {
@@ -269,7 +303,8 @@ impl GroupKind for ShareGroup {
         None
     }
 
-    /// A share group neither expires nor becomes a group of another kind. DeleteGroups uses [`ShareGroup::deletion`].
+    /// A share group neither expires nor becomes a group of another kind. DeleteGroups uses
+    /// [`ShareGroup::deletion`].
     fn tombstones(&self) -> Result<Vec<GroupRecord>, &'static str> {
         Err("The share group has got new state while it was being deleted.")
     }

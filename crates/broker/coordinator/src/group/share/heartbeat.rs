@@ -13,7 +13,7 @@ use klamm_wire::share_group_heartbeat::{Assignment, TopicPartitions};
 use klamm_wire::{ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse};
 
 use super::assignor::{self, Subscriber};
-use super::group::{Partitions, ShareGroup, ShareMember, by_topic};
+use super::group::{Fingerprint, Partitions, ShareGroup, ShareMember, by_topic};
 use super::partitions::{StateStep, StateWork};
 use super::record::{ShareRecord, ShareValue};
 use crate::group::consumer::hash::metadata_hash;
@@ -31,15 +31,19 @@ pub const LEAVE: i32 = -1;
 /// INVALID_REQUEST
 pub fn check(request: &ShareGroupHeartbeatRequest) -> Result<(), Refusal> {
     let is_blank = |text: &str| text.trim_matches(|c| c <= ' ').is_empty();
-    let message = match request.member_epoch {
-        _ if is_blank(&request.member_id) => "MemberId can't be empty.",
-        _ if is_blank(&request.group_id) => "GroupId can't be empty.",
-        _ if request.rack_id.as_deref().is_some_and(is_blank) => "RackId can't be empty.",
-        JOIN if request.subscribed_topic_names.as_ref().is_none_or(Vec::is_empty) => {
-            "SubscribedTopicNames must be set in first request."
-        }
-        epoch if epoch < LEAVE => "MemberEpoch is invalid.",
-        _ => return Ok(()),
+    let has_no_topics = request.subscribed_topic_names.as_ref().is_none_or(Vec::is_empty);
+    let message = if is_blank(&request.member_id) {
+        "MemberId can't be empty."
+    } else if is_blank(&request.group_id) {
+        "GroupId can't be empty."
+    } else if request.rack_id.as_deref().is_some_and(is_blank) {
+        "RackId can't be empty."
+    } else if request.member_epoch == JOIN && has_no_topics {
+        "SubscribedTopicNames must be set in first request."
+    } else if request.member_epoch < LEAVE {
+        "MemberEpoch is invalid."
+    } else {
+        return Ok(());
     };
     Err(Refusal::new(ErrorCode::InvalidRequest, message))
 }
@@ -66,8 +70,8 @@ pub struct Accepted {
     pub response: ShareGroupHeartbeatResponse,
     /// Partitions to initialize.
     pub work: StateWork,
-    /// See [`super::group::Recent`].
-    pub settled: Option<(i32, i64, usize)>,
+    /// The new value of [`super::group::Recent::settled`].
+    pub settled: Option<Fingerprint>,
 }
 
 impl Heartbeat<'_> {
@@ -76,43 +80,57 @@ impl Heartbeat<'_> {
     pub fn decide(&self) -> Result<Accepted, Refusal> {
         let group = self.group;
         let member_id = &self.request.member_id;
-        let new = ShareMember::default();
-        let before = self.checked_member()?.unwrap_or(&new);
+        let new_member = ShareMember::default();
+        let before = self.checked_member()?.unwrap_or(&new_member);
         let metadata = self.new_metadata(before);
         let mut accepted = Accepted::default();
         if metadata != before.metadata {
-            accepted.records.push(group.record(member_id, ShareValue::Member(Some(metadata.clone()))));
+            accepted.records.push(group.member_record(member_id, ShareValue::Member(Some(metadata.clone()))));
         }
         let has_new_topics = metadata.subscribed_topic_names != before.metadata.subscribed_topic_names;
         let member = ShareMember { metadata, ..before.clone() };
-        let seen = (
-            group.epoch,
-            self.metadata.topics_changed_at(),
-            group.state.as_ref().map_or(0, |it| it.initialized.len()),
-        );
-        let mut epoch = group.epoch;
-        let mut missing = Vec::new();
-        if has_new_topics || group.recent.settled != Some(seen) {
-            (epoch, missing) = self.compare_topics(&member, has_new_topics, &mut accepted.records);
+
+        let fingerprint = self.fingerprint();
+        let (epoch, without_state) = if has_new_topics || group.recent.settled != Some(fingerprint) {
+            self.compare_topics(&member, has_new_topics, &mut accepted.records)
+        } else {
+            (group.epoch, Vec::new())
+        };
+
+        let new_target;
+        let (target_epoch, target) = if epoch > group.assignment_epoch && self.may_assign() {
+            new_target = self.assign(&member, epoch, &mut accepted.records);
+            (epoch, &new_target)
+        } else {
+            (group.assignment_epoch, &member.target)
+        };
+        let is_settled = target_epoch >= epoch && without_state.is_empty();
+        if is_settled && accepted.records.is_empty() {
+            accepted.settled = Some(fingerprint);
         }
-        let assigned = (epoch > group.assignment_epoch && self.may_assign())
-            .then(|| self.assign(&member, epoch, &mut accepted.records));
-        let (target_epoch, target) =
-            assigned.as_ref().map_or((group.assignment_epoch, &member.target), |it| (epoch, it));
-        let is_settled = target_epoch >= epoch && missing.is_empty();
-        accepted.settled = (is_settled && accepted.records.is_empty()).then_some(seen);
+
+        let has_new_epoch = epoch > group.epoch;
         accepted.response =
-            self.reconcile(&member, (target_epoch, target), epoch > group.epoch, &mut accepted.records);
+            self.reconcile(&member, target_epoch, target, has_new_epoch, &mut accepted.records);
         if !is_settled {
+            // The member's assignment may be about to change, so it should ask again soon.
             accepted.response.heartbeat_interval_ms =
                 self.config.heartbeat_interval_ms.min(self.short_interval_ms);
         }
-        if !missing.is_empty() && !self.is_busy {
-            let (record, work) = group.state_step(&StateStep::Alter(missing), self.metadata);
+        if !without_state.is_empty() && !self.is_busy {
+            let (record, work) = group.state_step(&StateStep::Alter(without_state), self.metadata);
             accepted.records.extend(record);
             accepted.work = StateWork { state_epoch: epoch, ..work };
         }
         Ok(accepted)
+    }
+
+    fn fingerprint(&self) -> Fingerprint {
+        Fingerprint {
+            group_epoch: self.group.epoch,
+            topics_changed_at: self.metadata.topics_changed_at(),
+            initialized_partitions: self.group.state.as_ref().map_or(0, |state| state.initialized.len()),
+        }
     }
 
     /// `None` for a new member. The previous epoch is accepted, because a response may be lost.
@@ -130,17 +148,16 @@ impl Heartbeat<'_> {
         }
     }
 
+    /// The member's metadata after this heartbeat. A heartbeat may leave out the topics and the rack if they
+    /// have not changed.
     fn new_metadata(&self, before: &ShareMember) -> stored::ShareGroupMemberMetadataValue {
         let names = self.request.subscribed_topic_names.as_ref();
         let mut subscribed_topic_names = names.unwrap_or(&before.metadata.subscribed_topic_names).clone();
         sort(&mut subscribed_topic_names);
         subscribed_topic_names.dedup();
+        let rack_before = before.metadata.rack_id.as_ref().filter(|rack| !rack.is_empty());
         stored::ShareGroupMemberMetadataValue {
-            rack_id: self
-                .request
-                .rack_id
-                .clone()
-                .or_else(|| before.metadata.rack_id.clone().filter(|rack| !rack.is_empty())),
+            rack_id: self.request.rack_id.as_ref().or(rack_before).cloned(),
             client_id: self.client_id.to_owned(),
             client_host: self.client_host.to_owned(),
             subscribed_topic_names,
@@ -155,7 +172,8 @@ impl Heartbeat<'_> {
         members
     }
 
-    /// Returns the group epoch, and the subscribed partitions without state.
+    /// Increases the group epoch if the group needs a new assignment. Returns that epoch, and the subscribed
+    /// partitions that have no state yet, each with its start offset.
     fn compare_topics(
         &self,
         member: &ShareMember,
@@ -165,68 +183,73 @@ impl Heartbeat<'_> {
         let group = self.group;
         let names = subscribed(self.members(member).into_values());
         let metadata_hash = metadata_hash(names.iter().copied(), self.metadata);
-        let has_unassigned = || {
-            let assigned: Partitions =
-                group.members.values().flat_map(|it| it.target.iter().copied()).collect();
-            let topics = self.topic_ids(names.iter().copied());
-            group.initialized().any(|id| topics.contains(&id.topic_id) && !assigned.contains(&id))
-        };
-        let mut epoch = group.epoch;
-        if has_new_topics
+        let is_assignment_current = group.assignment_epoch >= group.epoch;
+        let needs_assignment = has_new_topics
             || metadata_hash != group.metadata_hash
-            || (group.assignment_epoch >= epoch && has_unassigned())
-        {
+            || (is_assignment_current && self.has_unassigned_partitions(&names));
+        let mut epoch = group.epoch;
+        if needs_assignment {
             epoch = epoch.saturating_add(1);
-            records.push(group.record(
-                "",
-                ShareValue::Group(Some(stored::ShareGroupMetadataValue { epoch, metadata_hash })),
-            ));
+            records.push(group.epoch_record(epoch, metadata_hash));
         }
-        (epoch, group.without_state(names.iter().filter_map(|name| self.metadata.topic_by_name(name))))
+        let topics = names.iter().filter_map(|name| self.metadata.topic_by_name(name));
+        (epoch, group.without_state(topics))
     }
 
-    /// With short heartbeats, the first partitions of a group do not wait for the assignment interval.
+    /// Whether a partition of these topics has state, but is in no member's target.
+    fn has_unassigned_partitions(&self, names: &SortedSet<&String>) -> bool {
+        let members = self.group.members.values();
+        let assigned: Partitions = members.flat_map(|member| member.target.iter().copied()).collect();
+        let topics = self.topic_ids(names.iter().copied());
+        self.group.initialized().any(|id| topics.contains(&id.topic_id) && !assigned.contains(&id))
+    }
+
+    /// Whether the assignment interval is over. With short heartbeats, the first partitions of a group do not
+    /// wait for it.
     fn may_assign(&self) -> bool {
         let since_ms = self.now.wall_ms - self.group.assigned_ms;
         let interval_ms = self.config.assignment_interval_ms;
         let is_first = self.short_interval_ms < self.config.heartbeat_interval_ms
             && self.group.members.values().all(|member| member.target.is_empty());
-        is_first || !(0..i64::from(interval_ms)).contains(&since_ms)
+        // The time since the last assignment is negative if the clock was set back.
+        let is_within_interval = (0..i64::from(interval_ms)).contains(&since_ms);
+        is_first || !is_within_interval
     }
 
     /// Calculates the target assignment, and returns the part of this member.
     fn assign(&self, member: &ShareMember, epoch: i32, records: &mut Vec<ShareRecord>) -> Partitions {
         let members = self.members(member);
-        let subscribers = members.values().map(|member| Subscriber {
-            topics: self.topic_ids(member.metadata.subscribed_topic_names.iter()),
-            before: &member.target,
-        });
+        let mut subscribers = Vec::new();
+        for &member in members.values() {
+            let topics = self.topic_ids(member.metadata.subscribed_topic_names.iter());
+            subscribers.push(Subscriber { topics, before: &member.target });
+        }
         let topics = self.topic_ids(subscribed(members.values().copied()).into_iter());
         let partitions: Vec<_> =
             self.group.initialized().filter(|id| topics.contains(&id.topic_id)).collect();
-        let mut own = Partitions::new();
-        for ((member_id, member), target) in
-            members.iter().zip(assignor::assign(&subscribers.collect::<Vec<_>>(), &partitions))
-        {
+        let targets = assignor::assign(&subscribers, &partitions);
+        let mut target_of_sender = Partitions::new();
+        for ((member_id, member), target) in members.iter().zip(targets) {
             if target != member.target || !self.group.has_member(member_id) {
                 let topic = |(topic_id, partitions)| stored::TopicPartition { topic_id, partitions };
                 let topic_partitions = by_topic(&target).into_iter().map(topic).collect();
                 let value = stored::ShareGroupTargetAssignmentMemberValue { topic_partitions };
-                records.push(self.group.record(member_id, ShareValue::Target(Some(value))));
+                records.push(self.group.member_record(member_id, ShareValue::Target(Some(value))));
             }
             if **member_id == self.request.member_id {
-                own = target;
+                target_of_sender = target;
             }
         }
-        records.push(self.group.target_epoch(epoch, self.now.wall_ms));
-        own
+        records.push(self.group.target_epoch_record(epoch, self.now.wall_ms));
+        target_of_sender
     }
 
     /// Gives the member its target, without the topics that it no longer reads.
     fn reconcile(
         &self,
         member: &ShareMember,
-        (member_epoch, target): (i32, &Partitions),
+        member_epoch: i32,
+        target: &Partitions,
         has_new_epoch: bool,
         records: &mut Vec<ShareRecord>,
     ) -> ShareGroupHeartbeatResponse {
@@ -237,18 +260,18 @@ impl Heartbeat<'_> {
         }
         if member_epoch != member.epoch || assigned != member.assigned {
             let topic = |(topic_id, partitions)| stored::TopicPartitions { topic_id, partitions };
+            let previous_member_epoch =
+                if member_epoch == member.epoch { member.previous_epoch } else { member.epoch };
             let value = stored::ShareGroupCurrentMemberAssignmentValue {
                 member_epoch,
-                previous_member_epoch: if member_epoch == member.epoch {
-                    member.previous_epoch
-                } else {
-                    member.epoch
-                },
+                previous_member_epoch,
                 state: 0,
                 assigned_partitions: by_topic(&assigned).into_iter().map(topic).collect(),
             };
-            records.push(self.group.record(&self.request.member_id, ShareValue::Current(Some(value))));
+            records.push(self.group.member_record(&self.request.member_id, ShareValue::Current(Some(value))));
         }
+        // A member sends its subscription when it joins and after a fault, when it may have missed a
+        // response.
         let must_send = self.request.subscribed_topic_names.is_some() || assigned != member.assigned;
         let topic = |(topic_id, partitions)| TopicPartitions { topic_id, partitions };
         ShareGroupHeartbeatResponse {
@@ -281,24 +304,28 @@ impl ShareGroup {
             return Err(self.unknown_member(member_id));
         }
         let tombstones = [ShareValue::Current(None), ShareValue::Target(None), ShareValue::Member(None)];
-        let mut records: Vec<_> = tombstones.map(|value| self.record(member_id, value)).into();
+        let mut records: Vec<_> = tombstones.map(|value| self.member_record(member_id, value)).into();
         let others = self.members.iter().filter(|(id, _)| *id != member_id).map(|(_, member)| member);
         let epoch = self.epoch.saturating_add(1);
         let metadata_hash = metadata_hash(subscribed(others).into_iter(), metadata);
-        records.push(
-            self.record(
-                "",
-                ShareValue::Group(Some(stored::ShareGroupMetadataValue { epoch, metadata_hash })),
-            ),
-        );
-        records.extend((self.members.len() == 1).then(|| self.target_epoch(epoch, 0)));
+        records.push(self.epoch_record(epoch, metadata_hash));
+        // The empty assignment is right for an empty group. Its time 0 allows the next assignment at once.
+        let is_last_member = self.members.len() == 1;
+        if is_last_member {
+            records.push(self.target_epoch_record(epoch, 0));
+        }
         Ok(records)
     }
 
-    fn target_epoch(&self, assignment_epoch: i32, assignment_timestamp: i64) -> ShareRecord {
+    fn epoch_record(&self, epoch: i32, metadata_hash: i64) -> ShareRecord {
+        let value = stored::ShareGroupMetadataValue { epoch, metadata_hash };
+        self.group_record(ShareValue::Group(Some(value)))
+    }
+
+    fn target_epoch_record(&self, assignment_epoch: i32, assignment_timestamp: i64) -> ShareRecord {
         let value =
             stored::ShareGroupTargetAssignmentMetadataValue { assignment_epoch, assignment_timestamp };
-        self.record("", ShareValue::TargetEpoch(Some(value)))
+        self.group_record(ShareValue::TargetEpoch(Some(value)))
     }
 
     fn unknown_member(&self, member_id: &str) -> Refusal {

@@ -1,7 +1,7 @@
 //! Share groups (KIP-932): members that read the same partitions together, record by record.
 //!
-//! A member gets its target assignment at once, because no partition belongs to one member alone. Only partitions with state
-//! in `__share_group_state` are assigned; the module `share` has that state.
+//! A member gets its target assignment at once, because no partition belongs to one member alone. Only
+//! partitions with state in `__share_group_state` are assigned; the module `share` has that state.
 //!
 //! - [`group`]: the state of a group; [`record`]: its records
 //! - [`heartbeat`]: joining, staying, leaving; `assignor`: the assignor `simple`

@@ -26,11 +26,11 @@ pub const NO_START: i64 = -1;
 pub enum StateStep {
     /// Gives partitions a new start offset. Creates the group if it does not exist.
     Alter(Vec<(TopicIdPartition, i64)>),
-    /// Whether each partition has got its state.
+    /// Reports for each partition whether it has got its state.
     Initialized(Vec<(TopicIdPartition, bool)>),
     /// Deletes the state of these topics, or of all.
     Delete(Option<Vec<Uuid>>),
-    /// The topics whose state is deleted.
+    /// Reports the topics whose state has been deleted.
     Deleted(Vec<Uuid>),
 }
 
@@ -41,7 +41,7 @@ pub const STEP_IS_EARLY: ErrorCode = ErrorCode::RebalanceInProgress;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StateWork {
     pub state_epoch: i32,
-    /// Each with its start offset, which deletions ignore.
+    /// The partitions with their start offsets. A deletion ignores the offsets.
     pub partitions: Vec<(TopicIdPartition, i64)>,
 }
 
@@ -60,22 +60,30 @@ impl ShareGroup {
                 state.begin_initializing(starts);
             }
             StateStep::Initialized(outcomes) => {
-                // A deletion may have overtaken the initialization.
-                let expected = outcomes.iter().filter(|(id, _)| state.initializing.remove(id));
-                state.initialized.extend(expected.filter(|(_, has_state)| *has_state).map(|(id, _)| *id));
+                for &(id, has_state) in outcomes {
+                    // A deletion may have overtaken the initialization.
+                    let is_expected = state.initializing.remove(&id);
+                    if is_expected && has_state {
+                        state.initialized.insert(id);
+                    }
+                }
             }
             StateStep::Delete(topics) => {
-                let known = state.initialized.iter().chain(&state.initializing).map(|id| id.topic_id);
-                let mut deleted: SortedSet<Uuid> = known.chain(state.deleting.iter().copied()).collect();
+                let mut deleted = state.topics();
                 if let Some(topics) = topics {
                     deleted = topics.iter().copied().filter(|id| deleted.contains(id)).collect();
                 }
                 state.forget(&|topic_id| deleted.contains(&topic_id));
                 state.deleting.extend(deleted.iter().copied());
-                let topics = deleted.iter().filter_map(|id| metadata.topic_by_id(*id));
-                partitions.extend(topics.flat_map(all_of).map(|id| (id, NO_START)));
+                for topic in deleted.iter().filter_map(|id| metadata.topic_by_id(*id)) {
+                    partitions.extend(partitions_of(topic).map(|id| (id, NO_START)));
+                }
             }
-            StateStep::Deleted(topics) => topics.iter().for_each(|id| _ = state.deleting.remove(id)),
+            StateStep::Deleted(topics) => {
+                for topic_id in topics {
+                    state.deleting.remove(topic_id);
+                }
+            }
         }
         (self.state_record(state, metadata), StateWork { state_epoch: self.epoch, partitions })
     }
@@ -91,25 +99,26 @@ impl ShareGroup {
         self.state_record(state, metadata)
     }
 
-    /// The partitions of these topics that have no state. A new partition of a known topic begins at offset 0, so that
-    /// the group gets the records that were written before it has noticed the partition.
+    /// The partitions of these topics that have no state. A new partition of a known topic begins at offset
+    /// 0, so that the group gets the records that were written before it has noticed the partition.
     pub(super) fn without_state<'a>(
         &self,
         topics: impl Iterator<Item = TopicMetadata<'a>>,
     ) -> Vec<(TopicIdPartition, i64)> {
         let none = Partitions::new();
         let initialized = self.state.as_ref().map_or(&none, |state| &state.initialized);
-        let of_topic = |topic: TopicMetadata<'_>| {
-            let start = if all_of(topic).any(|id| initialized.contains(&id)) { 0 } else { NO_START };
-            all_of(topic)
-                .filter(|id| !initialized.contains(id))
-                .map(move |id| (id, start))
-                .collect::<Vec<_>>()
-        };
-        topics.flat_map(of_topic).collect()
+        let mut starts = Vec::new();
+        for topic in topics {
+            let is_known_topic = partitions_of(topic).any(|id| initialized.contains(&id));
+            let start = if is_known_topic { 0 } else { NO_START };
+            for id in partitions_of(topic).filter(|id| !initialized.contains(id)) {
+                starts.push((id, start));
+            }
+        }
+        starts
     }
 
-    /// `None` if nothing changes.
+    /// The record that stores `state`; `None` if the group has that state already.
     fn state_record(&self, state: StatePartitions, metadata: &dyn GroupMetadata) -> Option<ShareRecord> {
         if self.state.as_ref().unwrap_or(&StatePartitions::default()) == &state {
             return None;
@@ -117,20 +126,23 @@ impl ShareGroup {
         let name = |id| metadata.topic_by_id(id).map_or("<UNKNOWN>", |topic| topic.name).to_owned();
         let topic =
             |(topic_id, partitions)| TopicPartitionsInfo { topic_id, topic_name: name(topic_id), partitions };
+        let deleting = state.deleting.iter().map(|id| TopicInfo { topic_id: *id, topic_name: name(*id) });
         let value = ShareGroupStatePartitionMetadataValue {
             initializing_topics: by_topic(&state.initializing).into_iter().map(topic).collect(),
             initialized_topics: by_topic(&state.initialized).into_iter().map(topic).collect(),
-            deleting_topics: state
-                .deleting
-                .iter()
-                .map(|id| TopicInfo { topic_id: *id, topic_name: name(*id) })
-                .collect(),
+            deleting_topics: deleting.collect(),
         };
-        Some(self.record("", ShareValue::Partitions(Some(value))))
+        Some(self.group_record(ShareValue::Partitions(Some(value))))
     }
 }
 
 impl StatePartitions {
+    /// All topics that may have state at the share coordinators.
+    fn topics(&self) -> SortedSet<Uuid> {
+        let known = self.initialized.iter().chain(&self.initializing).map(|id| id.topic_id);
+        known.chain(self.deleting.iter().copied()).collect()
+    }
+
     fn begin_initializing(&mut self, starts: &[(TopicIdPartition, i64)]) {
         for (id, _) in starts {
             self.initializing.insert(*id);
@@ -145,7 +157,7 @@ impl StatePartitions {
     }
 }
 
-fn all_of(topic: TopicMetadata<'_>) -> impl Iterator<Item = TopicIdPartition> + use<> {
+fn partitions_of(topic: TopicMetadata<'_>) -> impl Iterator<Item = TopicIdPartition> + use<> {
     let topic_id = topic.id;
     (0..topic.partitions).map(move |partition| TopicIdPartition { topic_id, partition })
 }

@@ -49,42 +49,44 @@ impl ShareRecord {
         )
     }
 
-    /// All keys about a group have the same fields, and so have all keys about a member.
+    /// The key and the value of the record, as bytes or as their sizes.
     pub fn written<W: Written>(&self) -> (W, Option<W>) {
-        fn value<W: Written>(value: Option<&impl Message>) -> Option<W> {
+        fn encode<W: Written>(value: Option<&impl Message>) -> Option<W> {
             value.map(|value| W::of(0, value, 0))
         }
         let (record_type, value) = match &self.value {
-            ShareValue::Group(it) => (GROUP, value(it.as_ref())),
-            ShareValue::TargetEpoch(it) => (TARGET_EPOCH, value(it.as_ref())),
-            ShareValue::Partitions(it) => (PARTITIONS, value(it.as_ref())),
-            ShareValue::Member(it) => (MEMBER, value(it.as_ref())),
-            ShareValue::Target(it) => (TARGET, value(it.as_ref())),
-            ShareValue::Current(it) => (CURRENT, value(it.as_ref())),
+            ShareValue::Group(value) => (GROUP, encode(value.as_ref())),
+            ShareValue::TargetEpoch(value) => (TARGET_EPOCH, encode(value.as_ref())),
+            ShareValue::Partitions(value) => (PARTITIONS, encode(value.as_ref())),
+            ShareValue::Member(value) => (MEMBER, encode(value.as_ref())),
+            ShareValue::Target(value) => (TARGET, encode(value.as_ref())),
+            ShareValue::Current(value) => (CURRENT, encode(value.as_ref())),
         };
+        // All keys about a group have the same fields, and so have all keys about a member.
         let group_id = self.group_id.clone();
-        let member_id = self.member_id.clone();
-        match is_about_member(record_type) {
-            true => (W::of(record_type, &ShareGroupMemberMetadataKey { group_id, member_id }, 0), value),
-            false => (W::of(record_type, &ShareGroupMetadataKey { group_id }, 0), value),
-        }
+        let key = if is_about_member(record_type) {
+            let member_id = self.member_id.clone();
+            W::of(record_type, &ShareGroupMemberMetadataKey { group_id, member_id }, 0)
+        } else {
+            W::of(record_type, &ShareGroupMetadataKey { group_id }, 0)
+        };
+        (key, value)
     }
 
-    /// Decodes a record of one of the types. The inner result is the error in the value.
+    /// Decodes a record for whose type [`ShareRecord::has_type`] is true.
     ///
     /// # Errors
-    /// In the key.
+    /// The outer error is one in the key, and the inner error is one in the value.
     pub fn decode(
         record_type: i16,
         key: &mut Reader,
         value: Option<&Bytes>,
     ) -> Result<Result<ShareRecord, DecodeError>, DecodeError> {
-        let ShareGroupMemberMetadataKey { group_id, member_id } = match is_about_member(record_type) {
-            true => Message::decode(key, 0)?,
-            false => ShareGroupMemberMetadataKey {
-                group_id: ShareGroupMetadataKey::decode(key, 0)?.group_id,
-                member_id: String::new(),
-            },
+        let (group_id, member_id) = if is_about_member(record_type) {
+            let key = ShareGroupMemberMetadataKey::decode(key, 0)?;
+            (key.group_id, key.member_id)
+        } else {
+            (ShareGroupMetadataKey::decode(key, 0)?.group_id, String::new())
         };
         let value = match record_type {
             GROUP => value.map(prefixed::decode).transpose().map(ShareValue::Group),
