@@ -36,7 +36,7 @@ pub type PartitionId = (Uuid, i32);
 #[derive(Clone, Debug)]
 pub struct Acknowledged {
     pub partition: TopicPartition,
-    /// Ascending, and not empty.
+    /// The ranges are ascending, and there is at least one.
     pub ranges: Vec<OffsetRange>,
     /// After a fault, the records may be delivered again.
     pub result: Result<(), ClientFault>,
@@ -49,7 +49,8 @@ impl fmt::Display for Acknowledged {
         let is_single = matches!(&self.ranges[..], [range] if range.first == range.last);
         f.write_str(if is_single { "offset" } else { "offsets" })?;
         for (index, OffsetRange { first, last, .. }) in self.ranges.iter().take(RANGES_MAX).enumerate() {
-            write!(f, "{} {first}", if index == 0 { "" } else { "," })?;
+            let separator = if index == 0 { "" } else { "," };
+            write!(f, "{separator} {first}")?;
             if first != last {
                 write!(f, "-{last}")?;
             }
@@ -62,14 +63,15 @@ impl fmt::Display for Acknowledged {
 /// Acknowledgements that are not sent yet.
 #[derive(Default)]
 pub struct Unsent {
-    partitions: SortedMap<PartitionId, OfPartition>,
+    partitions: SortedMap<PartitionId, UnsentPartition>,
 }
 
-struct OfPartition {
+struct UnsentPartition {
     partition: TopicPartition,
-    /// In the order of the calls, without renewals.
+    /// All acknowledgements except renewals, in the order in which they were added.
     ranges: Vec<OffsetRange>,
-    /// A later acknowledgement replaces a renewal.
+    /// The offsets whose locks are to be renewed. They are kept apart, because a later acknowledgement
+    /// replaces a renewal.
     renewed: SortedSet<i64>,
 }
 
@@ -82,12 +84,10 @@ impl Unsent {
         self.partitions.values().any(|unsent| !unsent.renewed.is_empty())
     }
 
-    /// A renewal has one offset.
+    /// Adds an acknowledgement. If it is a renewal, its range must have a single offset.
     pub fn add(&mut self, topic_id: Uuid, partition: &TopicPartition, range: OffsetRange) {
-        let unsent = self.partitions.entry((topic_id, partition.partition)).or_insert_with(|| OfPartition {
-            partition: partition.clone(),
-            ranges: Vec::new(),
-            renewed: SortedSet::new(),
+        let unsent = self.partitions.entry((topic_id, partition.partition)).or_insert_with(|| {
+            UnsentPartition { partition: partition.clone(), ranges: Vec::new(), renewed: SortedSet::new() }
         });
         if range.kind == AcknowledgeType::Renew {
             unsent.renewed.insert(range.first);
@@ -99,30 +99,42 @@ impl Unsent {
         append(&mut unsent.ranges, range);
     }
 
-    /// Removes all, in the form of a request. Their results are successes.
+    /// Removes all acknowledgements, and returns them in the form that a request needs. Their results are
+    /// successes until the caller replaces them.
     pub fn take(&mut self) -> SortedMap<PartitionId, Acknowledged> {
-        let ascending = |(id, OfPartition { partition, mut ranges, renewed })| {
-            let renewal = |&first: &i64| OffsetRange { first, last: first, kind: AcknowledgeType::Renew };
-            ranges.extend(renewed.iter().map(renewal));
-            sort_by_key(&mut ranges, |range| range.first);
-            let mut merged = Vec::<OffsetRange>::new();
-            for range in ranges {
-                // Brokers refuse overlaps. They occur if a record is delivered again before its acknowledgement is sent.
-                let after_previous = merged.last().map_or(i64::MIN, |last| last.last.saturating_add(1));
-                if range.last >= after_previous {
-                    append(&mut merged, OffsetRange { first: range.first.max(after_previous), ..range });
-                }
-            }
-            (id, Acknowledged { partition, ranges: merged, result: Ok(()) })
-        };
-        std::mem::take(&mut self.partitions).into_iter().map(ascending).collect()
+        let partitions = std::mem::take(&mut self.partitions);
+        partitions.into_iter().map(|(id, unsent)| (id, unsent.into_acknowledged())).collect()
     }
 }
 
+impl UnsentPartition {
+    /// Sorts the ranges together with the renewals, and merges them.
+    fn into_acknowledged(self) -> Acknowledged {
+        let UnsentPartition { partition, mut ranges, renewed } = self;
+        for offset in renewed {
+            ranges.push(OffsetRange { first: offset, last: offset, kind: AcknowledgeType::Renew });
+        }
+        sort_by_key(&mut ranges, |range| range.first);
+        let mut merged = Vec::<OffsetRange>::new();
+        for range in ranges {
+            // Brokers refuse overlaps. They occur if a record is delivered again before its acknowledgement
+            // is sent.
+            let after_previous = merged.last().map_or(i64::MIN, |previous| previous.last.saturating_add(1));
+            if range.last >= after_previous {
+                append(&mut merged, OffsetRange { first: range.first.max(after_previous), ..range });
+            }
+        }
+        Acknowledged { partition, ranges: merged, result: Ok(()) }
+    }
+}
+
+/// Appends a range, or extends the previous one if the range continues it with the same type.
 fn append(ranges: &mut Vec<OffsetRange>, range: OffsetRange) {
     match ranges.last_mut() {
-        Some(last) if last.kind == range.kind && last.last.checked_add(1) == Some(range.first) => {
-            last.last = range.last;
+        Some(previous)
+            if previous.kind == range.kind && previous.last.checked_add(1) == Some(range.first) =>
+        {
+            previous.last = range.last;
         }
         _ => ranges.push(range),
     }

@@ -1,7 +1,8 @@
 //! The acquired records of one partition in one response (Kafka: `ShareCompletedFetch`).
 //!
-//! A response has whole batches, and the ranges of offsets that this member has acquired. Records outside the ranges belong to
-//! other members. Acquired offsets without a record, such as those of markers and compacted records, are acknowledged as gaps.
+//! A response has whole batches, and the ranges of offsets that this member has acquired. Records outside the
+//! ranges belong to other members. Acquired offsets without a record, such as those of markers and compacted
+//! records, are acknowledged as gaps.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -42,25 +43,31 @@ pub struct Acquired {
     pub decoded: VecDeque<AcquiredRecord>,
     /// The acquired offsets after `decoded`.
     ranges: VecDeque<AcquiredRecords>,
+    /// The batches that are not decoded yet.
     rest: Bytes,
 }
 
 impl Acquired {
     pub fn new(source: Source, mut ranges: Vec<AcquiredRecords>, bytes: Bytes) -> Acquired {
-        // An offset that is named twice would be acknowledged as a gap.
+        // Overlaps are removed, because an offset that is named twice would be acknowledged as a gap the
+        // second time.
         sort_by_key(&mut ranges, |range| range.first_offset);
         let mut next = 0;
         ranges.retain_mut(|range| {
-            let is_valid = range.first_offset >= 0;
+            if range.first_offset < 0 {
+                return false;
+            }
             range.first_offset = range.first_offset.max(next);
-            let is_kept = is_valid && range.first_offset <= range.last_offset;
-            next = if is_kept { range.last_offset.saturating_add(1) } else { next };
-            is_kept
+            if range.first_offset > range.last_offset {
+                return false;
+            }
+            next = range.last_offset.saturating_add(1);
+            true
         });
         Acquired { source, decoded: VecDeque::new(), ranges: ranges.into(), rest: bytes }
     }
 
-    /// Decodes batches until there is a record; false at the end.
+    /// Decodes batches until there is a record. Returns false if none is left.
     ///
     /// # Errors
     /// A batch cannot be read. Its records are released, and the next call continues after it.
@@ -76,6 +83,8 @@ impl Acquired {
                 self.skip_through(i64::MAX, AcknowledgeType::Gap, unsent);
                 return Ok(false);
             }
+            // Without the header, the next batch cannot be found either, so all remaining records are
+            // released.
             let Ok(batch) = AnyBatch::parse(&self.rest) else {
                 return Err(self.unreadable(i64::MAX, corrupt(), unsent));
             };
@@ -106,13 +115,15 @@ impl Acquired {
             let Some(range) = self.ranges.front_mut() else { return Ok(()) };
             if range.first_offset == record.offset {
                 self.decoded.push_back(AcquiredRecord { record, delivery_count: range.delivery_count });
-                match range.first_offset < range.last_offset {
-                    true => range.first_offset += 1,
-                    false => drop(self.ranges.pop_front()),
+                if range.first_offset < range.last_offset {
+                    range.first_offset += 1;
+                } else {
+                    self.ranges.pop_front();
                 }
             }
             read.advance(scratch);
         }
+        // Reading has stopped before the end of the batch. The offsets that are left must not count as gaps.
         if read.next_offset <= last {
             return Err(corrupt());
         }
@@ -126,16 +137,19 @@ impl Acquired {
         while let Some(range) = self.ranges.front_mut().filter(|range| range.first_offset <= last) {
             let skipped = OffsetRange { first: range.first_offset, last: range.last_offset.min(last), kind };
             unsent.add(self.source.topic_id, &self.source.partition, skipped);
-            match last < range.last_offset {
-                true => range.first_offset = last + 1,
-                false => drop(self.ranges.pop_front()),
+            if last < range.last_offset {
+                range.first_offset = last + 1;
+            } else {
+                self.ranges.pop_front();
             }
         }
     }
 
+    /// Releases the acquired offsets up to `last`, whose batch cannot be read. Returns the fault for the
+    /// application.
     fn unreadable(&mut self, last: i64, fault: ClientFault, unsent: &mut Unsent) -> ReadFault {
         let partition = self.source.partition.clone();
-        let offset = self.ranges.front().map(|it| it.first_offset);
+        let offset = self.ranges.front().map(|range| range.first_offset);
         self.skip_through(last, AcknowledgeType::Release, unsent);
         let fault =
             fault.or_message(|_| format!("a batch of {partition} is damaged; its records are released"));
@@ -148,6 +162,7 @@ impl Acquired {
         self.skip_through(i64::MAX, AcknowledgeType::Release, unsent);
     }
 
+    /// Releases the first `count` decoded records, or all if there are fewer.
     pub fn release_decoded(&mut self, count: usize, unsent: &mut Unsent) {
         for AcquiredRecord { record, .. } in self.decoded.drain(..count.min(self.decoded.len())) {
             let range =

@@ -18,8 +18,8 @@ pub enum Request {
     Acknowledge(ShareAcknowledgeRequest),
 }
 
-/// What both requests have.
-pub struct Common<'a> {
+/// Builds either kind of request from the fields that both have.
+pub struct RequestBuilder<'a> {
     pub options: &'a ShareOptions,
     pub member_id: &'a str,
     pub epoch: i32,
@@ -37,13 +37,17 @@ pub struct Response {
 
 pub struct PartitionResponse {
     pub id: PartitionId,
+    /// The result of the acknowledgements.
     pub acknowledged: Result<(), ClientFault>,
+    /// The acquired ranges of offsets, and the batches with their records.
     pub fetched: Result<(Vec<AcquiredRecords>, Bytes), ClientFault>,
-    /// The new leader and its epoch, with an error that says that it has moved.
-    pub leader: (i32, i32),
+    /// The new leader and its epoch. They are only valid with an error that says that the partition has
+    /// moved.
+    pub leader_id: i32,
+    pub leader_epoch: i32,
 }
 
-impl Common<'_> {
+impl RequestBuilder<'_> {
     /// A fetch that changes the partitions of the session. It must not have renewals.
     pub fn fetch(&self, added: &[PartitionId], forgotten: &[PartitionId]) -> Request {
         let batch = |range: &OffsetRange| share_fetch::AcknowledgementBatch {
@@ -52,20 +56,26 @@ impl Common<'_> {
             acknowledge_types: vec![range.kind as i8],
         };
         let mut topics = SortedMap::<Uuid, Vec<FetchPartition>>::new();
-        for id in
-            self.acknowledged.keys().chain(added.iter().filter(|id| !self.acknowledged.contains_key(id)))
-        {
-            let ranges = self.acknowledged.get(id).map_or(&[][..], |acknowledged| &acknowledged.ranges);
-            topics.entry(id.0).or_default().push(FetchPartition {
-                partition_index: id.1,
+        let only_added = added.iter().filter(|id| !self.acknowledged.contains_key(id));
+        for id in self.acknowledged.keys().chain(only_added) {
+            let (topic_id, partition_index) = *id;
+            let ranges: &[OffsetRange] = match self.acknowledged.get(id) {
+                Some(acknowledged) => &acknowledged.ranges,
+                None => &[],
+            };
+            topics.entry(topic_id).or_default().push(FetchPartition {
+                partition_index,
                 acknowledgement_batches: ranges.iter().map(batch).collect(),
                 ..FetchPartition::default()
             });
         }
-        let forgotten = forgotten.chunk_by(|one, next| one.0 == next.0).map(|run| ForgottenTopic {
-            topic_id: run[0].0,
-            partitions: run.iter().map(|id| id.1).collect(),
-        });
+        let mut forgotten_topics = Vec::<ForgottenTopic>::new();
+        for &(topic_id, partition) in forgotten {
+            match forgotten_topics.last_mut().filter(|last| last.topic_id == topic_id) {
+                Some(last) => last.partitions.push(partition),
+                None => forgotten_topics.push(ForgottenTopic { topic_id, partitions: vec![partition] }),
+            }
+        }
         let max_records = i32::try_from(self.options.max_poll_records).unwrap_or(i32::MAX);
         Request::Fetch(ShareFetchRequest {
             group_id: Some(self.options.group_id.clone()),
@@ -82,10 +92,11 @@ impl Common<'_> {
                 .into_iter()
                 .map(|(topic_id, partitions)| FetchTopic { topic_id, partitions })
                 .collect(),
-            forgotten_topics_data: forgotten.collect(),
+            forgotten_topics_data: forgotten_topics,
         })
     }
 
+    /// A request that only acknowledges records. It may renew locks, and may close the session.
     pub fn acknowledge(&self) -> Request {
         let batch = |range: &OffsetRange| share_acknowledge::AcknowledgementBatch {
             first_offset: range.first,
@@ -120,37 +131,49 @@ impl Request {
     /// [`ClientFault`] of the whole request.
     pub async fn send(&self, connection: &Connection) -> Result<Response, ClientFault> {
         match self {
-            Request::Fetch(request) => {
-                let timeout =
-                    connection.request_timeout() + Duration::from_millis(request.max_wait_ms as u64);
-                let (response, _) = connection.call_within(request, i16::MAX, timeout).await?;
-                ClientFault::check(response.error_code, response.error_message)?;
-                let nodes = response.node_endpoints.into_iter();
-                let nodes = nodes.filter_map(|it| node(it.node_id, it.host, it.port, it.rack)).collect();
-                let mut partitions = Vec::new();
-                for topic in response.responses {
-                    partitions.extend(topic.partitions.into_iter().map(|data| fetched(topic.topic_id, data)));
-                }
-                Ok(Response { lock_duration_ms: response.acquisition_lock_timeout_ms, partitions, nodes })
-            }
-            Request::Acknowledge(request) => {
-                let response = connection.call(request).await?;
-                ClientFault::check(response.error_code, response.error_message)?;
-                let nodes = response.node_endpoints.into_iter();
-                let nodes = nodes.filter_map(|it| node(it.node_id, it.host, it.port, it.rack)).collect();
-                let mut partitions = Vec::new();
-                for topic in response.responses {
-                    partitions.extend(topic.partitions.into_iter().map(|data| PartitionResponse {
-                        id: (topic.topic_id, data.partition_index),
-                        acknowledged: ClientFault::check(data.error_code, data.error_message),
-                        fetched: Ok(Default::default()),
-                        leader: (data.current_leader.leader_id, data.current_leader.leader_epoch),
-                    }));
-                }
-                Ok(Response { lock_duration_ms: response.acquisition_lock_timeout_ms, partitions, nodes })
-            }
+            Request::Fetch(request) => send_fetch(connection, request).await,
+            Request::Acknowledge(request) => send_acknowledge(connection, request).await,
         }
     }
+}
+
+async fn send_fetch(connection: &Connection, request: &ShareFetchRequest) -> Result<Response, ClientFault> {
+    // The broker may wait for records before it responds.
+    let timeout = connection.request_timeout() + Duration::from_millis(request.max_wait_ms as u64);
+    let (response, _) = connection.call_within(request, i16::MAX, timeout).await?;
+    ClientFault::check(response.error_code, response.error_message)?;
+    let mut nodes = Vec::new();
+    for endpoint in response.node_endpoints {
+        nodes.extend(node(endpoint.node_id, endpoint.host, endpoint.port, endpoint.rack));
+    }
+    let mut partitions = Vec::new();
+    for topic in response.responses {
+        partitions.extend(topic.partitions.into_iter().map(|data| fetched(topic.topic_id, data)));
+    }
+    Ok(Response { lock_duration_ms: response.acquisition_lock_timeout_ms, partitions, nodes })
+}
+
+async fn send_acknowledge(
+    connection: &Connection,
+    request: &ShareAcknowledgeRequest,
+) -> Result<Response, ClientFault> {
+    let response = connection.call(request).await?;
+    ClientFault::check(response.error_code, response.error_message)?;
+    let mut nodes = Vec::new();
+    for endpoint in response.node_endpoints {
+        nodes.extend(node(endpoint.node_id, endpoint.host, endpoint.port, endpoint.rack));
+    }
+    let mut partitions = Vec::new();
+    for topic in response.responses {
+        partitions.extend(topic.partitions.into_iter().map(|data| PartitionResponse {
+            id: (topic.topic_id, data.partition_index),
+            acknowledged: ClientFault::check(data.error_code, data.error_message),
+            fetched: Ok(Default::default()),
+            leader_id: data.current_leader.leader_id,
+            leader_epoch: data.current_leader.leader_epoch,
+        }));
+    }
+    Ok(Response { lock_duration_ms: response.acquisition_lock_timeout_ms, partitions, nodes })
 }
 
 fn fetched(topic_id: Uuid, data: share_fetch::PartitionData) -> PartitionResponse {
@@ -163,10 +186,12 @@ fn fetched(topic_id: Uuid, data: share_fetch::PartitionData) -> PartitionRespons
         acknowledged: ClientFault::check(data.acknowledge_error_code, data.acknowledge_error_message),
         fetched: ClientFault::check(data.error_code, data.error_message)
             .map(|()| (data.acquired_records, bytes)),
-        leader: (data.current_leader.leader_id, data.current_leader.leader_epoch),
+        leader_id: data.current_leader.leader_id,
+        leader_epoch: data.current_leader.leader_epoch,
     }
 }
 
+/// `None` if the port is invalid.
 fn node(id: i32, host: String, port: i32, rack: Option<String>) -> Option<Node> {
     Some(Node { id, address: Address { host, port: u16::try_from(port).ok()? }, rack, is_fenced: false })
 }

@@ -1,16 +1,17 @@
 //! Records that polls have returned and the application has not acknowledged (Kafka: `ShareInFlightBatch`).
 //!
-//! A broker refuses all acknowledgements of a partition in a request if one offset is not locked for the member. So the client
-//! itself refuses a second acknowledgement of a record.
+//! A broker refuses all acknowledgements of a partition in a request if one offset is not locked for the
+//! member. So the client itself refuses a second acknowledgement of a record.
 
 use klamm_base::TopicPartition;
 use tokio::time::Instant;
 
 use super::acquired::Source;
 
+/// All records that the application has and may acknowledge.
 #[derive(Default)]
 pub struct Held {
-    /// The oldest first.
+    /// The oldest delivery comes first.
     deliveries: Vec<Delivery>,
 }
 
@@ -21,24 +22,39 @@ pub struct Delivery {
     pub is_lost: bool,
     /// When the last lock was taken or renewed.
     locked: Instant,
-    /// Ascending, each with whether it is still held.
-    offsets: Vec<(i64, bool)>,
+    /// The offsets are ascending. An acknowledged record keeps its slot, so that no other slot has to move.
+    slots: Vec<Slot>,
     /// Number of offsets that are still held.
     count: usize,
 }
 
+/// A record of a delivery.
+struct Slot {
+    offset: i64,
+    is_held: bool,
+}
+
 impl Delivery {
+    /// The offsets that are still held, in ascending order.
     pub fn offsets(&self) -> impl Iterator<Item = i64> {
-        self.offsets.iter().filter(|(_, is_held)| *is_held).map(|(offset, _)| *offset)
+        self.slots.iter().filter(|slot| slot.is_held).map(|slot| slot.offset)
     }
 
+    /// The slot of a record, if this delivery still holds it.
     fn index_of(&self, partition: &TopicPartition, offset: i64) -> Option<usize> {
-        let index = self.offsets.binary_search_by_key(&offset, |(offset, _)| *offset).ok()?;
-        (self.offsets[index].1 && self.source.partition == *partition).then_some(index)
+        let index = self.slots.binary_search_by_key(&offset, |slot| slot.offset).ok()?;
+        let is_held = self.slots[index].is_held && self.source.partition == *partition;
+        is_held.then_some(index)
+    }
+
+    /// Whether the delivery may have offsets from `first` to `last`.
+    fn overlaps(&self, first: i64, last: i64) -> bool {
+        let (Some(lowest), Some(highest)) = (self.slots.first(), self.slots.last()) else { return false };
+        lowest.offset <= last && first <= highest.offset
     }
 
     fn remove(&mut self, index: usize) {
-        self.offsets[index].1 = false;
+        self.slots[index].is_held = false;
         self.count -= 1;
     }
 }
@@ -46,48 +62,54 @@ impl Delivery {
 impl Held {
     /// Adds ascending offsets. They replace earlier deliveries of the same records, whose locks have expired.
     pub fn add(&mut self, source: &Source, offsets: &[i64]) {
-        let (Some(first), Some(last)) = (offsets.first(), offsets.last()) else { return };
+        let (Some(&first), Some(&last)) = (offsets.first(), offsets.last()) else { return };
         self.deliveries.retain(|delivery| delivery.count > 0);
         for earlier in &mut self.deliveries {
-            let starts_before = earlier.offsets.first().is_some_and(|(offset, _)| offset <= last);
-            if starts_before && earlier.offsets.last().is_some_and(|(offset, _)| offset >= first) {
-                for offset in offsets {
-                    earlier
-                        .index_of(&source.partition, *offset)
-                        .into_iter()
-                        .for_each(|it| earlier.remove(it));
+            if !earlier.overlaps(first, last) {
+                continue;
+            }
+            for &offset in offsets {
+                if let Some(index) = earlier.index_of(&source.partition, offset) {
+                    earlier.remove(index);
                 }
             }
         }
-        let added = offsets.iter().map(|offset| (*offset, true));
-        let continues = |delivery: &&mut Delivery| {
-            delivery.source == *source && delivery.offsets.last().is_some_and(|(offset, _)| offset < first)
-        };
-        if let Some(delivery) = self.deliveries.last_mut().filter(continues) {
-            delivery.offsets.extend(added);
-            delivery.count += offsets.len();
+        let added = offsets.iter().map(|&offset| Slot { offset, is_held: true });
+        // Several polls may return records of one response.
+        if let Some(newest) = self.deliveries.last_mut()
+            && newest.source == *source
+            && newest.slots.last().is_some_and(|slot| slot.offset < first)
+        {
+            newest.slots.extend(added);
+            newest.count += offsets.len();
             return;
         }
-        let locked = source.received;
-        let source = source.clone();
-        let count = offsets.len();
-        self.deliveries.push(Delivery { source, is_lost: false, locked, offsets: added.collect(), count });
+        self.deliveries.push(Delivery {
+            source: source.clone(),
+            is_lost: false,
+            locked: source.received,
+            slots: added.collect(),
+            count: offsets.len(),
+        });
     }
 
-    /// The delivery of a held record. The record stays held only if its lock is renewed.
+    /// Returns the delivery of a held record. The record stays held only if its lock is renewed.
     pub fn acknowledge(
         &mut self,
         partition: &TopicPartition,
         offset: i64,
         is_renewal: bool,
     ) -> Option<&Delivery> {
-        let mut newest_first = self.deliveries.iter_mut().rev();
-        let (index, delivery) = newest_first.find_map(|it| Some((it.index_of(partition, offset)?, it)))?;
-        match is_renewal {
-            true => delivery.locked = Instant::now(),
-            false => delivery.remove(index),
+        for delivery in self.deliveries.iter_mut().rev() {
+            let Some(index) = delivery.index_of(partition, offset) else { continue };
+            if is_renewal {
+                delivery.locked = Instant::now();
+            } else {
+                delivery.remove(index);
+            }
+            return Some(delivery);
         }
-        Some(delivery)
+        None
     }
 
     pub fn take_all(&mut self) -> Vec<Delivery> {
@@ -96,16 +118,25 @@ impl Held {
 
     /// Whether the session with this node has locks.
     pub fn has_locks_at(&self, node: i32) -> bool {
-        self.deliveries.iter().any(|it| it.source.node == node && it.count > 0 && !it.is_lost)
+        let mut of_node = self.deliveries.iter().filter(|delivery| delivery.source.node == node);
+        of_node.any(|delivery| delivery.count > 0 && !delivery.is_lost)
     }
 
+    /// Notes that the session with this node has ended.
     pub fn lose(&mut self, node: i32) {
-        self.deliveries.iter_mut().filter(|it| it.source.node == node).for_each(|it| it.is_lost = true);
+        for delivery in &mut self.deliveries {
+            if delivery.source.node == node {
+                delivery.is_lost = true;
+            }
+        }
     }
 
-    /// Forgets records whose locks have long expired, so that records that are never acknowledged take no memory.
+    /// Forgets records whose locks have long expired, so that records that are never acknowledged take no
+    /// memory.
     pub fn forget_expired(&mut self, now: Instant) {
-        self.deliveries.retain(|it| now.saturating_duration_since(it.locked) < it.source.lock_duration * 2);
+        self.deliveries.retain(|delivery| {
+            now.saturating_duration_since(delivery.locked) < delivery.source.lock_duration * 2
+        });
     }
 }
 

@@ -6,7 +6,7 @@
 //! | response | that of the response | after its interval; sooner while the member has no partitions |
 //! | new subscription | unchanged | at once, with the subscription |
 //! | retriable fault | unchanged | after a pause, with the subscription, so that the response has the assignment |
-//! | FENCED_MEMBER_EPOCH, UNKNOWN_MEMBER_ID | 0, no partitions | the same |
+//! | FENCED_MEMBER_EPOCH, UNKNOWN_MEMBER_ID | 0, no partitions | as after a retriable fault |
 //! | other fault; no poll in time | 0, no partitions | none until the next poll |
 //!
 //! A member does not confirm assignments, because partitions are shared.
@@ -43,17 +43,21 @@ struct Shared {
     options: Arc<ShareOptions>,
     member_id: String,
     state: Mutex<State>,
+    /// Has the next heartbeat sent at once, with the new subscription.
     subscribed: Notify,
 }
 
 struct State {
     topics: BTreeSet<String>,
+    /// When the application last polled.
     polled: Instant,
 }
 
 impl Membership {
     pub fn new(options: Arc<ShareOptions>) -> Membership {
-        let member_id = random_uuid(&mut SeededRng::new(RandomState::new().hash_one(&options.group_id)));
+        // Each `RandomState` has other random keys, so the hash is a random number.
+        let seed = RandomState::new().hash_one(&options.group_id);
+        let member_id = random_uuid(&mut SeededRng::new(seed));
         let state = Mutex::new(State { topics: BTreeSet::new(), polled: Instant::now() });
         let shared = Shared { options, member_id: member_id.to_string(), state, subscribed: Notify::new() };
         Membership { shared: Arc::new(shared), heartbeats: None }
@@ -83,7 +87,7 @@ impl Membership {
         }
     }
 
-    /// The heartbeats have ended.
+    /// Notes that the heartbeats have ended, so that the next poll joins again.
     pub fn left(&mut self) {
         self.heartbeats = None;
     }
@@ -94,7 +98,7 @@ impl Membership {
         if self.heartbeats.take().is_none() {
             return Ok(());
         }
-        match self.shared.send(cluster, LEAVE_EPOCH, false).await.map(drop) {
+        match self.shared.send_leave(cluster).await {
             // The first heartbeat has not arrived.
             Err(ClientFault::Refused {
                 error: ErrorCode::UnknownMemberId | ErrorCode::GroupIdNotFound,
@@ -118,10 +122,11 @@ impl Shared {
     ) -> Result<(), ClientFault> {
         let assign = |partitions: Vec<PartitionId>| drop(events.send(Event::Assigned(partitions)));
         let mut epoch = JOIN_EPOCH;
+        // Whether the next heartbeat has the subscription and the rack.
         let mut is_full = true;
         let mut failures = 0;
-        // Number of responses since the member last had partitions.
-        let mut empty_responses = Some(0);
+        // Number of responses since the member last had partitions; `None` while it has some.
+        let mut empty_responses: Option<u32> = Some(0);
         loop {
             let pause = match self.send(cluster, epoch, is_full).await {
                 Ok(response) => {
@@ -129,15 +134,20 @@ impl Shared {
                     is_full = false;
                     failures = 0;
                     if let Some(partitions) = partitions_of(&response) {
-                        empty_responses = partitions.is_empty().then_some(empty_responses.unwrap_or(0));
+                        empty_responses =
+                            if partitions.is_empty() { empty_responses.or(Some(0)) } else { None };
                         assign(partitions);
                     }
-                    let first = cluster.options().retry_backoff;
                     let interval = Duration::from_millis(response.heartbeat_interval_ms.max(0) as u64);
-                    // Partitions are assigned once their state is initialized, which takes much less than an interval.
-                    let pause = empty_responses.map_or(interval, |count| doubled(first, count / 2, interval));
-                    empty_responses = empty_responses.map(|count: u32| count.saturating_add(1));
-                    pause.min(interval)
+                    // Partitions are assigned once their state is initialized, which takes much less than an
+                    // interval. So a member without partitions asks sooner, and doubles its pause after every
+                    // second response.
+                    if let Some(count) = empty_responses {
+                        empty_responses = Some(count.saturating_add(1));
+                        doubled(cluster.options().retry_backoff, count / 2, interval).min(interval)
+                    } else {
+                        interval
+                    }
                 }
                 Err(fault) => {
                     match fault.error_code() {
@@ -150,23 +160,31 @@ impl Shared {
                         _ => return Err(fault),
                     }
                     is_full = true;
-                    failures = failures + 1;
+                    failures += 1;
                     cluster.options().backoff().pause(failures - 1)
                 }
             };
-            if tokio::time::timeout(pause, self.subscribed.notified()).await.is_ok() {
+            let has_new_subscription = tokio::time::timeout(pause, self.subscribed.notified()).await.is_ok();
+            if has_new_subscription {
                 is_full = true;
                 empty_responses = Some(0);
             }
             if self.state().polled.elapsed() >= self.options.max_poll_interval {
                 tracing::warn!("no poll within max.poll.interval.ms; leaving the share group");
                 // Without a response the session expires instead.
-                let _ = self.send(cluster, LEAVE_EPOCH, false).await;
+                let _ = self.send_leave(cluster).await;
                 return Ok(());
             }
         }
     }
 
+    async fn send_leave(&self, cluster: &Cluster) -> Result<(), ClientFault> {
+        let is_full = false;
+        self.send(cluster, LEAVE_EPOCH, is_full).await?;
+        Ok(())
+    }
+
+    /// Sends one heartbeat. Only a full one has the subscription and the rack.
     async fn send(
         &self,
         cluster: &Cluster,
@@ -177,12 +195,13 @@ impl Shared {
             group_id: self.options.group_id.clone(),
             member_id: self.member_id.clone(),
             member_epoch,
-            rack_id: self.options.rack.clone().filter(|_| is_full),
+            rack_id: if is_full { self.options.rack.clone() } else { None },
             subscribed_topic_names: is_full.then(|| self.state().topics.iter().cloned().collect()),
         };
         let call = |coordinator: Connection| async move { coordinator.call(request).await };
         let kind = CoordinatorType::Group;
-        let mut response = cluster.try_coordinator(kind, &request.group_id, call, |it| it.error_code).await?;
+        let mut response =
+            cluster.try_coordinator(kind, &request.group_id, call, |response| response.error_code).await?;
         ClientFault::check(response.error_code, response.error_message.take()).map_err(|fault| {
             fault.or_message(|error| match error {
                 ErrorCode::UnsupportedVersion => "share groups need the feature share.version".to_owned(),

@@ -1,15 +1,20 @@
-//! A member of a share group, which locks records and acknowledges each of them (KIP-932; Kafka: `KafkaShareConsumer`).
+//! A member of a share group, which locks records and acknowledges each of them (KIP-932; Kafka:
+//! `KafkaShareConsumer`).
 //!
 //! ```text
 //! response ─► acquired ─► poll ─► held ─► acknowledge ─► unsent ─► next request of the session ─► result
 //! ```
 //!
-//! Records are fetched only while the application waits for some, because their locks expire. A fetch carries the
-//! acknowledgements for its node, so a round of records takes one request.
+//! Records are fetched only while the application waits for some, because their locks expire. A fetch carries
+//! the acknowledgements for its node, so a round of records takes one request.
 //!
-//! - [`membership`]: heartbeats; [`session`]: the session with one node; [`exchange`]: its requests and responses
-//! - [`acquired`]: records of a response; [`held`]: records that the application has; [`acknowledgements`]: its decisions
-//! - [`requests`]: starts the requests that are due; [`event`], [`responses`]: their results
+//! - [`membership`]: the heartbeats
+//! - [`session`]: the session with one node; [`exchange`]: its requests and responses
+//! - [`acquired`]: the records of a response that no poll has returned yet
+//! - [`held`]: the records that the application has
+//! - [`acknowledgements`]: the application's decisions, until they have a result
+//! - [`requests`]: starts the requests that are due, as background tasks
+//! - [`event`]: the results of these tasks; [`responses`]: applies them
 
 mod acknowledgements;
 mod acquired;
@@ -43,12 +48,13 @@ use crate::{ClientFault, Cluster};
 use acknowledgements::{PartitionId, Unsent};
 use acquired::Acquired;
 use event::Event;
-use held::Held;
+use held::{Delivery, Held};
 use membership::Membership;
 use requests::{Occasion, session_ended};
 use session::Session;
 
-/// Maximum time for which polls keep acknowledgements for the next fetch, while records of the last one are left.
+/// Maximum time for which polls keep acknowledgements for the next fetch, while records of the last one are
+/// left.
 const UNSENT_MAX: Duration = Duration::from_millis(20);
 
 /// A member of a share group. Dropping it closes its connections, so brokers release its records.
@@ -58,6 +64,7 @@ pub struct ShareConsumer {
     membership: Membership,
     topics: BTreeSet<String>,
     assignment: Vec<PartitionId>,
+    /// The key is the id of the node.
     sessions: SortedMap<i32, Session>,
     /// The node of the last fetch.
     last_fetched: i32,
@@ -68,10 +75,13 @@ pub struct ShareConsumer {
     lost: Unsent,
     /// When acknowledgements could last be sent.
     flushed: Instant,
+    /// What [`ShareConsumer::take_results`] returns next.
     results: Vec<Acknowledged>,
     sender: mpsc::UnboundedSender<Event>,
     events: mpsc::UnboundedReceiver<Event>,
+    /// The pending request for metadata.
     refreshing: Option<Task<()>>,
+    /// When the next request for metadata is sent; `None` if none is needed.
     refresh_due: Option<Instant>,
     /// Number of metadata responses in a row that lacked a leader.
     refresh_failures: u32,
@@ -143,7 +153,8 @@ impl ShareConsumer {
     }
 
     /// Waits until there are records, and returns true. False after `timeout`, and as soon as
-    /// [`ShareConsumer::take_results`] has results. Without explicit acknowledgement, it first accepts the held records.
+    /// [`ShareConsumer::take_results`] has results. Without explicit acknowledgement, it first accepts the
+    /// held records.
     ///
     /// # Errors
     /// A fault that is not retriable; a batch that cannot be read. The consumer can continue after each.
@@ -163,9 +174,8 @@ impl ShareConsumer {
                     self.membership.poll(&self.cluster, &self.sender, now);
                 }
                 if has_records {
-                    if now >= self.flushed + UNSENT_MAX
-                        && self.sessions.values().any(|it| !it.unsent.is_empty())
-                    {
+                    let is_flush_due = now >= self.flushed + UNSENT_MAX;
+                    if is_flush_due && self.sessions.values().any(|session| !session.unsent.is_empty()) {
                         self.send_acknowledgements();
                         // The request's task may share a thread with an application that always has records.
                         tokio::task::yield_now().await;
@@ -180,7 +190,8 @@ impl ShareConsumer {
                     tokio::task::yield_now().await;
                     return Ok(false);
                 }
-                // A waiting application counts as polling.
+                // A waiting application counts as polling, so the loop notes a poll again before the interval
+                // is over.
                 let until = deadline.min(now + self.options.max_poll_interval / 2);
                 self.next_event(due.map_or(until, |due| due.min(until))).await;
                 now = Instant::now();
@@ -188,14 +199,15 @@ impl ShareConsumer {
         })
     }
 
-    /// Offers up to `max` records to `accept`. One that it returns stays the next record, and ends the call; the others are
-    /// held until they are acknowledged.
+    /// Offers up to `max` records to `accept`. One that it returns stays the next record, and ends the call;
+    /// the others are held until they are acknowledged.
     pub fn take(&mut self, max: usize, accept: &mut dyn FnMut(AcquiredRecord) -> Option<AcquiredRecord>) {
         let mut left = max;
         let mut offsets = Vec::new();
         while left > 0 && self.decode() {
             let Some(acquired) = self.acquired.front_mut() else { return };
-            while let Some(record) = acquired.decoded.pop_front_if(|_| left > 0) {
+            while left > 0 {
+                let Some(record) = acquired.decoded.pop_front() else { break };
                 let offset = record.record.offset;
                 if let Some(refused) = accept(record) {
                     acquired.decoded.push_front(refused);
@@ -213,10 +225,11 @@ impl ShareConsumer {
     /// Releases the record that [`ShareConsumer::take`] has left as the next one.
     pub fn release_next(&mut self) {
         let Some(acquired) = self.acquired.front_mut() else { return };
-        acquired.release_decoded(1, &mut self.sessions.entry(acquired.source.node).or_default().unsent);
+        let session = self.sessions.entry(acquired.source.node).or_default();
+        acquired.release_decoded(1, &mut session.unsent);
     }
 
-    /// Whether the first of `acquired` has a decoded record.
+    /// Decodes batches until the first entry of `acquired` has a record. Returns false if no record is left.
     fn decode(&mut self) -> bool {
         while let Some(acquired) = self.acquired.front_mut() {
             if !acquired.decoded.is_empty() {
@@ -225,36 +238,37 @@ impl ShareConsumer {
             let unsent = &mut self.sessions.entry(acquired.source.node).or_default().unsent;
             match acquired.fill(self.options.check_crcs, &mut self.scratch, unsent) {
                 Ok(true) => return true,
-                Ok(false) => drop(self.acquired.pop_front()),
-                Err(fault) => drop(self.fault.get_or_insert(fault)),
+                Ok(false) => {
+                    self.acquired.pop_front();
+                }
+                // The next poll returns the first fault. Decoding continues after the damaged batch.
+                Err(fault) => {
+                    self.fault.get_or_insert(fault);
+                }
             }
         }
         false
     }
 
-    /// Notes the decision about a record, for the next poll, commit or close. False if the record is not held.
+    /// Notes the decision about a record, for the next poll, commit or close. False if the record is not
+    /// held.
     #[must_use]
     pub fn acknowledge(&mut self, partition: &TopicPartition, offset: i64, kind: AcknowledgeType) -> bool {
-        let Some(delivery) = self.held.acknowledge(partition, offset, kind == AcknowledgeType::Renew) else {
-            return false;
-        };
-        let unsent = match delivery.is_lost {
-            true => &mut self.lost,
-            false => &mut self.sessions.entry(delivery.source.node).or_default().unsent,
-        };
+        let is_renewal = kind == AcknowledgeType::Renew;
+        let Some(delivery) = self.held.acknowledge(partition, offset, is_renewal) else { return false };
+        let unsent = unsent_for(delivery, &mut self.sessions, &mut self.lost);
         unsent.add(delivery.source.topic_id, partition, OffsetRange { first: offset, last: offset, kind });
         true
     }
 
+    /// Accepts all held records, unless the application acknowledges explicitly.
     fn accept_implicitly(&mut self) {
         if self.options.is_explicit {
             return;
         }
         for delivery in self.held.take_all() {
-            let unsent = match delivery.is_lost {
-                true => &mut self.lost,
-                false => &mut self.sessions.entry(delivery.source.node).or_default().unsent,
-            };
+            let unsent = unsent_for(&delivery, &mut self.sessions, &mut self.lost);
+            // Consecutive offsets are added as one range.
             let mut offsets = delivery.offsets().peekable();
             while let Some(first) = offsets.next() {
                 let mut range = OffsetRange { first, last: first, kind: AcknowledgeType::Accept };
@@ -270,19 +284,20 @@ impl ShareConsumer {
     pub fn take_results(&mut self) -> Vec<Acknowledged> {
         if !self.lost.is_empty() {
             let lost = self.lost.take().into_values();
-            self.results.extend(lost.map(|it| Acknowledged { result: Err(session_ended()), ..it }));
+            self.results.extend(lost.map(|unsent| Acknowledged { result: Err(session_ended()), ..unsent }));
         }
         std::mem::take(&mut self.results)
     }
 
-    /// Like [`ShareConsumer::commit`], without waiting. Sessions with a pending request send theirs in a later poll.
+    /// Like [`ShareConsumer::commit`], without waiting. Sessions with a pending request send theirs in a
+    /// later poll.
     pub fn send_acknowledgements(&mut self) {
         self.accept_implicitly();
         self.send_requests(Occasion::Flush, Instant::now());
     }
 
-    /// Sends the acknowledgements, and waits until all have a result for [`ShareConsumer::take_results`]. Without explicit
-    /// acknowledgement, it first accepts the held records.
+    /// Sends the acknowledgements, and waits until all have a result for [`ShareConsumer::take_results`].
+    /// Without explicit acknowledgement, it first accepts the held records.
     pub fn commit(&mut self) -> BoxFuture<'_, ()> {
         self.accept_implicitly();
         self.finish(Occasion::Flush, Session::has_acknowledgements)
@@ -310,9 +325,10 @@ impl ShareConsumer {
                 let Some((&node, _)) = self.sessions.iter().find(|(_, session)| is_busy(session)) else {
                     return;
                 };
-                match Instant::now() < deadline {
-                    true => self.next_event(deadline).await,
-                    false => self.end_session(node, &ClientFault::TimedOut { api: None }),
+                if Instant::now() < deadline {
+                    self.next_event(deadline).await;
+                } else {
+                    self.end_session(node, &ClientFault::TimedOut { api: None });
                 }
             }
         })
@@ -329,4 +345,14 @@ impl ShareConsumer {
             self.take_event(event);
         }
     }
+}
+
+/// Where the acknowledgements of a delivery go: to the session that has acquired its records, or to `lost` if
+/// that has ended.
+fn unsent_for<'a>(
+    delivery: &Delivery,
+    sessions: &'a mut SortedMap<i32, Session>,
+    lost: &'a mut Unsent,
+) -> &'a mut Unsent {
+    if delivery.is_lost { lost } else { &mut sessions.entry(delivery.source.node).or_default().unsent }
 }

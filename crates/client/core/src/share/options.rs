@@ -16,7 +16,8 @@ pub enum AcquireMode {
 #[derive(Clone, Debug)]
 pub struct ShareOptions {
     pub group_id: String,
-    /// Records stay locked until the application acknowledges them. Otherwise the next poll or commit accepts them.
+    /// Records stay locked until the application acknowledges them. Otherwise the next poll or commit accepts
+    /// them.
     pub is_explicit: bool,
     pub acquire_mode: AcquireMode,
     pub fetch_min_bytes: i32,
@@ -30,7 +31,8 @@ pub struct ShareOptions {
     pub create_topics: bool,
     pub check_crcs: bool,
     pub rack: Option<String>,
-    /// [`take_results`](super::ShareConsumer::take_results) also returns acknowledgements that have succeeded.
+    /// [`take_results`](super::ShareConsumer::take_results) also returns acknowledgements that have
+    /// succeeded.
     pub reports_successes: bool,
 }
 

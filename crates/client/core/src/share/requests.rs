@@ -20,11 +20,13 @@ pub enum Occasion {
     Fetch,
     /// Only acknowledgements are due.
     Flush,
+    /// The consumer closes all its sessions.
     Close,
 }
 
 impl ShareConsumer {
-    /// Returns the time at which another request may be due.
+    /// Starts a request in each session that needs one and has none pending. Returns the time at which
+    /// another request may be due.
     pub(super) fn send_requests(&mut self, occasion: Occasion, now: Instant) -> Option<Instant> {
         self.end_disconnected_sessions();
         self.flushed = now;
@@ -43,21 +45,28 @@ impl ShareConsumer {
                 wake_at(if silent_at <= now { now + SILENT_AFTER } else { silent_at });
                 continue;
             }
-            let pause = session.not_before.filter(|end| *end > now);
-            pause.into_iter().for_each(&mut wake_at);
+            let pause_end = session.not_before.filter(|end| *end > now);
+            if let Some(end) = pause_end {
+                wake_at(end);
+            }
+            let has_turn = options.acquire_mode == AcquireMode::BatchOptimized || turn == Some(node);
             let fetches = occasion == Occasion::Fetch
-                && pause.is_none()
+                && has_turn
+                && pause_end.is_none()
                 && !session.wanted.is_empty()
                 // A fetch with a renewal must not ask for records.
-                && !session.unsent.has_renewals()
-                && (options.acquire_mode == AcquireMode::BatchOptimized || turn == Some(node));
+                && !session.unsent.has_renewals();
+            // Closing a session releases its records, so it stays open while the application holds some.
             let is_unused =
-                || session.wanted.is_empty() && occasion == Occasion::Fetch && !self.held.has_locks_at(node);
-            let purpose = match fetches {
-                true => Purpose::Fetch,
-                false if session.is_open() && (occasion == Occasion::Close || is_unused()) => Purpose::Close,
-                false if !session.unsent.is_empty() => Purpose::Acknowledge,
-                false => continue,
+                occasion == Occasion::Fetch && session.wanted.is_empty() && !self.held.has_locks_at(node);
+            let purpose = if fetches {
+                Purpose::Fetch
+            } else if session.is_open() && (occasion == Occasion::Close || is_unused) {
+                Purpose::Close
+            } else if !session.unsent.is_empty() {
+                Purpose::Acknowledge
+            } else {
+                continue;
             };
             session.send(node, purpose, &sender);
             wake_at(now + options.fetch_max_wait + SILENT_AFTER);
@@ -65,31 +74,36 @@ impl ShareConsumer {
                 self.last_fetched = node;
             }
         }
+        // A node that does not respond may have failed, and its partitions may have new leaders.
         if is_silent {
             self.refresh_after(SILENT_AFTER);
         }
-        if occasion == Occasion::Fetch {
-            self.request_metadata(now).into_iter().for_each(wake_at);
+        if occasion == Occasion::Fetch
+            && let Some(time) = self.request_metadata(now)
+        {
+            wake_at(time);
         }
         due
     }
 
-    /// The node for the next fetch if only one may be pending.
+    /// The node for the next fetch if only one may be pending. The nodes take turns in the order of their
+    /// ids.
     fn next_turn(&self, now: Instant) -> Option<i32> {
         if self.sessions.values().any(|session| session.is_fetching()) {
             return None;
         }
         let ready = self.sessions.iter().filter(|(_, session)| {
-            !session.wanted.is_empty() && session.pending.is_none() && session.not_before <= Some(now)
+            let is_paused = session.not_before.is_some_and(|end| end > now);
+            !session.wanted.is_empty() && session.pending.is_none() && !is_paused
         });
+        // `false` sorts first, so the nodes after the last one come before the others.
         ready.map(|(node, _)| *node).min_by_key(|node| (*node <= self.last_fetched, *node))
     }
 
     fn end_disconnected_sessions(&mut self) {
         let is_lost = |session: &Session| session.pending.is_none() && session.is_disconnected();
-        while let Some(node) =
-            self.sessions.iter().find(|(_, session)| is_lost(session)).map(|(node, _)| *node)
-        {
+        loop {
+            let Some((&node, _)) = self.sessions.iter().find(|(_, session)| is_lost(session)) else { return };
             self.end_session(node, &session_ended());
             self.refresh_after(Duration::ZERO);
         }
@@ -101,9 +115,12 @@ impl ShareConsumer {
         self.refresh_due = Some(self.refresh_due.map_or(time, |due| due.min(time)));
     }
 
-    /// Returns the time of the next request.
+    /// Asks for metadata if that is due, and no such request is pending. Returns the time if it is due later.
     fn request_metadata(&mut self, now: Instant) -> Option<Instant> {
-        let due = self.refresh_due.filter(|_| self.refreshing.is_none())?;
+        if self.refreshing.is_some() {
+            return None;
+        }
+        let due = self.refresh_due?;
         if now < due {
             return Some(due);
         }
@@ -113,7 +130,9 @@ impl ShareConsumer {
         let names = self.topics.clone();
         self.refresh_due = None;
         self.refreshing = Some(Task::spawn(async move {
-            names.iter().for_each(|name| cluster.forget_topic(name));
+            for name in &names {
+                cluster.forget_topic(name);
+            }
             // The receiver is gone when the consumer is.
             let _ = events.send(Event::Metadata(cluster.topics(&names, create).await));
         }));
@@ -122,18 +141,20 @@ impl ShareConsumer {
 
     /// Gives each assigned partition to the session with its leader. False if a leader is not known.
     pub(super) fn route(&mut self) -> bool {
-        self.sessions.values_mut().for_each(|session| session.wanted.clear());
+        for session in self.sessions.values_mut() {
+            session.wanted.clear();
+        }
         let topics = Vec::from_iter(self.topics.iter().filter_map(|name| self.cluster.known_topic(name)));
         let mut is_complete = true;
         for &(topic_id, index) in &self.assignment {
             let topic = topics.iter().find(|topic| topic.id == topic_id);
-            match topic.and_then(|topic| Some((&topic.name, topic.partition(index)?.leader?))) {
-                Some((name, leader)) => {
-                    let session = self.sessions.entry(leader).or_default();
-                    session.wanted.insert((topic_id, index), TopicPartition::new(name.as_str(), index));
-                }
-                None => is_complete = false,
-            }
+            let leader = topic.and_then(|topic| topic.partition(index)?.leader);
+            let (Some(topic), Some(leader)) = (topic, leader) else {
+                is_complete = false;
+                continue;
+            };
+            let session = self.sessions.entry(leader).or_default();
+            session.wanted.insert((topic_id, index), TopicPartition::new(topic.name.as_str(), index));
         }
         is_complete
     }

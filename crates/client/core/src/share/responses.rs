@@ -32,25 +32,32 @@ impl ShareConsumer {
                 self.membership.left();
                 self.assignment.clear();
                 self.route();
-                ended.err().into_iter().for_each(|fault| self.fail(fault, None));
+                if let Err(fault) = ended {
+                    self.fail(fault, None);
+                }
             }
             Event::Metadata(topics) => self.take_metadata(topics),
             Event::Answered { node, result } => self.take_answer(node, result),
         }
     }
 
-    /// Keeps a fault for the next poll.
+    /// Keeps a fault for the next poll, unless there is an earlier one.
     fn fail(&mut self, fault: ClientFault, partition: Option<TopicPartition>) {
         self.fault.get_or_insert(ReadFault { fault, partition, offset: None });
     }
 
+    /// Gives the partitions to their leaders' sessions. Plans another request if a topic or a leader is still
+    /// missing.
     fn take_metadata(&mut self, topics: Result<TopicsByName, ClientFault>) {
         self.refreshing = None;
-        let mut is_complete = self.route() && topics.is_ok();
+        let has_all_leaders = self.route();
+        let mut is_complete = has_all_leaders && topics.is_ok();
         match topics {
             Ok(topics) => {
                 for (name, topic) in topics {
-                    if let Some(fault) = topic.err().filter(|fault| !fault.is_retriable()) {
+                    if let Err(fault) = topic
+                        && !fault.is_retriable()
+                    {
                         is_complete = false;
                         self.fail(fault.about_topic(&name), Some(TopicPartition::new(name, -1)));
                     }
@@ -76,7 +83,9 @@ impl ShareConsumer {
                 self.take_response(node, &mut pending, response)
             }
             Err(fault) => {
-                pending.acknowledged.values_mut().for_each(|it| it.result = Err(fault.clone()));
+                for acknowledged in pending.acknowledged.values_mut() {
+                    acknowledged.result = Err(fault.clone());
+                }
                 self.take_fault(node, pending.purpose, fault);
                 false
             }
@@ -85,14 +94,25 @@ impl ShareConsumer {
         if pending.purpose == Purpose::Close {
             self.end_session(node, &session_ended());
         }
-        if let Some(session) = self.sessions.get_mut(&node).filter(|_| pending.purpose == Purpose::Fetch) {
-            let backoff = self.cluster.options().backoff();
-            session.not_before = (!is_progress).then(|| Instant::now() + backoff.pause(session.failures));
-            session.failures = if is_progress { 0 } else { session.failures.saturating_add(1) };
+        if pending.purpose == Purpose::Fetch {
+            self.plan_next_fetch(node, is_progress);
         }
     }
 
-    /// A whole request has failed.
+    /// Lets a session pause after a fetch that has failed, and longer after each further one.
+    fn plan_next_fetch(&mut self, node: i32, is_progress: bool) {
+        let Some(session) = self.sessions.get_mut(&node) else { return };
+        if is_progress {
+            session.not_before = None;
+            session.failures = 0;
+        } else {
+            let pause = self.cluster.options().backoff().pause(session.failures);
+            session.not_before = Some(Instant::now() + pause);
+            session.failures = session.failures.saturating_add(1);
+        }
+    }
+
+    /// Handles the failure of a whole request.
     fn take_fault(&mut self, node: i32, purpose: Purpose, fault: ClientFault) {
         // A renewal that an old broker cannot receive was not sent, so the session continues.
         if purpose == Purpose::Acknowledge && matches!(fault, ClientFault::UnsupportedVersion { .. }) {
@@ -110,7 +130,8 @@ impl ShareConsumer {
         }
     }
 
-    /// False if the response has errors and no records.
+    /// Reports the results of the acknowledgements, and keeps the records for the next polls. Returns false
+    /// if the response has errors and no records.
     fn take_response(&mut self, node: i32, pending: &mut Pending, response: Response) -> bool {
         let lock_duration = match u64::try_from(response.lock_duration_ms) {
             Ok(ms @ 1..) => Duration::from_millis(ms),
@@ -120,7 +141,9 @@ impl ShareConsumer {
         let mut has_records = false;
         let mut has_errors = false;
         for data in response.partitions {
-            let mut partition = self.sessions.get(&node).and_then(|it| it.partitions.get(&data.id)).cloned();
+            // A response has only topic ids. The name is known from the session or from the acknowledgements.
+            let session = self.sessions.get(&node);
+            let mut partition = session.and_then(|session| session.partitions.get(&data.id)).cloned();
             if let Some(mut acknowledged) = pending.acknowledged.remove(&data.id) {
                 partition.get_or_insert_with(|| acknowledged.partition.clone());
                 acknowledged.result = data.acknowledged;
@@ -130,20 +153,25 @@ impl ShareConsumer {
             match data.fetched {
                 Ok((ranges, _)) if ranges.is_empty() => {}
                 Ok((ranges, bytes)) => {
-                    let source = Source { node, topic_id: data.id.0, partition, received, lock_duration };
+                    let (topic_id, _) = data.id;
+                    let source = Source { node, topic_id, partition, received, lock_duration };
                     self.acquired.push_back(Acquired::new(source, ranges, bytes));
                     has_records = true;
                 }
                 Err(fault) => {
                     has_errors = true;
-                    let (leader, epoch) = data.leader;
                     let has_moved = matches!(
                         fault.error_code(),
                         Some(ErrorCode::NotLeaderOrFollower | ErrorCode::FencedLeaderEpoch)
                     );
-                    if !(has_moved
-                        && self.cluster.learn_leader(&partition, leader, epoch, response.nodes.clone()))
-                    {
+                    let knows_new_leader = has_moved
+                        && self.cluster.learn_leader(
+                            &partition,
+                            data.leader_id,
+                            data.leader_epoch,
+                            response.nodes.clone(),
+                        );
+                    if !knows_new_leader {
                         self.take_partition_fault(partition, fault);
                     }
                 }
@@ -160,6 +188,7 @@ impl ShareConsumer {
         has_records || !has_errors
     }
 
+    /// Handles the failure of a fetch in one partition.
     fn take_partition_fault(&mut self, partition: TopicPartition, fault: ClientFault) {
         match fault.error_code() {
             Some(ErrorCode::UnknownServerError) => tracing::warn!(%partition, %fault, "cannot fetch"),
@@ -175,21 +204,28 @@ impl ShareConsumer {
         let Some(session) = self.sessions.get_mut(&node) else { return };
         let sent = session.pending.take().map(|pending| pending.acknowledged).unwrap_or_default();
         let failed = sent.into_values().chain(session.unsent.take().into_values());
-        self.results.extend(failed.map(|it| Acknowledged { result: Err(fault.clone()), ..it }));
+        self.results
+            .extend(failed.map(|acknowledged| Acknowledged { result: Err(fault.clone()), ..acknowledged }));
         session.end();
         self.acquired.retain(|acquired| acquired.source.node != node);
         self.held.lose(node);
     }
 
+    /// Keeps the results that [`ShareConsumer::take_results`] must return.
     fn report(&mut self, results: impl Iterator<Item = Acknowledged>) {
-        self.results.extend(results.filter(|it| it.result.is_err() || self.options.reports_successes));
+        for acknowledged in results {
+            if acknowledged.result.is_err() || self.options.reports_successes {
+                self.results.push(acknowledged);
+            }
+        }
     }
 
     /// Releases the acquired records of topics that the consumer no longer subscribes to.
     pub(super) fn release_unsubscribed(&mut self) {
         for acquired in &mut self.acquired {
             if !self.topics.contains(&*acquired.source.partition.topic) {
-                acquired.release(&mut self.sessions.entry(acquired.source.node).or_default().unsent);
+                let session = self.sessions.entry(acquired.source.node).or_default();
+                acquired.release(&mut session.unsent);
             }
         }
     }

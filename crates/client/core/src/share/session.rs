@@ -7,7 +7,8 @@
 //! | last request | -1, then 0 | released |
 //! | fault of a whole request; connection closed | 0 | released |
 //!
-//! A session has one request at a time, on a connection of its own: the node ends the session when that is closed.
+//! A session has one request at a time, on a connection of its own: the node ends the session when that is
+//! closed.
 
 use klamm_base::{SortedMap, TopicPartition};
 use tokio::sync::mpsc::UnboundedSender;
@@ -15,7 +16,7 @@ use tokio::time::Instant;
 
 use super::acknowledgements::{Acknowledged, PartitionId, Unsent};
 use super::event::Event;
-use super::exchange::Common;
+use super::exchange::RequestBuilder;
 use super::options::ShareOptions;
 use crate::group::task::Task;
 use crate::{Cluster, Connection};
@@ -38,12 +39,13 @@ pub enum Purpose {
 pub struct Session {
     /// The assigned partitions that the node leads.
     pub wanted: Partitions,
-    /// The partitions that the node reads for a fetch.
+    /// The partitions that the session has at the node. The next fetch changes them to `wanted`.
     pub partitions: Partitions,
     pub unsent: Unsent,
     pub pending: Option<Pending>,
-    /// Number of fetches in a row that have failed, and the end of the pause after them.
+    /// Number of fetches in a row that have failed.
     pub failures: u32,
+    /// The end of the pause after a failed fetch.
     pub not_before: Option<Instant>,
     epoch: i32,
     /// `None` until the first response.
@@ -55,6 +57,7 @@ pub struct Pending {
     pub purpose: Purpose,
     pub sent: Instant,
     pub acknowledged: SortedMap<PartitionId, Acknowledged>,
+    /// Dropping the task cancels the request.
     _task: Task<()>,
 }
 
@@ -79,6 +82,7 @@ impl Session {
         self.pending.as_ref().is_some_and(|pending| pending.purpose == Purpose::Fetch)
     }
 
+    /// Whether any acknowledgements are unsent, or wait for their response.
     pub fn has_acknowledgements(&self) -> bool {
         !self.unsent.is_empty()
             || self.pending.as_ref().is_some_and(|pending| !pending.acknowledged.is_empty())
@@ -88,7 +92,7 @@ impl Session {
     pub fn send(&mut self, node: i32, purpose: Purpose, sender: &Sender<'_>) {
         let acknowledged = self.unsent.take();
         let epoch = if purpose == Purpose::Close { LAST_EPOCH } else { self.epoch };
-        let common = Common {
+        let builder = RequestBuilder {
             options: sender.options,
             member_id: sender.member_id,
             epoch,
@@ -97,9 +101,9 @@ impl Session {
         let request = match purpose {
             Purpose::Fetch => {
                 let (added, forgotten) = self.change_partitions(&acknowledged);
-                common.fetch(&added, &forgotten)
+                builder.fetch(&added, &forgotten)
             }
-            Purpose::Acknowledge | Purpose::Close => common.acknowledge(),
+            Purpose::Acknowledge | Purpose::Close => builder.acknowledge(),
         };
         let open = self.connection.clone();
         let cluster = sender.cluster.clone();
@@ -119,13 +123,16 @@ impl Session {
         self.pending = Some(Pending { purpose, sent: Instant::now(), acknowledged, _task });
     }
 
-    /// The partitions that a fetch adds and forgets. An acknowledgement would add its partition too.
+    /// Gives the session the wanted partitions. Returns those that the fetch must add, and those that it must
+    /// forget.
     fn change_partitions(
         &mut self,
         acknowledged: &SortedMap<PartitionId, Acknowledged>,
     ) -> (Vec<PartitionId>, Vec<PartitionId>) {
         let added =
             Vec::from_iter(self.wanted.keys().filter(|id| !self.partitions.contains_key(id)).copied());
+        // A fetch also adds the partitions of its acknowledgements, so it must forget them again unless they
+        // are wanted.
         let readded = acknowledged.keys().filter(|id| !self.partitions.contains_key(id));
         let forgotten = self.partitions.keys().chain(readded).filter(|id| !self.wanted.contains_key(id));
         let forgotten = Vec::from_iter(forgotten.copied());
@@ -135,7 +142,9 @@ impl Session {
         (added, forgotten)
     }
 
+    /// Notes a response, and keeps its connection for the next request.
     pub fn answered(&mut self, connection: Connection) {
+        // After the highest epoch comes 1, because 0 would open a new session.
         self.epoch = self.epoch.checked_add(1).unwrap_or(FIRST_EPOCH + 1);
         self.connection = Some(connection);
     }
