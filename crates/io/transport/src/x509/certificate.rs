@@ -247,3 +247,79 @@ pub fn urls_of(mut name: Der<'_>) -> Vec<&str> {
     let all = std::iter::from_fn(|| names.element()).filter(|name| name.tag == URI);
     all.filter_map(|name| str::from_utf8(name.body).ok()).collect()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::x509::der::{BITS, BOOLEAN, INTEGER, OCTETS, OID, SEQUENCE, SET, UTF8, encode};
+
+    const COMMON_NAME: &[u8] = &[0x55, 4, 3];
+    const UNIT: &[u8] = &[0x55, 4, 11];
+    const ED25519: &[u8] = &[0x2b, 0x65, 0x70];
+
+    /// The parts in which the certificates of the tests differ.
+    struct Parts {
+        not_before: &'static [u8],
+        /// The attributes of the subject's only part, each with its type, the tag of its value, and the value.
+        attributes: Vec<(&'static [u8], u8, &'static [u8])>,
+        extension: Vec<u8>,
+    }
+
+    fn usual() -> Parts {
+        let attributes = vec![(COMMON_NAME, UTF8, &b"ann"[..])];
+        Parts { not_before: b"200101000000Z", attributes, extension: authority(0xff) }
+    }
+
+    fn extension(oid: &[u8], value: &[u8]) -> Vec<u8> {
+        encode(SEQUENCE, &[&encode(OID, &[oid]), &encode(OCTETS, &[&encode(SEQUENCE, &[value])])])
+    }
+
+    fn authority(truth: u8) -> Vec<u8> {
+        extension(&[0x55, 29, 19], &encode(BOOLEAN, &[&[truth]]))
+    }
+
+    /// Key and signature are zeros, because nothing verifies them here.
+    fn certificate(parts: &Parts) -> Vec<u8> {
+        let attribute = |(kind, tag, value): &(&[u8], u8, &[u8])| {
+            encode(SEQUENCE, &[&encode(OID, &[kind]), &encode(*tag, &[value])])
+        };
+        let attributes: Vec<u8> = parts.attributes.iter().flat_map(attribute).collect();
+        let name = encode(SEQUENCE, &[&encode(SET, &[&attributes])]);
+        let algorithm = encode(SEQUENCE, &[&encode(OID, &[ED25519])]);
+        let validity = encode(SEQUENCE, &[&encode(0x17, &[parts.not_before]), &time::encode(1 << 31)]);
+        let key = encode(SEQUENCE, &[&algorithm, &encode(BITS, &[&[0; 33]])]);
+        let version = encode(der::explicit(0), &[&encode(INTEGER, &[&[2]])]);
+        let serial_number = encode(INTEGER, &[&[1]]);
+        let extensions = encode(der::explicit(3), &[&encode(SEQUENCE, &[&parts.extension])]);
+        let signed = encode(
+            SEQUENCE,
+            &[&version, &serial_number, &algorithm, &name, &validity, &name, &key, &extensions],
+        );
+        let bytes = encode(SEQUENCE, &[&signed, &algorithm, &encode(BITS, &[&[0; 65]])]);
+        bytes
+    }
+
+    /// Java 17 reads all of these, with the same results. Stricter parsers refuse or change them (ADR 0007).
+    #[test]
+    fn certificates_that_java_reads_are_read() {
+        let subject = |parts: &Parts| Certificate::parse(&certificate(parts))?.subject.rfc_2253();
+        assert_eq!(subject(&usual()).as_deref(), Some("CN=ann"));
+
+        let unsorted = vec![(UNIT, UTF8, &b"shop"[..]), (COMMON_NAME, UTF8, b"ann")];
+        assert_eq!(subject(&Parts { attributes: unsorted, ..usual() }).as_deref(), Some("OU=shop+CN=ann"));
+
+        let universal = vec![(COMMON_NAME, 0x1c, &b"\0\0\0a"[..])];
+        assert_eq!(subject(&Parts { attributes: universal, ..usual() }).as_deref(), Some("CN=#1c0400000061"));
+
+        let early = certificate(&Parts { not_before: b"691231235959Z", ..usual() });
+        assert_eq!(Certificate::parse(&early).map(|read| read.not_before), Some(-1));
+
+        let lax = certificate(&Parts { extension: authority(1), ..usual() });
+        assert!(Certificate::parse(&lax).is_some_and(|read| read.may_issue()));
+
+        // A policy whose identifier is made from a UUID.
+        let oid = encode(OID, &[&[0x69, 0x83], &[0xff; 17], &[0x7f]]);
+        let policy = extension(&[0x55, 29, 32], &encode(SEQUENCE, &[&oid]));
+        assert!(subject(&Parts { extension: policy, ..usual() }).is_some());
+    }
+}
