@@ -48,6 +48,7 @@ make_certificates() (
 configure_postgres() {
   cat >"$1/pg_hba.conf" <<END
 host       all  by_scram     127.0.0.1/32  scram-sha-256
+host       all  by_saslprep  127.0.0.1/32  scram-sha-256
 host       all  by_md5       127.0.0.1/32  md5
 host       all  by_password  127.0.0.1/32  password
 hostssl    all  by_cert      127.0.0.1/32  cert

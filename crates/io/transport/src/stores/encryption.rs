@@ -2,7 +2,7 @@
 
 use std::num::NonZeroU32;
 
-use aes::cipher::{Block, BlockDecrypt, KeyInit};
+use aes::cipher::{Block, BlockCipherDecrypt, KeyInit};
 use ring::digest::{self, SHA1_FOR_LEGACY_USE_ONLY as SHA1, SHA1_OUTPUT_LEN};
 use ring::pbkdf2;
 
@@ -157,7 +157,7 @@ impl Cipher {
 }
 
 /// CBC with the padding of PKCS7.
-fn decrypt_cbc<C: BlockDecrypt + KeyInit>(
+fn decrypt_cbc<C: BlockCipherDecrypt + KeyInit>(
     key: &[u8],
     vector: &[u8],
     data: &[u8],

@@ -1,9 +1,13 @@
 //! A session, with simple queries and pipelines of prepared statements.
 
+use std::io;
 use std::time::Duration;
 
-use bytes::BufMut;
+use bytes::BytesMut;
 use klamm_connect_api::LocalFuture;
+use postgres_protocol::IsNull;
+use postgres_protocol::message::backend::{ErrorResponseBody, Message};
+use postgres_protocol::message::frontend::{self, BindError};
 use tokio::time::timeout;
 
 use super::error::{Error, ServerError};
@@ -72,7 +76,7 @@ impl Connection {
     /// A statement or the connection fails.
     pub fn query<'a>(&'a mut self, sql: &'a str) -> LocalFuture<'a, Result<Vec<Row>, Error>> {
         Box::pin(async move {
-            self.begin(b'Q', &[without_zero(sql)?, b"\0"])?;
+            self.begin_query(sql)?;
             Ok(self.results().await?.into_iter().flat_map(|completion| completion.rows).collect())
         })
     }
@@ -98,8 +102,9 @@ impl Connection {
     /// # Errors
     /// A text contains a zero byte.
     pub fn prepare(&mut self, name: &str, sql: &str) -> Result<(), Error> {
-        self.socket.output.push_parts(b'P', &[without_zero(name)?, b"\0", without_zero(sql)?, b"\0\0\0"]);
-        Ok(())
+        let name = without_zero(name)?;
+        let sql = without_zero(sql)?;
+        self.socket.output.push(|out| frontend::parse(name, sql, [], out))
     }
 
     /// Queues a run of a prepared statement. The parameters are text; `None` is NULL.
@@ -109,19 +114,22 @@ impl Connection {
     pub fn execute(&mut self, name: &str, parameters: &[Option<&[u8]>]) -> Result<(), Error> {
         let name = without_zero(name)?;
         let bytes: usize = parameters.iter().flatten().map(|text| text.len()).sum();
-        let count = u16::try_from(parameters.len()).ok().filter(|_| bytes <= PARAMETER_BYTES_MAX);
-        let count =
-            count.ok_or_else(|| Error::Invalid("a statement exceeds 65535 parameters or 1 GB".into()))?;
-        self.socket.output.push(Some(b'B'), &|out| {
-            [b"\0", name, b"\0\0\0", &count.to_be_bytes()].iter().for_each(|part| out.put_slice(part));
-            for parameter in parameters {
-                out.put_i32(parameter.map_or(-1, |text| text.len() as i32));
-                out.put_slice(parameter.unwrap_or_default());
+        if parameters.len() > usize::from(u16::MAX) || bytes > PARAMETER_BYTES_MAX {
+            return Err(Error::Invalid("a statement exceeds 65535 parameters or 1 GB".into()));
+        }
+        let write_parameter = |parameter: &Option<&[u8]>, out: &mut BytesMut| {
+            let Some(text) = parameter else { return Ok(IsNull::Yes) };
+            out.extend_from_slice(text);
+            Ok(IsNull::No)
+        };
+        self.socket.output.push(|out| {
+            // Without formats, parameters and results are text.
+            match frontend::bind("", name, [], parameters, write_parameter, [], out) {
+                Ok(()) => frontend::execute("", 0, out),
+                Err(BindError::Serialization(error)) => Err(error),
+                Err(BindError::Conversion(error)) => Err(io::Error::other(error)),
             }
-            out.put_u16(0);
-        });
-        self.socket.output.push_parts(b'E', &[&[0; 5]]);
-        Ok(())
+        })
     }
 
     /// Sends what is queued, and returns one result for each [`Connection::execute`]. Outside a transaction block, the
@@ -131,7 +139,9 @@ impl Connection {
     /// The connection or a statement fails. The server skips the statements after it.
     pub fn sync(&mut self) -> LocalFuture<'_, Result<Vec<Completion>, Error>> {
         Box::pin(async move {
-            self.begin(b'S', &[])?;
+            self.check_ready()?;
+            frontend::sync(&mut self.socket.output.bytes);
+            self.state = State::Busy;
             self.results().await
         })
     }
@@ -139,19 +149,25 @@ impl Connection {
     /// Ends the session. Dropping the connection does so too, but the server may log that as an error.
     pub fn close(mut self) -> LocalFuture<'static, ()> {
         Box::pin(async move {
-            self.socket.output.push_parts(b'X', &[]);
+            frontend::terminate(&mut self.socket.output.bytes);
             // A failure also ends the session.
             let _ = timeout(CLOSE_TIMEOUT, self.socket.flush()).await;
         })
     }
 
-    /// Queues a message that the server answers with `ReadyForQuery`.
-    pub(super) fn begin(&mut self, tag: u8, parts: &[&[u8]]) -> Result<(), Error> {
+    /// Queues a simple query, which the server answers with `ReadyForQuery`.
+    pub(super) fn begin_query(&mut self, sql: &str) -> Result<(), Error> {
+        let sql = without_zero(sql)?;
+        self.check_ready()?;
+        self.socket.output.push(|out| frontend::query(sql, out))?;
+        self.state = State::Busy;
+        Ok(())
+    }
+
+    fn check_ready(&self) -> Result<(), Error> {
         if self.state != State::Ready {
             return Err(Error::Network("the previous command to PostgreSQL has not ended".to_owned()));
         }
-        self.state = State::Busy;
-        self.socket.output.push_parts(tag, parts);
         Ok(())
     }
 
@@ -161,26 +177,27 @@ impl Connection {
         self.error.take().map_or(Ok(()), |error| Err(Error::Server(error)))
     }
 
-    pub(super) fn note_error(&mut self, body: &[u8]) {
+    pub(super) fn note_error(&mut self, body: &ErrorResponseBody) {
         self.state = State::Busy;
-        self.error.get_or_insert_with(|| Box::new(ServerError::parse(body)));
+        self.error.get_or_insert_with(|| Box::new(ServerError::from_fields(body.fields())));
     }
 
     async fn results(&mut self) -> Result<Vec<Completion>, Error> {
         let mut completions = Vec::new();
         let mut rows = Vec::new();
         loop {
-            let message = self.socket.next().await?;
-            match message.tag {
-                b'D' => rows.push(Row::parse(&message.body)?),
-                b'C' | b'I' => {
-                    let tag = String::from_utf8_lossy(&message.body).trim_end_matches('\0').to_owned();
+            let received = self.socket.next().await?;
+            match received.message {
+                Message::DataRow(body) => rows.push(Row::from_message(&body)?),
+                Message::CommandComplete(body) => {
+                    let tag = body.tag().map_err(Error::malformed)?.to_owned();
                     completions.push(Completion { rows: std::mem::take(&mut rows), tag });
                 }
-                b'1' | b'2' | b'T' => {}
-                b'E' => self.note_error(&message.body),
-                b'Z' => return self.end().map(|()| completions),
-                other => return Err(Error::unexpected(other)),
+                Message::EmptyQueryResponse => completions.push(Completion::default()),
+                Message::ParseComplete | Message::BindComplete | Message::RowDescription(_) => {}
+                Message::ErrorResponse(body) => self.note_error(&body),
+                Message::ReadyForQuery(_) => return self.end().map(|()| completions),
+                _ => return Err(Error::unexpected(received.tag)),
             }
         }
     }

@@ -4,10 +4,12 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use klamm_connect_api::LocalFuture;
+use postgres_protocol::message::backend::Message;
+use postgres_protocol::message::frontend;
 
 use super::client::{Connection, State};
 use super::error::Error;
-use super::frames::without_zero;
+use super::frames::COPY_BOTH_RESPONSE;
 
 impl Connection {
     /// Runs `COPY ... TO STDOUT` or `START_REPLICATION`, until the server begins to send data.
@@ -16,23 +18,25 @@ impl Connection {
     /// The command fails, or it is of another kind.
     pub fn start_copy<'a>(&'a mut self, sql: &'a str) -> LocalFuture<'a, Result<(), Error>> {
         Box::pin(async move {
-            self.begin(b'Q', &[without_zero(sql)?, b"\0"])?;
+            self.begin_query(sql)?;
             loop {
-                let message = self.socket.next().await?;
-                match message.tag {
-                    b'H' => return Ok(()),
-                    b'W' => break self.state = State::CopyBoth,
-                    b'E' => self.note_error(&message.body),
-                    b'C' => {}
-                    b'Z' => {
-                        return self
-                            .end()
-                            .and(Err(Error::Invalid("the command has not begun a COPY".into())));
+                let received = self.socket.next().await?;
+                match received.message {
+                    Message::CopyOutResponse(_) => {
+                        if received.tag == COPY_BOTH_RESPONSE {
+                            self.state = State::CopyBoth;
+                        }
+                        return Ok(());
                     }
-                    other => return Err(Error::unexpected(other)),
+                    Message::ErrorResponse(body) => self.note_error(&body),
+                    Message::CommandComplete(_) => {}
+                    Message::ReadyForQuery(_) => {
+                        self.end()?;
+                        return Err(Error::Invalid("the command has not begun a COPY".into()));
+                    }
+                    _ => return Err(Error::unexpected(received.tag)),
                 }
             }
-            Ok(())
         })
     }
 
@@ -50,12 +54,18 @@ impl Connection {
 
     /// Whether the next data is in the buffer, so that [`Connection::receive`] returns it without waiting.
     pub fn has_buffered(&self) -> bool {
-        self.socket.input.complete_tag() == Some(b'd')
+        self.socket.input.has_copy_data()
     }
 
     /// The next data, if it is in the buffer.
     pub fn try_receive(&mut self) -> Option<Bytes> {
-        if self.has_buffered() { self.socket.input.take().ok()?.map(|message| message.body) } else { None }
+        if !self.has_buffered() {
+            return None;
+        }
+        match self.socket.input.take().ok()??.message {
+            Message::CopyData(body) => Some(body.into_bytes()),
+            _ => None,
+        }
     }
 
     /// The time since bytes were last read from the server, for callers that cancel [`Connection::receive`].
@@ -71,8 +81,11 @@ impl Connection {
         if self.state != State::CopyBoth {
             return Box::pin(async { Err(Error::Network("the replication stream has ended".to_owned())) });
         }
-        self.socket.output.push_parts(b'd', &[data]);
-        Box::pin(self.socket.flush())
+        let queued = self.socket.output.push(|out| frontend::CopyData::new(data).map(|data| data.write(out)));
+        Box::pin(async move {
+            queued?;
+            self.socket.flush().await
+        })
     }
 
     /// Ends a replication stream, and discards data until the server has ended it too, which releases the slot. The
@@ -91,21 +104,21 @@ impl Connection {
     fn queue_copy_done(&mut self) {
         if self.state == State::CopyBoth {
             self.state = State::Busy;
-            self.socket.output.push_parts(b'c', &[]);
+            frontend::copy_done(&mut self.socket.output.bytes);
         }
     }
 
     fn wait_for_data(&mut self) -> LocalFuture<'_, Result<Option<Bytes>, Error>> {
         Box::pin(async move {
             while self.state != State::Ready {
-                let message = self.socket.next().await?;
-                match message.tag {
-                    b'd' => return Ok(Some(message.body)),
-                    b'c' => self.queue_copy_done(),
-                    b'C' | b'T' | b'D' => {}
-                    b'E' => self.note_error(&message.body),
-                    b'Z' => self.end()?,
-                    other => return Err(Error::unexpected(other)),
+                let received = self.socket.next().await?;
+                match received.message {
+                    Message::CopyData(body) => return Ok(Some(body.into_bytes())),
+                    Message::CopyDone => self.queue_copy_done(),
+                    Message::CommandComplete(_) | Message::RowDescription(_) | Message::DataRow(_) => {}
+                    Message::ErrorResponse(body) => self.note_error(&body),
+                    Message::ReadyForQuery(_) => self.end()?,
+                    _ => return Err(Error::unexpected(received.tag)),
                 }
             }
             Ok(None)

@@ -2,8 +2,10 @@
 
 use std::{fmt, io};
 
+use fallible_iterator::FallibleIterator;
 use klamm_connect_api::{Failure, FailureKind};
 use klamm_transport::HandshakeFault;
+use postgres_protocol::message::backend::ErrorFields;
 
 /// Why a call has failed. Only after a [`ServerError`] that does not end the session can the connection be used again.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -31,11 +33,13 @@ pub struct ServerError {
 }
 
 impl ServerError {
-    pub(super) fn parse(body: &[u8]) -> ServerError {
+    pub(super) fn from_fields(mut fields: ErrorFields<'_>) -> ServerError {
         let mut error = ServerError::default();
-        for (kind, text) in body.split(|byte| *byte == 0).filter_map(<[u8]>::split_first) {
-            let text = String::from_utf8_lossy(text).into_owned();
-            match kind {
+        // The fields before a malformed one still tell the cause.
+        while let Ok(Some(field)) = fields.next() {
+            // Before the login has ended, the server uses its own encoding.
+            let text = String::from_utf8_lossy(field.value_bytes()).into_owned();
+            match field.type_() {
                 b'S' | b'V' => error.ends_session |= text == "FATAL" || text == "PANIC",
                 b'C' => error.code = text,
                 b'M' => error.message = text,
@@ -96,6 +100,10 @@ impl Error {
         Error::violation(format_args!("a message of the unexpected type {:?}", char::from(tag)))
     }
 
+    pub(super) fn malformed(cause: io::Error) -> Error {
+        Error::violation(format_args!("a malformed message ({cause})"))
+    }
+
     pub(super) fn violation(what: impl fmt::Display) -> Error {
         Error::Invalid(format!("the server has sent {what}; check that the host and port are PostgreSQL's"))
     }
@@ -136,11 +144,19 @@ impl std::error::Error for Error {}
 
 #[cfg(test)]
 mod tests {
+    use postgres_protocol::message::backend::Message;
+
     use super::*;
+    use crate::connection::frames::parsed;
+
+    fn response(body: &str) -> Error {
+        let Message::ErrorResponse(body) = parsed(b'E', body.as_bytes()) else { unreachable!() };
+        Error::Server(Box::new(ServerError::from_fields(body.fields())))
+    }
 
     fn error(severity: &str, code: &str) -> Error {
         let body = format!("S{severity}\0C{code}\0Mrefused\0DKey (card)=(4111)\0HTry less.\0\0");
-        Error::Server(Box::new(ServerError::parse(body.as_bytes())))
+        response(&body)
     }
 
     #[test]
@@ -169,8 +185,7 @@ mod tests {
             ("mdextend", FailureKind::Fatal),
             ("_bt_check_third_page", FailureKind::BadRecord),
         ] {
-            let error = ServerError::parse(format!("SERROR\0C54000\0R{routine}\0\0").as_bytes());
-            assert_eq!(Error::Server(Box::new(error)).kind(), kind, "{routine}");
+            assert_eq!(response(&format!("SERROR\0C54000\0R{routine}\0\0")).kind(), kind, "{routine}");
         }
     }
 

@@ -1,10 +1,14 @@
-//! The framing of messages in both directions: a type, a length that counts itself, and a body.
+//! The buffers for messages in both directions, and the limits of their sizes.
 
-use bytes::{Buf, BufMut, Bytes, BytesMut};
+use std::io;
+
+use bytes::BytesMut;
+use postgres_protocol::message::backend::{self, Header, Message};
 
 use super::error::Error;
 
-const HEAD_BYTES: usize = 5;
+/// The type of `CopyBothResponse`, which begins a replication stream.
+pub const COPY_BOTH_RESPONSE: u8 = b'W';
 /// Maximum length of a message before the login has ended.
 pub const LOGIN_BYTES_MAX: usize = 64 << 10;
 /// Maximum length of a message. PostgreSQL builds each in a buffer of less than 1 GiB.
@@ -14,9 +18,10 @@ const READ_BYTES: usize = 128 << 10;
 /// A buffer that has grown beyond this size is not used again.
 const KEPT_BYTES_MAX: usize = 4 << 20;
 
-pub struct Message {
+pub struct Received {
+    /// The type of the message, for errors.
     pub tag: u8,
-    pub body: Bytes,
+    pub message: Message,
 }
 
 /// Received bytes. The buffer grows with the bytes that have arrived, not with the length that a message claims.
@@ -30,32 +35,35 @@ impl Input {
         Input { bytes: BytesMut::new(), length_max: LOGIN_BYTES_MAX }
     }
 
-    /// The type and the length of the next message.
-    fn head(&self) -> Option<(u8, usize)> {
-        let [tag, length @ ..] = *self.bytes.first_chunk::<HEAD_BYTES>()?;
-        Some((tag, u32::from_be_bytes(length) as usize))
-    }
-
-    /// The type of the next message, if it has arrived completely.
-    pub fn complete_tag(&self) -> Option<u8> {
-        self.head().filter(|(_, length)| (4..self.bytes.len()).contains(length)).map(|(tag, _)| tag)
+    /// Whether the next message is `CopyData`, and has arrived completely.
+    pub fn has_copy_data(&self) -> bool {
+        matches!(self.complete_header(), Ok(Some(header)) if header.tag() == backend::COPY_DATA_TAG)
     }
 
     /// The next message, if it has arrived completely.
-    pub fn take(&mut self) -> Result<Option<Message>, Error> {
-        let Some((tag, length)) = self.head() else { return Ok(None) };
-        if !(4..=self.length_max).contains(&length) {
-            return Err(Error::violation(format_args!("a message with the length {length}")));
+    pub fn take(&mut self) -> Result<Option<Received>, Error> {
+        // The library would reserve the claimed length of an incomplete message.
+        let Some(header) = self.complete_header()? else { return Ok(None) };
+        let tag = header.tag();
+        // The library lacks this message of replication. Its fields are those of `CopyOutResponse`.
+        if tag == COPY_BOTH_RESPONSE {
+            self.bytes[0] = backend::COPY_OUT_RESPONSE_TAG;
         }
-        if self.bytes.len() <= length {
-            return Ok(None);
-        }
-        self.bytes.advance(HEAD_BYTES);
-        let body = self.bytes.split_to(length - 4).freeze();
-        if length > KEPT_BYTES_MAX {
+        let message = Message::parse(&mut self.bytes).map_err(Error::malformed)?;
+        if header.len() as usize > KEPT_BYTES_MAX {
             self.bytes = BytesMut::from(&self.bytes[..]);
         }
-        Ok(Some(Message { tag, body }))
+        Ok(message.map(|message| Received { tag, message }))
+    }
+
+    fn complete_header(&self) -> Result<Option<Header>, Error> {
+        let Some(header) = Header::parse(&self.bytes).map_err(Error::malformed)? else { return Ok(None) };
+        // The length counts itself, but not the type before it.
+        let length = header.len() as usize;
+        if length > self.length_max {
+            return Err(Error::violation(format_args!("a message with the length {length}")));
+        }
+        Ok((self.bytes.len() > length).then_some(header))
     }
 
     /// The buffer, with room for a read.
@@ -75,20 +83,15 @@ pub struct Output {
 }
 
 impl Output {
-    /// Appends a message whose body `write` appends. Only the startup message has no type.
-    pub fn push(&mut self, tag: Option<u8>, write: &dyn Fn(&mut BytesMut)) {
-        self.bytes.extend(tag);
+    /// Queues the messages that `write` appends, or nothing if it fails.
+    pub fn push(&mut self, write: impl FnOnce(&mut BytesMut) -> io::Result<()>) -> Result<(), Error> {
         let start = self.bytes.len();
-        self.bytes.put_u32(0);
-        write(&mut self.bytes);
-        let length = u32::try_from(self.bytes.len() - start).unwrap_or(u32::MAX);
-        self.bytes[start..start + 4].copy_from_slice(&length.to_be_bytes());
+        if let Err(error) = write(&mut self.bytes) {
+            self.bytes.truncate(start);
+            return Err(Error::Invalid(format!("a message to PostgreSQL cannot be encoded: {error}")));
+        }
         self.is_large |= self.bytes.len() > KEPT_BYTES_MAX;
-    }
-
-    /// Appends a message whose body is the concatenation of `parts`.
-    pub fn push_parts(&mut self, tag: u8, parts: &[&[u8]]) {
-        self.push(Some(tag), &|out| parts.iter().for_each(|part| out.put_slice(part)));
+        Ok(())
     }
 
     /// Frees a large buffer after it has been sent.
@@ -99,29 +102,37 @@ impl Output {
     }
 }
 
-/// The bytes of a text that a zero byte will end.
-pub fn without_zero(text: &str) -> Result<&[u8], Error> {
-    match text.contains('\0') {
-        true => Err(Error::Invalid("PostgreSQL allows no zero byte in names and statements".to_owned())),
-        false => Ok(text.as_bytes()),
+/// Checks a text that a zero byte will end. The library's own error would not name the rule.
+pub fn without_zero(text: &str) -> Result<&str, Error> {
+    if text.contains('\0') {
+        return Err(Error::Invalid("PostgreSQL allows no zero byte in names and statements".to_owned()));
     }
+    Ok(text)
+}
+
+/// The message of this type and body.
+#[cfg(test)]
+pub fn parsed(tag: u8, body: &[u8]) -> Message {
+    let length = (body.len() as u32 + 4).to_be_bytes();
+    Message::parse(&mut BytesMut::from(&[&[tag], &length[..], body].concat()[..])).unwrap().unwrap()
 }
 
 #[cfg(test)]
 mod tests {
+    use bytes::BufMut;
+
     use super::*;
 
     #[test]
     fn a_message_is_returned_with_its_last_byte() {
-        let (mut input, mut output) = (Input::new(), Output::default());
-        output.push_parts(b'd', &[b"ab", b"c"]);
-        assert_eq!(&output.bytes[..], b"d\0\0\0\x07abc");
-        for byte in &output.bytes {
-            assert!(input.complete_tag().is_none() && input.take().unwrap().is_none());
+        let mut input = Input::new();
+        for byte in b"d\0\0\0\x07abc" {
+            assert!(!input.has_copy_data() && input.take().unwrap().is_none());
             input.room().put_u8(*byte);
         }
-        assert_eq!(input.complete_tag(), Some(b'd'));
-        assert_eq!(input.take().unwrap().unwrap().body, "abc");
+        assert!(input.has_copy_data());
+        let message = input.take().unwrap().unwrap().message;
+        assert!(matches!(message, Message::CopyData(body) if body.data() == b"abc"));
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! A small client of version 3 of PostgreSQL's protocol. All values travel as text in UTF-8.
+//! A small client of version 3 of PostgreSQL's protocol, on the messages of `postgres-protocol`. All values travel as text in UTF-8.
 //!
 //! ```text
 //! let mut options = Options::new("localhost", 5432, "postgres", "shop");
@@ -11,7 +11,7 @@
 //!
 //! - `client`: [`Connection`] and its queries; `copy`: its COPY modes; `row`: results
 //! - `options`: where and how to connect; `startup`: the steps until the first query; `login`: passwords; `tls`: keys
-//! - `socket`: buffers and deadlines; `frames`: the framing of messages
+//! - `socket`: buffers and deadlines; `frames`: the limits of messages
 //! - `error`: errors and their kinds; `quote`: names and texts in SQL
 
 mod client;

@@ -1,6 +1,7 @@
 //! Results of statements.
 
-use bytes::Buf;
+use fallible_iterator::FallibleIterator;
+use postgres_protocol::message::backend::DataRowBody;
 
 use super::error::Error;
 
@@ -32,16 +33,16 @@ impl Row {
         self.get(column) == Some("t")
     }
 
-    pub(super) fn parse(mut body: &[u8]) -> Result<Row, Error> {
-        let count = body.try_get_u16().ok();
-        let values = count.and_then(|count| (0..count).map(|_| next_value(&mut body)).collect());
-        values.map(Row).ok_or_else(|| Error::violation("a malformed row"))
+    pub(super) fn from_message(body: &DataRowBody) -> Result<Row, Error> {
+        let mut values = Vec::new();
+        let mut ranges = body.ranges();
+        while let Some(range) = ranges.next().map_err(Error::malformed)? {
+            let text = range.map(|range| str::from_utf8(&body.buffer()[range])).transpose();
+            let text = text.map_err(|_| Error::violation("a row that is not UTF-8"))?;
+            values.push(text.map(str::to_owned));
+        }
+        Ok(Row(values))
     }
-}
-
-fn next_value(body: &mut &[u8]) -> Option<Option<String>> {
-    let Ok(length) = usize::try_from(body.try_get_i32().ok()?) else { return Some(None) };
-    Some(Some(str::from_utf8(body.split_off(..length)?).ok()?.to_owned()))
 }
 
 impl Completion {

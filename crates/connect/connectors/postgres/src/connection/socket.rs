@@ -3,11 +3,12 @@
 use std::time::Duration;
 
 use klamm_transport::Stream;
+use postgres_protocol::message::backend::{Message, ParameterStatusBody};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::{Instant, timeout};
 
 use super::error::{Error, ServerError};
-use super::frames::{Input, Message, Output};
+use super::frames::{Input, Output, Received};
 
 pub struct Socket {
     stream: Stream,
@@ -36,21 +37,27 @@ impl Socket {
     /// The next message, except those that may come at any time. Sends the output while it waits.
     ///
     /// An error that ends the session is returned as `Err`, any other as a message.
-    pub async fn next(&mut self) -> Result<Message, Error> {
+    pub async fn next(&mut self) -> Result<Received, Error> {
         loop {
-            let Some(message) = self.input.take()? else {
+            let Some(received) = self.input.take()? else {
                 timeout(self.timeout, self.transfer()).await.map_err(|_| silent(self.timeout))??;
                 continue;
             };
-            match message.tag {
-                b'N' => tracing::debug!("PostgreSQL notes: {}", ServerError::parse(&message.body).message),
-                b'S' => self.note_parameter(&message.body),
-                b'A' => {}
-                b'E' => match ServerError::parse(&message.body) {
-                    error if error.ends_session => return Err(Error::Server(Box::new(error))),
-                    _ => return Ok(message),
-                },
-                _ => return Ok(message),
+            match &received.message {
+                Message::NoticeResponse(body) => {
+                    tracing::debug!("PostgreSQL notes: {}", ServerError::from_fields(body.fields()).message);
+                }
+                Message::ParameterStatus(body) => self.note_parameter(body),
+                Message::NotificationResponse(_) => {}
+                Message::ErrorResponse(body) => {
+                    let error = ServerError::from_fields(body.fields());
+                    return if error.ends_session {
+                        Err(Error::Server(Box::new(error)))
+                    } else {
+                        Ok(received)
+                    };
+                }
+                _ => return Ok(received),
             }
         }
     }
@@ -87,9 +94,8 @@ impl Socket {
         Ok(())
     }
 
-    fn note_parameter(&mut self, body: &[u8]) {
-        let text = String::from_utf8_lossy(body);
-        if let Some((name, value)) = text.trim_end_matches('\0').split_once('\0') {
+    fn note_parameter(&mut self, body: &ParameterStatusBody) {
+        if let (Ok(name), Ok(value)) = (body.name(), body.value()) {
             self.parameters.retain(|(known, _)| known != name);
             self.parameters.truncate(PARAMETERS_MAX);
             self.parameters.push((name.to_owned(), value.to_owned()));

@@ -2,23 +2,21 @@
 
 use std::time::Duration;
 
-use bytes::BufMut;
-use klamm_base::base64;
+use bytes::BytesMut;
 use klamm_transport::Stream;
-use ring::rand::{SecureRandom, SystemRandom};
+use postgres_protocol::message::backend::{AUTHENTICATION_TAG, Message};
+use postgres_protocol::message::frontend;
 use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
 use super::error::{Error, ServerError};
 use super::frames::{MESSAGE_BYTES_MAX, without_zero};
-use super::login::{Login, Step};
+use super::login::Login;
 use super::options::{Options, SslMode};
 use super::socket::Socket;
 use super::tls;
 
-const PROTOCOL_VERSION: u32 = 3 << 16;
-const SSL_REQUEST: [u8; 8] = [0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f];
 /// The SQLSTATE of a connection that `pg_hba.conf` does not allow.
 const NOT_ALLOWED: &str = "28000";
 const KEEPALIVE: TcpKeepalive =
@@ -52,7 +50,9 @@ async fn connect(options: &Options, asks_for_tls: bool) -> Result<Stream, Error>
     if !asks_for_tls {
         return Ok(tcp.into());
     }
-    tcp.write_all(&SSL_REQUEST).await?;
+    let mut request = BytesMut::new();
+    frontend::ssl_request(&mut request);
+    tcp.write_all(&request).await?;
     // Exactly one byte is read, so that nothing unencrypted counts as a part of the encrypted session.
     match tcp.read_u8().await? {
         b'S' => encrypt(tcp.into(), options).await,
@@ -70,22 +70,19 @@ async fn encrypt(stream: Stream, options: &Options) -> Result<Stream, Error> {
 
 async fn log_in(stream: Stream, options: &Options) -> Result<Socket, Error> {
     let mut socket = Socket::new(stream, options.connect_timeout);
-    let body = startup_message(options)?;
-    socket.output.push(None, &|out| out.put_slice(&body));
-    let mut login = Login::new(options, nonce()?);
-    let mut is_done = false;
+    let parameters = startup_parameters(options)?;
+    socket.output.push(|out| frontend::startup_message(parameters, out))?;
+    let mut login = Login::new(options);
     loop {
-        let message = socket.next().await?;
-        match message.tag {
-            b'R' if !is_done => match login.step(&message.body)? {
-                Step::Send(response) => socket.output.push_parts(b'p', &[&response]),
-                Step::Wait => {}
-                Step::Done => is_done = true,
-            },
-            b'K' => {}
-            b'Z' if is_done => break,
-            b'E' => return Err(Error::Server(Box::new(ServerError::parse(&message.body)))),
-            other => return Err(Error::unexpected(other)),
+        let received = socket.next().await?;
+        match received.message {
+            Message::ErrorResponse(body) => {
+                return Err(Error::Server(Box::new(ServerError::from_fields(body.fields()))));
+            }
+            Message::BackendKeyData(_) => {}
+            Message::ReadyForQuery(_) if login.is_done() => break,
+            request if received.tag == AUTHENTICATION_TAG => login.step(request, &mut socket.output)?,
+            _ => return Err(Error::unexpected(received.tag)),
         }
     }
     socket.timeout = options.timeout;
@@ -93,19 +90,8 @@ async fn log_in(stream: Stream, options: &Options) -> Result<Socket, Error> {
     Ok(socket)
 }
 
-fn startup_message(options: &Options) -> Result<Vec<u8>, Error> {
-    let own = [("user", &*options.user), ("database", &*options.database), ("client_encoding", "UTF8")];
-    let mut body = PROTOCOL_VERSION.to_be_bytes().to_vec();
-    for (name, value) in options.parameters.iter().map(|(name, value)| (&**name, &**value)).chain(own) {
-        body.extend([without_zero(name)?, b"\0", without_zero(value)?, b"\0"].concat());
-    }
-    body.push(0);
-    Ok(body)
-}
-
-fn nonce() -> Result<String, Error> {
-    let mut bytes = [0; 18];
-    let filled = SystemRandom::new().fill(&mut bytes);
-    filled.map_err(|_| Error::Invalid("the system provides no random numbers".to_owned()))?;
-    Ok(base64::encode(&bytes))
+fn startup_parameters(options: &Options) -> Result<Vec<(&str, &str)>, Error> {
+    let configured = options.parameters.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+    let required = [("user", &*options.user), ("database", &*options.database), ("client_encoding", "UTF8")];
+    configured.chain(required).map(|(name, value)| Ok((without_zero(name)?, without_zero(value)?))).collect()
 }

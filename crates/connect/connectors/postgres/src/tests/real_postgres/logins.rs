@@ -33,6 +33,17 @@ fn mode(mode: SslMode) -> SslOptions {
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL"]
+async fn a_password_for_scram_is_normalised_as_the_server_has_stored_it() {
+    // SASLprep replaces the ligature and the no-break space.
+    let password = "\u{fb01}ne\u{a0}day";
+    let sql = format!("DROP ROLE IF EXISTS by_saslprep; CREATE ROLE by_saslprep LOGIN PASSWORD '{password}'");
+    let mut database = Database::new("saslprep", &sql).await;
+    database.options.password = Some(Password::new(password));
+    assert_eq!(log_in(&database, "by_saslprep", mode(SslMode::Disable)).await, Ok(false));
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
 async fn each_kind_of_password_is_accepted_only_if_it_is_right() {
     let sql = role("by_scram") + &role("by_password") + "SET password_encryption = md5;" + &role("by_md5");
     let mut database = Database::new("passwords", &sql).await;
