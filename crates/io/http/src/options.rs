@@ -16,7 +16,8 @@ pub struct Options {
     pub host_names: Option<Vec<String>>,
     /// With an acceptor, the listener speaks `https`.
     pub tls: Option<TlsAcceptor>,
-    /// Makes the response to a request that does not reach the handler, from its status and the reason.
+    /// Makes the response to a request that does not reach the handler, from its status and the reason. A head that is
+    /// malformed, too large or too slow gets only its status.
     pub refusal: fn(Status, &str) -> Response,
     /// Supported methods. The response to others is 405.
     pub methods: &'static [Method],

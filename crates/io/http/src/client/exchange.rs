@@ -68,14 +68,16 @@ pub async fn begin(
 ) -> Result<(Fetched, StreamedBody), FetchFault> {
     let mut builder = http1::Builder::new();
     builder.max_headers(FIELDS_MAX).max_header_size(HEAD_BYTES_MAX);
-    // Some servers and proxies compare the names of fields literally.
+    // Case does not count in names, but this is the spelling that careless servers expect.
     builder.title_case_headers(true);
     // Bodies are sent without a copy.
     builder.writev(true);
     let socket = TokioIo::new(Socket { stream, activity: activity.clone() });
     let (sender, inner) = builder.handshake(socket).await.map_err(io::Error::other)?;
     let mut connection = Connection { inner, sender, activity, has_ended: false };
-    let mut response = pin!(connection.sender.send_request(request));
+    // Otherwise a response that has arrived could be pending because the task has used up its turn, and be taken for a
+    // missing one below.
+    let mut response = pin!(tokio::task::unconstrained(connection.sender.send_request(request)));
     let response = poll_fn(|cx| {
         connection.advance(cx);
         match response.as_mut().poll(cx) {

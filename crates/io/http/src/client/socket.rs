@@ -24,6 +24,16 @@ struct State {
     error: Option<io::Error>,
 }
 
+impl State {
+    /// The server may have sent its reason before it closed the connection. So the write never ends, and the read
+    /// decides the result.
+    fn fail_request<T>(&mut self, error: io::Error) -> Poll<T> {
+        self.request = RequestState::Failed;
+        self.error.get_or_insert(error);
+        Poll::Pending
+    }
+}
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum RequestState {
     NotBegun,
@@ -127,20 +137,20 @@ impl AsyncWrite for Socket {
                 state.last_at = Instant::now();
                 Poll::Ready(Ok(count))
             }
-            // The server may have sent its reason before it closed the connection. So the read decides the result.
-            Err(error) => {
-                state.request = RequestState::Failed;
-                state.error.get_or_insert(error);
-                Poll::Pending
-            }
+            Err(error) => state.fail_request(error),
         }
     }
 
     /// hyper flushes when it has written all that it has, which is the whole request.
     fn poll_flush(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         let Socket { stream, activity } = self.get_mut();
-        ready!(Pin::new(stream).poll_flush(cx))?;
         let mut state = activity.0.lock();
+        if state.request == RequestState::Failed {
+            return Poll::Pending;
+        }
+        if let Err(error) = ready!(Pin::new(stream).poll_flush(cx)) {
+            return state.fail_request(error);
+        }
         if state.request == RequestState::Sending {
             state.request = RequestState::Sent;
         }

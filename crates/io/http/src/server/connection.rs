@@ -17,7 +17,7 @@ use tokio::io::AsyncWriteExt;
 use tokio::time::{Sleep, sleep, timeout};
 
 use super::memory::{NO_MEMORY, Share};
-use super::progress::{Activity, Phase, Progress};
+use super::progress::{Phase, Progress};
 use super::response::{self, ResponseBody};
 use super::socket::Socket;
 use super::{Server, request};
@@ -57,7 +57,13 @@ pub async fn run(
     let mut socket = Socket { stream: &stream, progress, share: &share };
     progress.begin(Phase::Head);
     let end = {
-        let service = service_fn(|request| respond(server, request, peer, progress, &share));
+        let service = service_fn(async |request: hyper::Request<Incoming>| {
+            let version = request.version();
+            let mut response = respond(server, request, peer, progress, &share).await;
+            // With this, hyper ends a connection of HTTP/1.0 after its first response.
+            *response.version_mut() = version;
+            Ok::<_, Infallible>(response)
+        });
         let mut connection = pin!(builder(options).serve_connection(TokioIo::new(socket), service));
         let mut timer = pin!(sleep(options.head_time_max));
         poll_fn(|cx| match connection.as_mut().poll(cx) {
@@ -102,7 +108,7 @@ fn poll_interruption(
     cx: &mut Context<'_>,
 ) -> Poll<End> {
     // hyper does not read during a response, and a quiet stream has no write that could fail.
-    if socket.progress.activity() == Activity::Streaming && socket.poll_closed(cx).is_ready() {
+    if socket.progress.phase() == Phase::AwaitingPart && socket.poll_closed(cx).is_ready() {
         return Poll::Ready(End::Failed(io::ErrorKind::ConnectionAborted.into()));
     }
     let Some(deadline) = socket.progress.deadline(options) else { return Poll::Pending };
@@ -124,19 +130,19 @@ async fn respond(
     peer: &Peer,
     progress: &Rc<Progress>,
     share: &Share<'_>,
-) -> Result<hyper::Response<ResponseBody>, Infallible> {
+) -> hyper::Response<ResponseBody> {
     let options = &*server.options;
     progress.begin(Phase::Handling);
     let (head, body) = match request::receive(received, options, share).await {
         Ok(request) => request,
         // The rest of the body may be unread, so the connection cannot serve another request.
-        Err(refusal) => return Ok(response::closing(response::whole(refusal, progress))),
+        Err(refusal) => return response::closing(response::whole(refusal, progress)),
     };
     let method = head.method;
     let mut response = match server.handler.handle(Request { head, body, peer: peer.clone() }).await {
         Reply::Whole(response) => response,
         Reply::Streamed(response, parts) => {
-            return Ok(response::closing(response::streamed(response, parts, progress)));
+            return response::closing(response::streamed(response, parts, progress));
         }
     };
     // Only GET is refused, because the client must learn the result of a change.
@@ -144,5 +150,5 @@ async fn respond(
         response = (options.refusal)(Status::ServiceUnavailable, NO_MEMORY);
     }
     let response = response::whole(response, progress);
-    Ok(if options.idle_time_max.is_some() { response } else { response::closing(response) })
+    if options.idle_time_max.is_some() { response } else { response::closing(response) }
 }

@@ -10,6 +10,9 @@
 //! AwaitingPart   the handler has a part                SendingPart, or Sending for the end
 //! Idle           a byte arrives                        Head
 //! ```
+//!
+//! The beginning of a head that has arrived together with the previous request is already in hyper's buffer. It has the
+//! limit of `Idle` until its next byte arrives.
 
 use std::cell::Cell;
 

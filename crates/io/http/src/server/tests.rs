@@ -98,6 +98,8 @@ fn a_connection_serves_several_requests() {
             "{last}"
         );
         // HTTP/1.0 clients wait for the end.
+        let asks_to_keep = exchange(address, b"GET /d HTTP/1.0\r\nconnection: keep-alive\r\n\r\n");
+        assert!(asks_to_keep.ends_with("GET /d ") && !asks_to_keep.contains("keep-alive"), "{asks_to_keep}");
         assert!(exchange(address, b"GET /d HTTP/1.0\r\n\r\n").ends_with("\r\n\r\nGET /d "));
     });
 }

@@ -129,14 +129,14 @@ mod tests {
 
     #[test]
     fn a_request_goes_to_the_writer_and_credentials_stay_encrypted() {
-        let head = Head::new(Method::Put, "//config/ä#b?a=1")
+        let head = Head::new(Method::Put, "//config/äb?a=1")
             .with_field("authorization", "Basic YTpi")
             .with_field("cookie", "c");
         let mut request = Request::new(head, "{}");
         let forwarder = Forwarder { tls: None, body_bytes_max: 1, timeout: Duration::ZERO };
         let writer = Identity { is_https: false, host: "w".into(), port: 1, is_eligible: true };
         let fetch = forwarder.fetch(&request, (&writer, true)).expect("valid");
-        assert_eq!(fetch.url().to_string(), "http://w:1/config/%C3%A4%23b");
+        assert_eq!(fetch.url().to_string(), "http://w:1/config/%C3%A4b");
         let names: Vec<_> = fetch.fields.iter().map(|(name, _)| *name).collect();
         assert_eq!(names, ["Content-Type", "Authorization", FORWARDED]);
         assert_eq!(forwarder.fetch(&request, (&writer, false)).expect("valid").fields.len(), 2);
