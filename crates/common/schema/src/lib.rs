@@ -21,6 +21,8 @@ mod rules;
 mod schema;
 mod sorting;
 
+#[cfg(feature = "avro")]
+pub use avro::binary as avro_binary;
 pub use document::Document;
 pub use fault::{Incompatibility, SchemaFault};
 pub use format::Format;

@@ -14,26 +14,27 @@ pub(super) fn budget_for(input_bytes: usize) -> Budget {
     Budget::new(input_bytes.saturating_mul(256).saturating_add(4 << 20))
 }
 
+/// Why data does not fit its schema.
 #[derive(Debug)]
-pub(super) struct DataFault {
+pub struct DataFault {
     /// Fields, keys and positions, the innermost first.
     path: Vec<String>,
     cause: String,
     /// A limit was reached, so trying another branch of a union is useless.
-    pub is_final: bool,
+    pub(super) is_final: bool,
 }
 
 impl DataFault {
-    pub fn new(cause: impl Into<String>) -> DataFault {
+    pub(super) fn new(cause: impl Into<String>) -> DataFault {
         DataFault { path: Vec::new(), cause: cause.into(), is_final: false }
     }
 
     /// Whether the fault is in a part of the value.
-    pub fn is_inner(&self) -> bool {
+    pub(super) fn is_inner(&self) -> bool {
         !self.path.is_empty()
     }
 
-    pub fn within(mut self, step: impl ToString) -> DataFault {
+    pub(super) fn within(mut self, step: impl ToString) -> DataFault {
         self.path.push(step.to_string());
         self
     }
@@ -67,7 +68,8 @@ impl From<DataFault> for SchemaFault {
     }
 }
 
-pub(super) fn put_long(out: &mut Vec<u8>, number: i64) {
+#[inline]
+pub fn put_long(out: &mut Vec<u8>, number: i64) {
     let mut rest = ((number << 1) ^ (number >> 63)) as u64;
     while rest >= 0x80 {
         out.push(rest as u8 | 0x80);
@@ -76,23 +78,27 @@ pub(super) fn put_long(out: &mut Vec<u8>, number: i64) {
     out.push(rest as u8);
 }
 
-pub(super) fn put_count(out: &mut Vec<u8>, count: usize) {
+#[inline]
+pub fn put_count(out: &mut Vec<u8>, count: usize) {
     put_long(out, count as i64);
 }
 
-pub(super) fn put_bytes(out: &mut Vec<u8>, bytes: &[u8]) {
+#[inline]
+pub fn put_bytes(out: &mut Vec<u8>, bytes: &[u8]) {
     put_count(out, bytes.len());
     out.extend_from_slice(bytes);
 }
 
 /// The bytes that are not read yet.
-pub(super) struct Input<'a>(pub &'a [u8]);
+pub struct Input<'a>(pub &'a [u8]);
 
 impl<'a> Input<'a> {
+    #[inline]
     pub fn take(&mut self, length: usize) -> Result<&'a [u8], DataFault> {
         self.0.split_off(..length).ok_or_else(|| DataFault::new("the data ends too early"))
     }
 
+    #[inline]
     pub fn array<const N: usize>(&mut self) -> Result<[u8; N], DataFault> {
         let mut bytes = [0; N];
         bytes.copy_from_slice(self.take(N)?);
@@ -106,6 +112,7 @@ impl<'a> Input<'a> {
         }
     }
 
+    #[inline]
     pub fn long(&mut self) -> Result<i64, DataFault> {
         let mut bits = 0;
         for shift in (0..64).step_by(7) {
@@ -118,11 +125,13 @@ impl<'a> Input<'a> {
         Err(DataFault::new("a number is longer than 10 bytes"))
     }
 
-    pub fn int(&mut self) -> Result<i64, DataFault> {
+    #[inline]
+    pub fn int(&mut self) -> Result<i32, DataFault> {
         let number = self.long()?;
-        i32::try_from(number).map(i64::from).map_err(|_| DataFault::new(format!("{number} is not an int")))
+        i32::try_from(number).map_err(|_| DataFault::new(format!("{number} is not an int")))
     }
 
+    #[inline]
     pub fn bytes(&mut self) -> Result<&'a [u8], DataFault> {
         let length = self.long()?;
         self.take(usize::try_from(length).map_err(|_| DataFault::new(format!("{length} is not a length")))?)

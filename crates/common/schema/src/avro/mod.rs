@@ -2,7 +2,7 @@
 //! crate `apache-avro`.
 
 mod attributes;
-mod binary;
+pub mod binary;
 mod compatibility;
 mod from_json;
 mod numbers;

@@ -65,7 +65,7 @@ impl Resolver<'_> {
         match (&writer.kind, &reader.kind) {
             (Kind::Null, Kind::Null) => {}
             (Kind::Boolean, Kind::Boolean) => out.push(input.boolean()?.into()),
-            (Kind::Int, Kind::Int | Kind::Long) => put_long(out, input.int()?),
+            (Kind::Int, Kind::Int | Kind::Long) => put_long(out, input.int()?.into()),
             (Kind::Long, Kind::Long) => put_long(out, input.long()?),
             (Kind::Int | Kind::Long, Kind::Float) => out.extend((input.long()? as f32).to_le_bytes()),
             (Kind::Int | Kind::Long, Kind::Double) => out.extend((input.long()? as f64).to_le_bytes()),

@@ -48,7 +48,7 @@ fn readable(of: &Type, input: &mut Input<'_>) -> Option<String> {
             if record.fields.iter().map(|it| &*it.name).eq(["scale", "value"]) =>
         {
             let scale = input.int().ok()?;
-            shown_decimal(input.bytes().ok()?, scale)
+            shown_decimal(input.bytes().ok()?, scale.into())
         }
         (Kind::Int | Kind::Long, _) => Some(Quoted(&time_text(name, input.long().ok()?)?).to_string()),
         _ => None,

@@ -127,7 +127,7 @@ impl<'de> Deserializer<'de> for Reader<'_, 'de> {
         match &self.this.kind {
             Kind::Null | Kind::Union(_) => visitor.visit_unit(),
             Kind::Boolean => visitor.visit_bool(self.input.boolean()?),
-            Kind::Int => visitor.visit_i32(self.input.int()? as i32),
+            Kind::Int => visitor.visit_i32(self.input.int()?),
             Kind::Long => visitor.visit_i64(self.input.long()?),
             Kind::Float => visitor.visit_f32(f32::from_le_bytes(self.input.array()?)),
             Kind::Double => visitor.visit_f64(f64::from_le_bytes(self.input.array()?)),
