@@ -1,8 +1,8 @@
 //! Values of flags, for `value_parser`. The parser prints the flag and the value before each of these messages.
 
-use chrono::{DateTime, Local, NaiveDate, NaiveDateTime, NaiveTime, Utc};
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 pub use klamm_operations::units::{duration, size};
+use klamm_time::{DAY_MS, Zone, iso};
 use serde::de::DeserializeOwned;
 
 /// A variant of an enum, by its name in JSON with `-` for `_`.
@@ -25,22 +25,23 @@ pub fn pair(text: &str) -> Result<(String, String), String> {
 /// date, time of today, or both.
 pub fn time(text: &str) -> Result<i64, String> {
     let text = text.trim();
-    let now = Utc::now().timestamp_millis();
+    let now = klamm_time::now_ms();
     // kcat and rpk write `s@` and `@` before a time.
     let text = ["s@", "@"].iter().find_map(|start| text.strip_prefix(start)).unwrap_or(text);
     if let Ok(number @ 0..) = text.parse() {
         return since_1970(number);
     }
-    let local = local(text).map(|time| time.and_local_timezone(Local));
-    if local.is_some_and(|time| time.single().is_none()) {
+    let zone = Zone::system();
+    let local = local(text, zone.to_local(now)).map(|local_ms| zone.to_utc(local_ms));
+    if local == Some(None) {
         return Err("the clocks change at this local time; add the offset, as in 2026-10-25T02:30:00+02:00"
             .to_owned());
     }
     let ago = || duration(text.trim_start_matches('-').trim_end_matches("ago")).ok();
     let time = ((text == "now").then_some(now))
         .or_else(|| ago().map(|ago| (now - ago.as_millis() as i64).max(0)))
-        .or_else(|| DateTime::parse_from_rfc3339(text).ok().map(|time| time.timestamp_millis()))
-        .or_else(|| Some(local?.single()?.timestamp_millis()));
+        .or_else(|| iso::parse_ms(text))
+        .or(local.flatten());
     let expected = "expected a time such as 2026-03-01, '2026-03-01 14:30', 2026-03-01T14:30:00Z, 2h (ago), now, or \
                     milliseconds since 1970";
     time.filter(|time| *time >= 0).ok_or_else(|| expected.to_owned())
@@ -59,12 +60,13 @@ fn since_1970(number: i64) -> Result<i64, String> {
     }
 }
 
-fn local(text: &str) -> Option<NaiveDateTime> {
-    if let Some((date, time)) = text.split_once(['T', ' ']) {
-        return Some(date.parse::<NaiveDate>().ok()?.and_time(time.trim().parse().ok()?));
+/// A date, a time of today, or both, in milliseconds since the local clocks have shown 1970.
+fn local(text: &str, local_now_ms: i64) -> Option<i64> {
+    if let Some(nanos) = iso::parse_time_of_day_nanos(text) {
+        let midnight_ms = local_now_ms - local_now_ms.rem_euclid(DAY_MS);
+        return Some(midnight_ms + iso::millis_of(nanos));
     }
-    let midnight = text.parse().map(|date: NaiveDate| date.and_time(NaiveTime::MIN));
-    midnight.or_else(|_| text.parse().map(|time| Local::now().date_naive().and_time(time))).ok()
+    iso::parse_local_nanos(text).map(iso::millis_of)
 }
 
 #[cfg(test)]

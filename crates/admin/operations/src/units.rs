@@ -40,8 +40,7 @@ pub fn size(text: &str) -> Result<u64, String> {
 
 /// Milliseconds since 1970 in UTC, as commands read them.
 pub fn time_text(ms: i64) -> String {
-    let time = chrono::DateTime::from_timestamp_millis(ms);
-    time.map_or_else(|| ms.to_string(), |time| time.to_rfc3339_opts(chrono::SecondsFormat::AutoSi, true))
+    klamm_time::iso::text(ms).replace(".000Z", "Z")
 }
 
 /// Adds numbers with units. The sum fits into an `i64`.

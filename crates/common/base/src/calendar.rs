@@ -1,6 +1,6 @@
 //! Dates of the Gregorian calendar, also before its introduction, as days since 1970-01-01.
 //!
-//! The calculations let years begin in March, so that the leap day comes last. Local time needs `chrono`.
+//! The calculations let years begin in March, so that the leap day comes last. The crate `klamm-time` has time zones.
 
 /// Number of days in 400 years.
 const CYCLE_DAYS: i64 = 146_097;

@@ -3,7 +3,7 @@
 //! - [`hash`]: hashes of strings; [`hash_map`]: the order of `HashMap` and `HashSet`
 //! - [`text`]: numbers, lists, sets, bytes and dates as text; [`uuid`]: ids from text
 //! - [`properties`]: files of `java.util.Properties`
-//! - [`duration`]: durations such as `PT5M`
+//! - [`duration`]: durations such as `PT5M`; [`time`]: the calendar, and patterns of dates
 //! - [`pattern`]: the syntax of regular expressions
 //! - [`splittable_random`]: random numbers
 
@@ -14,6 +14,7 @@ pub mod pattern;
 pub mod properties;
 pub mod splittable_random;
 pub mod text;
+pub mod time;
 pub mod uuid;
 
 pub use hash::{java_abs, java_string_hash};

@@ -4,6 +4,8 @@ use std::fmt;
 
 use crate::hash_map::hash_order;
 
+use crate::time::DatePattern;
+
 /// `Double.toString`, with the fewest digits that mean this number (JDK 19 and newer).
 pub struct JavaDouble(pub f64);
 
@@ -91,21 +93,7 @@ pub fn scala_set<T: fmt::Display>(elements: &[T]) -> String {
 
 /// A date as `java.util.Date.toString` prints it, in UTC.
 pub fn java_date(now_ms: i64) -> String {
-    const WEEKDAYS: [&str; 7] = ["Thu", "Fri", "Sat", "Sun", "Mon", "Tue", "Wed"];
-    const MONTHS: [&str; 12] =
-        ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
-    let seconds = now_ms.div_euclid(1000);
-    let days = seconds.div_euclid(86_400);
-    let second = seconds.rem_euclid(86_400);
-    let (year, month, day) = klamm_base::calendar::date_of_days(days);
-    format!(
-        "{} {} {day:02} {:02}:{:02}:{:02} UTC {year}",
-        WEEKDAYS[days.rem_euclid(7) as usize],
-        MONTHS[month as usize - 1],
-        second / 3600,
-        second / 60 % 60,
-        second % 60,
-    )
+    DatePattern::constant("EEE MMM dd HH:mm:ss zzz y").format(now_ms)
 }
 
 /// `String.trim`, which keeps spaces outside ASCII.

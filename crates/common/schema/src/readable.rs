@@ -1,6 +1,8 @@
 //! Logical types as people read them: decimals as numbers, and times as in ISO 8601. Avro names them in `logicalType`;
 //! Kafka Connect and Debezium have names of their own, also in the schemas that Connect's JSON converter sends along.
 
+use klamm_base::calendar::{date_of_days, days_of_date};
+
 use base64::Engine;
 
 use crate::Document;
@@ -34,23 +36,12 @@ pub(crate) fn time_text(type_name: &str, number: i64) -> Option<String> {
 }
 
 fn date(days: i64) -> Option<String> {
-    // Counts from 1 March of the year 0, so that a leap day is the last day of its year.
-    let mut rest = days.checked_add(719_468).filter(|days| (0..3_652_365).contains(days))?;
-    let mut year = 0;
-    for (years, length, most) in [(400, 146_097, 24), (100, 36_524, 3), (4, 1461, 24), (1, 365, 3)] {
-        let count = (rest / length).min(most);
-        year = year + count * years;
-        rest = rest - count * length;
+    // Later years have no text of four digits.
+    if !(days_of_date(0, 3, 1)..days_of_date(10_000, 1, 1)).contains(&days) {
+        return None;
     }
-    let mut month = 3;
-    for length in [31, 30, 31, 30, 31, 31, 30, 31, 30, 31, 31] {
-        if rest < length {
-            break;
-        }
-        month = month + 1;
-        rest = rest - length;
-    }
-    Some(format!("{:04}-{:02}-{:02}", year + month / 13, (month - 1) % 12 + 1, rest + 1))
+    let (year, month, day) = date_of_days(days);
+    Some(format!("{year:04}-{month:02}-{day:02}"))
 }
 
 fn time_of_day(number: i64, digits: usize) -> Option<String> {

@@ -4,7 +4,7 @@
 //! - `fields`: changes of keys and values; `headers`: of headers
 //! - `routers`: changes of topics; `predicates`: tests of records, and `Filter`
 //! - `debezium`: transforms of change events
-//! - [`date_pattern`]: Java's `SimpleDateFormat`
+//! - [`date_pattern`]: settings that are patterns of dates
 
 mod classes;
 mod common;

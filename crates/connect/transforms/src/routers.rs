@@ -6,7 +6,8 @@ use klamm_connect_api::settings::Rule;
 use klamm_connect_api::{Failure, Origin, Record, Setting, Settings, Transform, Verdict};
 
 use crate::common::{Made, Replacement, TopicCache};
-use crate::date_pattern::DatePattern;
+use crate::date_pattern;
+use klamm_java::time::DatePattern;
 
 const REGEX: Setting = Setting::string("regex")
     .required()
@@ -43,7 +44,7 @@ const TOPIC_FORMAT: Setting = Setting::string("topic.format")
     .doc("The new topic, in which ${topic} is the old one, and ${timestamp} the record's time.");
 const TIMESTAMP_FORMAT: Setting = Setting::string("timestamp.format")
     .default("yyyyMMdd")
-    .rule(DatePattern::RULE)
+    .rule(date_pattern::RULE)
     .doc("The pattern of ${timestamp} in UTC, in the syntax of Java's SimpleDateFormat.");
 pub const TIMESTAMP_SETTINGS: &[Setting] = &[TOPIC_FORMAT, TIMESTAMP_FORMAT];
 
@@ -58,7 +59,7 @@ struct TimestampRouter {
 
 pub fn by_timestamp(settings: &Settings) -> Made {
     let template = settings.text(&TOPIC_FORMAT).to_owned();
-    let pattern = DatePattern::new(settings.text(&TIMESTAMP_FORMAT))?;
+    let pattern = date_pattern::parse(settings.text(&TIMESTAMP_FORMAT))?;
     Ok(Box::new(TimestampRouter { template, pattern, time: String::new(), last: TopicCache::default() }))
 }
 

@@ -3,7 +3,7 @@
 use std::fmt::Display;
 use std::time::Duration;
 
-use chrono::{DateTime, Local};
+use klamm_time::local_text;
 
 use super::cell::Cell;
 
@@ -40,17 +40,13 @@ pub fn millis(millis: impl TryInto<u64>) -> Cell {
 
 /// Local time of milliseconds since 1970; `-` for a negative number.
 pub fn time(timestamp_ms: i64) -> Cell {
-    let time = DateTime::from_timestamp_millis(timestamp_ms).filter(|_| timestamp_ms >= 0);
-    time.map(|time| Cell::text(time.with_timezone(&Local).format("%Y-%m-%d %H:%M:%S"))).into()
+    (timestamp_ms >= 0).then(|| Cell::text(local_text("yyyy-MM-dd HH:mm:ss", timestamp_ms))).into()
 }
 
 /// Local time with its offset, to show how a time was read.
 pub fn exact_time(timestamp_ms: i64) -> String {
-    let time = DateTime::from_timestamp_millis(timestamp_ms).map(|time| time.with_timezone(&Local));
-    time.map_or_else(
-        || format!("{timestamp_ms} ms after 1970"),
-        |time| time.format("%Y-%m-%d %H:%M:%S%.3f %:z").to_string(),
-    )
+    // The pattern writes `Z` for UTC.
+    local_text("yyyy-MM-dd HH:mm:ss.SSS XXX", timestamp_ms).replace('Z', "+00:00")
 }
 
 /// `1 topic`, `2 topics`

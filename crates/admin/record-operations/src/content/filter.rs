@@ -6,9 +6,9 @@ use std::cell::OnceCell;
 use std::cmp::Ordering;
 
 use bytes::Bytes;
-use chrono::{DateTime, NaiveDate, Utc};
 use klamm_operations::Result;
 use klamm_schema::Document;
+use klamm_time::iso;
 
 use super::decode::{Decoded, Format, FormatChoice, Part};
 use super::terms::{self, Target, Term, Test};
@@ -181,23 +181,23 @@ fn passes(text: &str, test: &Test) -> bool {
     }
 }
 
-/// A date or time, which is in UTC unless it has a zone.
-fn instant(text: &str) -> Option<DateTime<Utc>> {
+/// Nanoseconds since 1970 of a date or time, which is in UTC unless it has a zone.
+fn instant(text: &str) -> Option<i128> {
     text.as_bytes().get(4).filter(|byte| **byte == b'-')?;
-    let (date, time) = text.split_once(['T', ' ']).unwrap_or((text, "00:00"));
-    let without_zone =
-        || Some(date.parse::<NaiveDate>().ok()?.and_time(time.trim_end_matches('Z').parse().ok()?).and_utc());
-    DateTime::parse_from_rfc3339(text).ok().map(|time| time.to_utc()).or_else(without_zone)
+    iso::parse_nanos(text).or_else(|| iso::parse_local_nanos(text.trim_end_matches('Z')))
 }
 
 /// The number that Avro stores for a time that is shown as `text`: days, or units of its last digit.
-fn stored_number(text: &str, time: DateTime<Utc>) -> Option<i64> {
-    match text.split_once('.').map(|(_, fraction)| fraction.bytes().take_while(u8::is_ascii_digit).count()) {
-        None if !text.contains(':') => Some(time.timestamp().div_euclid(86_400)),
-        Some(6) => Some(time.timestamp_micros()),
-        Some(9) => time.timestamp_nanos_opt(),
-        _ => Some(time.timestamp_millis()),
-    }
+fn stored_number(text: &str, nanos: i128) -> Option<i64> {
+    let digits =
+        text.split_once('.').map(|(_, fraction)| fraction.bytes().take_while(u8::is_ascii_digit).count());
+    let unit_nanos = match digits {
+        None if !text.contains(':') => 86_400_000_000_000,
+        Some(6) => 1000,
+        Some(9) => 1,
+        _ => 1_000_000,
+    };
+    nanos.div_euclid(unit_nanos).try_into().ok()
 }
 
 /// The number that Avro stores for a time of day such as `02:00:00.000`.
@@ -210,14 +210,15 @@ fn stored_time_of_day(text: &str) -> Option<i128> {
     Some(seconds * 10_i128.pow(fraction.len() as u32) + fraction.parse::<i128>().ok()?)
 }
 
-/// Seconds, milliseconds, microseconds or nanoseconds since 1970, by the number of digits.
-fn since_1970(number: i64) -> Option<DateTime<Utc>> {
-    match number.checked_ilog10()? {
-        ..11 => DateTime::from_timestamp(number, 0),
-        11..14 => DateTime::from_timestamp_millis(number),
-        14..17 => DateTime::from_timestamp_micros(number),
-        _ => Some(DateTime::from_timestamp_nanos(number)),
-    }
+/// Converts seconds, milliseconds, microseconds or nanoseconds since 1970 to the last. The number of digits tells the unit.
+fn since_1970(number: i64) -> Option<i128> {
+    let unit_nanos = match number.checked_ilog10()? {
+        ..11 => 1_000_000_000,
+        11..14 => 1_000_000,
+        14..17 => 1000,
+        _ => 1,
+    };
+    Some(i128::from(number) * unit_nanos)
 }
 
 /// `None` if only the operand is a number.
@@ -226,7 +227,9 @@ fn compare(text: &str, operand: &str) -> Option<Ordering> {
         match (instant(operand), operand.parse::<i64>()) {
             (Some(other), _) => return Some(time.cmp(&other)),
             (None, Ok(_year @ 1900..=2200)) => return Some(text[..4].cmp(operand)),
-            (None, Ok(number @ 1_000_000_000..10_000_000_000)) => return Some(time.timestamp().cmp(&number)),
+            (None, Ok(number @ 1_000_000_000..10_000_000_000)) => {
+                return Some(time.div_euclid(1_000_000_000).cmp(&number.into()));
+            }
             (None, Ok(number)) => return Some(stored_number(text, time)?.cmp(&number)),
             (None, Err(_)) => {}
         }

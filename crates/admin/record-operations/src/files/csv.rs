@@ -43,9 +43,7 @@ pub fn write<'a>(
     out: &'a mut String,
 ) -> LocalBoxFuture<'a, ()> {
     Box::pin(async move {
-        let time =
-            chrono::DateTime::from_timestamp_millis(record.timestamp_ms).filter(|_| record.timestamp_ms >= 0);
-        let time = time.map(|time| time.to_rfc3339_opts(chrono::SecondsFormat::Millis, true));
+        let time = (record.timestamp_ms >= 0).then(|| klamm_time::iso::text(record.timestamp_ms));
         let mut cells =
             vec![record.partition.partition.to_string(), record.offset.to_string(), time.unwrap_or_default()];
         if decoder.columns.is_empty() {

@@ -134,7 +134,7 @@ fn check_fields(json: &Document) -> Result<()> {
 
 fn number<T: TryFrom<i64>>(json: &Document, name: &str) -> Result<Option<T>> {
     let Some(given) = json.get(name).filter(|given| **given != Document::Null) else { return Ok(None) };
-    let time = || Some(chrono::DateTime::parse_from_rfc3339(given.as_str()?).ok()?.timestamp_millis());
+    let time = || klamm_time::iso::parse_ms(given.as_str()?);
     let number = given
         .as_i64()
         .or_else(|| given.as_str()?.parse().ok())

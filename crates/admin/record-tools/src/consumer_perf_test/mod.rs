@@ -1,8 +1,7 @@
 //! `kafka-consumer-perf-test`: measures the throughput of reading in a group (Kafka: `ConsumerPerformance`).
 //!
-//! - [`options`]: the command line; [`progress`]: what is printed; [`date_format`]: times in a format of Java
+//! - [`options`]: the command line; [`progress`]: what is printed
 
-mod date_format;
 pub(crate) mod options;
 pub(crate) mod progress;
 

@@ -9,7 +9,7 @@ use klamm_tool_base::command_line::exit::Exit;
 use klamm_tool_base::command_line::jopt::{Kind, Opt, Options, Parser, checks};
 use klamm_tool_base::exception::Exception;
 
-use super::date_format::DateFormat;
+use klamm_java::time::{DatePattern, PatternFault};
 
 pub const SERVER: Opt = Opt::new("bootstrap-server", "REQUIRED: Brokers to connect to, host:port,host:port.")
     .takes("server to connect to");
@@ -100,7 +100,7 @@ pub struct Measurement {
     pub interval_ms: i64,
     pub is_detailed: bool,
     pub has_header: bool,
-    pub date_format: DateFormat,
+    pub date_format: DatePattern,
 }
 
 impl ConsumerTest {
@@ -156,7 +156,7 @@ impl Measurement {
             interval_ms,
             is_detailed: options.has(&DETAILED),
             has_header: !options.has(&HIDE_HEADER),
-            date_format: DateFormat::new(options.value(&DATE_FORMAT)?.unwrap_or_default())?,
+            date_format: date_pattern(options.value(&DATE_FORMAT)?.unwrap_or_default())?,
         })
     }
 
@@ -189,4 +189,15 @@ pub fn given_properties(options: &Options, env: &mut Environment<'_>) -> Result<
         command_config(options, if options.has(&CONSUMER_CONFIG) { &CONSUMER_CONFIG } else { &CONFIG })?;
     properties.extend(checks::parse_key_value_args(&options.values(&PROPERTY), true)?);
     Ok(properties)
+}
+
+/// # Errors
+/// Java's exception for an invalid pattern.
+fn date_pattern(text: &str) -> Result<DatePattern, Exception> {
+    DatePattern::new(text).map_err(|fault| match fault {
+        PatternFault::UnknownLetter { letter, .. } => {
+            Exception::illegal_argument(format!("Illegal pattern character '{letter}'"))
+        }
+        PatternFault::OpenQuote => Exception::illegal_argument("Unterminated quote"),
+    })
 }

@@ -5,13 +5,13 @@ use std::io::{self, Write};
 
 use klamm_tool_base::command_line::environment::wall_clock_ms;
 
-use super::date_format::DateFormat;
 use super::options::Measurement;
+use klamm_time::{DatePattern, Zone};
 
 const JOIN_COLUMNS: &str = "rebalance.time.ms, fetch.time.ms, fetch.MB.sec, fetch.nMsg.sec";
 
 pub struct Progress<'a> {
-    date_format: &'a DateFormat,
+    date_format: &'a DatePattern,
     interval_ms: i64,
     is_detailed: bool,
     has_header: bool,
@@ -124,7 +124,7 @@ impl Progress<'_> {
         writeln!(
             out,
             "{}, 0, {}, {}, {}, {}, {}, {fetch_ms}, {}, {}",
-            self.date_format.format(now_ms),
+            Zone::system().format(self.date_format, now_ms),
             Fixed(self.total.mib()),
             per_second(mib, elapsed_ms),
             self.total.records,
@@ -148,8 +148,8 @@ impl Progress<'_> {
         writeln!(
             out,
             "{}, {}, {}, {}, {}, {}, {}, {fetch_ms}, {}, {}",
-            self.date_format.format(self.started_ms),
-            self.date_format.format(ended_ms),
+            Zone::system().format(self.date_format, self.started_ms),
+            Zone::system().format(self.date_format, ended_ms),
             Fixed(mib),
             per_second(mib, elapsed_ms),
             self.total.records,

@@ -147,10 +147,10 @@ fn print_reports(
 
 /// The totals at the end of a period, and the rates in it.
 fn line(measurement: &Measurement, (from_ms, from): (i64, Count), (to_ms, to): (i64, Count)) -> String {
-    let format = &measurement.date_format;
+    let format = |millis| klamm_time::Zone::system().format(&measurement.date_format, millis);
     let ms = to_ms - from_ms;
     let mib_rate = per_second(to.mib() - from.mib(), ms);
     let rate = per_second((to.records - from.records) as f64, ms);
-    let times = format!("{}, {}", format.format(from_ms), format.format(to_ms));
+    let times = format!("{}, {}", format(from_ms), format(to_ms));
     format!("{times}, {}, {mib_rate}, {rate}, {}, {ms}", Fixed(to.mib()), to.records)
 }

@@ -5,8 +5,6 @@
 use std::fmt;
 use std::io::{self, Write};
 
-use chrono::Local;
-
 use crate::Environment;
 
 /// Logs an error. `class` is the Java class that logs it; `text` may have several lines.
@@ -30,5 +28,5 @@ fn line(err: &mut dyn Write, level: &str, class: &str, text: impl fmt::Display) 
 
 /// The time as the lines have it.
 pub fn time() -> impl fmt::Display {
-    Local::now().format("%Y-%m-%d %H:%M:%S,%3f")
+    klamm_time::local_text("yyyy-MM-dd HH:mm:ss,SSS", klamm_time::now_ms())
 }

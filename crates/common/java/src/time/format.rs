@@ -6,7 +6,7 @@ use super::calendar::{
 use super::pattern::{DatePattern, Token};
 
 impl DatePattern {
-    /// The text of a time in milliseconds since 1970.
+    /// The text of a time in milliseconds since 1970, in UTC.
     pub fn format(&self, millis: i64) -> String {
         let mut text = String::with_capacity(32);
         self.append(millis, &mut text);
@@ -15,24 +15,50 @@ impl DatePattern {
 
     /// Like [`DatePattern::format`], but appends to `out`.
     pub fn append(&self, millis: i64, out: &mut String) {
-        let day = millis.div_euclid(DAY_MS);
+        self.append_with_offset(millis, 0, out);
+    }
+
+    /// Like [`DatePattern::append`], for clocks that are `offset_seconds` ahead of UTC.
+    pub fn append_with_offset(&self, millis: i64, offset_seconds: i32, out: &mut String) {
+        let local = millis.saturating_add(i64::from(offset_seconds) * 1000);
+        let day = local.div_euclid(DAY_MS);
         let (year, month, day_of_month) = date_of(day);
-        let time = Time { day, year, month, day_of_month, millis: millis.rem_euclid(DAY_MS) };
+        let time = Time { day, year, month, day_of_month, millis: local.rem_euclid(DAY_MS) };
         for token in &self.tokens {
             match *token {
                 Token::Literal(c) => out.push(c),
+                Token::Field(letter @ ('z' | 'Z' | 'X'), count) => {
+                    append_zone(letter, count, offset_seconds, out)
+                }
                 Token::Field(letter, count) => match time.name(letter, count) {
                     Some(name) => out.push_str(name),
-                    None => append_number(
-                        time.number(letter),
-                        count,
-                        count == 2 && matches!(letter, 'y' | 'Y'),
-                        out,
-                    ),
+                    None => {
+                        let is_short_year = count == 2 && matches!(letter, 'y' | 'Y');
+                        append_number(time.number(letter), count, is_short_year, out);
+                    }
                 },
             }
         }
     }
+}
+
+/// Other zones than UTC are written as Java writes those without a name.
+fn append_zone(letter: char, count: usize, offset_seconds: i32, out: &mut String) {
+    match (letter, offset_seconds) {
+        ('z', 0) => return out.push_str(UTC_NAMES[usize::from(count >= 4)]),
+        ('X', 0) => return out.push('Z'),
+        ('z', _) => out.push_str("GMT"),
+        _ => {}
+    }
+    out.push(if offset_seconds < 0 { '-' } else { '+' });
+    let minutes = i64::from(offset_seconds).abs() / 60;
+    append_number(minutes / 60, 2, false, out);
+    match (letter, count) {
+        ('X', 1) => return,
+        ('X', 3) | ('z', _) => out.push(':'),
+        _ => {}
+    }
+    append_number(minutes % 60, 2, false, out);
 }
 
 struct Time {
@@ -54,9 +80,6 @@ impl Time {
             'M' | 'L' if count >= 3 => shortened(MONTHS[self.month as usize - 1]),
             'E' => shortened(WEEKDAYS[weekday(self.day) as usize]),
             'a' => HALF_DAYS[usize::from(self.millis >= DAY_MS / 2)],
-            'z' => UTC_NAMES[usize::from(count >= 4)],
-            'Z' => "+0000",
-            'X' => "Z",
             _ => return None,
         })
     }
@@ -94,4 +117,23 @@ fn append_number(number: i64, width: usize, is_short_year: bool, out: &mut Strin
     out.extend((number < 0).then_some('-'));
     out.extend(std::iter::repeat_n('0', width.saturating_sub(digits as usize)));
     out.extend((0..digits).rev().map(|place| char::from(b'0' + (magnitude / 10_u64.pow(place) % 10) as u8)));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_offset_moves_the_fields_and_is_written_in_each_form() {
+        let pattern = DatePattern::constant("EEE d.M.yy, h 'o''clock' a|z Z X XX XXX");
+        for (offset_seconds, expected) in [
+            (0, "Thu 1.1.70, 12 o'clock AM|UTC +0000 Z Z Z"),
+            (3600, "Thu 1.1.70, 1 o'clock AM|GMT+01:00 +0100 +01 +0100 +01:00"),
+            (-12_600, "Wed 31.12.69, 8 o'clock PM|GMT-03:30 -0330 -03 -0330 -03:30"),
+        ] {
+            let mut text = String::new();
+            pattern.append_with_offset(0, offset_seconds, &mut text);
+            assert_eq!(text, expected);
+        }
+    }
 }

@@ -1,4 +1,5 @@
-//! Java's `SimpleDateFormat` in UTC, with the names and weeks of American English. Parsing is lenient, as by default in Java.
+//! Java's `GregorianCalendar` and `SimpleDateFormat`, with the names and weeks of American English. They work for every
+//! number of milliseconds, which libraries for dates do not. The crate `klamm-time` has time zones.
 //!
 //! - `pattern`: the syntax; `calendar`: days and dates; `format`: writing
 //! - `parse`: reading the fields of a text; `resolve`: the time that they mean
@@ -10,4 +11,4 @@ mod pattern;
 mod resolve;
 
 pub use calendar::DAY_MS;
-pub use pattern::DatePattern;
+pub use pattern::{DatePattern, PatternFault};

@@ -7,8 +7,19 @@ use super::resolve::{Fields, Unit};
 impl DatePattern {
     /// The milliseconds since 1970 that the beginning of `text` means; `None` if it does not match.
     ///
-    /// A year with two digits is at most 80 years before `now_ms`. Of the names of zones, only UTC and GMT are known.
+    /// As by default in Java, a value beyond its range counts into the next larger field. A year with two digits is at
+    /// most 80 years before `now_ms`. Of the names of zones, only UTC and GMT are known.
     pub fn parse(&self, text: &str, now_ms: i64) -> Option<i64> {
+        Some(self.read_fields(text, now_ms)?.millis())
+    }
+
+    /// Like [`DatePattern::parse`], but year, month, day of the month and time of day must be within their ranges.
+    pub fn parse_strictly(&self, text: &str, now_ms: i64) -> Option<i64> {
+        let fields = self.read_fields(text, now_ms)?;
+        fields.are_in_range().then(|| fields.millis())
+    }
+
+    fn read_fields(&self, text: &str, now_ms: i64) -> Option<Fields> {
         let (year, month, day) = date_of(now_ms.div_euclid(DAY_MS));
         let mut reader =
             Reader { rest: text, fields: Fields::default(), first_year: year - 80, is_century_open: false };
@@ -26,7 +37,7 @@ impl DatePattern {
         if reader.is_century_open && reader.fields.millis() < earliest_ms {
             reader.fields.add_century();
         }
-        Some(reader.fields.millis())
+        Some(reader.fields)
     }
 }
 

@@ -1,9 +1,7 @@
 //! The syntax of date patterns.
 
+use std::fmt;
 use std::sync::LazyLock;
-
-use klamm_connect_api::Failure;
-use klamm_connect_api::settings::Rule;
 
 /// All letters that Java knows.
 const LETTERS: &str = "GyMdkHmsSEDFwWahKzZYuXL";
@@ -22,34 +20,59 @@ pub struct DatePattern {
     pub(super) tokens: Vec<Token>,
 }
 
+/// Why a text is no pattern.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PatternFault {
+    /// This letter has no meaning, or not with this number of repetitions.
+    UnknownLetter {
+        letter: char,
+        count: usize,
+    },
+    OpenQuote,
+}
+
+impl fmt::Display for PatternFault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            PatternFault::UnknownLetter { letter, count } => {
+                let letters = letter.to_string().repeat(*count);
+                write!(f, "{letters} has no meaning; put literal text in single quotes")
+            }
+            PatternFault::OpenQuote => f.write_str("a single quote is not closed"),
+        }
+    }
+}
+
 static ISO: LazyLock<[DatePattern; 3]> = LazyLock::new(|| {
-    ["yyyy-MM-dd", "HH:mm:ss.SSS'Z'", "yyyy-MM-dd'T'HH:mm:ss.SSS'Z'"]
-        .map(|text| DatePattern { text: text.to_owned(), tokens: tokens_of(text).unwrap_or_default() })
+    ["yyyy-MM-dd", "HH:mm:ss.SSS'Z'", "yyyy-MM-dd'T'HH:mm:ss.SSS'Z'"].map(DatePattern::constant)
 });
 
 impl DatePattern {
-    /// The rule for a setting that is a pattern.
-    pub const RULE: Rule = Rule::Custom(|text| tokens_of(text).err());
-
     /// # Errors
-    /// A fatal failure if a letter is unknown, or a quote is not closed.
-    pub fn new(text: &str) -> Result<DatePattern, Failure> {
-        let tokens = tokens_of(text)
-            .map_err(|reason| Failure::fatal(format!("invalid date pattern {text}: {reason}")))?;
-        Ok(DatePattern { text: text.to_owned(), tokens })
+    /// [`PatternFault`]
+    pub fn new(text: &str) -> Result<DatePattern, PatternFault> {
+        Ok(DatePattern { text: text.to_owned(), tokens: tokens_of(text)? })
     }
 
-    /// Connect's text of a date.
+    /// A pattern of this program.
+    ///
+    /// # Panics
+    /// If it is invalid.
+    pub fn constant(text: &'static str) -> DatePattern {
+        DatePattern::new(text).unwrap_or_else(|fault| panic!("the pattern {text} is invalid: {fault}"))
+    }
+
+    /// A date in ISO 8601.
     pub fn iso_date() -> &'static DatePattern {
         &ISO[0]
     }
 
-    /// Connect's text of a time of day.
+    /// A time of day in UTC, in ISO 8601.
     pub fn iso_time() -> &'static DatePattern {
         &ISO[1]
     }
 
-    /// Connect's text of a timestamp.
+    /// A date and time in UTC, in ISO 8601.
     pub fn iso_timestamp() -> &'static DatePattern {
         &ISO[2]
     }
@@ -73,7 +96,7 @@ impl DatePattern {
     }
 }
 
-fn tokens_of(text: &str) -> Result<Vec<Token>, String> {
+fn tokens_of(text: &str) -> Result<Vec<Token>, PatternFault> {
     let mut tokens = Vec::new();
     let mut rest = text.chars().peekable();
     let mut is_quoted = false;
@@ -85,13 +108,10 @@ fn tokens_of(text: &str) -> Result<Vec<Token>, String> {
         } else {
             let count = 1 + std::iter::from_fn(|| rest.next_if_eq(&c)).count();
             if !LETTERS.contains(c) || (c == 'X' && count > 3) {
-                return Err(format!(
-                    "{} has no meaning; put literal text in single quotes",
-                    c.to_string().repeat(count)
-                ));
+                return Err(PatternFault::UnknownLetter { letter: c, count });
             }
             tokens.push(Token::Field(c, count));
         }
     }
-    if is_quoted { Err("a single quote is not closed".to_owned()) } else { Ok(tokens) }
+    if is_quoted { Err(PatternFault::OpenQuote) } else { Ok(tokens) }
 }

@@ -76,6 +76,23 @@ impl Fields {
         day.wrapping_mul(DAY_MS).wrapping_add(time - self.or(Unit::ZoneMinutes, 0) * 60_000)
     }
 
+    /// Whether the time has the date and the time of day that the text has given.
+    pub fn are_in_range(&self) -> bool {
+        let local = self.millis().wrapping_add(self.or(Unit::ZoneMinutes, 0) * 60_000);
+        let (year, month, day) = date_of(local.div_euclid(DAY_MS));
+        let time = local.rem_euclid(DAY_MS);
+        let resolved = [
+            (Unit::Year, year.max(1 - year)),
+            (Unit::Month, month - 1),
+            (Unit::DayOfMonth, day),
+            (Unit::HourOfDay, time / 3_600_000),
+            (Unit::Minute, time / 60_000 % 60),
+            (Unit::Second, time / 1000 % 60),
+            (Unit::Milli, time % 1000),
+        ];
+        resolved.into_iter().all(|(unit, value)| self.or(unit, value) == value)
+    }
+
     fn hour(&self) -> i64 {
         match self.rank(Unit::HourOfDay) > self.rank_of_both(Unit::Hour, Unit::HalfDay) {
             true => self.or(Unit::HourOfDay, 0),

@@ -10,14 +10,6 @@ use klamm_java::{java_array, java_string_hash};
 use super::Value;
 use super::number_text::{write_f32, write_f64};
 
-const DAY_MS: i64 = 86_400_000;
-
-/// 15 October 1582, the first day of the Gregorian calendar, in days since 1970.
-const FIRST_GREGORIAN_DAY: i64 = -141_427;
-
-/// Number of days in four years, after which the Julian calendar repeats.
-const JULIAN_CYCLE_DAYS: i64 = 1461;
-
 /// The entries as a new `HashMap` returns them after they were put into it: a repeated key keeps its last value.
 ///
 /// Java hashes byte arrays, schemas and so structs by their addresses. Such keys, and decimals, keep the order of their arrival.
@@ -115,7 +107,7 @@ impl fmt::Display for Value {
                 write!(f, "Struct{{{}}}", joined(&mut texts, ","))
             }
             Value::Date(_) | Value::Time(_) | Value::Timestamp(_) => {
-                f.write_str(&date_text(self.as_millis().unwrap_or_default()))
+                f.write_str(&java_date(self.as_millis().unwrap_or_default()))
             }
         }
     }
@@ -126,25 +118,6 @@ fn display_bytes(f: &mut fmt::Formatter<'_>, write: &dyn Fn(&mut Vec<u8>)) -> fm
     let mut text = Vec::new();
     write(&mut text);
     f.write_str(&String::from_utf8_lossy(&text))
-}
-
-/// Before 15 October 1582, Java uses the Julian calendar, and counts the years before 1 backwards.
-fn date_text(millis: i64) -> String {
-    let days = millis.div_euclid(DAY_MS);
-    let text = java_date(millis);
-    if days >= FIRST_GREGORIAN_DAY {
-        return text;
-    }
-    // Both calendars are equal in the years 200 to 299, so the date is moved there by whole cycles.
-    let cycles = (days - klamm_base::calendar::days_of_date(204, 1, 1)).div_euclid(JULIAN_CYCLE_DAYS);
-    let moved_days = days - cycles * JULIAN_CYCLE_DAYS;
-    let moved_text = java_date(moved_days * DAY_MS + millis.rem_euclid(DAY_MS));
-    let (moved_year, _, _) = klamm_base::calendar::date_of_days(moved_days);
-    let year = moved_year + 4 * cycles;
-    // Both texts have the form `Thu Jan 01 00:00:00 UTC 1970`. The weekday does not depend on the calendar.
-    let weekday = &text[..4];
-    let day_and_time = &moved_text[4..24];
-    format!("{weekday}{day_and_time}{}", year.max(1 - year))
 }
 
 fn joined(texts: &mut dyn Iterator<Item = String>, separator: &str) -> String {

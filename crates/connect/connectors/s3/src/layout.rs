@@ -3,7 +3,8 @@
 use std::fmt::Write;
 
 use klamm_connect_api::{Failure, Origin, Problem, Settings, SinkRecord, Value};
-use klamm_connect_transforms::date_pattern::{DAY_MS, DatePattern};
+use klamm_connect_transforms::date_pattern;
+use klamm_time::{DAY_MS, DatePattern};
 
 use crate::settings::{
     BY_DAY, BY_FIELDS, BY_HOUR, BY_PARTITION, DURATION, FIELDS, FOLDER_DELIMITER, LOCALE, NAME_DELIMITER,
@@ -158,7 +159,7 @@ fn pattern(format: &str, locale: &str) -> Result<DatePattern, String> {
     if format.contains("MMM") && !locale.starts_with("en") {
         return Err("the names of months need an English locale".to_owned());
     }
-    let pattern = DatePattern::new(format).map_err(|failure| failure.message)?;
+    let pattern = date_pattern::parse(format).map_err(|failure| failure.message)?;
     let translated = pattern.translated(|letter| {
         if letter == 'Y' { Some('y') } else { "yMdDHhKkms".contains(letter).then_some(letter) }
     });

@@ -1,7 +1,7 @@
 //! The time of a record, which selects its folder and ends objects.
 
 use klamm_connect_api::{Failure, Record, Settings, Value};
-use klamm_connect_transforms::date_pattern::DatePattern;
+use klamm_time::DatePattern;
 
 use crate::settings::{EXTRACTOR, TIME_FIELD};
 
@@ -20,7 +20,7 @@ impl Times {
             "record" => Times::Timestamp,
             "recordfield" => Times::Field(
                 settings.text(&TIME_FIELD).to_owned(),
-                DatePattern::new("yyyy-MM-dd'T'HH:mm:ssXXX")?,
+                DatePattern::constant("yyyy-MM-dd'T'HH:mm:ssXXX"),
             ),
             _ => Times::Clock,
         })

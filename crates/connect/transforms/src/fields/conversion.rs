@@ -4,7 +4,7 @@ use klamm_base::base64;
 use klamm_connect_api::{Failure, Type, Value};
 use klamm_java::java_trim;
 
-use crate::date_pattern::{DAY_MS, DatePattern};
+use klamm_java::time::{DAY_MS, DatePattern};
 
 /// The types that values can be cast to.
 pub const TARGETS: [Type; 8] = [

@@ -12,7 +12,8 @@ use klamm_connect_api::{
 use crate::common::maps::{self, HashedMap};
 use crate::common::structs::{self, USES_DEFAULTS};
 use crate::common::{Change, Made, Part};
-use crate::date_pattern::{DAY_MS, DatePattern};
+use crate::date_pattern;
+use klamm_java::time::{DAY_MS, DatePattern};
 
 const FIELD: Setting = Setting::string("field")
     .default("")
@@ -23,7 +24,7 @@ const TARGET: Setting = Setting::string("target.type")
     .doc("The form of the result.");
 const FORMAT: Setting = Setting::string("format")
     .default("")
-    .rule(DatePattern::RULE)
+    .rule(date_pattern::RULE)
     .doc("The pattern of times that are read or written as text, in the syntax of Java's SimpleDateFormat.");
 const PRECISION: Setting = Setting::string("unix.precision")
     .default("milliseconds")
@@ -52,7 +53,7 @@ struct Conversion {
 
 pub fn make(settings: &Settings, part: Part) -> Made {
     let pattern =
-        Some(settings.text(&FORMAT)).filter(|text| !text.is_empty()).map(DatePattern::new).transpose()?;
+        Some(settings.text(&FORMAT)).filter(|text| !text.is_empty()).map(date_pattern::parse).transpose()?;
     let target = match settings.text(&TARGET) {
         "string" if pattern.is_none() => {
             return Err(Failure::fatal("target.type=string needs the setting format"));

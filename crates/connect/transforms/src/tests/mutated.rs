@@ -7,7 +7,7 @@ use klamm_testing::random::seeds;
 use super::read::{Words, text};
 use super::replay::{Instance, RECORDED, instance};
 use super::write::word;
-use crate::date_pattern::DatePattern;
+use klamm_java::time::DatePattern;
 
 /// Each has all fields of a time.
 const PATTERNS: [&str; 5] = [

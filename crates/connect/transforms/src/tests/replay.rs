@@ -7,7 +7,7 @@ use klamm_connect_api::{
 
 use super::read::{Words, text};
 use super::write;
-use crate::date_pattern::DatePattern;
+use klamm_java::time::DatePattern;
 
 /// Noon of 15 June 2025, from which the generator counts years with two digits.
 const NOW_MS: i64 = 1_749_988_800_000;
@@ -27,7 +27,9 @@ pub fn instance(line: &str) -> Result<Instance, String> {
         .map(|(name, value)| (name, text(value)))
         .collect();
     if name == "SimpleDateFormat" {
-        return DatePattern::new(&pairs[0].1).map(Instance::Pattern).map_err(|failure| failure.message);
+        return crate::date_pattern::parse(&pairs[0].1)
+            .map(Instance::Pattern)
+            .map_err(|failure| failure.message);
     }
     let plugins = crate::register(Plugins::default());
     let packages = ["org.apache.kafka.connect.transforms.", "io.debezium.transforms."];

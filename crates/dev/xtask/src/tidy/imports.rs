@@ -62,10 +62,11 @@ const CRATES: &[Entry] = &[
     ),
     pure("schema", &["base"]),
     with_io("gssapi", &["base", "config", "security"]),
+    with_io("time", &["java"]),
     with_io("transport", &["base", "java", "config"]),
     with_io("http", &["base", "config", "transport"]),
     pure("store-requests", &[]),
-    with_io("store", &["base", "config", "store-requests", "transport", "http"]),
+    with_io("store", &["time", "base", "config", "store-requests", "transport", "http"]),
     with_io(
         "client-core",
         &["base", "wire", "records", "config", "security", "gssapi", "java", "transport", "http", "schema"],
@@ -73,7 +74,7 @@ const CRATES: &[Entry] = &[
     // Its API has no types of other crates (ADR 0008).
     with_io("client", &["client-core"]),
     // The programs `klamm` and `klamm-connect` share these two (ADR 0019).
-    with_io("process", &["base", "config", "security", "transport"]),
+    with_io("process", &["time", "base", "config", "security", "transport"]),
     with_io("access", &["base", "java", "security", "http", "client-core"]),
     // It uses a cluster only as a client (ADR 0009).
     with_io(
@@ -96,6 +97,7 @@ const CRATES: &[Entry] = &[
     with_io(
         "operations",
         &[
+            "time",
             "base",
             "java",
             "wire",
@@ -112,7 +114,17 @@ const CRATES: &[Entry] = &[
     ),
     with_io(
         "record-operations",
-        &["base", "wire", "records", "schema", "coordinator", "client-core", "tool-base", "operations"],
+        &[
+            "time",
+            "base",
+            "wire",
+            "records",
+            "schema",
+            "coordinator",
+            "client-core",
+            "tool-base",
+            "operations",
+        ],
     ),
     with_io(
         "console",
@@ -130,6 +142,7 @@ const CRATES: &[Entry] = &[
     with_io(
         "cli",
         &[
+            "time",
             "base",
             "wire",
             "config",
@@ -148,6 +161,7 @@ const CRATES: &[Entry] = &[
     with_io(
         "assembly",
         &[
+            "time",
             "base",
             "java",
             "wire",
@@ -167,10 +181,11 @@ const CRATES: &[Entry] = &[
             "console",
         ],
     ),
-    with_io("tool-base", &["base", "java", "wire", "config", "log", "metadata", "client-core"]),
+    with_io("tool-base", &["time", "base", "java", "wire", "config", "log", "metadata", "client-core"]),
     with_io(
         "record-tools",
         &[
+            "time",
             "base",
             "java",
             "wire",
@@ -188,6 +203,7 @@ const CRATES: &[Entry] = &[
     with_io(
         "tools",
         &[
+            "time",
             "base",
             "java",
             "wire",
@@ -209,12 +225,13 @@ const CRATES: &[Entry] = &[
     with_io("connect-converters", &["base", "java", "connect-api", "schema", "client-core"]),
     with_io("connect-transforms", &["base", "java", "connect-api", "connect-converters"]),
     with_io("connect-basic", &["base", "config", "http", "transport", "connect-api", "connect-converters"]),
-    with_io("connect-postgres", &["base", "config", "security", "transport", "connect-api"]),
+    with_io("connect-postgres", &["time", "base", "config", "security", "transport", "connect-api"]),
     with_io("connect-debezium", &["base", "java", "security", "connect-api", "connect-postgres"]),
     with_io("connect-mirror", &["base", "java", "connect-api", "client-core"]),
     with_io(
         "connect-s3",
         &[
+            "time",
             "config",
             "connect-api",
             "connect-converters",

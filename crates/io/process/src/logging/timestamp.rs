@@ -1,32 +1,24 @@
 //! Formats milliseconds since 1970 for log lines.
 
-use std::fmt::Write;
+use std::sync::LazyLock;
 
-use chrono::{DateTime, Local, TimeZone, Utc};
+use klamm_time::{DatePattern, Zone, local_text};
+
+static IN_TEXT: LazyLock<DatePattern> = LazyLock::new(|| DatePattern::constant("yyyy-MM-dd HH:mm:ss,SSS"));
 
 /// `2026-11-21 11:22:33,123` in the local time zone, which the variable `TZ` can set (log4j: `%d`).
 pub fn push(out: &mut String, unix_ms: u64) {
-    push_in(&Local, out, unix_ms, "%Y-%m-%d %H:%M:%S,%3f");
+    Zone::system().append(&IN_TEXT, unix_ms as i64, out);
 }
 
 /// `2026-11-21-11` in the local time zone.
 pub fn hour(unix_ms: u64) -> String {
-    let mut hour = String::new();
-    push_in(&Local, &mut hour, unix_ms, "%Y-%m-%d-%H");
-    hour
+    local_text("yyyy-MM-dd-HH", unix_ms as i64)
 }
 
 /// `2026-11-21T11:22:33.123Z`: ISO 8601, always UTC.
 pub fn push_iso(out: &mut String, unix_ms: u64) {
-    push_in(&Utc, out, unix_ms, "%Y-%m-%dT%H:%M:%S.%3fZ");
-}
-
-fn push_in<Z: TimeZone>(zone: &Z, out: &mut String, unix_ms: u64, format: &str)
-where
-    Z::Offset: std::fmt::Display,
-{
-    let utc = i64::try_from(unix_ms).ok().and_then(DateTime::from_timestamp_millis).unwrap_or_default();
-    let _ = write!(out, "{}", utc.with_timezone(zone).format(format));
+    DatePattern::iso_timestamp().append(unix_ms as i64, out);
 }
 
 #[cfg(test)]

@@ -1,6 +1,5 @@
 //! The log line that tells how a listener is protected.
 
-use chrono::DateTime;
 use klamm_config::Settings;
 use klamm_config::settings::Endpoint;
 use klamm_config::settings::security::tls::ClientAuth;
@@ -64,8 +63,7 @@ fn authentication(certificates: ClientAuth, sasl: Option<&SaslListener>) -> Stri
 
 pub fn own_certificates(credentials: &Credentials) -> String {
     let describe = |certificate: &OwnCertificate| {
-        let until =
-            DateTime::from_timestamp_millis(certificate.not_after_ms).unwrap_or_default().date_naive();
+        let until = klamm_time::DatePattern::iso_date().format(certificate.not_after_ms);
         format!("certificate {} valid until {until}", certificate.subject)
     };
     match &credentials.own_certificates()[..] {

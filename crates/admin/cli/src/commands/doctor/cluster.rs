@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use chrono::Utc;
 use klamm_client_core::admin::configs::ResourceType;
 use klamm_client_core::{ClientFault, Connection, ErrorCode};
 use klamm_wire::DescribeQuorumRequest;
@@ -26,10 +25,10 @@ const SKEW_MAX: Duration = Duration::from_secs(5);
 
 /// The active controller, and its clock.
 pub async fn controller(connection: &Connection) -> Vec<Check> {
-    let sent_ms = Utc::now().timestamp_millis();
+    let sent_ms = klamm_time::now_ms();
     match leader(connection).await {
         Ok((id, time_ms)) => {
-            let clock = time_ms.map(|time_ms| clock(sent_ms, time_ms, Utc::now().timestamp_millis()));
+            let clock = time_ms.map(|time_ms| clock(sent_ms, time_ms, klamm_time::now_ms()));
             [Check::ok(CONTROLLER, format_args!("node {id} is the active controller"))]
                 .into_iter()
                 .chain(clock)

@@ -4,7 +4,6 @@
 //! old records that are not copied fill several segments, or if even its newest record is beyond the local retention, at
 //! which an idle partition closes its segment.
 
-use chrono::Utc;
 use klamm_base::{SortedMap, TopicPartition};
 use klamm_client_core::admin::records::OffsetSpec;
 use klamm_client_core::{ClientFault, Connection};
@@ -59,7 +58,7 @@ pub async fn examine(
     let intervals = INTERVALS.into_iter().zip(INTERVAL_DEFAULTS_MS);
     let intervals =
         intervals.map(|(name, default)| settings.and_then(|it| number(it, name)).unwrap_or(default));
-    let due_ms = intervals.fold(Utc::now().timestamp_millis() - COPY_MS, i64::saturating_sub);
+    let due_ms = intervals.fold(klamm_time::now_ms() - COPY_MS, i64::saturating_sub);
     let mut led = SortedMap::new();
     for (topic, limits) in topics.iter().filter_map(|topic| Some((topic, Limits::of(topic, due_ms)?))) {
         let partitions = topic.partitions.iter().filter(|it| it.leader_id == broker.id);

@@ -3,7 +3,6 @@
 use std::borrow::Cow;
 use std::io::{self, IsTerminal, Write};
 
-use chrono::{DateTime, Local};
 use klamm_client_core::consumer::ConsumedRecord;
 use klamm_record_operations::content::decode::{Decoded, Decoder, FormatChoice, Part};
 use klamm_record_operations::files::{csv, lines};
@@ -200,8 +199,10 @@ impl Printer {
 }
 
 fn time(record: &ConsumedRecord) -> String {
-    let time = DateTime::from_timestamp_millis(record.timestamp_ms).filter(|_| record.timestamp_ms >= 0);
-    time.map_or("-".into(), |time| time.with_timezone(&Local).format("%Y-%m-%dT%H:%M:%S%.3f").to_string())
+    if record.timestamp_ms < 0 {
+        return "-".into();
+    }
+    klamm_time::local_text("yyyy-MM-dd'T'HH:mm:ss.SSS", record.timestamp_ms)
 }
 
 fn headers(record: &ConsumedRecord) -> String {

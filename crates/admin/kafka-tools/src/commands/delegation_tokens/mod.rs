@@ -3,7 +3,6 @@
 use std::io;
 use std::time::Duration;
 
-use chrono::{Local, TimeZone};
 use klamm_base::base64;
 use klamm_client_core::admin::delegation_tokens::{
     DelegationToken, NewToken, create_token, describe_tokens, expire_token, renew_token,
@@ -175,10 +174,9 @@ fn table(tokens: &[DelegationToken]) -> String {
     [titles.map(str::to_owned)].into_iter().chain(tokens.iter().map(cells)).map(row).collect()
 }
 
-/// Formats a time in the local time zone, or as a number if it is beyond the calendar.
+/// Formats a time in the local time zone.
 fn date(ms: i64) -> String {
-    let time = Local.timestamp_millis_opt(ms).earliest();
-    time.map_or_else(|| ms.to_string(), |time| time.format("%Y-%m-%dT%H:%M").to_string())
+    klamm_time::local_text("yyyy-MM-dd'T'HH:mm", ms)
 }
 
 fn millis(options: &Options, option: &Opt) -> Result<i64, Exit> {

@@ -2,7 +2,6 @@
 
 use std::fmt;
 
-use chrono::{DateTime, SecondsFormat};
 use klamm_base::SortedMap;
 use klamm_java::java_list;
 use klamm_metadata::image::{
@@ -19,8 +18,7 @@ fn named(names: &[&'static str], number: impl TryInto<usize>) -> &'static str {
 /// Where in the log the image was taken.
 pub fn provenance(provenance: &Provenance) -> String {
     let Provenance { last_contained_offset, last_contained_epoch, last_contained_log_time_ms } = provenance;
-    let time = DateTime::from_timestamp_millis(*last_contained_log_time_ms).unwrap_or_default();
-    let mut time = time.to_rfc3339_opts(SecondsFormat::Millis, true);
+    let mut time = klamm_time::iso::text(*last_contained_log_time_ms);
     // Java leaves out zeros at the end of the fraction.
     if let Some((seconds, fraction)) = time.trim_end_matches('Z').split_once('.') {
         let fraction = fraction.trim_end_matches('0');

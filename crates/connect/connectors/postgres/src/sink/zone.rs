@@ -1,17 +1,15 @@
 //! `db.timezone`: Connect's dates, times and timestamps as the clocks of a zone show them.
 
 use klamm_connect_api::{Problem, Settings, Value};
-use tz::TimeZone;
+use klamm_time::DAY_MS;
 
 use super::settings::{DATE_ZONE, ZONE};
 
-const DATABASE: &str = "/usr/share/zoneinfo";
-const DAY_MS: i64 = 86_400_000;
 /// Dates and timestamps beyond this number of days stand for infinity.
 const DAYS_MAX: u64 = 1_000_000_000;
 
 pub struct Zone {
-    rules: TimeZone,
+    rules: klamm_time::Zone,
     /// As in JDBC, a date is its midnight in UTC, which is on the day before in the west.
     shifts_dates: bool,
 }
@@ -20,14 +18,11 @@ impl Zone {
     /// `None` for UTC.
     pub fn new(settings: &Settings) -> Result<Option<Zone>, Problem> {
         let name = settings.text(&ZONE);
-        let offset = name.strip_prefix("GMT").or(name.strip_prefix("UTC")).unwrap_or(name);
-        let rules = match offset {
-            "" | "Z" | "Etc/UTC" => return Ok(None),
-            _ if offset.starts_with(['+', '-']) => fixed(offset),
-            _ => named(name),
-        };
-        let reason = format!("expected an offset such as +01:00, or a zone in {DATABASE} (package tzdata)");
-        let rules = rules.ok_or_else(|| Problem::invalid(&ZONE, name, reason))?;
+        let unknown = || Problem::invalid(&ZONE, name, format!("expected {}", klamm_time::Zone::EXPECTED));
+        let rules = klamm_time::Zone::parse(name).ok_or_else(unknown)?;
+        if rules.is_utc() {
+            return Ok(None);
+        }
         let shifts_dates = settings.is(&DATE_ZONE, "DB_TIMEZONE");
         if !shifts_dates && !settings.is(&DATE_ZONE, "UTC") {
             return Err(Problem::invalid(
@@ -52,24 +47,9 @@ impl Zone {
     }
 
     fn shift(&self, millis: i64) -> i64 {
-        let found = self.rules.find_local_time_type(millis.div_euclid(1000)).ok();
-        let found = found.filter(|_| (millis / DAY_MS).unsigned_abs() <= DAYS_MAX);
-        millis + found.map_or(0, |it| i64::from(it.ut_offset()) * 1000)
+        let is_infinite = (millis / DAY_MS).unsigned_abs() > DAYS_MAX;
+        if is_infinite { millis } else { self.rules.to_local(millis) }
     }
-}
-
-/// Reads `+1` or `-03:30`.
-fn fixed(text: &str) -> Option<TimeZone> {
-    let (hours, minutes) = text[1..].split_once(':').unwrap_or((&text[1..], "0"));
-    let part = |text: &str, max: u8| text.parse::<u8>().ok().filter(|it| *it <= max).map(i32::from);
-    let seconds = part(hours, 18)? * 3600 + part(minutes, 59)? * 60;
-    TimeZone::fixed(if text.starts_with('-') { -seconds } else { seconds }).ok()
-}
-
-/// A name has no dots, so it cannot leave the database.
-fn named(name: &str) -> Option<TimeZone> {
-    let is_name = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"/_+-".contains(&byte));
-    TimeZone::from_tz_data(&is_name.then(|| std::fs::read(format!("{DATABASE}/{name}")))?.ok()?).ok()
 }
 
 #[cfg(test)]
