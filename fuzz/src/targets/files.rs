@@ -10,9 +10,8 @@ use klamm_log::format::{
     transaction_index, write_ahead,
 };
 use klamm_records::crc::crc32c;
+use std::collections::BTreeMap;
 use std::fmt::Debug;
-
-use klamm_base::SortedMap;
 
 pub const TARGET: Target = Target {
     name: "files",
@@ -62,7 +61,7 @@ fn same<T: Debug + PartialEq, E: Debug>(
     assert_eq!(again, read);
 }
 
-fn encode_offsets(offsets: &SortedMap<TopicPartition, i64>) -> Vec<u8> {
+fn encode_offsets(offsets: &BTreeMap<TopicPartition, i64>) -> Vec<u8> {
     offset_checkpoint::encode(
         &offsets.iter().map(|(topic_partition, offset)| (topic_partition, *offset)).collect(),
     )

@@ -14,10 +14,9 @@ use klamm_log::{
     PartitionDir, Writer,
 };
 use klamm_records::{AnyBatch, BatchBuilder, BatchHeader, BatchOptions, Batches, Scratch};
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, LazyLock};
-
-use klamm_base::SortedMap;
 
 pub const TARGET: Target = Target {
     name: "logs",
@@ -38,11 +37,12 @@ fn memory_max(len: usize) -> usize {
     32 * len + (8 << 20)
 }
 
-type Files = SortedMap<String, Vec<u8>>;
+type Files = BTreeMap<String, Vec<u8>>;
 
 static FILES: LazyLock<[Files; 2]> = LazyLock::new(|| {
-    PARTITIONS
-        .map(|name| files::folder(&format!("crates/broker/log/tests/data/kafka-4.4.0/{name}")).into_iter().collect())
+    PARTITIONS.map(|name| {
+        files::folder(&format!("crates/broker/log/tests/data/kafka-4.4.0/{name}")).into_iter().collect()
+    })
 });
 
 /// What the directory is opened with.
@@ -174,14 +174,14 @@ fn open(disk: &SimDisk, way: Way) -> Result<(LogDir, Log), LogFault> {
 }
 
 /// The segments' bytes by name.
-fn logs_of(disk: &SimDisk, way: Way) -> SortedMap<PathBuf, Vec<u8>> {
+fn logs_of(disk: &SimDisk, way: Way) -> BTreeMap<PathBuf, Vec<u8>> {
     let mut image = disk.image(&Path::new(DIR).join(way.partition));
     image.retain(|path, _| path.extension().is_some_and(|extension| extension == "log"));
     image
 }
 
 /// Every segment begins as some file did, and the log ends behind a batch or where a segment begins.
-fn check_not_extended(before: &Files, after: &SortedMap<PathBuf, Vec<u8>>, seen: &Seen, way: Way) {
+fn check_not_extended(before: &Files, after: &BTreeMap<PathBuf, Vec<u8>>, seen: &Seen, way: Way) {
     let mut end = way.log_start.max(0);
     for (path, bytes) in after {
         let is_prefix = before.values().any(|old| old.starts_with(bytes));

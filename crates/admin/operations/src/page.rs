@@ -3,7 +3,6 @@
 use std::cmp::Ordering;
 
 pub use klamm_base::sorting::natural;
-use klamm_base::sorting::sort_by;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -66,7 +65,7 @@ impl Window {
         compare: impl Fn(&T, &T) -> Ordering,
     ) -> Page<T> {
         let mut items: Vec<T> = items.into_iter().collect();
-        sort_by(&mut items, &|a, b| if self.descending { compare(b, a) } else { compare(a, b) });
+        items.sort_by(|a, b| if self.descending { compare(b, a) } else { compare(a, b) });
         let total = items.len();
         let items = items.into_iter().skip(self.offset).take(self.limit.unwrap_or(total));
         Page { total, items: items.collect() }

@@ -1,6 +1,7 @@
 //! Which records of a topic a user asks for, and how they are shown.
 
-use klamm_base::SortedSet;
+use std::collections::BTreeSet;
+
 use klamm_operations::{Fault, Result};
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -72,9 +73,9 @@ impl Selection {
     }
 
     /// The selected partitions of a topic that has `count`.
-    pub(super) fn partitions_of(&self, count: i32) -> Result<SortedSet<i32>> {
+    pub(super) fn partitions_of(&self, count: i32) -> Result<BTreeSet<i32>> {
         let list = self.partitions.as_deref().unwrap_or_default().split(',').map(str::trim);
-        let mut selected = SortedSet::new();
+        let mut selected = BTreeSet::new();
         for item in list.filter(|item| !item.is_empty()) {
             let (first, last) = range_of(item).ok_or_else(|| {
                 Fault::invalid(format!("`{item}` is not a partition"))

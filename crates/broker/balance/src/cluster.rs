@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use klamm_base::TopicPartition;
-use klamm_base::sorting::{sort, sort_by, sort_by_key};
 
 /// Brokers and topics at one moment.
 #[derive(Clone, Debug, Default)]
@@ -76,8 +75,8 @@ const BYTES_MAX: i64 = 1 << 53;
 
 impl Cluster {
     pub fn new(mut brokers: Vec<Broker>, mut topics: Vec<Topic>) -> Cluster {
-        sort_by_key(&mut brokers, |broker| broker.id);
-        sort_by(&mut topics, &|a, b| a.name.cmp(&b.name));
+        brokers.sort_by_key(|broker| broker.id);
+        topics.sort_by(|a, b| a.name.cmp(&b.name));
         for &id in topics.iter().flat_map(|topic| &topic.partitions).flat_map(|it| &it.replicas) {
             if let Err(place) = brokers.binary_search_by_key(&id, |broker| broker.id) {
                 let state = BrokerState::Unregistered;
@@ -201,8 +200,8 @@ impl Partition {
         self.removing =
             self.replicas.iter().copied().filter(|id| !asked.contains(id) && is_kept(id)).collect();
         self.adding = asked.iter().copied().filter(|id| !origin.contains(id)).collect();
-        sort(&mut self.removing);
-        sort(&mut self.adding);
+        self.removing.sort();
+        self.adding.sort();
         self.replicas = [asked, &self.removing].concat();
         true
     }

@@ -3,20 +3,22 @@
 //!
 //! The capacity of a disk is what its replicas and its free space add up to. It falls while files wait for their deletion.
 
-use klamm_base::{Mono, SortedMap};
+use std::collections::BTreeMap;
+
+use klamm_base::Mono;
 
 /// Time after which a lower capacity is believed: other files have grown.
 const MEMORY_MS: i64 = 300_000;
 
 /// For each broker or directory, its highest capacity, and when that was seen.
 #[derive(Clone, Debug, Default)]
-pub struct Deletions(SortedMap<i32, (i64, Mono)>);
+pub struct Deletions(BTreeMap<i32, (i64, Mono)>);
 
 impl Deletions {
     /// Takes the present capacities, and returns the bytes by which each has fallen recently.
-    pub fn observe(&mut self, capacities: Vec<(i32, i64)>, now: Mono) -> SortedMap<i32, i64> {
+    pub fn observe(&mut self, capacities: Vec<(i32, i64)>, now: Mono) -> BTreeMap<i32, i64> {
         let before = std::mem::take(&mut self.0);
-        let mut pending = SortedMap::new();
+        let mut pending = BTreeMap::new();
         for (id, capacity) in capacities {
             let higher =
                 before.get(&id).filter(|(most, at)| *most > capacity && now.ms_since(*at) < MEMORY_MS);

@@ -3,7 +3,6 @@
 
 use std::cmp::Reverse;
 
-use klamm_base::sorting::sort_by_key;
 use klamm_config::settings::BalanceSettings;
 
 use crate::Disk;
@@ -72,7 +71,7 @@ impl Target {
 pub fn plan(directories: &[Directory], replicas: &[Replica], settings: &BalanceSettings) -> DirectoryPlan {
     let mut targets = targets(directories, replicas, settings);
     let mut order = Vec::from_iter((0..replicas.len()).filter(|replica| !replicas[*replica].is_moving));
-    sort_by_key(&mut order, |replica| Reverse(replicas[*replica].bytes));
+    order.sort_by_cached_key(|replica| Reverse(replicas[*replica].bytes));
     let mut plan = DirectoryPlan::default();
     for &replica in order.iter().filter(|it| directories[replicas[**it].directory].role == Role::Leaving) {
         let bytes = replicas[replica].bytes;

@@ -1,9 +1,7 @@
 //! How many replicas of a partition survive the loss of racks.
 
 use std::cmp::Reverse;
-
-use klamm_base::SortedMap;
-use klamm_base::sorting::sort_by_key;
+use std::collections::BTreeMap;
 
 use crate::{BrokerState, Cluster, Partition};
 
@@ -15,14 +13,14 @@ impl Spread {
     /// As in Kafka, the brokers without a rack count as one rack. The rack of a broker that is no longer registered is
     /// unknown, and its replica does not count.
     pub fn of(cluster: &Cluster, replicas: impl IntoIterator<Item = i32>) -> Spread {
-        let mut racks = SortedMap::<Option<&str>, usize>::new();
+        let mut racks = BTreeMap::<Option<&str>, usize>::new();
         for broker in replicas.into_iter().filter_map(|id| cluster.broker(id)) {
             if broker.state != BrokerState::Unregistered {
                 *racks.entry(broker.rack.as_deref()).or_default() += 1;
             }
         }
         let mut counts = Vec::from_iter(racks.into_values());
-        sort_by_key(&mut counts, |count| Reverse(*count));
+        counts.sort_by_key(|count| Reverse(*count));
         Spread(counts)
     }
 

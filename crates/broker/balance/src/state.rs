@@ -10,9 +10,10 @@
 //! | `rates` | `4:52428800`: a broker and the throttle that it was given | the controller |
 //! | `brokers` | `4`: a broker that is not new, for the mode `on-join` | the controller |
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 
-use klamm_base::{SortedMap, SortedSet, TopicPartition};
+use klamm_base::TopicPartition;
 use klamm_config::Properties;
 use klamm_config::settings::balance_state::{BROKERS, DECOMMISSION, MOVES, PAUSED, RATES, RUN};
 
@@ -25,11 +26,11 @@ pub struct State {
     pub run: Option<Run>,
     /// No move is started.
     pub is_paused: bool,
-    pub decommission: SortedMap<i32, Leaving>,
+    pub decommission: BTreeMap<i32, Leaving>,
     pub moves: Vec<RunningMove>,
     /// The rates that the executor has set, by broker.
-    pub rates: SortedMap<i32, i64>,
-    pub known_brokers: SortedSet<i32>,
+    pub rates: BTreeMap<i32, i64>,
+    pub known_brokers: BTreeSet<i32>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -146,8 +147,8 @@ impl RunningMove {
     /// Whether the partition's reassignment is this move. The target alone does not tell: a user may have asked for the same
     /// one from other replicas, and a cancellation would then change the replication factor.
     pub fn is_running_in(&self, partition: &Partition) -> bool {
-        let origin = SortedSet::from_iter(partition.origin());
-        let has_same_origin = origin == SortedSet::from_iter(self.from.iter().copied());
+        let origin = BTreeSet::from_iter(partition.origin());
+        let has_same_origin = origin == BTreeSet::from_iter(self.from.iter().copied());
         partition.is_moving() && has_same_origin && partition.target().eq(self.to.iter().copied())
     }
 

@@ -6,12 +6,10 @@
 //! never replayed, and a coordinator that loses its partition reads the log again.
 
 use std::borrow::Borrow;
-use std::collections::VecDeque;
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, VecDeque};
 use std::ops::Bound;
 use std::sync::Arc;
-
-use klamm_base::SortedMap;
-use klamm_base::sorted::Entry;
 
 /// Memory for an overwritten value in addition to key and value, rounded up.
 pub const OVERWRITTEN: usize = 380;
@@ -24,7 +22,7 @@ pub trait Held {
 #[derive(Clone, Debug)]
 pub struct Overwritten<K, V> {
     /// The overwritten values of each key, with the offsets of the records; the oldest first.
-    values: SortedMap<Arc<K>, VecDeque<(i64, Option<V>)>>,
+    values: BTreeMap<Arc<K>, VecDeque<(i64, Option<V>)>>,
     /// The keys of `values`, in the order of the offsets.
     tail: VecDeque<(Arc<K>, i64)>,
     bytes: usize,
@@ -32,7 +30,7 @@ pub struct Overwritten<K, V> {
 
 impl<K, V> Default for Overwritten<K, V> {
     fn default() -> Self {
-        Overwritten { values: SortedMap::new(), tail: VecDeque::new(), bytes: 0 }
+        Overwritten { values: BTreeMap::new(), tail: VecDeque::new(), bytes: 0 }
     }
 }
 
@@ -112,13 +110,13 @@ mod tests {
 
     /// Newest values with those that uncommitted records have overwritten.
     struct Timeline<K, V> {
-        newest: SortedMap<K, V>,
+        newest: BTreeMap<K, V>,
         overwritten: Overwritten<K, V>,
     }
 
     impl<K, V> Default for Timeline<K, V> {
         fn default() -> Self {
-            Timeline { newest: SortedMap::new(), overwritten: Overwritten::default() }
+            Timeline { newest: BTreeMap::new(), overwritten: Overwritten::default() }
         }
     }
 

@@ -1,17 +1,19 @@
 //! Points of time at which something is due, by name (Kafka: `CoordinatorTimer`).
 
-use klamm_base::{Mono, SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
+
+use klamm_base::Mono;
 
 /// One deadline for each key; setting it again moves it.
 #[derive(Clone, Debug)]
 pub struct Timers<K> {
-    by_key: SortedMap<K, Mono>,
-    by_time: SortedSet<(Mono, K)>,
+    by_key: BTreeMap<K, Mono>,
+    by_time: BTreeSet<(Mono, K)>,
 }
 
 impl<K> Default for Timers<K> {
     fn default() -> Self {
-        Timers { by_key: SortedMap::new(), by_time: SortedSet::new() }
+        Timers { by_key: BTreeMap::new(), by_time: BTreeSet::new() }
     }
 }
 

@@ -1,9 +1,9 @@
 //! What a fresh cluster begins with. Kafka: `BootstrapMetadata`, `Formatter`.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use bytes::Bytes;
-use klamm_base::SortedMap;
 use klamm_raft::{KRAFT_VERSION_0, KRAFT_VERSION_1, VoterSet};
 
 use crate::MetadataVersion;
@@ -22,10 +22,7 @@ pub struct BootstrapMetadata {
 impl BootstrapMetadata {
     /// The finalized levels as records: metadata.version first, then the others by name; 0 is not
     /// written, and kraft.version has its own record in the quorum.
-    pub fn from_levels(
-        metadata_version: MetadataVersion,
-        levels: &SortedMap<&str, i16>,
-    ) -> BootstrapMetadata {
+    pub fn from_levels(metadata_version: MetadataVersion, levels: &BTreeMap<&str, i16>) -> BootstrapMetadata {
         let others = levels.iter().filter(|&(&name, &level)| {
             level > 0 && name != KRAFT_VERSION.name && name != MetadataVersion::FEATURE_NAME
         });
@@ -61,7 +58,7 @@ impl BootstrapMetadata {
 impl Default for BootstrapMetadata {
     /// The newest metadata.version and nothing else: for a directory without any bootstrap snapshot.
     fn default() -> BootstrapMetadata {
-        BootstrapMetadata::from_levels(MetadataVersion::LATEST, &SortedMap::new())
+        BootstrapMetadata::from_levels(MetadataVersion::LATEST, &BTreeMap::new())
     }
 }
 
@@ -87,7 +84,7 @@ pub enum FormatQuorum {
 pub struct Format {
     pub metadata_version: MetadataVersion,
     /// Levels from the command line; the other features get the default of the metadata.version.
-    pub feature_levels: SortedMap<String, i16>,
+    pub feature_levels: BTreeMap<String, i16>,
     pub quorum: FormatQuorum,
 }
 
@@ -137,11 +134,11 @@ pub struct Formatted {
 impl Format {
     /// The newest release with its defaults.
     pub fn latest(quorum: FormatQuorum) -> Format {
-        Format { metadata_version: MetadataVersion::LATEST, feature_levels: SortedMap::new(), quorum }
+        Format { metadata_version: MetadataVersion::LATEST, feature_levels: BTreeMap::new(), quorum }
     }
 
     pub fn check(&self) -> Result<Formatted, FormatFault> {
-        let mut levels: SortedMap<&str, i16> = FEATURES
+        let mut levels: BTreeMap<&str, i16> = FEATURES
             .iter()
             .map(|feature| (feature.name, feature.default_level(self.metadata_version)))
             .collect();

@@ -1,10 +1,8 @@
 //! The features a cluster finalizes besides metadata.version, and what each level needs.
 //! Kafka: `Feature` and its `*Version` enums, KIP-584, KIP-1022.
 
+use std::collections::BTreeMap;
 use std::fmt;
-
-use klamm_base::SortedMap;
-use klamm_base::sorting::sort;
 
 use crate::MetadataVersion;
 
@@ -66,7 +64,7 @@ impl fmt::Display for FeatureFault {
         match self {
             FeatureFault::UnknownFeature { name } => {
                 let mut names = FEATURES.map(|feature| feature.name);
-                sort(&mut names);
+                names.sort();
                 write!(f, "Unsupported feature: {name}. Supported features are: {}", names.join(", "))
             }
             FeatureFault::UnknownLevel { name, level } => {
@@ -114,8 +112,8 @@ impl Feature {
 
 /// Every feature this build supports with its range of levels, metadata.version included, as
 /// broker and controller registrations and ApiVersions state it.
-pub fn supported_features() -> SortedMap<&'static str, (i16, i16)> {
-    let mut ranges: SortedMap<&'static str, (i16, i16)> =
+pub fn supported_features() -> BTreeMap<&'static str, (i16, i16)> {
+    let mut ranges: BTreeMap<&'static str, (i16, i16)> =
         FEATURES.into_iter().map(|feature| (feature.name, (0, feature.max_level()))).collect();
     ranges.insert(
         MetadataVersion::FEATURE_NAME,

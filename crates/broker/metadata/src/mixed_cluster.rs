@@ -4,9 +4,10 @@
 //! the metadata lack them. A node of Klamm that loads such a snapshot cannot tell that anything is missing, so the operator
 //! has to be warned while the settings still exist.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
-use klamm_base::{SortedSet, Uuid};
+use klamm_base::Uuid;
 
 use crate::delta::Published;
 use crate::image::{ConfigResource, ConfigResourceType, MetadataImage};
@@ -68,7 +69,7 @@ impl SettingsAtRisk {
 }
 
 /// Fenced brokers count, too: a broker registers as fenced, before it can lead a partition.
-fn unmarked_nodes(image: &MetadataImage, own_id: i32) -> SortedSet<i32> {
+fn unmarked_nodes(image: &MetadataImage, own_id: i32) -> BTreeSet<i32> {
     let brokers = image.cluster.brokers().map(|broker| (broker.id, broker.incarnation_id));
     let controllers =
         image.cluster.controllers().map(|controller| (controller.id, controller.incarnation_id));

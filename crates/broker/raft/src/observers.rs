@@ -1,7 +1,7 @@
 //! The replicas that fetch from this leader, with their log ends and fetch times. Kafka: `LeaderState.observerStates`,
 //! `voterStates`.
 
-use klamm_base::SortedMap;
+use std::collections::BTreeMap;
 
 use crate::ReplicaKey;
 
@@ -31,7 +31,7 @@ impl Observer {
 
 /// All observers in one epoch of the leader.
 #[derive(Clone, Debug, Default)]
-pub struct Observers(SortedMap<ReplicaKey, Observer>);
+pub struct Observers(BTreeMap<ReplicaKey, Observer>);
 
 impl Observers {
     /// Records a fetch at `end_offset`, the log end of `replica`. `voter` is its key in the voter set, or its own. Without

@@ -1,6 +1,8 @@
 //! The voters and their addresses. Kafka: `VoterSet`, `Endpoints`.
 
-use klamm_base::{SortedMap, Uuid};
+use std::collections::BTreeMap;
+
+use klamm_base::Uuid;
 
 use crate::ReplicaKey;
 use crate::records::VotersRecord;
@@ -18,7 +20,7 @@ pub struct VoterEndpoint {
 pub struct VoterNode {
     pub key: ReplicaKey,
     /// Endpoints by listener name.
-    pub listeners: SortedMap<String, VoterEndpoint>,
+    pub listeners: BTreeMap<String, VoterEndpoint>,
     /// Inclusive range of kraft.version levels the node understands.
     pub supported_kraft_versions: (i16, i16),
 }
@@ -34,7 +36,7 @@ impl VoterNode {
 /// The voters by node id.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct VoterSet {
-    voters: SortedMap<i32, VoterNode>,
+    voters: BTreeMap<i32, VoterNode>,
 }
 
 impl VoterSet {
@@ -47,7 +49,7 @@ impl VoterSet {
     pub fn from_static(listener: &str, voters: impl IntoIterator<Item = (i32, VoterEndpoint)>) -> VoterSet {
         VoterSet::new(voters.into_iter().map(|(id, endpoint)| VoterNode {
             key: ReplicaKey { id, directory_id: None },
-            listeners: SortedMap::from([(listener.to_owned(), endpoint)]),
+            listeners: BTreeMap::from([(listener.to_owned(), endpoint)]),
             supported_kraft_versions: (0, 0),
         }))
     }

@@ -9,7 +9,9 @@
 //! newer metadata           may advance                          that of the metadata
 //! ```
 
-use klamm_base::{ErrorCode, Mono, SortedMap};
+use std::collections::BTreeMap;
+
+use klamm_base::{ErrorCode, Mono};
 
 use crate::brokers::IsrContext;
 use crate::isr::{Isr, IsrDecision, IsrProposal};
@@ -59,7 +61,7 @@ pub struct Leader {
     replicas: Vec<i32>,
     isr: Isr,
     /// All replicas but the local one. Boxed, because a node of the tree has room for eleven.
-    followers: SortedMap<i32, Box<ReplicaState>>,
+    followers: BTreeMap<i32, Box<ReplicaState>>,
     /// Acknowledged end of the local log.
     local_end: LogOffsetMetadata,
     high_watermark: LogOffsetMetadata,
@@ -92,7 +94,7 @@ impl Leader {
             epoch_start_offset: ends.assigned,
             replicas,
             isr: Isr::new(partition_epoch, isr, has_elr),
-            followers: SortedMap::new(),
+            followers: BTreeMap::new(),
             local_end: ends.acknowledged,
             high_watermark: ends.high_watermark,
             min_insync_replicas,

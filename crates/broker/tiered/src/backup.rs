@@ -8,10 +8,11 @@
 //! the same cluster id. Each object is `{"version":1,"time_ms":...,"content":{...}}`. Readers ignore unknown
 //! members.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use bytes::Bytes;
-use klamm_base::{SortedMap, Uuid};
+use klamm_base::Uuid;
 use klamm_config::settings::remote::LayoutSettings;
 use klamm_log::Retention;
 use klamm_records::crc::crc32c;
@@ -69,7 +70,7 @@ pub struct SavedTopic {
     pub leader_epoch: i32,
     pub is_tiered: bool,
     /// The settings that override the defaults of the brokers.
-    pub settings: SortedMap<String, String>,
+    pub settings: BTreeMap<String, String>,
     /// The retention that is in effect, whether it comes from `settings` or from the defaults.
     pub retention: Retention,
 }
@@ -88,7 +89,7 @@ pub struct SavedAcl {
 
 /// Committed offsets in tiered topics, by group and topic id.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct SavedOffsets(pub SortedMap<String, SortedMap<Uuid, Vec<SavedOffset>>>);
+pub struct SavedOffsets(pub BTreeMap<String, BTreeMap<Uuid, Vec<SavedOffset>>>);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SavedOffset {

@@ -13,7 +13,9 @@
 //! Each load has a *window*: the number of MiB that a reader was reading ahead when it began the load. The
 //! first use of the part returns that number, from which the reader derives its next window.
 
-use klamm_base::{Mono, SortedMap, Uuid};
+use std::collections::BTreeMap;
+
+use klamm_base::{Mono, Uuid};
 
 use crate::objects::load::{Loaded, Part};
 use crate::store::{StoreFault, StoreFaultKind};
@@ -35,9 +37,9 @@ pub type PartKey = (Uuid, Part);
 /// The parts in memory, of all partitions of a broker.
 #[derive(Debug, Default)]
 pub struct Cache {
-    entries: SortedMap<PartKey, Entry>,
+    entries: BTreeMap<PartKey, Entry>,
     /// The entries that are not loading, in the order of eviction.
-    order: SortedMap<Rank, PartKey>,
+    order: BTreeMap<Rank, PartKey>,
     /// Number of times that an entry was ranked. It serves as the clock of [`Rank::last_use`].
     uses: u64,
     /// Memory of all entries.

@@ -2,10 +2,10 @@
 
 pub mod snapshot;
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use klamm_base::{SortedMap, TopicIdPartition, Uuid};
+use klamm_base::{TopicIdPartition, Uuid};
 
 use crate::event::{Change, Event};
 use crate::segment::{RemotePartition, RemoteSegment, SegmentState};
@@ -14,7 +14,7 @@ use crate::segment::{RemotePartition, RemoteSegment, SegmentState};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Catalogue {
     /// Readers share a partition's list, which is copied if it changes meanwhile.
-    partitions: SortedMap<TopicIdPartition, Arc<RemoteSegments>>,
+    partitions: BTreeMap<TopicIdPartition, Arc<RemoteSegments>>,
 }
 
 /// The remote segments of one partition, in all states.

@@ -6,7 +6,6 @@ use std::fmt;
 
 use bytes::Bytes;
 use klamm_base::codec::{DecodeError, Message, Reader};
-use klamm_base::sorting::sort_by_key;
 use klamm_base::{TopicIdPartition, Uuid, murmur2};
 use klamm_log::epochs::EpochEntry;
 use klamm_metadata::records::remote_log::{
@@ -123,7 +122,7 @@ fn read_added(record: added::RemoteLogSegmentMetadataRecord) -> Option<Event> {
     let entry =
         |it: &added::SegmentLeaderEpochEntry| EpochEntry { epoch: it.leader_epoch, start_offset: it.offset };
     let mut epochs: Epochs = record.segment_leader_epochs.iter().map(entry).collect();
-    sort_by_key(&mut epochs, |entry| entry.epoch);
+    epochs.sort_by_key(|entry| entry.epoch);
     let segment = RemoteSegment {
         id,
         start: record.start_offset,

@@ -66,7 +66,7 @@ pub use connection::{Connection, ConnectionOptions};
 pub use consumer::{Consumer, ConsumerOptions};
 pub use fault::ClientFault;
 pub use klamm_base::rng::{Rng, SeededRng};
-pub use klamm_base::{ErrorCode, TopicPartition, sorting};
+pub use klamm_base::{ErrorCode, TopicPartition};
 pub use klamm_records::{Compression, CompressionType, Header as HeaderRef};
 pub use producer::{Producer, ProducerOptions};
 pub use security::{AuthenticationFault, Security, SecurityFault};

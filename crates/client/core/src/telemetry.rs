@@ -5,10 +5,11 @@
 //! ```
 //! Brokers offer these requests only with a plugin that receives the metrics. Without one, nothing is sent.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::{BufMut, Bytes};
-use klamm_base::{ErrorCode, SortedMap, Uuid};
+use klamm_base::{ErrorCode, Uuid};
 use klamm_wire::{
     ApiKey, GetTelemetrySubscriptionsRequest, GetTelemetrySubscriptionsResponse, PushTelemetryRequest,
 };
@@ -35,7 +36,7 @@ pub struct Metric {
 
 /// Runs until the task is aborted, or the cluster turns out not to want metrics. Opens no connection of its own.
 pub async fn run(cluster: Cluster, read: impl Fn() -> Vec<Metric>) {
-    let mut pusher = Pusher { read, instance_id: Uuid::ZERO, started_ms: now_ms(), totals: SortedMap::new() };
+    let mut pusher = Pusher { read, instance_id: Uuid::ZERO, started_ms: now_ms(), totals: BTreeMap::new() };
     loop {
         tokio::time::sleep(PAUSE).await;
         let Some(connection) = cluster.open_to_any() else { continue };
@@ -60,7 +61,7 @@ struct Pusher<R> {
     /// The time from which counters count.
     started_ms: i64,
     /// Counters at the last push, for a subscription of differences.
-    totals: SortedMap<(String, Labels), f64>,
+    totals: BTreeMap<(String, Labels), f64>,
 }
 
 impl<R: Fn() -> Vec<Metric>> Pusher<R> {

@@ -3,7 +3,6 @@
 use klamm_client_core::TopicPartition;
 use klamm_client_core::admin::group_state::{GroupState as State, GroupType as Type};
 use klamm_client_core::admin::{describe_groups, groups};
-use klamm_client_core::sorting::sort_by;
 
 use super::node::Node;
 
@@ -188,7 +187,7 @@ impl GroupDescription {
             epoch: member.epoch,
         });
         let mut members: Vec<MemberDescription> = members.collect();
-        sort_by(&mut members, &|a, b| a.id.cmp(&b.id));
+        members.sort_by(|a, b| a.id.cmp(&b.id));
         GroupDescription {
             id: group.group_id,
             group_type: GroupType::of(group.kind),

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use klamm_client_core::admin::log_dirs::{self, LogDirDescription};
-use klamm_client_core::sorting::sort_by;
 use klamm_client_core::{ClientFault, TopicPartition};
 
 use super::client::Admin;
@@ -91,7 +90,7 @@ impl Admin {
         let mut directories = described.map_err(|fault| {
             cannot(format_args!("describe the log directories of broker {broker}"), fault)
         })?;
-        sort_by(&mut directories, &|a, b| a.path.cmp(&b.path));
+        directories.sort_by(|a, b| a.path.cmp(&b.path));
         Ok(directories.into_iter().map(|directory| LogDir::of(broker, directory)).collect())
     }
 

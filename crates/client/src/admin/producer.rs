@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use klamm_client_core::TopicPartition;
 use klamm_client_core::admin::transactions::{self, OpenTransaction};
-use klamm_client_core::sorting::sort_by_key;
 
 use super::client::Admin;
 use super::outcome::{at_partition, cannot, known, only};
@@ -55,7 +54,7 @@ impl Admin {
             transactions::describe_producers(self.cluster(), BTreeSet::from([partition.clone()]), None).await;
         let mut producers =
             only(results).map_err(|fault| at_partition("describe the producers of", partition, fault))?;
-        sort_by_key(&mut producers, |producer| producer.producer_id);
+        producers.sort_by_key(|producer| producer.producer_id);
         let state = |producer: transactions::ProducerState| ProducerState {
             partition: partition.clone(),
             id: producer.producer_id,

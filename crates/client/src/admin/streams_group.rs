@@ -2,7 +2,6 @@
 
 use klamm_client_core::admin::group_state::GroupState as State;
 use klamm_client_core::admin::streams_groups::{self, StreamsGroup, TaskIds};
-use klamm_client_core::sorting::{sort, sort_by};
 
 use super::client::Admin;
 use super::group_description::GroupState;
@@ -134,7 +133,7 @@ fn description(group: StreamsGroup) -> StreamsGroupDescription {
         standby_tasks: tasks(&member.assignment.standby_tasks),
     });
     let mut members: Vec<StreamsMember> = members.collect();
-    sort_by(&mut members, &|a, b| a.id.cmp(&b.id));
+    members.sort_by(|a, b| a.id.cmp(&b.id));
     let state = GroupState::of(State::parse(&group.group_state));
     StreamsGroupDescription { id: group.group_id, state, epoch: group.group_epoch, subtopologies, members }
 }
@@ -146,6 +145,6 @@ fn tasks(ids: &[TaskIds]) -> Vec<StreamsTask> {
             .map(|&partition| StreamsTask { subtopology: ids.subtopology_id.clone(), partition })
     });
     let mut tasks: Vec<StreamsTask> = each.collect();
-    sort(&mut tasks);
+    tasks.sort();
     tasks
 }

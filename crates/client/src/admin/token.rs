@@ -4,7 +4,6 @@ use std::fmt;
 use std::time::Duration;
 
 use klamm_client_core::admin::delegation_tokens::{self as tokens, Principal};
-use klamm_client_core::sorting::sort_by;
 
 use super::client::Admin;
 use super::outcome::cannot;
@@ -175,7 +174,7 @@ impl Admin {
     pub async fn list_tokens(&self) -> Result<Vec<DelegationToken>> {
         let listed = tokens::describe_tokens(self.cluster(), None).await;
         let mut listed = listed.map_err(|fault| cannot("list tokens", fault))?;
-        sort_by(&mut listed, &|a, b| a.id.cmp(&b.id));
+        listed.sort_by(|a, b| a.id.cmp(&b.id));
         Ok(listed.into_iter().map(DelegationToken::of).collect())
     }
 

@@ -4,7 +4,6 @@ use std::fmt;
 use std::str::FromStr;
 
 use klamm_client_core::admin::quorum::{self, ControllerEndpoint, ReplicaState};
-use klamm_client_core::sorting::sort_by_key;
 
 use super::client::Admin;
 use super::outcome::{cannot, known, known_id};
@@ -100,7 +99,7 @@ fn replicas(states: &[ReplicaState], described: &quorum::QuorumDescription) -> V
         }
     };
     let mut replicas: Vec<QuorumReplica> = states.iter().map(replica).collect();
-    sort_by_key(&mut replicas, |replica| replica.id);
+    replicas.sort_by_key(|replica| replica.id);
     replicas
 }
 

@@ -1,4 +1,4 @@
-//! Types that several crates share: ids, error codes, time and randomness as plain values, the codec, locks, sorted maps, sorting,
+//! Types that several crates share: ids, error codes, time and randomness as plain values, the codec, locks, the order of names,
 //! values in messages, and the escaping of text for URLs and JSON.
 //!
 //! Not here: I/O, threads, clocks, anything that only one crate uses.
@@ -14,7 +14,6 @@ mod murmur;
 pub mod owned;
 pub mod percent;
 pub mod rng;
-pub mod sorted;
 pub mod sorting;
 pub mod text;
 pub mod time;
@@ -24,7 +23,7 @@ mod uuid;
 pub use address_queue::AddressQueue;
 pub use error_code::ErrorCode;
 pub use murmur::murmur2;
-pub use sorted::{CollectByInserting, SortedMap, SortedSet};
+
 pub use time::{Mono, Now, WallMs};
 pub use topic_partition::{TopicIdPartition, TopicPartition};
 pub use uuid::{Uuid, UuidParseError};

@@ -1,7 +1,7 @@
 //! APPEND and SUBTRACT of IncrementalAlterConfigs (Kafka: `ConfigAdminManager`, `ConfigurationControlManager`).
 //! Both take one pass, because clients may send long lists.
 
-use klamm_base::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Java's `String.split(",")`: empty texts at the end are dropped, unless there is nothing else.
 pub fn java_split(text: &str) -> Vec<&str> {
@@ -14,7 +14,7 @@ pub fn java_split(text: &str) -> Vec<&str> {
 
 /// Adds the elements of `more` that are not in `elements`, and joins all with commas.
 pub fn appended<'a>(elements: Vec<&'a str>, more: impl IntoIterator<Item = &'a str>) -> String {
-    let mut known: SortedSet<&str> = elements.iter().copied().collect();
+    let mut known: BTreeSet<&str> = elements.iter().copied().collect();
     let mut all = elements;
     all.extend(more.into_iter().filter(|element| known.insert(element)));
     all.join(",")
@@ -22,7 +22,7 @@ pub fn appended<'a>(elements: Vec<&'a str>, more: impl IntoIterator<Item = &'a s
 
 /// Removes the elements of `less` and joins the others with commas. Each mention removes one element, the first.
 pub fn subtracted<'a>(elements: Vec<&'a str>, less: impl IntoIterator<Item = &'a str>) -> String {
-    let mut mentions: SortedMap<&str, usize> = SortedMap::new();
+    let mut mentions: BTreeMap<&str, usize> = BTreeMap::new();
     less.into_iter().for_each(|element| *mentions.entry(element).or_default() += 1);
     let mut stays = elements;
     stays.retain(|element| match mentions.get_mut(element) {

@@ -1,10 +1,11 @@
 //! Text to typed value and back, as Kafka's `ConfigDef` reads and prints it.
 
+use std::collections::BTreeSet;
+
 use crate::addresses::{parse_servers, parse_voters};
 use crate::definition::{Bounds, Default, Definition, Kind};
 use crate::duration::iso_duration_ms;
 use crate::fault::{ConfigFault, Expected};
-use klamm_base::SortedSet;
 use klamm_java::JavaDouble;
 
 /// A parsed value.
@@ -143,7 +144,7 @@ fn check_elements(
     allowed: &'static [&'static str],
     may_be_empty: bool,
 ) -> Result<Value, ConfigFault> {
-    let mut seen = SortedSet::new();
+    let mut seen = BTreeSet::new();
     let distinct: Vec<String> =
         elements.iter().filter(|element| seen.insert(element.as_str())).cloned().collect();
     if distinct.is_empty() && !may_be_empty {

@@ -7,7 +7,6 @@
 use std::collections::BTreeMap;
 
 use klamm_base::TopicPartition;
-use klamm_base::sorting::sort_by_key;
 
 use crate::hash::java_string_hash;
 
@@ -178,7 +177,7 @@ pub fn hash_order_from<T: AsRef<str>>(keys: &mut [T], capacity: usize) {
         map.insert(key.as_ref().to_owned(), ());
     }
     let places: BTreeMap<String, usize> = map.into_iter().map(|(key, ())| key).zip(0..).collect();
-    sort_by_key(keys, |key| places[key.as_ref()]);
+    keys.sort_by_key(|key| places[key.as_ref()]);
 }
 
 #[cfg(test)]

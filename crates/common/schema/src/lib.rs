@@ -19,7 +19,6 @@ mod protobuf;
 mod readable;
 mod rules;
 mod schema;
-mod sorting;
 
 #[cfg(feature = "avro")]
 pub use avro::binary as avro_binary;

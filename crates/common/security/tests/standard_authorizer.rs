@@ -10,7 +10,9 @@
 //! select   resource type, pattern type, name, principal, host, operation, permission; the selected ids
 //! ```
 
-use klamm_base::{SortedMap, Uuid};
+use std::collections::BTreeMap;
+
+use klamm_base::Uuid;
 use klamm_security::acl::{
     Acl, AclFilter, AclIndex, Network, Operation, PatternFilter, PatternType, Permission, Policy, Requester,
     ResourcePattern, ResourceType,
@@ -22,14 +24,14 @@ const SAMPLE: &str = include_str!("data/kafka-4.4.0-acl-decisions.tsv");
 struct Set<'a> {
     policy: Policy,
     index: AclIndex,
-    acls: SortedMap<u64, Acl<'a>>,
+    acls: BTreeMap<u64, Acl<'a>>,
 }
 
 #[test]
 fn decisions_equal_those_of_kafka() {
     let file =
         std::env::var_os("KLAMM_ACL_DECISIONS").map(|path| std::fs::read_to_string(path).expect("a file"));
-    let (mut set, mut sets, mut verdicts) = (Set::default(), 0, SortedMap::<String, usize>::new());
+    let (mut set, mut sets, mut verdicts) = (Set::default(), 0, BTreeMap::<String, usize>::new());
     for (number, line) in file.as_deref().unwrap_or(SAMPLE).lines().enumerate() {
         let fields: Vec<&str> = line.split('\t').collect();
         let (ours, kafkas) = match fields[..] {

@@ -2,9 +2,8 @@
 //!
 //! Those that begin with `kafka_` have the names that the JMX exporter's `examples/kafka-connect.yml` gives Java's.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
-
-use klamm_base::SortedMap;
 
 use crate::config::classes::ConnectorType;
 use crate::event::State;
@@ -129,7 +128,7 @@ fn refusals(instances: &[Arc<Instance>]) -> Vec<Sample> {
 
 /// The series of the plug-ins. Prometheus wants all lines of a name together, after one line with their type.
 fn published(instances: &[Arc<Instance>]) -> String {
-    let mut families: SortedMap<String, String> = SortedMap::default();
+    let mut families: BTreeMap<String, String> = BTreeMap::default();
     for instance in instances {
         let metrics = &instance.counters.published;
         let instance_labels = labels(instance);

@@ -1,10 +1,10 @@
 //! Starts and stops the connectors and tasks of one process (Kafka: `Worker`).
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_base::SortedMap;
 use klamm_base::lock::Mutex;
 use klamm_client_core::runtime::BoxFuture;
 use klamm_connect_api::{Failure, Plugins, Properties, Role};
@@ -47,7 +47,7 @@ struct Shared {
     runtime: Handle,
     lease: Lease,
     /// The connectors and tasks, including those that are stopping.
-    instances: Mutex<SortedMap<Key, Arc<Instance>>>,
+    instances: Mutex<BTreeMap<Key, Arc<Instance>>>,
 }
 
 impl Drop for Shared {
@@ -82,7 +82,7 @@ impl Worker {
                 events,
                 runtime: Handle::current(),
                 lease: Lease::default(),
-                instances: Mutex::new(SortedMap::default()),
+                instances: Mutex::new(BTreeMap::default()),
             };
             Ok(Worker(Arc::new(shared)))
         })

@@ -1,8 +1,7 @@
 //! Jobs are the units of work that a group divides among its workers: connectors and their tasks.
 
+use std::collections::BTreeSet;
 use std::fmt;
-
-use klamm_base::SortedSet;
 
 /// A connector or one of its tasks. Jobs sort by connector, and a connector comes before its tasks.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -12,7 +11,7 @@ pub struct Job {
     pub task: Option<u32>,
 }
 
-pub type Jobs = SortedSet<Job>;
+pub type Jobs = BTreeSet<Job>;
 
 impl Job {
     pub fn connector(name: &str) -> Job {

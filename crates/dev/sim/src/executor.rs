@@ -1,12 +1,10 @@
 //! A minimal executor, which polls tasks in the order in which they were woken.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::future::Future;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::task::{Context, Poll, Wake, Waker};
-
-use klamm_base::SortedMap;
 
 /// A task by the order in which tasks were spawned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -16,8 +14,8 @@ type Queue = Arc<Mutex<VecDeque<TaskId>>>;
 
 /// Runs futures that give a `T`.
 pub struct Executor<T> {
-    tasks: SortedMap<TaskId, Pin<Box<dyn Future<Output = T>>>>,
-    done: SortedMap<TaskId, T>,
+    tasks: BTreeMap<TaskId, Pin<Box<dyn Future<Output = T>>>>,
+    done: BTreeMap<TaskId, T>,
     woken: Queue,
     spawned: u64,
 }
@@ -35,7 +33,7 @@ impl Wake for Alarm {
 
 impl<T> Default for Executor<T> {
     fn default() -> Self {
-        Executor { tasks: SortedMap::new(), done: SortedMap::new(), woken: Queue::default(), spawned: 0 }
+        Executor { tasks: BTreeMap::new(), done: BTreeMap::new(), woken: Queue::default(), spawned: 0 }
     }
 }
 

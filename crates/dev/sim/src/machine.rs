@@ -3,13 +3,14 @@
 //! Each call does one piece of the work that the server's threads share. The caller chooses their order: a
 //! [`Cluster`](crate::cluster) by its seed, a [`SimNode`](crate::SimNode) always the same one.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 
 use bytes::Bytes;
 use klamm_base::rng::{Rng, SeededRng};
-use klamm_base::{Mono, Now, SortedSet, Uuid};
+use klamm_base::{Mono, Now, Uuid};
 use klamm_config::Settings;
 use klamm_log::disk::sim::{Faults, SimDisk};
 use klamm_log::{Disk, LogDir, MetaProperties, MetadataDir, SnapshotId, Writes};
@@ -393,7 +394,7 @@ impl Machine {
 
     /// Everything in a log directory fails from now on.
     pub fn fail_directory(&mut self, dir: &str) {
-        let failing = SortedSet::from([PathBuf::from(dir)]);
+        let failing = BTreeSet::from([PathBuf::from(dir)]);
         self.disk.set_faults(Faults { failing, ..Faults::default() });
         self.has_failed_directory = true;
     }

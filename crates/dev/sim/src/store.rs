@@ -5,9 +5,11 @@
 //! ```
 //! A [`Mishap`] changes this for one request. Without [`StoreFaults`], every request succeeds at once.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
+use klamm_base::Mono;
 use klamm_base::rng::{Rng, SeededRng};
-use klamm_base::{Mono, SortedMap};
 use klamm_node::{Node, Services, StoreCall};
 use klamm_remote::{StoreFault, StoreFaultKind, StoreRequest, StoreResponse};
 
@@ -85,7 +87,7 @@ pub struct StoreCounts {
 
 /// The objects, and the requests that are on their way.
 pub struct SimStore {
-    pub objects: SortedMap<String, Bytes>,
+    pub objects: BTreeMap<String, Bytes>,
     pub faults: StoreFaults,
     pub counts: StoreCounts,
     pending: Vec<(Mono, Step)>,

@@ -1,9 +1,9 @@
 //! What a store takes from its process, as a value. Only [`Environment::of_process`] knows Amazon's addresses.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use klamm_base::SortedMap;
 use klamm_base::text::Quoted;
 use klamm_config::environment::text_variables;
 use klamm_config::jvm::ConnectionOptions;
@@ -29,7 +29,7 @@ const DOMAINS: [(&str, &str); 6] = [
 #[derive(Clone)]
 pub struct Environment {
     /// An empty value counts as missing.
-    pub variables: SortedMap<String, String>,
+    pub variables: BTreeMap<String, String>,
     /// The directory that contains `.aws`.
     pub home: Option<PathBuf>,
     /// Default URL of S3. `{region}` and `{domain}` stand for the region and its domain, such as `amazonaws.com`.
@@ -53,7 +53,7 @@ pub struct Environment {
 impl Default for Environment {
     fn default() -> Environment {
         Environment {
-            variables: SortedMap::new(),
+            variables: BTreeMap::new(),
             home: None,
             s3_service: None,
             token_service: None,

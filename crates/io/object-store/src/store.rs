@@ -73,7 +73,7 @@ impl Store {
             };
             let mut listed = listed.map_err(|failure| failure.at(self.location(prefix)))?;
             if !listed.is_sorted_by(|a, b| a.key <= b.key) {
-                klamm_base::sorting::sort_by(&mut listed, &|a, b| a.key.cmp(&b.key));
+                listed.sort_by(|a, b| a.key.cmp(&b.key));
             }
             Ok(listed)
         })

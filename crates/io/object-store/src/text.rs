@@ -37,7 +37,7 @@ pub fn encode_path(text: &str) -> String {
 /// A query or a form, sorted by name as Signature Version 4 requires.
 pub fn encode_query(parameters: &[(&str, String)]) -> String {
     let mut parameters: Vec<_> = parameters.iter().collect();
-    klamm_base::sorting::sort_by(&mut parameters, &|a, b| a.0.cmp(b.0));
+    parameters.sort_by(|a, b| a.0.cmp(b.0));
     parameters.iter().map(|(name, value)| format!("{name}={}", encode(value))).collect::<Vec<_>>().join("&")
 }
 

@@ -42,7 +42,7 @@ pub fn describe<'a>(
     Box::pin(async move {
         let names: Vec<String> = names.iter().map(ToString::to_string).collect();
         let mut distinct = names.clone();
-        klamm_base::sorting::sort(&mut distinct);
+        distinct.sort();
         distinct.dedup();
         let described = topics::describe_topics(cluster, &distinct, PARTITIONS_PER_RESPONSE).await;
         let described = described.map_err(|fault| failure("describe the topics", &fault))?;

@@ -1,8 +1,8 @@
 //! One instance of an application on the driver's log: the steps of the runtime, without a network.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::SortedMap;
 use klamm_base::rng::{Rng, SeededRng};
 use klamm_streams_task::metadata::Metadata;
 use klamm_streams_task::plan::{StoreId, StoreLog, TopicId};
@@ -42,7 +42,7 @@ pub enum CommitStep {
 }
 
 /// The storages by store and partition.
-type Storages = SortedMap<(StoreId, i32), Arc<dyn Storage>>;
+type Storages = BTreeMap<(StoreId, i32), Arc<dyn Storage>>;
 
 impl Partitions for Storages {
     fn of(&self, store: StoreId) -> Vec<Partition> {
@@ -106,7 +106,7 @@ impl Instance {
             application: Arc::new(application),
             operators,
             log,
-            storages: SortedMap::default(),
+            storages: BTreeMap::default(),
             tasks: Vec::new(),
             crashed_counts: RecordCounts::default(),
             outbox: Outbox::default(),

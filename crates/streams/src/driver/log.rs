@@ -1,9 +1,9 @@
 //! The topics and committed offsets of the test driver.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use klamm_base::SortedMap;
 use klamm_streams_task::outbox::Placement;
 use klamm_streams_task::plan::TopicId;
 use klamm_streams_task::{Application, InputRecord, Outbox};
@@ -56,9 +56,9 @@ pub struct CommittedOffset {
 }
 
 pub struct Log {
-    pub topics: SortedMap<Arc<str>, TopicLog>,
+    pub topics: BTreeMap<Arc<str>, TopicLog>,
     /// The committed offset of each input partition.
-    pub committed: SortedMap<(TopicId, i32), CommittedOffset>,
+    pub committed: BTreeMap<(TopicId, i32), CommittedOffset>,
     default_partitions: usize,
     /// Number of records in all topics.
     count: u64,
@@ -66,7 +66,7 @@ pub struct Log {
 
 impl Log {
     pub fn new(default_partitions: usize) -> Log {
-        Log { topics: SortedMap::default(), committed: SortedMap::default(), default_partitions, count: 0 }
+        Log { topics: BTreeMap::default(), committed: BTreeMap::default(), default_partitions, count: 0 }
     }
 
     /// Creates the topic if it is missing.

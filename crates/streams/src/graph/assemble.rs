@@ -1,6 +1,5 @@
 //! Divides a draft into subtopologies, and numbers them as Java does (Kafka: `InternalTopologyBuilder.makeNodeGroups`).
 
-use klamm_base::sorting::sort;
 use klamm_streams_task::plan::{NodeId, NodeKind, StoreLog, Subtopology, TopicId};
 
 use super::draft::Draft;
@@ -21,7 +20,7 @@ pub fn subtopologies(draft: &Draft) -> Vec<Subtopology> {
         unite(&mut groups, connected);
     }
     // Each group is sorted, so this numbers the subtopologies in the order of their first nodes.
-    sort(&mut groups);
+    groups.sort();
     groups.into_iter().map(|nodes| subtopology(draft, nodes)).collect()
 }
 
@@ -35,7 +34,7 @@ fn unite<T: Copy + Ord>(sets: &mut Vec<Vec<T>>, mut set: Vec<T>) {
 
 /// Sorts the items, and removes duplicates.
 fn distinct<T: Ord>(mut items: Vec<T>) -> Vec<T> {
-    sort(&mut items);
+    items.sort();
     items.dedup();
     items
 }

@@ -1,10 +1,10 @@
 //! A complete topology.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_base::SortedSet;
 use klamm_streams_task::application::Handler;
 use klamm_streams_task::plan::{NodeKind, TopicId, TopicKind};
 use klamm_streams_task::task::Operators;
@@ -51,7 +51,7 @@ impl Topology {
             }
         }
         if !draft.problems.is_empty() {
-            let mut seen = SortedSet::new();
+            let mut seen = BTreeSet::new();
             draft.problems.retain(|problem| seen.insert(problem.clone()));
             let message = format!("invalid topology: {}", draft.problems.join("; "));
             return Err(Error::new(ErrorKind::Topology, message));

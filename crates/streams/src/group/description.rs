@@ -1,7 +1,6 @@
 //! The nodes of a topology, which tools and the console show (KIP-1331; Kafka:
 //! `TopologyDescriptionConverter`).
 
-use klamm_base::sorting::{sort, sort_by};
 use klamm_streams_task::Application;
 use klamm_streams_task::plan::{NodeId, NodeKind};
 use klamm_wire::streams_group_topology_description_update::{
@@ -19,7 +18,7 @@ pub fn of(application: &Application) -> TopologyDescription {
     for (number, subtopology) in application.plan.subtopologies.iter().enumerate() {
         let mut nodes: Vec<_> = subtopology.nodes.iter().map(|id| node(application, *id)).collect();
         if !subtopology.is_global {
-            sort_by(&mut nodes, &|one, other| one.name.cmp(&other.name));
+            nodes.sort_by(|one, other| one.name.cmp(&other.name));
             description
                 .subtopologies
                 .push(TopologyDescriptionSubtopology { subtopology_id: number.to_string(), nodes });
@@ -40,8 +39,8 @@ fn node(application: &Application, id: NodeId) -> TopologyDescriptionNode {
         successors: plan.successors.iter().map(|next| application.plan.nodes[next.0].name.clone()).collect(),
         ..TopologyDescriptionNode::default()
     };
-    sort(&mut node.stores);
-    sort(&mut node.successors);
+    node.stores.sort();
+    node.successors.sort();
     let name = |topic| application.topic(topic).to_string();
     match plan.kind {
         NodeKind::Source(topic) => {

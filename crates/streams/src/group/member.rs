@@ -9,8 +9,8 @@ use std::cell::{Cell, RefCell};
 use std::hash::{BuildHasher, RandomState};
 use std::sync::Arc;
 
+use klamm_base::ErrorCode;
 use klamm_base::rng::{SeededRng, random_uuid};
-use klamm_base::{CollectByInserting, ErrorCode};
 use klamm_client_core::group::GroupMetadata;
 use klamm_client_core::runtime::background;
 use klamm_client_core::{ClientFault, Cluster};
@@ -55,7 +55,7 @@ impl Member {
     /// One of the threads of a process that runs all tasks. `thread` counts from 0.
     pub fn alone(sole_member: &SoleMember, prepared: &Prepared, thread: usize, threads: usize) -> Member {
         // The tasks go to the threads in turn.
-        let active = prepared.tasks().skip(thread).step_by(threads).collect_by_inserting();
+        let active = prepared.tasks().skip(thread).step_by(threads).collect();
         let status = sole_member.status.subscribe();
         let tasks = Tasks { active, ..Tasks::default() };
         let joined = RefCell::new(status.borrow().member.clone());

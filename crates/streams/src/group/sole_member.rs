@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_base::{CollectByInserting, ErrorCode, TopicPartition};
+use klamm_base::{ErrorCode, TopicPartition};
 use klamm_client_core::admin::groups;
 use klamm_client_core::group::GroupMetadata;
 use klamm_client_core::group::consumer_protocol::{Subscription, encode_assignment};
@@ -122,9 +122,8 @@ impl Status {
 impl Session {
     fn new(settings: &Settings, prepared: &Prepared) -> Session {
         let inputs = prepared.input_partitions().into_iter();
-        let partitions: BTreeSet<TopicPartition> =
-            inputs.map(|(_, partition)| partition).collect_by_inserting();
-        let topics = partitions.iter().map(|partition| partition.topic.to_string()).collect_by_inserting();
+        let partitions: BTreeSet<TopicPartition> = inputs.map(|(_, partition)| partition).collect();
+        let topics = partitions.iter().map(|partition| partition.topic.to_string()).collect();
         let outside = GroupMetadata::outside(&settings.application_id);
         Session {
             cluster: settings.clients.main.cluster("member"),

@@ -1,6 +1,7 @@
 //! Sets of tasks, their offsets and their places, and their forms in heartbeats.
 
-use klamm_base::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
+
 use klamm_client_core::Address;
 use klamm_streams_task::task::TaskId;
 use klamm_wire::streams_group_heartbeat::{request, response};
@@ -8,8 +9,8 @@ use klamm_wire::streams_group_heartbeat::{request, response};
 /// The tasks of a thread.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Tasks {
-    pub active: SortedSet<TaskId>,
-    pub standby: SortedSet<TaskId>,
+    pub active: BTreeSet<TaskId>,
+    pub standby: BTreeSet<TaskId>,
 }
 
 impl Tasks {
@@ -31,11 +32,11 @@ pub struct TaskOffsets {
 
 /// The `application.server` of the processes with active tasks, by the topics and partitions that they read.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Endpoints(SortedMap<(String, i32), Address>);
+pub struct Endpoints(BTreeMap<(String, i32), Address>);
 
 impl Endpoints {
     pub(super) fn of(endpoints: Vec<response::EndpointToPartitions>) -> Endpoints {
-        let mut all = SortedMap::new();
+        let mut all = BTreeMap::new();
         for response::EndpointToPartitions { user_endpoint, active_partitions, .. } in endpoints {
             let address = Address { host: user_endpoint.host, port: user_endpoint.port };
             for topic in active_partitions {
@@ -54,7 +55,7 @@ impl Endpoints {
 }
 
 /// Groups the tasks by subtopology.
-pub(super) fn ids_to_wire(tasks: &SortedSet<TaskId>) -> Vec<request::TaskIds> {
+pub(super) fn ids_to_wire(tasks: &BTreeSet<TaskId>) -> Vec<request::TaskIds> {
     let tasks: Vec<TaskId> = tasks.iter().copied().collect();
     let ids = |tasks: &[TaskId]| request::TaskIds {
         subtopology_id: tasks[0].subtopology.to_string(),
@@ -64,8 +65,8 @@ pub(super) fn ids_to_wire(tasks: &SortedSet<TaskId>) -> Vec<request::TaskIds> {
 }
 
 /// `counts` has the number of tasks of each subtopology.
-pub(super) fn ids_from_wire(ids: &[response::TaskIds], counts: &[i32]) -> Result<SortedSet<TaskId>, String> {
-    let mut tasks = SortedSet::new();
+pub(super) fn ids_from_wire(ids: &[response::TaskIds], counts: &[i32]) -> Result<BTreeSet<TaskId>, String> {
+    let mut tasks = BTreeSet::new();
     for response::TaskIds { subtopology_id, partitions } in ids {
         // An id that is not a number is treated like an unknown one: it has no tasks.
         let subtopology = subtopology_id.parse().unwrap_or(usize::MAX);

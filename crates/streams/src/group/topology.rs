@@ -1,7 +1,6 @@
 //! The topology in a heartbeat (Kafka: `StreamThread.initBrokerTopology`). Kafka refuses a member unless it
 //! equals the group's, including the order of each list.
 
-use klamm_base::sorting::{sort, sort_by, sort_by_key};
 use klamm_streams_task::Application;
 use klamm_streams_task::plan::{self, TopicId, TopicKind};
 use klamm_wire::streams_group_heartbeat::request::{
@@ -21,7 +20,7 @@ pub fn of(application: &Application, internal: &InternalTopics) -> Topology {
         }
     }
     // The ids are compared as text, so "10" comes before "2".
-    sort_by(&mut subtopologies, &|one, other| one.subtopology_id.cmp(&other.subtopology_id));
+    subtopologies.sort_by(|one, other| one.subtopology_id.cmp(&other.subtopology_id));
     Topology { epoch: EPOCH, subtopologies }
 }
 
@@ -34,7 +33,7 @@ fn subtopology(
     let kind = |topic: TopicId| application.plan.topics[topic.0].kind;
     let name = |topic: TopicId| application.topic(topic).to_string();
     let sorted = |mut topics: Vec<TopicId>| {
-        sort_by_key(&mut topics, |topic| application.topic(*topic));
+        topics.sort_by_key(|topic| application.topic(*topic));
         topics.dedup();
         topics.into_iter()
     };
@@ -84,12 +83,12 @@ fn copartitioned(application: &Application) -> Vec<Vec<&str>> {
         let mut names: Vec<&str> = set.iter().map(|topic| &**application.topic(*topic)).collect();
         let size = names.len();
         // The second sort is stable, so names in the same bucket stay in alphabetical order.
-        sort(&mut names);
-        sort_by_key(&mut names, |name| bucket(hash_code(name), size));
+        names.sort();
+        names.sort_by_cached_key(|name| bucket(hash_code(name), size));
         groups.push(names);
     }
     let size = groups.iter().map(Vec::len).sum();
-    sort_by_key(&mut groups, |names| bucket(set_hash_code(names), size));
+    groups.sort_by_cached_key(|names| bucket(set_hash_code(names), size));
     groups
 }
 
@@ -134,7 +133,7 @@ mod tests {
     #[test]
     fn names_have_the_order_of_a_java_hash_set() {
         let mut names = ["orders", "payments", "users", "clicks"];
-        sort_by_key(&mut names, |name| bucket(hash_code(name), 4));
+        names.sort_by_cached_key(|name| bucket(hash_code(name), 4));
         // Printed by Java 17.
         assert_eq!(format!("[{}]", names.join(", ")), "[payments, clicks, orders, users]");
     }

@@ -255,7 +255,7 @@ fn read_all(
             Partition::Restoring => return Err(QueryError::Restoring),
         }
     }
-    klamm_base::sorting::sort_by(&mut entries, &|one, other| one.0.cmp(&other.0));
+    entries.sort_by(|one, other| one.0.cmp(&other.0));
     entries.truncate(limit);
     Ok(Answer { value: entries, offsets, elsewhere })
 }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_base::{CollectByInserting, SortedMap, TopicPartition, Uuid};
+use klamm_base::{TopicPartition, Uuid};
 use klamm_client_core::consumer::{IsolationLevel, OffsetSpec, list_offsets};
 use klamm_client_core::{Cluster, Topic};
 use klamm_streams_task::plan::TopicId;
@@ -72,16 +72,15 @@ pub async fn topic_metadata(
     cluster: &Cluster,
     prepared: &Prepared,
     topics: &[TopicId],
-) -> Outcome<SortedMap<TopicId, TopicMetadata>> {
+) -> Outcome<BTreeMap<TopicId, TopicMetadata>> {
     let application = &prepared.application;
-    let names: BTreeSet<String> =
-        topics.iter().map(|topic| application.topic(*topic).to_string()).collect_by_inserting();
+    let names: BTreeSet<String> = topics.iter().map(|topic| application.topic(*topic).to_string()).collect();
     for name in &names {
         cluster.forget_topic(name);
     }
     let described = cluster.topics(&names, false).await;
     let described = described.map_err(|fault| Interruption::of_request("cannot describe topics", &fault))?;
-    let mut metadata = SortedMap::new();
+    let mut metadata = BTreeMap::new();
     for &topic in topics {
         let name = application.topic(topic);
         let partitions_min = prepared.topics[topic.0].map_or(1, |facts| facts.partitions);
@@ -107,11 +106,10 @@ pub async fn offsets(
     partitions: &BTreeSet<TopicPartition>,
     spec: OffsetSpec,
     isolation: IsolationLevel,
-) -> Outcome<SortedMap<TopicPartition, i64>> {
-    let wanted: BTreeMap<_, _> =
-        partitions.iter().map(|partition| (partition.clone(), spec)).collect_by_inserting();
+) -> Outcome<BTreeMap<TopicPartition, i64>> {
+    let wanted: BTreeMap<_, _> = partitions.iter().map(|partition| (partition.clone(), spec)).collect();
     let results = list_offsets(cluster, &wanted, isolation).await;
-    let mut offsets = SortedMap::new();
+    let mut offsets = BTreeMap::new();
     for (partition, result) in results {
         let listed = result.map_err(|fault| {
             Interruption::of_request(format_args!("cannot list the offsets of {partition}"), &fault)
@@ -124,7 +122,7 @@ pub async fn offsets(
 pub async fn extents(
     cluster: &Cluster,
     partitions: &BTreeSet<TopicPartition>,
-) -> Outcome<SortedMap<TopicPartition, Extent>> {
+) -> Outcome<BTreeMap<TopicPartition, Extent>> {
     let starts = offsets(cluster, partitions, OffsetSpec::Earliest, IsolationLevel::ReadUncommitted).await?;
     let ends = offsets(cluster, partitions, OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await?;
     // Both maps have the same partitions, in the same order.

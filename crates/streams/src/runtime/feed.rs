@@ -1,8 +1,9 @@
 //! Passes the records of a consumer to tasks.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::{SortedMap, TopicPartition};
+use klamm_base::TopicPartition;
 use klamm_client_core::Consumer;
 use klamm_client_core::consumer::{ConsumedRecord, StartAt};
 use klamm_streams_task::metadata::NO_TIME;
@@ -41,7 +42,7 @@ pub struct Feed<T> {
     consumer: Consumer,
     pub tasks: Vec<FedTask<T>>,
     /// The index of each partition's task and input.
-    routes: SortedMap<TopicPartition, (usize, usize)>,
+    routes: BTreeMap<TopicPartition, (usize, usize)>,
     /// The counts of the tasks that were removed.
     removed_counts: RecordCounts,
 }
@@ -54,7 +55,7 @@ fn input_record(record: ConsumedRecord) -> InputRecord {
 /// Passes up to `max.poll.records` records to `accept`, each with the place that `routes` has for it.
 pub fn route<P: Copy>(
     consumer: &mut Consumer,
-    routes: &SortedMap<TopicPartition, P>,
+    routes: &BTreeMap<TopicPartition, P>,
     mut accept: impl FnMut(P, InputRecord),
 ) {
     // The records of a partition follow each other, so only the first of them needs a lookup.
@@ -118,12 +119,7 @@ impl<T> FedTask<T> {
 
 impl<T> Feed<T> {
     pub fn new(consumer: Consumer) -> Feed<T> {
-        Feed {
-            consumer,
-            tasks: Vec::new(),
-            routes: SortedMap::new(),
-            removed_counts: RecordCounts::default(),
-        }
+        Feed { consumer, tasks: Vec::new(), routes: BTreeMap::new(), removed_counts: RecordCounts::default() }
     }
 
     pub fn add(&mut self, tasks: Vec<FedTask<T>>) {

@@ -1,11 +1,11 @@
 //! The thread that fills global tables (Kafka: `GlobalStreamThread`). Its offsets are in their checkpoints.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use klamm_base::{CollectByInserting, SortedMap, TopicPartition};
+use klamm_base::TopicPartition;
 use klamm_client_core::runtime::now_ms;
 use klamm_client_core::{Cluster, Consumer};
 use klamm_streams_task::metadata::Metadata;
@@ -27,7 +27,7 @@ const FAILURE_PAUSE: Duration = Duration::from_secs(1);
 /// Time without a fault that counts as progress.
 const PROGRESS_AFTER: Duration = Duration::from_secs(30);
 
-type Extents = SortedMap<TopicPartition, Extent>;
+type Extents = BTreeMap<TopicPartition, Extent>;
 
 /// What a task had when it began.
 struct Beginning {
@@ -154,7 +154,7 @@ impl Globals {
             }
         }
         let partitions: BTreeSet<TopicPartition> =
-            inputs.iter().map(|(_, partition)| partition.clone()).collect_by_inserting();
+            inputs.iter().map(|(_, partition)| partition.clone()).collect();
         let extents = extent::extents(&self.cluster, &partitions).await?;
         let mut checkpoints = Vec::new();
         for (store, storage) in process.globals.iter().filter(|(store, _)| plan.stores.contains(store)) {
@@ -184,7 +184,7 @@ impl Globals {
         &self,
         store: StoreId,
         storage: &Arc<dyn Storage>,
-        topic_metadata: &SortedMap<TopicId, TopicMetadata>,
+        topic_metadata: &BTreeMap<TopicId, TopicMetadata>,
         extents: &Extents,
     ) -> Outcome<Checkpoint> {
         let application = &self.process.application;

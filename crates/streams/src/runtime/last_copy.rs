@@ -1,6 +1,8 @@
 //! Refuses a start that would discard local state whose changelog was deleted.
 
-use klamm_base::{SortedSet, Uuid};
+use std::collections::BTreeSet;
+
+use klamm_base::Uuid;
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::groups;
 use klamm_streams_task::plan::StoreLog;
@@ -25,7 +27,7 @@ fn has_lost_its_log(checkpoint: &Checkpoint, current: Option<Uuid>) -> bool {
 pub async fn check(cluster: &Cluster, process: &Process) -> Result<()> {
     let application = &process.application;
     let settings = &process.settings;
-    let mut deleted = SortedSet::new();
+    let mut deleted = BTreeSet::new();
     for (name, _, checkpoint) in process.state.local().map_err(|cause| state_failure(&cause))? {
         let Some(store) = application.plan.store_named(&name) else { continue };
         let StoreLog::Changelog(topic) = application.store(store).log else { continue };

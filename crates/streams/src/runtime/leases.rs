@@ -1,12 +1,12 @@
 //! Which tasks the threads of a process hold. Only the holder of a task opens, writes or removes its
 //! storages.
 
+use std::collections::BTreeMap;
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use klamm_base::SortedMap;
 use klamm_streams_task::plan::StoreId;
 use klamm_streams_task::storage::{
     Batch, Checkpoint, Direction, KeyRange, MemoryStorage, Storage, View, Visitor,
@@ -18,7 +18,7 @@ pub type Storages = Vec<(StoreId, Arc<dyn Storage>)>;
 pub struct Leases {
     /// A task that no thread has held yet counts as released at this time.
     started: Instant,
-    tasks: Mutex<SortedMap<TaskId, LeaseState>>,
+    tasks: Mutex<BTreeMap<TaskId, LeaseState>>,
 }
 
 enum LeaseState {
@@ -41,7 +41,7 @@ impl Leases {
         Arc::new(Leases { started: Instant::now(), tasks: Mutex::default() })
     }
 
-    fn tasks(&self) -> MutexGuard<'_, SortedMap<TaskId, LeaseState>> {
+    fn tasks(&self) -> MutexGuard<'_, BTreeMap<TaskId, LeaseState>> {
         self.tasks.lock().unwrap_or_else(PoisonError::into_inner)
     }
 

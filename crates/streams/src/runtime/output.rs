@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use klamm_base::{ErrorCode, SortedMap, TopicPartition};
+use klamm_base::{ErrorCode, TopicPartition};
 use klamm_client_core::group::{Committed, GroupMetadata};
 use klamm_client_core::producer::{Delivery, RecordRef};
 use klamm_client_core::{Cluster, HeaderRef, Producer, ProducerOptions};
@@ -23,7 +23,7 @@ const MISSING_TOPIC_WAIT: Duration = Duration::from_secs(3);
 const METADATA_PAUSE: Duration = Duration::from_millis(100);
 
 /// The offset after the last acknowledged record in partitions of changelogs.
-pub type ChangelogEnds = SortedMap<(TopicId, i32), i64>;
+pub type ChangelogEnds = BTreeMap<(TopicId, i32), i64>;
 
 /// The producer of a thread. Each rollback replaces it.
 pub struct Output {
@@ -34,7 +34,7 @@ pub struct Output {
     /// When the open transaction has begun.
     began: Option<Instant>,
     /// The last record that was sent to each partition of a changelog since the last flush.
-    last_changes: SortedMap<(TopicId, i32), Delivery>,
+    last_changes: BTreeMap<(TopicId, i32), Delivery>,
     /// Without transactions: the changes of stores since the last flush.
     held: Outbox,
     transaction_timeout: Duration,
@@ -50,7 +50,7 @@ impl Output {
             producer: Producer::start(cluster.clone(), options),
             cluster,
             began: None,
-            last_changes: SortedMap::new(),
+            last_changes: BTreeMap::new(),
         }
     }
 
@@ -118,7 +118,7 @@ impl Output {
     /// Writes the changes of stores that have waited. All results must be acknowledged before.
     async fn send_held(&mut self) -> Outcome {
         let held = std::mem::take(&mut self.held);
-        let mut rounds: SortedMap<usize, Vec<RecordGroup<'_>>> = SortedMap::new();
+        let mut rounds: BTreeMap<usize, Vec<RecordGroup<'_>>> = BTreeMap::new();
         for group in group_records(&self.application, &held) {
             let round = group.changelog.map_or(0, |(topic, _)| write_round(&self.application, topic));
             rounds.entry(round).or_default().push(group);

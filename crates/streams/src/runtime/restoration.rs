@@ -10,10 +10,11 @@
 //! | reading, standby | after [`STANDBY_REFRESH`] | due, while it continues to read |
 //! | reading | a broker refuses a fetch | due after a pause, without its changelogs |
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use klamm_base::{SortedMap, TopicPartition};
+use klamm_base::TopicPartition;
 use klamm_client_core::consumer::{ReadFault, StartAt};
 use klamm_client_core::{Consumer, ConsumerOptions};
 use klamm_streams_task::task::TaskId;
@@ -70,7 +71,7 @@ pub struct Restored {
 struct LogReader {
     consumer: Consumer,
     /// The task and the index of each changelog that is read.
-    routes: SortedMap<TopicPartition, (TaskId, usize)>,
+    routes: BTreeMap<TopicPartition, (TaskId, usize)>,
 }
 
 pub struct Restoration {
@@ -78,7 +79,7 @@ pub struct Restoration {
     surveys: Surveys,
     /// See [`CHANGELOG_READER`] and [`SOURCE_READER`].
     readers: [LogReader; 2],
-    tasks: SortedMap<TaskId, PendingTask>,
+    tasks: BTreeMap<TaskId, PendingTask>,
     /// Number of records that were applied for all tasks so far.
     pub restored: u64,
 }
@@ -116,7 +117,7 @@ impl Restoration {
         let new_reader = |isolation_level| {
             let cluster = client.cluster(&format!("StreamThread-{}-restore-consumer", thread + 1));
             let options = ConsumerOptions { isolation_level, ..client.options.clone() };
-            LogReader { consumer: Consumer::new(cluster, options), routes: SortedMap::new() }
+            LogReader { consumer: Consumer::new(cluster, options), routes: BTreeMap::new() }
         };
         let changelog_reader = new_reader(client.options.isolation_level);
         let source_reader = new_reader(surveyor.isolation);
@@ -124,13 +125,13 @@ impl Restoration {
             process,
             surveys: Surveys::new(surveyor),
             readers: [changelog_reader, source_reader],
-            tasks: SortedMap::new(),
+            tasks: BTreeMap::new(),
             restored: 0,
         }
     }
 
     /// Sets the tasks. One with another role begins again, at the checkpoints of its storages.
-    pub fn assign(&mut self, wanted: &SortedMap<TaskId, Role>) {
+    pub fn assign(&mut self, wanted: &BTreeMap<TaskId, Role>) {
         self.tasks.retain(|id, pending| wanted.get(id) == Some(&pending.role));
         if self.tasks.is_empty() {
             self.surveys.cancel();
@@ -154,7 +155,7 @@ impl Restoration {
     /// changelog, or its successor would inherit the consumer's position.
     fn assign_consumers(&mut self) {
         for (reader_index, reader) in self.readers.iter_mut().enumerate() {
-            let mut routes = SortedMap::new();
+            let mut routes = BTreeMap::new();
             let mut starts = Vec::new();
             for (id, pending) in &self.tasks {
                 for (index, changelog) in pending.changelogs.iter().enumerate() {

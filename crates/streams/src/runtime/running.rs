@@ -1,10 +1,10 @@
 //! The tasks of a thread that process records, and their commits (Kafka: `TaskExecutor`).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use klamm_base::{SortedSet, TopicPartition};
+use klamm_base::TopicPartition;
 use klamm_client_core::consumer::OffsetReset;
 use klamm_client_core::runtime::now_ms;
 use klamm_client_core::{Cluster, Consumer, ConsumerOptions};
@@ -171,7 +171,7 @@ impl Running {
     }
 
     /// If there are tasks besides `kept`, commits and drops them.
-    pub async fn keep(&mut self, kept: &SortedSet<TaskId>, member: &Member) -> Outcome {
+    pub async fn keep(&mut self, kept: &BTreeSet<TaskId>, member: &Member) -> Outcome {
         if self.feed.tasks.iter().any(|fed| !kept.contains(&fed.task.id())) {
             self.commit(member).await?;
             self.feed.retain(&|fed| kept.contains(&fed.task.id()));

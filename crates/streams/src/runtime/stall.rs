@@ -1,8 +1,8 @@
 //! Notices faults that repeat without progress for `task.timeout.ms`.
 
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use klamm_base::SortedMap;
 use klamm_streams_task::task::TaskId;
 
 use crate::error::{Error, ErrorKind};
@@ -51,7 +51,7 @@ pub fn endless(subject: &str, limit: Duration, cause: &str) -> Error {
 /// The rollbacks of each running task, so that the progress of other tasks hides none that is stuck. While
 /// the cluster cannot be reached no task starts, so an outage counts once.
 #[derive(Default)]
-pub struct Stalls(SortedMap<TaskId, Stall>);
+pub struct Stalls(BTreeMap<TaskId, Stall>);
 
 #[derive(Default)]
 struct Stall {

@@ -1,9 +1,8 @@
 //! What the threads of a process report, and the phase that follows from it.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use klamm_base::SortedSet;
-use klamm_base::sorting::sort_by_key;
 use klamm_streams_task::task::TaskId;
 
 use super::statistics::{Phase, Statistics, TaskPhase};
@@ -13,7 +12,7 @@ use crate::group::Endpoints;
 #[derive(Clone, Default, PartialEq)]
 pub struct ThreadReport {
     /// The active tasks that the group has assigned; `None` while the thread joins.
-    pub active: Option<SortedSet<TaskId>>,
+    pub active: Option<BTreeSet<TaskId>>,
     pub statistics: Statistics,
 }
 
@@ -69,7 +68,7 @@ impl ProcessStatus {
         for report in &self.workers {
             total.add(&report.statistics);
         }
-        sort_by_key(&mut total.tasks, |task| (task.subtopology, task.partition));
+        total.tasks.sort_by_key(|task| (task.subtopology, task.partition));
         total
     }
 }

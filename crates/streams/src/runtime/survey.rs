@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use klamm_base::{CollectByInserting, SortedMap, TopicPartition};
+use klamm_base::TopicPartition;
 use klamm_client_core::Cluster;
 use klamm_client_core::consumer::{IsolationLevel, OffsetReset, OffsetSpec};
 use klamm_client_core::group::{Committed, commits};
@@ -40,7 +40,7 @@ pub struct TaskSurvey {
     /// The records that each store must have.
     pub logs: Vec<(StoreId, Extent)>,
     /// The metadata of its inputs and changelogs.
-    pub topics: SortedMap<TopicId, TopicMetadata>,
+    pub topics: BTreeMap<TopicId, TopicMetadata>,
     /// A time before the ends were read.
     pub at_ms: i64,
     /// Number of committed offsets that were out of range.
@@ -49,7 +49,7 @@ pub struct TaskSurvey {
 
 /// What `auto.offset.reset` has chosen. A rollback before the first commit must not skip to a later end.
 #[derive(Clone, Default)]
-pub struct FirstOffsets(Arc<Mutex<SortedMap<Unusable, i64>>>);
+pub struct FirstOffsets(Arc<Mutex<BTreeMap<Unusable, i64>>>);
 
 /// A partition, and its committed offset if it has one that is out of range.
 type Unusable = (TopicPartition, Option<i64>);
@@ -172,9 +172,9 @@ impl Surveys {
 
 /// What the cluster has answered for all tasks of a survey.
 struct Facts {
-    topic_metadata: SortedMap<TopicId, TopicMetadata>,
+    topic_metadata: BTreeMap<TopicId, TopicMetadata>,
     committed: BTreeMap<TopicPartition, Committed>,
-    extents: SortedMap<TopicPartition, Extent>,
+    extents: BTreeMap<TopicPartition, Extent>,
     at_ms: i64,
 }
 
@@ -223,7 +223,7 @@ impl Surveyor {
     fn inputs(
         &self,
         task: TaskId,
-        topic_metadata: &SortedMap<TopicId, TopicMetadata>,
+        topic_metadata: &BTreeMap<TopicId, TopicMetadata>,
     ) -> impl Iterator<Item = TopicId> {
         let sources = self.prepared.application.plan.subtopologies[task.subtopology].sources.iter();
         sources
@@ -328,7 +328,7 @@ impl Surveyor {
             None => return Err(Interruption::stop(format!("{problem}, and auto.offset.reset is none"))),
             Some(OffsetSpec::Earliest) => start,
             Some(spec) => {
-                let only = [partition.clone()].into_iter().collect_by_inserting();
+                let only = [partition.clone()].into_iter().collect();
                 let listed = extent::offsets(&self.cluster, &only, spec, self.isolation).await?[partition];
                 // The offset is negative if no record is as late as the requested time.
                 let chosen = if listed < 0 { end } else { listed };

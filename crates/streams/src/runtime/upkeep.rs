@@ -1,11 +1,11 @@
 //! The periodic work of a process: it reports and cleans local state, watches its topics, and notices idle
 //! inputs.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use klamm_base::{CollectByInserting, ErrorCode, SortedMap, TopicPartition};
+use klamm_base::{ErrorCode, TopicPartition};
 use klamm_client_core::Cluster;
 use klamm_client_core::consumer::{IsolationLevel, OffsetSpec};
 use klamm_client_core::group::commits;
@@ -34,7 +34,7 @@ pub fn state_failure(cause: &std::io::Error) -> Error {
 
 /// Sums the positions of each task's stores, so that the group can prefer this process for it.
 pub fn report_state(process: &Process) -> Result<()> {
-    let mut positions: SortedMap<TaskId, i64> = SortedMap::new();
+    let mut positions: BTreeMap<TaskId, i64> = BTreeMap::new();
     for (name, partition, checkpoint) in process.state.local().map_err(|cause| state_failure(&cause))? {
         if let Some(task) = task_of(process, &name, partition) {
             *positions.entry(task).or_default() += checkpoint.position;
@@ -84,7 +84,7 @@ pub async fn tend_state(process: &Process) -> Result<()> {
 /// Removes the stores of tasks that have moved away, and those that the topology no longer has.
 fn clean(process: &Process, delay: Duration) -> std::io::Result<()> {
     // A lease is kept for all stores of its task: once released, the task would not be free for `delay`.
-    let mut leases = SortedMap::new();
+    let mut leases = BTreeMap::new();
     for (name, partition, _) in process.state.local()? {
         let is_unused = match task_of(process, &name, partition) {
             Some(task) => {
@@ -145,10 +145,10 @@ pub async fn watch_topics(process: &Process, cluster: &Cluster) -> Result<()> {
     let mut read_topics: Vec<TopicId> = sources.map(|(_, topic)| *topic).collect();
     read_topics.extend(plan.stores.iter().map(|store| store.log.topic()));
     // For each topic, the number of checks in a row at which it was missing.
-    let mut absences: SortedMap<TopicId, u32> =
+    let mut absences: BTreeMap<TopicId, u32> =
         (0..plan.topics.len()).map(|index| (TopicId(index), 0)).collect();
     let names: BTreeSet<String> =
-        absences.keys().map(|topic| application.topic(*topic).to_string()).collect_by_inserting();
+        absences.keys().map(|topic| application.topic(*topic).to_string()).collect();
     loop {
         tokio::time::sleep(INTERVAL).await;
         for name in &names {
@@ -212,7 +212,7 @@ async fn observe(process: &Process, cluster: &Cluster) -> Outcome<Vec<Observed>>
     let application = &process.application;
     let inputs = process.prepared.input_partitions();
     let partitions: BTreeSet<TopicPartition> =
-        inputs.iter().map(|(_, partition)| partition.clone()).collect_by_inserting();
+        inputs.iter().map(|(_, partition)| partition.clone()).collect();
     let require_stable = true;
     let fetch = || commits::fetch(cluster, &application.id, Some(&partitions), require_stable);
     let committed = cluster.retry(fetch).await;

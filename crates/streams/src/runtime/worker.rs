@@ -9,10 +9,10 @@
 //! | another fault, or one that repeats for `task.timeout.ms` | abort, stop all threads, leave |
 //! | the instance closes | commit, leave |
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use klamm_base::{SortedMap, SortedSet};
 use klamm_client_core::Cluster;
 use klamm_streams_task::task::TaskId;
 use tokio::sync::watch;
@@ -105,7 +105,7 @@ fn last_commit_failed(cause: String) -> Error {
     Error::new(ErrorKind::Cluster, text)
 }
 
-fn task_names(tasks: &SortedSet<TaskId>) -> String {
+fn task_names(tasks: &BTreeSet<TaskId>) -> String {
     let names: Vec<String> = tasks.iter().map(ToString::to_string).collect();
     names.join(" ")
 }
@@ -285,7 +285,7 @@ impl Worker {
     /// The running tasks must be among the assigned ones.
     fn restore_assigned(&mut self) {
         let Some(tasks) = &self.assigned else { return };
-        let mut roles = SortedMap::new();
+        let mut roles = BTreeMap::new();
         for &task in &tasks.standby {
             roles.insert(task, Role::Standby);
         }
@@ -299,7 +299,7 @@ impl Worker {
     }
 
     async fn drop_tasks(&mut self) {
-        self.restoration.assign(&SortedMap::new());
+        self.restoration.assign(&BTreeMap::new());
         self.running.roll_back().await;
         self.is_initialized = false;
     }
@@ -367,7 +367,7 @@ impl Worker {
 
     /// `None` until the group has assigned its tasks. The first assignment of a new group is empty; if it
     /// counted, queries would point elsewhere and the cleanup could remove state that is needed.
-    fn assigned_active_tasks(&self) -> Option<SortedSet<TaskId>> {
+    fn assigned_active_tasks(&self) -> Option<BTreeSet<TaskId>> {
         let tasks = self.assigned.as_ref()?;
         if tasks.active.is_empty() && self.member.is_starting() {
             return None;

@@ -1,6 +1,7 @@
 //! The settings with which internal topics are created (Kafka: `InternalTopicConfig` and its subclasses).
 
-use klamm_base::SortedMap;
+use std::collections::BTreeMap;
+
 use klamm_streams_task::plan::TopicKind;
 
 use super::given::{GivenSettings, invalid};
@@ -57,7 +58,7 @@ impl InternalTopics {
             TopicKind::Changelog { retention_ms: Some(_), .. } => &[("cleanup.policy", "compact,delete")],
             TopicKind::Changelog { .. } | TopicKind::External => &[("cleanup.policy", "compact")],
         };
-        let mut all = SortedMap::new();
+        let mut all = BTreeMap::new();
         let mut set = |name: &str, value: &str| {
             all.insert(name.to_owned(), value.to_owned());
         };

@@ -1,11 +1,12 @@
 //! The storages of a process, by their names.
 
+use std::collections::BTreeMap;
 use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use klamm_base::Uuid;
 use klamm_base::lock::Mutex;
-use klamm_base::{SortedMap, Uuid, sorting};
 use klamm_streams_task::storage::{Checkpoint, Storage, View};
 
 use crate::budget::Budget;
@@ -32,7 +33,7 @@ pub struct State {
 
 /// A storage is either in memory or on disk, never in both.
 struct Stores {
-    memory: SortedMap<Name, Arc<LimitedStorage>>,
+    memory: BTreeMap<Name, Arc<LimitedStorage>>,
     disk: Disk,
 }
 
@@ -44,7 +45,7 @@ impl State {
         directory.delete_discarded()?;
         let process_id = directory.process_id()?;
         let disk = Disk::new(directory, budget.memtables(), budget.cache())?;
-        let stores = Mutex::new(Some(Stores { memory: SortedMap::default(), disk }));
+        let stores = Mutex::new(Some(Stores { memory: BTreeMap::default(), disk }));
         Ok(State { process_id, budget, stores })
     }
 
@@ -85,7 +86,7 @@ impl State {
                     found.push((name.clone(), checkpoint));
                 }
             }
-            sorting::sort_by(&mut found, &|a, b| a.0.cmp(&b.0));
+            found.sort_by(|a, b| a.0.cmp(&b.0));
             Ok(found.into_iter().map(|(name, checkpoint)| (name.store, name.partition, checkpoint)).collect())
         })
     }

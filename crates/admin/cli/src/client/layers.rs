@@ -3,7 +3,6 @@
 //! `--profile` is a flag, so its profile overrides variables. The current profile is not used if the brokers are given in
 //! another way: its credentials are meant for its own cluster.
 
-use klamm_base::CollectByInserting;
 use klamm_config::Properties;
 use klamm_operations::Result;
 
@@ -83,10 +82,7 @@ fn profile(name: Option<String>) -> Result<(Option<String>, Properties)> {
 fn variables() -> Properties {
     let names =
         [(BOOTSTRAP, "KLAMM_BOOTSTRAP"), (REGISTRY, "KLAMM_REGISTRY"), (CONNECT, "KLAMM_CONNECT_URL")];
-    names
-        .into_iter()
-        .filter_map(|(property, name)| Some((property.to_owned(), variable(name)?)))
-        .collect_by_inserting()
+    names.into_iter().filter_map(|(property, name)| Some((property.to_owned(), variable(name)?))).collect()
 }
 
 fn variable(name: &str) -> Option<String> {

@@ -12,7 +12,6 @@ use std::io::{self, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
-use klamm_base::CollectByInserting;
 use klamm_config::{Properties, nearest};
 use klamm_operations::{Fault, Result};
 use toml_edit::{DocumentMut, Item, Table, TableLike, Value};
@@ -116,10 +115,9 @@ fn table_in<'a>(parent: &'a mut Table, name: &str) -> &'a mut Table {
 /// Joins nested keys with dots, because TOML reads `bootstrap.servers` without quotes as a table in a table.
 fn flattened(table: &dyn TableLike) -> Properties {
     let properties = table.iter().flat_map(|(name, item)| match item.as_table_like() {
-        Some(inner) => flattened(inner)
-            .into_iter()
-            .map(|(rest, value)| (format!("{name}.{rest}"), value))
-            .collect_by_inserting(),
+        Some(inner) => {
+            flattened(inner).into_iter().map(|(rest, value)| (format!("{name}.{rest}"), value)).collect()
+        }
         None => Vec::from_iter(item.as_value().map(|value| (name.to_owned(), text_of(value)))),
     });
     properties.collect()

@@ -1,6 +1,5 @@
 //! The client of a target's Schema Registry.
 
-use klamm_base::CollectByInserting;
 use klamm_client_core::Address;
 use klamm_client_core::registry::Registry;
 use klamm_config::Properties;
@@ -56,9 +55,7 @@ impl Target {
         let tls = self.properties.iter().filter(|(name, _)| !has_tls && name.starts_with("ssl."));
         let login = self.user_info().filter(|_| !has("basic.auth.") && !has("bearer.auth."));
         let login = login.map(|login| ("basic.auth.user.info".to_owned(), login));
-        tls.map(|(name, value)| (format!("{PREFIX}{name}"), value.clone()))
-            .chain(login)
-            .collect_by_inserting()
+        tls.map(|(name, value)| (format!("{PREFIX}{name}"), value.clone())).chain(login).collect()
     }
 }
 

@@ -1,7 +1,6 @@
 //! `klamm quota`
 
 use clap::{Args, Subcommand};
-use klamm_base::CollectByInserting;
 use klamm_operations::access::quotas::{
     self, AlterQuotas, AlteredQuotas, EntityQuotas, Quota, QuotaAmount, QuotaEntity, QuotaKey, QuotaQuery,
 };
@@ -125,7 +124,7 @@ fn set(entity: QuotaEntity, limits: LimitFlags) -> AlterQuotas {
         (QuotaKey::Connections, limits.connection_creation_rate),
     ];
     let set = amounts.into_iter().filter_map(|(key, text)| Some((key, QuotaAmount::Text(text?))));
-    AlterQuotas { entity, set: set.collect_by_inserting(), unset: limits.unset }
+    AlterQuotas { entity, set: set.collect(), unset: limits.unset }
 }
 
 fn unset(entity: QuotaEntity, mut keys: Vec<QuotaKey>, all: bool) -> AlterQuotas {

@@ -3,12 +3,13 @@
 //! The state is in memory, because Kafka's brokers hide the values of settings that they do not know. Brokers learn of a
 //! change after the controller, so a step first waits until they show the changes of the step before.
 
+use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use klamm_balance::{
     Executor, Move, RATES, Resource, Run, SettingChange, State, Step, THROTTLED_REPLICAS, Topic,
 };
-use klamm_base::{CollectByInserting, Mono, SortedSet};
+use klamm_base::Mono;
 use klamm_client_core::admin::configs::{self, ResourceType};
 use klamm_client_core::admin::elections::{ElectionType, elect_leaders};
 use klamm_client_core::admin::reassignments::alter_reassignments;
@@ -232,7 +233,7 @@ async fn rates(cluster: &Cluster, broker: i32) -> Result<[Option<String>; 2]> {
 /// that changes replicas only if they are as expected.
 async fn skip_changed(cluster: &Cluster, seen: &klamm_balance::Cluster, step: &mut Step) -> Result<()> {
     let partitions = step.cancel.iter().chain(step.start.iter().map(|change| &change.partition));
-    let topics: SortedSet<&str> = partitions.map(|id| &*id.topic).collect();
+    let topics: BTreeSet<&str> = partitions.map(|id| &*id.topic).collect();
     if !topics.is_empty() {
         let current = replicas_of(cluster, topics).await?;
         step.skip_changed(seen, &current);
@@ -249,15 +250,10 @@ fn is_outdated(fault: &ClientFault) -> bool {
 async fn reassign(cluster: &Cluster, step: &Step) -> Result<()> {
     // A reassignment that cannot be cancelled has just ended, or is tried again in the next step.
     if !step.cancel.is_empty() {
-        alter_reassignments(
-            cluster,
-            &step.cancel.iter().map(|id| (id.clone(), None)).collect_by_inserting(),
-            true,
-        )
-        .await?;
+        alter_reassignments(cluster, &step.cancel.iter().map(|id| (id.clone(), None)).collect(), true)
+            .await?;
     }
-    let targets =
-        step.start.iter().map(|it| (it.partition.clone(), Some(it.to.clone()))).collect_by_inserting();
+    let targets = step.start.iter().map(|it| (it.partition.clone(), Some(it.to.clone()))).collect();
     if !step.start.is_empty() {
         let mut results = match alter_reassignments(cluster, &targets, false).await {
             Err(ClientFault::UnsupportedVersion { .. }) => {
@@ -270,12 +266,7 @@ async fn reassign(cluster: &Cluster, step: &Step) -> Result<()> {
     }
     // If a preferred leader is not in sync, the controller's periodic election comes back to it.
     if !step.elect.is_empty() {
-        elect_leaders(
-            cluster,
-            ElectionType::Preferred,
-            Some(&step.elect.iter().cloned().collect_by_inserting()),
-        )
-        .await?;
+        elect_leaders(cluster, ElectionType::Preferred, Some(&step.elect.iter().cloned().collect())).await?;
     }
     Ok(())
 }

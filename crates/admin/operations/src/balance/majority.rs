@@ -1,6 +1,7 @@
 //! Whether the quorum of controllers can do without the nodes whose brokers are decommissioned.
 
-use klamm_base::SortedSet;
+use std::collections::BTreeSet;
+
 use klamm_client_core::Cluster;
 
 use super::survey::{Controller, is_cordoned};
@@ -14,9 +15,9 @@ const REMOVE: &str = "remove the node from the voters with `kafka-metadata-quoru
 pub(super) struct Majority {
     voters: Vec<QuorumReplica>,
     /// All of these nodes may be stopped for good.
-    leaving: SortedSet<i32>,
+    leaving: BTreeSet<i32>,
     /// The controller fences the broker of a dead node some seconds before its voter counts as silent.
-    fenced: SortedSet<i32>,
+    fenced: BTreeSet<i32>,
 }
 
 impl Majority {
@@ -25,9 +26,9 @@ impl Majority {
         let described = quorum::describe(cluster).await;
         let voters =
             described.map_err(|fault| fault.context("cannot check the quorum of controllers"))?.voters;
-        let mut leaving: SortedSet<i32> =
+        let mut leaving: BTreeSet<i32> =
             controller.state.decommission.keys().chain(brokers).copied().collect();
-        let mut fenced = SortedSet::new();
+        let mut fenced = BTreeSet::new();
         let has_leaving_voter = voters.iter().any(|voter| leaving.contains(&voter.id));
         let registered = nodes::registered(cluster).await?.nodes;
         for node in registered.iter().filter(|node| voters.iter().any(|voter| voter.id == node.id)) {
@@ -102,7 +103,7 @@ mod tests {
     fn majority(states: &[QuorumReplicaState], leaving: &[i32]) -> Majority {
         let voter = |(id, &state)| QuorumReplica { id, state, ..QuorumReplica::default() };
         let voters = (1..).zip(states).map(voter).collect();
-        Majority { voters, leaving: leaving.iter().copied().collect(), fenced: SortedSet::new() }
+        Majority { voters, leaving: leaving.iter().copied().collect(), fenced: BTreeSet::new() }
     }
 
     fn safe_to_stop(states: &[QuorumReplicaState], leaving: &[i32]) -> Vec<i32> {

@@ -1,9 +1,8 @@
 //! Reads what the planner needs: brokers, replicas and sizes, and the settings and state of balancing.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_balance::{Broker, BrokerState, Disk, Goal, Partition, State, Topic};
-use klamm_base::{CollectByInserting, SortedSet};
 use klamm_client_core::admin::configs::{Change, Operation, Resource, ResourceType, alter_configs};
 use klamm_client_core::admin::log_dirs::LogDirDescription;
 use klamm_client_core::{ClientFault, Cluster, ErrorCode};
@@ -66,10 +65,7 @@ impl Survey {
 
 /// The replicas of some topics, without brokers and sizes. The controller is asked last: it knows a reassignment that has
 /// just begun, which a broker would show as additional replicas.
-pub(super) async fn replicas_of(
-    cluster: &Cluster,
-    topics: SortedSet<&str>,
-) -> Result<klamm_balance::Cluster> {
+pub(super) async fn replicas_of(cluster: &Cluster, topics: BTreeSet<&str>) -> Result<klamm_balance::Cluster> {
     let layout = Layout::of(cluster, topics).await?;
     let moving = moving::load(cluster).await?;
     let topics = layout.topics.values().map(|found| topic(found, &moving));
@@ -206,7 +202,7 @@ pub async fn alter(
         let operation = if value.is_some() { Operation::Set } else { Operation::Delete };
         Change { name: name.to_owned(), operation, value }
     };
-    let changes = [(resource, values.into_iter().map(change).collect())].into_iter().collect_by_inserting();
+    let changes = [(resource, values.into_iter().map(change).collect())].into_iter().collect();
     ask::only(alter_configs(cluster, changes, mode.is_dry_run()).await?)
 }
 

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use klamm_base::CollectByInserting;
 use klamm_client_core::{Cluster, CoordinatorType};
 
 use super::ask::{self, Missing};
@@ -29,7 +28,7 @@ pub async fn list<T, F: Future<Output = Result<T>>>(
     let parts = parts.filter_map(|(id, part)| {
         Some((id, ask::optional(part, format!("{what} of broker {id}"), &mut missing)?))
     });
-    Ok((parts.collect_by_inserting(), missing))
+    Ok((parts.collect(), missing))
 }
 
 /// No broker lists what is stored in a partition without a leader.

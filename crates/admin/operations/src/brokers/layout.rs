@@ -3,8 +3,6 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::CollectByInserting;
-use klamm_base::sorting::sort_by_key;
 use klamm_client_core::{ClientFault, Cluster, TopicPartition};
 use klamm_wire::MetadataRequest;
 use klamm_wire::metadata::{MetadataRequestTopic, MetadataResponsePartition, MetadataResponseTopic};
@@ -75,11 +73,7 @@ impl Layout {
         Box::pin(async move {
             let request = MetadataRequest { topics, allow_auto_topic_creation: false, ..Default::default() };
             let response = ask::any(cluster, || cluster.metadata(&request)).await?;
-            let brokers = response
-                .brokers
-                .into_iter()
-                .map(|broker| (broker.node_id, broker.rack))
-                .collect_by_inserting();
+            let brokers = response.brokers.into_iter().map(|broker| (broker.node_id, broker.rack)).collect();
             let mut layout = Layout { brokers, topics: BTreeMap::new(), refused: BTreeMap::new() };
             response.topics.into_iter().for_each(|topic| layout.add(topic));
             Ok(layout)
@@ -94,7 +88,7 @@ impl Layout {
             return;
         }
         let mut partitions: Vec<_> = topic.partitions.into_iter().map(PartitionLayout::from).collect();
-        sort_by_key(&mut partitions, |partition| partition.index);
+        partitions.sort_by_key(|partition| partition.index);
         let is_internal = topic.is_internal || name == REMOTE_METADATA_TOPIC;
         let name = Arc::<str>::from(name);
         let id = topic.topic_id;

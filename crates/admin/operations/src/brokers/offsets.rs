@@ -4,7 +4,6 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use klamm_base::{CollectByInserting, SortedMap};
 use klamm_client_core::admin::records::{IsolationLevel, OffsetSpec};
 use klamm_client_core::{ClientFault, Cluster, TopicPartition};
 use klamm_wire::list_offsets::{ListOffsetsPartition, ListOffsetsTopic};
@@ -36,11 +35,7 @@ pub fn ranges<'a>(
             let start = start?;
             Ok(OffsetRange { start, end: end?.max(start) })
         };
-        starts
-            .into_iter()
-            .zip(ends.into_values())
-            .map(|((id, start), end)| (id, range(start, end)))
-            .collect_by_inserting()
+        starts.into_iter().zip(ends.into_values()).map(|((id, start), end)| (id, range(start, end))).collect()
     })
 }
 
@@ -65,7 +60,7 @@ pub fn find_within<'a>(
 ) -> LocalBoxFuture<'a, ByPartition<i64>> {
     Box::pin(async move {
         let mut found = ByPartition::new();
-        let mut led = SortedMap::<i32, Vec<&TopicPartition>>::new();
+        let mut led = BTreeMap::<i32, Vec<&TopicPartition>>::new();
         for id in partitions {
             match layout.partition(id).and_then(|partition| partition.leader.ok_or_else(no_leader)) {
                 Ok(leader) => led.entry(leader).or_default().push(id),
@@ -88,7 +83,7 @@ pub fn find_within<'a>(
 
 /// One entry for each cause, such as `offsets of 3 partitions`.
 pub fn missing<T>(found: &ByPartition<T>) -> Vec<Missing> {
-    let mut causes = SortedMap::<&str, (&TopicPartition, &Fault, usize)>::new();
+    let mut causes = BTreeMap::<&str, (&TopicPartition, &Fault, usize)>::new();
     for (id, fault) in found.iter().filter_map(|(id, result)| Some((id, result.as_ref().err()?))) {
         causes.entry(&fault.message).or_insert((id, fault, 0)).2 += 1;
     }
@@ -110,7 +105,7 @@ fn request(
     isolation: IsolationLevel,
     limit: Duration,
 ) -> ListOffsetsRequest {
-    let mut topics = SortedMap::<&str, Vec<ListOffsetsPartition>>::new();
+    let mut topics = BTreeMap::<&str, Vec<ListOffsetsPartition>>::new();
     for id in partitions {
         let partition_index = id.partition;
         let timestamp = spec.timestamp();
@@ -158,5 +153,5 @@ fn offsets_of(response: ListOffsetsResponse) -> ByPartition<i64> {
             (TopicPartition::new(name.clone(), found.partition_index), offset.map_err(Fault::from))
         })
     });
-    of_topics.collect_by_inserting()
+    of_topics.collect()
 }

@@ -1,8 +1,8 @@
 //! The sizes of replicas on disk.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::{CollectByInserting, SortedMap};
 use klamm_client_core::{ClientFault, Cluster, ErrorCode, TopicPartition};
 use klamm_wire::describe_log_dirs::DescribableLogDirTopic;
 use klamm_wire::{DescribeLogDirsRequest, DescribeLogDirsResponse};
@@ -14,7 +14,7 @@ use crate::FaultKind;
 #[derive(Default)]
 pub struct Sizes {
     /// Bytes by partition and broker.
-    replicas: SortedMap<TopicPartition, SortedMap<i32, i64>>,
+    replicas: BTreeMap<TopicPartition, BTreeMap<i32, i64>>,
     pub missing: Vec<Missing>,
 }
 
@@ -60,8 +60,8 @@ impl Sizes {
     }
 }
 
-fn requests(layout: &Layout, partitions: &[TopicPartition]) -> SortedMap<i32, DescribeLogDirsRequest> {
-    let mut asked = SortedMap::<i32, SortedMap<&str, Vec<i32>>>::new();
+fn requests(layout: &Layout, partitions: &[TopicPartition]) -> BTreeMap<i32, DescribeLogDirsRequest> {
+    let mut asked = BTreeMap::<i32, BTreeMap<&str, Vec<i32>>>::new();
     for id in partitions {
         let Ok(PartitionLayout { leader: Some(_), replicas, .. }) = layout.partition(id) else { continue };
         for broker in replicas.iter().filter(|broker| layout.brokers.contains_key(broker)) {
@@ -70,7 +70,7 @@ fn requests(layout: &Layout, partitions: &[TopicPartition]) -> SortedMap<i32, De
     }
     let topic = |(name, partitions): (&str, _)| DescribableLogDirTopic { topic: name.to_owned(), partitions };
     let requests = asked.into_iter().map(|(broker, topics)| {
-        let topics = Some(topics.into_iter().map(topic).collect_by_inserting());
+        let topics = Some(topics.into_iter().map(topic).collect());
         (broker, DescribeLogDirsRequest { topics, ..Default::default() })
     });
     requests.collect()

@@ -1,9 +1,8 @@
 //! What one broker stores and supports.
 
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 
-use klamm_base::SortedMap;
-use klamm_base::sorting::sort_by_key;
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::features::{Features, describe_features};
 use klamm_client_core::admin::log_dirs::LogDirDescription;
@@ -70,14 +69,14 @@ pub async fn describe(cluster: &Cluster, id: i32) -> Result<BrokerDetails> {
 }
 
 fn contents(node_id: i32, described: &LogDirDescription) -> DirectoryContents {
-    let mut topics = SortedMap::<&str, (usize, u64)>::new();
+    let mut topics = BTreeMap::<&str, (usize, u64)>::new();
     for (partition, replica) in &described.replicas {
         let (replicas, size) = topics.entry(&partition.topic).or_default();
         *replicas += 1;
         *size += replica.size.max(0) as u64;
     }
     let mut topics = Vec::from_iter(topics);
-    sort_by_key(&mut topics, |(_, (_, size))| Reverse(*size));
+    topics.sort_by_key(|(_, (_, size))| Reverse(*size));
     let largest = topics.into_iter().take(LARGEST_MAX);
     let largest =
         largest.map(|(name, (replicas, size_bytes))| TopicShare { name: name.into(), replicas, size_bytes });

@@ -1,6 +1,7 @@
 //! Brokers and controllers.
 
-use klamm_base::{CollectByInserting, SortedMap};
+use std::collections::BTreeMap;
+
 use klamm_client_core::admin::nodes::{ClusterDescription, describe_cluster};
 use klamm_client_core::{ClientFault, Cluster};
 use schemars::JsonSchema;
@@ -72,8 +73,8 @@ pub fn no_broker(id: i32) -> Fault {
 
 /// The brokers by id. One that has replicas and is not listed counts as fenced.
 pub(super) fn brokers(listed: Vec<klamm_client_core::Node>, layout: &Layout) -> Vec<ClusterNode> {
-    let mut nodes: SortedMap<i32, ClusterNode> =
-        listed.into_iter().map(|node| (node.id, broker(node))).collect_by_inserting();
+    let mut nodes: BTreeMap<i32, ClusterNode> =
+        listed.into_iter().map(|node| (node.id, broker(node))).collect();
     for partition in layout.topics.values().flat_map(|topic| &topic.partitions) {
         for &id in &partition.replicas {
             let absent =

@@ -1,6 +1,5 @@
 //! The controllers that vote, and the nodes that copy their log.
 
-use klamm_base::sorting::sort_by_key;
 use klamm_client_core::admin::quorum::{QuorumDescription, ReplicaState, describe_quorum};
 use klamm_client_core::{Address, Cluster};
 use schemars::JsonSchema;
@@ -69,7 +68,7 @@ impl Quorum {
     fn of(described: &QuorumDescription) -> Quorum {
         let replicas = |states: &[ReplicaState]| {
             let mut replicas: Vec<_> = states.iter().map(|state| replica(state, described)).collect();
-            sort_by_key(&mut replicas, |replica| replica.id);
+            replicas.sort_by_key(|replica| replica.id);
             replicas
         };
         Quorum {

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use klamm_base::CollectByInserting;
 use klamm_client_core::admin::configs::ResourceType;
 use klamm_client_core::{ClientFault, Cluster};
 use klamm_wire::describe_configs::DescribeConfigsResource;
@@ -36,5 +35,5 @@ pub(super) fn values(response: DescribeConfigsResponse) -> BTreeMap<String, Resu
         let value = result.configs.into_iter().next().and_then(|setting| setting.value);
         (result.resource_name, checked.map(|()| value))
     });
-    values.collect_by_inserting()
+    values.collect()
 }

@@ -3,7 +3,6 @@
 use std::cell::Cell;
 use std::collections::BTreeMap;
 
-use klamm_base::CollectByInserting;
 use klamm_client_core::admin::configs::ResourceType;
 use klamm_client_core::admin::reassignments::{Reassignment, list_reassignments};
 use klamm_client_core::{Cluster, TopicPartition};
@@ -100,5 +99,5 @@ async fn min_isr(cluster: &Cluster, layout: &Layout) -> (BTreeMap<String, usize>
     };
     let fault = values.values().find_map(|value| value.clone().err());
     let numbers = values.into_iter().filter_map(|(topic, value)| Some((topic, value.ok()??.parse().ok()?)));
-    (numbers.collect_by_inserting(), fault.map(|fault| Missing::new(format!("{NAME} of some topics"), fault)))
+    (numbers.collect(), fault.map(|fault| Missing::new(format!("{NAME} of some topics"), fault)))
 }

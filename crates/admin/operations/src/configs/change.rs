@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use klamm_base::CollectByInserting;
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::configs::{self, Operation, alter_configs};
 use schemars::JsonSchema;
@@ -50,7 +49,7 @@ impl Change for SetConfig {
     fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<ChangedSettings>> {
         Box::pin(async move {
             let values = values::parse_values(self.kind, &self.values)?.into_iter();
-            let values = values.map(|(key, value)| (key, Some(value))).collect_by_inserting();
+            let values = values.map(|(key, value)| (key, Some(value))).collect();
             Alteration { kind: self.kind, name: &self.name, values }.run(cluster, mode).await
         })
     }
@@ -66,7 +65,7 @@ impl Change for UnsetConfig {
 
     fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<ChangedSettings>> {
         Box::pin(async move {
-            let values = self.keys.iter().map(|key| (key.trim().to_owned(), None)).collect_by_inserting();
+            let values = self.keys.iter().map(|key| (key.trim().to_owned(), None)).collect();
             Alteration { kind: self.kind, name: &self.name, values }.run(cluster, mode).await
         })
     }

@@ -1,7 +1,5 @@
 //! The settings of one resource.
 
-use klamm_base::CollectByInserting;
-use klamm_base::sorting::sort_by;
 use klamm_client_core::admin::configs::{DescribeConfigsResourceResult as Entry, Resource, ResourceType};
 use klamm_client_core::runtime::concurrent::first_ok;
 use klamm_client_core::{ClientFault, Cluster};
@@ -84,7 +82,7 @@ pub async fn describe(cluster: &Cluster, kind: ConfigKind, name: &str) -> Result
     let entries = entries.map_err(|fault| permission::refusal(fault, failure, &needed))?;
     let levels = Levels::new(kind, name, of_broker);
     let mut items: Vec<Setting> = entries.into_iter().filter_map(|entry| levels.setting(entry)).collect();
-    sort_by(&mut items, &|a, b| a.name.cmp(&b.name));
+    items.sort_by(|a, b| a.name.cmp(&b.name));
     Ok(Settings { items })
 }
 
@@ -148,5 +146,5 @@ pub fn entries_of(response: DescribeConfigsResponse) -> Result<Vec<Entry>> {
     let checked = results.map(|result| {
         ((), ClientFault::check(result.error_code, result.error_message).map(|()| result.configs))
     });
-    ask::only(checked.collect_by_inserting())
+    ask::only(checked.collect())
 }

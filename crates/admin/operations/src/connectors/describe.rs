@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use klamm_base::sorting::sort_by;
 use klamm_client_core::Cluster;
 use klamm_config::Properties;
 use schemars::JsonSchema;
@@ -81,7 +80,7 @@ pub fn describe<'a>(
 
 fn names(list: &Value) -> Vec<String> {
     let mut names = Vec::from_iter(items(list).iter().map(|name| text(name).to_owned()));
-    sort_by(&mut names, &|a, b| natural(a, b));
+    names.sort_by(|a, b| natural(a, b));
     names
 }
 

@@ -1,6 +1,5 @@
 //! The connectors of a Connect cluster.
 
-use klamm_base::sorting::sort_by;
 use klamm_client_core::Cluster;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -62,7 +61,7 @@ pub fn all<'a>(
         }
         lag::add(connect, cluster, &mut connectors).await;
         let mut all = Vec::from_iter(connectors.into_iter().map(|connector| connector.summary));
-        sort_by(&mut all, &|a, b| natural(&a.name, &b.name));
+        all.sort_by(|a, b| natural(&a.name, &b.name));
         Ok(all)
     })
 }

@@ -1,7 +1,6 @@
 //! The classes that the workers have, and their settings.
 
 use klamm_base::percent::encode_segment;
-use klamm_base::sorting::sort_by;
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::Value;
@@ -45,7 +44,7 @@ pub fn plugins(connect: &Connect, all_types: bool) -> LocalBoxFuture<'_, Result<
         let response = connect.get(path).await?;
         let mut all =
             Vec::from_iter(response.as_array().ok_or_else(|| connect.unexpected())?.iter().map(plugin));
-        sort_by(&mut all, &|a, b| a.kind.cmp(&b.kind).then_with(|| a.class.cmp(&b.class)));
+        all.sort_by(|a, b| a.kind.cmp(&b.kind).then_with(|| a.class.cmp(&b.class)));
         Ok(all)
     })
 }

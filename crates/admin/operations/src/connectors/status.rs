@@ -1,6 +1,5 @@
 //! The state of a connector and of its tasks.
 
-use klamm_base::sorting::sort_by;
 use klamm_config::Properties;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -109,7 +108,7 @@ impl Status {
                 tasks.push(ConnectorTask { id, ..instance(&Value::Null, secrets) });
             }
         }
-        sort_by(&mut tasks, &|a, b| a.id.cmp(&b.id));
+        tasks.sort_by(|a, b| a.id.cmp(&b.id));
         let with_state = |state| tasks.iter().filter(move |task| task.state == state);
         let last_error = std::iter::once(&own)
             .chain(with_state(ConnectorState::Failed))

@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_base::CollectByInserting;
 use klamm_client_core::admin::groups::{delete_groups, delete_offsets};
 use klamm_client_core::admin::share_groups::delete_share_offsets;
 use klamm_client_core::{ClientFault, Cluster, ErrorCode, TopicPartition};
@@ -110,7 +109,7 @@ impl DeleteOffsets {
 type Outcomes = BTreeMap<TopicPartition, std::result::Result<(), ClientFault>>;
 
 pub(super) fn outcomes(codes: BTreeMap<TopicPartition, ErrorCode>) -> Outcomes {
-    codes.into_iter().map(|(id, code)| (id, ClientFault::check(code.code(), None))).collect_by_inserting()
+    codes.into_iter().map(|(id, code)| (id, ClientFault::check(code.code(), None))).collect()
 }
 
 /// Fails unless the coordinator has confirmed each partition. `verb` is what was done to their offsets.

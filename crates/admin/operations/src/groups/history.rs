@@ -1,7 +1,5 @@
 //! The lag of groups in the last hour, from the results that a user has asked for anyway.
 
-use klamm_base::sorting::sort_by_key;
-use klamm_base::{CollectByInserting, SortedMap};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -22,7 +20,7 @@ const TOPICS_MAX: usize = 6;
 #[derive(Default)]
 pub struct History {
     /// Oldest first. The points of one time are one sample of the group.
-    groups: SortedMap<String, Vec<Point>>,
+    groups: BTreeMap<String, Vec<Point>>,
     /// The group that was last recorded alone. It is the last to lose samples.
     viewed: Option<String>,
 }
@@ -75,12 +73,11 @@ impl History {
         let points = self.groups.get(group).map_or(&[][..], Vec::as_slice);
         let times_ms = times_with_gaps(&sums(points, None), now_ms);
         let line = |topic| {
-            let lags: SortedMap<i64, i64> =
-                sums(points, topic).iter().map(|at| (at.time_ms, at.lag)).collect_by_inserting();
+            let lags: BTreeMap<i64, i64> =
+                sums(points, topic).iter().map(|at| (at.time_ms, at.lag)).collect();
             times_ms.iter().map(|time| lags.get(time).copied()).collect()
         };
-        let topics =
-            largest_topics(points).map(|name| (name.to_owned(), line(Some(name)))).collect_by_inserting();
+        let topics = largest_topics(points).map(|name| (name.to_owned(), line(Some(name)))).collect();
         LagHistory { total: line(None), topics, trend: self.trend(group, None, now_ms), times_ms }
     }
 
@@ -93,8 +90,8 @@ impl History {
         }
         let points = self.groups.entry(group.id.clone()).or_default();
         let previous = points.chunk_by(is_same_time).next_back().unwrap_or_default();
-        let names: SortedMap<&str, _> =
-            previous.iter().map(|point| (point.topic.as_str(), &point.topic)).collect_by_inserting();
+        let names: BTreeMap<&str, _> =
+            previous.iter().map(|point| (point.topic.as_str(), &point.topic)).collect();
         let point = |topic: &GroupTopic| {
             let name = names
                 .get(topic.name.as_str())
@@ -200,13 +197,13 @@ fn times_with_gaps(samples: &[Sample], now_ms: i64) -> Vec<i64> {
 }
 
 fn largest_topics(points: &[Point]) -> impl Iterator<Item = &str> {
-    let mut peaks = SortedMap::<&str, i64>::new();
+    let mut peaks = BTreeMap::<&str, i64>::new();
     for point in points {
         let peak = peaks.entry(point.topic.as_str()).or_default();
         *peak = point.sample.lag.max(*peak);
     }
     let mut peaks = Vec::from_iter(peaks);
-    sort_by_key(&mut peaks, |(_, peak)| std::cmp::Reverse(*peak));
+    peaks.sort_by_key(|(_, peak)| std::cmp::Reverse(*peak));
     peaks.into_iter().take(TOPICS_MAX).map(|(name, _)| name)
 }
 

@@ -1,6 +1,5 @@
 //! Cancels reassignments: the partitions keep their former replicas.
 
-use klamm_base::CollectByInserting;
 use klamm_client_core::admin::reassignments::alter_reassignments;
 use klamm_client_core::{Cluster, TopicPartition};
 use schemars::JsonSchema;
@@ -57,6 +56,6 @@ impl CancelReassignments {
 }
 
 async fn send(cluster: &Cluster, moves: &[Move]) -> Result<()> {
-    let targets = moves.iter().map(|change| (change.id(), None)).collect_by_inserting();
+    let targets = moves.iter().map(|change| (change.id(), None)).collect();
     all_succeeded(alter_reassignments(cluster, &targets, true).await?)
 }

@@ -1,8 +1,8 @@
 //! Changes of the replicas of partitions.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use klamm_base::SortedSet;
 use klamm_client_core::{Cluster, TopicPartition};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -51,7 +51,7 @@ pub async fn verify(cluster: &Cluster, moves: &[Move]) -> Result<()> {
     let mut pauses = [50, 200, 750, 2000].map(Duration::from_millis).into_iter();
     loop {
         let layout =
-            Layout::of(cluster, moves.iter().map(|change| &change.topic).collect::<SortedSet<_>>()).await?;
+            Layout::of(cluster, moves.iter().map(|change| &change.topic).collect::<BTreeSet<_>>()).await?;
         let has_arrived =
             |change: &&Move| layout.partition(&change.id()).is_ok_and(|found| found.replicas == change.to);
         let Some(change) = moves.iter().find(|change| !has_arrived(change)) else { return Ok(()) };

@@ -4,8 +4,6 @@
 //! the topic, then the fewest of all topics in the plan. A replica moves for balance only to a better broker, so the
 //! search ends.
 
-use klamm_base::SortedMap;
-use klamm_base::sorting::sort_by_key;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub struct Goal<'a> {
@@ -46,7 +44,7 @@ pub fn plan(goal: &Goal, topics: &mut [Vec<Assignment>]) -> Result<(), usize> {
 
 /// Number of replicas by broker.
 #[derive(Default)]
-struct Counts(SortedMap<i32, i64>);
+struct Counts(BTreeMap<i32, i64>);
 
 impl Counts {
     fn of<'a>(partitions: impl Iterator<Item = &'a Assignment>) -> Counts {
@@ -132,7 +130,7 @@ impl Planner<'_> {
     fn improve(&mut self, replicas: &mut Vec<i32>, above: i64) -> bool {
         let mut places: Vec<usize> =
             (0..replicas.len()).filter(|place| self.of_topic.get(replicas[*place]) > above).collect();
-        sort_by_key(&mut places, |place| self.cost(replicas[*place], replicas));
+        places.sort_by_cached_key(|place| self.cost(replicas[*place], replicas));
         places.into_iter().rev().any(|place| {
             let old = replicas.remove(place);
             self.count(old, -1);

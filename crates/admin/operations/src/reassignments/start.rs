@@ -1,9 +1,9 @@
 //! Starts reassignments.
 
+use std::collections::BTreeSet;
 use std::num::{NonZeroU16, NonZeroU64};
 
 use klamm_base::text::listed;
-use klamm_base::{CollectByInserting, SortedSet};
 use klamm_client_core::admin::plans::throttles::Copies;
 use klamm_client_core::admin::reassignments::alter_reassignments;
 use klamm_client_core::{Cluster, TopicPartition};
@@ -104,7 +104,7 @@ impl StartReassignment {
             Err(Fault::invalid(
                 "give either the replicas, or a replication factor, brokers or brokers to exclude",
             ))
-        } else if SortedSet::from_iter(&self.replicas).len() < self.replicas.len() {
+        } else if BTreeSet::from_iter(&self.replicas).len() < self.replicas.len() {
             Err(Fault::invalid("the replicas name a broker twice"))
         } else {
             Ok(())
@@ -166,8 +166,8 @@ impl StartReassignment {
                 .keys()
                 .copied()
                 .filter(|id| stays(id) && !cordoned.contains(id))
-                .collect_by_inserting(),
-            leaving: used.filter(|broker| !stays(broker)).collect_by_inserting(),
+                .collect(),
+            leaving: used.filter(|broker| !stays(broker)).collect(),
             factor: self.replication_factor.map(|factor| factor.get().into()),
             balance: !self.brokers.is_empty(),
         }
@@ -198,6 +198,6 @@ async fn outcome(cluster: &Cluster, layout: &Layout, moves: Vec<Move>) -> Moves 
 }
 
 async fn send(cluster: &Cluster, moves: &[Move]) -> Result<()> {
-    let targets = moves.iter().map(|change| (change.id(), Some(change.to.clone()))).collect_by_inserting();
+    let targets = moves.iter().map(|change| (change.id(), Some(change.to.clone()))).collect();
     all_succeeded(alter_reassignments(cluster, &targets, true).await?)
 }

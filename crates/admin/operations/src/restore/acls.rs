@@ -1,6 +1,7 @@
 //! Creates the ACLs of a backup.
 
-use klamm_base::SortedSet;
+use std::collections::BTreeSet;
+
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::acls::{
     AclBinding, AclEntry, AclFilter, Operation, PatternType, Permission, ResourcePattern, ResourceType,
@@ -26,7 +27,7 @@ pub async fn missing(
     let skip = "--skip-acls restores the topics without them.";
     let unknown =
         || Fault::invalid("the backup has ACLs that need a later release of Klamm").with_remedy(skip);
-    let wanted: SortedSet<AclBinding> =
+    let wanted: BTreeSet<AclBinding> =
         saved.iter().map(binding).collect::<Option<_>>().ok_or_else(unknown)?;
     let existing = describe_acls(cluster, &AclFilter::default()).await.map_err(|fault| {
         match refusal(fault, "cannot restore the ACLs", "Describe on the cluster") {
@@ -36,14 +37,14 @@ pub async fn missing(
             fault => fault,
         }
     });
-    let existing: SortedSet<AclBinding> = existing?.into_iter().collect();
+    let existing: BTreeSet<AclBinding> = existing?.into_iter().collect();
     let mut missing = Vec::from_iter(wanted.difference(&existing).cloned());
     if !missing.is_empty() && !existing.is_empty() {
         warnings.push(format!(
             "this cluster already has ACLs, and gets those of the backup too, even if it has revoked them; {skip}"
         ));
     }
-    klamm_base::sorting::sort_by_key(&mut missing, |acl| acl.entry.permission != Permission::Deny);
+    missing.sort_by_key(|acl| acl.entry.permission != Permission::Deny);
     Ok(missing)
 }
 

@@ -1,11 +1,10 @@
 //! Reads and writes `__remote_log_metadata` as a client.
 
 use std::cell::RefCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use klamm_base::codec::Records;
-use klamm_base::{CollectByInserting, SortedMap};
 use klamm_client_core::{ClientFault, Cluster, Connection, ErrorCode, TopicPartition};
 use klamm_records::{AnyBatch, BatchBuilder, BatchOptions, Batches, Limits, Scratch};
 use klamm_remote::{Catalogue, Event, METADATA_TOPIC, metadata_partition};
@@ -83,7 +82,7 @@ pub async fn write(
 ) -> Result<()> {
     let count =
         cluster.retry(|| cluster.topic(METADATA_TOPIC, true)).await.map_err(not_created)?.partitions.len();
-    let mut open = SortedMap::new();
+    let mut open = BTreeMap::new();
     let mut batches = Vec::new();
     let now_ms = crate::now_ms();
     let mut scratch = Scratch::default();
@@ -131,7 +130,7 @@ async fn on_leader<T>(
 ) -> Result<T> {
     let ask = &ask;
     let asked = cluster.send_to_leaders(BTreeSet::from([id.clone()]), |leader, _| async move {
-        Ok([(id.clone(), ask(leader).await)].into_iter().collect_by_inserting())
+        Ok([(id.clone(), ask(leader).await)].into_iter().collect())
     });
     crate::brokers::ask::only(asked.await)
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use klamm_base::{SortedMap, Uuid};
+use klamm_base::Uuid;
 use klamm_client_core::admin::groups::{commit_offsets, committed_offsets};
 use klamm_client_core::group::commits::Committed;
 use klamm_client_core::{ClientFault, Cluster, ErrorCode, TopicPartition};
@@ -23,7 +23,7 @@ pub struct Group {
 /// The groups with offsets in the tiered topics of a plan.
 pub fn select(saved: SavedOffsets, plan: &Plan) -> Vec<Group> {
     let tiered = plan.topics.iter().filter(|topic| matches!(topic.action, Action::Restore | Action::Resume));
-    let tiered: SortedMap<Uuid, &PlannedTopic> = tiered.map(|topic| (topic.key.id, topic)).collect();
+    let tiered: BTreeMap<Uuid, &PlannedTopic> = tiered.map(|topic| (topic.key.id, topic)).collect();
     let mut groups = Vec::new();
     for (name, topics) in saved.0 {
         let mut offsets = BTreeMap::new();

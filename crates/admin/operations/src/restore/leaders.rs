@@ -1,9 +1,8 @@
 //! Waits for the leaders of restored partitions, and ends the transactions that the old cluster has left open there.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use klamm_base::{CollectByInserting, SortedMap, SortedSet};
 use klamm_client_core::admin::plans::hanging::open_transaction;
 use klamm_client_core::admin::transactions::{abort_transaction, describe_producers};
 use klamm_client_core::{Cluster, TopicPartition};
@@ -18,7 +17,7 @@ use crate::{Fault, FaultKind, Result};
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// The offset after the restored records of each partition.
-pub type Ends = SortedMap<TopicPartition, i64>;
+pub type Ends = BTreeMap<TopicPartition, i64>;
 
 /// Waits until each high watermark has reached its end, but no longer than the client's timeout after the last one that has.
 pub async fn wait(
@@ -31,7 +30,7 @@ pub async fn wait(
     let mut found = ByPartition::new();
     let mut deadline = Instant::now() + timeout;
     while !pending.is_empty() {
-        let layout = Layout::of(cluster, SortedSet::from_iter(pending.keys().map(|id| &id.topic))).await?;
+        let layout = Layout::of(cluster, BTreeSet::from_iter(pending.keys().map(|id| &id.topic))).await?;
         let ids = Vec::from_iter(pending.keys().cloned());
         for (id, range) in offsets::ranges(cluster, &layout, &ids).await {
             let range = range.and_then(|range| reaching(range, pending[&id]));
@@ -61,8 +60,7 @@ pub async fn abort_transactions(
     ends: &Ends,
     progress: Progress<'_>,
 ) -> Result<Vec<TopicPartition>> {
-    let restored: BTreeSet<_> =
-        ends.iter().filter(|(_, end)| **end > 0).map(|(id, _)| id.clone()).collect_by_inserting();
+    let restored: BTreeSet<_> = ends.iter().filter(|(_, end)| **end > 0).map(|(id, _)| id.clone()).collect();
     let mut open = Vec::new();
     for (id, producers) in describe_producers(cluster, restored, None).await {
         let producers = producers.map_err(|fault| {

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use klamm_base::CollectByInserting;
 use klamm_client_core::TopicPartition;
 use klamm_remote::restore::{self, Plan, PlannedTopic, StoredLog, Unusable};
 use serde::Serialize;
@@ -179,7 +178,7 @@ impl RestoredTopic {
             action,
             partition_count: topic.partitions,
             replication_factor: Some(topic.replication_factor).filter(|factor| is_new && *factor > 0),
-            config: settings.map(|(name, value)| (name.clone(), value.clone())).collect_by_inserting(),
+            config: settings.map(|(name, value)| (name.clone(), value.clone())).collect(),
             partitions: indexes
                 .map(|index| topic.log(index).map_or(empty(index), RestoredPartition::of))
                 .collect(),

@@ -1,6 +1,8 @@
 //! Reads the segments and the backups of a store. Nothing is written to it.
 
-use klamm_base::{SortedMap, Uuid};
+use std::collections::BTreeMap;
+
+use klamm_base::Uuid;
 use klamm_config::settings::remote::StoreSettings;
 use klamm_remote::backup::{self, BackupFault, CLUSTER_OBJECT, SavedCluster, SavedOffsets};
 use klamm_remote::restore::{Inventory, Reading, Source, StoredLog, TopicKey};
@@ -75,7 +77,7 @@ impl Reader {
         &self,
         is_wanted: &dyn Fn(&TopicKey) -> bool,
         progress: Progress<'_>,
-    ) -> Result<SortedMap<TopicKey, Vec<StoredLog>>> {
+    ) -> Result<BTreeMap<TopicKey, Vec<StoredLog>>> {
         let get = |request| -> Reading<'_> { self.store.execute(request) };
         let source = Source { layout: &self.layout, get: &get, now_ms: crate::now_ms() };
         let mut partitions = Vec::new();
@@ -96,7 +98,7 @@ impl Reader {
             workers::map(&of_partitions, (progress, "reading partitions"), async |(name, described)| {
                 source.log((*name).clone(), described.clone()).await.map_err(unreadable)
             });
-        let mut logs = SortedMap::<TopicKey, Vec<StoredLog>>::new();
+        let mut logs = BTreeMap::<TopicKey, Vec<StoredLog>>::new();
         for (log, (key, ..)) in found.await?.into_iter().zip(&partitions) {
             logs.entry((*key).clone()).or_default().push(log);
         }
@@ -115,7 +117,7 @@ impl Reader {
                 backups.push(Backup { id, cluster, time_ms });
             }
         }
-        klamm_base::sorting::sort_by_key(&mut backups, |backup| std::cmp::Reverse(backup.time_ms));
+        backups.sort_by_cached_key(|backup| std::cmp::Reverse(backup.time_ms));
         match choice {
             BackupChoice::Id(id) if backups.is_empty() => {
                 Err(Fault::not_found(format!("{} has no backup {id}", self.location()))

@@ -1,6 +1,7 @@
 //! The settings of the new cluster's brokers on which a restore depends.
 
-use klamm_base::SortedMap;
+use std::collections::BTreeMap;
+
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::configs::{Resource, ResourceType, describe_configs};
 use klamm_config::settings::remote::store_of_url;
@@ -15,12 +16,12 @@ use crate::{Fault, FaultKind, Result};
 const OWN_SETTING: &str = "klamm.remote.backup.interval.ms";
 
 /// The settings of each broker.
-pub struct Brokers(SortedMap<i32, SortedMap<String, String>>);
+pub struct Brokers(BTreeMap<i32, BTreeMap<String, String>>);
 
 impl Brokers {
     /// Fails if a broker is fenced, because it could get replicas without being checked.
     pub async fn read(cluster: &Cluster) -> Result<Brokers> {
-        let mut all = SortedMap::new();
+        let mut all = BTreeMap::new();
         let registered = nodes::registered(cluster).await?.nodes;
         for id in registered.iter().map(|node| node.id) {
             nodes::unfenced(&registered, id)
@@ -74,7 +75,7 @@ impl Brokers {
     }
 }
 
-fn retention(settings: &SortedMap<String, String>) -> Option<Retention> {
+fn retention(settings: &BTreeMap<String, String>) -> Option<Retention> {
     let number = |name: &str| settings.get(name)?.trim().parse::<i64>().ok();
     let units =
         [("log.retention.ms", 1), ("log.retention.minutes", 60_000), ("log.retention.hours", 3_600_000)];

@@ -1,6 +1,7 @@
 //! Creates the topics of a plan.
 
-use klamm_base::SortedMap;
+use std::collections::BTreeMap;
+
 use klamm_client_core::admin::topics::{CreatableTopic, CreatableTopicConfig, create_topics};
 use klamm_client_core::{Cluster, ErrorCode};
 use klamm_remote::restore::{Action, Plan, PlannedTopic};
@@ -39,7 +40,7 @@ pub async fn create(cluster: &Cluster, plan: &Plan, mode: Mode, progress: Progre
 
 async fn send(cluster: &Cluster, topics: &[&PlannedTopic], next_producer_id: i64, mode: Mode) -> Result<()> {
     let requested = topics.iter().map(|topic| request(topic, next_producer_id)).collect();
-    let mut results = SortedMap::from_iter(create_topics(cluster, requested, mode.is_dry_run()).await?);
+    let mut results = BTreeMap::from_iter(create_topics(cluster, requested, mode.is_dry_run()).await?);
     for topic in topics {
         let name = &topic.key.name;
         let missing = || Fault::new(FaultKind::Unavailable, "the response lacks it");

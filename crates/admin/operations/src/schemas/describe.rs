@@ -2,7 +2,6 @@
 
 use std::fmt;
 
-use klamm_base::sorting::sort;
 use klamm_client_core::registry::{Registry, SchemaText, SubjectVersion};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -138,7 +137,7 @@ pub async fn versions(registry: &Registry, name: &str) -> Result<Vec<VersionNumb
     let mut stored =
         optional(stored)?.ok_or_else(|| Fault::not_found(format!("there is no subject {name}")))?;
     let live = optional(live)?.unwrap_or_default();
-    sort(&mut stored);
+    stored.sort();
     Ok(stored
         .into_iter()
         .map(|version| VersionNumber { version, deleted: !live.contains(&version) })

@@ -1,7 +1,7 @@
 //! The subjects of a registry.
 
-use klamm_base::sorting::sort_by;
-use klamm_base::{CollectByInserting, SortedMap};
+use std::collections::BTreeMap;
+
 use klamm_client_core::registry::{Registry, SubjectVersion};
 use klamm_client_core::runtime::concurrent::join_all;
 use schemars::JsonSchema;
@@ -63,11 +63,10 @@ pub enum SubjectSort {
 /// The registry refuses a request or cannot be reached.
 pub async fn all(registry: &Registry) -> Result<Vec<SubjectSummary>> {
     let (names, latest) = tokio::try_join!(registry.stored_subjects(), registry.latest_versions())?;
-    let latest: SortedMap<&str, &SubjectVersion> =
-        latest.iter().map(|it| (it.subject.as_str(), it)).collect_by_inserting();
+    let latest: BTreeMap<&str, &SubjectVersion> = latest.iter().map(|it| (it.subject.as_str(), it)).collect();
     let mut all: Vec<_> =
         names.iter().map(|name| summary(name, latest.get(name.as_str()).copied())).collect();
-    sort_by(&mut all, &|a, b| natural(&a.name, &b.name));
+    all.sort_by(|a, b| natural(&a.name, &b.name));
     Ok(all)
 }
 

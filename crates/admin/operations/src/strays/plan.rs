@@ -1,6 +1,7 @@
 //! Chooses the directories that a restore uses, and the shape of the topic that it creates for them.
 
-use klamm_base::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
+
 use klamm_client_core::TopicPartition;
 use klamm_client_core::admin::topics::CreatableReplicaAssignment;
 use klamm_wire::create_topics::RestoredTopic;
@@ -27,7 +28,7 @@ pub fn candidates(mut strays: Vec<Stray>, names: &[String]) -> Result<Vec<Stray>
     if strays.iter().any(|stray| stray.verdict == Verdict::Keep) {
         strays.retain(|stray| stray.verdict == Verdict::Keep);
     }
-    let ids: SortedSet<_> = strays.iter().map(Stray::id).collect();
+    let ids: BTreeSet<_> = strays.iter().map(Stray::id).collect();
     if ids.len() > 1 {
         let fault = Fault::new(FaultKind::Conflict, "the directories have different topic ids");
         return Err(fault
@@ -40,7 +41,7 @@ pub fn candidates(mut strays: Vec<Stray>, names: &[String]) -> Result<Vec<Stray>
 /// leader epoch.
 pub fn best_copies(candidates: &[Stray]) -> Vec<Stray> {
     let rank = |stray: &Stray| (stray.found.records.last_leader_epoch, stray.end_offset);
-    let mut best: SortedMap<i32, &Stray> = SortedMap::new();
+    let mut best: BTreeMap<i32, &Stray> = BTreeMap::new();
     for stray in candidates.iter().filter(|stray| stray.end_offset > 0) {
         if best.get(&stray.partition).is_none_or(|other| rank(stray) > rank(other)) {
             best.insert(stray.partition, stray);

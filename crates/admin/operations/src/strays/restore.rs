@@ -11,8 +11,8 @@ use std::collections::BTreeMap;
 use std::hash::{BuildHasher, RandomState};
 use std::time::Duration;
 
+use klamm_base::Uuid;
 use klamm_base::rng::{SeededRng, random_uuid};
-use klamm_base::{CollectByInserting, Uuid};
 use klamm_client_core::admin::topics::{CreatableTopic, CreatableTopicConfig, create_topics};
 use klamm_client_core::{Cluster, TopicPartition};
 use klamm_wire::alter_replica_log_dirs::RESTORE_STRAY;
@@ -210,10 +210,7 @@ impl RestoreStrays {
         let policy = if COMPACTED.contains(&topic) { "compact" } else { "delete" };
         let keeping = [("cleanup.policy", policy), ("retention.ms", "-1"), ("retention.bytes", "-1")];
         let keeping = keeping.map(|(name, value)| (name.to_owned(), value.to_owned()));
-        Ok(keeping
-            .into_iter()
-            .chain(configs::parse_values(ConfigKind::Topic, &self.config)?)
-            .collect_by_inserting())
+        Ok(keeping.into_iter().chain(configs::parse_values(ConfigKind::Topic, &self.config)?).collect())
     }
 }
 

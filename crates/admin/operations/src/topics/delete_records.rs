@@ -1,6 +1,5 @@
 //! Deletes the oldest records of partitions, or all of them.
 
-use klamm_base::CollectByInserting;
 use klamm_client_core::admin::records::delete_records;
 use klamm_client_core::{Cluster, TopicPartition};
 use schemars::JsonSchema;
@@ -114,7 +113,7 @@ impl DeleteRecords {
 
     async fn delete(&self, cluster: &Cluster, ranges: &[DeletedRange]) -> Result<()> {
         let id = |range: &DeletedRange| TopicPartition::new(self.name.as_str(), range.partition);
-        let offsets = ranges.iter().map(|range| (id(range), range.new_start_offset)).collect_by_inserting();
+        let offsets = ranges.iter().map(|range| (id(range), range.new_start_offset)).collect();
         cluster.forget_topic(&self.name);
         all_succeeded(delete_records(cluster, &offsets).await)
     }

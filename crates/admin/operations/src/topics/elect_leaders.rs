@@ -1,6 +1,5 @@
 //! Elects leaders of partitions.
 
-use klamm_base::CollectByInserting;
 use klamm_client_core::admin::elections::{ElectionType, elect_leaders};
 use klamm_client_core::{Cluster, ErrorCode, TopicPartition};
 use schemars::JsonSchema;
@@ -114,7 +113,7 @@ impl ElectLeaders {
         let kind = if self.unclean { ElectionType::Unclean } else { ElectionType::Preferred };
         let ids =
             elections.iter().map(|election| TopicPartition::new(election.topic.as_str(), election.partition));
-        let mut results = elect_leaders(cluster, kind, Some(&ids.collect_by_inserting())).await?;
+        let mut results = elect_leaders(cluster, kind, Some(&ids.collect())).await?;
         // The controller may have held the same election meanwhile.
         let not_needed = Some(ErrorCode::ElectionNotNeeded);
         results.retain(|(_, result)| !result.as_ref().is_err_and(|fault| fault.error_code() == not_needed));

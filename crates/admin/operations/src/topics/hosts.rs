@@ -1,9 +1,9 @@
 //! The brokers that have replicas or can get them.
 
+use std::collections::BTreeSet;
+
 use schemars::JsonSchema;
 use serde::Serialize;
-
-use klamm_base::{CollectByInserting, SortedSet};
 
 use crate::brokers::layout::Layout;
 
@@ -23,10 +23,8 @@ pub struct TopicBroker {
 impl TopicBrokers {
     pub(super) fn of(layout: &Layout) -> TopicBrokers {
         let partitions = layout.topics.values().flat_map(|topic| &topic.partitions);
-        let ids: SortedSet<&i32> = partitions
-            .flat_map(|partition| &partition.replicas)
-            .chain(layout.brokers.keys())
-            .collect_by_inserting();
+        let ids: BTreeSet<&i32> =
+            partitions.flat_map(|partition| &partition.replicas).chain(layout.brokers.keys()).collect();
         let broker = |id: &i32| {
             let rack = layout.brokers.get(id);
             TopicBroker { id: *id, rack: rack.cloned().flatten(), alive: rack.is_some() }

@@ -2,7 +2,6 @@
 
 use std::cmp::Ordering;
 
-use klamm_base::sorting::sort_by;
 use klamm_client_core::{Cluster, TopicPartition};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -91,7 +90,7 @@ impl Catalog {
         let moving = moving::behind(cluster, &layout).await;
         let mut topics: Vec<_> =
             layout.topics.values().map(|topic| TopicSummary::of(topic, &moving)).collect();
-        sort_by(&mut topics, &|a, b| natural(&a.name, &b.name));
+        topics.sort_by(|a, b| natural(&a.name, &b.name));
         Ok(Catalog { layout, topics })
     }
 

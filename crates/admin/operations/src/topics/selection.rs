@@ -1,6 +1,7 @@
 //! The partitions that a change names, and its result for each of them.
 
-use klamm_base::SortedSet;
+use std::collections::BTreeSet;
+
 use klamm_client_core::{ClientFault, TopicPartition};
 
 use crate::brokers::layout::Layout;
@@ -21,7 +22,7 @@ pub fn select(layout: &Layout, indexes: &[i32]) -> Result<Vec<TopicPartition>> {
         .topics
         .keys()
         .flat_map(|name| indexes.iter().map(|index| TopicPartition::new(name.clone(), *index)));
-    SortedSet::from_iter(ids).into_iter().map(|id| layout.partition(&id).map(|_| id)).collect()
+    BTreeSet::from_iter(ids).into_iter().map(|id| layout.partition(&id).map(|_| id)).collect()
 }
 
 /// # Errors

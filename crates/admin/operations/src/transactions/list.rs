@@ -2,8 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use klamm_base::CollectByInserting;
-use klamm_base::sorting::sort_by;
 use klamm_client_core::{ClientFault, Cluster, CoordinatorType};
 use klamm_wire::ListTransactionsRequest;
 use schemars::JsonSchema;
@@ -57,7 +55,7 @@ impl Transactions {
         let ask = |broker| of_coordinator(cluster, broker, &request);
         let (parts, missing) = coordinators::list(cluster, CoordinatorType::Transaction, ask).await?;
         let mut all: Vec<Transaction> = parts.into_values().flatten().collect();
-        sort_by(&mut all, &|a, b| natural(&a.transactional_id, &b.transactional_id));
+        all.sort_by(|a, b| natural(&a.transactional_id, &b.transactional_id));
         Ok(Transactions { all, missing })
     }
 
@@ -113,5 +111,5 @@ async fn listed(
         producer_id: one.producer_id.to_string(),
         ..Transaction::default()
     });
-    Ok(listed.map(|one| (one.transactional_id.clone(), one)).collect_by_inserting())
+    Ok(listed.map(|one| (one.transactional_id.clone(), one)).collect())
 }

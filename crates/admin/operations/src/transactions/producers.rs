@@ -1,7 +1,7 @@
 //! The producers that the leaders of partitions remember.
 
-use klamm_base::sorting::sort_by_key;
-use klamm_base::{CollectByInserting, SortedMap};
+use std::collections::BTreeMap;
+
 use klamm_client_core::admin::transactions::{ProducerState, describe_producers};
 use klamm_client_core::runtime::concurrent::join_all;
 use klamm_client_core::{Cluster, TopicPartition};
@@ -70,7 +70,7 @@ pub(super) async fn describe(
     ids: Vec<TopicPartition>,
     is_wanted: &dyn Fn(&ProducerState) -> bool,
 ) -> ByPartition<Vec<ProducerState>> {
-    let mut led = SortedMap::<Option<i32>, Vec<TopicPartition>>::new();
+    let mut led = BTreeMap::<Option<i32>, Vec<TopicPartition>>::new();
     for id in ids {
         led.entry(layout.partition(&id).ok().and_then(|partition| partition.leader)).or_default().push(id);
     }
@@ -100,9 +100,7 @@ async fn of_leader(
             }
         }
     }
-    ids.iter()
-        .map(|id| (id.clone(), found.remove(id).unwrap_or_else(|| Err(failure.clone()))))
-        .collect_by_inserting()
+    ids.iter().map(|id| (id.clone(), found.remove(id).unwrap_or_else(|| Err(failure.clone())))).collect()
 }
 
 fn explain(fault: klamm_client_core::ClientFault) -> Fault {
@@ -120,7 +118,7 @@ impl From<ByPartition<Vec<ProducerState>>> for Producers {
         missing.iter_mut().for_each(|entry| entry.what = entry.what.replacen("offsets", "producers", 1));
         let items = found.into_iter().flat_map(|(id, producers)| {
             let mut producers = producers.unwrap_or_default();
-            sort_by_key(&mut producers, |producer| producer.producer_id);
+            producers.sort_by_key(|producer| producer.producer_id);
             producers.into_iter().map(move |producer| PartitionProducer::new(&id, &producer))
         });
         Producers { items: items.collect(), missing }

@@ -1,6 +1,5 @@
 //! The state of transactional ids.
 
-use klamm_base::sorting::sort;
 use klamm_client_core::{ClientFault, Cluster, CoordinatorType};
 use klamm_wire::DescribeTransactionsRequest;
 use klamm_wire::describe_transactions::{TopicData, TransactionState};
@@ -81,7 +80,7 @@ fn described(coordinator: i32, found: TransactionState, now_ms: i64) -> Result<T
     let start_time_ms = Some(found.transaction_start_time_ms).filter(|start| is_open && *start >= 0);
     let duration_ms = start_time_ms.map(|start| (now_ms - start).max(0));
     let topic = |TopicData { topic, mut partitions }| {
-        sort(&mut partitions);
+        partitions.sort();
         TopicPartitions { topic, partitions }
     };
     Ok(Transaction {

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use klamm_base::Uuid;
 use klamm_base::codec::Records;
-use klamm_base::sorting::sort_by_key;
 use klamm_client_core::consumer::Fetched;
 use klamm_client_core::{ClientFault, Cluster, ErrorCode, TopicPartition};
 use klamm_operations::brokers::ask::within;
@@ -73,7 +72,7 @@ impl Fetch {
             cluster.node(leader).await?.call_at_most(&self.request(bounds), version_max).await?;
         ClientFault::check(response.error_code, None)?;
         let mut partitions: Vec<_> = response.responses.into_iter().flat_map(|it| it.partitions).collect();
-        sort_by_key(&mut partitions, |data| data.partition_index);
+        partitions.sort_by_key(|data| data.partition_index);
         Ok(partitions)
     }
 

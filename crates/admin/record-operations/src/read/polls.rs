@@ -1,8 +1,8 @@
 //! One long poll for each leader, so that a dead or quiet one delays only its own partitions.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use klamm_base::SortedSet;
 use klamm_client_core::Cluster;
 use klamm_operations::Result;
 use tokio::task::JoinSet;
@@ -17,7 +17,7 @@ type Response = Vec<(i32, Result<Chunk>)>;
 pub struct Polls {
     cluster: Cluster,
     running: JoinSet<(Option<i32>, Response)>,
-    leaders: SortedSet<Option<i32>>,
+    leaders: BTreeSet<Option<i32>>,
     /// Rotates the partitions, because the first one in a request may fill the response.
     round: usize,
 }
@@ -25,7 +25,7 @@ pub struct Polls {
 impl Polls {
     pub fn new(cluster: &Cluster) -> Polls {
         let cluster = cluster.with_own_connections();
-        Polls { cluster, running: JoinSet::new(), leaders: SortedSet::new(), round: 0 }
+        Polls { cluster, running: JoinSet::new(), leaders: BTreeSet::new(), round: 0 }
     }
 
     /// Sends the requests of the leaders that have none.

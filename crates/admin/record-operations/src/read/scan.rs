@@ -2,10 +2,9 @@
 //! partition the order is always that of the offsets.
 
 use std::cmp::Reverse;
-use std::collections::BinaryHeap;
+use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 use std::time::{Duration, Instant};
 
-use klamm_base::{CollectByInserting, SortedMap, SortedSet};
 use klamm_client_core::Cluster;
 use klamm_client_core::consumer::ConsumedRecord;
 use klamm_client_core::runtime::concurrent::join_all;
@@ -41,14 +40,14 @@ pub struct Scan {
     matcher: Matcher,
     /// Where the scan has begun.
     origin: Cursor,
-    lanes: SortedMap<i32, PartitionReader>,
+    lanes: BTreeMap<i32, PartitionReader>,
     likely: Vec<i32>,
     /// Maximum number of matches from one response.
     step: usize,
     /// With the factor of the patience.
-    failing_since: SortedMap<i32, (Instant, u32)>,
+    failing_since: BTreeMap<i32, (Instant, u32)>,
     /// Partitions that are no longer read. Their marks stay in the cursor.
-    failed: SortedMap<i32, Fault>,
+    failed: BTreeMap<i32, Fault>,
     pub(super) work: Work,
 }
 
@@ -80,8 +79,8 @@ impl Scan {
         let given = source.given_cursor()?;
         let selected = source.selected()?;
         let first = FirstStep { offsets: step, bytes: ((1 << 20) / selected.len().max(8)).max(4096) };
-        let mut lanes = SortedMap::new();
-        let mut failed = SortedMap::new();
+        let mut lanes = BTreeMap::new();
+        let mut failed = BTreeMap::new();
         for (partition, start) in source.starts(&selected, &given).await {
             match start {
                 Ok(start) => {
@@ -215,8 +214,8 @@ impl Scan {
     /// The requests of the partitions without a waiting match, the most urgent first.
     fn wants(&self) -> Vec<Want> {
         let unread = self.readable().filter(|(_, lane)| !lane.has_match() && !lane.is_done());
-        let ranked: SortedMap<Rank, Want> =
-            unread.map(|(index, lane)| (self.rank(index, lane), lane.want())).collect_by_inserting();
+        let ranked: BTreeMap<Rank, Want> =
+            unread.map(|(index, lane)| (self.rank(index, lane), lane.want())).collect();
         let likelihood = ranked.keys().next().map(|rank| rank.0);
         let mut bytes = 0;
         let fits = |(rank, want): &(Rank, Want)| {
@@ -233,8 +232,8 @@ impl Scan {
         let fetches = self.source.fetches(wants).into_iter();
         let responses =
             join_all(fetches.map(|it| it.run(self.source.cluster.clone(), bounds)).collect()).await;
-        let mut faults = SortedMap::new();
-        let mut loading = SortedSet::new();
+        let mut faults = BTreeMap::new();
+        let mut loading = BTreeSet::new();
         // If any partition has a batch, the others may merely have had no room.
         let is_empty = responses.iter().flatten().flat_map(|it| &it.1).all(|it| it.first_batch().is_none());
         for (partition, chunk) in responses.into_iter().flatten() {
@@ -274,8 +273,8 @@ impl Scan {
         }
     }
 
-    async fn recover(&mut self, faults: SortedMap<i32, Fault>, loading: SortedSet<i32>) -> Result<()> {
-        let mut shortened = SortedSet::new();
+    async fn recover(&mut self, faults: BTreeMap<i32, Fault>, loading: BTreeSet<i32>) -> Result<()> {
+        let mut shortened = BTreeSet::new();
         for (partition, fault) in faults {
             shortened.extend(is_out_of_range(&fault).then_some(partition));
             let (since, factor) = self.failing_since.entry(partition).or_insert_with(|| (Instant::now(), 1));
@@ -297,7 +296,7 @@ impl Scan {
     }
 }
 
-fn cursor_of(source: &Source, lanes: &SortedMap<i32, PartitionReader>, earlier: &Cursor) -> Cursor {
+fn cursor_of(source: &Source, lanes: &BTreeMap<i32, PartitionReader>, earlier: &Cursor) -> Cursor {
     source.cursor(earlier.order, |index| {
         lanes.get(&index).map(PartitionReader::mark).or_else(|| earlier.mark(index))
     })

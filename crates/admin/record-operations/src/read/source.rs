@@ -1,9 +1,9 @@
 //! The topic that is read: its leaders and offsets.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
 
-use klamm_base::{CollectByInserting, SortedMap, SortedSet};
 use klamm_client_core::consumer::{IsolationLevel, OffsetSpec};
 use klamm_client_core::{Cluster, TopicPartition};
 use klamm_operations::brokers::ask::{Missing, TIME_LIMIT};
@@ -15,7 +15,7 @@ use super::cursor::{Cursor, Mark};
 use super::fetch::{Fetch, Want};
 use crate::selection::{Order, Selection};
 
-pub type ByIndex<T> = SortedMap<i32, Result<T>>;
+pub type ByIndex<T> = BTreeMap<i32, Result<T>>;
 
 pub struct Source {
     pub cluster: Cluster,
@@ -66,7 +66,7 @@ impl Source {
         self.topic.partitions.len() as i32
     }
 
-    pub fn selected(&self) -> Result<SortedSet<i32>> {
+    pub fn selected(&self) -> Result<BTreeSet<i32>> {
         self.selection.partitions_of(self.partition_count())
     }
 
@@ -87,7 +87,7 @@ impl Source {
         }
     }
 
-    pub async fn offsets(&self, partitions: &SortedSet<i32>, spec: OffsetSpec) -> ByIndex<i64> {
+    pub async fn offsets(&self, partitions: &BTreeSet<i32>, spec: OffsetSpec) -> ByIndex<i64> {
         self.offsets_if(self.selection.committed, partitions, spec).await
     }
 
@@ -108,7 +108,7 @@ impl Source {
     async fn offsets_if(
         &self,
         committed: bool,
-        partitions: &SortedSet<i32>,
+        partitions: &BTreeSet<i32>,
         spec: OffsetSpec,
     ) -> ByIndex<i64> {
         let ids = partitions.iter().map(|index| TopicPartition::new(self.topic.name.clone(), *index));
@@ -120,11 +120,11 @@ impl Source {
         let limit = if matches!(spec, OffsetSpec::Timestamp(_)) { self.patience } else { TIME_LIMIT };
         let ids = Vec::from_iter(ids);
         let found = offsets::find_within(&self.cluster, &self.layout, &ids, (spec, isolation), limit).await;
-        found.into_iter().map(|(id, offset)| (id.partition, offset)).collect_by_inserting()
+        found.into_iter().map(|(id, offset)| (id.partition, offset)).collect()
     }
 
     /// The readable offsets.
-    pub async fn ranges(&self, partitions: &SortedSet<i32>) -> ByIndex<Range<i64>> {
+    pub async fn ranges(&self, partitions: &BTreeSet<i32>) -> ByIndex<Range<i64>> {
         let at = |spec| self.offsets(partitions, spec);
         let (starts, mut ends) = tokio::join!(at(OffsetSpec::Earliest), at(OffsetSpec::Latest));
         if let Some(until) = self.selection.until {
@@ -135,7 +135,7 @@ impl Source {
     }
 
     /// The readable offsets, and the mark among them at which reading begins: that of the cursor, if it has one.
-    pub async fn starts(&self, partitions: &SortedSet<i32>, cursor: &Cursor) -> ByIndex<(Range<i64>, Mark)> {
+    pub async fn starts(&self, partitions: &BTreeSet<i32>, cursor: &Cursor) -> ByIndex<(Range<i64>, Mark)> {
         let (ranges, offsets) = tokio::join!(self.ranges(partitions), self.asked_offsets(partitions, cursor));
         let mut starts = combine(ranges, offsets, |range, offset| {
             let mark = Mark::at(offset.clamp(range.start, range.end));
@@ -150,18 +150,13 @@ impl Source {
     }
 
     /// Backwards, reading begins after the record that the user has named.
-    async fn asked_offsets(&self, partitions: &SortedSet<i32>, cursor: &Cursor) -> ByIndex<i64> {
+    async fn asked_offsets(&self, partitions: &BTreeSet<i32>, cursor: &Cursor) -> ByIndex<i64> {
         let Selection { order, offset, time, .. } = self.selection;
         let inclusive = |number: i64| number.saturating_add((order == Order::Newest).into()).max(0);
         let fixed = offset.map_or(if order == Order::Newest { i64::MAX } else { 0 }, inclusive);
-        let mut offsets: ByIndex<i64> =
-            partitions.iter().map(|partition| (*partition, Ok(fixed))).collect_by_inserting();
+        let mut offsets: ByIndex<i64> = partitions.iter().map(|partition| (*partition, Ok(fixed))).collect();
         if let Some(time) = time {
-            let unmarked = partitions
-                .iter()
-                .copied()
-                .filter(|index| cursor.mark(*index).is_none())
-                .collect_by_inserting();
+            let unmarked = partitions.iter().copied().filter(|index| cursor.mark(*index).is_none()).collect();
             let found = self.offsets(&unmarked, OffsetSpec::Timestamp(inclusive(time))).await;
             let or_end = |offset: i64| if offset < 0 { i64::MAX } else { offset };
             offsets.extend(found.into_iter().map(|(partition, offset)| (partition, offset.map(or_end))));
@@ -171,7 +166,7 @@ impl Source {
 
     /// One request for each leader. Its partitions stay in their order.
     pub fn fetches(&self, wants: impl IntoIterator<Item = Want>) -> Vec<Fetch> {
-        let mut led = SortedMap::<Option<i32>, Vec<Want>>::new();
+        let mut led = BTreeMap::<Option<i32>, Vec<Want>>::new();
         for want in wants {
             let leader = self.topic.partitions.get(want.partition as usize).and_then(|it| it.leader);
             led.entry(leader).or_default().push(want);
@@ -195,12 +190,12 @@ fn combine<A, B, T>(left: ByIndex<A>, right: ByIndex<B>, both: impl Fn(A, B) -> 
     let pairs = left.into_iter().zip(right.into_values());
     pairs
         .map(|((partition, left), right)| (partition, left.and_then(|left| Ok(both(left, right?)))))
-        .collect_by_inserting()
+        .collect()
 }
 
 /// One entry for each cause, such as `partitions 1, 4`.
-pub fn missing(faults: &SortedMap<i32, Fault>) -> Vec<Missing> {
-    let mut causes = SortedMap::<&str, (&Fault, Vec<String>)>::new();
+pub fn missing(faults: &BTreeMap<i32, Fault>) -> Vec<Missing> {
+    let mut causes = BTreeMap::<&str, (&Fault, Vec<String>)>::new();
     for (partition, fault) in faults {
         causes.entry(&fault.message).or_insert((fault, Vec::new())).1.push(partition.to_string());
     }

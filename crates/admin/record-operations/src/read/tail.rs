@@ -1,9 +1,9 @@
 //! Follows the new records of a topic.
 
+use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
-use klamm_base::{CollectByInserting, SortedMap};
 use klamm_client_core::Cluster;
 use klamm_client_core::consumer::{ConsumedRecord, OffsetSpec};
 use klamm_operations::brokers::ask::{Missing, TIME_LIMIT};
@@ -39,8 +39,8 @@ pub struct Tail {
     matcher: Matcher,
     origin: Cursor,
     /// The selected partitions whose offsets are known.
-    positions: SortedMap<i32, Position>,
-    failed: SortedMap<i32, Fault>,
+    positions: BTreeMap<i32, Position>,
+    failed: BTreeMap<i32, Fault>,
     polls: Polls,
     refreshed: Instant,
     limits: Option<Limits>,
@@ -81,8 +81,8 @@ impl Tail {
             let source = Source::open(cluster, selection, patience).await?;
             let matcher = Matcher::new(selection, schemas)?;
             let origin = source.given_cursor()?;
-            let positions = SortedMap::new();
-            let failed = SortedMap::new();
+            let positions = BTreeMap::new();
+            let failed = BTreeMap::new();
             let polls = Polls::new(cluster);
             let refreshed = Instant::now();
             let limits = shared.map(Limits::new);
@@ -170,8 +170,7 @@ impl Tail {
         self.source.refresh().await?;
         let failed = std::mem::take(&mut self.failed);
         let mut deleted = 0;
-        let known =
-            failed.keys().copied().filter(|index| self.positions.contains_key(index)).collect_by_inserting();
+        let known = failed.keys().copied().filter(|index| self.positions.contains_key(index)).collect();
         for (partition, range) in self.source.ranges(&known).await {
             match (range, self.positions.get_mut(&partition)) {
                 (Ok(range), Some(position)) if is_out_of_range(&failed[&partition]) => {
@@ -190,12 +189,8 @@ impl Tail {
     async fn skip_ahead(&mut self) -> i64 {
         let Some(limits) = &mut self.limits else { return 0 };
         if limits.is_sampling {
-            let readable = self
-                .positions
-                .keys()
-                .copied()
-                .filter(|it| !self.failed.contains_key(it))
-                .collect_by_inserting();
+            let readable =
+                self.positions.keys().copied().filter(|it| !self.failed.contains_key(it)).collect();
             for (partition, end) in self.source.offsets(&readable, OffsetSpec::Latest).await {
                 match end {
                     Ok(end) => drop(self.positions.entry(partition).and_modify(|it| it.end = end)),

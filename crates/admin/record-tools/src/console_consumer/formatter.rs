@@ -10,7 +10,6 @@
 use std::io::Write;
 
 use bytes::Bytes;
-use klamm_base::CollectByInserting;
 use klamm_client_core::consumer::{ConsumedRecord, TimestampType};
 use klamm_config::Properties;
 use klamm_tool_base::exception::Exception;
@@ -256,10 +255,7 @@ fn print_number(out: &mut Vec<u8>, name: &[u8], number: i64) {
 pub fn below(properties: &Properties, key: &str) -> Properties {
     let prefix = format!("{key}.");
     let below = properties.iter().filter_map(|(name, value)| Some((name.strip_prefix(&prefix)?, value)));
-    below
-        .filter(|(name, _)| !name.is_empty())
-        .map(|(name, value)| (name.to_owned(), value.clone()))
-        .collect_by_inserting()
+    below.filter(|(name, _)| !name.is_empty()).map(|(name, value)| (name.to_owned(), value.clone())).collect()
 }
 
 #[cfg(test)]

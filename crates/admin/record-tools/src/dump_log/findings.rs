@@ -1,8 +1,8 @@
 //! What is wrong with the files, reported after the last one (Kafka: `TimeIndexDumpErrors`, and two maps in `main`).
 
+use std::collections::BTreeMap;
 use std::io::{self, Write};
 
-use klamm_base::SortedMap;
 use klamm_java::JavaHashMap;
 
 use super::path::FilePath;
@@ -50,7 +50,7 @@ impl Finding {
 
     /// Kafka collects some pairs in a map, which has one value for a key.
     fn order(self, pairs: &[(i64, i64)]) -> Vec<(i64, i64)> {
-        let sorted = || pairs.iter().copied().collect::<SortedMap<i64, i64>>().into_iter();
+        let sorted = || pairs.iter().copied().collect::<BTreeMap<i64, i64>>().into_iter();
         match self {
             Finding::IndexOffset => sorted().rev().collect(),
             Finding::Gap => sorted().collect(),

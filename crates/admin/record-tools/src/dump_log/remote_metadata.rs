@@ -1,9 +1,11 @@
 //! Records of `__remote_log_metadata`: segments in remote storage (Kafka: `RemoteLogMetadataSerde`, and `toString` of what
 //! it returns).
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
+use klamm_base::Uuid;
 use klamm_base::codec::{DecodeError, Message, Reader};
-use klamm_base::{SortedMap, Uuid};
 use klamm_metadata::records::{
     RemoteLogSegmentMetadataRecord, RemoteLogSegmentMetadataSnapshotRecord,
     RemoteLogSegmentMetadataUpdateRecord, RemotePartitionDeleteMetadataRecord,
@@ -118,7 +120,7 @@ fn segment_id(partition: &str, id: Uuid) -> String {
 
 /// `TreeMap.toString`.
 fn epochs(epochs: impl Iterator<Item = (i32, i64)>) -> String {
-    let sorted: SortedMap<i32, i64> = epochs.collect();
+    let sorted: BTreeMap<i32, i64> = epochs.collect();
     let entries: Vec<String> = sorted.iter().map(|(epoch, offset)| format!("{epoch}={offset}")).collect();
     format!("{{{}}}", entries.join(", "))
 }

@@ -7,7 +7,7 @@ use std::io;
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_base::{CollectByInserting, TopicPartition};
+use klamm_base::TopicPartition;
 use klamm_client_core::admin::topics::{CreatableTopic, create_topics, list_topics};
 use klamm_client_core::consumer::{ConsumedRecord, Consumer, OffsetSpec, StartAt};
 use klamm_client_core::group::{Committed, GroupMetadata, commits};
@@ -193,7 +193,7 @@ impl Measured {
                 let committed = Committed { offset: offset?, leader_epoch: -1, metadata: String::new() };
                 Some((partition, committed))
             })
-            .collect_by_inserting();
+            .collect();
         let cluster = self.consumer.cluster();
         let committed = commits::commit(cluster, GroupMetadata::outside(group_id), &offsets).await;
         committed.map_err(|fault| Exception::of_fault(fault, "commitSync"))?;

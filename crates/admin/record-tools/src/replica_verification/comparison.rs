@@ -4,10 +4,11 @@
 //! Batches are compared by their last offset and the checksum in their header, up to the high watermark that each
 //! replica reports. The next round begins after the last batch that all replicas have.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use bytes::Bytes;
-use klamm_base::{SortedMap, TopicPartition};
+use klamm_base::TopicPartition;
 use klamm_java::JavaHashMap;
 use klamm_records::{BatchFault, Batches};
 
@@ -25,7 +26,7 @@ impl Default for Fetched {
 }
 
 /// The responses of one round, by partition and broker id.
-pub type Round = SortedMap<TopicPartition, JavaHashMap<i32, Fetched>>;
+pub type Round = BTreeMap<TopicPartition, JavaHashMap<i32, Fetched>>;
 
 /// What a comparison found.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -92,7 +93,7 @@ impl Comparison {
     }
 
     /// The offset from which each partition is to be fetched next.
-    pub fn offsets(&self) -> SortedMap<TopicPartition, i64> {
+    pub fn offsets(&self) -> BTreeMap<TopicPartition, i64> {
         self.partitions.iter().cloned().collect()
     }
 

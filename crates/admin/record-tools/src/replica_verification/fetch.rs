@@ -1,11 +1,12 @@
 //! Fetch requests to all replicas of the partitions, as a debugging consumer: followers answer it too, and with their own
 //! high watermark (Kafka: `ReplicaVerificationTool.ReplicaFetcher`).
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
 use klamm_base::codec::Records;
-use klamm_base::{SortedMap, TopicPartition, Uuid};
+use klamm_base::{TopicPartition, Uuid};
 use klamm_client_core::{Address, ClientFault, Cluster};
 use klamm_wire::fetch::{FetchPartition, FetchTopic, FetchableTopicResponse, PartitionData};
 use klamm_wire::{ApiKey, FetchRequest};
@@ -41,14 +42,14 @@ pub struct Fetcher {
     pub cluster: Cluster,
     pub limits: Limits,
     /// Zero where the cluster has no topic ids.
-    pub topic_ids: SortedMap<String, Uuid>,
+    pub topic_ids: BTreeMap<String, Uuid>,
     pub brokers: Vec<Broker>,
 }
 
 impl Fetcher {
     /// Sends each broker one request for all of its partitions, and waits for all responses. A broker that does not
     /// respond has an empty response. Also returns the brokers to which there was no connection.
-    pub async fn round(&self, offsets: &SortedMap<TopicPartition, i64>) -> (Round, Vec<&Broker>) {
+    pub async fn round(&self, offsets: &BTreeMap<TopicPartition, i64>) -> (Round, Vec<&Broker>) {
         let mut requests = JoinSet::new();
         let mut round = Round::new();
         for (place, broker) in self.brokers.iter().enumerate() {
@@ -77,9 +78,9 @@ impl Fetcher {
     fn topics(
         &self,
         partitions: &[TopicPartition],
-        offsets: &SortedMap<TopicPartition, i64>,
+        offsets: &BTreeMap<TopicPartition, i64>,
     ) -> Vec<FetchTopic> {
-        let mut by_topic: SortedMap<&str, Vec<FetchPartition>> = SortedMap::new();
+        let mut by_topic: BTreeMap<&str, Vec<FetchPartition>> = BTreeMap::new();
         for partition in partitions {
             let Some(fetch_offset) = offsets.get(partition) else { continue };
             by_topic.entry(&partition.topic).or_default().push(FetchPartition {

@@ -1,6 +1,8 @@
 //! The partitions to compare, their replicas, and the offsets at which the comparison begins.
 
-use klamm_base::{CollectByInserting, SortedMap, TopicPartition, Uuid};
+use std::collections::BTreeMap;
+
+use klamm_base::{TopicPartition, Uuid};
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::topics::{self, TopicDescription};
 use klamm_client_core::consumer::{IsolationLevel, OffsetSpec, list_offsets};
@@ -15,7 +17,7 @@ use super::fetch::Broker;
 
 /// The partitions of the topics that match.
 pub struct Selection {
-    pub topic_ids: SortedMap<String, Uuid>,
+    pub topic_ids: BTreeMap<String, Uuid>,
     /// The partitions, each with the broker ids of its replicas.
     pub partitions: JavaHashMap<TopicPartition, Vec<i32>>,
 }
@@ -40,7 +42,7 @@ impl Selection {
     }
 
     fn of(topics: Vec<TopicDescription>, pattern: &str) -> Result<Selection, Exception> {
-        let mut selection = Selection { topic_ids: SortedMap::new(), partitions: JavaHashMap::default() };
+        let mut selection = Selection { topic_ids: BTreeMap::new(), partitions: JavaHashMap::default() };
         if topics.is_empty() {
             return Ok(selection);
         }
@@ -81,7 +83,7 @@ impl Selection {
                 )));
             }
         };
-        let wanted = self.partitions.keys().map(|partition| (partition.clone(), spec)).collect_by_inserting();
+        let wanted = self.partitions.keys().map(|partition| (partition.clone(), spec)).collect();
         let mut found = list_offsets(cluster, &wanted, IsolationLevel::ReadUncommitted).await;
         let mut offsets = JavaHashMap::default();
         for partition in self.partitions.keys() {
@@ -107,7 +109,7 @@ impl Selection {
     /// One of them is not available.
     pub async fn brokers(&self, cluster: &Cluster) -> Result<Vec<Broker>, Exception> {
         let nodes = cluster.nodes().await.map_err(|fault| Exception::of_fault(fault, "listNodes"))?;
-        let mut by_id: SortedMap<i32, Vec<TopicPartition>> = SortedMap::new();
+        let mut by_id: BTreeMap<i32, Vec<TopicPartition>> = BTreeMap::new();
         for (partition, replicas) in self.partitions.iter() {
             for replica in replicas {
                 by_id.entry(*replica).or_default().push(partition.clone());

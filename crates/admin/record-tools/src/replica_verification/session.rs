@@ -1,10 +1,10 @@
 //! Rounds of fetches and comparisons, until a signal or a finding that is final.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::io;
 use std::time::Duration;
 
-use klamm_base::{CollectByInserting, SortedSet};
 use klamm_tool_base::Environment;
 use klamm_tool_base::cluster::warnings::NETWORK_CLIENT;
 use klamm_tool_base::command_line::exit::Exit;
@@ -34,7 +34,7 @@ impl Verification {
     pub async fn run(mut self, env: &mut Environment<'_>) -> Result<u8, Exit> {
         let mut interrupts = Interrupts::watch()?;
         let mut reported = Instant::now();
-        let mut missing_before = SortedSet::new();
+        let mut missing_before = BTreeSet::new();
         say(env, "verification process is started")?;
         loop {
             let begin = Instant::now();
@@ -50,7 +50,7 @@ impl Verification {
                 );
                 log::warn(env, NETWORK_CLIENT, text)?;
             }
-            missing_before = missing.iter().map(|broker| broker.id).collect_by_inserting();
+            missing_before = missing.iter().map(|broker| broker.id).collect();
             let findings = self.comparison.compare(&round);
             for finding in &findings {
                 say(env, finding)?;

@@ -20,9 +20,10 @@ mod starts;
 mod throttles;
 mod triggers;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use klamm_base::{Mono, SortedMap, SortedSet, TopicPartition};
+use klamm_base::{Mono, TopicPartition};
 use klamm_config::settings::BalanceSettings;
 
 use crate::{BrokerState, Cluster, Deletions, Goal, Leaving, Move, Obstacle, Run, State, plan};
@@ -44,12 +45,12 @@ pub struct Executor {
     obstacles: Vec<Obstacle>,
     triggers: Triggers,
     deletions: Deletions,
-    progress: SortedMap<TopicPartition, running::Progress>,
+    progress: BTreeMap<TopicPartition, running::Progress>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
 struct Basis {
-    goal: (SortedMap<i32, Leaving>, bool),
+    goal: (BTreeMap<i32, Leaving>, bool),
     settings: BalanceSettings,
     brokers: Vec<(i32, BrokerState, bool, Option<String>)>,
 }
@@ -136,7 +137,7 @@ impl Executor {
         lists.write(cluster, &mut step);
         throttles::set_rates(cluster, settings.bytes_per_second, &mut step);
         step.status.obstacles.extend(self.obstacles.iter().cloned());
-        let started: SortedSet<_> = step.start.iter().map(|change| &change.partition).collect();
+        let started: BTreeSet<_> = step.start.iter().map(|change| &change.partition).collect();
         for change in self.queue.iter().filter(|change| !started.contains(&change.partition)) {
             step.status.queued += 1;
             step.status.queued_bytes += change.copy_bytes();

@@ -1,6 +1,6 @@
 //! Starts the moves of the queue for which brokers have slots and room.
 
-use klamm_base::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::{LIST_BYTES_MAX, Turn};
 use crate::spread::weakens_isr;
@@ -17,13 +17,13 @@ pub(super) fn start(queue: &[Move], turn: &mut Turn<'_>) {
     let settings = turn.settings;
     let mut arriving = cluster.arriving();
     // Number of copies that each broker sends or receives.
-    let mut copies = SortedMap::<i32, usize>::new();
+    let mut copies = BTreeMap::<i32, usize>::new();
     for running in &turn.step.state.moves {
         let leader = cluster.partition(&running.partition).and_then(|partition| partition.leader);
         running.adding().chain(leader).for_each(|id| *copies.entry(id).or_default() += 1);
     }
     let mut length: usize = turn.step.state.moves.iter().map(|running| running.entry().len() + 1).sum();
-    let started: SortedSet<_> = turn.step.start.iter().map(|change| change.partition.clone()).collect();
+    let started: BTreeSet<_> = turn.step.start.iter().map(|change| change.partition.clone()).collect();
     for change in queue.iter().filter(|change| !started.contains(&change.partition)) {
         if turn.step.start.len() >= STARTS_MAX || length > LIST_BYTES_MAX {
             break;

@@ -1,8 +1,9 @@
 //! Sets and removes Kafka's throttles of replication (KIP-73). Values that others have set stay as they are.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use klamm_base::{SortedMap, SortedSet, TopicPartition};
+use klamm_base::TopicPartition;
 
 use super::{LIST_BYTES_MAX, Resource, SettingChange, Step};
 use crate::{BrokerState, Cause, Cluster, Obstacle, RunningMove};
@@ -15,7 +16,7 @@ pub const THROTTLED_REPLICAS: [&str; 2] =
 
 /// The [`THROTTLED_REPLICAS`] of the topics that a step changes.
 #[derive(Default)]
-pub(super) struct Lists(SortedMap<Arc<str>, [Vec<String>; 2]>);
+pub(super) struct Lists(BTreeMap<Arc<str>, [Vec<String>; 2]>);
 
 impl Lists {
     fn of(&mut self, cluster: &Cluster, topic: &Arc<str>) -> &mut [Vec<String>; 2] {
@@ -77,7 +78,7 @@ fn stored(cluster: &Cluster, topic: &str) -> [Vec<String>; 2] {
 /// Gives the brokers of the running moves this rate, and removes it from the others.
 pub(super) fn set_rates(cluster: &Cluster, rate: i64, step: &mut Step) {
     let moving = step.state.moves.iter().flat_map(|running| running.from.iter().chain(&running.to));
-    let wanted: SortedSet<i32> = moving.copied().collect();
+    let wanted: BTreeSet<i32> = moving.copied().collect();
     let before = std::mem::take(&mut step.state.rates);
     let is_registered = |id: i32| cluster.broker(id).is_some_and(|it| it.state != BrokerState::Unregistered);
     // A later broker with the same id would inherit the rates.

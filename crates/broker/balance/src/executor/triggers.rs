@@ -2,7 +2,9 @@
 //!
 //! Times count from when this executor has first seen a state, so they begin again with a new controller.
 
-use klamm_base::{Mono, SortedMap};
+use std::collections::BTreeMap;
+
+use klamm_base::Mono;
 use klamm_config::settings::{BalanceMode, BalanceSettings};
 
 use super::Step;
@@ -18,7 +20,7 @@ const BYTES_MIN: u64 = 1 << 30;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Triggers {
     /// For each broker, whether it is active, and since when that is so.
-    since: SortedMap<i32, (bool, Mono)>,
+    since: BTreeMap<i32, (bool, Mono)>,
     next_check: Mono,
 }
 
@@ -30,9 +32,9 @@ impl Triggers {
         settings: &BalanceSettings,
         step: &mut Step,
         now: Mono,
-    ) -> SortedMap<i32, Leaving> {
+    ) -> BTreeMap<i32, Leaving> {
         let before = std::mem::take(&mut self.since);
-        let mut leaving = SortedMap::new();
+        let mut leaving = BTreeMap::new();
         for broker in &cluster.brokers {
             let same = before.get(&broker.id).filter(|(is_active, _)| *is_active == broker.is_active());
             self.since.insert(broker.id, same.copied().unwrap_or((broker.is_active(), now)));

@@ -1,7 +1,5 @@
 //! Evens out the numbers of replicas: those of each topic, which approximates even traffic, and their totals.
 
-use klamm_base::sorting::sort_by_key;
-
 use super::placement::Placement;
 
 /// Number of replicas that can move among which the best one is chosen.
@@ -50,7 +48,7 @@ fn even_out(
     let key =
         |placement: &Placement<'_>, host| (count(placement, host), placement.hosts[host].parts.len(), host);
     let mut order = Vec::from_iter(placement.targets.iter().map(|host| key(placement, *host)));
-    sort_by_key(&mut order, |key| *key);
+    order.sort();
     let mut next = |placement: &Placement<'_>, order: &[(usize, usize, usize)]| {
         for &(most, _, from) in order.iter().rev() {
             for &(_, _, to) in order.iter().take_while(|(least, ..)| least + 2 <= most) {

@@ -4,9 +4,8 @@
 //! along a chain of brokers.
 
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::ops::Range;
-
-use klamm_base::SortedMap;
 
 use super::placement::Placement;
 
@@ -15,7 +14,7 @@ struct Leaders<'a, 'b> {
     /// Number of leaderships of each host.
     totals: Vec<usize>,
     /// Number of leaderships by topic and host.
-    of_topics: Vec<SortedMap<usize, usize>>,
+    of_topics: Vec<BTreeMap<usize, usize>>,
 }
 
 /// The leaderships that are evened out: those of one topic, or all.
@@ -23,7 +22,7 @@ type Scope = Option<usize>;
 
 pub fn even_out(placement: &mut Placement<'_>) {
     let totals = vec![0; placement.hosts.len()];
-    let of_topics = vec![SortedMap::new(); placement.held.len()];
+    let of_topics = vec![BTreeMap::new(); placement.held.len()];
     let mut leaders = Leaders { placement, totals, of_topics };
     for part in &leaders.placement.parts {
         if let Some(&first) = part.hosts.first() {
@@ -81,7 +80,7 @@ impl Leaders<'_, '_> {
 
     /// Searches from the hosts with the most leaderships for one with at least two less, and changes that chain.
     fn pass_along_chain(&mut self, scope: Scope, parts: Range<usize>) -> bool {
-        let mut edges = SortedMap::<usize, SortedMap<usize, usize>>::new();
+        let mut edges = BTreeMap::<usize, BTreeMap<usize, usize>>::new();
         for part in parts {
             let leader = self.placement.parts[part].hosts.first();
             for (from, to) in
@@ -91,8 +90,8 @@ impl Leaders<'_, '_> {
             }
         }
         // For each host that was reached, the part whose leadership it would get.
-        let mut reached = SortedMap::<usize, Option<usize>>::new();
-        let unvisited = |reached: &SortedMap<_, _>| {
+        let mut reached = BTreeMap::<usize, Option<usize>>::new();
+        let unvisited = |reached: &BTreeMap<_, _>| {
             let open = edges.keys().copied().filter(|host| !reached.contains_key(host));
             open.min_by_key(|host| Reverse(self.count(scope, *host)))
         };

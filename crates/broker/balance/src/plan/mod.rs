@@ -18,8 +18,9 @@ mod placement;
 mod repairs;
 mod sizes;
 
-use klamm_base::sorting::sort_by_key;
-use klamm_base::{SortedMap, TopicPartition};
+use std::collections::BTreeMap;
+
+use klamm_base::TopicPartition;
 use klamm_config::settings::BalanceSettings;
 
 use crate::{Cause, Cluster, Obstacle};
@@ -32,11 +33,11 @@ const PASSES_MAX: usize = 20;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Goal {
     /// The brokers to empty.
-    pub leaving: SortedMap<i32, Leaving>,
+    pub leaving: BTreeMap<i32, Leaving>,
     /// Without it, only the first goal counts.
     pub balances: bool,
     /// For each broker, the bytes on its disks that wait for their deletion.
-    pub deleting: SortedMap<i32, i64>,
+    pub deleting: BTreeMap<i32, i64>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -107,7 +108,7 @@ pub fn plan(cluster: &Cluster, settings: &BalanceSettings, goal: &Goal) -> Plan 
         obstacles.extend(limits(&placement));
     }
     let mut moves = placement.moves();
-    sort_by_key(&mut moves, |change| !change.is_required);
+    moves.sort_by_key(|change| !change.is_required);
     let loads = cluster.brokers.iter().zip(before.into_iter().zip(placement.loads()));
     let brokers =
         loads.map(|(broker, (before, after))| BrokerLoad { id: broker.id, before, after }).collect();
@@ -167,7 +168,7 @@ impl Plan {
 
     /// The time that the busiest broker needs at this rate, without records that arrive meanwhile.
     pub fn seconds(&self, cluster: &Cluster, bytes_per_second: i64) -> u64 {
-        let mut traffic = SortedMap::<(Option<i32>, bool), i64>::new();
+        let mut traffic = BTreeMap::<(Option<i32>, bool), i64>::new();
         for change in &self.moves {
             let leader = cluster.partition(&change.partition).and_then(|partition| partition.leader);
             *traffic.entry((leader, false)).or_default() += change.copy_bytes();

@@ -1,6 +1,7 @@
 //! The replicas of all partitions while a plan is made. Brokers, topics and partitions are positions in lists.
 
-use klamm_base::SortedMap;
+use std::collections::BTreeMap;
+
 use klamm_config::settings::BalanceSettings;
 
 use super::{Goal, Leaving, Load, Move};
@@ -18,7 +19,7 @@ pub struct Placement<'a> {
     /// Sorted by topic.
     pub parts: Vec<Part<'a>>,
     /// For each topic, its parts by host.
-    pub held: Vec<SortedMap<usize, Vec<usize>>>,
+    pub held: Vec<BTreeMap<usize, Vec<usize>>>,
     /// Number of replicas that were shifted.
     pub steps: usize,
     /// Number of racks of the hosts.
@@ -92,7 +93,7 @@ impl<'a> Placement<'a> {
         let found = &self.cluster.topics[topic];
         let mean_bytes = found.mean_bytes();
         let is_excluded = self.settings.excludes(&found.name);
-        let mut held = SortedMap::<usize, Vec<usize>>::new();
+        let mut held = BTreeMap::<usize, Vec<usize>>::new();
         for (number, partition) in found.partitions.iter().enumerate() {
             let bytes = partition.bytes.unwrap_or(mean_bytes);
             let hosts: Vec<_> = partition.target().filter_map(|id| cluster.place_of(id)).collect();

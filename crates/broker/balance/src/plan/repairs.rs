@@ -1,9 +1,7 @@
 //! The goals that are not about equal shares: brokers that leave, racks, and the limit of disks.
 
 use std::cmp::Reverse;
-
-use klamm_base::SortedSet;
-use klamm_base::sorting::sort_by_key;
+use std::collections::BTreeSet;
 
 use super::Leaving;
 use super::placement::{Part, Placement};
@@ -13,9 +11,9 @@ use crate::{Cause, Obstacle};
 /// Moves the replicas off the brokers that leave, large ones first, while there is most room.
 pub fn empty_leaving(placement: &mut Placement<'_>) -> Vec<Obstacle> {
     let leaving = placement.hosts.iter().filter(|host| host.leaving.is_some());
-    let parts: SortedSet<usize> = leaving.flat_map(|host| host.parts.iter().copied()).collect();
+    let parts: BTreeSet<usize> = leaving.flat_map(|host| host.parts.iter().copied()).collect();
     let mut parts = Vec::from_iter(parts);
-    sort_by_key(&mut parts, |part| Reverse(placement.parts[*part].bytes));
+    parts.sort_by_cached_key(|part| Reverse(placement.parts[*part].bytes));
     let mut obstacles = Vec::new();
     for part in parts {
         let Part { topic, number, .. } = placement.parts[part];
@@ -126,7 +124,7 @@ pub fn relieve_full_disks(placement: &mut Placement<'_>) {
         let mut parts = host.parts.clone();
         parts.retain(|part| placement.parts[*part].is_movable && placement.parts[*part].bytes > 0);
         // Replicas that are larger than the excess come last, the smallest of them first.
-        sort_by_key(&mut parts, |part| match placement.parts[*part].bytes {
+        parts.sort_by_key(|part| match placement.parts[*part].bytes {
             bytes if bytes <= host.growth - room => -bytes,
             bytes => bytes,
         });

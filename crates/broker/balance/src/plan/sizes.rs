@@ -2,8 +2,7 @@
 //!
 //! The search starts if a broker differs from its share by more than the tolerance, and stops at half of it.
 
-use klamm_base::SortedSet;
-use klamm_base::sorting::{sort, sort_by_key};
+use std::collections::BTreeSet;
 
 use super::placement::Placement;
 
@@ -17,7 +16,7 @@ const STEP_MIN_DIVISOR: i64 = 100;
 const CANDIDATES: usize = 64;
 
 /// The pairs of hosts between which no single replica, or no swap, has helped. The next pass tries them again.
-type Failed = SortedSet<(usize, usize, bool)>;
+type Failed = BTreeSet<(usize, usize, bool)>;
 
 /// A replica moves, and maybe a smaller one of its topic moves the other way.
 struct Exchange {
@@ -55,7 +54,7 @@ fn improve(placement: &Placement<'_>, place: usize, divisor: i64, failed: &mut F
     }
     let gap = |other: &usize| sign * (host.surplus() - placement.hosts[*other].surplus());
     let mut partners = Vec::from_iter(placement.targets.iter().copied().filter(|other| gap(other) > limit));
-    sort_by_key(&mut partners, |other| -gap(other));
+    partners.sort_by_cached_key(|other| -gap(other));
     let mut taken = [0; 2];
     partners.retain(|other| {
         let taken = &mut taken[usize::from(placement.hosts[*other].rack == host.rack)];
@@ -122,7 +121,7 @@ impl<'a> Pair<'a> {
         let sized = |part: &usize| (placement.parts[*part].topic, placement.parts[*part].bytes, *part);
         let backs = placement.hosts[to].parts.iter().filter(|part| placement.may_shift(**part, to, from));
         let mut backs = Vec::from_iter(backs.map(sized));
-        sort(&mut backs);
+        backs.sort();
         let mut best: Option<(i64, Exchange)> = None;
         let parts = placement.hosts[from].parts.iter().filter(|part| placement.may_shift(**part, from, to));
         for (topic, bytes, part) in parts.map(sized).filter(|(_, bytes, _)| placement.has_room(to, *bytes)) {

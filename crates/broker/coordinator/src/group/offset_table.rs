@@ -5,9 +5,10 @@
 
 use std::borrow::Borrow;
 use std::cmp::Ordering;
+use std::collections::BTreeMap;
 use std::ops::Bound;
 
-use klamm_base::{SortedMap, Uuid};
+use klamm_base::Uuid;
 
 use super::memory;
 use super::records::offsets::OffsetCommitValue;
@@ -217,7 +218,7 @@ fn list_bytes(key: OffsetKeyRef<'_>) -> usize {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct OffsetTable {
     /// The offsets of each list are sorted by partition. None is empty.
-    lists: SortedMap<ListKey, Vec<StoredOffset>>,
+    lists: BTreeMap<ListKey, Vec<StoredOffset>>,
     count: usize,
     bytes: usize,
 }
@@ -355,7 +356,7 @@ mod tests {
                 ((0..3_u8, 0..3_u8, -300..300_i32), proptest::option::of(0..3_usize)), 0..300),
             from in (0..3_u8, 0..3_u8, -300..300_i32),
         ) {
-            let (mut table, mut map) = (OffsetTable::default(), SortedMap::new());
+            let (mut table, mut map) = (OffsetTable::default(), BTreeMap::new());
             for (number, (at, metadata)) in (0..).zip(changes) {
                 let value = metadata.map(|metadata| value(number, metadata));
                 let before = match value.clone() {

@@ -2,9 +2,10 @@
 //! (Kafka: `OffsetMetadataManager`).
 
 use std::borrow::Borrow;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use klamm_base::{SortedMap, SortedSet, Uuid};
+use klamm_base::Uuid;
 
 pub use super::offset_table::{AsOffsetKey, OffsetKey, OffsetKeyRef, StoredOffset, first_neighbour};
 
@@ -27,7 +28,7 @@ impl<'a> Borrow<dyn AsOffsetKey + 'a> for Arc<OffsetKey> {
 }
 
 /// Ids of deleted topics, by name.
-pub type DeletedTopics = SortedMap<String, SortedSet<Uuid>>;
+pub type DeletedTopics = BTreeMap<String, BTreeSet<Uuid>>;
 
 /// Limit of one piece of a sweep: about a thousand offsets, fewer with long names.
 #[derive(Debug)]
@@ -56,7 +57,7 @@ pub struct Offsets {
     newest: OffsetTable,
     overwritten: Overwritten<OffsetKey, StoredOffset>,
     /// Offsets of open transactions by producer id. They are stored when the transaction commits.
-    pending: SortedMap<i64, OffsetTable>,
+    pending: BTreeMap<i64, OffsetTable>,
     /// Memory of the pending offsets.
     pending_bytes: usize,
 }
@@ -212,7 +213,7 @@ impl Offsets {
         group_id: &'a str,
     ) -> impl Iterator<Item = (OffsetKeyRef<'a>, &'a StoredOffset)> {
         let newest = self.of_group(group_id).map(|(key, stored)| (key, Some(stored)));
-        let mut found: SortedMap<OffsetKeyRef<'a>, Option<&StoredOffset>> = newest.collect();
+        let mut found: BTreeMap<OffsetKeyRef<'a>, Option<&StoredOffset>> = newest.collect();
         let overwritten = self.overwritten.committed_from::<dyn AsOffsetKey>(&first_of(group_id));
         let overwritten = overwritten.take_while(|(key, _)| key.group_id == group_id);
         found.extend(overwritten.map(|(key, committed)| (key.as_key(), committed)));
@@ -221,7 +222,7 @@ impl Offsets {
 
     /// Tombstones for all offsets of the group, including pending ones.
     pub fn tombstones<'a>(&'a self, group_id: &'a str) -> impl Iterator<Item = GroupRecord> + use<'a> {
-        let mut keys: SortedSet<OffsetKeyRef<'a>> = self.of_group(group_id).map(|(key, _)| key).collect();
+        let mut keys: BTreeSet<OffsetKeyRef<'a>> = self.of_group(group_id).map(|(key, _)| key).collect();
         keys.extend(self.pending_of_group(group_id));
         keys.into_iter().map(|key| tombstone(&key))
     }
@@ -242,7 +243,7 @@ impl Offsets {
             let ids = topics.get(key.topic);
             ids.is_some_and(|ids| stored.topic_id == Uuid::ZERO || ids.contains(&stored.topic_id))
         });
-        let keys: SortedSet<OffsetKeyRef<'_>> = gone.map(|(key, _)| key).collect();
+        let keys: BTreeSet<OffsetKeyRef<'_>> = gone.map(|(key, _)| key).collect();
         (keys.into_iter().map(|key| tombstone(&key)).collect(), next.map(OffsetKeyRef::to_key))
     }
 }
@@ -310,7 +311,7 @@ mod tests {
         offsets.replay(1, Some(7), key("u"), Some(value(2)));
         offsets.commit(2);
         assert_eq!(offsets.tombstones("g").count(), 2);
-        let topics = DeletedTopics::from([("u".to_owned(), SortedSet::from([Uuid::ONE]))]);
+        let topics = DeletedTopics::from([("u".to_owned(), BTreeSet::from([Uuid::ONE]))]);
         let (gone, next) = offsets.tombstones_of_topics(&topics, &OffsetKey::first_of(""));
         assert_eq!((gone.len(), next), (1, None));
         for (record_offset, topic) in [(2, "t"), (3, "u")] {

@@ -10,9 +10,8 @@
 //! ```
 //! `(?flags)` is no item: it changes the rest of its group, and a repetition after it belongs to the item before.
 
+use std::collections::BTreeSet;
 use std::str::Chars;
-
-use klamm_base::SortedSet;
 
 use regex_syntax::hir::{Class, ClassUnicode, ClassUnicodeRange, Hir, Look, Repetition};
 
@@ -61,7 +60,7 @@ struct Parser<'a> {
     /// `None` if only the syntax is checked: classes are then not built, and no limits apply.
     alphabet: Option<Alphabet>,
     /// Names of groups.
-    names: SortedSet<&'a str>,
+    names: BTreeSet<&'a str>,
     /// Number of ranges that further classes may have.
     ranges_left: usize,
     /// The rest has no `:]`, so `[:` is text. Otherwise each `[:` would search the whole rest.
@@ -86,7 +85,7 @@ impl<'a> Parser<'a> {
     fn new(expression: &'a str, alphabet: Option<Alphabet>) -> Parser<'a> {
         let rest = expression.chars();
         let flags = Flags::default();
-        let names = SortedSet::new();
+        let names = BTreeSet::new();
         Parser { rest, flags, alphabet, names, ranges_left: RANGES_MAX, has_no_names: false }
     }
 

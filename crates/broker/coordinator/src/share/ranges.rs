@@ -3,7 +3,7 @@
 //! Where two ranges overlap, the higher delivery count wins, and then the higher state. So writes may be
 //! repeated, and may arrive in any order. An offset that no range contains has never been delivered.
 
-use klamm_base::SortedMap;
+use std::collections::BTreeMap;
 
 /// Stored states of records. Kafka's state 1, acquired, is never stored.
 pub const AVAILABLE: i8 = 0;
@@ -56,7 +56,7 @@ impl StateRange {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StateRanges {
     /// The key is the last offset, so that the range with an offset is the first one from that offset on.
-    by_last: SortedMap<i64, StateRange>,
+    by_last: BTreeMap<i64, StateRange>,
     finished_offsets: i64,
     unfinished_offsets: i64,
     unfinished_ranges: i64,

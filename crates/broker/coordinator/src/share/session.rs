@@ -10,9 +10,10 @@
 //! ```
 //! A session also ends with the connection that has opened it.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::{ErrorCode, SortedMap, TopicIdPartition};
+use klamm_base::{ErrorCode, TopicIdPartition};
 
 /// Epochs of the requests that open and close a session.
 pub const OPEN: i32 = 0;
@@ -35,7 +36,7 @@ pub struct SessionLimits {
 /// The sessions of a broker.
 #[derive(Debug, Default)]
 pub struct ShareSessions {
-    by_key: SortedMap<SessionKey, Session>,
+    by_key: BTreeMap<SessionKey, Session>,
     /// Number of partitions in all sessions.
     partitions: usize,
     last_id: u64,
@@ -47,7 +48,7 @@ struct Session {
     connection: u64,
     next_epoch: i32,
     /// Whether the next response must contain the partition, because it is new or had an error.
-    partitions: SortedMap<TopicIdPartition, bool>,
+    partitions: BTreeMap<TopicIdPartition, bool>,
 }
 
 impl ShareSessions {
@@ -72,7 +73,7 @@ impl ShareSessions {
             return Err(ErrorCode::ShareSessionLimitReached);
         }
         self.last_id += 1;
-        let session = Session { id: self.last_id, connection, next_epoch: 1, partitions: SortedMap::new() };
+        let session = Session { id: self.last_id, connection, next_epoch: 1, partitions: BTreeMap::new() };
         self.by_key.insert(key.clone(), session);
         Ok(())
     }

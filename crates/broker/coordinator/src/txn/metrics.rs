@@ -1,6 +1,6 @@
 //! Metrics of a shard.
 
-use klamm_base::SortedMap;
+use std::collections::BTreeMap;
 
 use super::shard::TransactionShard;
 use super::transitions::status;
@@ -9,7 +9,7 @@ use super::transitions::status;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TransactionMetrics {
     /// Number of ids by state, named as in ListTransactions.
-    pub ids: SortedMap<&'static str, u64>,
+    pub ids: BTreeMap<&'static str, u64>,
     /// Transactions with partitions that have refused the marker.
     pub refused_markers: u64,
     /// Transactions whose markers are written, while the log has no record of it yet.
@@ -49,10 +49,7 @@ mod tests {
         }
         let mut metrics = TransactionMetrics::default();
         shard.count(&mut metrics);
-        assert_eq!(
-            metrics.ids,
-            SortedMap::from([("CompleteAbort", 1), ("Ongoing", 1), ("PrepareCommit", 1)])
-        );
+        assert_eq!(metrics.ids, BTreeMap::from([("CompleteAbort", 1), ("Ongoing", 1), ("PrepareCommit", 1)]));
         assert_eq!((metrics.refused_markers, metrics.incomplete), (0, 0));
     }
 }

@@ -1,7 +1,6 @@
 //! Partitions of a transaction, sorted by topic and number.
 
-use klamm_base::SortedMap;
-use klamm_base::sorting::sort;
+use std::collections::BTreeMap;
 
 use super::records::PartitionsSchema;
 
@@ -12,12 +11,12 @@ pub fn union(of: &[PartitionsSchema], added: &[PartitionsSchema]) -> Vec<Partiti
 
 /// The list in the order that this module needs. Kafka stores partitions in the order of a hash table.
 pub fn sorted(list: impl IntoIterator<Item = PartitionsSchema>) -> Vec<PartitionsSchema> {
-    let mut by_topic: SortedMap<String, Vec<i32>> = SortedMap::new();
+    let mut by_topic: BTreeMap<String, Vec<i32>> = BTreeMap::new();
     for PartitionsSchema { topic, partition_ids } in list {
         by_topic.entry(topic).or_default().extend(partition_ids);
     }
     let sorted = by_topic.into_iter().map(|(topic, mut partition_ids)| {
-        sort(&mut partition_ids);
+        partition_ids.sort();
         partition_ids.dedup();
         PartitionsSchema { topic, partition_ids }
     });

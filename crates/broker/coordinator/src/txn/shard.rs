@@ -18,10 +18,10 @@
 //! A decision sees changes whose records are not committed yet; its response waits for their commit. Kafka's coordinator
 //! responds CONCURRENT_TRANSACTIONS instead.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 use bytes::Bytes;
-use klamm_base::{ErrorCode, Mono, Now, SortedMap};
+use klamm_base::{ErrorCode, Mono, Now};
 
 use super::contract::{
     Producer, RefusedMarker, TransactionAfter, TransactionMarkers, TransactionResponse, TransactionResult,
@@ -50,9 +50,9 @@ const TOPIC_BYTES: usize = 48;
 /// All transactional ids of one partition of `__transaction_state`.
 #[derive(Debug, Default)]
 pub struct TransactionShard {
-    transactions: SortedMap<String, Transaction>,
+    transactions: BTreeMap<String, Transaction>,
     /// Requests that wait for the end of a transaction, by transactional id.
-    waiting: SortedMap<String, VecDeque<(RequestId, Waiting)>>,
+    waiting: BTreeMap<String, VecDeque<(RequestId, Waiting)>>,
     timers: Timers<TimerKey>,
     /// Memory of `transactions`.
     bytes: usize,

@@ -8,7 +8,9 @@
 //! | `members` | ConsumerGroupDescribe |
 //! | `policy upgrade` | `group.consumer.migration.policy` |
 
-use klamm_base::{ErrorCode, SortedMap, Uuid};
+use std::collections::BTreeMap;
+
+use klamm_base::{ErrorCode, Uuid};
 use klamm_config::{ConsumerGroupOverrides, MigrationPolicy};
 use klamm_coordinator::group::consumer::record::ConsumerRecord;
 use klamm_coordinator::group::consumer::regex::TopicRegex;
@@ -26,7 +28,7 @@ use crate::conversation::{Conversation, Words, caller, place};
 #[derive(Clone, Debug, Default)]
 pub struct Topics {
     version: i64,
-    partitions: SortedMap<String, i32>,
+    partitions: BTreeMap<String, i32>,
 }
 
 fn topic_id(name: &str) -> Uuid {
@@ -108,7 +110,7 @@ impl Conversation {
         let text = |name| words.text(name).map(str::to_owned);
         let topics = list("topics").or((joins && words.text("regex").is_none()).then(Vec::new));
         let owned = list("owns").or(joins.then(Vec::new)).map(|owned| {
-            let mut topics: SortedMap<String, Vec<i32>> = SortedMap::new();
+            let mut topics: BTreeMap<String, Vec<i32>> = BTreeMap::new();
             for (topic, partition, _) in owned.into_iter().map(place) {
                 topics.entry(topic).or_default().push(partition);
             }

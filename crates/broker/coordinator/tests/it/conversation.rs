@@ -22,9 +22,11 @@
 //! [`crate::consumers`] has the commands about consumer groups, and [`crate::streams`] those about streams groups. All of it about the group `g`, or the one named by `group=`. Member ids are shown and given as `M1`, `M2`, ... in the
 //! order in which they appear.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use bytes::Bytes;
 use klamm_base::rng::Rng;
-use klamm_base::{ErrorCode, Mono, Now, SortedMap, SortedSet, Uuid};
+use klamm_base::{ErrorCode, Mono, Now, Uuid};
 use klamm_config::ConsumerGroupSettings;
 use klamm_coordinator::group::consumer::member::ConsumerMember;
 use klamm_coordinator::group::consumer::write;
@@ -79,13 +81,13 @@ pub struct Conversation {
     held: Option<Vec<GroupAfter>>,
     refused: Option<ErrorCode>,
     /// Groups of which the log has refused the last record, or may have.
-    log_is_behind: SortedSet<String>,
+    log_is_behind: BTreeSet<String>,
     /// Groups of which a record is held.
-    on_its_way: SortedSet<String>,
+    on_its_way: BTreeSet<String>,
     /// Generation of each group at the last check; after a restart, it begins at the stored one.
-    generations: SortedMap<String, i32>,
+    generations: BTreeMap<String, i32>,
     /// The same for consumer groups, by group id, and member id or nothing.
-    epochs: SortedMap<(String, String), i32>,
+    epochs: BTreeMap<(String, String), i32>,
     memory: Memory,
     /// Real ids by their short names, in the order of their appearance.
     names: Vec<String>,
@@ -109,12 +111,12 @@ fn usual_intervals() -> ConsumerGroupSettings {
 /// The words of a command.
 pub struct Words<'a> {
     pub plain: Vec<&'a str>,
-    pub named: SortedMap<&'a str, &'a str>,
+    pub named: BTreeMap<&'a str, &'a str>,
 }
 
 impl<'a> Words<'a> {
     fn of(line: &'a str) -> Words<'a> {
-        let mut words = Words { plain: Vec::new(), named: SortedMap::new() };
+        let mut words = Words { plain: Vec::new(), named: BTreeMap::new() };
         for word in line.split_whitespace() {
             match word.split_once('=') {
                 Some((name, value)) if !name.contains('-') => drop(words.named.insert(name, value)),
@@ -155,10 +157,10 @@ impl Conversation {
             next_request: 1,
             held: None,
             refused: None,
-            log_is_behind: SortedSet::new(),
-            on_its_way: SortedSet::new(),
-            generations: SortedMap::new(),
-            epochs: SortedMap::new(),
+            log_is_behind: BTreeSet::new(),
+            on_its_way: BTreeSet::new(),
+            generations: BTreeMap::new(),
+            epochs: BTreeMap::new(),
             memory: Memory::default(),
             names: Vec::new(),
         }
@@ -361,7 +363,7 @@ impl Conversation {
                 let mut sweep = Sweep::default();
                 match command {
                     "expire" => sweep.expire(),
-                    _ => sweep.delete_topics(&SortedMap::from([(words.plain[0].to_owned(), Uuid::ONE)])),
+                    _ => sweep.delete_topics(&BTreeMap::from([(words.plain[0].to_owned(), Uuid::ONE)])),
                 }
                 while !sweep.is_over() {
                     let result = self.shard.sweep(&mut sweep, &limits, now);

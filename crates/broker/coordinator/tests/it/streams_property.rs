@@ -1,7 +1,8 @@
 //! Random streams groups: what the assignor guarantees, and members that follow the protocol through faults.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use klamm_base::rng::{Rng, SeededRng};
-use klamm_base::{SortedMap, SortedSet};
 use klamm_coordinator::group::streams::assignor::{Candidate, Workload, assign};
 use klamm_coordinator::group::streams::tasks::{Role, Tasks};
 use klamm_testing::random::seeds;
@@ -22,7 +23,7 @@ fn reassign(workloads: &[Workload], members: &mut Members, standbys: usize) {
     members.iter_mut().zip(targets).for_each(|(member, target)| member.2 = target);
 }
 
-fn active(tasks: &Tasks) -> SortedSet<(String, i32)> {
+fn active(tasks: &Tasks) -> BTreeSet<(String, i32)> {
     tasks
         .iter()
         .filter(|it| it.role == Role::Active)
@@ -32,8 +33,8 @@ fn active(tasks: &Tasks) -> SortedSet<(String, i32)> {
 
 /// Each task runs once, has its standby tasks in other processes, and no member has much more than its share.
 fn check_assignment(workloads: &[Workload], members: &Members, standbys: usize) {
-    let processes: SortedSet<&String> = members.iter().map(|(_, process, _)| process).collect();
-    let mut copies: SortedMap<(&str, i32), Vec<(Role, &String)>> = SortedMap::new();
+    let processes: BTreeSet<&String> = members.iter().map(|(_, process, _)| process).collect();
+    let mut copies: BTreeMap<(&str, i32), Vec<(Role, &String)>> = BTreeMap::new();
     for (_, process, tasks) in members {
         tasks.iter().for_each(|it| {
             copies.entry((&it.subtopology, it.partition)).or_default().push((it.role, process))
@@ -44,7 +45,7 @@ fn check_assignment(workloads: &[Workload], members: &Members, standbys: usize) 
     for it in workloads {
         for found in (0..it.tasks).map(|partition| &copies[&(&*it.subtopology, partition)]) {
             let expected = 1 + if it.is_stateful { standbys.min(processes.len() - 1) } else { 0 };
-            let places: SortedSet<_> = found.iter().map(|(_, process)| process).collect();
+            let places: BTreeSet<_> = found.iter().map(|(_, process)| process).collect();
             assert_eq!((found.len(), places.len()), (expected, expected), "{found:?}");
             assert_eq!(found.iter().filter(|(role, _)| *role == Role::Active).count(), 1, "{found:?}");
         }
@@ -95,7 +96,7 @@ struct Thread {
 
 struct Application {
     conversation: Conversation,
-    threads: SortedMap<u64, Thread>,
+    threads: BTreeMap<u64, Thread>,
 }
 
 /// Two threads are one process.
@@ -138,7 +139,7 @@ impl Application {
         self.threads.retain(|id, it| {
             it.epoch == 0 || group.is_some_and(|group| group.member(&format!("m{id}")).is_ok())
         });
-        let (mut running, mut stored) = (SortedSet::new(), SortedSet::new());
+        let (mut running, mut stored) = (BTreeSet::new(), BTreeSet::new());
         for (id, task) in
             self.threads.iter().flat_map(|(id, it)| it.tasks.iter().map(move |task| (*id, task)))
         {
@@ -175,7 +176,7 @@ impl Application {
 fn tasks_never_run_twice_and_groups_become_stable_randomized() {
     for seed in seeds(0..30) {
         let (rng, mut partitions) = (&mut SeededRng::new(seed), 2);
-        let mut application = Application { conversation: Conversation::new(), threads: SortedMap::new() };
+        let mut application = Application { conversation: Conversation::new(), threads: BTreeMap::new() };
         application.topics(partitions);
         for _ in 0..100 {
             application.disturb(rng, &mut partitions);

@@ -1,6 +1,8 @@
 //! What goes by itself goes a piece at a time.
 
-use klamm_base::{Mono, Now, SortedMap, Uuid};
+use std::collections::BTreeMap;
+
+use klamm_base::{Mono, Now, Uuid};
 use klamm_coordinator::group::contract::GroupLimits;
 use klamm_coordinator::group::record::GroupRecord;
 use klamm_coordinator::group::records::offsets::{OffsetCommitKey, OffsetCommitValue};
@@ -59,7 +61,7 @@ fn offsets_of_a_topic_go_a_piece_at_a_time() {
     let mut sweep = Sweep::default();
     // A topic that was created again with the same name, and deleted too.
     for id in [Uuid::ONE, Uuid::ZERO] {
-        sweep.delete_topics(&SortedMap::from([("t".to_owned(), id)]));
+        sweep.delete_topics(&BTreeMap::from([("t".to_owned(), id)]));
     }
     let pieces = log.sweep(sweep);
     assert!(pieces.iter().all(|records| *records <= PIECE), "{pieces:?}");

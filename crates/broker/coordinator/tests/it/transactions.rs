@@ -15,7 +15,9 @@
 //! | `hold`, `store`, `late` | appended records wait for their commit; they are committed; the wait has timed out |
 //! | `written ID [topic-partition=ERROR...]` | the markers are committed, except in these partitions |
 
-use klamm_base::{ErrorCode, Mono, Now, SortedMap};
+use std::collections::BTreeMap;
+
+use klamm_base::{ErrorCode, Mono, Now};
 use klamm_coordinator::shard::{CoordinatorShard, RequestId};
 use klamm_coordinator::txn::contract::{
     AddPartitions, EndTransaction, InitProducer, Producer, RefusedMarker, TransactionAfter,
@@ -243,7 +245,7 @@ fn refused(word: &str) -> RefusedMarker {
 
 fn left(id: &str, status_name: &str, words: &[&str]) -> TransactionRecord {
     let (named, places): (Vec<&str>, Vec<&str>) = words.iter().partition(|word| word.contains('='));
-    let named: SortedMap<&str, i64> = named
+    let named: BTreeMap<&str, i64> = named
         .iter()
         .filter_map(|word| word.split_once('='))
         .map(|(name, value)| (name, value.parse().expect("a number")))
@@ -266,7 +268,7 @@ fn left(id: &str, status_name: &str, words: &[&str]) -> TransactionRecord {
 }
 
 fn partitions(places: &[&str]) -> Vec<PartitionsSchema> {
-    let mut topics: SortedMap<&str, Vec<i32>> = SortedMap::new();
+    let mut topics: BTreeMap<&str, Vec<i32>> = BTreeMap::new();
     for place in places {
         let (topic, partition) = place.rsplit_once('-').expect("topic-partition");
         topics.entry(topic).or_default().push(partition.parse().expect("a number"));

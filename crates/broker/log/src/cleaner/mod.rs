@@ -40,11 +40,11 @@ mod transactions;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
-use klamm_base::SortedMap;
 use klamm_records::{AnyBatch, BatchView, CodecFault, Limits, RecordFault, Scratch};
 
 pub use self::cleanable::{CleanRules, Cleanable};
@@ -80,7 +80,7 @@ pub struct Cleaning {
     /// Maximum size of a new segment.
     size_max: u32,
     high_watermark: i64,
-    producers: SortedMap<i64, LastRecord>,
+    producers: BTreeMap<i64, LastRecord>,
     cleanable: Cleanable,
     /// The content of the log's file, also after the round has changed it.
     removal_state: RemovalState,

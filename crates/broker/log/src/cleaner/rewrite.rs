@@ -7,11 +7,11 @@
 //! epochs begin only from the batches that it copies. If it saw an epoch begin too late and became the leader, a returning
 //! replica would keep uncommitted records of the epoch before.
 
+use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use klamm_base::SortedMap;
 use klamm_records::compact::{Left, emptied, epoch_placeholder, retain};
 use klamm_records::{BatchHeader, BatchView, Limits, Record, Scratch};
 
@@ -75,7 +75,7 @@ pub struct Rewrite<'a> {
     pub keys: &'a DirtyKeys,
     pub first_dirty: i64,
     pub limits: &'a Limits,
-    pub producers: &'a SortedMap<i64, LastRecord>,
+    pub producers: &'a BTreeMap<i64, LastRecord>,
     pub high_watermark: i64,
     pub index_interval_bytes: u32,
     /// Maximum size of a new segment, unless it is a single batch.

@@ -10,11 +10,11 @@ mod segments;
 mod small_map;
 mod transactions;
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
-use klamm_base::SortedMap;
 use klamm_records::{
     AnyBatch, BatchBuilder, BatchHeader, BatchOptions, Batches, EndTxnMarker, Limits, Scratch, end_txn_batch,
 };
@@ -178,8 +178,8 @@ fn read_to(view: &LogView, upper: LogOffset) -> Vec<String> {
 }
 
 /// The last value of each key that is not deleted.
-fn last_values(view: &LogView) -> SortedMap<String, String> {
-    let mut last = SortedMap::new();
+fn last_values(view: &LogView) -> BTreeMap<String, String> {
+    let mut last = BTreeMap::new();
     for record in read(view).iter().filter(|record| !record.contains('(')) {
         let (_, record) = record.split_once(':').unwrap();
         match record.split_once('=') {

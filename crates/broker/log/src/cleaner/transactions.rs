@@ -4,10 +4,9 @@
 //! A marker stays until no record of its transaction is left, and then for `delete.retention.ms`, so that slow readers
 //! see how the transaction ended.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use klamm_base::sorting::sort_by_key;
-use klamm_base::{SortedMap, SortedSet};
 use klamm_records::BatchView;
 
 use crate::fault::LogFault;
@@ -21,9 +20,9 @@ pub struct CleanedTransactions {
     /// Aborted ones that begin behind the current batch, the next one last.
     ahead: Vec<AbortedTxn>,
     /// Aborted ones that are open at the current batch, by producer id; true once a batch of it has come.
-    aborted: SortedMap<i64, (AbortedTxn, bool)>,
+    aborted: BTreeMap<i64, (AbortedTxn, bool)>,
     /// Producers with an open transaction that is not aborted.
-    committed: SortedSet<i64>,
+    committed: BTreeSet<i64>,
 }
 
 /// The aborted transactions of all segments.
@@ -41,8 +40,8 @@ impl CleanedTransactions {
     pub fn new(aborted: &[AbortedTxn], first_offset: i64) -> CleanedTransactions {
         let mut ahead: Vec<_> =
             aborted.iter().filter(|txn| txn.last_offset >= first_offset).copied().collect();
-        sort_by_key(&mut ahead, |txn| std::cmp::Reverse(txn.first_offset));
-        CleanedTransactions { ahead, aborted: SortedMap::new(), committed: SortedSet::new() }
+        ahead.sort_by_cached_key(|txn| std::cmp::Reverse(txn.first_offset));
+        CleanedTransactions { ahead, aborted: BTreeMap::new(), committed: BTreeSet::new() }
     }
 
     /// True when the batch can be discarded: a record batch of an aborted transaction, or the marker of a transaction

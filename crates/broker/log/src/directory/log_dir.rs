@@ -1,11 +1,11 @@
 //! One log directory: lock, identity, clean-shutdown marker, checkpoints, partition directories (Kafka: `LogManager`).
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use klamm_base::sorting::sort_by;
-use klamm_base::{SortedMap, TopicPartition, Uuid};
+use klamm_base::{TopicPartition, Uuid};
 
 use crate::directory::metadata_dir;
 use crate::disk::{Disk, DiskLock, DiskSpace, EntryKind};
@@ -191,7 +191,7 @@ impl LogDir {
     }
 
     /// Empty when the file is missing.
-    pub fn read_checkpoint(&self, which: Checkpoint) -> Result<SortedMap<TopicPartition, i64>, LogFault> {
+    pub fn read_checkpoint(&self, which: Checkpoint) -> Result<BTreeMap<TopicPartition, i64>, LogFault> {
         let path = self.path.join(which.file_name());
         let bytes = read_file(&*self.disk, &path, text_checkpoint::BYTES_MAX)?.unwrap_or_default();
         offset_checkpoint::decode(&bytes).map_err(|why| LogFault::malformed(path, why))
@@ -204,7 +204,7 @@ impl LogDir {
         offsets: impl IntoIterator<Item = (&'a TopicPartition, i64)>,
     ) -> Result<(), LogFault> {
         let path = self.path.join(which.file_name());
-        let offsets: SortedMap<&TopicPartition, i64> = offsets.into_iter().collect();
+        let offsets: BTreeMap<&TopicPartition, i64> = offsets.into_iter().collect();
         Ok(replace_file(&*self.disk, &path, &offset_checkpoint::encode(&offsets))?)
     }
 
@@ -231,7 +231,7 @@ impl LogDir {
             };
             found.push(PartitionDir { name, topic_partition, kind, topic_id: None });
         }
-        sort_by(&mut found, &|a, b| a.name.cmp(&b.name));
+        found.sort_by(|a, b| a.name.cmp(&b.name));
         Ok(found)
     }
 

@@ -4,7 +4,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use klamm_base::sorting::sort;
 
 use crate::disk::{Disk, DiskFile, EntryKind, OpenMode};
 use crate::fault::{DiskFault, DiskOp, LogFault, Malformed};
@@ -103,7 +102,7 @@ impl MetadataDir {
                 None => {}
             }
         }
-        sort(&mut whole);
+        whole.sort();
         Ok(whole)
     }
 

@@ -1,11 +1,10 @@
 //! The segments of a log that another process may be writing. Nothing is locked, created or changed.
 
+use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use klamm_base::SortedMap;
-use klamm_base::sorting::sort;
 use klamm_records::BatchHeader;
 use klamm_records::header::position;
 
@@ -22,7 +21,7 @@ const ATTEMPTS: usize = 100;
 /// All segments of a log at one moment, in the order of their base offsets. They are open, so the owner of the log may
 /// delete them meanwhile.
 pub struct Segments {
-    by_offset: SortedMap<i64, Arc<dyn DiskFile>>,
+    by_offset: BTreeMap<i64, Arc<dyn DiskFile>>,
     dir: PathBuf,
 }
 
@@ -54,8 +53,8 @@ impl Segments {
                 .filter(|name| name.kind == FileKind::Log && matches!(name.suffix, None | Some(Suffix::Swap)))
                 .collect();
             // Those without a suffix come first.
-            sort(&mut logs);
-            let mut by_offset = SortedMap::new();
+            logs.sort();
+            let mut by_offset = BTreeMap::new();
             for name in logs {
                 let path = dir.join(name.to_string());
                 let file = disk.open(&path, OpenMode::Read);

@@ -3,7 +3,6 @@
 use std::path::Path;
 
 use klamm_base::TopicPartition;
-use klamm_base::sorting::sort_by_key;
 use klamm_records::BatchHeader;
 
 use super::log_dir::{LogDir, PartitionDir};
@@ -166,7 +165,7 @@ impl LogDir {
                 self.disk().stat(&path).map_err(|source| DiskFault::new(DiskOp::Open, path, source))?;
             files.add(entry.name, stat.len);
         }
-        sort_by_key(&mut files.segments, |(base_offset, _)| *base_offset);
+        files.segments.sort_by_key(|(base_offset, _)| *base_offset);
         Ok(files)
     }
 

@@ -1,6 +1,8 @@
 //! `partition.metadata` of a directory whose topic id is missing or damaged.
 
-use klamm_base::{SortedMap, TopicPartition, Uuid};
+use std::collections::BTreeMap;
+
+use klamm_base::{TopicPartition, Uuid};
 
 use crate::directory::log_dir::{LogDir, PartitionDir};
 use crate::fault::{DiskFault, DiskOp, LogFault, Malformed};
@@ -23,7 +25,7 @@ impl LogDir {
         &self,
         dir: &mut PartitionDir,
         expected: Uuid,
-        listed: &SortedMap<TopicPartition, i64>,
+        listed: &BTreeMap<TopicPartition, i64>,
     ) -> Result<bool, LogFault> {
         if dir.topic_id.is_some() || listed.get(&dir.topic_partition) != Some(&topic_id_entry(expected)) {
             return Ok(false);

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use klamm_base::owned::RwLock;
-use klamm_base::sorting::sort_by;
 
 use crate::disk::{Disk, EntryKind, OpenMode};
 use crate::fault::{DiskFault, DiskOp, LogFault, is_out_of_descriptors};
@@ -201,7 +200,7 @@ pub fn remove_tree(disk: &dyn Disk, dir: &Path, left: &mut usize) -> Result<bool
         Err(error) if gone(&error) => return Ok(true),
         Err(error) => return Err(DiskFault::new(DiskOp::List, dir, error)),
     };
-    sort_by(&mut entries, &|a, b| a.name.cmp(&b.name));
+    entries.sort_by(|a, b| a.name.cmp(&b.name));
     let mut begun = None;
     for entry in &entries {
         let path = dir.join(&entry.name);

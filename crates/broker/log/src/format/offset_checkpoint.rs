@@ -3,15 +3,16 @@
 //! Text as in [`text_checkpoint`](super::text_checkpoint), an entry being `topic partition offset`, in no fixed order.
 //! We write them sorted, which makes two files comparable.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::sync::Arc;
 
-use klamm_base::{SortedMap, TopicPartition};
+use klamm_base::TopicPartition;
 
 use super::text_checkpoint;
 use crate::Malformed;
 
-pub fn decode(bytes: &[u8]) -> Result<SortedMap<TopicPartition, i64>, Malformed> {
+pub fn decode(bytes: &[u8]) -> Result<BTreeMap<TopicPartition, i64>, Malformed> {
     let mut offsets = Vec::new();
     let mut topic: Arc<str> = Arc::default();
     text_checkpoint::parse(bytes, |fields| {
@@ -27,7 +28,7 @@ pub fn decode(bytes: &[u8]) -> Result<SortedMap<TopicPartition, i64>, Malformed>
     Ok(offsets.into_iter().collect())
 }
 
-pub fn encode(offsets: &SortedMap<&TopicPartition, i64>) -> Vec<u8> {
+pub fn encode(offsets: &BTreeMap<&TopicPartition, i64>) -> Vec<u8> {
     let mut text = text_checkpoint::begin(offsets.len());
     for (topic_partition, offset) in offsets {
         // Writing to a String cannot fail.
@@ -47,15 +48,15 @@ mod tests {
     #[test]
     fn goes_both_ways() {
         let (a, b) = (tp("a", 3), tp("b.c-d", 0));
-        let bytes = encode(&SortedMap::from([(&b, 7), (&a, i64::MAX)]));
+        let bytes = encode(&BTreeMap::from([(&b, 7), (&a, i64::MAX)]));
         assert_eq!(bytes, b"0\n2\na 3 9223372036854775807\nb.c-d 0 7\n");
-        assert_eq!(decode(&bytes), Ok(SortedMap::from([(a, i64::MAX), (b, 7)])));
+        assert_eq!(decode(&bytes), Ok(BTreeMap::from([(a, i64::MAX), (b, 7)])));
     }
 
     #[test]
     fn empty_files_hold_nothing() {
         for bytes in [&b""[..], b"0", b"0\n", b"0\n0\n"] {
-            assert_eq!(decode(bytes), Ok(SortedMap::new()));
+            assert_eq!(decode(bytes), Ok(BTreeMap::new()));
         }
     }
 

@@ -19,9 +19,8 @@ mod spills;
 pub mod tally;
 pub mod verification;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
-
-use klamm_base::SortedMap;
 
 pub use self::check::{Checked, ProducerError, Update};
 use self::entries::Entries;
@@ -52,9 +51,9 @@ pub struct ProducerState {
     /// Not part of snapshots, so it outlasts [`ProducerState::reset`] and [`ProducerState::load`].
     pub(crate) forgotten: Forgotten,
     /// Open transactions by first offset.
-    ongoing: SortedMap<i64, TxnMetadata>,
+    ongoing: BTreeMap<i64, TxnMetadata>,
     /// Completed ones whose marker the high watermark has not passed, by first offset.
-    unreplicated: SortedMap<i64, TxnMetadata>,
+    unreplicated: BTreeMap<i64, TxnMetadata>,
     /// Everything below this offset is taken into account.
     end_offset: i64,
     /// Offsets of the snapshot files on the disk, ascending.

@@ -7,7 +7,8 @@
 //! So a late confirmation does not open a transaction again that a marker has ended meanwhile. Such a transaction would
 //! never end, and `read_committed` consumers would stop at it.
 
-use klamm_base::SortedMap;
+use std::collections::BTreeMap;
+
 use klamm_records::{BatchHeader, NO_SEQUENCE};
 
 use super::{ProducerEntry, ProducerError, ProducerState};
@@ -24,7 +25,7 @@ pub struct Verification(u64);
 pub(super) struct Verifications {
     last: u64,
     /// Verifications in progress, by producer id.
-    pending: SortedMap<i64, Pending>,
+    pending: BTreeMap<i64, Pending>,
 }
 
 #[derive(Debug)]

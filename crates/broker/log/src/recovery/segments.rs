@@ -2,8 +2,6 @@
 
 use std::sync::Arc;
 
-use klamm_base::sorting::{sort, sort_by_key};
-
 use super::Loading;
 use crate::fault::{DiskFault, DiskOp, LogFault, Malformed};
 use crate::format::file_name::{FileKind, FileName};
@@ -12,7 +10,7 @@ use crate::segment::Segment;
 impl Loading {
     /// Fills the list of segments and the list of producer snapshots.
     pub(super) fn find_segments(&mut self, mut files: Vec<FileName>) -> Result<(), LogFault> {
-        sort(&mut files);
+        files.sort();
         let has = |base_offset, kind| files.binary_search(&FileName::new(base_offset, kind)).is_ok();
         let mut snapshots = Vec::new();
         for file in &files {
@@ -37,7 +35,7 @@ impl Loading {
                 }
             }
         }
-        sort_by_key(&mut self.segments, |segment| segment.base_offset());
+        self.segments.sort_by_key(|segment| segment.base_offset());
         self.producers.set_snapshots(snapshots);
         let lacks_index = |base_offset| !has(base_offset, FileKind::OffsetIndex);
         for index in 0..self.segments.len() {

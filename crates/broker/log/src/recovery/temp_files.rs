@@ -9,8 +9,6 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use klamm_base::sorting::sort;
-
 use crate::disk::{EntryKind, OpenMode};
 use crate::fault::{DiskFault, DiskOp, LogFault};
 use crate::files::log_files::{LogFiles, names_of};
@@ -120,6 +118,6 @@ pub fn files(home: &LogFiles) -> Result<Vec<String>, LogFault> {
     let dir = home.dir();
     let is_ours = |name: &str| FileName::parse(name).is_some();
     let mut names = names_of(&**home.disk(), &dir, EntryKind::File, is_ours)?;
-    sort(&mut names);
+    names.sort();
     Ok(names)
 }

@@ -6,11 +6,10 @@
 //! A missing segment is created only if a crash can explain that it is missing: the log has its first bytes, and there is no
 //! later segment, whose name would have become durable after its own.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::io::IoSlice;
 use std::path::{Path, PathBuf};
-
-use klamm_base::SortedSet;
 
 use crate::disk::{Disk, EntryKind, OpenMode};
 use crate::fault::{DiskFault, DiskOp, LogFault, Malformed};
@@ -50,8 +49,7 @@ pub(crate) fn replay(
     if !dir_exists(disk, &dir)? {
         return Ok(None);
     }
-    let mut replay =
-        Replay { disk, log_dir, segments: SortedSet::new(), missing: SortedSet::new(), bytes: 0 };
+    let mut replay = Replay { disk, log_dir, segments: BTreeSet::new(), missing: BTreeSet::new(), bytes: 0 };
     replay.files(&dir)?;
     // The files are in no order, so the first bytes of a segment may have come after others.
     if replay.missing.iter().any(|path| replay.segments.contains(path)) {
@@ -76,15 +74,15 @@ struct Replay<'a> {
     disk: &'a dyn Disk,
     log_dir: &'a Path,
     /// The files that were written.
-    segments: SortedSet<PathBuf>,
+    segments: BTreeSet<PathBuf>,
     /// The files whose entries were skipped.
-    missing: SortedSet<PathBuf>,
+    missing: BTreeSet<PathBuf>,
     bytes: u64,
 }
 
 impl Replay<'_> {
     fn files(&mut self, dir: &Path) -> Result<(), LogFault> {
-        self.missing = SortedSet::new();
+        self.missing = BTreeSet::new();
         self.bytes = 0;
         for name in names_of(self.disk, dir, EntryKind::File, |_| true)? {
             self.file(&dir.join(&name), write_ahead::salt_of(&name))?;
@@ -149,7 +147,7 @@ impl Replay<'_> {
             let synced = self.disk.open(path, OpenMode::ReadWrite).and_then(|file| file.sync_data());
             synced.map_err(|source| DiskFault::new(DiskOp::Sync, path, source))?;
         }
-        let dirs: SortedSet<&Path> = self.segments.iter().filter_map(|path| path.parent()).collect();
+        let dirs: BTreeSet<&Path> = self.segments.iter().filter_map(|path| path.parent()).collect();
         // The log directory too: a partition that was skipped must not come back under its old name.
         dirs.into_iter().chain([self.log_dir]).try_for_each(|dir| sync_dir(self.disk, dir))
     }

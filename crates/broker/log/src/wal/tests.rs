@@ -1,8 +1,9 @@
 //! The write-ahead log with real logs on a simulated disk. `tests/it/crash` has it in random workloads.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
-use klamm_base::{SortedSet, TopicPartition, Uuid};
+use klamm_base::{TopicPartition, Uuid};
 
 use crate::disk::Disk;
 use crate::disk::sim::{Faults, Loss, SimDisk};
@@ -202,7 +203,7 @@ fn whichever_operation_fails_no_committed_record_is_lost_and_no_sync_is_repeated
     for failing in 1..60 {
         let mut subject = begun(Subject::new());
         subject.dir.wal().set_file_bytes(1600);
-        let fail_at = SortedSet::from([subject.disk.operations() + failing]);
+        let fail_at = BTreeSet::from([subject.disk.operations() + failing]);
         subject.disk.set_faults(Faults { fail_at, ..Faults::default() });
         let mut committed = 1;
         while commit(&mut subject, "v").is_ok() {
@@ -306,7 +307,7 @@ fn a_segment_that_another_program_has_removed_is_not_restored() {
 #[test]
 fn records_survive_that_are_committed_after_a_failed_sync_and_a_restart() {
     let mut subject = begun(Subject::with(LogConfig::default()));
-    let fail_at = SortedSet::from([subject.disk.operations() + 2]);
+    let fail_at = BTreeSet::from([subject.disk.operations() + 2]);
     subject.disk.set_faults(Faults { fail_at, ..Faults::default() });
     assert!(commit(&mut subject, &"large".repeat(60_000)).is_err());
     subject.disk.kill();

@@ -1,9 +1,8 @@
 //! The segments that depend on the write-ahead log until they are synced.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
-
-use klamm_base::SortedMap;
 
 use crate::disk::Disk;
 use crate::fault::LogFault;
@@ -13,7 +12,7 @@ use crate::segment::Segment;
 
 /// Segments by the name of their partition's directory.
 #[derive(Default)]
-pub(super) struct UnsyncedSegments(SortedMap<String, OfLog>);
+pub(super) struct UnsyncedSegments(BTreeMap<String, OfLog>);
 
 #[derive(Default)]
 struct OfLog {

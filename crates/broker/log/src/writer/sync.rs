@@ -3,11 +3,9 @@
 //! Small writes wait for the write-ahead log, others for a sync of their own log. Turns alternate between the two, so a small
 //! write waits for at most one large sync.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::io::IoSlice;
 use std::sync::Arc;
-
-use klamm_base::SortedMap;
 
 use super::log_queue::LogQueueKey;
 use super::{Done, LogQueue, Writer};
@@ -34,19 +32,19 @@ pub(super) struct Written<'a> {
 /// Logs that wait for a sync, by their queues: one that asks again while it waits moves its end.
 pub(super) struct Syncs<T> {
     /// Those whose unsynced writes are in `group`.
-    grouped: SortedMap<LogQueueKey, Sync<T>>,
+    grouped: BTreeMap<LogQueueKey, Sync<T>>,
     group: CommitGroup,
     /// Those that sync their own files, and the order in which they began to wait.
-    own: SortedMap<LogQueueKey, Sync<T>>,
+    own: BTreeMap<LogQueueKey, Sync<T>>,
     order: VecDeque<LogQueueKey>,
 }
 
 impl<T> Default for Syncs<T> {
     fn default() -> Self {
         Syncs {
-            grouped: SortedMap::new(),
+            grouped: BTreeMap::new(),
             group: CommitGroup::default(),
-            own: SortedMap::new(),
+            own: BTreeMap::new(),
             order: VecDeque::new(),
         }
     }

@@ -4,10 +4,9 @@
 //! holds back the log's later writes, and the next sync turn continues with them. This takes one sync for each new
 //! segment, while all other logs are written as usual.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-
-use klamm_base::SortedMap;
 
 use super::log_queue::LogQueueKey;
 use super::turn::{as_append, give_up};
@@ -20,12 +19,12 @@ const HELD_BYTES_MAX: usize = 16 << 20;
 /// Ops of some logs, which one thread at a time writes: those that a turn has taken, and those held back by earlier turns.
 pub(super) struct WriteQueue<T> {
     pub ops: Vec<(WriteOp, T)>,
-    held: SortedMap<LogQueueKey, Vec<(WriteOp, T)>>,
+    held: BTreeMap<LogQueueKey, Vec<(WriteOp, T)>>,
 }
 
 impl<T> Default for WriteQueue<T> {
     fn default() -> Self {
-        WriteQueue { ops: Vec::new(), held: SortedMap::new() }
+        WriteQueue { ops: Vec::new(), held: BTreeMap::new() }
     }
 }
 

@@ -8,11 +8,11 @@
 //!
 //! An ordinary run looks at a sample; `KLAMM_CORRUPT_CASES=10000` asks for that many.
 
+use std::collections::BTreeMap;
 use std::panic::AssertUnwindSafe;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use klamm_base::SortedMap;
 use klamm_base::rng::{Rng, SeededRng};
 use klamm_log::disk::sim::{Damage, SimDisk};
 use klamm_log::{Checkpoint, Log, LogDir, LogFault, ReadError};
@@ -83,11 +83,11 @@ struct Subject {
     disk: SimDisk,
     memory: Memory,
     clean: bool,
-    files: SortedMap<Kind, Vec<PathBuf>>,
+    files: BTreeMap<Kind, Vec<PathBuf>>,
     /// What it answers undamaged.
     answers: AllResponses,
     /// Recovery points by the name of the partition's directory.
-    recovery_points: SortedMap<String, i64>,
+    recovery_points: BTreeMap<String, i64>,
 }
 
 impl Subject {
@@ -96,7 +96,7 @@ impl Subject {
         let mut world = World::begin(seed, Explorer::new(effort, seed));
         (0..STEPS).for_each(|_| world.step());
         let (disk, memory) = world.leave(clean);
-        let mut files: SortedMap<Kind, Vec<PathBuf>> = SortedMap::new();
+        let mut files: BTreeMap<Kind, Vec<PathBuf>> = BTreeMap::new();
         let live = |path: &Path| !path.to_string_lossy().contains("-stray");
         for path in disk.image(Path::new(DIR)).into_keys().filter(|path| live(path)) {
             if let Some(kind) = kind_of(&path) {
@@ -204,7 +204,7 @@ impl Case<'_> {
     }
 
     /// Reads everything; true when some of it is refused.
-    fn reads_are_true(&self, log: &Log, ever: &SortedMap<(i64, i32), Arc<[u8]>>) -> bool {
+    fn reads_are_true(&self, log: &Log, ever: &BTreeMap<(i64, i32), Arc<[u8]>>) -> bool {
         let view = log.view();
         let mut refused = false;
         let mut offset = view.log_start();
@@ -240,7 +240,7 @@ impl Case<'_> {
 
     /// Nothing is deleted because of damage: what each segment ended with is still in some file of the directory, unless
     /// the log has its end, or had it behind the recovery point after a crash.
-    fn is_kept(&self, before: &SortedMap<PathBuf, Vec<u8>>, end: impl Fn(&str) -> i64) {
+    fn is_kept(&self, before: &BTreeMap<PathBuf, Vec<u8>>, end: impl Fn(&str) -> i64) {
         let after = self.disk.image(Path::new(DIR));
         for (path, bytes) in before.iter().filter(|(path, _)| kind_of(path) == Some(Kind::Segment)) {
             let directory =
@@ -259,7 +259,7 @@ impl Case<'_> {
 }
 
 /// No batch is given out that is not what was appended there.
-fn batches_are_own(bytes: &[u8], from: i64, ever: &SortedMap<(i64, i32), Arc<[u8]>>) {
+fn batches_are_own(bytes: &[u8], from: i64, ever: &BTreeMap<(i64, i32), Arc<[u8]>>) {
     let mut rest = bytes;
     while !rest.is_empty() {
         let header = BatchHeader::parse(rest).expect("a batch");
@@ -285,7 +285,7 @@ fn last_offset(bytes: &[u8]) -> i64 {
 #[test]
 fn damage_is_repaired_or_refused_by_name_randomized() {
     let subjects = [Subject::new(1, true), Subject::new(2, false)];
-    let mut outcomes: SortedMap<(Kind, Outcome), u64> = SortedMap::new();
+    let mut outcomes: BTreeMap<(Kind, Outcome), u64> = BTreeMap::new();
     let mut done = 0;
     let cases = count_from("KLAMM_CORRUPT_CASES").unwrap_or(seeds(0..SAMPLE).count() as u64);
     // Some seeds damage nothing.

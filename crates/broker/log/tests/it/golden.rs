@@ -1,10 +1,11 @@
 //! Directories written by Kafka 4.4.0: read as Kafka reads them, and made again byte for byte by recovery.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use klamm_base::{SortedMap, TopicPartition};
+use klamm_base::TopicPartition;
 use klamm_log::disk::sim::SimDisk;
 use klamm_log::disk::{Disk, OpenMode};
 use klamm_log::format::offset_checkpoint;
@@ -19,7 +20,7 @@ fn fixture() -> PathBuf {
 }
 
 /// Files of one partition of the fixture by name.
-pub fn files(partition: &str) -> SortedMap<String, Vec<u8>> {
+pub fn files(partition: &str) -> BTreeMap<String, Vec<u8>> {
     let entries = fs::read_dir(fixture().join(partition)).unwrap().map(|entry| entry.unwrap());
     entries.map(|entry| (entry.file_name().into_string().unwrap(), fs::read(entry.path()).unwrap())).collect()
 }

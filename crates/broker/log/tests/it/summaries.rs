@@ -81,7 +81,7 @@ fn state(log: &Log) -> String {
 }
 
 /// Names and contents of the log's files.
-fn files(stopped: &Stopped) -> klamm_base::SortedMap<std::ffi::OsString, Vec<u8>> {
+fn files(stopped: &Stopped) -> std::collections::BTreeMap<std::ffi::OsString, Vec<u8>> {
     let entries = fs::read_dir(stopped.path("")).expect("listed").map(|entry| entry.expect("an entry"));
     entries.map(|entry| (entry.file_name(), fs::read(entry.path()).expect("read"))).collect()
 }

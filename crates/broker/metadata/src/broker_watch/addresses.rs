@@ -1,8 +1,7 @@
 //! The addresses of brokers that a controller probes.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
-
-use klamm_base::SortedMap;
 
 use crate::image::{BrokerRegistration, ClusterImage, Endpoint};
 
@@ -12,7 +11,7 @@ pub(super) fn of_brokers<'a>(
     cluster: &'a ClusterImage,
     inter_broker_listener: &'a str,
 ) -> impl Iterator<Item = (&'a Arc<BrokerRegistration>, Vec<Endpoint>)> {
-    let mut advertised: SortedMap<(&str, u16), usize> = SortedMap::new();
+    let mut advertised: BTreeMap<(&str, u16), usize> = BTreeMap::new();
     for endpoint in cluster.brokers().flat_map(|broker| broker.listeners.values()) {
         *advertised.entry((&endpoint.host, endpoint.port)).or_default() += 1;
     }

@@ -15,9 +15,10 @@
 mod addresses;
 mod watched;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::{Mono, SortedMap};
+use klamm_base::Mono;
 use klamm_config::Settings;
 
 use crate::image::{ClusterImage, Endpoint};
@@ -53,7 +54,7 @@ pub struct BrokerWatch {
     cluster: ClusterImage,
     /// The epoch in which this controller is active.
     active_epoch: Option<i32>,
-    brokers: SortedMap<i32, Watched>,
+    brokers: BTreeMap<i32, Watched>,
     /// Number of the last probe or heartbeat.
     last_number: u64,
 }
@@ -66,7 +67,7 @@ impl BrokerWatch {
             inter_broker_listener: settings.listeners.inter_broker.clone(),
             cluster: ClusterImage::default(),
             active_epoch: None,
-            brokers: SortedMap::new(),
+            brokers: BTreeMap::new(),
             last_number: 0,
         })
     }

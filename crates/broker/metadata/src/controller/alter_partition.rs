@@ -17,7 +17,9 @@
 //! the change completes a reassignment that moves the leader    NEW_LEADER_ELECTED, and the change is made
 //! ```
 
-use klamm_base::{ErrorCode, SortedSet, Uuid};
+use std::collections::BTreeSet;
+
+use klamm_base::{ErrorCode, Uuid};
 use klamm_wire::alter_partition::request::{BrokerState, PartitionData, TopicData};
 use klamm_wire::alter_partition::response;
 use klamm_wire::{AlterPartitionRequest, AlterPartitionResponse};
@@ -36,7 +38,7 @@ struct Altered<'a> {
     leader: i32,
     records: Vec<VersionedRecord>,
     /// Partitions with a record.
-    changed: SortedSet<(Uuid, i32)>,
+    changed: BTreeSet<(Uuid, i32)>,
 }
 
 pub(super) fn decide(
@@ -49,7 +51,7 @@ pub(super) fn decide(
     view.check_named(request.topics.iter().map(|topic| topic.partitions.len()).sum())?;
     heartbeat::check_broker_epoch(view, request.broker_id, request.broker_epoch)?;
     let mut altered =
-        Altered { view, leader: request.broker_id, records: Vec::new(), changed: SortedSet::new() };
+        Altered { view, leader: request.broker_id, records: Vec::new(), changed: BTreeSet::new() };
     let topics = request.topics.iter().map(|topic| altered.alter_topic(topic)).collect();
     let response = AlterPartitionResponse { topics, ..AlterPartitionResponse::default() };
     Ok(Decision::sequence(altered.records, response))
@@ -170,7 +172,7 @@ fn check_epochs(
 
 /// Whether all members are replicas of the partition, and none is there twice.
 fn are_replicas(partition: &PartitionRegistration, isr: &[BrokerState]) -> bool {
-    let members: SortedSet<i32> = isr.iter().map(|member| member.broker_id).collect();
+    let members: BTreeSet<i32> = isr.iter().map(|member| member.broker_id).collect();
     members.len() == isr.len() && members.iter().all(|id| partition.replicas.contains(id))
 }
 

@@ -3,8 +3,10 @@
 //!
 //! As in Kafka, the messages of a refused placement differ between new topics and new partitions of a topic.
 
+use std::collections::{BTreeMap, BTreeSet};
+
+use klamm_base::ErrorCode;
 use klamm_base::rng::Rng;
-use klamm_base::{ErrorCode, SortedMap, SortedSet};
 use klamm_wire::create_topics::CreatableReplicaAssignment;
 
 use super::decision::ApiError;
@@ -76,7 +78,7 @@ pub(super) fn manual(
     view: &View<'_>,
     assignments: &[CreatableReplicaAssignment],
 ) -> Result<NewPartitions, ApiError> {
-    let mut partitions = SortedMap::new();
+    let mut partitions = BTreeMap::new();
     let mut factor = None;
     for assignment in assignments {
         let index = assignment.partition_index;
@@ -102,7 +104,7 @@ pub(super) fn check(view: &View<'_>, replicas: &[i32], factor: Option<usize>) ->
     if replicas.is_empty() {
         return refused(format!("{ASSIGNMENT} an empty replica list."));
     }
-    let sorted: SortedSet<i32> = replicas.iter().copied().collect();
+    let sorted: BTreeSet<i32> = replicas.iter().copied().collect();
     for id in sorted {
         let Some(broker) = view.image.cluster.broker(id) else {
             return refused(format!("{ASSIGNMENT} broker {id}, but no such broker is registered."));

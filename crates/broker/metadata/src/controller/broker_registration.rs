@@ -1,6 +1,8 @@
 //! A broker registers. Kafka: `ClusterControlManager.registerBroker`, KIP-631, KIP-966.
 
-use klamm_base::{ErrorCode, SortedMap, Uuid};
+use std::collections::BTreeMap;
+
+use klamm_base::{ErrorCode, Uuid};
 use klamm_wire::{BrokerRegistrationRequest, BrokerRegistrationResponse, broker_registration as wire};
 
 use super::decision::{ApiError, Decision};
@@ -140,7 +142,7 @@ fn check_features(
     kraft_version: i16,
     request: &BrokerRegistrationRequest,
 ) -> Result<(), ApiError> {
-    let mut unverified: SortedMap<&str, i16> = view.image.features.finalized();
+    let mut unverified: BTreeMap<&str, i16> = view.image.features.finalized();
     unverified.insert(feature::KRAFT_VERSION.name, kraft_version);
     for feature in &request.features {
         let finalized = unverified.remove(feature.name.as_str()).unwrap_or(0);

@@ -5,8 +5,10 @@
 //! into one batch, so a request is limited to the partitions that fit into one. Kafka would create some of the
 //! partitions in this case, and return UNKNOWN_SERVER_ERROR.
 
+use std::collections::BTreeSet;
+
+use klamm_base::ErrorCode;
 use klamm_base::rng::Rng;
-use klamm_base::{ErrorCode, SortedSet};
 use klamm_wire::create_partitions::{CreatePartitionsTopic, CreatePartitionsTopicResult};
 use klamm_wire::{CreatePartitionsRequest, CreatePartitionsResponse};
 
@@ -130,8 +132,8 @@ fn partitions_of(
     }
 }
 
-fn duplicate_names(request: &CreatePartitionsRequest) -> SortedSet<&str> {
-    let mut seen = SortedSet::new();
+fn duplicate_names(request: &CreatePartitionsRequest) -> BTreeSet<&str> {
+    let mut seen = BTreeSet::new();
     request.topics.iter().map(|topic| topic.name.as_str()).filter(|name| !seen.insert(*name)).collect()
 }
 

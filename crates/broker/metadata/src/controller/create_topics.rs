@@ -6,8 +6,10 @@
 //!
 //! `klamm restore` chooses the id and the first leader epoch of a topic, and raises the next producer id.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use klamm_base::rng::{Rng, random_uuid};
-use klamm_base::{ErrorCode, SortedMap, SortedSet, Uuid};
+use klamm_base::{ErrorCode, Uuid};
 use klamm_wire::create_topics::{CreatableTopic, CreatableTopicConfigs, CreatableTopicResult, RestoredTopic};
 use klamm_wire::{CreateTopicsRequest, CreateTopicsResponse};
 
@@ -52,7 +54,7 @@ pub(super) fn decide(
     let mut response = CreateTopicsResponse::default();
     let mut records = Vec::new();
     let mut partitions = 0;
-    let mut restored = SortedMap::new();
+    let mut restored = BTreeMap::new();
     // The rest of the response is for names and messages.
     let mut budget = ResponseBudget::new(view.settings.limits.response / 4 * 3);
     for topic in topics {
@@ -120,7 +122,7 @@ fn check_restored(
     view: &View<'_>,
     rights: &TopicRights<'_>,
     restored: &RestoredTopic,
-    earlier: &SortedMap<Uuid, i64>,
+    earlier: &BTreeMap<Uuid, i64>,
 ) -> Result<(), ApiError> {
     let RestoredTopic { topic_id, leader_epoch, next_producer_id } = *restored;
     let message = if !rights.may_restore {
@@ -279,8 +281,8 @@ fn partition_records<'a>(
     (0..).zip(partitions).map(move |(id, partition)| partition.to_record(topic_id, id, &options))
 }
 
-fn duplicate_names(request: &CreateTopicsRequest) -> SortedSet<&str> {
-    let mut seen = SortedSet::new();
+fn duplicate_names(request: &CreateTopicsRequest) -> BTreeSet<&str> {
+    let mut seen = BTreeSet::new();
     request.topics.iter().map(|topic| topic.name.as_str()).filter(|name| !seen.insert(*name)).collect()
 }
 
@@ -288,7 +290,7 @@ fn duplicate_names(request: &CreateTopicsRequest) -> SortedSet<&str> {
 fn refused_names(
     request: &CreateTopicsRequest,
     rights: &TopicRights<'_>,
-    duplicates: &SortedSet<&str>,
+    duplicates: &BTreeSet<&str>,
 ) -> Vec<CreatableTopicResult> {
     let twice = |name: &&str| failed(name, ApiError::new(ErrorCode::InvalidRequest, "Duplicate topic name."));
     let mut results: Vec<CreatableTopicResult> = duplicates.iter().map(twice).collect();

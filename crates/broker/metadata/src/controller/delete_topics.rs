@@ -1,9 +1,10 @@
 //! Topics go. Kafka: `ControllerApis.deleteTopics`, `ReplicationControlManager.deleteTopics`, KIP-516.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use klamm_base::rng::Rng;
-use klamm_base::{ErrorCode, SortedMap, SortedSet, Uuid};
+use klamm_base::{ErrorCode, Uuid};
 use klamm_wire::delete_topics::DeletableTopicResult;
 use klamm_wire::{DeleteTopicsRequest, DeleteTopicsResponse};
 
@@ -17,9 +18,9 @@ use crate::records::RemoveTopicRecord;
 /// Topics as the client named them, each once.
 #[derive(Default)]
 struct Named {
-    names: SortedSet<String>,
-    ids: SortedSet<Uuid>,
-    duplicate_ids: SortedSet<Uuid>,
+    names: BTreeSet<String>,
+    ids: BTreeSet<Uuid>,
+    duplicate_ids: BTreeSet<Uuid>,
 }
 
 /// The response being put together.
@@ -114,9 +115,9 @@ fn named(request: &DeleteTopicsRequest, responses: &mut Responses) -> Named {
 }
 
 /// Splits a list into elements that occur once and those that occur more often.
-fn once_and_more<T: Ord + Clone>(list: Vec<T>) -> (SortedSet<T>, SortedSet<T>) {
-    let mut once = SortedSet::new();
-    let more: SortedSet<T> = list.into_iter().filter(|item| !once.insert(item.clone())).collect();
+fn once_and_more<T: Ord + Clone>(list: Vec<T>) -> (BTreeSet<T>, BTreeSet<T>) {
+    let mut once = BTreeSet::new();
+    let more: BTreeSet<T> = list.into_iter().filter(|item| !once.insert(item.clone())).collect();
     once.retain(|item| !more.contains(item));
     (once, more)
 }
@@ -126,8 +127,8 @@ fn by_id(
     rights: &TopicRights<'_>,
     named: &Named,
     responses: &mut Responses,
-) -> SortedMap<Uuid, Arc<str>> {
-    let mut doomed = SortedMap::new();
+) -> BTreeMap<Uuid, Arc<str>> {
+    let mut doomed = BTreeMap::new();
     for &id in &named.ids {
         match committed.name(id) {
             None => responses.push(None, id, unknown_id()),
@@ -147,7 +148,7 @@ fn by_name(
     committed: &TopicsImage,
     rights: &TopicRights<'_>,
     named: &Named,
-    doomed: &mut SortedMap<Uuid, Arc<str>>,
+    doomed: &mut BTreeMap<Uuid, Arc<str>>,
     responses: &mut Responses,
 ) {
     let mut supplied_twice = named.duplicate_ids.clone();

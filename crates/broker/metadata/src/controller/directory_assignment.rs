@@ -3,7 +3,9 @@
 //!
 //! A replica in a directory that has failed meanwhile is out of sync at once.
 
-use klamm_base::{ErrorCode, SortedMap, SortedSet, Uuid};
+use std::collections::{BTreeMap, BTreeSet};
+
+use klamm_base::{ErrorCode, Uuid};
 use klamm_wire::assign_replicas_to_dirs::{request, response};
 use klamm_wire::{AssignReplicasToDirsRequest, AssignReplicasToDirsResponse};
 
@@ -20,7 +22,7 @@ use crate::record::VersionedRecord;
 struct Assigned {
     records: Vec<VersionedRecord>,
     /// Partitions whose replica is in an offline directory.
-    offline: SortedMap<Uuid, SortedSet<i32>>,
+    offline: BTreeMap<Uuid, BTreeSet<i32>>,
 }
 
 pub(super) fn decide(

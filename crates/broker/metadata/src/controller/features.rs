@@ -4,8 +4,9 @@
 //! Either all updates are applied or none: the first refused one refuses the request. kraft.version has no metadata
 //! record: the quorum writes it into the log, and this decision requests that.
 
-use klamm_base::sorting::sort_by_key;
-use klamm_base::{ErrorCode, SortedMap};
+use std::collections::BTreeMap;
+
+use klamm_base::ErrorCode;
 use klamm_java::java_string_hash;
 use klamm_wire::UpdateFeaturesRequest;
 
@@ -123,7 +124,7 @@ fn apply(
 /// gets if several updates are refused.
 fn updates(request: &UpdateFeaturesRequest) -> Vec<Update<'_>> {
     let mut updates: Vec<Update<'_>> = Vec::new();
-    let mut places: SortedMap<&str, usize> = SortedMap::new();
+    let mut places: BTreeMap<&str, usize> = BTreeMap::new();
     for asked in &request.feature_updates {
         let direction = Direction::from_code(asked.upgrade_type);
         let update = Update { name: &asked.feature, level: asked.max_version_level, direction };
@@ -140,7 +141,7 @@ fn updates(request: &UpdateFeaturesRequest) -> Vec<Update<'_>> {
     while updates.len() * 4 > places * 3 {
         places *= 2;
     }
-    sort_by_key(&mut updates, |update| {
+    updates.sort_by_cached_key(|update| {
         let hash = java_string_hash(update.name) as u32;
         (hash ^ (hash >> 16)) as usize & (places - 1)
     });
@@ -276,7 +277,7 @@ impl Update<'_> {
 fn min_insync_replicas(view: &View<'_>, of_files: i32) -> Vec<VersionedRecord> {
     let configs = &view.image.configs;
     let is_set = |resource: &ConfigResource| configs.get(resource).contains_key(MIN_INSYNC_REPLICAS);
-    let mut values: SortedMap<ConfigResource, Option<String>> = configs
+    let mut values: BTreeMap<ConfigResource, Option<String>> = configs
         .iter()
         .map(|(resource, _)| resource)
         .filter(|resource| resource.is_single_broker() && is_set(resource))

@@ -1,7 +1,9 @@
 //! The records of a broker being fenced, unfenced, shut down, found dead or forgotten. Kafka: the `handleBroker*`
 //! methods of `ReplicationControlManager`.
 
-use klamm_base::{SortedSet, Uuid};
+use std::collections::BTreeSet;
+
+use klamm_base::Uuid;
 use klamm_wire::broker_heartbeat::LogReport;
 
 use super::leadership::{self, BrokerChange};
@@ -47,8 +49,8 @@ pub(super) fn reported(view: &View<'_>, broker: i32, logs: Option<&[LogReport]>)
         leadership::update(view, BrokerChange::Comes(broker), |it| !it.has_leader(), &mut records);
         return records;
     };
-    let named: SortedSet<(Uuid, i32)> = logs.iter().map(|log| (log.topic_id, log.partition)).collect();
-    let topics: SortedSet<Uuid> = logs.iter().map(|log| log.topic_id).collect();
+    let named: BTreeSet<(Uuid, i32)> = logs.iter().map(|log| (log.topic_id, log.partition)).collect();
+    let topics: BTreeSet<Uuid> = logs.iter().map(|log| log.topic_id).collect();
     for topic in topics.iter().filter_map(|id| view.image.topics.by_id(*id)) {
         let is_due = |index, it: &crate::image::PartitionRegistration| {
             !it.has_leader() && named.contains(&(topic.id, index))
@@ -92,7 +94,7 @@ pub(super) fn clean_up_incarnation(
         leave_isrs(view, broker, &mut records);
         return records;
     }
-    let durable: SortedSet<Uuid> = durable.iter().copied().collect();
+    let durable: BTreeSet<Uuid> = durable.iter().copied().collect();
     for topic in view.image.topics.iter() {
         let change =
             if durable.contains(&topic.id) { BrokerChange::Leaves } else { BrokerChange::LostUnsynced };

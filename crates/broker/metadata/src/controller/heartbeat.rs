@@ -17,7 +17,9 @@
 //!
 //! This state is not in the log: a new controller starts with new sessions.
 
-use klamm_base::{ErrorCode, Mono, SortedMap};
+use std::collections::BTreeMap;
+
+use klamm_base::{ErrorCode, Mono};
 use klamm_wire::{BrokerHeartbeatRequest, BrokerHeartbeatResponse};
 
 use super::decision::{ApiError, Decision};
@@ -43,7 +45,7 @@ struct Heard {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Heartbeats {
     session_timeout_ms: i64,
-    brokers: SortedMap<i32, Heard>,
+    brokers: BTreeMap<i32, Heard>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,7 +59,7 @@ enum ControlState {
 impl Heartbeats {
     /// A new controller gives every unfenced broker a full session.
     pub(super) fn new(session_timeout_ms: i64, view: &View<'_>, now: Mono) -> Heartbeats {
-        let mut heartbeats = Heartbeats { session_timeout_ms, brokers: SortedMap::new() };
+        let mut heartbeats = Heartbeats { session_timeout_ms, brokers: BTreeMap::new() };
         for broker in view.image.cluster.alive_brokers() {
             heartbeats.touch(broker.id, broker.epoch, -1, now);
         }

@@ -2,8 +2,9 @@
 //! `ReplicationControlManager.generateLeaderAndIsrUpdates`.
 
 use std::cell::LazyCell;
+use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_base::{SortedMap, SortedSet, TopicIdPartition, Uuid};
+use klamm_base::{TopicIdPartition, Uuid};
 
 use super::partition_change::{Cause, Election, PartitionChange};
 use super::view::View;
@@ -70,7 +71,7 @@ pub(super) fn update(
 pub(super) fn update_named(
     view: &View<'_>,
     change: BrokerChange,
-    named: &SortedMap<Uuid, SortedSet<i32>>,
+    named: &BTreeMap<Uuid, BTreeSet<i32>>,
     records: &mut Vec<VersionedRecord>,
 ) {
     for (&topic_id, partitions) in named {

@@ -2,7 +2,9 @@
 //!
 //! This state is not in the log: a new controller has it after one heartbeat of each broker.
 
-use klamm_base::{Mono, SortedMap, TopicIdPartition};
+use std::collections::BTreeMap;
+
+use klamm_base::{Mono, TopicIdPartition};
 use klamm_wire::BrokerHeartbeatRequest;
 
 use crate::image::BrokerRegistration;
@@ -74,18 +76,18 @@ struct Entry {
 #[derive(Clone, Debug)]
 struct OfBroker {
     epoch: i64,
-    logs: Option<SortedMap<TopicIdPartition, Entry>>,
+    logs: Option<BTreeMap<TopicIdPartition, Entry>>,
 }
 
 /// The reports in the last heartbeat of each broker.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct LogReports(SortedMap<i32, OfBroker>);
+pub(crate) struct LogReports(BTreeMap<i32, OfBroker>);
 
 impl LogReports {
     /// Stores the reports of a heartbeat. Returns whether it is the first one in its broker epoch.
     pub(super) fn note(&mut self, request: &BrokerHeartbeatRequest, now: Mono) -> bool {
         let before = self.0.remove(&request.broker_id).filter(|it| it.epoch == request.broker_epoch);
-        let mut logs = SortedMap::new();
+        let mut logs = BTreeMap::new();
         for report in request.klamm_logs.iter().flatten() {
             let id = TopicIdPartition { topic_id: report.topic_id, partition: report.partition };
             let earlier = before.as_ref().and_then(|before| before.logs.as_ref()?.get(&id));

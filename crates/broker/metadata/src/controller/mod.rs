@@ -51,9 +51,10 @@ pub mod rights;
 pub mod security;
 mod view;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::{Mono, SortedMap, Uuid};
+use klamm_base::{Mono, Uuid};
 use klamm_config::Settings;
 
 pub use activation::ActivationFault;
@@ -109,7 +110,7 @@ pub struct Controller {
     log_reports: LogReports,
     leaderless: Leaderless,
     /// Log offset of each broker's registration. A broker may be unfenced when it has read the log up to there.
-    registration_offsets: SortedMap<i32, i64>,
+    registration_offsets: BTreeMap<i32, i64>,
     elections: PeriodicElections,
     balancing: Balancing,
     next_no_op: Mono,

@@ -8,8 +8,10 @@
 //! called off before that     ─► replicas [3, 1]
 //! ```
 
+use std::collections::BTreeSet;
+
 use klamm_balance::State;
-use klamm_base::{ErrorCode, SortedSet, TopicPartition};
+use klamm_base::{ErrorCode, TopicPartition};
 use klamm_wire::alter_partition_reassignments::{
     ReassignablePartition, ReassignablePartitionResponse, ReassignableTopicResponse,
 };
@@ -131,7 +133,7 @@ pub(super) fn start(
     }
     let current = &partition.replicas;
     let without = |list: &[i32], others: &[i32]| -> Vec<i32> {
-        let left: SortedSet<i32> = list.iter().copied().filter(|id| !others.contains(id)).collect();
+        let left: BTreeSet<i32> = list.iter().copied().filter(|id| !others.contains(id)).collect();
         left.into_iter().collect()
     };
     let removing = without(current, asked);
@@ -185,7 +187,7 @@ fn instead_of_balancing(
 
 /// How many replicas there are when what is under way is through.
 pub(super) fn factor_in_the_end(partition: &PartitionRegistration) -> usize {
-    let replicas: SortedSet<i32> =
+    let replicas: BTreeSet<i32> =
         partition.replicas.iter().chain(&partition.adding_replicas).copied().collect();
     replicas.iter().filter(|id| !partition.removing_replicas.contains(id)).count()
 }

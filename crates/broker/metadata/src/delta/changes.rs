@@ -1,26 +1,28 @@
 //! Names of the parts of the image that a range of records has changed.
 
-use klamm_base::{SortedMap, SortedSet, Uuid};
+use std::collections::{BTreeMap, BTreeSet};
+
+use klamm_base::Uuid;
 
 use crate::image::{ConfigResource, MetadataImage};
 
 /// Changed partitions of a topic. The images before and after show whether the topic is new or deleted.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TopicChange {
-    pub partitions: SortedSet<i32>,
+    pub partitions: BTreeSet<i32>,
 }
 
 /// Names of the changed parts. A part may be equal in both images, as after an aborted transaction.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Changes {
-    pub topics: SortedMap<Uuid, TopicChange>,
+    pub topics: BTreeMap<Uuid, TopicChange>,
     /// The topics that a record has deleted.
-    pub deleted_topics: SortedSet<Uuid>,
+    pub deleted_topics: BTreeSet<Uuid>,
     /// A snapshot has replaced the image, so the records that explain the differences are unknown.
     pub has_snapshot: bool,
-    pub brokers: SortedSet<i32>,
-    pub controllers: SortedSet<i32>,
-    pub configs: SortedSet<ConfigResource>,
+    pub brokers: BTreeSet<i32>,
+    pub controllers: BTreeSet<i32>,
+    pub configs: BTreeSet<ConfigResource>,
     pub features: bool,
     pub producer_ids: bool,
     /// Access control entries, SCRAM credentials, client quotas or delegation tokens.

@@ -1,7 +1,8 @@
 //! One registered broker. Kafka: `BrokerRegistration`.
 
-use klamm_base::sorting::sort_by_key;
-use klamm_base::{SortedMap, Uuid};
+use std::collections::BTreeMap;
+
+use klamm_base::Uuid;
 
 use crate::RecordOptions;
 use crate::directory_id;
@@ -24,9 +25,9 @@ pub struct BrokerRegistration {
     pub epoch: i64,
     pub incarnation_id: Uuid,
     /// Endpoints by listener name.
-    pub listeners: SortedMap<String, Endpoint>,
+    pub listeners: BTreeMap<String, Endpoint>,
     /// Inclusive range of levels by feature name.
-    pub supported_features: SortedMap<String, (i16, i16)>,
+    pub supported_features: BTreeMap<String, (i16, i16)>,
     pub rack: Option<String>,
     pub fenced: bool,
     pub in_controlled_shutdown: bool,
@@ -170,7 +171,7 @@ impl BrokerRegistration {
 /// Sorts directories in Kafka's order of ids, which compares their halves as signed numbers.
 fn sorted(directories: &[Uuid]) -> Vec<Uuid> {
     let mut directories = directories.to_vec();
-    sort_by_key(&mut directories, |id| {
+    directories.sort_by_cached_key(|id| {
         let (most, least) = id.halves();
         (most.cast_signed(), least.cast_signed())
     });

@@ -1,9 +1,9 @@
 //! Client quotas. Kafka: `ClientQuotasImage`.
 
 use core::net::IpAddr;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::SortedMap;
 use klamm_security::quota::{
     CLIENT_ID, CONNECTION_CREATION_RATE, IP, Limits, Name, QuotaKind, USER, parse_address,
 };
@@ -14,21 +14,21 @@ use crate::records::ClientQuotaRecord;
 use crate::records::quota::EntityData;
 
 /// Entity of a client quota: names by type, where `None` is the type's default.
-pub type QuotaEntity = SortedMap<String, Option<String>>;
+pub type QuotaEntity = BTreeMap<String, Option<String>>;
 
 /// Client quotas: for each entity, values by key.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ClientQuotasImage {
-    by_entity: SharedMap<QuotaEntity, Arc<SortedMap<String, f64>>>,
+    by_entity: SharedMap<QuotaEntity, Arc<BTreeMap<String, f64>>>,
 }
 
 impl ClientQuotasImage {
     /// The quotas of exactly this entity.
-    pub fn get(&self, entity: &QuotaEntity) -> Option<&Arc<SortedMap<String, f64>>> {
+    pub fn get(&self, entity: &QuotaEntity) -> Option<&Arc<BTreeMap<String, f64>>> {
         self.by_entity.get(entity)
     }
 
-    pub fn iter(&self) -> impl Iterator<Item = (&QuotaEntity, &Arc<SortedMap<String, f64>>)> {
+    pub fn iter(&self) -> impl Iterator<Item = (&QuotaEntity, &Arc<BTreeMap<String, f64>>)> {
         self.by_entity.iter()
     }
 

@@ -1,8 +1,7 @@
 //! The registered brokers and controllers. Kafka: `ClusterImage`, `ClusterDelta`.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
-
-use klamm_base::SortedMap;
 
 use super::{BrokerRegistration, ControllerRegistration};
 use crate::RecordOptions;
@@ -16,8 +15,8 @@ use crate::replay_fault::ReplayFault;
 /// Brokers and controllers by id. There are few, so a change copies the list of pointers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ClusterImage {
-    brokers: Arc<SortedMap<i32, Arc<BrokerRegistration>>>,
-    controllers: Arc<SortedMap<i32, Arc<ControllerRegistration>>>,
+    brokers: Arc<BTreeMap<i32, Arc<BrokerRegistration>>>,
+    controllers: Arc<BTreeMap<i32, Arc<ControllerRegistration>>>,
 }
 
 impl ClusterImage {

@@ -1,6 +1,8 @@
 //! One registered controller. Kafka: `ControllerRegistration`, KIP-919.
 
-use klamm_base::{SortedMap, Uuid};
+use std::collections::BTreeMap;
+
+use klamm_base::Uuid;
 
 use super::Endpoint;
 use crate::record::VersionedRecord;
@@ -12,9 +14,9 @@ pub struct ControllerRegistration {
     pub incarnation_id: Uuid,
     pub zk_migration_ready: bool,
     /// Endpoints by listener name.
-    pub listeners: SortedMap<String, Endpoint>,
+    pub listeners: BTreeMap<String, Endpoint>,
     /// Inclusive range of levels by feature name.
-    pub supported_features: SortedMap<String, (i16, i16)>,
+    pub supported_features: BTreeMap<String, (i16, i16)>,
 }
 
 impl ControllerRegistration {

@@ -1,8 +1,7 @@
 //! The finalized features. Kafka: `FeaturesImage`, `FeaturesDelta`.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
-
-use klamm_base::SortedMap;
 
 use crate::MetadataVersion;
 use crate::feature;
@@ -14,7 +13,7 @@ use crate::replay_fault::ReplayFault;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FeaturesImage {
     metadata_version: Option<MetadataVersion>,
-    finalized: Arc<SortedMap<String, i16>>,
+    finalized: Arc<BTreeMap<String, i16>>,
 }
 
 impl FeaturesImage {
@@ -33,7 +32,7 @@ impl FeaturesImage {
     }
 
     /// All finalized levels, metadata.version included, in order of their names.
-    pub fn finalized(&self) -> SortedMap<&str, i16> {
+    pub fn finalized(&self) -> BTreeMap<&str, i16> {
         let others = self.finalized.iter().map(|(name, &level)| (name.as_str(), level));
         let version = self.metadata_version.map(|version| (MetadataVersion::FEATURE_NAME, version.level()));
         others.chain(version).collect()

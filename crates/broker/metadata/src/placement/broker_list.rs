@@ -1,7 +1,6 @@
 //! Brokers taken in turn, beginning one further in every round.
 
 use klamm_base::rng::Rng;
-use klamm_base::sorting::sort;
 
 use super::striped::{below, shuffle};
 
@@ -24,7 +23,7 @@ impl BrokerList {
     /// Orders the brokers and picks where the first round begins.
     pub(super) fn initialize(&mut self, rng: &mut dyn Rng) {
         if !self.brokers.is_empty() {
-            sort(&mut self.brokers);
+            self.brokers.sort();
             self.offset = below(rng, self.brokers.len());
         }
     }

@@ -5,7 +5,8 @@
 //! only when the unfenced ones of a rack are used up, and never the first. Kafka:
 //! `StripedReplicaPlacer`.
 
-use klamm_base::SortedMap;
+use std::collections::BTreeMap;
+
 use klamm_base::rng::Rng;
 
 use super::broker_list::BrokerList;
@@ -56,7 +57,7 @@ struct RackList {
 
 impl RackList {
     fn new(brokers: impl IntoIterator<Item = UsableBroker>, rng: &mut dyn Rng) -> RackList {
-        let mut racks: SortedMap<Option<String>, Rack> = SortedMap::new();
+        let mut racks: BTreeMap<Option<String>, Rack> = BTreeMap::new();
         let mut total = 0;
         let mut unfenced_brokers = 0;
         for broker in brokers {
@@ -138,7 +139,8 @@ pub(super) fn shuffle<T>(rng: &mut dyn Rng, items: &mut [T]) {
 #[cfg(test)]
 mod tests {
 
-    use klamm_base::SortedMap;
+    use std::collections::BTreeMap;
+
     use klamm_base::rng::SeededRng;
 
     use super::*;
@@ -157,8 +159,8 @@ mod tests {
         place(spec, brokers.iter().cloned(), &mut SeededRng::new(1))
     }
 
-    fn count(ids: impl IntoIterator<Item = i32>) -> SortedMap<i32, usize> {
-        ids.into_iter().fold(SortedMap::new(), |mut counts, id| {
+    fn count(ids: impl IntoIterator<Item = i32>) -> BTreeMap<i32, usize> {
+        ids.into_iter().fold(BTreeMap::new(), |mut counts, id| {
             *counts.entry(id).or_default() += 1;
             counts
         })

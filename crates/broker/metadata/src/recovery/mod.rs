@@ -9,9 +9,10 @@
 pub mod rebuild;
 pub mod replica;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use klamm_base::{SortedSet, Uuid};
+use klamm_base::Uuid;
 
 pub use rebuild::{NewQuorum, Rebuilt, rebuild};
 pub use replica::{Replica, ReplicaBuilder};
@@ -24,7 +25,7 @@ pub fn missing_topics(image: &MetadataImage, snapshot: &[VersionedRecord]) -> Ve
         MetadataRecord::Topic(topic) => Some(topic.topic_id),
         _ => None,
     };
-    let known: SortedSet<Uuid> = snapshot.iter().filter_map(topic_id).collect();
+    let known: BTreeSet<Uuid> = snapshot.iter().filter_map(topic_id).collect();
     let missing = image.topics.iter().filter(|topic| !known.contains(&topic.id));
     missing.map(|topic| topic.name.clone()).collect()
 }

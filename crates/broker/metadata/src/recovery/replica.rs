@@ -1,6 +1,7 @@
 //! One node's copy of the metadata log, as it is read from the files of a stopped node.
 
-use klamm_base::SortedMap;
+use std::collections::BTreeMap;
+
 use klamm_raft::partition_state::PartitionState;
 use klamm_raft::{OffsetAndEpoch, VoterSet};
 
@@ -26,7 +27,7 @@ pub struct Replica {
     /// The voters in the log; empty for a static quorum.
     pub voters: VoterSet,
     /// Epoch and append time of each batch, by its last offset. They tell two histories apart.
-    stamps: SortedMap<i64, (i32, i64)>,
+    stamps: BTreeMap<i64, (i32, i64)>,
     /// Offset of the first batch in `stamps`, or the end without one.
     stamps_start: i64,
 }
@@ -54,7 +55,7 @@ pub struct ReplicaBuilder {
     images: ImageHistory,
     control: PartitionState,
     snapshot_end: i64,
-    stamps: SortedMap<i64, (i32, i64)>,
+    stamps: BTreeMap<i64, (i32, i64)>,
     stamps_start: Option<i64>,
 }
 
@@ -64,7 +65,7 @@ impl Default for ReplicaBuilder {
             images: ImageHistory::default(),
             control: PartitionState::new(VoterSet::default()),
             snapshot_end: 0,
-            stamps: SortedMap::new(),
+            stamps: BTreeMap::new(),
             stamps_start: None,
         }
     }

@@ -1,6 +1,8 @@
 //! What a format writes.
 
-use klamm_base::{SortedMap, Uuid};
+use std::collections::BTreeMap;
+
+use klamm_base::Uuid;
 use klamm_metadata::MetadataVersion;
 use klamm_metadata::bootstrap::{BootstrapMetadata, Format, FormatFault, FormatQuorum};
 use klamm_metadata::feature::FeatureFault;
@@ -24,7 +26,7 @@ fn levels(format: &Format) -> Vec<String> {
 fn standalone() -> VoterSet {
     VoterSet::new([VoterNode {
         key: ReplicaKey::new(1, Uuid([7; 16])),
-        listeners: SortedMap::from([(
+        listeners: BTreeMap::from([(
             "CONTROLLER".to_owned(),
             VoterEndpoint { host: "localhost".to_owned(), port: 9093 },
         )]),

@@ -1,11 +1,12 @@
 //! A controller with a log in memory: decisions are appended, encoded, decoded, replayed, committed.
 
+use std::collections::BTreeMap;
 use std::ops::{Deref, DerefMut};
 use std::path::Path;
 use std::sync::Arc;
 
 use klamm_base::rng::SeededRng;
-use klamm_base::{Mono, SortedMap, Uuid};
+use klamm_base::{Mono, Uuid};
 use klamm_config::Settings;
 use klamm_metadata::batch::{self, Content, Stamp};
 use klamm_metadata::bootstrap::{BootstrapMetadata, Format, FormatQuorum};
@@ -196,7 +197,7 @@ impl Cluster {
 
     /// A record to a line, as Kafka's dump tool words it; ids of topics stand as `<name>`.
     pub fn lines(&self, records: &[VersionedRecord]) -> Vec<String> {
-        let mut names: SortedMap<String, String> = SortedMap::new();
+        let mut names: BTreeMap<String, String> = BTreeMap::new();
         for topic in self.image().topics.iter() {
             names.insert(topic.id.to_string(), format!("<{}>", topic.name));
         }

@@ -1,7 +1,8 @@
 //! What holds for any log: it replays to the state that wrote it, a snapshot loses nothing, and the
 //! rules about replicas are never broken.
 
-use klamm_base::SortedSet;
+use std::collections::BTreeSet;
+
 use klamm_metadata::image::{ConfigResourceType, MetadataImage, Provenance};
 use klamm_metadata::{ImageHistory, TopicRights, snapshot};
 use klamm_wire::alter_partition::request::BrokerState;
@@ -313,7 +314,7 @@ fn check(image: &MetadataImage) {
         assert_eq!(image.topics.id(&topic.name), Some(topic.id));
         for (id, partition) in topic.partitions() {
             let what = format!("{}-{id}: {partition:?}", topic.name);
-            let set = |list: &[i32]| list.iter().copied().collect::<SortedSet<i32>>();
+            let set = |list: &[i32]| list.iter().copied().collect::<BTreeSet<i32>>();
             let (replicas, isr, elr) = (set(&partition.replicas), set(&partition.isr), set(&partition.elr));
             assert!(isr.is_subset(&replicas) && elr.is_subset(&replicas), "{what}");
             assert!(isr.is_disjoint(&elr), "{what}");

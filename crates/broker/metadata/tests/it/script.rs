@@ -16,9 +16,10 @@
 //! wait 300             seconds in which the running brokers send heartbeats
 //! ```
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
-use klamm_base::{ErrorCode, SortedMap, SortedSet};
+use klamm_base::ErrorCode;
 use klamm_config::topic::Durability;
 use klamm_metadata::durability::broker_features;
 use klamm_metadata::{ApiError, Decision, LogState};
@@ -38,12 +39,12 @@ use crate::cluster::{Cluster, registration, settings};
 pub struct Scene {
     pub cluster: Cluster,
     /// Brokers that send heartbeats.
-    running: SortedSet<i32>,
+    running: BTreeSet<i32>,
     incarnation: u8,
     /// Leaders of unclean elections since the last event.
     unclean: Vec<i32>,
     /// The end and the state of the log on each broker of Klamm. The others register and send heartbeats as Kafka does.
-    logs: SortedMap<i32, (i64, LogState)>,
+    logs: BTreeMap<i32, (i64, LogState)>,
     /// `klamm.durability` in the files of Klamm's brokers. The controller's file does not set it.
     durability: &'static str,
 }
@@ -102,7 +103,7 @@ impl Scene {
             running,
             incarnation: 10,
             unclean: Vec::new(),
-            logs: SortedMap::new(),
+            logs: BTreeMap::new(),
             durability: "os",
         }
     }

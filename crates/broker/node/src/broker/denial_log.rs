@@ -2,11 +2,12 @@
 //! and the number of lines is limited for each client and for all, so that one client cannot hide the others. The first
 //! line of a later period has the number of those that were left out.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
+use klamm_base::Mono;
 use klamm_base::owned::Mutex;
-use klamm_base::{Mono, SortedMap, SortedSet};
 use klamm_security::acl::{Requester, Rule, host_address};
 use klamm_wire::ApiKey;
 
@@ -41,7 +42,7 @@ pub struct DenialLog {
 struct Period {
     began: Mono,
     /// Hashes of the logged denials, by the hash of their client.
-    logged: SortedMap<u64, SortedSet<u64>>,
+    logged: BTreeMap<u64, BTreeSet<u64>>,
     lines: usize,
     omitted: u64,
 }

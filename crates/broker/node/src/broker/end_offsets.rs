@@ -1,7 +1,8 @@
 //! End offsets of partitions that other brokers lead. The lag of a group needs them, and only the leader of a partition
 //! knows how far consumers may read.
 
-use klamm_base::SortedMap;
+use std::collections::BTreeMap;
+
 use klamm_wire::list_offsets::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::{ListOffsetsRequest, ListOffsetsResponse};
 
@@ -21,7 +22,7 @@ pub type PartitionName = (String, i32);
 impl Common {
     /// The high watermarks of partitions, from their leaders, with one request to each broker. Partitions are missing that
     /// have no leader, are led by this broker, or whose leader has not responded.
-    pub async fn end_offsets(&self, partitions: Vec<PartitionName>) -> SortedMap<PartitionName, i64> {
+    pub async fn end_offsets(&self, partitions: Vec<PartitionName>) -> BTreeMap<PartitionName, i64> {
         let requests = self.end_offset_requests(partitions);
         let peers = &self.host.peers;
         let calls = requests.into_iter().map(|(leader, topics)| {
@@ -32,7 +33,7 @@ impl Common {
         });
         // All are sent before the first response is awaited.
         let calls: Vec<_> = calls.collect();
-        let mut ends = SortedMap::new();
+        let mut ends = BTreeMap::new();
         for call in calls {
             if let Ok(response) = call.await {
                 ends.extend(ends_in(response));
@@ -45,10 +46,10 @@ impl Common {
     fn end_offset_requests(
         &self,
         partitions: Vec<PartitionName>,
-    ) -> SortedMap<Peer, SortedMap<String, Vec<ListOffsetsPartition>>> {
+    ) -> BTreeMap<Peer, BTreeMap<String, Vec<ListOffsetsPartition>>> {
         let settings = self.settings();
         let image = self.image.get();
-        let mut requests: SortedMap<Peer, SortedMap<String, Vec<_>>> = SortedMap::new();
+        let mut requests: BTreeMap<Peer, BTreeMap<String, Vec<_>>> = BTreeMap::new();
         for (topic, partition_index) in partitions {
             let listener = &settings.listeners.inter_broker;
             let leader = image.current_leader(image.topic_id(&topic), partition_index, listener);

@@ -6,7 +6,6 @@ use std::sync::atomic::{AtomicU8, Ordering};
 
 use klamm_base::Mono;
 use klamm_base::owned::Mutex;
-use klamm_base::sorting::sort_by;
 use klamm_config::Settings;
 use klamm_metadata::image::ClientQuotasImage;
 use klamm_security::quota::{AddressQuotas, Client, ClientQuotas, QuotaKind, UsageMetrics};
@@ -84,7 +83,7 @@ impl Quotas {
     pub fn metrics(&self, now: Mono) -> Vec<UsageMetrics> {
         let mut metrics = Vec::new();
         self.by_kind.iter().for_each(|quotas| metrics.extend(quotas.lock().metrics(now)));
-        sort_by(&mut metrics, &|a, b| (a.kind, &a.sharing).cmp(&(b.kind, &b.sharing)));
+        metrics.sort_by(|a, b| (a.kind, &a.sharing).cmp(&(b.kind, &b.sharing)));
         metrics
     }
 }

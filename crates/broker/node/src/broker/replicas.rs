@@ -1,5 +1,6 @@
 //! The replicas of this broker: what it does as the leader of partitions, and as a follower (Kafka: `ReplicaManager`).
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use klamm_base::owned::Mutex;
@@ -28,7 +29,7 @@ use crate::replication::requests::Replica;
 use crate::waiting::gather::Gather;
 use crate::waiting::gather::Wakes;
 use crate::waiting::idle_partitions::IdleChanges;
-use klamm_base::{SortedMap, TopicIdPartition};
+use klamm_base::TopicIdPartition;
 
 /// Owns the replicas of this broker, both leaders and followers.
 pub struct ReplicaManager {
@@ -62,7 +63,7 @@ pub struct ReplicaManager {
     /// Set with tiered storage.
     pub remote: Option<Arc<RemoteStorage>>,
     /// The partitions that have a task of `tiering`.
-    pub remote_logs: Mutex<SortedMap<TopicIdPartition, Arc<RemoteLog>>>,
+    pub remote_logs: Mutex<BTreeMap<TopicIdPartition, Arc<RemoteLog>>>,
     /// Counters of the tasks that have ended. Changed only under the lock of `remote_logs`.
     pub remote_counts_of_ended: Mutex<RemoteCounts>,
     /// Replicas that the storage thread has to continue after a remote segment, each with the task that waits for that.

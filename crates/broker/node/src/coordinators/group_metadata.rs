@@ -1,9 +1,10 @@
 //! The published image as coordinators of groups read it.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use klamm_base::Uuid;
 use klamm_base::owned::Mutex;
-use klamm_base::{SortedMap, Uuid};
 use klamm_config::{ConsumerGroupOverrides, Properties};
 use klamm_coordinator::group::metadata::{GroupMetadata, TopicMetadata};
 use klamm_metadata::MetadataImage;
@@ -17,7 +18,7 @@ pub struct PublishedTopics {
     changed_at: i64,
     created_at: i64,
     /// Hashes by topic id, computed when they are first needed.
-    hashes: Mutex<SortedMap<Uuid, u64>>,
+    hashes: Mutex<BTreeMap<Uuid, u64>>,
 }
 
 impl Default for PublishedTopics {

@@ -1,11 +1,12 @@
 //! Coordinators of groups: their requests, settings and background work (Kafka: `GroupCoordinatorService`).
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
 use klamm_base::owned::{Mutex, RwLock};
-use klamm_base::{ErrorCode, Mono, Now, SortedMap, Uuid};
+use klamm_base::{ErrorCode, Mono, Now, Uuid};
 use klamm_config::Settings;
 use klamm_coordinator::group::contract::{GroupLimits, GroupResponse, GroupResult};
 use klamm_coordinator::group::metadata::GroupMetadata;
@@ -40,7 +41,7 @@ const MEMBER_BYTES_MAX: usize = 1 << 20;
 pub struct GroupCoordinators {
     pub(super) runtime: CoordinatorRuntime<GroupShard>,
     /// Offsets to delete, by partition of the topic.
-    sweeps: Mutex<SortedMap<i32, Sweep>>,
+    sweeps: Mutex<BTreeMap<i32, Sweep>>,
     has_sweeps: AtomicBool,
     /// Some of the sweeps can continue.
     has_sweep_work: AtomicBool,
@@ -290,7 +291,7 @@ impl GroupCoordinators {
     }
 
     /// Deletes the offsets of deleted topics, given by name and id, in background turns.
-    pub fn topics_deleted(&self, topics: &SortedMap<String, Uuid>) {
+    pub fn topics_deleted(&self, topics: &BTreeMap<String, Uuid>) {
         self.sweep_later(|sweep| sweep.delete_topics(topics));
     }
 

@@ -7,12 +7,13 @@
 //! coordinator elsewhere ─► WriteTxnMarkers ─► appended ─► committed ─► response
 //! ```
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
 use klamm_base::owned::Mutex;
-use klamm_base::{ErrorCode, Now, SortedMap};
+use klamm_base::{ErrorCode, Now};
 use klamm_config::Settings;
 use klamm_coordinator::txn::contract::{Producer, RefusedMarker, TransactionMarkers};
 use klamm_coordinator::txn::records::PartitionsSchema;
@@ -62,7 +63,7 @@ type Waiting = Arc<WaitingRequest<Vec<RefusedMarker>>>;
 pub struct Markers {
     asked: Mutex<Vec<(Marker, Waiting)>>,
     /// Responses of other leaders, by the number of the request.
-    responses: Mutex<SortedMap<u64, PeerResponse>>,
+    responses: Mutex<BTreeMap<u64, PeerResponse>>,
     written: Mutex<Written>,
     /// Some markers wait for their commit.
     is_waiting: AtomicBool,
@@ -80,7 +81,7 @@ struct WrittenMarker {
     asked_by: AskedBy,
     appended: Vec<Appended>,
     /// Partitions with other leaders, by the number of the request.
-    sent: SortedMap<u64, Vec<PartitionsSchema>>,
+    sent: BTreeMap<u64, Vec<PartitionsSchema>>,
     refused: Vec<RefusedMarker>,
 }
 
@@ -173,8 +174,8 @@ impl Owners<'_> {
     ) -> WrittenMarker {
         let batch = batch(marker, now);
         let mut written =
-            WrittenMarker { asked_by, appended: Vec::new(), sent: SortedMap::new(), refused: Vec::new() };
-        let mut elsewhere: SortedMap<Peer, Vec<PartitionsSchema>> = SortedMap::new();
+            WrittenMarker { asked_by, appended: Vec::new(), sent: BTreeMap::new(), refused: Vec::new() };
+        let mut elsewhere: BTreeMap<Peer, Vec<PartitionsSchema>> = BTreeMap::new();
         for (topic, partition) in each(&marker.partitions) {
             match self.leader(topic, partition) {
                 Leader::Gone => {}
@@ -201,7 +202,7 @@ impl Owners<'_> {
         let batch = batch(marker, now);
         let asked_by = AskedBy::Request(waiting);
         let mut written =
-            WrittenMarker { asked_by, appended: Vec::new(), sent: SortedMap::new(), refused: Vec::new() };
+            WrittenMarker { asked_by, appended: Vec::new(), sent: BTreeMap::new(), refused: Vec::new() };
         for (topic, partition) in each(&marker.partitions) {
             let appended = self.append(marker, batch.clone(), topic, partition, now);
             written.take(topic, partition, appended);
@@ -393,7 +394,7 @@ mod tests {
         let mut written = WrittenMarker {
             asked_by: AskedBy::Coordinator { coordinator, transactional_id: "id".to_owned(), producer },
             appended: vec![Appended { partition: partition.clone(), led_since: 0, end }],
-            sent: SortedMap::new(),
+            sent: BTreeMap::new(),
             refused: Vec::new(),
         };
         assert!(written.is_waiting());

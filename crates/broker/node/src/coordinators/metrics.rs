@@ -2,7 +2,6 @@
 
 use std::sync::atomic::Ordering;
 
-use klamm_base::sorting::sort;
 use klamm_coordinator::group::shard::GroupMetrics;
 pub use klamm_coordinator::group::shard::GroupOffset;
 use klamm_coordinator::txn::metrics::TransactionMetrics;
@@ -67,8 +66,8 @@ impl GroupCoordinators {
                 metrics.members.extend(shard.group_members(max - metrics.members.len()));
             });
         }
-        sort(&mut metrics.offsets);
-        sort(&mut metrics.members);
+        metrics.offsets.sort();
+        metrics.members.sort();
         metrics
     }
 }

@@ -1,11 +1,11 @@
 //! All shards of one internal topic on this broker (Kafka: `CoordinatorRuntime`).
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI32, Ordering};
 
 use klamm_base::owned::{Mutex, RwLock};
-use klamm_base::{ErrorCode, Mono, SortedMap};
+use klamm_base::{ErrorCode, Mono};
 use klamm_coordinator::shard::CoordinatorShard;
 use klamm_java::{java_abs, java_string_hash};
 use klamm_records::Scratch;
@@ -21,7 +21,7 @@ use crate::waiting::gather::Wakes;
 /// The shards of a topic, each at a partition that this broker leads.
 pub struct CoordinatorRuntime<S: CoordinatorShard> {
     topic: &'static str,
-    shards: RwLock<SortedMap<i32, Arc<HostedShard<S>>>>,
+    shards: RwLock<BTreeMap<i32, Arc<HostedShard<S>>>>,
     /// Number of partitions of the topic when it was first seen; 0 before. Partitions that are added later get no
     /// keys, because keys would be separated from their stored state.
     partitions: AtomicI32,
@@ -120,7 +120,7 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
         let led = partitions.of_topic(self.topic).into_iter();
         let led =
             led.filter_map(|partition| Some((partition.id.partition, (partition.led_since()?, partition))));
-        let led: SortedMap<i32, (i32, Arc<Partition>)> = led.collect();
+        let led: BTreeMap<i32, (i32, Arc<Partition>)> = led.collect();
         let is_led = |hosted: &HostedShard<S>| {
             led.get(&hosted.partition.id.partition).is_some_and(|(led_since, partition)| {
                 *led_since == hosted.led_since && Arc::ptr_eq(partition, &hosted.partition)

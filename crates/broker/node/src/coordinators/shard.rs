@@ -10,13 +10,13 @@
 //! Nothing is ever rolled back: all records that the shard has replayed are in the log, and when the log fails or
 //! another broker leads, the shard is given up.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use bytes::Bytes;
 use klamm_base::owned::Mutex;
-use klamm_base::{ErrorCode, Mono, Now, SortedMap};
+use klamm_base::{ErrorCode, Mono, Now};
 use klamm_coordinator::shard::{
     CoordinatorResult, CoordinatorShard, DecisionLimits, Memory, Producer, RequestId,
 };
@@ -94,7 +94,7 @@ enum State<S: CoordinatorShard> {
 /// A shard that decides.
 struct Active<S: CoordinatorShard> {
     shard: S,
-    waiting: SortedMap<RequestId, Arc<WaitingRequest<S::Response>>>,
+    waiting: BTreeMap<RequestId, Arc<WaitingRequest<S::Response>>>,
     next_request: u64,
     /// Results whose records are not committed yet, in the order of the log.
     pending: VecDeque<Pending<S>>,

@@ -1,8 +1,9 @@
 //! Coordinators of share partitions: their requests, settings and background work (Kafka: `ShareCoordinatorService`).
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use klamm_base::{ErrorCode, Mono, Now, SortedSet, Uuid};
+use klamm_base::{ErrorCode, Mono, Now, Uuid};
 use klamm_config::Settings;
 use klamm_coordinator::group::metadata::GroupMetadata;
 use klamm_coordinator::shard::Memory;
@@ -69,7 +70,7 @@ impl ShareCoordinators {
     }
 
     /// Deletes the state in these topics. A shard that is being loaded does so with its next snapshots.
-    pub fn topics_deleted(&self, topics: &SortedSet<Uuid>, context: &ShareStateContext, wakes: &mut Wakes) {
+    pub fn topics_deleted(&self, topics: &BTreeSet<Uuid>, context: &ShareStateContext, wakes: &mut Wakes) {
         for hosted in self.runtime.all() {
             let is_gone = |key: &SharePartitionKey| topics.contains(&key.topic_id);
             let _ = hosted.decide(&context.0, wakes, |shard, _| (shard.delete_where(&is_gone), ()));

@@ -1,9 +1,9 @@
 //! The node's loggers and their levels, as clients see and set them (Kafka: `LoggingController`). The server's
 //! logging registers the loggers and reads their levels.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use klamm_base::owned::RwLock;
-use klamm_base::sorting::sort_by_key;
-use klamm_base::{SortedMap, SortedSet};
 
 /// The logger above all others.
 pub const ROOT: &str = "root";
@@ -49,14 +49,14 @@ pub struct Loggers(RwLock<State>);
 
 #[derive(Debug)]
 struct State {
-    known: SortedSet<&'static str>,
+    known: BTreeSet<&'static str>,
     root: LogLevel,
-    own: SortedMap<&'static str, LogLevel>,
+    own: BTreeMap<&'static str, LogLevel>,
 }
 
 impl Default for Loggers {
     fn default() -> Loggers {
-        Loggers(RwLock::new(State { known: SortedSet::new(), root: LogLevel::Info, own: SortedMap::new() }))
+        Loggers(RwLock::new(State { known: BTreeSet::new(), root: LogLevel::Info, own: BTreeMap::new() }))
     }
 }
 
@@ -74,7 +74,7 @@ impl Loggers {
         let mut levels: Vec<(&str, LogLevel)> =
             state.known.iter().map(|name| (*name, state.level(name))).collect();
         levels.push((ROOT, state.root));
-        sort_by_key(&mut levels, |(name, _)| *name);
+        levels.sort_by_key(|(name, _)| *name);
         levels
     }
 

@@ -1,10 +1,11 @@
 //! Applies each new image to this broker: ACLs, image, broker settings, partitions, coordinators, topic settings, in this
 //! order (Kafka: `BrokerMetadataPublisher`).
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use klamm_base::{Now, SortedMap, SortedSet, Uuid};
+use klamm_base::{Now, Uuid};
 use klamm_metadata::image::ConfigResourceType;
 use klamm_metadata::mixed_cluster::SettingsAtRisk;
 use klamm_metadata::{MetadataImage, Published, is_tiered_on, tiered_topics};
@@ -87,7 +88,7 @@ impl Publisher {
         let mut applier = ImageApplier::new(&self.deletion_queue, broker, &image, None, now);
         // The partitions were opened with an earlier image.
         let topic_ids = broker.replicas.partitions.all().into_iter().map(|partition| partition.topic_id());
-        let topic_ids: SortedSet<Uuid> = topic_ids.collect();
+        let topic_ids: BTreeSet<Uuid> = topic_ids.collect();
         topic_ids.into_iter().for_each(|topic_id| applier.delete_replicas(topic_id, wakes));
         applier.forget_deleted();
         for topic in image.topics.iter() {
@@ -211,7 +212,7 @@ fn coordinate(broker: &Broker, step: &Published, now: Now, wakes: &mut Wakes) {
     broker.replicas.update_coordinators(wakes);
     let gone = step.changes.topics.keys().filter(|id| step.image.topics.by_id(**id).is_none());
     let gone = gone.filter_map(|id| Some((step.before.topics.by_id(*id)?.name.to_string(), *id)));
-    let gone: SortedMap<String, Uuid> = gone.collect();
+    let gone: BTreeMap<String, Uuid> = gone.collect();
     if !gone.is_empty() {
         broker.coordinators.groups.topics_deleted(&gone);
         let context = broker.coordinators.share_context(now);

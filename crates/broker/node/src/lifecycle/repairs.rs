@@ -11,9 +11,10 @@
 //! about to give up. The report follows the last such fetch and raises the partition epoch, so the controller refuses all
 //! earlier proposals.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Weak};
 
-use klamm_base::{Mono, SortedMap, SortedSet, TopicIdPartition};
+use klamm_base::{Mono, TopicIdPartition};
 use klamm_metadata::directory_id::LOST;
 
 use super::hand_over::Replica;
@@ -31,11 +32,11 @@ const RETRY_MS: i64 = 300_000;
 /// The damaged replicas that wait to be copied again.
 #[derive(Default)]
 pub struct Repairs {
-    damaged: SortedMap<TopicIdPartition, Damaged>,
+    damaged: BTreeMap<TopicIdPartition, Damaged>,
     /// When a failed read of each replica was last logged.
-    logged: SortedMap<TopicIdPartition, Mono>,
+    logged: BTreeMap<TopicIdPartition, Mono>,
     /// Each is replaced at most once, because every repair leaves a copy on a disk that may be failing.
-    replaced: SortedSet<TopicIdPartition>,
+    replaced: BTreeSet<TopicIdPartition>,
 }
 
 #[derive(Default)]

@@ -1,9 +1,9 @@
 //! Metrics of the node, collected on request. The server gives them their names.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use klamm_base::SortedMap;
 use klamm_metadata::MetadataImage;
 use klamm_metadata::feature::{KRAFT_VERSION, supported_features};
 use klamm_metadata::image::{BrokerRegistration, PartitionRegistration};
@@ -61,9 +61,9 @@ pub struct ClusterMetrics {
     /// `None` on a node without the broker role.
     pub is_this_fenced: Option<bool>,
     /// Finalized levels of all features, by name.
-    pub finalized_features: SortedMap<String, i16>,
+    pub finalized_features: BTreeMap<String, i16>,
     /// Minimum and maximum level of each feature that this node supports.
-    pub supported_features: SortedMap<&'static str, (i16, i16)>,
+    pub supported_features: BTreeMap<&'static str, (i16, i16)>,
 }
 
 /// A registered broker.

@@ -1,8 +1,7 @@
 //! Metrics of tiered storage. They are kept apart from those of partitions, which stay small on a broker without it.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
-
-use klamm_base::SortedMap;
 
 use crate::broker::ReplicaManager;
 use crate::partitions::Partition;
@@ -15,9 +14,9 @@ pub struct TieringMetrics {
     /// Of all topics. The counters include partitions that the broker no longer has.
     pub total: RemoteSums,
     /// The tiered topics, and deleted ones whose segments this broker is deleting.
-    pub topics: SortedMap<Arc<str>, RemoteSums>,
+    pub topics: BTreeMap<Arc<str>, RemoteSums>,
     /// The tiered partitions that this broker leads.
-    pub retention: SortedMap<(Arc<str>, i32), RetentionUse>,
+    pub retention: BTreeMap<(Arc<str>, i32), RetentionUse>,
     pub cache_bytes: usize,
     pub cache_bytes_max: usize,
     /// Number of reads of the store that are running.

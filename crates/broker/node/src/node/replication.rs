@@ -1,8 +1,9 @@
 //! Copies records from other brokers, and asks the controller for changed ISRs.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::{ErrorCode, Now, SortedMap};
+use klamm_base::{ErrorCode, Now};
 use klamm_log::{AppendOrigin, Checkpoint};
 use klamm_metadata::LogState;
 use klamm_replica::LeaderResponse;
@@ -64,7 +65,7 @@ impl Node {
     }
 
     pub(super) fn truncate(&self, truncations: Vec<Truncation>, now: Now, wakes: &mut Wakes) {
-        let mut by_directory: SortedMap<_, (Arc<Directory>, Vec<Truncation>)> = SortedMap::new();
+        let mut by_directory: BTreeMap<_, (Arc<Directory>, Vec<Truncation>)> = BTreeMap::new();
         for truncation in truncations {
             let may_go_on = match truncation.discards_copy() {
                 true => note_discarded(&self.broker, &truncation.partition),

@@ -1,10 +1,11 @@
 //! What a node shares with other services of its process, such as the Schema Registry.
 
+use std::collections::BTreeMap;
 use std::ops::Deref;
 use std::sync::Arc;
 use std::task::Waker;
 
-use klamm_base::{Now, SortedMap};
+use klamm_base::Now;
 use klamm_metadata::MetadataImage;
 use klamm_security::sasl::{AuthenticationFailure, Progress, SaslContext, Session};
 
@@ -55,7 +56,7 @@ impl<'a> Services<'a> {
     }
 
     /// The high watermarks of those partitions that other brokers lead.
-    pub async fn end_offsets(self, partitions: Vec<PartitionName>) -> SortedMap<PartitionName, i64> {
+    pub async fn end_offsets(self, partitions: Vec<PartitionName>) -> BTreeMap<PartitionName, i64> {
         self.0.broker.common.end_offsets(partitions).await
     }
 

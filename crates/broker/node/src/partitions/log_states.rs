@@ -3,8 +3,10 @@
 //! A state lasts until the replica is in the ISR of a leader. `Torn` and `Lost` are also in a file, because the next start
 //! would not find the damage that this one has cut off.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use klamm_base::owned::Mutex;
-use klamm_base::{SortedMap, SortedSet, TopicIdPartition, TopicPartition};
+use klamm_base::{TopicIdPartition, TopicPartition};
 use klamm_log::{Checkpoint, LogDir, LogFault};
 use klamm_metadata::image::PartitionRegistration;
 use klamm_metadata::{LogState, MetadataImage};
@@ -23,11 +25,11 @@ type Writing = Mutex<()>;
 #[derive(Default)]
 struct State {
     /// The replicas that are not `Complete`.
-    incomplete: SortedMap<TopicIdPartition, LogState>,
+    incomplete: BTreeMap<TopicIdPartition, LogState>,
     /// Partitions that had no leader in some image.
-    leaderless: SortedSet<TopicIdPartition>,
+    leaderless: BTreeSet<TopicIdPartition>,
     /// Replicas that were fenced while they led.
-    deposed: SortedSet<TopicIdPartition>,
+    deposed: BTreeSet<TopicIdPartition>,
     is_file_outdated: bool,
 }
 
@@ -126,7 +128,7 @@ impl LogStates {
     /// Adds the states in the file of a directory.
     pub fn read(&self, log_dir: &LogDir, image: &MetadataImage) -> Result<(), LogFault> {
         let read = log_dir.read_checkpoint(Checkpoint::Incomplete);
-        self.0.lock().is_file_outdated |= !read.as_ref().is_ok_and(SortedMap::is_empty);
+        self.0.lock().is_file_outdated |= !read.as_ref().is_ok_and(BTreeMap::is_empty);
         for (name, number) in read? {
             if let Some(topic) = image.topics.by_name(&name.topic) {
                 self.note(

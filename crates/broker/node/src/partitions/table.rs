@@ -1,11 +1,11 @@
 //! All partitions that live here, by topic id and by name.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use klamm_base::Uuid;
 use klamm_base::owned::{Mutex, RwLock};
-use klamm_base::{SortedMap, Uuid};
 use klamm_metadata::topic_name::NAME_LENGTH_MAX;
 use klamm_records::Scratch;
 
@@ -14,7 +14,7 @@ use super::{Partition, ProducersBound, RefusedSequences, TopicCounts};
 /// One topic's partitions that live here.
 #[derive(Default)]
 struct Topic {
-    partitions: SortedMap<i32, Arc<Partition>>,
+    partitions: BTreeMap<i32, Arc<Partition>>,
 }
 
 #[derive(Default)]
@@ -65,7 +65,7 @@ impl Partitions {
     /// All partitions, by topic id and number.
     pub fn all(&self) -> Vec<Arc<Partition>> {
         let table = self.table.read();
-        let topics: SortedMap<_, _> = table.by_id.iter().collect();
+        let topics: BTreeMap<_, _> = table.by_id.iter().collect();
         topics.values().flat_map(|topic| topic.partitions.values()).cloned().collect()
     }
 

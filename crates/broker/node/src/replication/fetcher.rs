@@ -10,9 +10,10 @@
 //! when its records are written none for any partition until then: an unchanged session would fetch them again
 //! ```
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use klamm_base::{ErrorCode, Mono, SortedMap, SortedSet, TopicIdPartition};
+use klamm_base::{ErrorCode, Mono, TopicIdPartition};
 use klamm_replica::Step;
 use klamm_replica::fetch_session::{NextFetch, PartitionFetch, SessionRequester};
 
@@ -26,14 +27,14 @@ const FIRST_MAX_BYTES: i32 = 64 * 1024;
 pub struct Fetcher {
     /// This fetcher is for replicas that are behind.
     catches_up: bool,
-    followed: SortedMap<TopicIdPartition, Arc<Partition>>,
+    followed: BTreeMap<TopicIdPartition, Arc<Partition>>,
     session: SessionRequester<TopicIdPartition>,
     /// Partitions whose next step may have changed since the last request.
-    changed: SortedSet<TopicIdPartition>,
+    changed: BTreeSet<TopicIdPartition>,
     /// Partitions that belong to the other fetcher of the pair.
-    misplaced: SortedSet<TopicIdPartition>,
+    misplaced: BTreeSet<TopicIdPartition>,
     /// Partitions that wait after an error, by the end of the pause.
-    paused: SortedSet<(Mono, TopicIdPartition)>,
+    paused: BTreeSet<(Mono, TopicIdPartition)>,
     /// ListOffsets in flight.
     offsets: Vec<(Arc<Partition>, Step)>,
     is_in_flight: bool,
@@ -55,11 +56,11 @@ impl Fetcher {
     pub fn new(catches_up: bool) -> Fetcher {
         Fetcher {
             catches_up,
-            followed: SortedMap::new(),
+            followed: BTreeMap::new(),
             session: SessionRequester::default(),
-            changed: SortedSet::new(),
-            misplaced: SortedSet::new(),
-            paused: SortedSet::new(),
+            changed: BTreeSet::new(),
+            misplaced: BTreeSet::new(),
+            paused: BTreeSet::new(),
             offsets: Vec::new(),
             is_in_flight: false,
             is_draining: false,
@@ -150,7 +151,7 @@ impl Fetcher {
             self.changed.insert(resumed.1);
         }
         let mut offsets = Vec::new();
-        let mut unwritten = SortedSet::new();
+        let mut unwritten = BTreeSet::new();
         for id in std::mem::take(&mut self.changed) {
             let Some(partition) = self.followed.get(&id) else { continue };
             match partition.next_step(now) {

@@ -11,12 +11,12 @@
 //! A replica that has caught up joins the ISR at once, and acknowledgements wait for it. Until it has moved, the responses
 //! to both fetchers are therefore limited: see [`limits`].
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use klamm_base::owned::Mutex;
-use klamm_base::{ErrorCode, Mono, Now, SortedMap, SortedSet, TopicIdPartition};
+use klamm_base::{ErrorCode, Mono, Now, TopicIdPartition};
 use klamm_config::Settings;
 use klamm_config::settings::ReplicationSettings;
 use klamm_replica::{LeaderResponse, Step};
@@ -55,7 +55,7 @@ pub struct Fetchers {
 
 #[derive(Default)]
 struct Table {
-    fetchers: SortedMap<FetcherId, Fetcher>,
+    fetchers: BTreeMap<FetcherId, Fetcher>,
     followed: HashMap<TopicIdPartition, FetcherId>,
 }
 
@@ -272,7 +272,7 @@ impl Table {
         let timeout_ms = replication.socket_timeout_ms.unsigned_abs();
         let catch_up =
             self.fetchers.iter().filter(|(id, fetcher)| id.catches_up && fetcher.followed().next().is_some());
-        let catch_up: SortedSet<FetcherId> = catch_up.map(|(id, _)| *id).collect();
+        let catch_up: BTreeSet<FetcherId> = catch_up.map(|(id, _)| *id).collect();
         for (id, fetcher) in &mut self.fetchers {
             let request = fetcher.next_request(replication.fetch_max_bytes, throttled, now.mono);
             let Some(request) = request else { continue };

@@ -1,8 +1,10 @@
 //! Requests for changed ISRs to the controller (Kafka: `DefaultAlterPartitionManager`). At most one is in flight; the
 //! next one has the changes that were proposed meanwhile.
 
+use std::collections::BTreeMap;
+
 use klamm_base::owned::Mutex;
-use klamm_base::{ErrorCode, Mono, SortedMap, TopicIdPartition};
+use klamm_base::{ErrorCode, Mono, TopicIdPartition};
 use klamm_replica::{IsrDecision, IsrProposal};
 use klamm_wire::alter_partition::request::{BrokerState, PartitionData, TopicData};
 use klamm_wire::{AlterPartitionRequest, AlterPartitionResponse};
@@ -36,8 +38,8 @@ pub struct IsrChanges {
 
 #[derive(Default)]
 struct State {
-    waiting: SortedMap<TopicIdPartition, IsrProposal>,
-    in_flight: SortedMap<TopicIdPartition, IsrProposal>,
+    waiting: BTreeMap<TopicIdPartition, IsrProposal>,
+    in_flight: BTreeMap<TopicIdPartition, IsrProposal>,
     next: Mono,
 }
 
@@ -149,7 +151,7 @@ fn partition_data(partition_index: i32, proposal: &IsrProposal) -> PartitionData
     }
 }
 
-fn answers(response: &AlterPartitionResponse) -> SortedMap<TopicIdPartition, IsrResponse> {
+fn answers(response: &AlterPartitionResponse) -> BTreeMap<TopicIdPartition, IsrResponse> {
     let topics = response.topics.iter();
     let parts = topics.flat_map(|topic| topic.partitions.iter().map(|data| (topic.topic_id, data)));
     let parts = parts.map(|(topic_id, data)| {

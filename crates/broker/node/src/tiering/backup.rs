@@ -4,9 +4,10 @@
 //! the groups that it coordinates. The objects are independent of each other, and each is replaced
 //! atomically.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::{ErrorCode, Mono, SortedMap, Uuid};
+use klamm_base::{ErrorCode, Mono, Uuid};
 use klamm_config::Settings;
 use klamm_log::Retention;
 use klamm_metadata::MetadataImage;
@@ -29,7 +30,7 @@ struct Backup {
     coordinators: Arc<Coordinators>,
     storage: Arc<RemoteStorage>,
     /// This broker's last successful write of each object, by key.
-    written: SortedMap<String, Written>,
+    written: BTreeMap<String, Written>,
 }
 
 struct Written {
@@ -47,7 +48,7 @@ pub async fn run(
 ) {
     let common = replicas.common.clone();
     let interval_ms = storage.settings().backup_interval_ms;
-    let mut backup = Backup { replicas, coordinators, storage, written: SortedMap::new() };
+    let mut backup = Backup { replicas, coordinators, storage, written: BTreeMap::new() };
     loop {
         common.sleep(interval_ms).await;
         Box::pin(backup.round()).await;
@@ -138,7 +139,7 @@ impl Backup {
     }
 }
 
-fn tiered_topics(image: &MetadataImage, settings: &Settings) -> SortedMap<Arc<str>, Uuid> {
+fn tiered_topics(image: &MetadataImage, settings: &Settings) -> BTreeMap<Arc<str>, Uuid> {
     let is_tiered = |topic: &&Arc<TopicImage>| {
         image.configs.topic(&topic.name).contains_key("remote.storage.enable")
             && topic_config(settings, image, &topic.name).tiering.is_enabled
@@ -174,7 +175,7 @@ fn saved_topic(topic: &TopicImage, image: &MetadataImage, settings: &Settings) -
     let replica_counts = topic
         .partitions()
         .map(|(_, partition)| partition.replicas.len().saturating_sub(partition.removing_replicas.len()));
-    let mut saved = SortedMap::from_iter(overrides.iter().map(|(name, value)| (name.clone(), value.clone())));
+    let mut saved = BTreeMap::from_iter(overrides.iter().map(|(name, value)| (name.clone(), value.clone())));
     // The default of the new cluster must not delete what that of this one keeps.
     if !config.cleanup_delete || config.cleanup_compact {
         let mut policies = Vec::new();
@@ -201,7 +202,7 @@ fn saved_topic(topic: &TopicImage, image: &MetadataImage, settings: &Settings) -
 fn saved_offsets(
     groups: &GroupCoordinators,
     partition: i32,
-    tiered: &SortedMap<Arc<str>, Uuid>,
+    tiered: &BTreeMap<Arc<str>, Uuid>,
 ) -> Result<SavedOffsets, ErrorCode> {
     let mut saved = SavedOffsets::default();
     groups.visit_offsets(partition, &mut |key, stored| {

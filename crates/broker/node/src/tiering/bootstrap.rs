@@ -4,9 +4,10 @@
 //! A follower does so when the leader has its next records only in the store, and a held leader when the
 //! store has records after its end.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::{ErrorCode, SortedMap};
+use klamm_base::ErrorCode;
 use klamm_log::LogBeginning;
 use klamm_log::format::leader_epoch_checkpoint;
 use klamm_remote::history::newest_segment;
@@ -125,7 +126,7 @@ async fn for_follower(context: &Context, replica: &Tiered) -> Result<Option<LogB
         segments.readable_after(first - 1).filter(|segment| segment.start <= first).cloned().collect();
     // While the list is shared, each change of the catalogue would have to copy it.
     drop(segments);
-    let mut epoch_ends = SortedMap::new();
+    let mut epoch_ends = BTreeMap::new();
     for segment in &candidates {
         let epoch = segment.last_epoch();
         if !(0..=replica.leader_epoch).contains(&epoch) {

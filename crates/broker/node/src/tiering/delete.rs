@@ -4,9 +4,10 @@
 //! raise the log start ─► commit Deleting ─► delete the objects ─► commit Deleted
 //! ```
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use klamm_base::{SortedSet, Uuid};
+use klamm_base::Uuid;
 use klamm_remote::expiry::{Expiry, is_settled};
 use klamm_remote::{Event, RemoteSegment, RemoteSegments, SegmentState, StoreFault};
 
@@ -28,7 +29,7 @@ const RECORDS_MAX: usize = 1_000;
 pub struct Deletions {
     /// Segments whose objects were deleted, and must be deleted once more because a late upload may bring
     /// them back (invariant 75).
-    unsettled: SortedSet<Uuid>,
+    unsettled: BTreeSet<Uuid>,
     /// Records that may still be committed. Until they are, the catalogue may show segments that are about to
     /// go.
     unconfirmed: Vec<Event>,
@@ -149,7 +150,7 @@ fn update_gauges(
     context: &Context,
     all: &RemoteSegments,
     deletable: &[&RemoteSegment],
-    unsettled: &SortedSet<Uuid>,
+    unsettled: &BTreeSet<Uuid>,
 ) {
     let (segments, bytes) = count_and_bytes(&mut all.iter(), unsettled);
     let (lag_segments, lag_bytes) = count_and_bytes(&mut deletable.iter().copied(), unsettled);
@@ -163,7 +164,7 @@ fn update_gauges(
 /// Leaves out the segments whose objects are gone already, and the bytes of unfinished uploads.
 fn count_and_bytes(
     segments: &mut dyn Iterator<Item = &RemoteSegment>,
-    unsettled: &SortedSet<Uuid>,
+    unsettled: &BTreeSet<Uuid>,
 ) -> (u64, u64) {
     let mut count = 0;
     let mut bytes = 0;

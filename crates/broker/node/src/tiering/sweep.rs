@@ -5,9 +5,10 @@
 //! A topic that is merely missing may come back, for example when the controllers are recovered. So only
 //! segments whose deletion a replica has begun are deleted, and the others are reported.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::{SortedMap, TopicIdPartition};
+use klamm_base::TopicIdPartition;
 use klamm_remote::{METADATA_TOPIC, RemoteSegments, SegmentState};
 
 use super::{metadata_topic, task};
@@ -23,7 +24,7 @@ const GRACE_INTERVALS: u32 = 5;
 pub async fn run(replicas: Arc<ReplicaManager>, storage: Arc<RemoteStorage>) {
     let common = &replicas.common;
     // For each partition, the number of consecutive intervals in which its topic was unknown.
-    let mut intervals = SortedMap::<TopicIdPartition, u32>::new();
+    let mut intervals = BTreeMap::<TopicIdPartition, u32>::new();
     loop {
         common.sleep(INTERVAL_MS).await;
         storage.cache.lock().expire(common.host.clock.mono());

@@ -1,13 +1,12 @@
 //! Futures that no request owns. The background thread polls them; they must not block on a disk.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::future::{Future, poll_fn};
 use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 use std::task::{Context, Poll, Wake, Waker};
 
-use klamm_base::SortedMap;
 use klamm_base::owned::Mutex;
 
 pub type Boxed<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
@@ -26,7 +25,7 @@ pub struct Tasks {
 
 #[derive(Default)]
 struct State {
-    futures: SortedMap<u64, Boxed<'static, ()>>,
+    futures: BTreeMap<u64, Boxed<'static, ()>>,
     ready: VecDeque<u64>,
     last_id: u64,
     is_closed: bool,

@@ -1,9 +1,9 @@
 //! Deadlines of waiting requests. The time is an argument of [`Timers::advance`].
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use klamm_base::SortedMap;
 use klamm_base::owned::Mutex;
 use klamm_base::time::Mono;
 
@@ -22,7 +22,7 @@ pub struct Timers {
 
 #[derive(Debug, Default)]
 struct Queue {
-    deadlines: SortedMap<(Mono, u64), Arc<Gather>>,
+    deadlines: BTreeMap<(Mono, u64), Arc<Gather>>,
     next_id: u64,
 }
 

@@ -1,12 +1,12 @@
 //! Each API asks the authorizer for the rights in its row, and refuses clients without them where Kafka does. The
 //! authorizer of these tests denies what a test names, and records all questions.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use bytes::Bytes;
 use klamm_base::codec::Message;
-use klamm_base::{SortedMap, SortedSet};
 use klamm_node::api::{Authorization, TABLE};
 use klamm_node::{
     Authorizer, CloseReason, Connection, ListenerRole, Operation, Principal, Resource, ResourceType,
@@ -34,9 +34,9 @@ pub struct Recorder(Arc<Mutex<Records>>);
 
 #[derive(Default)]
 struct Records {
-    denied: SortedSet<Right>,
+    denied: BTreeSet<Right>,
     /// Names of principals, and what they were checked for.
-    questions: SortedSet<(String, Right)>,
+    questions: BTreeSet<(String, Right)>,
 }
 
 impl Recorder {
@@ -49,7 +49,7 @@ impl Recorder {
     }
 
     /// The questions since the last call.
-    pub fn take_questions(&self) -> SortedSet<(String, Right)> {
+    pub fn take_questions(&self) -> BTreeSet<(String, Right)> {
         self.with(|records| std::mem::take(&mut records.questions))
     }
 
@@ -83,7 +83,7 @@ struct Guarded {
     controller: Client,
     authorizer: Recorder,
     /// Rights that each API has asked for, on the controller's listener or the broker's.
-    asked: SortedMap<(ApiKey, bool), SortedSet<Right>>,
+    asked: BTreeMap<(ApiKey, bool), BTreeSet<Right>>,
 }
 
 impl Guarded {
@@ -94,7 +94,7 @@ impl Guarded {
         let controller = Client::on(sim.connect_to("CONTROLLER", ListenerRole::Controller));
         let authorizer = Recorder::default();
         assert!(sim.node().set_authorizer(Box::new(authorizer.clone())), "the node has an authorizer");
-        Guarded { sim, broker, controller, authorizer, asked: SortedMap::new() }
+        Guarded { sim, broker, controller, authorizer, asked: BTreeMap::new() }
     }
 
     /// The broker's response to a client without the rights in `denied`.
@@ -661,9 +661,9 @@ fn every_api_asks_for_the_rights_in_its_row() {
     transactions(&mut node);
     tokens(&mut node);
     for api in TABLE {
-        let expected: SortedSet<Right> = match api.authorization {
-            Authorization::None => SortedSet::new(),
-            Authorization::Cluster(operation) => SortedSet::from([(operation, ResourceType::Cluster)]),
+        let expected: BTreeSet<Right> = match api.authorization {
+            Authorization::None => BTreeSet::new(),
+            Authorization::Cluster(operation) => BTreeSet::from([(operation, ResourceType::Cluster)]),
             Authorization::Resources(rights) => rights.iter().copied().collect(),
         };
         let mut asked = node.asked.remove(&(api.key, !api.listeners.broker)).unwrap_or_default();
@@ -737,7 +737,7 @@ fn the_controller_checks_the_broker_and_then_the_client() {
     node.authorizer.deny(&[act]);
     let response: EnvelopeResponse = node.controller.call(&mut node.sim, ApiKey::Envelope, 0, &request);
     assert_eq!((response.error_code, response.response_data), (CLUSTER, None));
-    assert_eq!(node.authorizer.take_questions(), SortedSet::from([question("ANONYMOUS", act)]));
+    assert_eq!(node.authorizer.take_questions(), BTreeSet::from([question("ANONYMOUS", act)]));
 
     node.authorizer.deny(&[alter]);
     let response: EnvelopeResponse = node.controller.call(&mut node.sim, ApiKey::Envelope, 0, &request);
@@ -745,7 +745,7 @@ fn the_controller_checks_the_broker_and_then_the_client() {
     // After the header: correlation id and tagged fields.
     let inner = UnregisterBrokerResponse::from_bytes(inner.slice(5..), 0).expect("readable");
     assert_eq!((response.error_code, inner.error_code), (0, CLUSTER));
-    let questions = SortedSet::from([question("ANONYMOUS", act), question("alice", alter)]);
+    let questions = BTreeSet::from([question("ANONYMOUS", act), question("alice", alter)]);
     assert_eq!(node.authorizer.take_questions(), questions);
 }
 

@@ -90,7 +90,7 @@ fn with_commit_neither_the_producer_nor_consumers_hear_of_a_record_before_its_sy
 fn the_files_of_the_write_ahead_log_are_reused() {
     let mut script = with_settings(1, &[], &COMMIT);
     let value = "v".repeat(250_000);
-    let mut names = klamm_base::SortedSet::new();
+    let mut names = std::collections::BTreeSet::new();
     for _ in 0..140 {
         script.produce(&produce("t", &[(0, batch(&[&value]))]));
         script.sim.background();

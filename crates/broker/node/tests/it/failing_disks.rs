@@ -1,8 +1,9 @@
 //! Disks that fail or are missing: one directory is lost, but no acknowledged record.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use klamm_base::{SortedSet, Uuid};
+use klamm_base::Uuid;
 use klamm_log::disk::sim::Faults;
 use klamm_node::{ListenerRole, NodeFault, Severity, StartFault};
 use klamm_sim::calls::{create_topic, delete_topic, produce_to, read_all};
@@ -30,8 +31,8 @@ pub fn running(seed: u64) -> (SimNode, Client) {
     (sim, client)
 }
 
-fn paths(dir: &str) -> SortedSet<PathBuf> {
-    SortedSet::from([PathBuf::from(dir)])
+fn paths(dir: &str) -> BTreeSet<PathBuf> {
+    BTreeSet::from([PathBuf::from(dir)])
 }
 
 /// The disk of a directory goes, which the append to a partition there finds out; the controller learns it at once.
@@ -226,7 +227,7 @@ fn without_any_directory_the_node_ends() {
     create_topic(&mut sim, &mut client, "t", 2, &[]);
     fail(&mut sim, &mut client, "/two", "t", 0);
     assert!(sim.node().fault().is_none());
-    let both = SortedSet::from([PathBuf::from("/two"), PathBuf::from("/three")]);
+    let both = BTreeSet::from([PathBuf::from("/two"), PathBuf::from("/three")]);
     sim.machine.disk.set_faults(Faults { failing: both, ..Faults::default() });
     assert_eq!(produce_to(&mut sim, &mut client, "t", 1, &["a"]), STORAGE_ERROR);
     assert!(matches!(sim.node().fault(), Some(NodeFault::AllDirectories(_))));
@@ -278,7 +279,7 @@ fn whichever_operation_fails_nothing_that_was_acknowledged_is_lost() {
         let before = sim.machine.disk.operations();
         sim.machine
             .disk
-            .set_faults(Faults { fail_at: SortedSet::from([before + operation]), ..Faults::default() });
+            .set_faults(Faults { fail_at: BTreeSet::from([before + operation]), ..Faults::default() });
         let mut acknowledged = [0; 3];
         for round in 0..4 {
             for partition in 0..3 {

@@ -1,9 +1,9 @@
 //! Snapshots of the metadata: when they are written, that a start from a snapshot equals one from the log, and which
 //! files are deleted afterwards.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use klamm_base::SortedSet;
 use klamm_log::disk::OpenMode;
 use klamm_log::disk::sim::{Faults, Loss, SimDisk};
 use klamm_metadata::MetadataVersion;
@@ -35,13 +35,13 @@ fn files(disk: &SimDisk, end: &str) -> Vec<String> {
     names.filter(|name| name.ends_with(end)).collect()
 }
 
-fn topics(sim: &mut SimNode, client: &mut Client) -> SortedSet<String> {
+fn topics(sim: &mut SimNode, client: &mut Client) -> BTreeSet<String> {
     let request = MetadataRequest { topics: None, ..MetadataRequest::default() };
     let response: MetadataResponse = client.call(sim, ApiKey::Metadata, 12, &request);
     response.topics.into_iter().filter_map(|topic| topic.name).collect()
 }
 
-fn names(expected: &[&str]) -> SortedSet<String> {
+fn names(expected: &[&str]) -> BTreeSet<String> {
     expected.iter().map(|name| (*name).to_owned()).collect()
 }
 
@@ -135,7 +135,7 @@ fn a_crash_at_any_point_of_snapshot_and_cleaning_loses_no_topic() {
     let mut points = 0;
     let mut sim = SimNode::started(1, &EAGER);
     let mut client = Client::new(&sim);
-    let mut known = SortedSet::new();
+    let mut known = BTreeSet::new();
     for round in 0..4 {
         let name = format!("t{round}");
         create_topic(&mut sim, &mut client, &name, 5, &[]);

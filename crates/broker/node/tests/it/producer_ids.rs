@@ -1,6 +1,7 @@
 //! InitProducerId without a transactional id, and the refusal of one.
 
-use klamm_base::SortedSet;
+use std::collections::BTreeSet;
+
 use klamm_base::rng::Rng;
 use klamm_sim::client::Pending;
 use klamm_sim::{Client, SimNode};
@@ -75,7 +76,7 @@ fn a_thousand_requests_share_a_block() {
 fn no_id_is_returned_twice_after_power_cuts_randomized() {
     for seed in seeds(0..10) {
         let mut sim = SimNode::started(seed, &[]);
-        let mut told = SortedSet::new();
+        let mut told = BTreeSet::new();
         for _ in 0..6 {
             let mut client = Client::new(&sim);
             let pending: Vec<Pending> = (0..5).map(|_| send(&mut sim, &mut client)).collect();

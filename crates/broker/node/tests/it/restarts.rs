@@ -1,9 +1,9 @@
 //! Starts and stops, and the files that they leave.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use klamm_base::SortedMap;
 use klamm_base::rng::SeededRng;
 use klamm_log::{Disk, LogDir, MetaProperties};
 use klamm_metadata::VersionedRecord;
@@ -56,7 +56,7 @@ fn open_and_stop(sim: &mut SimNode, is_ready: impl Fn(&Node) -> bool) {
 }
 
 /// The checkpoints and the clean-shutdown marker.
-fn offset_files(sim: &SimNode) -> SortedMap<PathBuf, Vec<u8>> {
+fn offset_files(sim: &SimNode) -> BTreeMap<PathBuf, Vec<u8>> {
     let mut files = sim.machine.disk.image(Path::new(DIR));
     files.retain(|path, _| path.to_string_lossy().contains("-checkpoint") || path.ends_with(MARKER));
     files.retain(|path, _| path.parent() == Some(Path::new(DIR)));

@@ -19,7 +19,9 @@
 //!
 //! `quorum-state` is not written during amnesia, so the next process has amnesia again.
 
-use klamm_base::{Mono, SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
+
+use klamm_base::Mono;
 
 use super::{Quorum, Role};
 use crate::{Action, KRAFT_VERSION_1, OffsetAndEpoch, RECOVERY_EPOCHS, ToControllers, VoteRequest};
@@ -46,11 +48,11 @@ pub enum VoterWait {
 #[derive(Clone, Debug)]
 pub(super) struct Amnesia {
     /// The epoch in the first message of each voter. This controller may have voted in it, but not in a later one.
-    first_epochs: SortedMap<i32, i32>,
+    first_epochs: BTreeMap<i32, i32>,
     /// The log end in the last request of each voter.
-    ends: SortedMap<i32, OffsetAndEpoch>,
+    ends: BTreeMap<i32, OffsetAndEpoch>,
     /// The voters that have answered this controller, and therefore know its log end.
-    informed: SortedSet<i32>,
+    informed: BTreeSet<i32>,
     /// The best log end in the fetches of replicas without a vote.
     observed_end: OffsetAndEpoch,
     /// The first high watermark that a leader has sent.
@@ -82,9 +84,9 @@ impl Quorum {
 
     pub(super) fn begin_amnesia(&mut self, now: Mono) {
         self.amnesia = Some(Amnesia {
-            first_epochs: SortedMap::new(),
-            ends: SortedMap::new(),
-            informed: SortedSet::new(),
+            first_epochs: BTreeMap::new(),
+            ends: BTreeMap::new(),
+            informed: BTreeSet::new(),
             observed_end: OffsetAndEpoch::default(),
             goal: None,
             ask_again_at: now,

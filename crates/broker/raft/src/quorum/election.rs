@@ -1,8 +1,10 @@
 //! Elections: when this voter stands for one, whom it votes for, and what ends its role (Kafka: `NomineeState`,
 //! `KafkaRaftClient.handleVoteRequest`, `pollCurrentState`; KIP-595, KIP-996).
 
+use std::collections::BTreeMap;
+
 use klamm_base::rng::Rng;
-use klamm_base::{ErrorCode, Mono, SortedMap};
+use klamm_base::{ErrorCode, Mono};
 
 use super::{Quorum, Role, follower_role};
 use crate::{Action, OffsetAndEpoch, ReplicaKey, ToControllers};
@@ -34,7 +36,7 @@ enum Confirmation {
 /// Responses to a nominee, by voter.
 #[derive(Clone, Debug, Default)]
 pub struct Votes {
-    answers: SortedMap<i32, bool>,
+    answers: BTreeMap<i32, bool>,
     ask_again_at: Mono,
     confirmation: Confirmation,
 }
@@ -186,7 +188,7 @@ impl Quorum {
 
     /// Begins to count votes, with the own one.
     pub(super) fn stand(&mut self, now: Mono) {
-        let answers = SortedMap::from([(self.local.key.id, true)]);
+        let answers = BTreeMap::from([(self.local.key.id, true)]);
         self.votes = Votes { answers, ask_again_at: now, confirmation: Confirmation::NotNeeded };
         self.deadline = self.election_deadline(now);
     }

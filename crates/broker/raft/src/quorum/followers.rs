@@ -1,6 +1,8 @@
 //! What a leader knows of the other voters (Kafka: `LeaderState`).
 
-use klamm_base::{Mono, SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
+
+use klamm_base::Mono;
 
 /// A leader resigns when a majority has not fetched for this many fetch timeouts. Otherwise clients could ask a leader that
 /// has been replaced without its knowledge.
@@ -9,12 +11,12 @@ const QUORUM_TIMEOUT_FACTOR: (i64, i64) = (3, 2);
 /// The other voters of a leader, by node id.
 #[derive(Clone, Debug, Default)]
 pub struct Followers {
-    voters: SortedMap<i32, Follower>,
+    voters: BTreeMap<i32, Follower>,
     /// The leader itself has a vote: it has none after its own removal.
     leader_votes: bool,
     fetch_ms: i64,
     /// Voters that have fetched since a majority had.
-    fetched: SortedSet<i32>,
+    fetched: BTreeSet<i32>,
     /// When the leader resigns unless a majority fetches.
     deadline: Mono,
     /// When the leader is announced again to voters that do not fetch.

@@ -4,7 +4,9 @@ mod amnesia;
 mod elections;
 mod voters;
 
-use klamm_base::{ErrorCode, SortedMap, Uuid};
+use std::collections::BTreeMap;
+
+use klamm_base::{ErrorCode, Uuid};
 
 use super::*;
 use crate::{KRAFT_VERSION_0, OffsetAndEpoch, VoteRequest, VoterChange, VoterChangeFault, VoterEndpoint};
@@ -24,7 +26,7 @@ fn endpoint(port: u16) -> VoterEndpoint {
 fn node(directory: Uuid, port: u16) -> VoterNode {
     VoterNode {
         key: ReplicaKey::new(1, directory),
-        listeners: SortedMap::from([("CONTROLLER".to_owned(), endpoint(port))]),
+        listeners: BTreeMap::from([("CONTROLLER".to_owned(), endpoint(port))]),
         supported_kraft_versions: (0, 1),
     }
 }

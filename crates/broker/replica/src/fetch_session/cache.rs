@@ -6,8 +6,10 @@
 
 mod idle;
 
+use std::collections::{BTreeMap, BTreeSet};
+
+use klamm_base::ErrorCode;
 use klamm_base::rng::Rng;
-use klamm_base::{ErrorCode, SortedMap, SortedSet};
 
 use super::session::SessionPartitions;
 use super::{
@@ -50,10 +52,10 @@ pub struct FetchSessionCache {
     max_partitions: usize,
     /// Number of partitions in all sessions.
     partitions: usize,
-    sessions: SortedMap<i32, Session>,
-    last_used: SortedSet<(u64, i32)>,
-    evictable_by_all: SortedSet<EvictableKey>,
-    evictable_by_followers: SortedSet<EvictableKey>,
+    sessions: BTreeMap<i32, Session>,
+    last_used: BTreeSet<(u64, i32)>,
+    evictable_by_all: BTreeSet<EvictableKey>,
+    evictable_by_followers: BTreeSet<EvictableKey>,
     /// Sessions pushed out so far.
     evictions: u64,
 }
@@ -64,10 +66,10 @@ impl FetchSessionCache {
             max_slots,
             max_partitions,
             partitions: 0,
-            sessions: SortedMap::new(),
-            last_used: SortedSet::new(),
-            evictable_by_all: SortedSet::new(),
-            evictable_by_followers: SortedSet::new(),
+            sessions: BTreeMap::new(),
+            last_used: BTreeSet::new(),
+            evictable_by_all: BTreeSet::new(),
+            evictable_by_followers: BTreeSet::new(),
             evictions: 0,
         }
     }

@@ -10,7 +10,9 @@
 //! n, e      n, e with changed and forgotten ones       another error, or none at all  n, 0: closes n and opens another
 //! ```
 
-use klamm_base::{ErrorCode, SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
+
+use klamm_base::ErrorCode;
 
 use super::{INITIAL_EPOCH, NO_SESSION, PartitionFetch, next_epoch};
 
@@ -20,10 +22,10 @@ pub struct SessionRequester<K> {
     session_id: i32,
     epoch: i32,
     /// What the next request, or the session, asks of each partition.
-    partitions: SortedMap<K, PartitionFetch>,
+    partitions: BTreeMap<K, PartitionFetch>,
     /// Partitions that the next incremental request must name.
-    changed: SortedSet<K>,
-    forgotten: SortedSet<K>,
+    changed: BTreeSet<K>,
+    forgotten: BTreeSet<K>,
 }
 
 /// The session part and the partitions of a request.
@@ -40,9 +42,9 @@ impl<K> Default for SessionRequester<K> {
         SessionRequester {
             session_id: NO_SESSION,
             epoch: INITIAL_EPOCH,
-            partitions: SortedMap::new(),
-            changed: SortedSet::new(),
-            forgotten: SortedSet::new(),
+            partitions: BTreeMap::new(),
+            changed: BTreeSet::new(),
+            forgotten: BTreeSet::new(),
         }
     }
 }

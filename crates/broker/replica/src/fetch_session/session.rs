@@ -1,9 +1,9 @@
 //! One session: its partitions in the order in which they are served.
 
-use std::collections::HashMap;
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, HashMap};
 
-use klamm_base::sorted::Entry;
-use klamm_base::{ErrorCode, SortedMap};
+use klamm_base::ErrorCode;
 
 use super::{Answered, FetchContext, FetchKey, Forgotten, PartitionFetch, PartitionNews};
 
@@ -33,9 +33,9 @@ impl CachedPartition {
 #[derive(Clone, Debug, Default)]
 pub struct SessionPartitions {
     turns: HashMap<FetchKey, u64>,
-    by_turn: SortedMap<u64, CachedPartition>,
+    by_turn: BTreeMap<u64, CachedPartition>,
     /// Partitions that are not read, those that have been idle for longest first.
-    idle: SortedMap<u64, CachedPartition>,
+    idle: BTreeMap<u64, CachedPartition>,
     next_turn: u64,
 }
 

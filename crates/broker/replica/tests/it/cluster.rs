@@ -3,8 +3,10 @@
 //! After every event the run checks: a record below a high watermark is the same on all replicas for ever (invariants 1,
 //! 6 and 12), no high watermark goes back while its broker runs (10), and truncation keeps what is committed (14).
 
+use std::collections::BTreeMap;
+
 use klamm_base::rng::{Rng, SeededRng};
-use klamm_base::{ErrorCode, Mono, SortedMap};
+use klamm_base::{ErrorCode, Mono};
 use klamm_replica::{
     Acks, FollowerAction, FollowerFetch, FollowerTerm, IsrContext, IsrDecision, IsrProposal, LeaderChange,
     LeaderResponse, LeaderTerm, LogOffsetMetadata, PartitionState, Released, Step, VisibleEnds,
@@ -55,7 +57,7 @@ pub struct Run {
     min_insync_replicas: i32,
     next_value: u64,
     /// Values that some high watermark has passed, by offset.
-    committed: SortedMap<i64, u64>,
+    committed: BTreeMap<i64, u64>,
     /// Acknowledged appends.
     pub acknowledged: usize,
     /// Records may be lost since an unclean election.
@@ -89,7 +91,7 @@ impl Run {
             network: Vec::new(),
             min_insync_replicas,
             next_value: 0,
-            committed: SortedMap::new(),
+            committed: BTreeMap::new(),
             acknowledged: 0,
             has_lost: false,
             elections: 0,

@@ -1,6 +1,8 @@
 //! A controller of one partition: registrations, elections and AlterPartition, as Kafka decides them.
 
-use klamm_base::{ErrorCode, SortedMap};
+use std::collections::BTreeMap;
+
+use klamm_base::ErrorCode;
 use klamm_replica::{IsrDecision, IsrProposal};
 
 use crate::leader::{Cluster, Registered};
@@ -29,7 +31,7 @@ impl Controller {
             leader_epoch: 0,
             partition_epoch: 0,
             isr: brokers.to_vec(),
-            brokers: Cluster(SortedMap::new()),
+            brokers: Cluster(BTreeMap::new()),
         };
         Controller { images: vec![image], next_broker_epoch: 1 }
     }

@@ -1,6 +1,8 @@
 //! Commands to a partition that broker 1 leads.
 
-use klamm_base::{ErrorCode, Mono, SortedMap};
+use std::collections::BTreeMap;
+
+use klamm_base::{ErrorCode, Mono};
 use klamm_replica::{
     Acks, Brokers, FollowerFetch, FollowerTerm, IsrContext, IsrDecision, IsrProposal, Leader, LeaderChange,
     LeaderTerm, LogOffsetMetadata, PartitionState, Released, Role, VisibleEnds,
@@ -20,7 +22,7 @@ pub struct Registered {
 
 /// Registered brokers by id.
 #[derive(Clone, Debug, Default)]
-pub struct Cluster(pub SortedMap<i32, Registered>);
+pub struct Cluster(pub BTreeMap<i32, Registered>);
 
 impl Brokers for Cluster {
     fn alive_epoch(&self, broker: i32) -> Option<i64> {

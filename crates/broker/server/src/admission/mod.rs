@@ -23,7 +23,6 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use klamm_base::lock::Mutex;
-use klamm_base::sorting::sort_by;
 use tokio::sync::{Notify, Semaphore};
 use tokio::time::Instant;
 
@@ -193,7 +192,7 @@ impl Admission {
             unauthenticated: here.unauthenticated,
         };
         let mut listeners: Vec<_> = self.counts.lock().by_listener.iter().map(metrics).collect();
-        sort_by(&mut listeners, &|a, b| a.name.cmp(&b.name));
+        listeners.sort_by(|a, b| a.name.cmp(&b.name));
         listeners
     }
 }

@@ -12,7 +12,6 @@
 use std::rc::Rc;
 use std::time::Duration;
 
-use klamm_base::sorting::sort_by_key;
 use tokio::time::Instant;
 
 use super::memory_use::{MemoryUse, Want};
@@ -66,7 +65,7 @@ fn close_idle(shared: &Shared, scope: &LimitScope, now: Instant) {
     let idle_min = 2 * shared.pools.stall_max;
     let idle = memory_uses.iter().filter_map(|one| Some((one.idle_in(scope, idle_min, now)?, one)));
     let mut idle: Vec<_> = idle.collect();
-    sort_by_key(&mut idle, |(time, _)| std::cmp::Reverse(*time));
+    idle.sort_by_key(|(time, _)| std::cmp::Reverse(*time));
     idle.iter().take(idle.len().div_ceil(IDLE_PART)).for_each(|(_, one)| one.evict());
 }
 
@@ -115,7 +114,7 @@ fn close_some(
             .filter(|one| !one.is_closing.get())
             .filter_map(|one| Some((weight(one, others_too)?, one)))
             .collect();
-        sort_by_key(&mut heavy, |(weight, _)| std::cmp::Reverse(*weight));
+        heavy.sort_by_key(|(weight, _)| std::cmp::Reverse(*weight));
         for (_, one) in heavy {
             if used <= target {
                 break;
@@ -132,7 +131,7 @@ fn resume_waiting(memory_uses: &[Rc<MemoryUse>], pools: &Pools) {
     let mut responses = pools.responses.used();
     let mut is_turn_free = pools.is_turn_free();
     let mut waiting: Vec<_> = memory_uses.iter().filter(|one| one.wants.get().is_some()).collect();
-    sort_by_key(&mut waiting, |one| match one.wants.get() {
+    waiting.sort_by_cached_key(|one| match one.wants.get() {
         Some(Want::Read { below }) => (std::cmp::Reverse(below), one.id),
         _ => (std::cmp::Reverse(usize::MAX), one.id),
     });

@@ -2,11 +2,11 @@
 //! connections of clients share one, those of other nodes another one.
 
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_base::SortedMap;
 use tokio::sync::Notify;
 use tokio::time::{Instant, timeout};
 
@@ -29,7 +29,7 @@ pub struct Shared {
     requests: Account,
     responses: Account,
     stopping: Cell<bool>,
-    connections: RefCell<SortedMap<u64, Rc<MemoryUse>>>,
+    connections: RefCell<BTreeMap<u64, Rc<MemoryUse>>>,
     /// Notified when the last connection has left: for the stop, and for the task that frees buffers.
     empty: Notify,
     unused: Notify,

@@ -4,11 +4,10 @@
 //!
 //! They are made from the samples of the other names, which follow from those of the beans: lower case, without `PerSec`.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::LazyLock;
 
-use klamm_base::sorting::sort;
-use klamm_base::{Mono, SortedMap};
+use klamm_base::Mono;
 
 use super::meters::{MeterRates, Meters};
 use super::text::{Labels, Text, write_labels};
@@ -278,7 +277,7 @@ pub enum Translation {
 /// The samples so far, by name.
 #[derive(Debug, Default)]
 pub struct Beans {
-    samples: SortedMap<String, String>,
+    samples: BTreeMap<String, String>,
     /// Beans with rates: their labels and counts.
     counts: Vec<(Bean, String, f64)>,
 }
@@ -355,7 +354,7 @@ impl Beans {
 fn sorted(labels: Labels<'_>, bean: Option<&'static str>) -> String {
     let mut all: Vec<_> = labels.iter().copied().filter(|(name, _)| *name != "quantile").collect();
     all.extend(bean.map(|name| ("name", name)));
-    sort(&mut all);
+    all.sort();
     let mut text = String::new();
     write_labels(&mut text, &all);
     text

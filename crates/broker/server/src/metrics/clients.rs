@@ -3,7 +3,9 @@
 //! Every family is a gauge, also those whose names end with `_total`: clients may disagree about the type of a name, and
 //! a family with two types would fail the whole scrape.
 
-use klamm_base::{Mono, SortedMap};
+use std::collections::BTreeMap;
+
+use klamm_base::Mono;
 use klamm_node::{Series, TelemetryMetrics};
 
 use super::rates::Rates;
@@ -27,7 +29,7 @@ pub fn write(text: &mut Text, telemetry: &TelemetryMetrics) {
     let ids = Vec::from_iter(telemetry.clients.iter().map(|client| client.identity.instance_id.to_string()));
     write_receiver(text, telemetry);
     let mut info = text.gauge("klamm_telemetry_client_info", "A client that has pushed metrics.");
-    let mut families: SortedMap<&str, Vec<(usize, &Series)>> = SortedMap::new();
+    let mut families: BTreeMap<&str, Vec<(usize, &Series)>> = BTreeMap::new();
     for (number, client) in telemetry.clients.iter().enumerate() {
         let it = &client.identity;
         let labels = [

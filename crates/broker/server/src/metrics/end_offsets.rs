@@ -1,11 +1,10 @@
 //! Where the partitions end that groups have offsets of: for those that other brokers lead, their leaders are asked.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::future::poll_fn;
 use std::pin::pin;
 
-use klamm_base::sorting::sort;
-use klamm_base::{Mono, SortedMap};
+use klamm_base::Mono;
 use klamm_node::{NodeMetrics, PartitionName, TopicMetrics};
 
 use crate::host::work::Work;
@@ -18,7 +17,7 @@ const PAUSE_MS: i64 = 5_000;
 pub struct LeaderEnds {
     asked_at: Mono,
     /// `None` for a partition whose end is not known.
-    ends: SortedMap<PartitionName, Option<i64>>,
+    ends: BTreeMap<PartitionName, Option<i64>>,
 }
 
 /// Ends of partitions that consumers see, by topic and number.
@@ -37,7 +36,7 @@ impl LeaderEnds {
                 None => elsewhere.push(name),
             }
         }
-        sort(&mut elsewhere);
+        elsewhere.sort();
         elsewhere.dedup();
         let now = work.clock.mono();
         if self.must_ask(&elsewhere, now) {
@@ -91,7 +90,7 @@ mod tests {
     fn leaders_are_asked_again_for_new_partitions_and_after_a_pause() {
         let name = |partition| ("orders".to_owned(), partition);
         let at = |seconds: u64| Mono(seconds * 1_000_000);
-        let ends = SortedMap::from([(name(0), Some(7)), (name(1), None)]);
+        let ends = BTreeMap::from([(name(0), Some(7)), (name(1), None)]);
         let ends = LeaderEnds { asked_at: at(100), ends };
         assert!(!ends.must_ask(&[name(0), name(1)], at(104)));
         assert!(ends.must_ask(&[name(0), name(2)], at(104)));

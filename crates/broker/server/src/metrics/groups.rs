@@ -1,7 +1,9 @@
 //! Groups of consumers (Kafka: `group-coordinator-metrics`, `GroupMetadataManager`), and how far they have come, as
 //! kafka_exporter has it.
 
-use klamm_base::{Mono, SortedMap};
+use std::collections::BTreeMap;
+
+use klamm_base::Mono;
 use klamm_node::{GroupsMetrics, LoadTimes, RuntimeMetrics};
 
 use super::end_offsets::Ends;
@@ -130,7 +132,7 @@ pub fn write_for_exporter(text: &mut Text, groups: &GroupsMetrics, ends: &Ends) 
             }
         }
     }
-    let mut sums: SortedMap<_, (i64, Option<i64>)> = SortedMap::new();
+    let mut sums: BTreeMap<_, (i64, Option<i64>)> = BTreeMap::new();
     for (offset, _, lag) in &offsets {
         let sum = sums.entry((&offset.group_id, &offset.topic)).or_insert((0, Some(0)));
         // A sum that lacks a partition would hide the lag of a group.

@@ -4,7 +4,9 @@
 //! Kafka renews them every five seconds. Here a scrape does, as if the rate had been constant since the last one, so that
 //! they cost nothing without scrapes. Until they have been scraped for some minutes, what came before counts as even.
 
-use klamm_base::{Mono, SortedMap};
+use std::collections::BTreeMap;
+
+use klamm_base::Mono;
 
 /// Seconds of the one-minute, five-minute and fifteen-minute rates.
 const SPANS: [f64; 3] = [60.0, 300.0, 900.0];
@@ -20,7 +22,7 @@ pub struct MeterRates {
 /// All meters, by name.
 #[derive(Debug, Default)]
 pub struct Meters {
-    meters: SortedMap<String, Meter>,
+    meters: BTreeMap<String, Meter>,
     /// When the scrape before ended; the start of the process before the first one.
     scraped_at: Mono,
 }

@@ -1,9 +1,10 @@
 //! Requests, connections and the threads that serve them (Kafka: `RequestMetrics`, `RequestChannel`, `SocketServer`,
 //! `KafkaRequestHandlerPool`, `LogFlushStats`).
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::{ErrorCode, Mono, SortedMap};
+use klamm_base::{ErrorCode, Mono};
 use klamm_wire::ApiKey;
 
 use super::requests::{ApiMetrics, RequestMetrics, VERSIONS};
@@ -124,7 +125,7 @@ pub fn write_requests(text: &mut Text, requests: &[Arc<RequestMetrics>], windows
         "Responses by error; NONE counts responses without an error.",
     );
     for named in &names {
-        let mut errors: SortedMap<i16, u64> = SortedMap::new();
+        let mut errors: BTreeMap<i16, u64> = BTreeMap::new();
         for (code, count) in named.metrics(requests).into_iter().flat_map(|api| api.errors.iter()) {
             *errors.entry(code).or_default() += count;
         }

@@ -174,7 +174,8 @@ pub mod example {
 
 #[cfg(test)]
 mod tests {
-    use klamm_base::SortedMap;
+
+    use std::collections::BTreeMap;
 
     use super::super::text::Format;
     use super::*;
@@ -188,7 +189,7 @@ mod tests {
             broker(3, RegistrationState::Active),
         ];
         let cluster = ClusterMetrics { brokers, ..ClusterMetrics::default() };
-        let mut series: SortedMap<String, Vec<String>> = SortedMap::new();
+        let mut series: BTreeMap<String, Vec<String>> = BTreeMap::new();
         for id in [2, 3] {
             let mut text = Text::new(Format::Prometheus);
             write_for_exporter(&mut text, id, &cluster, &[example::topic_on(id)], 10);

@@ -1,9 +1,10 @@
 //! What the system knows of the process: processor time, memory, descriptors, disk (Prometheus' `process_*`; Kafka:
 //! `LinuxIoMetricsCollector`). From /proc; elsewhere there are no such metrics.
 
+use std::collections::BTreeMap;
 use std::fs;
 
-use klamm_base::{Mono, SortedMap};
+use klamm_base::Mono;
 use klamm_client_core::runtime::now_ms;
 
 use super::text::Text;
@@ -25,7 +26,7 @@ pub struct Process {
     start_seconds: Option<f64>,
     looked: Mono,
     /// Nanoseconds that each pair of network threads has run.
-    network_threads_ran: SortedMap<usize, u64>,
+    network_threads_ran: BTreeMap<usize, u64>,
     network_threads_idle: Vec<f64>,
 }
 
@@ -85,7 +86,7 @@ impl Process {
 }
 
 /// Nanoseconds that each pair of network threads has run, by the number of the pair.
-fn network_threads_ran() -> SortedMap<usize, u64> {
+fn network_threads_ran() -> BTreeMap<usize, u64> {
     let tasks = fs::read_dir("/proc/self/task").into_iter().flatten().flatten();
     let of_task = |task: fs::DirEntry| {
         let name = fs::read_to_string(task.path().join("comm")).ok()?;
@@ -94,7 +95,7 @@ fn network_threads_ran() -> SortedMap<usize, u64> {
         let times = fs::read_to_string(task.path().join("schedstat")).ok()?;
         Some((network_thread, times.split(' ').next()?.parse::<u64>().ok()?))
     };
-    let mut sums = SortedMap::new();
+    let mut sums = BTreeMap::new();
     tasks
         .filter_map(of_task)
         .for_each(|(network_thread, ran)| *sums.entry(network_thread).or_default() += ran);
@@ -177,7 +178,7 @@ mod tests {
     fn idle_is_what_a_thread_did_not_run() {
         let mut process = Process::default();
         process.look(Mono(0));
-        process.network_threads_ran = SortedMap::from([(0, 0)]);
+        process.network_threads_ran = BTreeMap::from([(0, 0)]);
         let spin = std::thread::Builder::new().name(format!("{}0", NETWORK_THREADS[0]));
         let (stop, stopped) = std::sync::mpsc::channel::<()>();
         let thread = spin.spawn(move || stopped.recv().is_err()).expect("a thread");

@@ -1,6 +1,5 @@
 //! Rates and throttle times of the clients with quotas. Kafka's beans are `kafka.server:type=Produce,user=...,client-id=...`.
 
-use klamm_base::sorting::sort_by;
 use klamm_security::quota::{QuotaKind, UsageMetrics};
 
 use super::text::Text;
@@ -53,7 +52,7 @@ pub fn write(text: &mut Text, usage: Vec<UsageMetrics>) {
 /// The clients with the highest rates.
 fn busiest(mut usage: Vec<UsageMetrics>) -> Vec<UsageMetrics> {
     usage.retain(|of| of.sharing.client_id.len() <= CLIENT_ID_MAX);
-    sort_by(&mut usage, &|a, b| a.kind.cmp(&b.kind).then(b.rate.total_cmp(&a.rate)));
+    usage.sort_by(|a, b| a.kind.cmp(&b.kind).then(b.rate.total_cmp(&a.rate)));
     usage
         .chunk_by(|a, b| a.kind == b.kind)
         .flat_map(|of_kind| of_kind.iter().take(CLIENTS_MAX))

@@ -1,8 +1,8 @@
 //! Rates of counters over the last half to whole minute before a scrape, as Kafka's `Rate` has them.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
-use klamm_base::{Mono, SortedMap};
+use klamm_base::Mono;
 
 /// Minimum time that a rate covers when metrics are scraped regularly.
 const WINDOW_MS: i64 = 30 * 1000;
@@ -13,7 +13,7 @@ const SAMPLE_MS: i64 = 10 * 1000;
 #[derive(Debug, Default)]
 pub struct Rates {
     /// Samples by the name of the counter, oldest first.
-    samples: SortedMap<&'static str, VecDeque<(Mono, u64)>>,
+    samples: BTreeMap<&'static str, VecDeque<(Mono, u64)>>,
 }
 
 impl Rates {

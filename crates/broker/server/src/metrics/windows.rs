@@ -1,9 +1,9 @@
 //! Quantiles of the last minutes, calculated from growing counters: the difference to the values of five minutes ago.
 //! Values are only stored when the metrics are read. If they are read rarely, a window begins with the previous read.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
-use klamm_base::{Mono, SortedMap};
+use klamm_base::Mono;
 
 use crate::observing::counting::Counts;
 
@@ -18,9 +18,9 @@ pub type Key = (&'static str, i16);
 #[derive(Debug, Default)]
 pub struct Windows {
     /// Counts of earlier reads, oldest first.
-    kept: VecDeque<(Mono, SortedMap<Key, Counts>)>,
+    kept: VecDeque<(Mono, BTreeMap<Key, Counts>)>,
     /// Counts of the read in progress.
-    present: SortedMap<Key, Counts>,
+    present: BTreeMap<Key, Counts>,
 }
 
 impl Windows {

@@ -26,11 +26,11 @@
 //! for a pause of its client.
 
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::task::{Context, Waker};
 use std::time::Duration;
 
-use klamm_base::SortedMap;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
@@ -156,9 +156,9 @@ impl Entry {
 pub struct RunQueue {
     start: Instant,
     /// The queued connections, ordered by rank, then by arrival.
-    queue: RefCell<SortedMap<(i64, u64), Rc<Entry>>>,
+    queue: RefCell<BTreeMap<(i64, u64), Rc<Entry>>>,
     /// The ranks of the same connections, by arrival.
-    arrivals: RefCell<SortedMap<u64, i64>>,
+    arrivals: RefCell<BTreeMap<u64, i64>>,
     queued: Cell<u64>,
     arrived: Notify,
     /// Begin of the current [`WINDOW`], and the time of the turns since then.

@@ -1,11 +1,10 @@
 //! What requests wait for, and what has become of them.
 
+use std::collections::BTreeMap;
 use std::future::poll_fn;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::task::{Poll, Waker};
-
-use klamm_base::SortedMap;
 
 use crate::harness::until;
 
@@ -20,7 +19,7 @@ struct Gate {
 pub struct Stage {
     /// Number of requests that the service has been given, including those that wait for a thread.
     pub asked: AtomicUsize,
-    gates: Mutex<SortedMap<i16, Gate>>,
+    gates: Mutex<BTreeMap<i16, Gate>>,
     pub begun: AtomicUsize,
     /// Answered, given up or panicked.
     pub ended: AtomicUsize,

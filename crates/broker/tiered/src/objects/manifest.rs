@@ -7,7 +7,6 @@ use std::fmt::Write;
 use std::io;
 use std::ops::Range;
 
-use klamm_base::sorting::sort_by_key;
 use klamm_log::epochs::EpochEntry;
 use serde_json::Value;
 
@@ -246,7 +245,7 @@ pub fn described_segment(bytes: &[u8]) -> Option<(RemotePartition, RemoteSegment
     };
     let mut epochs: Epochs =
         metadata["segmentLeaderEpochs"].as_object()?.iter().map(entry).collect::<Option<_>>()?;
-    sort_by_key(&mut epochs, |entry| entry.epoch);
+    epochs.sort_by_key(|entry| entry.epoch);
     let segment = RemoteSegment {
         id: id.as_str()?.parse().ok()?,
         start: metadata["startOffset"].as_i64()?,

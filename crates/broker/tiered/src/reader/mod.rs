@@ -15,11 +15,12 @@ mod search;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use klamm_base::Mono;
 use klamm_base::owned::Mutex;
-use klamm_base::{Mono, SortedSet};
 
 use crate::cache::{Cache, ENTRY_BYTES, Lookup, ON_DEMAND, PartKey};
 use crate::catalogue::RemoteSegments;
@@ -70,7 +71,7 @@ const SEARCH_QUARTERS: usize = 1;
 
 /// The share of the cache that one call may use, and the parts that it has needed so far.
 struct Share {
-    parts: SortedSet<PartKey>,
+    parts: BTreeSet<PartKey>,
     /// Memory of those parts.
     bytes: usize,
     /// A quarter of the size of the cache.
@@ -82,7 +83,7 @@ struct Share {
 impl Reader<'_> {
     fn share(&self, quarters: usize) -> Share {
         let quarter_bytes = self.cache.lock().bytes_max() / 4;
-        Share { parts: SortedSet::new(), bytes: 0, quarter_bytes, quarters }
+        Share { parts: BTreeSet::new(), bytes: 0, quarter_bytes, quarters }
     }
 
     /// Counts a part of this size against a share, once. Fails if the share is too small for it.

@@ -1,6 +1,8 @@
 //! The objects of a store, grouped by what their keys say.
 
-use klamm_base::{SortedMap, TopicIdPartition, Uuid};
+use std::collections::BTreeMap;
+
+use klamm_base::{TopicIdPartition, Uuid};
 use klamm_config::settings::remote::LayoutSettings;
 
 use crate::backup;
@@ -46,9 +48,9 @@ impl SegmentObjects {
 #[derive(Debug, Default)]
 pub struct Inventory {
     /// The segments, by topic and partition.
-    pub topics: SortedMap<TopicKey, SortedMap<i32, Vec<SegmentObjects>>>,
+    pub topics: BTreeMap<TopicKey, BTreeMap<i32, Vec<SegmentObjects>>>,
     /// The names of the objects of each backup.
-    pub backups: SortedMap<Uuid, Vec<String>>,
+    pub backups: BTreeMap<Uuid, Vec<String>>,
     /// Number of objects that belong to neither.
     pub other_objects: usize,
 }

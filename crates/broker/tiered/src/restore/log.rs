@@ -3,7 +3,6 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use klamm_base::sorting::sort_by_key;
 use klamm_log::format::producer_snapshot::{self, ProducerSnapshotEntry};
 
 use super::describe::{NO_BROKER, NO_TIME, ReadFault, Source, Unusable, named_segment};
@@ -51,7 +50,7 @@ impl Source<'_> {
                 Err(cause) => self.reject(&mut log, &named_segment(objects), cause),
             }
         }
-        sort_by_key(&mut log.segments, |segment| segment.end);
+        log.segments.sort_by_key(|segment| segment.end);
         // The log ends with the newest segment whose epochs and producers can be read.
         loop {
             let mut catalogue = Catalogue::default();
@@ -131,7 +130,7 @@ impl StoredLog {
     /// effect.
     pub fn events(&self, known: Option<&RemoteSegments>, now_ms: i64) -> Vec<[Event; 2]> {
         let readable = known.into_iter().flat_map(|known| known.readable_after(0));
-        let readable_ids: klamm_base::SortedSet<_> = readable.map(|segment| segment.id).collect();
+        let readable_ids: std::collections::BTreeSet<_> = readable.map(|segment| segment.id).collect();
         let events = |segment: &RemoteSegment| {
             let copied = Event::change(&self.partition, segment, SegmentState::Copied, (NO_BROKER, now_ms));
             [Event::Added(self.partition.clone(), segment.clone()), copied]

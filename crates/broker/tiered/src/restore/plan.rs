@@ -1,6 +1,8 @@
 //! Decides what happens to each topic of a store and its backup.
 
-use klamm_base::{SortedMap, SortedSet, Uuid};
+use std::collections::{BTreeMap, BTreeSet};
+
+use klamm_base::Uuid;
 use klamm_log::Retention;
 
 use super::choice::{Conflict, LeftOut, Selection};
@@ -28,7 +30,7 @@ const THROTTLES: [&str; 2] =
 #[derive(Debug, Default)]
 pub struct Target {
     /// The id and the number of partitions of each topic, by name.
-    pub topics: SortedMap<String, (Uuid, i32)>,
+    pub topics: BTreeMap<String, (Uuid, i32)>,
     /// All partitions of `__remote_log_metadata`.
     pub catalogue: Catalogue,
     /// The default of its brokers; `None` if it is unknown or they differ.
@@ -65,7 +67,7 @@ pub struct PlannedTopic {
     /// -1 for the cluster's default.
     pub replication_factor: i16,
     pub leader_epoch: i32,
-    pub settings: SortedMap<String, String>,
+    pub settings: BTreeMap<String, String>,
     pub retention: Retention,
     pub has_backup: bool,
     /// The partitions that have objects. For [`Action::Resume`], only the offsets that an earlier run has
@@ -103,7 +105,7 @@ pub struct Planner<'a> {
     /// The backup of the old cluster, and the time at which it was written.
     pub backup: Option<(&'a SavedCluster, i64)>,
     /// The logs of the selected topics of the inventory that the target lacks, sorted by partition.
-    pub logs: SortedMap<TopicKey, Vec<StoredLog>>,
+    pub logs: BTreeMap<TopicKey, Vec<StoredLog>>,
 }
 
 /// One of the ids that a name has in the store or in the backup.
@@ -118,8 +120,8 @@ impl Planner<'_> {
     /// All conflicts.
     pub fn plan(mut self) -> Result<Plan, Vec<Conflict>> {
         let saved = self.backup.into_iter().flat_map(|(cluster, _)| &cluster.topics);
-        let saved_by_id: SortedMap<Uuid, &SavedTopic> = saved.map(|topic| (topic.id, topic)).collect();
-        let mut ids_by_name = SortedMap::<&String, SortedSet<Uuid>>::new();
+        let saved_by_id: BTreeMap<Uuid, &SavedTopic> = saved.map(|topic| (topic.id, topic)).collect();
+        let mut ids_by_name = BTreeMap::<&String, BTreeSet<Uuid>>::new();
         for key in self.inventory.topics.keys() {
             ids_by_name.entry(&key.name).or_default().insert(key.id);
         }
@@ -155,8 +157,8 @@ impl Planner<'_> {
     fn plan_name(
         &mut self,
         name: &String,
-        ids: SortedSet<Uuid>,
-        saved_by_id: &SortedMap<Uuid, &SavedTopic>,
+        ids: BTreeSet<Uuid>,
+        saved_by_id: &BTreeMap<Uuid, &SavedTopic>,
         left_out: &mut Vec<(TopicKey, LeftOut)>,
     ) -> Result<Option<PlannedTopic>, Conflict> {
         let saved_topic = |id: Uuid| saved_by_id.get(&id).copied().filter(|topic| topic.name == *name);
@@ -300,7 +302,7 @@ impl Planner<'_> {
         saved: Option<&SavedTopic>,
         retention: Retention,
         is_tiered: bool,
-    ) -> SortedMap<String, String> {
+    ) -> BTreeMap<String, String> {
         let mut settings = saved.map(|topic| topic.settings.clone()).unwrap_or_default();
         settings.retain(|name, _| !THROTTLES.contains(&name.as_str()));
         if is_tiered {
@@ -330,7 +332,7 @@ impl Planner<'_> {
                 return Err(Conflict::Claimed(name()));
             }
             let usable = topic.log(known.partition.id.partition).into_iter().flat_map(|log| &log.segments);
-            let usable: SortedSet<Uuid> = usable.map(|segment| segment.id).collect();
+            let usable: BTreeSet<Uuid> = usable.map(|segment| segment.id).collect();
             if known.iter().any(|segment| !usable.contains(&segment.id)) {
                 return Err(Conflict::StoreChanged(name()));
             }
@@ -358,7 +360,7 @@ impl Planner<'_> {
         let mut count = 0;
         for (index, segments) in self.inventory.topics.get(key).into_iter().flatten() {
             let named = self.target.segments_of(key.id, *index).into_iter().flat_map(RemoteSegments::iter);
-            let named: SortedSet<Uuid> = named.map(|segment| segment.id).collect();
+            let named: BTreeSet<Uuid> = named.map(|segment| segment.id).collect();
             count += segments.iter().filter(|segment| !named.contains(&segment.id)).count();
         }
         count

@@ -1,9 +1,10 @@
 //! Tests of the steps from the keys of a store to a plan, and of the format of backups.
 
+use std::collections::BTreeMap;
 use std::task::{Context, Poll, Waker};
 
 use bytes::Bytes;
-use klamm_base::{SortedMap, Uuid};
+use klamm_base::Uuid;
 use klamm_config::settings::remote::{ChunkCompression, LayoutSettings};
 use klamm_log::Retention;
 use klamm_log::epochs::EpochEntry;
@@ -45,7 +46,7 @@ fn saved(key: &TopicKey) -> SavedTopic {
 /// A store, a backup and a new cluster.
 struct Scene {
     layout: Layout,
-    objects: SortedMap<String, Bytes>,
+    objects: BTreeMap<String, Bytes>,
     backup: Option<(SavedCluster, i64)>,
     target: Target,
     selection: Selection,
@@ -121,8 +122,7 @@ impl Scene {
                 |all: &Bytes| range.map_or(all.clone(), |it| all.slice(it.start as usize..it.end as usize));
             Box::pin(std::future::ready(self.objects.get(&key).map(part).ok_or(missing)))
         };
-        let (source, mut logs) =
-            (Source { layout: &self.layout, get: &get, now_ms: 9_000 }, SortedMap::new());
+        let (source, mut logs) = (Source { layout: &self.layout, get: &get, now_ms: 9_000 }, BTreeMap::new());
         for (key, partitions) in inventory.topics.iter().filter(|(key, _)| !self.target.has(key)) {
             let partition = key.partition(2);
             let described =

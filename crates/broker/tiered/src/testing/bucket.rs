@@ -1,8 +1,10 @@
 //! A store in memory, and a broker that copies to it and reads from it.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
+use klamm_base::Mono;
 use klamm_base::owned::Mutex;
-use klamm_base::{Mono, SortedMap};
 use klamm_config::settings::remote::{ChunkCompression, LayoutSettings};
 use klamm_log::{ExportedSegment, Log};
 
@@ -37,7 +39,7 @@ pub fn files() -> Layout {
 }
 
 #[derive(Default)]
-pub struct Bucket(pub SortedMap<String, Bytes>);
+pub struct Bucket(pub BTreeMap<String, Bytes>);
 
 impl Bucket {
     pub fn call(&mut self, request: StoreRequest) -> StoreResponse {

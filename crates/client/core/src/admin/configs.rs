@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use klamm_base::{ErrorCode, SortedMap};
+use klamm_base::ErrorCode;
 use klamm_wire::describe_configs::DescribeConfigsResource;
 pub use klamm_wire::describe_configs::DescribeConfigsResourceResult;
 use klamm_wire::incremental_alter_configs::{AlterConfigsResource, AlterableConfig};
@@ -179,8 +179,8 @@ pub async fn list_config_resources(
 fn by_node<T>(
     items: impl IntoIterator<Item = T>,
     node_of: impl Fn(&T) -> Option<i32>,
-) -> SortedMap<Option<i32>, Vec<T>> {
-    let mut by_node = SortedMap::<Option<i32>, Vec<T>>::new();
+) -> BTreeMap<Option<i32>, Vec<T>> {
+    let mut by_node = BTreeMap::<Option<i32>, Vec<T>>::new();
     for item in items {
         by_node.entry(node_of(&item)).or_default().push(item);
     }

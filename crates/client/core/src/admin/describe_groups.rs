@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_base::{CollectByInserting, ErrorCode, SortedMap, TopicPartition};
+use klamm_base::{ErrorCode, TopicPartition};
 use tokio::time::Instant;
 
 use super::group_details::{CONSUMERS, GroupDetails, describe_at};
@@ -71,8 +71,8 @@ struct Asked {
 pub async fn describe_groups(cluster: &Cluster, group_ids: &[String]) -> BTreeMap<String, Described> {
     let deadline = Instant::now() + cluster.options().api_timeout;
     let mut pause = cluster.options().retry_backoff;
-    let mut open: SortedMap<String, Asked> =
-        group_ids.iter().map(|group_id| (group_id.clone(), Asked::default())).collect_by_inserting();
+    let mut open: BTreeMap<String, Asked> =
+        group_ids.iter().map(|group_id| (group_id.clone(), Asked::default())).collect();
     let mut described = BTreeMap::new();
     while !open.is_empty() {
         if let Some(fault) = round(cluster, &mut open, &mut described).await {
@@ -90,11 +90,11 @@ pub async fn describe_groups(cluster: &Cluster, group_ids: &[String]) -> BTreeMa
 /// Asks the coordinator of each open group once. Returns the last retriable fault.
 async fn round(
     cluster: &Cluster,
-    open: &mut SortedMap<String, Asked>,
+    open: &mut BTreeMap<String, Asked>,
     described: &mut BTreeMap<String, Described>,
 ) -> Option<ClientFault> {
     let mut retriable = None;
-    let mut by_coordinator: SortedMap<(i32, bool), Vec<String>> = SortedMap::new();
+    let mut by_coordinator: BTreeMap<(i32, bool), Vec<String>> = BTreeMap::new();
     for (group_id, asked) in open.clone() {
         match cluster.coordinator_node(CoordinatorType::Group, &group_id).await {
             Ok(node) => by_coordinator.entry((node.id, asked.as_classic)).or_default().push(group_id),
@@ -123,7 +123,7 @@ async fn round(
 /// Applies a response: the group has its result, or is asked for as a classic group, or once more.
 fn settle(
     cluster: &Cluster,
-    open: &mut SortedMap<String, Asked>,
+    open: &mut BTreeMap<String, Asked>,
     described: &mut BTreeMap<String, Described>,
     retriable: &mut Option<ClientFault>,
     group_id: String,
@@ -260,9 +260,9 @@ mod tests {
         let refused = |error, message: &str| -> Described {
             Err(ClientFault::Refused { error, message: Some(message.to_owned()) }.into())
         };
-        let mut open = SortedMap::from([("g".to_owned(), Asked::default())]);
+        let mut open = BTreeMap::from([("g".to_owned(), Asked::default())]);
         let (mut described, mut retriable) = (BTreeMap::new(), None);
-        let mut tell = |response, open: &mut SortedMap<String, Asked>| {
+        let mut tell = |response, open: &mut BTreeMap<String, Asked>| {
             settle(&cluster, open, &mut described, &mut retriable, "g".to_owned(), response);
         };
         tell(refused(ErrorCode::CoordinatorLoadInProgress, "wait"), &mut open);

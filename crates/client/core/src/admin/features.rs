@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use klamm_base::CollectByInserting;
 use klamm_wire::update_features::FeatureUpdateKey;
 use klamm_wire::{ApiVersionsRequest, UpdateFeaturesRequest};
 
@@ -48,8 +47,8 @@ pub async fn describe_features(cluster: &Cluster, node_id: Option<i32>) -> Resul
     let supported = response.supported_features.into_iter();
     let finalized = response.finalized_features.into_iter();
     Ok(Features {
-        supported: supported.map(|it| (it.name, (it.min_version, it.max_version))).collect_by_inserting(),
-        finalized: finalized.map(|it| (it.name, it.max_version_level)).collect_by_inserting(),
+        supported: supported.map(|it| (it.name, (it.min_version, it.max_version))).collect(),
+        finalized: finalized.map(|it| (it.name, it.max_version_level)).collect(),
         epoch: Some(response.finalized_features_epoch).filter(|epoch| *epoch >= 0),
     })
 }

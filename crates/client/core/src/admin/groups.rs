@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_base::{CollectByInserting, ErrorCode, TopicPartition};
+use klamm_base::{ErrorCode, TopicPartition};
 use klamm_wire::leave_group::MemberIdentity;
 use klamm_wire::offset_delete::{OffsetDeleteRequestPartition, OffsetDeleteRequestTopic};
 use klamm_wire::{
@@ -143,10 +143,7 @@ pub async fn alter_offsets(
     offsets: &BTreeMap<TopicPartition, i64>,
 ) -> Result<BTreeMap<TopicPartition, ErrorCode>, ClientFault> {
     let committed = |offset: &i64| Committed { offset: *offset, leader_epoch: -1, metadata: String::new() };
-    let offsets = offsets
-        .iter()
-        .map(|(partition, offset)| (partition.clone(), committed(offset)))
-        .collect_by_inserting();
+    let offsets = offsets.iter().map(|(partition, offset)| (partition.clone(), committed(offset))).collect();
     commit_offsets(cluster, group_id, &offsets).await
 }
 

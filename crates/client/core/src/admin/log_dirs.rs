@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_base::{CollectByInserting, ErrorCode, SortedMap, SortedSet, TopicPartition};
+use klamm_base::{ErrorCode, TopicPartition};
 use klamm_wire::alter_replica_log_dirs::{AlterReplicaLogDir, AlterReplicaLogDirTopic};
 use klamm_wire::{AlterReplicaLogDirsRequest, DescribeLogDirsRequest};
 
@@ -89,11 +89,9 @@ pub async fn describe_replicas(
     cluster: &Cluster,
     replicas: &BTreeSet<(i32, TopicPartition)>,
 ) -> Result<BTreeMap<(i32, TopicPartition), ReplicaDirectories>, ClientFault> {
-    let mut found: BTreeMap<_, _> = replicas
-        .iter()
-        .map(|replica| (replica.clone(), ReplicaDirectories::default()))
-        .collect_by_inserting();
-    let brokers: SortedSet<i32> = replicas.iter().map(|(broker, _)| *broker).collect();
+    let mut found: BTreeMap<_, _> =
+        replicas.iter().map(|replica| (replica.clone(), ReplicaDirectories::default())).collect();
+    let brokers: BTreeSet<i32> = replicas.iter().map(|(broker, _)| *broker).collect();
     for broker in brokers {
         for directory in describe_log_dirs(cluster, broker).await? {
             for (partition, info) in directory.replicas {
@@ -115,9 +113,9 @@ pub async fn alter_replica_directories(
     targets: &BTreeMap<(i32, TopicPartition), String>,
 ) -> Result<BTreeMap<(i32, TopicPartition), Result<(), ClientFault>>, ClientFault> {
     let mut results = BTreeMap::new();
-    let brokers: SortedSet<i32> = targets.keys().map(|(broker, _)| *broker).collect();
+    let brokers: BTreeSet<i32> = targets.keys().map(|(broker, _)| *broker).collect();
     for broker in brokers {
-        let mut directories: SortedMap<&str, SortedMap<&str, Vec<i32>>> = SortedMap::new();
+        let mut directories: BTreeMap<&str, BTreeMap<&str, Vec<i32>>> = BTreeMap::new();
         for ((_, partition), path) in targets.iter().filter(|((id, _), _)| *id == broker) {
             let topics = directories.entry(path).or_default();
             topics.entry(&partition.topic).or_default().push(partition.partition);
@@ -126,7 +124,7 @@ pub async fn alter_replica_directories(
             name: name.to_owned(),
             partitions,
         };
-        let directory = |(path, topics): (&str, SortedMap<&str, Vec<i32>>)| AlterReplicaLogDir {
+        let directory = |(path, topics): (&str, BTreeMap<&str, Vec<i32>>)| AlterReplicaLogDir {
             path: path.to_owned(),
             topics: topics.into_iter().map(topic).collect(),
         };

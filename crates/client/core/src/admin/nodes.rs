@@ -2,7 +2,6 @@
 //! `unregisterBroker`, `unregisterController`).
 
 use klamm_base::ErrorCode;
-use klamm_base::sorting::sort_by_key;
 use klamm_wire::{
     ApiKey, DescribeClusterRequest, MetadataRequest, UnregisterBrokerRequest, UnregisterControllerRequest,
 };
@@ -53,7 +52,7 @@ pub async fn describe_cluster(
         Some(Node { id: node.broker_id, address, rack: node.rack, is_fenced: node.is_fenced })
     });
     let mut nodes: Vec<Node> = nodes.collect();
-    sort_by_key(&mut nodes, |node| node.id);
+    nodes.sort_by_key(|node| node.id);
     let controller_id = (response.controller_id >= 0).then_some(response.controller_id);
     Ok(ClusterDescription { cluster_id: Some(response.cluster_id), controller_id, nodes })
 }

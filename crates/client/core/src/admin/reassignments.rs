@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use klamm_base::{CollectByInserting, TopicPartition};
+use klamm_base::TopicPartition;
 use klamm_wire::alter_partition_reassignments::{ReassignablePartition, ReassignableTopic};
 use klamm_wire::{AlterPartitionReassignmentsRequest, ListPartitionReassignmentsRequest};
 
@@ -38,7 +38,7 @@ pub async fn list_reassignments(
             (TopicPartition::new(name.as_str(), partition.partition_index), reassignment)
         })
     });
-    Ok(partitions.collect_by_inserting())
+    Ok(partitions.collect())
 }
 
 /// Gives partitions other replicas; `None` cancels a change. Returns the result of each partition.
@@ -75,7 +75,7 @@ pub async fn alter_reassignments(
             (TopicPartition::new(name.as_str(), partition.partition_index), result)
         })
     });
-    Ok(results.collect_by_inserting())
+    Ok(results.collect())
 }
 
 fn timeout_ms(cluster: &Cluster) -> i32 {

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_base::{CollectByInserting, ErrorCode, TopicPartition};
+use klamm_base::{ErrorCode, TopicPartition};
 use klamm_wire::alter_share_group_offsets::{
     AlterShareGroupOffsetsRequestPartition, AlterShareGroupOffsetsRequestTopic,
 };
@@ -43,7 +43,7 @@ pub fn assignment_of(member: &ShareMember) -> BTreeSet<TopicPartition> {
         .flat_map(|topic| {
             topic.partitions.iter().map(|index| TopicPartition::new(topic.topic_name.as_str(), *index))
         })
-        .collect_by_inserting()
+        .collect()
 }
 
 /// The request for all partitions of some groups. `with_counts` also asks Klamm's leaders for their numbers of records.
@@ -138,5 +138,5 @@ pub async fn delete_share_offsets(
         Some(topic) => ClientFault::check(topic.error_code, topic.error_message.clone()),
         None => Err(ClientFault::refused(ErrorCode::UnknownServerError)),
     };
-    Ok(topics.iter().map(|name| (name.clone(), result(name))).collect_by_inserting())
+    Ok(topics.iter().map(|name| (name.clone(), result(name))).collect())
 }

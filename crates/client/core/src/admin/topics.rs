@@ -2,8 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use klamm_base::sorting::{sort, sort_by, sort_by_key};
-use klamm_base::{CollectByInserting, ErrorCode, Uuid};
+use klamm_base::{ErrorCode, Uuid};
 pub use klamm_wire::create_partitions::{CreatePartitionsAssignment, CreatePartitionsTopic};
 pub use klamm_wire::create_topics::{
     CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig, CreatableTopicResult,
@@ -64,7 +63,7 @@ pub async fn list_topics(cluster: &Cluster) -> Result<Vec<TopicListing>, ClientF
         Some(TopicListing { name: topic.name?, id: topic.topic_id, is_internal: topic.is_internal })
     };
     let mut topics: Vec<TopicListing> = response.topics.into_iter().filter_map(listing).collect();
-    sort_by(&mut topics, &|a, b| a.name.cmp(&b.name));
+    topics.sort_by(|a, b| a.name.cmp(&b.name));
     Ok(topics)
 }
 
@@ -88,7 +87,7 @@ pub async fn describe_topics(
         return describe_by_metadata(cluster, asked.collect()).await;
     }
     let mut names = names.to_vec();
-    sort(&mut names);
+    names.sort();
     let topics: Vec<TopicRequest> = names.into_iter().map(|name| TopicRequest { name }).collect();
     let mut request = DescribeTopicPartitionsRequest {
         topics,
@@ -139,7 +138,7 @@ fn add_described(
     // The rest of a topic comes with the next response.
     if let Ok(description) = found.entry(name.clone()).or_insert_with(fresh) {
         description.partitions.extend(partitions);
-        sort_by_key(&mut description.partitions, |partition| partition.index);
+        description.partitions.sort_by_key(|partition| partition.index);
     }
 }
 
@@ -176,7 +175,7 @@ async fn describe_by_metadata(
         let checked = ClientFault::check(topic.error_code, None);
         (name.clone(), checked.map(|()| description_of(name, topic)))
     });
-    Ok(described.collect_by_inserting())
+    Ok(described.collect())
 }
 
 fn description_of(name: String, topic: MetadataResponseTopic) -> TopicDescription {
@@ -190,7 +189,7 @@ fn description_of(name: String, topic: MetadataResponseTopic) -> TopicDescriptio
         last_known_elr: None,
     };
     let mut partitions: Vec<PartitionDescription> = topic.partitions.into_iter().map(partition).collect();
-    sort_by_key(&mut partitions, |partition| partition.index);
+    partitions.sort_by_key(|partition| partition.index);
     TopicDescription { name, id: topic.topic_id, is_internal: topic.is_internal, partitions }
 }
 
@@ -210,7 +209,7 @@ pub async fn create_topics(
         let checked = ClientFault::check(topic.error_code, topic.error_message.clone());
         (topic.name.clone(), checked.map(|()| topic))
     };
-    Ok(response.topics.into_iter().map(result).collect_by_inserting())
+    Ok(response.topics.into_iter().map(result).collect())
 }
 
 /// Gives topics more partitions; `count` is what they have then.
@@ -227,9 +226,7 @@ pub async fn create_partitions(
         .send_to_controller(&request, |response| response.results.first().map_or(0, |topic| topic.error_code))
         .await?;
     let results = response.results.into_iter();
-    Ok(results
-        .map(|topic| (topic.name, ClientFault::check(topic.error_code, topic.error_message)))
-        .collect_by_inserting())
+    Ok(results.map(|topic| (topic.name, ClientFault::check(topic.error_code, topic.error_message))).collect())
 }
 
 /// Deletes topics by name.
@@ -254,7 +251,7 @@ pub async fn delete_topics(cluster: &Cluster, names: &[String]) -> Result<ByTopi
     let results = response.responses.into_iter();
     let named = results
         .filter_map(|topic| Some((topic.name?, ClientFault::check(topic.error_code, topic.error_message))));
-    Ok(named.collect_by_inserting())
+    Ok(named.collect())
 }
 
 fn timeout_ms(cluster: &Cluster) -> i32 {

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use klamm_base::{CollectByInserting, ErrorCode, TopicPartition};
+use klamm_base::{ErrorCode, TopicPartition};
 use klamm_wire::describe_producers::TopicRequest;
 use klamm_wire::write_txn_markers::{WritableTxnMarker, WritableTxnMarkerTopic};
 use klamm_wire::{
@@ -101,7 +101,7 @@ pub async fn describe_transaction(
     });
     Ok(TransactionDescription {
         coordinator,
-        partitions: partitions.collect_by_inserting(),
+        partitions: partitions.collect(),
         state: state.transaction_state,
         producer_id: state.producer_id,
         producer_epoch: state.producer_epoch,
@@ -123,9 +123,7 @@ pub async fn describe_producers(
     let response = cluster.send_to_node(broker, &producers_request(&partitions)).await;
     match response {
         Ok(response) => producers_of(response),
-        Err(fault) => {
-            partitions.into_iter().map(|partition| (partition, Err(fault.clone()))).collect_by_inserting()
-        }
+        Err(fault) => partitions.into_iter().map(|partition| (partition, Err(fault.clone()))).collect(),
     }
 }
 
@@ -152,7 +150,7 @@ fn producers_of(response: DescribeProducersResponse) -> ByPartition<Vec<Producer
             (place, checked.map(|()| partition.active_producers))
         })
     });
-    partitions.collect_by_inserting()
+    partitions.collect()
 }
 
 /// Writes the marker that aborts a transaction in one partition, without its coordinator.
@@ -175,7 +173,7 @@ pub async fn abort_transaction(cluster: &Cluster, open: &OpenTransaction) -> Res
     let ask = |connection: Connection, partitions: BTreeSet<TopicPartition>| async move {
         let response = connection.call(request).await?;
         let result = ClientFault::check(marker_error(&response), None);
-        Ok(partitions.into_iter().map(|partition| (partition, result.clone())).collect_by_inserting())
+        Ok(partitions.into_iter().map(|partition| (partition, result.clone())).collect())
     };
     let results = cluster.send_to_leaders(BTreeSet::from([open.partition.clone()]), ask).await;
     results.into_values().collect()

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_base::{CollectByInserting, ErrorCode, TopicPartition};
+use klamm_base::{ErrorCode, TopicPartition};
 use tokio::time::Instant;
 
 use super::{Cluster, TopicsByName};
@@ -102,7 +102,7 @@ impl<'a> Rounds<'a> {
                 tokio::time::sleep(pause).await;
             }
             self.count += 1;
-            let names = wanted.iter().map(|partition| partition.topic.to_string()).collect_by_inserting();
+            let names = wanted.iter().map(|partition| partition.topic.to_string()).collect();
             let topics = cluster.topics(&names, false).await;
             let mut round = Round { by_leader: BTreeMap::new(), failed: Vec::new() };
             for partition in wanted {

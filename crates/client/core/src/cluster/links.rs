@@ -7,11 +7,11 @@
 //! | connecting | failure | closed; the next attempt waits for a pause, which doubles with each failure |
 //! | open | either side closes | closed |
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use klamm_base::{SortedMap, SortedSet};
 use tokio::time::Instant;
 
 use super::{ClusterOptions, SILENT_AFTER};
@@ -39,9 +39,9 @@ pub struct Links {
     pub security: Security,
     connector: Option<Arc<dyn Connector>>,
     meters: Arc<Mutex<Meters>>,
-    links: Mutex<SortedMap<(Purpose, Address), Arc<Link>>>,
+    links: Mutex<BTreeMap<(Purpose, Address), Arc<Link>>>,
     /// Addresses at which a connection was opened.
-    reached: Mutex<SortedSet<Address>>,
+    reached: Mutex<BTreeSet<Address>>,
     failures: AtomicU64,
 }
 
@@ -105,11 +105,11 @@ impl Links {
         self.meters.lock().unwrap_or_else(|poisoned| poisoned.into_inner())
     }
 
-    fn links(&self) -> MutexGuard<'_, SortedMap<(Purpose, Address), Arc<Link>>> {
+    fn links(&self) -> MutexGuard<'_, BTreeMap<(Purpose, Address), Arc<Link>>> {
         self.links.lock().unwrap_or_else(|poisoned| poisoned.into_inner())
     }
 
-    fn reached(&self) -> MutexGuard<'_, SortedSet<Address>> {
+    fn reached(&self) -> MutexGuard<'_, BTreeSet<Address>> {
         self.reached.lock().unwrap_or_else(|poisoned| poisoned.into_inner())
     }
 
@@ -272,7 +272,7 @@ async fn open_advertised(
 }
 
 /// Nodes with a request that has been pending for longer than [`SILENT_AFTER`].
-fn silent(open: &[(Purpose, Connection)], now: Instant) -> SortedSet<&Address> {
+fn silent(open: &[(Purpose, Connection)], now: Instant) -> BTreeSet<&Address> {
     let is_silent = |connection: &&Connection| {
         connection.waiting_since().is_some_and(|since| now.duration_since(since) > SILENT_AFTER)
     };

@@ -15,11 +15,11 @@ mod options;
 mod retries;
 mod topics;
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use klamm_base::sorting::sort_by_key;
-use klamm_base::{ErrorCode, SortedMap};
+use klamm_base::ErrorCode;
 use klamm_wire::{DescribeClusterRequest, MetadataRequest, metadata};
 use tokio::time::Instant;
 
@@ -65,11 +65,11 @@ struct Shared {
 #[derive(Default)]
 struct Known {
     /// The nodes by id; empty until the first response.
-    nodes: SortedMap<i32, Node>,
+    nodes: BTreeMap<i32, Node>,
     /// Time of the response that has named the nodes.
     nodes_updated: Option<Instant>,
     controller_id: Option<i32>,
-    coordinators: SortedMap<(CoordinatorType, String), Node>,
+    coordinators: BTreeMap<(CoordinatorType, String), Node>,
     topics: KnownTopics,
 }
 
@@ -116,7 +116,7 @@ impl Cluster {
     /// The traffic of all connections, and that of each address with the id of its node, if it is known.
     pub fn traffic(&self) -> (Traffic, Vec<(Address, Option<i32>, Traffic)>) {
         let (total, each) = self.shared.links.meters().read();
-        let ids: SortedMap<Address, i32> =
+        let ids: BTreeMap<Address, i32> =
             self.known().nodes.values().map(|node| (node.address.clone(), node.id)).collect();
         (
             total,
@@ -165,7 +165,7 @@ impl Cluster {
                 return Err(ClientFault::Refused { error: ErrorCode::InvalidConfig, message: Some(message) });
             }
             let now = Instant::now();
-            sort_by_key(&mut addresses, |address| self.shared.links.rank(address, now));
+            addresses.sort_by_cached_key(|address| self.shared.links.rank(address, now));
             let attempt = |address| async move {
                 match self.connect(Purpose::Any, address).await {
                     Err(fault) if fault.authentication().is_none() => Err(fault),

@@ -7,8 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_base::sorting::sort_by_key;
-use klamm_base::{CollectByInserting, ErrorCode, SortedMap, TopicPartition, Uuid};
+use klamm_base::{ErrorCode, TopicPartition, Uuid};
 use klamm_wire::{MetadataRequest, MetadataResponse, metadata};
 use tokio::time::Instant;
 
@@ -64,7 +63,7 @@ impl Topic {
 /// Cached topics.
 #[derive(Default)]
 pub(super) struct KnownTopics {
-    by_name: SortedMap<String, KnownTopic>,
+    by_name: BTreeMap<String, KnownTopic>,
     /// A counter that changes with each response.
     version: u64,
 }
@@ -304,9 +303,7 @@ impl Cluster {
         };
         let (response, version) = self.metadata_with_version(&request).await?;
         let found = self.learn(response.topics, version).into_values();
-        Ok(found
-            .filter_map(|topic| topic.ok().map(|topic| (topic.id, topic.name.clone())))
-            .collect_by_inserting())
+        Ok(found.filter_map(|topic| topic.ok().map(|topic| (topic.id, topic.name.clone()))).collect())
     }
 
     /// The racks of the replicas of each partition of these topics.
@@ -318,20 +315,14 @@ impl Cluster {
         names: &[String],
     ) -> Result<BTreeMap<TopicPartition, BTreeSet<String>>, ClientFault> {
         let response = self.metadata(&request_for(names, false)).await?;
-        let racks: SortedMap<i32, String> = response
-            .brokers
-            .into_iter()
-            .filter_map(|broker| Some((broker.node_id, broker.rack?)))
-            .collect_by_inserting();
+        let racks: BTreeMap<i32, String> =
+            response.brokers.into_iter().filter_map(|broker| Some((broker.node_id, broker.rack?))).collect();
         let mut found = BTreeMap::new();
         for topic in response.topics {
             let name: Arc<str> = topic.name.unwrap_or_default().into();
             for partition in topic.partitions {
                 let racks = partition.replica_nodes.iter().filter_map(|node| racks.get(node).cloned());
-                found.insert(
-                    TopicPartition::new(name.clone(), partition.partition_index),
-                    racks.collect_by_inserting(),
-                );
+                found.insert(TopicPartition::new(name.clone(), partition.partition_index), racks.collect());
             }
         }
         Ok(found)
@@ -393,7 +384,7 @@ fn topic_of(name: &str, told: metadata::MetadataResponseTopic, has_epochs: bool)
         leader_epoch: if has_epochs { partition.leader_epoch } else { NO_EPOCH },
     };
     let mut partitions: Vec<PartitionLeader> = told.partitions.into_iter().map(leader_of).collect();
-    sort_by_key(&mut partitions, |partition| partition.index);
+    partitions.sort_by_key(|partition| partition.index);
     Topic { name: name.to_owned(), id: told.topic_id, is_internal: told.is_internal, partitions }
 }
 

@@ -4,8 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use klamm_base::{CollectByInserting, SortedMap};
-
 use crate::address::Address;
 
 /// Totals since the client has started.
@@ -62,7 +60,7 @@ impl Meter {
 /// The meters of a client.
 #[derive(Default)]
 pub(crate) struct Meters {
-    by_address: SortedMap<Address, Arc<Meter>>,
+    by_address: BTreeMap<Address, Arc<Meter>>,
     /// The traffic of addresses that the cluster no longer has.
     retired: Traffic,
 }
@@ -84,7 +82,7 @@ impl Meters {
     /// The total, and the traffic of each address.
     pub fn read(&self) -> (Traffic, BTreeMap<Address, Traffic>) {
         let each = self.by_address.iter().map(|(address, meter)| (address.clone(), *meter.traffic()));
-        let each: BTreeMap<_, _> = each.collect_by_inserting();
+        let each: BTreeMap<_, _> = each.collect();
         let mut total = self.retired;
         each.values().for_each(|traffic| total.add(traffic));
         (total, each)

@@ -1,6 +1,7 @@
 //! The APIs of a node, and the versions to use (Kafka: `NodeApiVersions`).
 
-use klamm_base::SortedMap;
+use std::collections::BTreeMap;
+
 use klamm_base::codec::Versions;
 use klamm_wire::api_versions::{FinalizedFeatureKey, SupportedFeatureKey};
 use klamm_wire::{ApiKey, ApiVersionsResponse};
@@ -11,7 +12,7 @@ use crate::fault::Unsupported;
 /// Version ranges by key, and the features of the cluster.
 #[derive(Clone, Debug, Default)]
 pub struct ApiRanges {
-    ranges: SortedMap<i16, Versions>,
+    ranges: BTreeMap<i16, Versions>,
     pub supported_features: Vec<SupportedFeatureKey>,
     pub finalized_features: Vec<FinalizedFeatureKey>,
     /// The epoch of `finalized_features`; -1 when the node knows none.

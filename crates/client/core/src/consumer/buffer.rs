@@ -2,9 +2,9 @@
 //!
 //! A position moves when a poll returns its records, so that only these count as read.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use klamm_base::{CollectByInserting, SortedMap, SortedSet, TopicPartition};
+use klamm_base::TopicPartition;
 use klamm_records::Scratch;
 
 use super::collect::Read;
@@ -34,11 +34,11 @@ impl Buffer {
     }
 
     pub fn partitions(&self) -> BTreeSet<TopicPartition> {
-        self.reads.iter().map(|(_, read)| read.partition.clone()).collect_by_inserting()
+        self.reads.iter().map(|(_, read)| read.partition.clone()).collect()
     }
 
     /// Nodes of whose last response a poll can still return records.
-    pub fn nodes(&self) -> SortedSet<i32> {
+    pub fn nodes(&self) -> BTreeSet<i32> {
         self.available().map(|(node, _)| *node).collect()
     }
 
@@ -78,7 +78,7 @@ impl Buffer {
     pub fn take(
         &mut self,
         mut max: usize,
-        positions: &mut SortedMap<TopicPartition, Position>,
+        positions: &mut BTreeMap<TopicPartition, Position>,
         mut accept: impl FnMut(ConsumedRecord) -> Option<ConsumedRecord>,
     ) -> bool {
         let mut place = 0;

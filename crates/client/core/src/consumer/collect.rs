@@ -3,11 +3,10 @@
 //! Records are decoded when they are needed, so a partition takes the memory of its response and of one decompressed batch.
 //! Keys and values are slices of these.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 
 use bytes::{Buf, Bytes, BytesMut};
-use klamm_base::sorting::sort_by_key;
-use klamm_base::{ErrorCode, SortedSet, TopicPartition};
+use klamm_base::{ErrorCode, TopicPartition};
 use klamm_records::codec::{decompress, is_available};
 use klamm_records::{
     AnyBatch, BatchHeader, BatchView, CompressionType, ControlRecordType, LegacyBatch, LegacyRecord, Limits,
@@ -236,13 +235,13 @@ struct Aborted {
     /// Transactions that begin after the current batch, the next one last.
     ahead: Vec<AbortedTransaction>,
     /// Producers inside an aborted transaction.
-    open: SortedSet<i64>,
+    open: BTreeSet<i64>,
 }
 
 impl Aborted {
     fn new(mut ahead: Vec<AbortedTransaction>) -> Aborted {
-        sort_by_key(&mut ahead, |transaction| std::cmp::Reverse(transaction.first_offset));
-        Aborted { ahead, open: SortedSet::new() }
+        ahead.sort_by_cached_key(|transaction| std::cmp::Reverse(transaction.first_offset));
+        Aborted { ahead, open: BTreeSet::new() }
     }
 
     /// Whether the batch belongs to an aborted transaction; `None` when its marker cannot be read.

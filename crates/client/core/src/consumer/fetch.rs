@@ -1,11 +1,12 @@
 //! One Fetch request, and its response for each partition (Kafka: `AbstractFetch`).
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use klamm_base::codec::Records;
-use klamm_base::{SortedMap, TopicPartition, Uuid};
+use klamm_base::{TopicPartition, Uuid};
 use klamm_wire::fetch::{FetchPartition, FetchTopic, ForgottenTopic, NodeEndpoint, PartitionData};
 use klamm_wire::{ApiKey, FetchRequest};
 
@@ -54,7 +55,7 @@ impl Fetch {
         connection: Connection,
         session: &mut Session,
     ) -> Result<ByPartition<PartitionResponse>, ClientFault> {
-        let asked: SortedMap<TopicPartition, Wanted> = self.partitions.iter().cloned().collect();
+        let asked: BTreeMap<TopicPartition, Wanted> = self.partitions.iter().cloned().collect();
         let version_max = if session::has_ids(&asked) { i16::MAX } else { FIRST_VERSION_WITH_IDS - 1 };
         let plan = match connection.ranges().at_least(ApiKey::Fetch, FIRST_VERSION_WITH_SESSIONS) {
             Ok(()) => session.plan(self.partitions),
@@ -69,7 +70,7 @@ impl Fetch {
         let response = response?;
         let nodes: Vec<Node> = response.node_endpoints.into_iter().filter_map(node_of).collect();
         let names = asked.iter().map(|(partition, wanted)| (wanted.topic_id, &partition.topic));
-        let names: SortedMap<Uuid, &Arc<str>> = names.collect();
+        let names: BTreeMap<Uuid, &Arc<str>> = names.collect();
         let mut answers = ByPartition::new();
         for topic in response.responses {
             // A response has either the names of topics or their ids.

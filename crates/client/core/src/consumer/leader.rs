@@ -1,6 +1,8 @@
 //! Requests to the leader of partitions in the background: one of each kind for each node at a time.
 
-use klamm_base::{SortedMap, TopicPartition};
+use std::collections::BTreeMap;
+
+use klamm_base::TopicPartition;
 
 use super::position::Leader;
 use crate::cluster::ByPartition;
@@ -23,7 +25,7 @@ pub struct Asked {
 }
 
 /// Partitions of one request with their positions.
-pub type AskedPartitions = SortedMap<TopicPartition, Asked>;
+pub type AskedPartitions = BTreeMap<TopicPartition, Asked>;
 
 /// The end of a request.
 pub struct Answered<T> {

@@ -33,7 +33,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_base::{CollectByInserting, SortedMap, SortedSet, TopicPartition};
+use klamm_base::TopicPartition;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
@@ -72,18 +72,18 @@ pub(crate) enum Interest {
 pub struct Consumer {
     cluster: Cluster,
     options: Arc<ConsumerOptions>,
-    positions: SortedMap<TopicPartition, Position>,
+    positions: BTreeMap<TopicPartition, Position>,
     /// [`Position::version`] of newly assigned partitions: greater than any that was assigned before, so that late
     /// responses are recognised.
     first_version: u64,
     buffer: Buffer,
     /// Partitions for which no records are requested.
-    held: SortedSet<TopicPartition>,
+    held: BTreeSet<TopicPartition>,
     requests: JoinSet<Event>,
     /// The time at which each pending request was sent.
-    in_flight: SortedMap<(Kind, i32), Instant>,
+    in_flight: BTreeMap<(Kind, i32), Instant>,
     /// The fetch session of each node. A Fetch request owns the session until its response.
-    sessions: SortedMap<i32, Session>,
+    sessions: BTreeMap<i32, Session>,
     interest: Interest,
     refresh: Refresh,
     /// Number of metadata responses.
@@ -95,7 +95,7 @@ pub struct Consumer {
     /// A fault for the next poll that has no records.
     fault: Option<ReadFault>,
     /// The last position of each partition that was reset because it did not exist.
-    missing_offsets: SortedMap<TopicPartition, i64>,
+    missing_offsets: BTreeMap<TopicPartition, i64>,
 }
 
 /// Result of a background request.
@@ -112,20 +112,20 @@ impl Consumer {
         Consumer {
             cluster,
             options: Arc::new(options),
-            positions: SortedMap::new(),
+            positions: BTreeMap::new(),
             first_version: 0,
             buffer: Buffer::default(),
-            held: SortedSet::new(),
+            held: BTreeSet::new(),
             requests: JoinSet::new(),
-            in_flight: SortedMap::new(),
-            sessions: SortedMap::new(),
+            in_flight: BTreeMap::new(),
+            sessions: BTreeMap::new(),
             interest: Interest::default(),
             refresh: Refresh::new(),
             updates: 0,
             reads: 0,
             connect_failures: 0,
             fault: None,
-            missing_offsets: SortedMap::new(),
+            missing_offsets: BTreeMap::new(),
         }
     }
 
@@ -214,7 +214,7 @@ impl Consumer {
     pub fn positions(&self) -> BTreeMap<TopicPartition, Option<i64>> {
         let next =
             |(partition, position): (&TopicPartition, &Position)| (partition.clone(), position.next_offset());
-        self.positions.iter().map(next).collect_by_inserting()
+        self.positions.iter().map(next).collect()
     }
 
     /// Leader epoch of the last record that a poll has returned, for a commit; `None` without such a record.
@@ -223,7 +223,7 @@ impl Consumer {
     }
 
     /// The positions that were reset since the last call, because their offsets did not exist.
-    pub fn take_missing_offsets(&mut self) -> SortedMap<TopicPartition, i64> {
+    pub fn take_missing_offsets(&mut self) -> BTreeMap<TopicPartition, i64> {
         std::mem::take(&mut self.missing_offsets)
     }
 

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_base::{CollectByInserting, TopicPartition};
+use klamm_base::TopicPartition;
 use klamm_wire::list_offsets::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::{ApiKey, ListOffsetsRequest};
 
@@ -89,12 +89,7 @@ fn boxed_list_offsets<'a>(
         let timeout_ms = timeout_ms(cluster);
         let ask = |connection, partitions: BTreeSet<TopicPartition>| {
             let spec = |partition| wanted.get(&partition).map(|spec| (partition, *spec));
-            find(
-                connection,
-                partitions.into_iter().filter_map(spec).collect_by_inserting(),
-                isolation_level,
-                timeout_ms,
-            )
+            find(connection, partitions.into_iter().filter_map(spec).collect(), isolation_level, timeout_ms)
         };
         cluster.send_to_leaders(wanted.keys().cloned().collect(), ask).await
     })

@@ -1,10 +1,9 @@
 //! Decides which requests of a consumer are due, and starts them.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use klamm_base::sorting::sort_by_key;
-use klamm_base::{CollectByInserting, SortedMap, TopicPartition};
+use klamm_base::TopicPartition;
 use tokio::time::Instant;
 
 use super::fetch::{self, Fetch};
@@ -43,11 +42,11 @@ impl Consumer {
     }
 
     /// The requests that can be sent, by kind and node, and when the next pause after a refusal ends.
-    fn needs(&mut self, now: Instant) -> (SortedMap<(Kind, i32), Needs>, Option<Instant>) {
+    fn needs(&mut self, now: Instant) -> (BTreeMap<(Kind, i32), Needs>, Option<Instant>) {
         let reset = self.reset();
         let mut resumes_at = None;
         let mut outdated = Vec::new();
-        let mut requests = SortedMap::<_, Needs>::new();
+        let mut requests = BTreeMap::<_, Needs>::new();
         let mut topic = None::<Arc<Topic>>;
         // A node gets the next Fetch request when polls have returned all records of its last response.
         let buffered = self.buffer.partitions();
@@ -128,7 +127,7 @@ impl Consumer {
     fn ask_metadata(&mut self) {
         self.refresh.started(Instant::now());
         let mut names: BTreeSet<String> =
-            self.positions.keys().map(|partition| partition.topic.to_string()).collect_by_inserting();
+            self.positions.keys().map(|partition| partition.topic.to_string()).collect();
         let is_all = match &self.interest {
             Interest::Assigned => false,
             Interest::Named(named) => {
@@ -152,7 +151,7 @@ impl Consumer {
             Need::Find(spec) => Some((partition, spec)),
             _ => None,
         });
-        let wanted = wanted.collect_by_inserting();
+        let wanted = wanted.collect();
         let cluster = self.cluster.clone();
         let isolation_level = self.options.isolation_level;
         let timeout_ms = offsets::timeout_ms(&cluster);
@@ -174,7 +173,7 @@ impl Consumer {
     }
 
     fn fetch(&mut self, node: i32, asked: AskedPartitions, mut partitions: Needs) {
-        sort_by_key(&mut partitions, |(partition, ..)| {
+        partitions.sort_by_cached_key(|(partition, ..)| {
             self.positions.get(partition).map_or(0, Position::last_read)
         });
         let wanted =

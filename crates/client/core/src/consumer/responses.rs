@@ -1,8 +1,9 @@
 //! Applies the results of a consumer's requests to its positions.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use klamm_base::{ErrorCode, SortedSet, TopicPartition};
+use klamm_base::{ErrorCode, TopicPartition};
 use tokio::time::Instant;
 
 use super::collect::Read;
@@ -39,7 +40,7 @@ impl Consumer {
 
     fn take_metadata(&mut self, told: Result<TopicsByName, ClientFault>) {
         self.updates += u64::from(told.is_ok());
-        let needed: SortedSet<&str> = self.positions.keys().map(|partition| &*partition.topic).collect();
+        let needed: BTreeSet<&str> = self.positions.keys().map(|partition| &*partition.topic).collect();
         let has_leaders = |topic: &Arc<Topic>| topic.partitions.iter().all(|at| at.leader.is_some());
         let is_complete = match &told {
             Ok(topics) => {

@@ -7,7 +7,9 @@
 //! | has the id of the session | incremental: changed and new partitions, and those to forget |
 //! | an error, or it was lost | full; replaces the session |
 
-use klamm_base::{SortedMap, TopicPartition, Uuid};
+use std::collections::BTreeMap;
+
+use klamm_base::{TopicPartition, Uuid};
 
 const NO_SESSION: i32 = 0;
 const FULL: i32 = 0;
@@ -43,7 +45,7 @@ pub struct Session {
     id: i32,
     epoch: i32,
     /// The partitions of the last request, including those that it did not have to name.
-    partitions: SortedMap<TopicPartition, Wanted>,
+    partitions: BTreeMap<TopicPartition, Wanted>,
 }
 
 impl Session {
@@ -93,7 +95,7 @@ impl Session {
     }
 }
 
-pub fn has_ids(partitions: &SortedMap<TopicPartition, Wanted>) -> bool {
+pub fn has_ids(partitions: &BTreeMap<TopicPartition, Wanted>) -> bool {
     partitions.values().all(|wanted| wanted.topic_id != Uuid::ZERO)
 }
 

@@ -1,7 +1,9 @@
 //! Where leader epochs end in the leader's log, which shows whether it was truncated (KIP-320; Kafka:
 //! `OffsetsForLeaderEpochClient`).
 
-use klamm_base::{CollectByInserting, ErrorCode, SortedMap, TopicPartition};
+use std::collections::BTreeMap;
+
+use klamm_base::{ErrorCode, TopicPartition};
 use klamm_wire::offset_for_leader_epoch::{OffsetForLeaderPartition, OffsetForLeaderTopic};
 use klamm_wire::{ApiKey, OffsetForLeaderEpochRequest};
 
@@ -33,10 +35,10 @@ pub struct Epochs {
 /// [`ClientFault`]
 pub async fn epoch_ends(
     connection: Connection,
-    epochs: SortedMap<TopicPartition, Epochs>,
+    epochs: BTreeMap<TopicPartition, Epochs>,
 ) -> Result<ByPartition<Option<EpochEnd>>, ClientFault> {
     if connection.ranges().at_least(ApiKey::OffsetForLeaderEpoch, FIRST_VERSION).is_err() {
-        return Ok(epochs.into_keys().map(|partition| (partition, Ok(None))).collect_by_inserting());
+        return Ok(epochs.into_keys().map(|partition| (partition, Ok(None))).collect());
     }
     let mut topics: Vec<OffsetForLeaderTopic> = Vec::new();
     for (partition, epochs) in &epochs {

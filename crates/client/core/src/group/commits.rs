@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use klamm_base::text::listed;
-use klamm_base::{CollectByInserting, ErrorCode, SortedMap, TopicPartition, Uuid};
+use klamm_base::{ErrorCode, TopicPartition, Uuid};
 use klamm_wire::offset_commit::{OffsetCommitRequestPartition, OffsetCommitRequestTopic};
 use klamm_wire::offset_fetch::{
     OffsetFetchRequestGroup, OffsetFetchRequestTopic, OffsetFetchRequestTopics, OffsetFetchResponseGroup,
@@ -57,13 +57,12 @@ impl GroupMetadata {
 /// Topic ids, for versions without topic names. Empty unless every topic has one.
 #[derive(Default)]
 struct Ids {
-    by_name: SortedMap<String, Uuid>,
+    by_name: BTreeMap<String, Uuid>,
 }
 
 impl Ids {
     async fn of(cluster: &Cluster, partitions: impl IntoIterator<Item = &TopicPartition>) -> Ids {
-        let names =
-            partitions.into_iter().map(|partition| partition.topic.to_string()).collect_by_inserting();
+        let names = partitions.into_iter().map(|partition| partition.topic.to_string()).collect();
         let Ok(topics) = cluster.topics(&names, false).await else { return Ids::default() };
         let id = |(name, topic): (String, Result<Arc<Topic>, ClientFault>)| {
             let id = topic.ok()?.id;
@@ -155,7 +154,7 @@ fn boxed_commit<'a>(
                 (place, ErrorCode::from_code(partition.error_code))
             })
         });
-        let codes: BTreeMap<TopicPartition, ErrorCode> = partitions.collect_by_inserting();
+        let codes: BTreeMap<TopicPartition, ErrorCode> = partitions.collect();
         for (partition, _) in codes.iter().filter(|(_, code)| **code == ErrorCode::UnknownTopicId) {
             // The topic was deleted, and may exist again with another id.
             cluster.forget_topic(&partition.topic);
@@ -178,10 +177,8 @@ pub(super) async fn commit_all(
         let message = format!("the offset of {partition} was not committed");
         ClientFault::check(error.code(), Some(message))?;
     }
-    let offsets: BTreeMap<_, _> = offsets
-        .into_iter()
-        .map(|(partition, committed)| (partition, committed.offset))
-        .collect_by_inserting();
+    let offsets: BTreeMap<_, _> =
+        offsets.into_iter().map(|(partition, committed)| (partition, committed.offset)).collect();
     tracing::debug!(
         offsets = listed(offsets.iter().map(|(partition, offset)| format!("{partition}={offset}"))),
         "committed"
@@ -274,7 +271,7 @@ pub(super) fn fetch_as<'a>(
 /// An OffsetFetch request in this version. Without `topics`, it asks for all.
 fn fetch_request(
     member: &GroupMetadata,
-    topics: Option<SortedMap<String, Vec<i32>>>,
+    topics: Option<BTreeMap<String, Vec<i32>>>,
     ids: &Ids,
     require_stable: bool,
     version: i16,
@@ -303,20 +300,20 @@ fn fetch_request(
     }
 }
 
-fn by_topic(partitions: &BTreeSet<TopicPartition>) -> SortedMap<String, Vec<i32>> {
-    let mut topics = SortedMap::<String, Vec<i32>>::new();
+fn by_topic(partitions: &BTreeSet<TopicPartition>) -> BTreeMap<String, Vec<i32>> {
+    let mut topics = BTreeMap::<String, Vec<i32>>::new();
     for partition in partitions {
         topics.entry(partition.topic.to_string()).or_default().push(partition.partition);
     }
     topics
 }
 
-fn old_topics(topics: SortedMap<String, Vec<i32>>) -> Vec<OffsetFetchRequestTopic> {
+fn old_topics(topics: BTreeMap<String, Vec<i32>>) -> Vec<OffsetFetchRequestTopic> {
     let topic = |(name, partition_indexes)| OffsetFetchRequestTopic { name, partition_indexes };
     topics.into_iter().map(topic).collect()
 }
 
-fn new_topics(topics: SortedMap<String, Vec<i32>>, ids: &Ids) -> Vec<OffsetFetchRequestTopics> {
+fn new_topics(topics: BTreeMap<String, Vec<i32>>, ids: &Ids) -> Vec<OffsetFetchRequestTopics> {
     let topic = |(name, partition_indexes): (String, Vec<i32>)| OffsetFetchRequestTopics {
         topic_id: ids.of_topic(&name),
         name,
@@ -348,7 +345,7 @@ mod tests {
 
     #[test]
     fn offsets_are_asked_for_in_every_version() {
-        let topics = || Some(SortedMap::from([("t".to_owned(), vec![0])]));
+        let topics = || Some(BTreeMap::from([("t".to_owned(), vec![0])]));
         for version in OffsetFetchRequest::SCHEMA.versions.min..=OffsetFetchRequest::SCHEMA.versions.max {
             let request =
                 fetch_request(&GroupMetadata::outside("g"), topics(), &Ids::default(), true, version);

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use klamm_base::{CollectByInserting, ErrorCode, TopicPartition};
+use klamm_base::{ErrorCode, TopicPartition};
 use tokio::time::Instant;
 
 use super::GroupConsumer;
@@ -27,7 +27,7 @@ impl GroupConsumer {
             let leader_epoch = self.consumer.leader_epoch(&partition).unwrap_or(-1);
             Some((partition, Committed { offset: offset?, leader_epoch, metadata: String::new() }))
         });
-        positions.collect_by_inserting()
+        positions.collect()
     }
 
     /// Asks for the offsets that the group has committed for the partitions of this member.

@@ -1,10 +1,10 @@
 //! The metadata that members send when they join, and the assignments of the leader (Kafka: `ConsumerProtocol`).
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
+use klamm_base::TopicPartition;
 use klamm_base::codec::{DecodeError, Message};
-use klamm_base::{CollectByInserting, SortedMap, TopicPartition};
 use klamm_wire::consumer_protocol::{
     ConsumerProtocolAssignment, ConsumerProtocolSubscription, consumer_protocol_assignment,
     consumer_protocol_subscription, decode, encode,
@@ -46,7 +46,7 @@ impl Subscription {
         Ok(Subscription {
             topics: message.topics.into_iter().collect(),
             user_data: message.user_data,
-            owned: owned.flat_map(|topic| partitions(topic.topic, topic.partitions)).collect_by_inserting(),
+            owned: owned.flat_map(|topic| partitions(topic.topic, topic.partitions)).collect(),
             generation_id: message.generation_id,
             rack: message.rack_id,
         })
@@ -71,15 +71,15 @@ pub fn decode_assignment(bytes: Bytes) -> Result<BTreeSet<TopicPartition>, Decod
     }
     let assignment: ConsumerProtocolAssignment = decode(bytes)?;
     let topics = assignment.assigned_partitions.into_iter();
-    Ok(topics.flat_map(|topic| partitions(topic.topic, topic.partitions)).collect_by_inserting())
+    Ok(topics.flat_map(|topic| partitions(topic.topic, topic.partitions)).collect())
 }
 
 fn partitions(topic: String, indexes: Vec<i32>) -> impl Iterator<Item = TopicPartition> {
     indexes.into_iter().map(move |index| TopicPartition::new(topic.as_str(), index))
 }
 
-fn by_topic<'a>(partitions: impl IntoIterator<Item = &'a TopicPartition>) -> SortedMap<String, Vec<i32>> {
-    let mut topics = SortedMap::<String, Vec<i32>>::new();
+fn by_topic<'a>(partitions: impl IntoIterator<Item = &'a TopicPartition>) -> BTreeMap<String, Vec<i32>> {
+    let mut topics = BTreeMap::<String, Vec<i32>>::new();
     for partition in partitions {
         topics.entry(partition.topic.to_string()).or_default().push(partition.partition);
     }

@@ -42,8 +42,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
+use klamm_base::TopicPartition;
 use klamm_base::text::listed;
-use klamm_base::{CollectByInserting, TopicPartition};
 use tokio::time::Instant;
 
 pub use assignor::Assignor;
@@ -347,8 +347,7 @@ impl GroupConsumer {
         self.lose_if_removed().await;
         let is_given_up =
             |partition: &&TopicPartition| !self.is_cooperative || !topics.names.contains(&*partition.topic);
-        let given_up: BTreeSet<TopicPartition> =
-            self.owned.iter().filter(is_given_up).cloned().collect_by_inserting();
+        let given_up: BTreeSet<TopicPartition> = self.owned.iter().filter(is_given_up).cloned().collect();
         if !given_up.is_empty() {
             self.notify_listener(Event::Revoked, &given_up).await;
         }

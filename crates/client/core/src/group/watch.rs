@@ -4,8 +4,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_base::CollectByInserting;
-
 use crate::consumer::Interest;
 use crate::{Cluster, Consumer};
 
@@ -107,7 +105,7 @@ impl Watch {
         };
         let topics = cluster.known_topics().into_iter();
         let topics = topics.filter(|topic| !topic.is_internal || !self.exclude_internal_topics);
-        topics.filter(|topic| matches(&topic.name)).map(|topic| topic.name.clone()).collect_by_inserting()
+        topics.filter(|topic| matches(&topic.name)).map(|topic| topic.name.clone()).collect()
     }
 
     /// The member has joined; `shared` is what it has assigned as the leader.
@@ -131,8 +129,7 @@ impl Watch {
             let count = cluster.known_topic(name)?.partitions.len();
             Some((name.clone(), i32::try_from(count).ok()?))
         };
-        let counts: BTreeMap<String, i32> =
-            shared.keys().chain(&self.topics).filter_map(count).collect_by_inserting();
+        let counts: BTreeMap<String, i32> = shared.keys().chain(&self.topics).filter_map(count).collect();
         counts != *shared
     }
 }

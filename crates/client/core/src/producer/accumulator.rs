@@ -2,13 +2,14 @@
 //!
 //! Callers of the producer append records, the sender takes batches. [`super::queue`] has the states of a batch.
 
+use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use bytes::BytesMut;
+use klamm_base::TopicPartition;
 use klamm_base::rng::Rng;
-use klamm_base::{SortedMap, TopicPartition};
 use klamm_records::{CompressionType, Scratch};
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
 use tokio::time::Instant;
@@ -42,10 +43,10 @@ pub struct Accumulator {
 }
 
 struct State {
-    topics: SortedMap<Arc<str>, TopicQueues>,
+    topics: BTreeMap<Arc<str>, TopicQueues>,
     rng: Box<dyn Rng + Send>,
     /// Number of batches without a result, by the number of flushes that had begun before them.
-    open: SortedMap<u64, usize>,
+    open: BTreeMap<u64, usize>,
     flushes: u64,
     /// Number of callers that wait for a flush or for memory. While there are any, no batch lingers.
     waiting_callers: usize,
@@ -87,9 +88,9 @@ impl Accumulator {
             memory_max,
             spare: Mutex::default(),
             state: Mutex::new(State {
-                topics: SortedMap::new(),
+                topics: BTreeMap::new(),
                 rng,
-                open: SortedMap::new(),
+                open: BTreeMap::new(),
                 flushes: 0,
                 waiting_callers: 0,
                 failures: Failures::default(),

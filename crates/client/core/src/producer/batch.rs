@@ -1,10 +1,11 @@
 //! Records of one partition that are sent together (Kafka: `ProducerBatch`).
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
-use klamm_base::{SortedMap, TopicPartition};
+use klamm_base::TopicPartition;
 use klamm_records::{BatchBuilder, BatchOptions, BatchView, Header, Limits, Scratch, SplicedBatch, patch};
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
@@ -212,7 +213,7 @@ impl Batch {
     }
 
     /// Gives records that the broker has refused their own faults, by their index in the batch.
-    pub fn refuse(&mut self, refused: &SortedMap<usize, ProduceFault>) {
+    pub fn refuse(&mut self, refused: &BTreeMap<usize, ProduceFault>) {
         let places = self.places.iter().flat_map(Clone::clone).enumerate();
         self.answers.complete(places.filter_map(|(index, place)| {
             Some(Outcome { places: place..place + 1, result: Err(refused.get(&index)?.clone()) })
@@ -224,7 +225,7 @@ impl Batch {
     /// are none.
     pub fn without(
         mut self,
-        refused: &SortedMap<usize, ProduceFault>,
+        refused: &BTreeMap<usize, ProduceFault>,
         options: &ProducerOptions,
         scratch: &mut Scratch,
     ) -> Result<Batch, Box<Batch>> {

@@ -37,7 +37,6 @@ use std::time::Duration;
 
 use klamm_base::TopicPartition;
 use klamm_base::rng::{Rng, SeededRng};
-use klamm_base::sorting::sort_by_key;
 use klamm_records::Header;
 use tokio::sync::{Notify, OwnedSemaphorePermit};
 use tokio::task::JoinHandle;
@@ -86,7 +85,7 @@ impl Deliveries {
     pub fn results(self) -> SyncBoxFuture<'static, Vec<Result<Delivered, ProduceFault>>> {
         Box::pin(async move {
             let mut refused = self.refused;
-            sort_by_key(&mut refused, |(index, _)| *index);
+            refused.sort_by_key(|(index, _)| *index);
             let mut all = Vec::with_capacity(self.placed.len() + refused.len());
             let mut refused = refused.into_iter().peekable();
             for (index, delivery) in self.placed {
@@ -109,7 +108,7 @@ impl Deliveries {
                     failed.push((index, fault));
                 }
             }
-            sort_by_key(&mut failed, |(index, _)| *index);
+            failed.sort_by_key(|(index, _)| *index);
             failed
         })
     }

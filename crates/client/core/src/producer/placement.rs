@@ -1,6 +1,7 @@
 //! The batches of one topic, and the partition of each new record.
 
-use klamm_base::SortedMap;
+use std::collections::BTreeMap;
+
 use klamm_base::rng::Rng;
 
 use super::options::ProducerOptions;
@@ -17,7 +18,7 @@ pub struct TopicQueues {
     in_turn: u64,
     pub ratio: Ratio,
     /// The queue of each partition.
-    pub queues: SortedMap<i32, Queue>,
+    pub queues: BTreeMap<i32, Queue>,
 }
 
 /// How the partition of a record is chosen.

@@ -17,10 +17,9 @@
 //! the results of earlier batches. A new batch waits while it would make the oldest batch in flight too old for the
 //! broker to recognise.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use klamm_base::SortedMap;
 use klamm_records::Scratch;
 use tokio::time::Instant;
 
@@ -66,7 +65,7 @@ pub enum Response {
     /// The broker has refused these records, by their index in the batch, and has not appended the others either.
     RecordsRefused {
         fault: ClientFault,
-        records: SortedMap<usize, ProduceFault>,
+        records: BTreeMap<usize, ProduceFault>,
     },
     Failed(ClientFault),
 }
@@ -287,7 +286,7 @@ impl Queue {
         &mut self,
         mut batch: Batch,
         fault: ClientFault,
-        refused: &SortedMap<usize, ProduceFault>,
+        refused: &BTreeMap<usize, ProduceFault>,
         options: &ProducerOptions,
     ) -> Option<Ended> {
         if refused.range(..batch.len()).next().is_none() {

@@ -11,12 +11,12 @@ mod coordinators;
 mod missing;
 mod responses;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::pin::Pin;
 use std::sync::Arc;
 
 use klamm_base::codec::Records;
-use klamm_base::{SortedMap, SortedSet, TopicPartition, Uuid};
+use klamm_base::{TopicPartition, Uuid};
 use klamm_records::{Scratch, SplicedBatch};
 use klamm_wire::produce::{PartitionProduceData, TopicProduceData};
 use klamm_wire::{ProduceRequest, ProduceResponse};
@@ -44,9 +44,9 @@ pub struct Sender {
     /// `None` without idempotence, and until the cluster has assigned an id.
     producer: Option<ProducerId>,
     /// Number of requests in flight by node.
-    in_flight: SortedMap<i32, usize>,
+    in_flight: BTreeMap<i32, usize>,
     /// Running jobs that fetch what batches need.
-    fetching: SortedSet<Missing>,
+    fetching: BTreeSet<Missing>,
     jobs: JoinSet<Event>,
     /// Rotates the partitions that are due, so that each one comes first at times.
     turn: usize,
@@ -85,8 +85,8 @@ impl Sender {
             shared,
             scratch: Scratch::default(),
             producer: None,
-            in_flight: SortedMap::new(),
-            fetching: SortedSet::new(),
+            in_flight: BTreeMap::new(),
+            fetching: BTreeSet::new(),
             jobs: JoinSet::new(),
             turn: 0,
         }
@@ -152,11 +152,8 @@ impl Sender {
     }
 
     /// The partitions that have a leader, by the id of the leader.
-    fn by_leader(
-        &mut self,
-        mut partitions: Vec<(TopicPartition, usize)>,
-    ) -> SortedMap<i32, Vec<Destination>> {
-        let mut by_leader = SortedMap::<i32, Vec<Destination>>::new();
+    fn by_leader(&mut self, mut partitions: Vec<(TopicPartition, usize)>) -> BTreeMap<i32, Vec<Destination>> {
+        let mut by_leader = BTreeMap::<i32, Vec<Destination>>::new();
         if let Some(transactional) = &self.shared.transactional {
             let state = transactional.state();
             partitions.retain(|(partition, _)| state.may_send_to(partition));

@@ -26,7 +26,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_base::{ErrorCode, SortedMap, TopicPartition};
+use klamm_base::{ErrorCode, TopicPartition};
 
 use super::ProduceFault;
 use super::sequences::ProducerId;
@@ -124,7 +124,7 @@ pub struct Transactions {
     must_renew: bool,
     /// The coordinator may have an open transaction.
     is_open: bool,
-    partitions: SortedMap<TopicPartition, Stage>,
+    partitions: BTreeMap<TopicPartition, Stage>,
     offsets: VecDeque<(GroupOffsets, Stage)>,
     /// Set while a request is in flight.
     asked: Option<Ask>,
@@ -145,7 +145,7 @@ impl Transactions {
             support: None,
             must_renew: false,
             is_open: false,
-            partitions: SortedMap::new(),
+            partitions: BTreeMap::new(),
             offsets: VecDeque::new(),
             asked: None,
             pause: Duration::ZERO,

@@ -1,8 +1,8 @@
 //! Properties looked up in a table, each parsed and checked (Kafka: `AbstractConfig`).
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use klamm_base::{SortedMap, SortedSet};
 use klamm_config::definition::{Default, Definition};
 use klamm_config::value::Value;
 use klamm_config::{ConfigFault, Properties};
@@ -11,8 +11,8 @@ use super::table;
 
 /// The values of one client.
 pub struct Values {
-    values: SortedMap<&'static str, Value>,
-    given: SortedSet<&'static str>,
+    values: BTreeMap<&'static str, Value>,
+    given: BTreeSet<&'static str>,
     pub unused: Vec<String>,
 }
 
@@ -20,8 +20,8 @@ impl Values {
     /// # Errors
     /// [`ConfigFault`]: in the order of the names.
     pub fn read(rows: &'static [Definition], properties: &Properties) -> Result<Values, ConfigFault> {
-        let mut values = SortedMap::new();
-        let mut given = SortedSet::new();
+        let mut values = BTreeMap::new();
+        let mut given = BTreeSet::new();
         let mut unused = Vec::new();
         for (name, text) in properties {
             match table::find(rows, name) {

@@ -1,6 +1,7 @@
 //! Gets the schemas to which a schema refers, and parses it with them.
 
-use klamm_base::SortedSet;
+use std::collections::BTreeSet;
+
 use klamm_schema::{Dependency, Schema};
 
 use super::client::Registry;
@@ -35,7 +36,7 @@ impl Registry {
     /// Names and texts, each after those to which it refers. A name is resolved once, which also ends cycles.
     async fn dependencies(&self, schema: &SchemaText) -> Result<Vec<(String, String)>, RegistryFault> {
         let mut found = Vec::new();
-        let mut names = SortedSet::new();
+        let mut names = BTreeSet::new();
         let mut bytes = 0;
         let mut path = vec![(None, schema.references.clone().into_iter())];
         while let Some((_, unvisited)) = path.last_mut() {

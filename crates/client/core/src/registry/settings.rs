@@ -4,7 +4,6 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
 
-use klamm_base::CollectByInserting;
 use klamm_config::Properties;
 
 use super::fault::{Cause, RegistryFault};
@@ -90,7 +89,7 @@ impl Settings {
     pub fn of_tls(&self) -> Properties {
         let stripped = self.0.iter().filter_map(|(name, value)| Some((name.strip_prefix(PREFIX)?, value)));
         let of_tls = stripped.filter(|(name, _)| name.starts_with("ssl."));
-        of_tls.map(|(name, value)| (name.to_owned(), value.clone())).collect_by_inserting()
+        of_tls.map(|(name, value)| (name.to_owned(), value.clone())).collect()
     }
 
     /// Shows the value, so it is not for secrets.

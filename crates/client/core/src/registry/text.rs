@@ -1,6 +1,5 @@
 //! Schemas as a registry stores them, and their form in JSON.
 
-use klamm_base::CollectByInserting;
 use klamm_schema::{Format, Schema};
 use serde_json::{Map, Value, json};
 
@@ -68,7 +67,7 @@ impl SchemaText {
             format: json["schemaType"].as_str().map_or(Some(Format::Avro), Format::from_name)?,
             text: json["schema"].as_str()?.to_owned(),
             references: Reference::list(&json["references"])?,
-            annotations: ["metadata", "ruleSet"].into_iter().filter_map(annotation).collect_by_inserting(),
+            annotations: ["metadata", "ruleSet"].into_iter().filter_map(annotation).collect(),
         })
     }
 }

@@ -1,9 +1,9 @@
 //! Acknowledgements that have no result yet, as ranges of offsets (Kafka: `Acknowledgements`).
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use klamm_base::sorting::sort_by_key;
-use klamm_base::{SortedMap, SortedSet, TopicPartition, Uuid};
+use klamm_base::{TopicPartition, Uuid};
 
 use crate::ClientFault;
 
@@ -63,7 +63,7 @@ impl fmt::Display for Acknowledged {
 /// Acknowledgements that are not sent yet.
 #[derive(Default)]
 pub struct Unsent {
-    partitions: SortedMap<PartitionId, UnsentPartition>,
+    partitions: BTreeMap<PartitionId, UnsentPartition>,
 }
 
 struct UnsentPartition {
@@ -72,7 +72,7 @@ struct UnsentPartition {
     ranges: Vec<OffsetRange>,
     /// The offsets whose locks are to be renewed. They are kept apart, because a later acknowledgement
     /// replaces a renewal.
-    renewed: SortedSet<i64>,
+    renewed: BTreeSet<i64>,
 }
 
 impl Unsent {
@@ -87,7 +87,7 @@ impl Unsent {
     /// Adds an acknowledgement. If it is a renewal, its range must have a single offset.
     pub fn add(&mut self, topic_id: Uuid, partition: &TopicPartition, range: OffsetRange) {
         let unsent = self.partitions.entry((topic_id, partition.partition)).or_insert_with(|| {
-            UnsentPartition { partition: partition.clone(), ranges: Vec::new(), renewed: SortedSet::new() }
+            UnsentPartition { partition: partition.clone(), ranges: Vec::new(), renewed: BTreeSet::new() }
         });
         if range.kind == AcknowledgeType::Renew {
             unsent.renewed.insert(range.first);
@@ -101,7 +101,7 @@ impl Unsent {
 
     /// Removes all acknowledgements, and returns them in the form that a request needs. Their results are
     /// successes until the caller replaces them.
-    pub fn take(&mut self) -> SortedMap<PartitionId, Acknowledged> {
+    pub fn take(&mut self) -> BTreeMap<PartitionId, Acknowledged> {
         let partitions = std::mem::take(&mut self.partitions);
         partitions.into_iter().map(|(id, unsent)| (id, unsent.into_acknowledged())).collect()
     }
@@ -114,7 +114,7 @@ impl UnsentPartition {
         for offset in renewed {
             ranges.push(OffsetRange { first: offset, last: offset, kind: AcknowledgeType::Renew });
         }
-        sort_by_key(&mut ranges, |range| range.first);
+        ranges.sort_by_key(|range| range.first);
         let mut merged = Vec::<OffsetRange>::new();
         for range in ranges {
             // Brokers refuse overlaps. They occur if a record is delivered again before its acknowledgement

@@ -8,7 +8,6 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_base::sorting::sort_by_key;
 use klamm_base::{ErrorCode, TopicPartition, Uuid};
 use klamm_records::{AnyBatch, Scratch};
 use klamm_wire::share_fetch::AcquiredRecords;
@@ -51,7 +50,7 @@ impl Acquired {
     pub fn new(source: Source, mut ranges: Vec<AcquiredRecords>, bytes: Bytes) -> Acquired {
         // Overlaps are removed, because an offset that is named twice would be acknowledged as a gap the
         // second time.
-        sort_by_key(&mut ranges, |range| range.first_offset);
+        ranges.sort_by_key(|range| range.first_offset);
         let mut next = 0;
         ranges.retain_mut(|range| {
             if range.first_offset < 0 {

@@ -1,10 +1,11 @@
 //! ShareFetch and ShareAcknowledge: the requests of a share session, and their responses in one form.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
+use klamm_base::Uuid;
 use klamm_base::codec::Records;
-use klamm_base::{SortedMap, Uuid};
 use klamm_wire::share_fetch::{AcquiredRecords, FetchPartition, FetchTopic, ForgottenTopic};
 use klamm_wire::{ShareAcknowledgeRequest, ShareFetchRequest, share_acknowledge, share_fetch};
 
@@ -23,7 +24,7 @@ pub struct RequestBuilder<'a> {
     pub options: &'a ShareOptions,
     pub member_id: &'a str,
     pub epoch: i32,
-    pub acknowledged: &'a SortedMap<PartitionId, Acknowledged>,
+    pub acknowledged: &'a BTreeMap<PartitionId, Acknowledged>,
 }
 
 /// A response without an error of the whole request.
@@ -55,7 +56,7 @@ impl RequestBuilder<'_> {
             last_offset: range.last,
             acknowledge_types: vec![range.kind as i8],
         };
-        let mut topics = SortedMap::<Uuid, Vec<FetchPartition>>::new();
+        let mut topics = BTreeMap::<Uuid, Vec<FetchPartition>>::new();
         let only_added = added.iter().filter(|id| !self.acknowledged.contains_key(id));
         for id in self.acknowledged.keys().chain(only_added) {
             let (topic_id, partition_index) = *id;

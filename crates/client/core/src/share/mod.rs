@@ -27,11 +27,11 @@ mod requests;
 mod responses;
 mod session;
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_base::{SortedMap, TopicPartition};
+use klamm_base::TopicPartition;
 use klamm_records::Scratch;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
@@ -65,7 +65,7 @@ pub struct ShareConsumer {
     topics: BTreeSet<String>,
     assignment: Vec<PartitionId>,
     /// The key is the id of the node.
-    sessions: SortedMap<i32, Session>,
+    sessions: BTreeMap<i32, Session>,
     /// The node of the last fetch.
     last_fetched: i32,
     acquired: VecDeque<Acquired>,
@@ -101,7 +101,7 @@ impl ShareConsumer {
             options,
             topics: BTreeSet::new(),
             assignment: Vec::new(),
-            sessions: SortedMap::new(),
+            sessions: BTreeMap::new(),
             last_fetched: -1,
             acquired: VecDeque::new(),
             scratch: Scratch::default(),
@@ -351,7 +351,7 @@ impl ShareConsumer {
 /// that has ended.
 fn unsent_for<'a>(
     delivery: &Delivery,
-    sessions: &'a mut SortedMap<i32, Session>,
+    sessions: &'a mut BTreeMap<i32, Session>,
     lost: &'a mut Unsent,
 ) -> &'a mut Unsent {
     if delivery.is_lost { lost } else { &mut sessions.entry(delivery.source.node).or_default().unsent }

@@ -10,7 +10,9 @@
 //! A session has one request at a time, on a connection of its own: the node ends the session when that is
 //! closed.
 
-use klamm_base::{SortedMap, TopicPartition};
+use std::collections::BTreeMap;
+
+use klamm_base::TopicPartition;
 use tokio::sync::mpsc::UnboundedSender;
 use tokio::time::Instant;
 
@@ -25,7 +27,7 @@ const FIRST_EPOCH: i32 = 0;
 const LAST_EPOCH: i32 = -1;
 
 /// Partitions with the names of their topics.
-pub type Partitions = SortedMap<PartitionId, TopicPartition>;
+pub type Partitions = BTreeMap<PartitionId, TopicPartition>;
 
 /// What a request is for. Each kind also carries the unsent acknowledgements.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -56,7 +58,7 @@ pub struct Session {
 pub struct Pending {
     pub purpose: Purpose,
     pub sent: Instant,
-    pub acknowledged: SortedMap<PartitionId, Acknowledged>,
+    pub acknowledged: BTreeMap<PartitionId, Acknowledged>,
     /// Dropping the task cancels the request.
     _task: Task<()>,
 }
@@ -127,7 +129,7 @@ impl Session {
     /// forget.
     fn change_partitions(
         &mut self,
-        acknowledged: &SortedMap<PartitionId, Acknowledged>,
+        acknowledged: &BTreeMap<PartitionId, Acknowledged>,
     ) -> (Vec<PartitionId>, Vec<PartitionId>) {
         let added =
             Vec::from_iter(self.wanted.keys().filter(|id| !self.partitions.contains_key(id)).copied());

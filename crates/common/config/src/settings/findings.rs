@@ -1,7 +1,5 @@
 //! All that is wrong with the properties of a node, and what has no effect, so that one start names everything.
 
-use klamm_base::sorting::sort;
-
 use super::{Layers, Settings, names_without_effect, rules, unknown_names, with_overrides};
 use crate::fault::ConfigFault;
 use crate::properties::Properties;
@@ -61,7 +59,7 @@ impl Settings {
         let (settings, refused) = self.with_dynamic(cluster_default, own);
         let mut without_effect = names_without_effect(cluster_default, &settings.values, &[]);
         without_effect.extend(names_without_effect(own, &settings.values, &[]));
-        sort(&mut without_effect);
+        without_effect.sort();
         without_effect.dedup();
         SettingsFindings { refused, unknown: Vec::new(), without_effect }
     }

@@ -2,14 +2,13 @@
 //!
 //! Kafka: `SocketServerConfigs.listenerListToEndPoints`, `AbstractKafkaConfig`, `KafkaConfig`.
 
-use klamm_base::{SortedMap, SortedSet};
-
 use crate::ConfigFault;
 use crate::addresses::is_host_char;
 use crate::definition::Refusal;
 use crate::fault::{Conflict, ListWhy, ListenerFault, ListenerRule};
 use crate::settings::quorum::QuorumSettings;
 use crate::settings::values::Values;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 /// Security protocol of a listener. Kafka: `SecurityProtocol`, with its ids.
@@ -78,7 +77,7 @@ pub struct ListenerSettings {
 
 /// `listener.security.protocol.map` with the defaults Kafka adds.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct ProtocolMap(SortedMap<String, SecurityProtocol>);
+struct ProtocolMap(BTreeMap<String, SecurityProtocol>);
 
 /// A setting names a listener that [`ListenerSettings::for_logins`] does not find.
 pub(super) const NO_SASL: Refusal = Refusal {
@@ -181,7 +180,7 @@ impl ProtocolMap {
     /// SASL, the controller's listeners speak plaintext without being in it.
     fn from_values(values: &Values) -> Result<ProtocolMap, ConfigFault> {
         const NAME: &str = "listener.security.protocol.map";
-        let mut map = SortedMap::new();
+        let mut map = BTreeMap::new();
         for (listener, protocol) in pairs(NAME, values.text(NAME).unwrap_or_default())? {
             let protocol = SecurityProtocol::from_name(&protocol)
                 .ok_or(ListenerFault::UnknownProtocol { protocol: protocol.clone() })?;
@@ -214,7 +213,7 @@ impl ProtocolMap {
         let read = || {
             let endpoints =
                 entries.iter().map(|entry| self.endpoint(entry)).collect::<Result<Vec<_>, _>>()?;
-            let names: SortedSet<&String> = endpoints.iter().map(|endpoint| &endpoint.name).collect();
+            let names: BTreeSet<&String> = endpoints.iter().map(|endpoint| &endpoint.name).collect();
             if names.len() < endpoints.len() {
                 return Err(ListWhy::SameName);
             }
@@ -265,7 +264,7 @@ impl ProtocolMap {
 
 /// Two listeners may share a port only as one IPv4 and one IPv6 address. Port 0 stands for any free port.
 fn check_ports(endpoints: &[Endpoint]) -> Result<(), ListWhy> {
-    let ports: SortedSet<u16> = endpoints.iter().map(|e| e.port).filter(|&port| port != 0).collect();
+    let ports: BTreeSet<u16> = endpoints.iter().map(|e| e.port).filter(|&port| port != 0).collect();
     for port in ports {
         let sharing = endpoints.iter().filter(|endpoint| endpoint.port == port);
         let (addresses, names): (Vec<_>, Vec<_>) =

@@ -2,6 +2,8 @@
 //! of `DynamicThreadPool`, `LogCleaner`, `DynamicLogConfig`, `DynamicListenerConfig`, `SocketServer` and
 //! `DynamicMetricsReporters`; a component checks only changes of its own settings.
 
+use std::collections::BTreeSet;
+
 use super::Settings;
 use super::listeners::{Endpoint, ListenerSettings};
 use super::remote::retention::{BROKER_SIZE, BROKER_TIME, Retention, TOPIC_SIZE, TOPIC_TIME};
@@ -10,7 +12,6 @@ use super::values::Values;
 use crate::definition::Dynamic;
 use crate::fault::{ConfigFault, DynamicFault, Reconfiguration, RetentionFault};
 use crate::table;
-use klamm_base::SortedSet;
 use klamm_java::text::{java_set, scala_set};
 
 const THREAD_POOLS: [&str; 4] =
@@ -48,7 +49,7 @@ fn check_listeners(now: &ListenerSettings, then: &ListenerSettings) -> Result<()
             return Err(DynamicFault::Reconfiguration(Reconfiguration::Protocol { listener }).into());
         }
     }
-    let names = |listeners: &[Endpoint]| -> SortedSet<String> {
+    let names = |listeners: &[Endpoint]| -> BTreeSet<String> {
         listeners.iter().map(|endpoint| endpoint.name.clone()).collect()
     };
     match names(&now) == names(&then) {

@@ -1,6 +1,6 @@
 //! The settings of connections. Kafka: `SocketServerConfigs`.
 
-use klamm_base::SortedMap;
+use std::collections::BTreeMap;
 
 use crate::settings::listeners::pairs;
 use crate::settings::values::Values;
@@ -17,7 +17,7 @@ pub struct SocketSettings {
     pub all_listeners: ListenerLimits,
     /// Limits of single listeners by their names in lower case: `listener.name.<name>.max.connections`,
     /// `....max.connection.creation.rate` and `....socket.request.max.bytes`.
-    pub single_listeners: SortedMap<String, ListenerLimits>,
+    pub single_listeners: BTreeMap<String, ListenerLimits>,
     pub max_connections_per_ip: i32,
     /// Host and count; `max.connections.per.ip.overrides`.
     pub max_connections_per_ip_overrides: Vec<(String, i32)>,
@@ -118,8 +118,8 @@ fn listener_limit(name: &str) -> Option<(&str, &str)> {
 }
 
 /// Skips invalid values: dynamic ones are checked when they are set.
-fn single_listeners(values: &Values) -> SortedMap<String, ListenerLimits> {
-    let mut limits = SortedMap::new();
+fn single_listeners(values: &Values) -> BTreeMap<String, ListenerLimits> {
+    let mut limits = BTreeMap::new();
     for (name, text) in values.originals() {
         if let (Some((listener, property)), Ok(count)) = (listener_limit(name), text.trim().parse()) {
             let own = limits.entry(listener.to_lowercase()).or_insert(ListenerLimits::of_all(values));

@@ -1,6 +1,6 @@
 //! The configs of one topic as typed values. Kafka: `LogConfig`.
 
-use klamm_base::SortedMap;
+use std::collections::BTreeMap;
 
 use crate::definition::Definition;
 use crate::fault::{ConfigFault, Conflict, Rule};
@@ -190,7 +190,7 @@ pub struct TopicConfig {
 }
 
 /// Every topic property with its value in effect for one topic.
-pub(crate) struct TopicValues(SortedMap<&'static str, Value>);
+pub(crate) struct TopicValues(BTreeMap<&'static str, Value>);
 
 impl TopicValues {
     /// The broker's level: its synonyms, else the table's default.

@@ -1,6 +1,6 @@
 //! All values of a broker, parsed. Kafka: `AbstractConfig`.
 
-use klamm_base::SortedMap;
+use std::collections::BTreeMap;
 
 use crate::definition::Default;
 use crate::fault::ConfigFault;
@@ -17,7 +17,7 @@ const REQUIRED: [&str; 3] = ["process.roles", "node.id", "controller.listener.na
 /// literals only.
 #[derive(Clone, PartialEq)]
 pub(crate) struct Values {
-    parsed: SortedMap<&'static str, Value>,
+    parsed: BTreeMap<&'static str, Value>,
     /// The texts that were set, unknown names among them.
     originals: Properties,
 }
@@ -45,7 +45,7 @@ impl Values {
                 faults.push(ConfigFault::Missing { name });
             }
         }
-        let mut parsed = SortedMap::new();
+        let mut parsed = BTreeMap::new();
         for (name, definition) in table::broker().iter().chain(table::broker_dynamic_only()) {
             let text = originals.get(*name).or_else(|| defaults.get(*name));
             let value = text.map_or(Ok(Value::default_of(definition)), |text| Value::parse(definition, text));

@@ -30,11 +30,10 @@ mod tokens;
 mod topic;
 mod transactions;
 
-use klamm_base::SortedMap;
-
 use crate::definition::Definition;
 pub(crate) use queues::LOOKAHEAD_RECORDS;
 pub use queues::{BACKOFF_MAX_MS, DELAY_MAX_MS};
+use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 /// Values of `compression.type`.
@@ -45,7 +44,7 @@ const DURABILITY: &[&str] = &["os", "commit"];
 const TIMESTAMP: &[&str] = &["CreateTime", "LogAppendTime"];
 
 /// The rows of one kind of resource by name.
-pub type Table = SortedMap<&'static str, &'static Definition>;
+pub type Table = BTreeMap<&'static str, &'static Definition>;
 
 fn table(areas: &[&'static [Definition]]) -> Table {
     areas.iter().flat_map(|area| area.iter()).map(|row| (row.name, row)).collect()

@@ -6,7 +6,6 @@ use super::binary::{DataFault, VALUE_STEPS, put_bytes, put_count, put_long};
 use super::types::{Field, Id, Kind, Record, Type, Types};
 use crate::budget::Budget;
 use crate::document::Document;
-use crate::sorting::sort_by_number;
 
 type Encoding = Result<(), DataFault>;
 
@@ -139,7 +138,7 @@ impl Encoder<'_> {
             let rounding = |kind: &Kind| {
                 i32::from(matches!(kind, Kind::Double)) + 2 * i32::from(matches!(kind, Kind::Float))
             };
-            sort_by_number(&mut order, &|&position| rounding(&self.types[branches[position]].kind));
+            order.sort_by_cached_key(|&position| rounding(&self.types[branches[position]].kind));
         }
         let mut inner = None;
         for position in order {

@@ -5,7 +5,6 @@ use std::collections::HashSet;
 use super::types::{Field, Id, Kind, Naming, Properties, Type, Types};
 use crate::document::{DEPTH_MAX, Document};
 use crate::fault::SchemaFault;
-use crate::sorting::sort_by;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Style {
@@ -106,14 +105,14 @@ impl Printer<'_> {
         let mut all: Properties =
             properties.iter().map(|(key, value)| (key.clone(), self.value(value))).collect();
         if self.style == Style::Sorted {
-            sort_by(&mut all, &|(left, _), (right, _)| left.cmp(right));
+            all.sort_by(|(left, _), (right, _)| left.cmp(right));
         }
         all
     }
 
     fn aliases(&self, mut aliases: Vec<&str>) -> Option<Document> {
         if self.style == Style::Sorted {
-            sort_by(&mut aliases, &Ord::cmp);
+            aliases.sort_by(Ord::cmp);
         }
         (!aliases.is_empty()).then(|| Document::Array(aliases.into_iter().map(Document::from).collect()))
     }

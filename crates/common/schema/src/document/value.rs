@@ -4,8 +4,6 @@ use std::fmt::{self, Write};
 
 use klamm_base::json_string::{self, Target};
 
-use crate::sorting::sort_by;
-
 /// A JSON value. `Display` writes it without spaces.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Document {
@@ -46,7 +44,7 @@ impl Document {
         match self {
             Document::Array(items) => items.iter_mut().for_each(Document::sort_keys),
             Document::Object(members) => {
-                sort_by(members, &|(left, _), (right, _)| left.cmp(right));
+                members.sort_by(|(left, _), (right, _)| left.cmp(right));
                 members.iter_mut().for_each(|(_, value)| value.sort_keys());
             }
             _ => {}

@@ -8,7 +8,6 @@ use prost_reflect::prost_types::{DescriptorProto, FileDescriptorProto};
 
 use super::options::{self, Tokens};
 use super::print;
-use crate::sorting::{sort_by, sort_by_number};
 
 /// One value of a field in an option, as tokens with a space between them.
 struct Assignment {
@@ -36,7 +35,7 @@ fn message(tokens: &mut Tokens<'_>) -> String {
         assignments.extend(values.into_iter().map(|value| Assignment { field: field.clone(), value }));
     }
     // The sort is stable, so the values of a repeated field keep their order.
-    sort_by(&mut assignments, &|a, b| a.field.cmp(&b.field));
+    assignments.sort_by(|a, b| a.field.cmp(&b.field));
     assignments.iter().flat_map(|it| [&it.field, " : ", &it.value, " "]).collect()
 }
 
@@ -56,6 +55,6 @@ fn values(first: &str, tokens: &mut Tokens<'_>) -> Vec<String> {
 }
 
 fn move_groups_last(message: &mut DescriptorProto) {
-    sort_by_number(&mut message.field, &|field| (field.r#type() == Type::Group).into());
+    message.field.sort_by_key(|field| field.r#type() == Type::Group);
     message.nested_type.iter_mut().for_each(move_groups_last);
 }

@@ -11,7 +11,6 @@ use prost_reflect::{DescriptorPool, DynamicMessage, Kind, ReflectMessage, Value}
 use super::built_in::DESCRIPTOR_FILE;
 use super::literal::{float, quoted};
 use super::simplify::Maps;
-use crate::sorting::sort_by;
 
 /// Options that `pool` does not declare are left out.
 pub(super) fn decode(bytes: &[u8], pool: &DescriptorPool, maps: Maps) -> Result<FileDescriptorProto, String> {
@@ -118,7 +117,7 @@ fn entry_texts(map: &HashMap<prost_reflect::MapKey, Value>, kind: &Kind) -> Vec<
         format!("{{ key : {key} value : {} }}", texts(value, &value_kind).concat())
     };
     let mut entries: Vec<String> = map.iter().map(entry).collect();
-    sort_by(&mut entries, &Ord::cmp);
+    entries.sort();
     entries
 }
 

@@ -6,7 +6,6 @@ use prost::encoding::{WireType, encode_key, encode_varint};
 use prost_reflect::{DynamicMessage, FieldDescriptor, Kind, MessageDescriptor, ReflectMessage, Value};
 
 use crate::document::Document;
-use crate::sorting::sort_by;
 
 pub(super) fn has_entries_to_sort(message: &DynamicMessage) -> bool {
     message.fields().any(|(_, value)| value.as_map().is_some_and(|map| map.len() > 1))
@@ -35,7 +34,7 @@ fn messages_in(value: Value, descriptor: &MessageDescriptor) -> Vec<DynamicMessa
         Value::List(list) => list.into_iter().flat_map(|element| messages_in(element, descriptor)).collect(),
         Value::Map(map) => {
             let mut pairs: Vec<_> = map.into_iter().collect();
-            sort_by(&mut pairs, &|a, b| a.0.cmp(&b.0));
+            pairs.sort_by(|a, b| a.0.cmp(&b.0));
             let entry = |(key, value): (prost_reflect::MapKey, Value)| {
                 let mut entry = DynamicMessage::new(descriptor.clone());
                 entry.set_field_by_number(1, key.into());
@@ -71,7 +70,7 @@ pub(super) fn sort_json(json: &mut Document, descriptor: &MessageDescriptor) {
         Document::Object(members) => {
             let is_map = descriptor.is_map_entry();
             if is_map {
-                sort_by(members, &|a, b| a.0.cmp(&b.0));
+                members.sort_by(|a, b| a.0.cmp(&b.0));
             }
             for (name, value) in members {
                 let field =

@@ -9,7 +9,6 @@ use prost_reflect::prost_types::{
 
 use super::names::is_generated_entry;
 use super::options;
-use crate::sorting::{sort_by, sort_by_key, sort_by_number};
 
 /// Message indexes count only the messages that are written as such. When the messages that are generated for maps and
 /// groups come last, the indexes are positions in the descriptor.
@@ -23,9 +22,7 @@ fn generated_last<'a>(
 ) {
     let groups: HashSet<&str> =
         fields.filter(|field| field.r#type() == Type::Group).map(|field| field.type_name()).collect();
-    sort_by_number(messages, &|message| {
-        (is_generated_entry(message) || groups.contains(message.name())).into()
-    });
+    messages.sort_by_cached_key(|message| is_generated_entry(message) || groups.contains(message.name()));
     for message in messages {
         generated_last(&mut message.nested_type, [&message.field, &message.extension].into_iter().flatten());
     }
@@ -34,14 +31,14 @@ fn generated_last<'a>(
 /// Sorts what has no meaningful order. Messages keep theirs because of the message indexes.
 pub(super) fn normalize(file: &mut FileDescriptorProto) {
     file.syntax.take_if(|syntax| syntax == "proto2");
-    options::for_each_list(file, &mut |list| sort_by_key(list, &options::name_of));
+    options::for_each_list(file, &mut |list| list.sort_by_cached_key(options::name_of));
     sort_imports(file);
     sort_scope(&mut file.message_type, &mut file.enum_type, &mut file.extension);
 }
 
 fn sort_imports(file: &mut FileDescriptorProto) {
     let written = file.dependency.clone();
-    sort_by(&mut file.dependency, &Ord::cmp);
+    file.dependency.sort();
     for index in file.public_dependency.iter_mut().chain(&mut file.weak_dependency) {
         let sorted = written.get(*index as usize).and_then(|name| file.dependency.binary_search(name).ok());
         *index = sorted.map_or(*index, |sorted| sorted as i32);
@@ -55,20 +52,20 @@ fn sort_scope(
 ) {
     messages.iter_mut().for_each(sort_message);
     enums.iter_mut().for_each(sort_enum);
-    sort_by(extensions, &|a, b| (a.extendee(), a.number()).cmp(&(b.extendee(), b.number())));
+    extensions.sort_by(|a, b| (a.extendee(), a.number()).cmp(&(b.extendee(), b.number())));
 }
 
 fn sort_message(message: &mut DescriptorProto) {
-    sort_by_number(&mut message.field, &|field| field.number());
-    sort_by_number(&mut message.reserved_range, &|range| range.start());
-    sort_by(&mut message.reserved_name, &Ord::cmp);
-    sort_by_number(&mut message.extension_range, &|range| range.start());
+    message.field.sort_by_key(|field| field.number());
+    message.reserved_range.sort_by_key(|range| range.start());
+    message.reserved_name.sort();
+    message.extension_range.sort_by_key(|range| range.start());
     sort_scope(&mut message.nested_type, &mut message.enum_type, &mut message.extension);
 }
 
 /// The first value stays the first, because it is the default.
 fn sort_enum(enumeration: &mut EnumDescriptorProto) {
-    sort_by_number(enumeration.value.get_mut(1..).unwrap_or_default(), &|value| value.number());
-    sort_by_number(&mut enumeration.reserved_range, &|range| range.start());
-    sort_by(&mut enumeration.reserved_name, &Ord::cmp);
+    enumeration.value.get_mut(1..).unwrap_or_default().sort_by_key(|value| value.number());
+    enumeration.reserved_range.sort_by_key(|range| range.start());
+    enumeration.reserved_name.sort();
 }

@@ -12,7 +12,6 @@ use prost_reflect::prost_types::{
 use super::literal::{float, quoted, unescaped};
 use super::names::{is_generated_entry, last_part, type_name};
 use super::options::{in_brackets, indented, options_of, statements};
-use crate::sorting::sort_by;
 
 const FIELD_NUMBER_MAX: i32 = (1 << 29) - 1;
 
@@ -51,7 +50,7 @@ fn imports(file: &FileDescriptorProto) -> String {
             imports.get_mut(*index as usize).into_iter().for_each(|import| import.0 = kind);
         }
     }
-    sort_by(&mut imports, &|a, b| a.0.cmp(b.0));
+    imports.sort_by(|a, b| a.0.cmp(b.0));
     imports.iter().map(|(kind, name)| format!("import {kind}{};\n", quoted(name.as_bytes()))).collect()
 }
 

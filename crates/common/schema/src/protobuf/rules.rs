@@ -11,7 +11,6 @@ use prost_reflect::prost_types::{
 use super::limits::NAME_BYTES_MAX;
 use super::names::{full_name, last_part};
 use super::options::{is_true, options_of};
-use crate::sorting::sort_by_number;
 
 /// Maximum number of reserved ranges and extension ranges in a type. The compiler compares each with each field.
 const RANGES_MAX: usize = 2000;
@@ -145,7 +144,7 @@ fn few_ranges(name: &str, count: usize) -> Checked {
 
 fn disjoint(name: &str, mut ranges: Vec<RangeInclusive<i32>>) -> Checked {
     require(!ranges.iter().any(RangeInclusive::is_empty), name, "has a range that ends before it begins")?;
-    sort_by_number(&mut ranges, &|range| *range.start());
+    ranges.sort_by_key(|range| *range.start());
     require(ranges.windows(2).all(|pair| pair[0].end() < pair[1].start()), name, "has ranges that overlap")
 }
 

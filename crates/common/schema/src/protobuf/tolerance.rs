@@ -11,7 +11,6 @@ use prost_reflect::prost_types::{
 
 use super::names::last_part;
 use super::options::{self, name_of};
-use crate::sorting::sort_by_number;
 
 /// The fields of `FileOptions`, `FieldOptions` and the like.
 static STANDARD_OPTIONS: LazyLock<HashSet<String>> = LazyLock::new(|| {
@@ -87,5 +86,5 @@ fn begin_with_zero(enumeration: &mut EnumDescriptorProto) {
         let name = Some(format!("UNKNOWN_ENUM_VALUE_{}_0", enumeration.name()));
         enumeration.value.push(EnumValueDescriptorProto { name, number: Some(0), options: None });
     }
-    sort_by_number(&mut enumeration.value, &|value| (value.number() != 0).into());
+    enumeration.value.sort_by_key(|value| value.number() != 0);
 }

@@ -9,10 +9,10 @@
 //! | no ACL of any principal includes the resource | `allow.everyone.if.no.acl.found` |
 //! | otherwise | denied |
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::net::IpAddr;
 
-use klamm_base::SortedSet;
 use klamm_config::settings::security::authorization::AuthorizationSettings;
 
 use super::CLUSTER_NAME;
@@ -71,7 +71,7 @@ impl fmt::Display for Rule<'_> {
 /// What decides besides the ACLs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Policy {
-    pub super_users: SortedSet<String>,
+    pub super_users: BTreeSet<String>,
     /// `allow.everyone.if.no.acl.found`
     pub allows_without_acl: bool,
     /// The group and the topic of the Schema Registry, which wildcards and prefixes do not include.

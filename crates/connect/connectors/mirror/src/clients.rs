@@ -4,7 +4,8 @@
 //! `consumer.*`, then `source.consumer.*`; the last value counts. The other clients are configured in the
 //! same way.
 
-use klamm_base::SortedMap;
+use std::collections::BTreeMap;
+
 use klamm_client_core::consumer::{OffsetReset, OffsetSpec};
 use klamm_client_core::properties::{self, PropertiesFault};
 use klamm_client_core::{Cluster, Consumer, Producer, Security};
@@ -84,7 +85,7 @@ pub struct ClientConfig<'a> {
     side: Side,
     kind: ClientKind,
     /// The keys are the names of the client's properties.
-    given: SortedMap<&'a str, Given<'a>>,
+    given: BTreeMap<&'a str, Given<'a>>,
 }
 
 impl<'a> ClientConfig<'a> {
@@ -92,7 +93,7 @@ impl<'a> ClientConfig<'a> {
         let cluster = side.name();
         let client = kind.name();
         let cluster_prefix = format!("{cluster}.cluster.");
-        let mut given = SortedMap::new();
+        let mut given = BTreeMap::new();
         // The values of a later prefix replace those of an earlier one.
         for prefix in [cluster_prefix.clone(), format!("{client}."), format!("{cluster}.{client}.")] {
             let is_for_all_clients = prefix == cluster_prefix;

@@ -1,10 +1,10 @@
 //! The ids and leaders of topics at one moment. A topic that is created again has another id, and other
 //! records at its offsets.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use klamm_base::{SortedMap, SortedSet, Uuid};
+use klamm_base::Uuid;
 use klamm_client_core::admin::topics::describe_topics;
 use klamm_client_core::consumer::{IsolationLevel, OffsetSpec, list_offsets};
 use klamm_client_core::{ClientFault, Cluster, ErrorCode};
@@ -16,9 +16,9 @@ use crate::requests::{RESPONSE_PARTITIONS_MAX, is_error};
 #[derive(Debug, Default)]
 pub struct DescribedTopics {
     /// The topics that exist. An id is zero if the cluster has no ids, or the client may not see it.
-    pub ids: SortedMap<String, Uuid>,
+    pub ids: BTreeMap<String, Uuid>,
     /// The partitions that have a leader. A request for another one would be repeated until its deadline.
-    with_leader: SortedSet<TopicPartition>,
+    with_leader: BTreeSet<TopicPartition>,
 }
 
 impl DescribedTopics {
@@ -28,7 +28,7 @@ impl DescribedTopics {
     /// The cluster has not answered.
     pub async fn describe(
         cluster: &Cluster,
-        topics: &SortedSet<String>,
+        topics: &BTreeSet<String>,
     ) -> Result<DescribedTopics, ClientFault> {
         let names = Vec::from_iter(topics.iter().cloned());
         let mut described = DescribedTopics::default();
@@ -67,9 +67,9 @@ impl DescribedTopics {
         partitions: &[TopicPartition],
         spec: OffsetSpec,
         isolation: IsolationLevel,
-    ) -> SortedMap<TopicPartition, i64> {
+    ) -> BTreeMap<TopicPartition, i64> {
         let mut wanted = BTreeMap::new();
-        let mut offsets = SortedMap::new();
+        let mut offsets = BTreeMap::new();
         for partition in partitions {
             if self.with_leader.contains(partition) {
                 wanted.insert(partition.clone(), spec);
@@ -89,6 +89,6 @@ pub fn may_be_same(a: Uuid, b: Uuid) -> bool {
     a == b || a.is_zero() || b.is_zero()
 }
 
-pub fn topics_of(partitions: &[TopicPartition]) -> SortedSet<String> {
+pub fn topics_of(partitions: &[TopicPartition]) -> BTreeSet<String> {
     partitions.iter().map(|partition| partition.topic.to_string()).collect()
 }

@@ -1,10 +1,10 @@
 //! What the worker tells a connector or a task, and what these report.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_base::SortedSet;
 use klamm_base::lock::Mutex;
 use klamm_connect_api::{Failure, Properties};
 use tokio::sync::mpsc::UnboundedSender;
@@ -66,7 +66,7 @@ struct Reports {
     state: State,
     trace: Option<String>,
     /// The topics that the task has already reported.
-    topics: SortedSet<String>,
+    topics: BTreeSet<String>,
     secrets: Arc<Secrets>,
 }
 
@@ -90,7 +90,7 @@ impl Instance {
                 events: Some(events),
                 state: State::Unassigned,
                 trace: None,
-                topics: SortedSet::default(),
+                topics: BTreeSet::default(),
                 secrets: Arc::default(),
             }),
         }
@@ -262,7 +262,7 @@ impl Instance {
     }
 
     pub fn forget_topics(&self) {
-        self.reports.lock().topics = SortedSet::default();
+        self.reports.lock().topics = BTreeSet::default();
     }
 }
 

@@ -2,11 +2,11 @@
 //! `ConnectorOffsetBackingStore`).
 
 use std::cell::OnceCell;
+use std::collections::BTreeMap;
 use std::future::ready;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use klamm_base::SortedMap;
 use klamm_client_core::Producer;
 use klamm_client_core::producer::TransactionFault;
 use klamm_connect_api::plugin::Host;
@@ -123,7 +123,7 @@ impl ConnectorOffsets {
     /// Reads the stores to their ends, and returns all offsets of the connector.
     pub async fn all(&self) -> Result<Vec<StoredOffset>, Failure> {
         self.refresh().await?;
-        let mut found = SortedMap::default();
+        let mut found = BTreeMap::default();
         for (key, value) in self.stores().flat_map(|store| store.table().entries()) {
             if let Some(partition) = json::partition_of(&key, &self.connector) {
                 let canonical = json::canonical(&key);
@@ -206,8 +206,8 @@ impl ConnectorOffsets {
 fn has_brokers_of_worker(client: &ClientProperties, config: &ConnectorConfig<'_>) -> bool {
     let mut of_client: Vec<&str> = client.get(BOOTSTRAP_SERVERS.name).split(',').map(str::trim).collect();
     let mut of_worker = config.worker.settings.list(&BOOTSTRAP_SERVERS);
-    klamm_base::sorting::sort(&mut of_client);
-    klamm_base::sorting::sort(&mut of_worker);
+    of_client.sort();
+    of_worker.sort();
     of_client == of_worker
 }
 

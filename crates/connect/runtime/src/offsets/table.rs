@@ -4,15 +4,16 @@
 //! order, with spaces or with escapes. Each of these keys is a *spelling* of the partition. Compaction treats
 //! them as different keys, so a topic may keep a record of each.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
-use klamm_base::SortedMap;
 
 use super::json::{Entry, canonical};
 
 /// Maps the canonical key of each partition to its records. The list has the last record of each spelling,
 /// ordered by timestamp, so its last element is the partition's offset.
 #[derive(Default)]
-pub struct Table(SortedMap<Vec<u8>, Vec<Stored>>);
+pub struct Table(BTreeMap<Vec<u8>, Vec<Stored>>);
 
 struct Stored {
     key: Bytes,

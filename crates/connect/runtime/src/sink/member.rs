@@ -10,7 +10,7 @@ use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_base::{SortedSet, TopicPartition, lock};
+use klamm_base::{TopicPartition, lock};
 use klamm_client_core::ClientFault;
 use klamm_client_core::consumer::{ConsumedRecord, OffsetSpec, ReadFault, StartAt};
 use klamm_client_core::group::{
@@ -30,7 +30,7 @@ use crate::event::TaskId;
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The partitions that the sink has been given.
-type Held = Arc<lock::Mutex<SortedSet<TopicPartition>>>;
+type Held = Arc<lock::Mutex<BTreeSet<TopicPartition>>>;
 
 /// The result of a poll.
 pub enum Arrival {
@@ -98,7 +98,7 @@ pub struct Member {
     poll_interval_max: Duration,
     /// The partitions without a committed offset whose start depends on the time at which it is looked up, as
     /// with `auto.offset.reset=latest`.
-    with_moving_start: RefCell<SortedSet<TopicPartition>>,
+    with_moving_start: RefCell<BTreeSet<TopicPartition>>,
     /// The offsets that the group has for the held partitions.
     pub committed: RefCell<SinkOffsets>,
 }

@@ -1,8 +1,8 @@
 //! Creates and reports the topics that a source writes to.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use klamm_base::SortedSet;
 use klamm_client_core::Cluster;
 use klamm_connect_api::Failure;
 
@@ -23,7 +23,7 @@ pub struct Destinations {
     /// The settings of new topics, and the client that creates them; `None` if the task creates none.
     creation: Option<(TopicCreation, Cluster)>,
     /// The topics that are known to exist.
-    existing: SortedSet<Arc<str>>,
+    existing: BTreeSet<Arc<str>>,
 }
 
 impl Destinations {
@@ -37,7 +37,7 @@ impl Destinations {
             }
         }
         let tracker = setup.tracks_topics().then(|| setup.instance.clone());
-        Ok(Destinations { tracker, creation, existing: SortedSet::default() })
+        Ok(Destinations { tracker, creation, existing: BTreeSet::default() })
     }
 
     /// Creates a topic if necessary, and reports it. Call it before records are sent to the topic.

@@ -7,12 +7,11 @@
 //! | records with another failure | all later entries are dropped, so that no later offset is committed |
 //! | offsets | they can be committed |
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use bytes::Bytes;
-use klamm_base::SortedMap;
 use klamm_client_core::producer::{Delivered, ProduceFault};
 use klamm_connect_api::{Failure, LocalFuture, Receipt, SourceOffset};
 
@@ -60,7 +59,7 @@ pub struct SubmittedRecords {
     pub written: usize,
     pub receipts: Vec<Receipt>,
     /// The offsets that can be committed, by their keys.
-    pub offsets: SortedMap<Bytes, SourceOffset>,
+    pub offsets: BTreeMap<Bytes, SourceOffset>,
 }
 
 impl SubmittedRecords {

@@ -1,6 +1,5 @@
 //! The rows of transforms, predicates and converters (Kafka: `ConnectorConfig.enrich`).
 
-use klamm_base::sorting::sort_by_key;
 use klamm_connect_api::plugin::{Class, Factory};
 use klamm_connect_api::settings::check;
 use klamm_connect_api::{Importance, Problem, Properties, Role, Setting, Settings};
@@ -117,7 +116,7 @@ fn add_settings(checker: &mut Checker<'_>, family: &Family, class: &Class, prefi
     let table = [family.worker_settings, class.settings].concat();
     let mut definitions = listed(&table);
     // The required settings come first, then the important ones. The places 0 and 1 are those of `add_type`.
-    sort_by_key(&mut definitions, |definition| {
+    definitions.sort_by_key(|definition| {
         let setting = &definition.setting;
         (!setting.is_required, setting.importance as u8, setting.name)
     });

@@ -12,7 +12,8 @@
 //! | target state, session key | replaces it |
 //! | restart, logger level | none; a running worker acts on it |
 
-use klamm_base::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
+
 use klamm_connect_api::Properties;
 
 use super::record::{ConfigRecord, SessionKey};
@@ -51,16 +52,16 @@ pub struct ConfigState {
     pub version: Version,
     /// The version of the last change that needs a rebalance.
     pub jobs_version: Version,
-    pub connectors: SortedMap<String, Connector>,
+    pub connectors: BTreeMap<String, Connector>,
     pub session_key: Option<SessionKey>,
-    targets: SortedMap<String, TargetState>,
+    targets: BTreeMap<String, TargetState>,
     /// The configurations of tasks that wait for their commit.
-    uncommitted: SortedMap<Job, Properties>,
+    uncommitted: BTreeMap<Job, Properties>,
     /// Number of tasks that may have producers, from each connector's last fencing record. An entry stays
     /// when its connector is deleted, because the producers may still exist.
-    producer_counts: SortedMap<String, u32>,
+    producer_counts: BTreeMap<String, u32>,
     /// The connectors whose last commit has no fencing record after it. These entries stay too.
-    unfenced: SortedSet<String>,
+    unfenced: BTreeSet<String>,
 }
 
 impl Default for ConfigState {
@@ -68,12 +69,12 @@ impl Default for ConfigState {
         ConfigState {
             version: EMPTY,
             jobs_version: EMPTY,
-            connectors: SortedMap::new(),
+            connectors: BTreeMap::new(),
             session_key: None,
-            targets: SortedMap::new(),
-            uncommitted: SortedMap::new(),
-            producer_counts: SortedMap::new(),
-            unfenced: SortedSet::new(),
+            targets: BTreeMap::new(),
+            uncommitted: BTreeMap::new(),
+            producer_counts: BTreeMap::new(),
+            unfenced: BTreeSet::new(),
         }
     }
 }

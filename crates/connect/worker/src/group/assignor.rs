@@ -10,8 +10,9 @@
 //! | has no owner | assigned to a member with less than its share | |
 
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 
-use klamm_base::{Mono, SortedMap, sorting};
+use klamm_base::Mono;
 
 use crate::job::{Job, Jobs};
 
@@ -35,9 +36,9 @@ pub struct Change {
 #[derive(Default)]
 pub struct Assignor {
     /// The URL of each job's owner.
-    pub owners: SortedMap<Job, String>,
+    pub owners: BTreeMap<Job, String>,
     /// The jobs of members that have left. They stay unassigned for a while, because their owner may return.
-    waiting: SortedMap<Job, AbsentOwner>,
+    waiting: BTreeMap<Job, AbsentOwner>,
 }
 
 /// The former owner of a job.
@@ -48,7 +49,7 @@ struct AbsentOwner {
 }
 
 /// For each job, the indexes of the members that claim it.
-type Claimants<'a> = SortedMap<&'a Job, Vec<usize>>;
+type Claimants<'a> = BTreeMap<&'a Job, Vec<usize>>;
 
 impl Assignor {
     /// Returns the change for each of `members`, and the milliseconds after which waiting jobs need another
@@ -140,7 +141,7 @@ impl Share<'_> {
         let groups = self.jobs.chunk_by(|a, b| a.connector == b.connector);
         let mut ranked: Vec<(usize, &Job)> =
             groups.flat_map(|group| group.iter().copied().enumerate()).collect();
-        sorting::sort(&mut ranked);
+        ranked.sort();
         self.jobs = ranked.into_iter().take(self.size).map(|(_, job)| job).collect();
     }
 }
@@ -156,7 +157,7 @@ fn divide<'a>(jobs: &[(&'a Job, &[usize])], takers: &[usize]) -> Vec<Share<'a>> 
     }
     // If the jobs do not divide evenly, the larger shares go to the members that have most, so that fewer
     // jobs move.
-    sorting::sort_by_key(&mut shares, |share| Reverse(share.jobs.len()));
+    shares.sort_by_cached_key(|share| Reverse(share.jobs.len()));
     for (rank, share) in shares.iter_mut().enumerate() {
         let gets_extra_job = rank < jobs.len() % takers.len();
         share.size = jobs.len() / takers.len() + usize::from(gets_extra_job);

@@ -1,8 +1,9 @@
 //! What the members of a group tell each other in the protocol `sessioned`
 //! (Kafka: `IncrementalCooperativeConnectProtocol`).
 
+use std::collections::BTreeMap;
+
 use bytes::{Buf, BufMut, Bytes};
-use klamm_base::SortedMap;
 use klamm_client_core::group::classic::Protocol;
 use klamm_wire::join_group::JoinGroupRequestProtocol;
 
@@ -112,7 +113,7 @@ fn put_text(out: &mut Vec<u8>, text: &str) {
 }
 
 fn put_jobs(out: &mut Vec<u8>, jobs: &Jobs) {
-    let mut by_connector: SortedMap<&str, Vec<i32>> = SortedMap::new();
+    let mut by_connector: BTreeMap<&str, Vec<i32>> = BTreeMap::new();
     for job in jobs {
         let task = job.task.map_or(CONNECTOR, u32::cast_signed);
         by_connector.entry(&job.connector).or_default().push(task);

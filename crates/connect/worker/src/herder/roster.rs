@@ -8,7 +8,8 @@
 //! | absent connector | assigned, and the config topic is read as far as the leader has | start |
 //! | absent task | also: the leader has seen its configuration, and the connector's earlier tasks here have stopped | start |
 
-use klamm_base::SortedMap;
+use std::collections::BTreeMap;
+
 use klamm_connect_api::Properties;
 use klamm_connect_runtime::{State, Target};
 
@@ -50,7 +51,7 @@ impl RunningJob {
 
 #[derive(Default)]
 pub struct Roster {
-    pub runs: SortedMap<Job, RunningJob>,
+    pub runs: BTreeMap<Job, RunningJob>,
 }
 
 impl Roster {

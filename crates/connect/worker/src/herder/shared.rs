@@ -2,10 +2,11 @@
 //! `await`.
 
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use klamm_base::Mono;
 use klamm_base::percent::encode_segment;
-use klamm_base::{Mono, SortedMap};
 use klamm_connect_api::{Properties, Settings};
 use klamm_connect_runtime::{ConnectorType, Mode, Worker, connector_type};
 use klamm_http::{Method, Status};
@@ -57,7 +58,7 @@ pub struct Herder {
     /// Held from a decision until its records are read back, so that the next decision sees them.
     pub(super) writing: Mutex<()>,
     /// A lock for each connector whose producers are being fenced.
-    pub(super) fencings: RefCell<SortedMap<String, Rc<Mutex<()>>>>,
+    pub(super) fencings: RefCell<BTreeMap<String, Rc<Mutex<()>>>>,
 }
 
 impl std::ops::Deref for Herder {

@@ -1,6 +1,7 @@
 //! The resources under `/connectors` (Kafka: `ConnectorsResource`).
 
-use klamm_base::SortedSet;
+use std::collections::BTreeSet;
+
 use klamm_base::percent::encode_segment;
 use klamm_connect_api::Properties;
 use klamm_connect_runtime::Target;
@@ -156,7 +157,7 @@ fn last_changes(body: &Value) -> Result<Value, Refusal> {
     let changes = body["offsets"].as_array().filter(|changes| !changes.is_empty()).ok_or_else(|| {
         Refusal::bad_request("Partitions / offsets need to be provided for an alter offsets request")
     })?;
-    let mut seen = SortedSet::new();
+    let mut seen = BTreeSet::new();
     let mut last: Vec<&Value> = Vec::new();
     for change in changes.iter().rev() {
         let is_last_for_partition = seen.insert(change["partition"].to_string());

@@ -1,6 +1,5 @@
 //! The resources under `/connector-plugins` (Kafka: `ConnectorPluginsResource`).
 
-use klamm_base::sorting;
 use klamm_connect_api::plugin::erased::Direction;
 use klamm_connect_api::plugin::{Class, Factory};
 use klamm_connect_api::{Plugins, Role};
@@ -21,7 +20,7 @@ pub fn list(plugins: &Plugins, request: &Request) -> Value {
     let only_connectors = flag(&request.head, "connectorsOnly").unwrap_or(true);
     let types: &[&str] = if only_connectors { &CONNECTOR_TYPES } else { &TYPES };
     let mut classes: Vec<&Class> = plugins.classes().iter().collect();
-    sorting::sort_by_key(&mut classes, |class| class.name);
+    classes.sort_by_key(|class| class.name);
     let mut list = Vec::new();
     for kind in types {
         let of_kind = classes.iter().filter(|class| has_type(class, kind));

@@ -8,7 +8,8 @@
 //! | a task is RUNNING on another worker, in the same or a later generation | UNASSIGNED | ignored when it is read |
 //! | any other | any | replaced |
 
-use klamm_base::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
+
 use klamm_connect_runtime::State;
 
 use super::record::{Status, StatusRecord};
@@ -16,9 +17,9 @@ use crate::job::Job;
 
 #[derive(Default)]
 pub struct StatusState {
-    pub jobs: SortedMap<Job, Status>,
+    pub jobs: BTreeMap<Job, Status>,
     /// The topics that each connector has used.
-    pub topics: SortedMap<String, SortedSet<String>>,
+    pub topics: BTreeMap<String, BTreeSet<String>>,
 }
 
 impl StatusState {

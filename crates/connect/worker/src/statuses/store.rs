@@ -1,13 +1,13 @@
 //! Follows and writes the status topic. In standalone mode, records are applied at once instead.
 
 use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use klamm_base::lock::{Mutex, MutexGuard};
-use klamm_base::{SortedMap, SortedSet};
 use klamm_client_core::runtime::RepeatedFaultLog;
 use klamm_connect_api::{Failure, FailureKind};
 use klamm_connect_runtime::{Follower, InternalTopic, OnRecord, WorkerConfig};
@@ -26,7 +26,7 @@ pub struct Updates {
     /// The jobs whose status was written or removed.
     pub jobs: Jobs,
     /// The connectors for which a used topic was removed.
-    pub topic_resets: SortedSet<String>,
+    pub topic_resets: BTreeSet<String>,
 }
 
 /// What the store shares with the follower of the topic, which applies each record to it.
@@ -60,7 +60,7 @@ pub struct StatusStore {
     topic: Option<Follower>,
     /// The records that wait to be written. Only the last value of each key is kept, so that an outage needs
     /// bounded memory, and old values are not written after new ones.
-    unsent: RefCell<SortedMap<Bytes, Option<Bytes>>>,
+    unsent: RefCell<BTreeMap<Bytes, Option<Bytes>>>,
     is_sending: Cell<bool>,
     /// Notified when `unsent` or `is_sending` changes. The other parts of the worker need not wake for that.
     progress: Changes,

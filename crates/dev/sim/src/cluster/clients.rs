@@ -1,9 +1,11 @@
 //! Clients that use the cluster through any broker: each pursues one goal at a time, finds leaders by Metadata, and
 //! retries until it gets the response that ends the goal.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use klamm_base::rng::{Rng, SeededRng};
-use klamm_base::{ErrorCode, Mono, SortedMap};
+use klamm_base::{ErrorCode, Mono};
 use klamm_node::PeerResponse;
 use klamm_records::BatchOptions;
 use klamm_wire::{
@@ -67,10 +69,10 @@ pub struct SimClient {
     pub last_error: Option<ErrorCode>,
     /// The request in flight is a Metadata request for the leader.
     is_looking_for_leader: bool,
-    leaders: SortedMap<(String, i32), i32>,
+    leaders: BTreeMap<(String, i32), i32>,
     since: Moment,
     /// What has been read for [`Goal::Read`].
-    read: SortedMap<i64, u64>,
+    read: BTreeMap<i64, u64>,
 }
 
 /// What a response means for the goal.

@@ -1,6 +1,7 @@
 //! The leaders of the quorum as the controllers know them (invariants 54 and 55).
 
-use klamm_base::SortedMap;
+use std::collections::BTreeMap;
+
 use klamm_node::QuorumView;
 use klamm_raft::ReplicaKey;
 
@@ -8,9 +9,9 @@ use klamm_raft::ReplicaKey;
 #[derive(Default)]
 pub struct Elections {
     /// The leader of each epoch.
-    leaders: SortedMap<i32, ReplicaKey>,
+    leaders: BTreeMap<i32, ReplicaKey>,
     /// Last epoch that each replica has known. It is on the disk.
-    epochs: SortedMap<ReplicaKey, i32>,
+    epochs: BTreeMap<ReplicaKey, i32>,
 }
 
 impl Elections {

@@ -1,16 +1,16 @@
 //! The committed metadata images of all nodes, by their last offset (invariants 57, 58, 60 and 62).
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::SortedMap;
 use klamm_metadata::MetadataImage;
 
 /// The committed images that nodes have published, by their last offset.
 #[derive(Default)]
 pub struct Images {
-    pub by_offset: SortedMap<i64, Arc<MetadataImage>>,
+    pub by_offset: BTreeMap<i64, Arc<MetadataImage>>,
     /// What each running process has published last.
-    published: SortedMap<i32, Arc<MetadataImage>>,
+    published: BTreeMap<i32, Arc<MetadataImage>>,
 }
 
 impl Images {

@@ -1,9 +1,10 @@
 //! The nodes of a cluster: their roles, settings and log directories.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use klamm_base::Uuid;
 use klamm_base::rng::{SeededRng, random_uuid};
-use klamm_base::{SortedMap, Uuid};
 use klamm_config::{Properties, Settings};
 use klamm_log::disk::sim::SimDisk;
 use klamm_metadata::bootstrap::FormatQuorum;
@@ -70,7 +71,7 @@ impl Machine {
     }
 
     /// The files of a partition's replica, in whatever log directory it is; empty without one.
-    pub fn replica(&self, directory: &str) -> SortedMap<PathBuf, Vec<u8>> {
+    pub fn replica(&self, directory: &str) -> BTreeMap<PathBuf, Vec<u8>> {
         DIRECTORIES.iter().flat_map(|dir| self.disk.image(&Path::new(dir).join(directory))).collect()
     }
 
@@ -87,7 +88,7 @@ impl Machine {
         let endpoint = VoterEndpoint { host: host(self.id), port: CONTROLLER_PORT };
         VoterNode {
             key: ReplicaKey::new(self.id, self.directory_id),
-            listeners: SortedMap::from([(CONTROLLER_LISTENER.to_owned(), endpoint)]),
+            listeners: BTreeMap::from([(CONTROLLER_LISTENER.to_owned(), endpoint)]),
             supported_kraft_versions: (KRAFT_VERSION_0, KRAFT_VERSION_1),
         }
     }

@@ -54,8 +54,10 @@ mod streams;
 mod tiered;
 mod voters;
 
+use std::collections::BTreeMap;
+
 use klamm_base::rng::{Rng, SeededRng, random_uuid};
-use klamm_base::{ErrorCode, Mono, Now, SortedMap};
+use klamm_base::{ErrorCode, Mono, Now};
 use klamm_node::{Channel, LogEvent, MetadataEvent, PeerResponse, RegistrationFault, Traffic};
 
 use self::clients::SimClient;
@@ -143,7 +145,7 @@ struct UncleanEnd {
 struct Cluster {
     /// The first nodes, by their ids.
     controllers: i32,
-    machines: SortedMap<i32, Machine>,
+    machines: BTreeMap<i32, Machine>,
     network: Network,
     probes: Probes,
     clients: Vec<SimClient>,
@@ -168,7 +170,7 @@ struct Cluster {
     /// The client that changes the voters; `None` in runs without such changes.
     administrator: Option<Administrator>,
     /// Brokers whose process has ended uncleanly, until they are in all ISRs again.
-    unclean: SortedMap<i32, UncleanEnd>,
+    unclean: BTreeMap<i32, UncleanEnd>,
     now: Now,
     rng: SeededRng,
     /// Mean number of events between two faults.
@@ -207,7 +209,7 @@ impl Cluster {
     ) -> Cluster {
         let cluster_id = random_uuid(&mut rng).to_string();
         let ids = CONTROLLER..=controllers + brokers;
-        let mut machines: SortedMap<i32, Machine> = ids
+        let mut machines: BTreeMap<i32, Machine> = ids
             .map(|id| (id, Machine::member(id, controllers, are_combined, &cluster_id, &mut rng)))
             .collect();
         // All start at the same time, but the last one, which may find a snapshot.
@@ -238,7 +240,7 @@ impl Cluster {
             is_durable: false,
             failing: None,
             administrator: None,
-            unclean: SortedMap::new(),
+            unclean: BTreeMap::new(),
             now: Now { mono: Mono::ZERO, wall_ms: WALL_MS },
             events_per_fault: 100 + rng.below(900),
             rng,

@@ -8,14 +8,14 @@
 //!   seconds later.
 //! * A response that does not arrive in time closes the connection, as in `klamm-client-core`.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 
 use bytes::Bytes;
+use klamm_base::Mono;
 use klamm_base::codec::{Message, Reader, Writer};
 use klamm_base::rng::{Rng, SeededRng};
-use klamm_base::{Mono, SortedMap};
 use klamm_node::{
     Channel, Connection, ListenerRole, PeerFault, PeerResponse, Principal, Recipient, RequestOutcome,
 };
@@ -156,10 +156,10 @@ pub struct Network {
     pub refused_until: Mono,
     /// Connections that have ended, with the nodes that have yet to notice it.
     pub closed: Vec<(i32, Arc<Connection>)>,
-    links: SortedMap<ConnectionId, Link>,
-    calls: SortedMap<CallId, Call>,
+    links: BTreeMap<ConnectionId, Link>,
+    calls: BTreeMap<CallId, Call>,
     /// Links that are cut in one direction, and until when.
-    cuts: SortedMap<(End, End), Mono>,
+    cuts: BTreeMap<(End, End), Mono>,
     next_connection: ConnectionId,
     next_call: CallId,
 }

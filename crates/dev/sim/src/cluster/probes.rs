@@ -1,6 +1,8 @@
 //! Closed connections and probes, by which controllers find dead brokers. No live broker may be among them.
 
-use klamm_base::{Mono, SortedSet};
+use std::collections::BTreeSet;
+
+use klamm_base::Mono;
 use klamm_node::{
     Failover, ListenerRole, LogEvent, MetadataEvent, Node, PROBE_TIMEOUT_MS, Phase, Probe, ProbeOutcome,
 };
@@ -13,7 +15,7 @@ use super::network::End;
 #[derive(Default)]
 pub struct Probes {
     /// Machines that do not even refuse connections.
-    pub without_power: SortedSet<i32>,
+    pub without_power: BTreeSet<i32>,
     in_flight: Vec<InFlight>,
 }
 

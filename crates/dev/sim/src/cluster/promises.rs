@@ -1,6 +1,8 @@
 //! What the cluster has acknowledged to clients, and what must be true because of it (invariants 1, 2, 6, 25 and 61).
 
-use klamm_base::{SortedMap, SortedSet, Uuid};
+use std::collections::{BTreeMap, BTreeSet};
+
+use klamm_base::Uuid;
 use klamm_metadata::MetadataImage;
 
 use super::images::offset_of;
@@ -18,14 +20,14 @@ pub struct Topic {
     created: i64,
     /// Value of [`SETTING`], and the first offset whose image contains it.
     setting: Option<(String, i64)>,
-    partitions: SortedMap<i32, Partition>,
+    partitions: BTreeMap<i32, Partition>,
 }
 
 #[derive(Debug, Default)]
 struct Partition {
-    sent: SortedSet<u64>,
+    sent: BTreeSet<u64>,
     /// Value by offset, and the number of the acknowledgement.
-    acknowledged: SortedMap<i64, (u64, u64)>,
+    acknowledged: BTreeMap<i64, (u64, u64)>,
 }
 
 /// A moment in the run, taken when a request is sent.
@@ -38,10 +40,10 @@ pub struct Moment {
 /// What the cluster has acknowledged to its clients.
 #[derive(Debug, Default)]
 pub struct Promises {
-    pub topics: SortedMap<String, Topic>,
+    pub topics: BTreeMap<String, Topic>,
     /// Ids of deleted topics, and the first offset whose image does not contain them.
     deleted: Vec<(Uuid, i64)>,
-    producer_ids: SortedSet<i64>,
+    producer_ids: BTreeSet<i64>,
     now: Moment,
 }
 
@@ -115,7 +117,7 @@ impl Promises {
     }
 
     /// A client has read a partition from its start to the high watermark. Its request was sent at `since`.
-    pub fn read(&self, (topic, index): (&str, i32), records: &SortedMap<i64, u64>, since: Moment) {
+    pub fn read(&self, (topic, index): (&str, i32), records: &BTreeMap<i64, u64>, since: Moment) {
         let partition = self.topics.get(topic).and_then(|topic| topic.partitions.get(&index));
         let Some(partition) = partition else { return };
         for (offset, value) in records {

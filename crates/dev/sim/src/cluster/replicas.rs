@@ -1,10 +1,10 @@
 //! The replicas of [`TOPIC`] on all brokers: their high watermarks and ends while they run, and their bytes at the end
 //! (invariants 8, 10 to 14, 16 and 59).
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use bytes::Bytes;
-use klamm_base::SortedMap;
 use klamm_base::codec::Records;
 use klamm_metadata::image::PartitionRegistration;
 use klamm_metadata::{MetadataImage, directory_id};
@@ -30,11 +30,11 @@ struct Seen {
 #[derive(Debug, Default)]
 pub struct Replicas {
     /// What was last seen of each replica, by node and partition.
-    seen: SortedMap<(i32, i32), Seen>,
+    seen: BTreeMap<(i32, i32), Seen>,
     /// Leader by partition and leader epoch.
-    leaders: SortedMap<(i32, i32), i32>,
+    leaders: BTreeMap<(i32, i32), i32>,
     /// Largest high watermark of each partition.
-    committed: SortedMap<i32, i64>,
+    committed: BTreeMap<i32, i64>,
     /// A broker whose replicas may be eligible although they lack records: its reports keep it from being elected.
     pub damaged: Option<i32>,
     /// The log directories that have failed in this run, by node.
@@ -51,9 +51,9 @@ impl Replicas {
     }
 
     /// Checks all replicas that run. `newest` is the newest image of any node.
-    pub fn check(&mut self, machines: &SortedMap<i32, Machine>, newest: &MetadataImage) {
+    pub fn check(&mut self, machines: &BTreeMap<i32, Machine>, newest: &MetadataImage) {
         let Some(topic) = newest.topics.by_name(TOPIC) else { return };
-        let mut ends = SortedMap::new();
+        let mut ends = BTreeMap::new();
         for machine in machines.values().filter(|machine| machine.is_broker()) {
             let Some(node) = machine.node() else { continue };
             let image = node.image();
@@ -117,7 +117,7 @@ fn may_begin_again(partition: &PartitionRegistration, node: i32) -> bool {
 }
 
 /// Checks that all replicas of each partition have the same bytes, and that these contain what clients know.
-pub fn check_logs(machines: &SortedMap<i32, Machine>, journals: &[Journal]) {
+pub fn check_logs(machines: &BTreeMap<i32, Machine>, journals: &[Journal]) {
     for (partition, journal) in (0..PARTITIONS).zip(journals) {
         let logs = machines.values().filter_map(|machine| Some((machine.id, log_of(machine, partition)?)));
         let logs: Vec<(i32, Vec<u8>)> = logs.collect();

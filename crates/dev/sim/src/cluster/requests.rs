@@ -1,7 +1,8 @@
 //! Requests of simulated clients, and what is read from the responses.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
-use klamm_base::SortedMap;
 use klamm_base::codec::{Message, Records};
 use klamm_raft::{ReplicaKey, VoterNode};
 use klamm_records::{BatchBuilder, BatchOptions, BatchView, Limits, Scratch};
@@ -190,10 +191,10 @@ pub fn latest_offset(topic: &str, partition_index: i32, current_leader_epoch: i3
 }
 
 /// Offsets and keys of the records in a response.
-pub fn values(records: &Records) -> SortedMap<i64, u64> {
-    let Records::Bytes(bytes) = records else { return SortedMap::new() };
+pub fn values(records: &Records) -> BTreeMap<i64, u64> {
+    let Records::Bytes(bytes) = records else { return BTreeMap::new() };
     let mut rest = &bytes[..];
-    let mut values = SortedMap::new();
+    let mut values = BTreeMap::new();
     while let Ok(batch) = BatchView::parse(rest) {
         batch.check_crc().expect("served batches are whole");
         let mut scratch = Scratch::new();

@@ -1,11 +1,12 @@
 //! Scripts: the seed chooses the order of events, the script chooses faults and goals.
 
+use std::collections::BTreeMap;
 use std::pin::pin;
 use std::task::{Context, Poll, Waker};
 
 use klamm_base::codec::{Message, Records};
 use klamm_base::rng::SeededRng;
-use klamm_base::{ErrorCode, Mono, SortedMap};
+use klamm_base::{ErrorCode, Mono};
 use klamm_log::disk::sim::Loss;
 use klamm_node::{Channel, ListenerRole, Phase, Recipient};
 use klamm_records::{BatchBuilder, BatchOptions, Scratch};
@@ -408,7 +409,7 @@ fn a_broker_asks_the_leaders_where_partitions_end() {
         }
     };
     let elsewhere = (0..).zip([1, 2, 1, 0, 3, 0]).filter(|(partition, _)| leader(*partition) != BROKER);
-    let expected: SortedMap<_, i64> =
+    let expected: BTreeMap<_, i64> =
         elsewhere.map(|(partition, end)| ((topic.clone(), partition), end)).collect();
     assert_eq!(ends, expected);
     assert!((1..6).contains(&ends.len()), "some partitions are led here, and some are not");

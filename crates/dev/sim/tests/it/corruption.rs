@@ -4,10 +4,10 @@
 //!
 //! By default, a sample of the cases is run; `KLAMM_CORRUPT_CASES=10000` sets their number.
 
+use std::collections::BTreeMap;
 use std::panic::AssertUnwindSafe;
 use std::path::{Path, PathBuf};
 
-use klamm_base::SortedMap;
 use klamm_base::rng::{Rng, SeededRng};
 use klamm_log::disk::sim::{Damage, SimDisk};
 use klamm_log::disk::{Disk, OpenMode};
@@ -43,8 +43,8 @@ struct Subject {
     disk: SimDisk,
     cluster_id: String,
     /// Records by topic and partition, deleted ones too: offset and value.
-    records: SortedMap<(&'static str, i32), Records>,
-    files: SortedMap<String, Vec<PathBuf>>,
+    records: BTreeMap<(&'static str, i32), Records>,
+    files: BTreeMap<String, Vec<PathBuf>>,
 }
 
 impl Subject {
@@ -58,7 +58,7 @@ impl Subject {
         for (topic, partitions) in TOPICS {
             calls::create_topic(&mut sim, &mut client, topic, partitions, &[("segment.bytes", "1048576")]);
         }
-        let mut records: SortedMap<(&'static str, i32), Records> = SortedMap::new();
+        let mut records: BTreeMap<(&'static str, i32), Records> = BTreeMap::new();
         let producer = calls::new_producer(&mut sim, &mut client);
         for round in 0..3 {
             for (topic, partitions) in TOPICS {
@@ -83,7 +83,7 @@ impl Subject {
         } else {
             sim.stop()
         }
-        let mut files: SortedMap<String, Vec<PathBuf>> = SortedMap::new();
+        let mut files: BTreeMap<String, Vec<PathBuf>> = BTreeMap::new();
         for path in sim.machine.disk.image(Path::new(DIR)).into_keys() {
             files.entry(kind_of(&path)).or_default().push(path);
         }
@@ -203,7 +203,7 @@ impl Case<'_> {
     }
 
     /// No byte of a segment is lost: what its file no longer has is in another file.
-    fn nothing_is_deleted(&self, before: &SortedMap<PathBuf, Vec<u8>>) {
+    fn nothing_is_deleted(&self, before: &BTreeMap<PathBuf, Vec<u8>>) {
         let after = self.sim.machine.disk.image(Path::new(DIR));
         let is_segment = |path: &Path| path.extension().is_some_and(|extension| extension == "log");
         for (path, bytes) in before.iter().filter(|(path, _)| is_segment(path)) {
@@ -227,7 +227,7 @@ impl Case<'_> {
 #[test]
 fn a_node_serves_intact_records_and_names_damaged_files_randomized() {
     let subjects = [Left::Clean, Left::Killed, Left::OldFormat].map(Subject::new);
-    let mut outcomes: SortedMap<(String, Outcome), u64> = SortedMap::new();
+    let mut outcomes: BTreeMap<(String, Outcome), u64> = BTreeMap::new();
     let mut done = 0;
     let cases = count_from("KLAMM_CORRUPT_CASES").unwrap_or(seeds(0..SAMPLE).count() as u64);
     // Some seeds damage nothing.

@@ -1,9 +1,8 @@
 //! A profile in the files of Amazon's tools, `~/.aws/config` and `~/.aws/credentials`.
 
+use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::path::PathBuf;
-
-use klamm_base::SortedMap;
 
 use super::files;
 use super::keys::Keys;
@@ -57,9 +56,9 @@ struct ProfileFile {
 pub struct Profile {
     pub files: ProfileFiles,
     /// `None` if no file has its section.
-    values: Option<SortedMap<String, String>>,
+    values: Option<BTreeMap<String, String>>,
     /// The endpoints in all sections `[services NAME]`, by `NAME SERVICE`.
-    endpoints: SortedMap<String, String>,
+    endpoints: BTreeMap<String, String>,
 }
 
 impl ProfileFiles {
@@ -83,7 +82,7 @@ impl ProfileFiles {
 
     /// Blocks.
     pub fn read(&self) -> Result<Profile, Failure> {
-        let mut profile = Profile { files: self.clone(), values: None, endpoints: SortedMap::new() };
+        let mut profile = Profile { files: self.clone(), values: None, endpoints: BTreeMap::new() };
         for file in &self.files {
             match files::read(&file.path) {
                 Ok(bytes) => {
@@ -163,7 +162,7 @@ impl Profile {
                 is_own = self.is_own_section(header.split(']').next().unwrap_or_default(), is_config);
                 property_indent = usize::MAX;
                 if is_own {
-                    self.values.get_or_insert_with(SortedMap::new);
+                    self.values.get_or_insert_with(BTreeMap::new);
                 }
             } else if let (Some((name, value)), Some(values)) = (line.split_once('='), &mut self.values)
                 && is_own

@@ -48,7 +48,7 @@ fn canonical_fields(url: &Url, fields: &[(&str, String)]) -> (String, String) {
     for (name, value) in fields {
         all.push((name.to_ascii_lowercase(), value.split_ascii_whitespace().collect::<Vec<_>>().join(" ")));
     }
-    klamm_base::sorting::sort(&mut all);
+    all.sort();
     let names: Vec<_> = all.iter().map(|(name, _)| name.as_str()).collect();
     (names.join(";"), all.iter().flat_map(|(name, value)| [name, ":", value, "\n"]).collect())
 }

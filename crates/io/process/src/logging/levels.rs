@@ -1,7 +1,6 @@
 //! Which lines are written: a level for all loggers, and others for some of them. Kafka: `log4j2.yaml`, and the variables
 //! of its image that change it.
 
-use klamm_base::sorting::sort_by_key;
 use tracing::level_filters::LevelFilter as Level;
 
 /// Levels by logger.
@@ -26,7 +25,7 @@ impl Levels {
             .filter_map(|entry| entry.split_once('='))
             .filter_map(|(name, text)| Some((name.trim().to_owned(), parse_level(text)?)))
             .collect();
-        sort_by_key(&mut loggers, |(name, _)| std::cmp::Reverse(name.len()));
+        loggers.sort_by_cached_key(|(name, _)| std::cmp::Reverse(name.len()));
         Levels { root, loggers }
     }
 

@@ -1,7 +1,6 @@
 //! Distinguished names as Java's `X500Principal.getName` prints them (RFC 2253). ACLs contain these texts, so every
 //! character matters.
 
-use klamm_base::sorting::sort;
 use klamm_java::java_trim;
 
 use std::fmt::Write;
@@ -128,7 +127,7 @@ impl<'a> Name<'a> {
     fn comparable(self, form: &dyn Fn(&Attribute<'_>) -> String) -> Option<Vec<String>> {
         let part = |part: &Vec<Attribute<'_>>| {
             let mut attributes = Vec::from_iter(part.iter().map(form));
-            sort(&mut attributes);
+            attributes.sort();
             attributes.concat()
         };
         Some(self.parts()?.iter().map(part).collect())

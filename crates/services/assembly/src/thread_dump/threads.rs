@@ -5,8 +5,6 @@ use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
-use klamm_base::sorting::sort_by_key;
-
 /// A thread at one moment.
 #[derive(Debug)]
 pub struct Thread {
@@ -23,7 +21,7 @@ pub struct Thread {
 pub fn threads() -> Vec<Thread> {
     let tasks = fs::read_dir("/proc/self/task").into_iter().flatten().flatten();
     let mut threads: Vec<_> = tasks.filter_map(|task| thread(&task.path())).collect();
-    sort_by_key(&mut threads, |thread| thread.id);
+    threads.sort_by_key(|thread| thread.id);
     threads
 }
 

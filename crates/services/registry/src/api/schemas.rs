@@ -1,6 +1,6 @@
 //! The resources that span subjects: `/schemas`, `/subjects` and `/contexts`. They show only subjects that the client may read.
 
-use klamm_base::{CollectByInserting, SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::action::Operation;
 use super::action::Part;
@@ -42,9 +42,8 @@ pub fn subjects(inputs: Inputs<'_>) -> Result<String, Fault> {
 pub fn list(inputs: Inputs<'_>) -> Result<String, Fault> {
     let Inputs { state, call, .. } = inputs;
     let prefix = call.subject_in("subjectPrefix", "");
-    let aliases = if inputs.flag("aliases") { aliases(inputs, &prefix) } else { SortedMap::new() };
-    let mut subjects: SortedSet<&str> =
-        state.subjects_with(&prefix).map(|(subject, _)| subject).collect_by_inserting();
+    let aliases = if inputs.flag("aliases") { aliases(inputs, &prefix) } else { BTreeMap::new() };
+    let mut subjects: BTreeSet<&str> = state.subjects_with(&prefix).map(|(subject, _)| subject).collect();
     subjects.extend(aliases.keys().map(String::as_str));
     let entries = subjects.into_iter().filter(|subject| inputs.may_read(subject)).flat_map(|subject| {
         let entries = state.versions(subject, inputs.flag("deleted"));
@@ -79,8 +78,8 @@ impl ToJson for Listed<'_> {
 }
 
 /// The aliases that have the prefix, by their targets.
-fn aliases<'a>(inputs: Inputs<'a>, prefix: &str) -> SortedMap<String, Vec<&'a str>> {
-    let mut by_target = SortedMap::<_, Vec<_>>::new();
+fn aliases<'a>(inputs: Inputs<'a>, prefix: &str) -> BTreeMap<String, Vec<&'a str>> {
+    let mut by_target = BTreeMap::<_, Vec<_>>::new();
     for (alias, target) in
         inputs.state.aliases().filter(|(alias, _)| name::has_prefix(alias, prefix) && inputs.may_read(alias))
     {
@@ -122,7 +121,7 @@ pub fn of_id(inputs: Inputs<'_>, id: i32, part: Part) -> Result<String, Fault> {
     let highest_id = inputs.state.highest_id(name::context_of(&entry.subject));
     let live = entries.iter().filter(|entry| !entry.is_deleted).map(|entry| &*entry.subject);
     let object = view::add_content(object, entry, &text, with_new_fields)
-        .with_some("subjects", inputs.flag("includeSubjects").then(|| live.collect::<SortedSet<_>>()))
+        .with_some("subjects", inputs.flag("includeSubjects").then(|| live.collect::<BTreeSet<_>>()))
         .with_if(inputs.flag("fetchMaxId"), "maxId", highest_id)
         .with_if(with_new_fields, "deleted", entry.is_deleted);
     Ok(object.to_json())
@@ -131,7 +130,7 @@ pub fn of_id(inputs: Inputs<'_>, id: i32, part: Part) -> Result<String, Fault> {
 pub fn subjects_of_id(inputs: Inputs<'_>, id: i32) -> Result<String, Fault> {
     let query = &inputs.call.query;
     let entries = with_id(inputs, id)?.into_iter().filter(|entry| query.lists(entry.is_deleted));
-    query.page(entries.map(|entry| &*entry.subject).collect::<SortedSet<_>>())
+    query.page(entries.map(|entry| &*entry.subject).collect::<BTreeSet<_>>())
 }
 
 pub fn versions_of_id(inputs: Inputs<'_>, id: i32) -> Result<String, Fault> {
@@ -153,5 +152,5 @@ pub fn of_guid(inputs: Inputs<'_>, guid: &str) -> Result<String, Fault> {
 pub fn ids_of_guid(inputs: Inputs<'_>, guid: &str) -> Result<String, Fault> {
     let ids = with_guid(inputs, guid)?.into_iter().map(|entry| (name::context_of(&entry.subject), entry.id));
     let object = |(context, id): (&str, i32)| Object::default().with("context", context).with("id", id);
-    inputs.call.query.page(ids.collect::<SortedSet<_>>().into_iter().map(object))
+    inputs.call.query.page(ids.collect::<BTreeSet<_>>().into_iter().map(object))
 }

@@ -1,6 +1,6 @@
 //! The resources of one subject: `/subjects/{subject}` and `/compatibility`.
 
-use klamm_base::SortedSet;
+use std::collections::BTreeSet;
 
 use super::action::Operation;
 use super::action::Part;
@@ -56,7 +56,7 @@ pub fn referenced_by(inputs: Inputs<'_>, version: Version) -> Result<String, Fau
     let Inputs { state, subject, call, .. } = inputs;
     let entry = state.version(subject, version, inputs.flag("deleted"))?;
     let referrers = state.referrers_of(entry).filter(|referrer| call.query.lists(referrer.is_deleted));
-    call.query.page(referrers.map(|referrer| referrer.id).collect::<SortedSet<_>>())
+    call.query.page(referrers.map(|referrer| referrer.id).collect::<BTreeSet<_>>())
 }
 
 pub fn latest_with_metadata(inputs: Inputs<'_>) -> Result<String, Fault> {

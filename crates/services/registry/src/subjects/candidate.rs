@@ -2,7 +2,6 @@
 
 use std::cell::OnceCell;
 
-use klamm_base::sorting::sort;
 use klamm_schema::{Format, Rules, Schema};
 
 use super::config::Config;
@@ -252,7 +251,7 @@ fn resolve_latest_versions(state: &State, subject: &str, content: &mut Content) 
 
 fn in_order(references: &[Reference]) -> Vec<Reference> {
     let mut references = references.to_vec();
-    sort(&mut references);
+    references.sort();
     references.dedup();
     references
 }

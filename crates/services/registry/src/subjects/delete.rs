@@ -1,6 +1,6 @@
 //! Decides on soft and hard deletes of versions and subjects, and on deletes of contexts.
 
-use klamm_base::{CollectByInserting, SortedSet};
+use std::collections::BTreeSet;
 
 use super::content::Entry;
 use super::fault::{self, Fault};
@@ -90,8 +90,8 @@ pub(super) fn remove(state: &State, entries: &[&Entry]) -> Result<Vec<Record>, F
     check_unreferenced(state, entries, true)?;
     state.check_no_second_schema(entries)?;
     let ids = entries.iter().map(|entry| (name::context_of(&entry.subject), entry.id));
-    let highest: SortedSet<(&str, i32)> =
-        ids.filter(|(context, id)| *id == state.highest_id(context)).collect_by_inserting();
+    let highest: BTreeSet<(&str, i32)> =
+        ids.filter(|(context, id)| *id == state.highest_id(context)).collect();
     let marks = highest.into_iter().map(|(context, id)| Record::DeleteSubject {
         subject: name::join(context, name::HIGHEST_ID),
         version: Some(id),
@@ -103,8 +103,8 @@ pub(super) fn remove(state: &State, entries: &[&Entry]) -> Result<Vec<Record>, F
 
 /// Consumers still read deleted versions by their ids, so these prevent a hard delete of what they refer to.
 fn check_unreferenced(state: &State, entries: &[&Entry], is_permanent: bool) -> Result<(), Fault> {
-    let leaving: SortedSet<(&str, i32)> =
-        entries.iter().map(|entry| (&*entry.subject, entry.version)).collect_by_inserting();
+    let leaving: BTreeSet<(&str, i32)> =
+        entries.iter().map(|entry| (&*entry.subject, entry.version)).collect();
     let needs_it = |referrer: &Entry| {
         (is_permanent || !referrer.is_deleted) && !leaving.contains(&(&*referrer.subject, referrer.version))
     };

@@ -1,18 +1,17 @@
 //! Finds versions by something other than their subject.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-
-use klamm_base::{SortedMap, SortedSet};
 
 /// The subject and the number of a version.
 pub type Place = (Arc<str>, i32);
 
 #[derive(Debug)]
-pub struct Index<K>(SortedMap<K, SortedSet<Place>>);
+pub struct Index<K>(BTreeMap<K, BTreeSet<Place>>);
 
 impl<K> Default for Index<K> {
     fn default() -> Index<K> {
-        Index(SortedMap::new())
+        Index(BTreeMap::new())
     }
 }
 

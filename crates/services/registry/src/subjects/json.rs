@@ -1,7 +1,8 @@
 //! Writes JSON as Jackson does, with fields in a given order, and reads the fields of objects.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use klamm_base::json_string::{self, Target};
-use klamm_base::{SortedMap, SortedSet};
 use klamm_schema::Document;
 use serde_json::{Map, Value};
 
@@ -61,13 +62,13 @@ impl<T: ToJson> ToJson for Vec<T> {
     }
 }
 
-impl<T: ToJson> ToJson for SortedSet<T> {
+impl<T: ToJson> ToJson for BTreeSet<T> {
     fn write(&self, out: &mut String) {
         out.push_str(&array(self));
     }
 }
 
-impl<T: ToJson> ToJson for SortedMap<String, T> {
+impl<T: ToJson> ToJson for BTreeMap<String, T> {
     fn write(&self, out: &mut String) {
         self.iter().fold(Object::default(), |object, (name, value)| object.with(name, value)).write(out);
     }
@@ -171,12 +172,12 @@ impl<'a> Fields<'a> {
         value.as_array().map(Vec::as_slice).ok_or_else(|| must_be(name, "an array"))
     }
 
-    pub fn text_set(self, name: &str) -> Read<SortedSet<String>> {
+    pub fn text_set(self, name: &str) -> Read<BTreeSet<String>> {
         let texts = self.elements(name)?.iter().map(scalar).collect::<Option<_>>();
         texts.ok_or_else(|| must_be(name, "an array of strings"))
     }
 
-    pub fn text_map(self, name: &str) -> Read<SortedMap<String, String>> {
+    pub fn text_map(self, name: &str) -> Read<BTreeMap<String, String>> {
         let read = |map: Fields<'a>| {
             let pair = |key: &str| Ok((key.to_owned(), required(key, map.text(key))?));
             map.names().map(pair).collect()

@@ -1,6 +1,6 @@
 //! Finds versions by subject, id, GUID or reference.
 
-use klamm_base::{CollectByInserting, SortedSet};
+use std::collections::BTreeSet;
 
 use super::content::Entry;
 use super::fault::{self, Fault};
@@ -85,9 +85,9 @@ impl State {
         self.entries_at(self.referrers.get(&(entry.subject.clone(), entry.version)))
     }
 
-    pub(crate) fn context_names(&self) -> SortedSet<&str> {
+    pub(crate) fn context_names(&self) -> BTreeSet<&str> {
         let has_subjects = |context: &&String| self.entries_in(&name::join(context, "")).next().is_some();
         let names = self.highest_ids.keys().filter(has_subjects).chain(&self.contexts).map(String::as_str);
-        names.chain([name::DEFAULT_CONTEXT]).collect_by_inserting()
+        names.chain([name::DEFAULT_CONTEXT]).collect()
     }
 }

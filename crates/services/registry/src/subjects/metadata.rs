@@ -1,6 +1,6 @@
 //! Properties and tags that are stored with a schema.
 
-use klamm_base::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::json::{Fields, Object, Read, ToJson};
 
@@ -9,9 +9,9 @@ pub const VERSION_PROPERTY: &str = "confluent:version";
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Metadata {
-    tags: SortedMap<String, SortedSet<String>>,
-    pub properties: SortedMap<String, String>,
-    sensitive: SortedSet<String>,
+    tags: BTreeMap<String, BTreeSet<String>>,
+    pub properties: BTreeMap<String, String>,
+    sensitive: BTreeSet<String>,
 }
 
 impl Metadata {

@@ -100,7 +100,7 @@ impl State {
                 settled.push((key, conflict));
             }
         }
-        klamm_base::sorting::sort_by_key(&mut settled, |(_, conflict)| conflict.number);
+        settled.sort_by_key(|(_, conflict)| conflict.number);
         settled.into_iter().map(|(key, conflict)| (key, conflict.entry)).collect()
     }
 

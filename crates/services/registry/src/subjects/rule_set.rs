@@ -1,6 +1,6 @@
 //! Rules of data contracts. The registry stores them, and serializers run them.
 
-use klamm_base::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::json::{Fields, Object, Read, ToJson};
 
@@ -27,8 +27,8 @@ struct Rule {
     kind: String,
     mode: String,
     executor: String,
-    tags: SortedSet<String>,
-    params: SortedMap<String, String>,
+    tags: BTreeSet<String>,
+    params: BTreeMap<String, String>,
     expr: String,
     on_success: String,
     on_failure: String,
@@ -47,7 +47,7 @@ impl RuleSet {
         if self.enable_at.as_deref().is_some_and(|place| !places.contains(&place)) {
             return Err(format!("'enableAt' must be one of {}", places.join(", ")));
         }
-        let mut names = SortedSet::new();
+        let mut names = BTreeSet::new();
         for (rules, (list, modes)) in self.lists.iter().zip(LISTS) {
             for rule in rules {
                 let fault =
@@ -63,7 +63,7 @@ impl RuleSet {
     /// Rules of `other` come last, and replace those with the same name.
     pub fn merge(mut self, other: RuleSet) -> RuleSet {
         for (rules, added) in self.lists.iter_mut().zip(other.lists) {
-            let names: SortedSet<&String> = added.iter().map(|rule| &rule.name).collect();
+            let names: BTreeSet<&String> = added.iter().map(|rule| &rule.name).collect();
             rules.retain(|rule| !names.contains(&rule.name));
             rules.extend(added);
         }

@@ -1,12 +1,12 @@
 //! What the records of the topic add up to.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::ops::Bound;
 use std::sync::Arc;
 
 use bytes::Bytes;
 use klamm_base::lock::Mutex;
-use klamm_base::{SortedMap, SortedSet};
 use serde_json::Value;
 
 use super::cache::Cache;
@@ -22,23 +22,23 @@ use super::record::Record;
 /// Maximum length of a key or a cause in the description of a skipped record.
 const QUOTED_CHARACTERS_MAX: usize = 200;
 
-pub(crate) type Versions = SortedMap<i32, Entry>;
+pub(crate) type Versions = BTreeMap<i32, Entry>;
 
 #[derive(Default)]
 pub struct State {
     /// Each subject has at least one version, which may be deleted.
-    pub(super) subjects: SortedMap<Arc<str>, Versions>,
+    pub(super) subjects: BTreeMap<Arc<str>, Versions>,
     /// The configs by subject or `:.context:`. The name of the default context is empty.
-    pub(super) configs: SortedMap<String, Config>,
-    pub(super) modes: SortedMap<String, Mode>,
+    pub(super) configs: BTreeMap<String, Config>,
+    pub(super) modes: BTreeMap<String, Mode>,
     /// The contexts that have a record.
-    pub(super) contexts: SortedSet<String>,
+    pub(super) contexts: BTreeSet<String>,
     /// For each context, the highest id that was ever assigned.
-    pub(super) highest_ids: SortedMap<String, i32>,
+    pub(super) highest_ids: BTreeMap<String, i32>,
     /// For each context, the id in its record for [`name::HIGHEST_ID`].
-    pub(super) marked_ids: SortedMap<String, i32>,
+    pub(super) marked_ids: BTreeMap<String, i32>,
     /// The records that have the id of another schema, by their keys as they are spelled in the topic.
-    pub(super) conflicts: SortedMap<Bytes, Conflict>,
+    pub(super) conflicts: BTreeMap<Bytes, Conflict>,
     /// The versions by context and id.
     pub(super) by_id: Index<(String, i32)>,
     pub(super) by_guid: Index<Guid>,
@@ -46,7 +46,7 @@ pub struct State {
     pub(super) referrers: Index<Place>,
     /// Keys that other registries have spelled differently, by our spelling. Each spelling needs its own tombstone;
     /// otherwise its record would take effect again when compaction has removed ours.
-    spellings: SortedMap<String, SortedSet<Bytes>>,
+    spellings: BTreeMap<String, BTreeSet<Bytes>>,
     pub(super) cache: Mutex<Cache>,
 }
 
@@ -250,7 +250,7 @@ impl State {
     }
 }
 
-fn set<T>(settings: &mut SortedMap<String, T>, subject: Option<String>, value: Option<T>) {
+fn set<T>(settings: &mut BTreeMap<String, T>, subject: Option<String>, value: Option<T>) {
     let subject = subject.unwrap_or_default();
     match value {
         Some(value) => settings.insert(subject, value),

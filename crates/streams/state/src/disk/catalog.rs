@@ -1,9 +1,9 @@
 //! Which storages the database has, with their checkpoints.
 
+use std::collections::BTreeMap;
 use std::ops::Bound::Excluded;
 use std::sync::Arc;
 
-use klamm_base::SortedMap;
 use klamm_streams_task::storage::Direction;
 use lsm_tree::AbstractTree;
 
@@ -15,7 +15,7 @@ use crate::name::Name;
 
 pub struct Catalog {
     pub header: Header,
-    pub records: SortedMap<Name, Arc<Record>>,
+    pub records: BTreeMap<Name, Arc<Record>>,
 }
 
 impl Catalog {
@@ -26,7 +26,7 @@ impl Catalog {
             None if tree.lsm().approximate_len() == 0 => Header::NEW,
             None => return Err(unknown_format()),
         };
-        let mut records = SortedMap::default();
+        let mut records = BTreeMap::default();
         let mut is_valid = true;
         // The records are between the header and the entries of the first id.
         let range = (Excluded(HEADER_KEY.to_vec()), Excluded(format::entry_key(1, &[])));

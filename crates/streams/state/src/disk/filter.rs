@@ -1,5 +1,6 @@
 //! Leaves expired entries and those of removed storages out of the tables that a compaction writes.
 
+use std::collections::BTreeMap;
 use std::io;
 use std::ops::Range;
 use std::panic::AssertUnwindSafe;
@@ -7,7 +8,6 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 
-use klamm_base::SortedMap;
 use klamm_base::lock::Mutex;
 use klamm_streams_task::storage::time_of;
 use lsm_tree::compaction::filter::{CompactionFilter, Context, Factory, ItemAccessor, Verdict};
@@ -20,7 +20,7 @@ pub struct Rules {
     /// This id and later ones are newer than the rules.
     pub next_id: u32,
     /// The ids in use, each with the time before which its entries have expired.
-    pub live: SortedMap<u32, Option<i64>>,
+    pub live: BTreeMap<u32, Option<i64>>,
 }
 
 impl Rules {
@@ -80,7 +80,7 @@ impl Filters {
     /// were reset.
     pub fn restrict(&self, next: &Rules) {
         let mut rules = self.rules.lock();
-        let mut live = SortedMap::new();
+        let mut live = BTreeMap::new();
         for (id, &expired_before) in &rules.live {
             let next_expired_before = next.live.get(id).copied().flatten();
             // `None` is the smallest value, and lets nothing expire.

@@ -20,10 +20,10 @@ mod storage;
 mod tree;
 mod worker;
 
+use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
 
-use klamm_base::SortedMap;
 use klamm_streams_task::storage::{Checkpoint, Storage};
 
 use self::database::Database;
@@ -37,13 +37,13 @@ pub(crate) struct Disk {
     cache_bytes: usize,
     /// Opened when it is first needed, so a process with only stores in memory creates none.
     database: Option<Arc<Database>>,
-    storages: SortedMap<Name, Arc<DiskStorage>>,
+    storages: BTreeMap<Name, Arc<DiskStorage>>,
 }
 
 impl Disk {
     pub fn new(directory: Directory, memtable_bytes: usize, cache_bytes: usize) -> io::Result<Disk> {
         let directory = Arc::new(directory);
-        let storages = SortedMap::default();
+        let storages = BTreeMap::default();
         Ok(Disk { directory, memtable_bytes, cache_bytes, database: None, storages })
     }
 

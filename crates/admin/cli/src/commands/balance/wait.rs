@@ -1,8 +1,8 @@
 //! Waits for balancing, and shows its progress.
 
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use klamm_base::SortedMap;
 use klamm_client_core::Cluster;
 use klamm_operations::balance::{self, BalanceState, BalanceStatus, Driver};
 use klamm_operations::brokers::layout::Layout;
@@ -26,7 +26,7 @@ struct Watcher {
     largest: u64,
     answered: Instant,
     /// Since when each reason holds; `None` when it has been told.
-    reasons: SortedMap<String, Option<Instant>>,
+    reasons: BTreeMap<String, Option<Instant>>,
 }
 
 impl Watcher {
@@ -35,7 +35,7 @@ impl Watcher {
             progress: Progress::start(),
             largest: 0,
             answered: Instant::now(),
-            reasons: SortedMap::new(),
+            reasons: BTreeMap::new(),
         }
     }
 

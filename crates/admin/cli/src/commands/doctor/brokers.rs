@@ -2,7 +2,6 @@
 
 use std::net::SocketAddr;
 
-use klamm_base::sorting::sort_by_key;
 use klamm_client_core::admin::configs::ResourceType;
 use klamm_client_core::runtime::concurrent::join_all;
 use klamm_client_core::{Address, Connection};
@@ -27,7 +26,7 @@ pub async fn examine(client: &Client, entrance: &Entrance) -> (Vec<Check>, Vec<B
         let remedy = "The brokers are still starting, or cannot reach the controllers. See their logs.";
         return (vec![Check::failed("brokers", "the cluster lists no broker", remedy)], Vec::new());
     }
-    sort_by_key(&mut listed, |broker| broker.node_id);
+    listed.sort_by_key(|broker| broker.node_id);
     let results = join_all(listed.into_iter().map(|broker| one(client, entrance, broker)).collect()).await;
     let (checks, brokers): (Vec<_>, Vec<_>) = results.into_iter().unzip();
     (checks, brokers.into_iter().flatten().collect())

@@ -4,7 +4,9 @@
 //! old records that are not copied fill several segments, or if even its newest record is beyond the local retention, at
 //! which an idle partition closes its segment.
 
-use klamm_base::{SortedMap, TopicPartition};
+use std::collections::BTreeMap;
+
+use klamm_base::TopicPartition;
 use klamm_client_core::admin::records::OffsetSpec;
 use klamm_client_core::{ClientFault, Connection};
 use klamm_config::Properties;
@@ -59,7 +61,7 @@ pub async fn examine(
     let intervals =
         intervals.map(|(name, default)| settings.and_then(|it| number(it, name)).unwrap_or(default));
     let due_ms = intervals.fold(klamm_time::now_ms() - COPY_MS, i64::saturating_sub);
-    let mut led = SortedMap::new();
+    let mut led = BTreeMap::new();
     for (topic, limits) in topics.iter().filter_map(|topic| Some((topic, Limits::of(topic, due_ms)?))) {
         let partitions = topic.partitions.iter().filter(|it| it.leader_id == broker.id);
         led.extend(
@@ -84,10 +86,10 @@ pub async fn examine(
 /// The partitions that are behind, each with its first offset that is not copied.
 async fn overdue(
     connection: &Connection,
-    led: &SortedMap<TopicPartition, Limits>,
-) -> Result<SortedMap<TopicPartition, i64>, ClientFault> {
+    led: &BTreeMap<TopicPartition, Limits>,
+) -> Result<BTreeMap<TopicPartition, i64>, ClientFault> {
     let logs = logs(connection, led).await?;
-    let mut overdue = SortedMap::new();
+    let mut overdue = BTreeMap::new();
     let mut large = Vec::new();
     for (id, log) in &logs {
         if log.is_idle_and_overdue(led[id]) {
@@ -108,8 +110,8 @@ async fn overdue(
 
 async fn logs(
     connection: &Connection,
-    led: &SortedMap<TopicPartition, Limits>,
-) -> Result<SortedMap<TopicPartition, Log>, ClientFault> {
+    led: &BTreeMap<TopicPartition, Limits>,
+) -> Result<BTreeMap<TopicPartition, Log>, ClientFault> {
     let at =
         async |spec| requests::offsets(connection, &Vec::from_iter(led.keys().map(|id| (id, spec)))).await;
     // In this order, a copy between two requests is not taken for a lag.

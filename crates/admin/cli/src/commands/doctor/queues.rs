@@ -1,8 +1,9 @@
 //! Share groups: their state topic, partitions that a limit blocks, and settings that lose records.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use klamm_base::{SortedMap, SortedSet, TopicPartition};
+use klamm_base::TopicPartition;
 use klamm_client_core::admin::configs::ResourceType;
 use klamm_client_core::admin::share_groups::{offsets_in, offsets_request};
 use klamm_client_core::runtime::concurrent::join_all;
@@ -33,7 +34,7 @@ const DELIVERIES_MAX: u64 = 25;
 const FIRST_WITH_TYPES: i16 = 5;
 
 /// The partitions of each group, with their counts if the leader reports some.
-type Groups = SortedMap<String, Vec<(TopicPartition, Option<ShareRecordCounts>)>>;
+type Groups = BTreeMap<String, Vec<(TopicPartition, Option<ShareRecordCounts>)>>;
 
 /// Checks the share group `only`, or all that the user may describe. Without any, there is no check.
 pub async fn examine(entrance: &Entrance, brokers: &[Broker], only: Option<&str>) -> Vec<Check> {
@@ -176,7 +177,7 @@ async fn of_settings(brokers: &[Broker], first: &Broker, groups: &Groups) -> Vec
             checks.push(mixed(id, settings, lacking.iter().map(|(broker, _)| broker.to_string()).collect()));
         }
         let Some(wait) = longest_wait(settings) else { continue };
-        for topic in SortedSet::from_iter(partitions.iter().map(|(partition, _)| &*partition.topic)) {
+        for topic in BTreeSet::from_iter(partitions.iter().map(|(partition, _)| &*partition.topic)) {
             let keys = ["retention.ms", "cleanup.policy"];
             checks.extend(
                 match requests::configs(&first.connection, ResourceType::Topic, topic.to_owned(), &keys).await

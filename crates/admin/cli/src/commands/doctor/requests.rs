@@ -1,7 +1,9 @@
 //! Requests on one connection, without retries. None of them creates a topic.
 
+use std::collections::BTreeMap;
+
+use klamm_base::TopicPartition;
 use klamm_base::codec::{Message, Writer};
-use klamm_base::{SortedMap, TopicPartition};
 use klamm_client_core::admin::configs::ResourceType;
 use klamm_client_core::admin::records::OffsetSpec;
 use klamm_client_core::{ClientFault, Connection, ErrorCode};
@@ -65,7 +67,7 @@ pub async fn configs_of_each(
     kind: ResourceType,
     names: Vec<String>,
     keys: &[&str],
-) -> Result<SortedMap<String, Properties>, ClientFault> {
+) -> Result<BTreeMap<String, Properties>, ClientFault> {
     let resource = |resource_name| DescribeConfigsResource {
         resource_type: kind as i8,
         resource_name,
@@ -73,7 +75,7 @@ pub async fn configs_of_each(
     };
     let request =
         DescribeConfigsRequest { resources: names.into_iter().map(resource).collect(), ..Default::default() };
-    let mut found = SortedMap::<String, Properties>::new();
+    let mut found = BTreeMap::<String, Properties>::new();
     for result in connection.call(&request).await?.results.into_iter().filter(|it| it.error_code == 0) {
         let values = result.configs.into_iter().filter_map(|it| Some((it.name, it.value?)));
         found.entry(result.resource_name).or_default().extend(values);
@@ -85,8 +87,8 @@ pub async fn configs_of_each(
 pub async fn offsets(
     connection: &Connection,
     wanted: &[(&TopicPartition, OffsetSpec)],
-) -> Result<SortedMap<TopicPartition, ListOffsetsPartitionResponse>, ClientFault> {
-    let mut found = SortedMap::new();
+) -> Result<BTreeMap<TopicPartition, ListOffsetsPartitionResponse>, ClientFault> {
+    let mut found = BTreeMap::new();
     let Some(version) = wanted.iter().map(|(_, spec)| spec.first_version()).max() else { return Ok(found) };
     connection.ranges().at_least(ApiKey::ListOffsets, version)?;
     let partition = |(id, spec): &(&TopicPartition, OffsetSpec)| ListOffsetsPartition {
@@ -125,8 +127,8 @@ pub async fn offsets(
 pub async fn sizes(
     connection: &Connection,
     partitions: &[&TopicPartition],
-) -> Result<SortedMap<TopicPartition, i64>, ClientFault> {
-    let mut sizes = SortedMap::new();
+) -> Result<BTreeMap<TopicPartition, i64>, ClientFault> {
+    let mut sizes = BTreeMap::new();
     if partitions.is_empty() {
         return Ok(sizes);
     }
@@ -151,7 +153,7 @@ pub async fn sizes(
 pub async fn group_settings(
     connection: &Connection,
     ids: &[String],
-) -> Result<SortedMap<String, Properties>, ClientFault> {
+) -> Result<BTreeMap<String, Properties>, ClientFault> {
     const DYNAMIC_GROUP_CONFIG: i8 = 8;
     let resource = |id: &String| DescribeConfigsResource {
         resource_type: ResourceType::Group as i8,
@@ -160,7 +162,7 @@ pub async fn group_settings(
     };
     let request =
         DescribeConfigsRequest { resources: ids.iter().map(resource).collect(), ..Default::default() };
-    let mut groups = SortedMap::<String, Properties>::new();
+    let mut groups = BTreeMap::<String, Properties>::new();
     for result in connection.call(&request).await?.results.into_iter().filter(|result| result.error_code == 0)
     {
         let own = result.configs.into_iter().filter(|it| it.config_source == DYNAMIC_GROUP_CONFIG);

@@ -1,6 +1,7 @@
 //! Tiered storage: brokers without it, the topic with its metadata, and settings of tiered topics.
 
-use klamm_base::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
+
 use klamm_client_core::admin::configs::ResourceType;
 use klamm_client_core::runtime::concurrent::join_all;
 use klamm_client_core::{ClientFault, Connection};
@@ -29,7 +30,7 @@ pub async fn examine(brokers: &[Broker], only: Option<&str>) -> Vec<Check> {
         .iter()
         .map(|it| requests::configs(&it.connection, ResourceType::Broker, it.id.to_string(), &keys));
     let found = brokers.iter().zip(join_all(asked.collect()).await);
-    let settings = SortedMap::from_iter(found.filter_map(|(broker, found)| Some((broker.id, found.ok()?))));
+    let settings = BTreeMap::from_iter(found.filter_map(|(broker, found)| Some((broker.id, found.ok()?))));
     let has_store = settings.values().any(|it| is_true(it, SWITCH));
     // Asking for all topics would fill the brokers' logs with refusals for a user with few rights.
     let Some(first) = brokers.first().filter(|_| only.is_some() || !settings.is_empty()) else {
@@ -47,7 +48,7 @@ pub async fn examine(brokers: &[Broker], only: Option<&str>) -> Vec<Check> {
         return checks;
     }
     let lacking = settings.iter().filter(|(_, it)| !is_true(it, SWITCH)).map(|(id, _)| *id);
-    let lacking = SortedSet::from_iter(lacking);
+    let lacking = BTreeSet::from_iter(lacking);
     checks.extend(lacking.iter().filter_map(|id| without_store(*id, &topics)));
     let unknown =
         |fault| vec![Check::unknown(NAME, format_args!("{REMOTE_METADATA_TOPIC}: {}", cause(&fault)))];

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use klamm_base::CollectByInserting;
 use klamm_operations::brokers::ask::optional;
 use klamm_operations::configs::{ConfigKind, ConfigQuery, Setting};
 use klamm_operations::groups::group::{
@@ -121,8 +120,7 @@ fn members(page: &mut Page, group: &Group) {
 }
 
 fn offsets(page: &mut Page, group: &Group) {
-    let members: BTreeMap<_, _> =
-        group.members().iter().map(|member| (&member.member_id, member)).collect_by_inserting();
+    let members: BTreeMap<_, _> = group.members().iter().map(|member| (&member.member_id, member)).collect();
     let owner = |at: &GroupPartition| members.get(at.member_id.as_ref()?).copied();
     let rows = group.topics.iter().flat_map(|topic| topic.partitions.iter().map(|at| (&topic.name, at)));
     let has_outside = rows.clone().any(|(_, at)| at.outside.is_some());

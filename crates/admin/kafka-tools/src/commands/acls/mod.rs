@@ -6,9 +6,9 @@
 mod options;
 mod selection;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
-use klamm_base::{SortedMap, SortedSet};
 use klamm_client_core::admin::acls::{
     AclBinding, AclEntry, AclFilter, PatternFilter, ResourcePattern, create_acls, delete_acls, describe_acls,
 };
@@ -127,8 +127,8 @@ async fn list(cluster: &Cluster, options: &Options, env: &mut Environment<'_>) -
     if filters.is_empty() {
         filters.push(AclFilter::default());
     }
-    let principals: SortedSet<_> = settings::principals(options, &PRINCIPAL)?.into_iter().collect();
-    let mut bindings = SortedSet::new();
+    let principals: BTreeSet<_> = settings::principals(options, &PRINCIPAL)?.into_iter().collect();
+    let mut bindings = BTreeSet::new();
     for filter in &filters {
         bindings.extend(describe_acls(cluster, filter).await.map_err(thrown("describeAcls"))?);
     }
@@ -146,7 +146,7 @@ fn print_by_resource<'a>(
     bindings: impl Iterator<Item = &'a AclBinding>,
     env: &mut Environment<'_>,
 ) -> io::Result<()> {
-    let mut by_resource = SortedMap::<_, Vec<_>>::new();
+    let mut by_resource = BTreeMap::<_, Vec<_>>::new();
     bindings.for_each(|binding| by_resource.entry(&binding.pattern).or_default().push(&binding.entry));
     let print =
         |(pattern, entries)| writeln!(env.out, "Current ACLs for resource `{pattern}`:\n{}", lines(entries));

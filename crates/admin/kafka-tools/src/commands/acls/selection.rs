@@ -1,8 +1,8 @@
 //! The resources and the entries that a command line means.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
-use klamm_base::SortedSet;
 use klamm_client_core::admin::acls::{
     AclEntry, AclFilter, CLUSTER_NAME, Operation, PatternFilter, PatternType, Permission, ResourceType,
     operations_of,
@@ -81,7 +81,7 @@ pub fn resources(options: &Options) -> Result<Vec<Resources<'_>>, Exit> {
         let keeps_spaces = resource_type == ResourceType::TransactionalId;
         let names =
             options.values(option).into_iter().map(|name| if keeps_spaces { name } else { name.trim() });
-        let names: SortedSet<&str> = names.collect();
+        let names: BTreeSet<&str> = names.collect();
         found.extend(names.into_iter().map(|name| Resources { resource_type, name, pattern }));
     }
     if pattern == LITERAL && options.has(&CLUSTER) {
@@ -91,7 +91,7 @@ pub fn resources(options: &Options) -> Result<Vec<Resources<'_>>, Exit> {
 }
 
 /// The entries to add or remove for each resource. There are none if the options name no principal.
-pub fn entries(options: &Options) -> Result<Vec<(Resources<'_>, SortedSet<AclEntry>)>, Exit> {
+pub fn entries(options: &Options) -> Result<Vec<(Resources<'_>, BTreeSet<AclEntry>)>, Exit> {
     let mut resources = resources(options)?;
     if options.has(&IDEMPOTENT) && !resources.contains(&THE_CLUSTER) {
         resources.push(THE_CLUSTER);
@@ -148,13 +148,13 @@ fn granted(
     options: &Options,
     permission: Permission,
     operations: &[Operation],
-) -> Result<SortedSet<AclEntry>, Exit> {
+) -> Result<BTreeSet<AclEntry>, Exit> {
     let (who, whence) = match permission {
         Permission::Allow => (&ALLOW_PRINCIPAL, &ALLOW_HOST),
         Permission::Deny => (&DENY_PRINCIPAL, &DENY_HOST),
     };
     let hosts = if options.has(whence) { options.values(whence) } else { vec!["*"] };
-    let mut entries = SortedSet::new();
+    let mut entries = BTreeSet::new();
     for principal in principals(options, who)? {
         for host in &hosts {
             entries.extend(operations.iter().map(|&operation| AclEntry {
@@ -168,7 +168,7 @@ fn granted(
     Ok(entries)
 }
 
-fn check_operations(resource_type: ResourceType, entries: &SortedSet<AclEntry>) -> Result<(), Exit> {
+fn check_operations(resource_type: ResourceType, entries: &BTreeSet<AclEntry>) -> Result<(), Exit> {
     let supported = operations_of(resource_type);
     if entries.iter().all(|entry| supported.contains(&entry.operation)) {
         return Ok(());
@@ -184,7 +184,7 @@ mod tests {
     /// Type of each resource, with the operations of its entries.
     fn selected(line: &str) -> Result<Vec<String>, Exit> {
         let options = PARSER.parse(&line.split(' ').map(str::to_owned).collect::<Vec<_>>())?;
-        let shown = |(resource, entries): (Resources<'_>, SortedSet<AclEntry>)| {
+        let shown = |(resource, entries): (Resources<'_>, BTreeSet<AclEntry>)| {
             let operations = java_list(entries.iter().map(|entry| entry.operation.name()));
             format!("{} {operations}", resource.resource_type.name())
         };

@@ -6,7 +6,6 @@
 use std::io;
 
 use klamm_base::codec::{Listener, Versions};
-use klamm_base::sorting::sort;
 use klamm_client_core::{ApiRanges, Cluster, Node, properties};
 use klamm_wire::ApiKey;
 
@@ -102,7 +101,7 @@ pub(crate) fn text(ranges: &ApiRanges) -> String {
             rows.push((api.key(), format!("{}({}): UNSUPPORTED", api.name(), api.key())));
         }
     }
-    sort(&mut rows);
+    rows.sort();
     let rows: Vec<String> = rows.into_iter().map(|(_, text)| text).collect();
     format!("(\n\t{}\n)", rows.join(",\n\t"))
 }

@@ -1,7 +1,6 @@
 //! `--describe` of resources with settings: topics, brokers, their loggers, client metrics, groups.
 
 use klamm_base::ErrorCode;
-use klamm_base::sorting::sort_by;
 use klamm_client_core::ClientFault;
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::configs::{Resource, ResourceType, describe_configs, list_config_resources};
@@ -58,7 +57,7 @@ pub async fn describe(
         let mut configs = configs.map_err(|fault| of_future(fault, "describeConfigs"))?;
         let source = entity.dynamic_source(name);
         configs.retain(|config| all || Source::of_code(config.config_source) == source);
-        sort_by(&mut configs, &|a, b| a.name.cmp(&b.name));
+        configs.sort_by(|a, b| a.name.cmp(&b.name));
         for config in &configs {
             writeln!(env.out, "{}", line(config))?;
         }

@@ -3,8 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
-use klamm_base::sorting::sort_by_key;
-use klamm_base::{CollectByInserting, SortedMap, SortedSet, TopicPartition};
+use klamm_base::TopicPartition;
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::describe_groups::{
     DescribeFault, GroupDescription, MemberDescription, describe_groups,
@@ -55,7 +54,7 @@ pub async fn run(cluster: &Cluster, options: &Options, env: &mut Environment<'_>
 /// The exception of the first group that has one, in the order of a hash map.
 async fn describe_all(cluster: &Cluster, group_ids: &[String]) -> Result<Vec<GroupDescription>, Exception> {
     let described = answers(cluster, group_ids).await;
-    let groups: Result<SortedMap<String, GroupDescription>, Exception> =
+    let groups: Result<BTreeMap<String, GroupDescription>, Exception> =
         described.into_iter().map(|(group_id, group)| Ok((group_id, group?))).collect();
     Ok(groups?.into_values().collect())
 }
@@ -117,9 +116,9 @@ impl Offsets {
     fn rows(&self, ends: &BTreeMap<TopicPartition, i64>) -> Vec<OffsetRow> {
         let mut readers: Vec<&MemberDescription> =
             self.group.members.iter().filter(|member| !member.assignment.is_empty()).collect();
-        sort_by_key(&mut readers, |member| std::cmp::Reverse(member.assignment.len()));
-        let assigned: SortedSet<&TopicPartition> =
-            readers.iter().flat_map(|member| &member.assignment).collect_by_inserting();
+        readers.sort_by_cached_key(|member| std::cmp::Reverse(member.assignment.len()));
+        let assigned: BTreeSet<&TopicPartition> =
+            readers.iter().flat_map(|member| &member.assignment).collect();
         let row = |partition: &TopicPartition, [consumer_id, host, client_id]: [&str; 3]| {
             let committed = self.committed.get(partition);
             OffsetRow {
@@ -156,7 +155,7 @@ async fn offset_rows(
     let partitions = || all.iter().flat_map(Offsets::partitions);
     let topics = topics::describe_all(cluster, partitions()).await.map_err(in_runtime)?;
     let is_led = |partition: &&TopicPartition| topics::has_leader(&topics, partition) != Some(false);
-    let led: BTreeSet<TopicPartition> = partitions().filter(is_led).cloned().collect_by_inserting();
+    let led: BTreeSet<TopicPartition> = partitions().filter(is_led).cloned().collect();
     let ends = offsets_of(cluster, led, OffsetSpec::Latest).await?;
     Ok(all.into_iter().map(|offsets| (offsets.group.clone(), offsets.rows(&ends))).collect())
 }

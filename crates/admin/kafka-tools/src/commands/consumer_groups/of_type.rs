@@ -1,7 +1,6 @@
 //! What `kafka-share-groups` and `kafka-streams-groups` do alike: list and delete the groups of one type, and check options.
 
 use klamm_base::ErrorCode;
-use klamm_base::sorting::sort;
 use klamm_client_core::admin::group_state::{GroupState, GroupType};
 use klamm_client_core::admin::groups::{GroupFilter, GroupListing, delete_groups};
 use klamm_client_core::{Cluster, CoordinatorType};
@@ -160,7 +159,7 @@ pub fn has_one_action(options: &Options) -> bool {
 /// The names in alphabetical order.
 pub fn sorted(options: &[&Opt]) -> String {
     let mut names = Vec::from_iter(options.iter().map(ToString::to_string));
-    sort(&mut names);
+    names.sort();
     names.join(", ")
 }
 

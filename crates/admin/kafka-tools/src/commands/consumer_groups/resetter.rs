@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_base::{CollectByInserting, ErrorCode, TopicPartition};
+use klamm_base::{ErrorCode, TopicPartition};
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::group_state::GroupState;
 use klamm_client_core::admin::groups::alter_offsets;
@@ -120,7 +120,7 @@ pub async fn named_partitions(cluster: &Cluster, arguments: &[&str]) -> Result<V
     for argument in named {
         partitions.extend(topics::with_partitions(argument)?);
     }
-    let names: BTreeSet<String> = whole.iter().map(|name| (*name).to_owned()).collect_by_inserting();
+    let names: BTreeSet<String> = whole.iter().map(|name| (*name).to_owned()).collect();
     let described: JavaHashMap<String, _> = topics::describe(cluster, &names).await.into_iter().collect();
     for (topic, described) in described {
         // Kafka unpacks the exception of a future here, and prints only its message.
@@ -148,7 +148,7 @@ async fn isolated_offsets_of(
     spec: OffsetSpec,
     isolation: IsolationLevel,
 ) -> Result<BTreeMap<TopicPartition, i64>, Exception> {
-    let wanted = partitions.into_iter().map(|partition| (partition, spec)).collect_by_inserting();
+    let wanted = partitions.into_iter().map(|partition| (partition, spec)).collect();
     let found = list_offsets(cluster, &wanted, isolation).await;
     let found = found.into_iter().map(|(partition, offset)| {
         let thrown = |fault| Exception::of_partition_fault(fault, "listOffsets", &partition).in_future();
@@ -170,10 +170,7 @@ pub async fn committed_places(
     group_id: &str,
 ) -> Result<BTreeMap<TopicPartition, i64>, Exception> {
     let committed = committed(cluster, group_id).await?;
-    Ok(committed
-        .into_iter()
-        .map(|(partition, committed)| (partition, committed.offset))
-        .collect_by_inserting())
+    Ok(committed.into_iter().map(|(partition, committed)| (partition, committed.offset)).collect())
 }
 
 /// Checks that all partitions exist and have a leader.
@@ -306,7 +303,7 @@ async fn from_file(
 }
 
 pub async fn execute(group_id: &str, plan: &Offsets, cluster: &Cluster) -> Result<(), Exception> {
-    let offsets = plan.iter().map(|(partition, offset)| (partition.clone(), *offset)).collect_by_inserting();
+    let offsets = plan.iter().map(|(partition, offset)| (partition.clone(), *offset)).collect();
     let codes = alter_offsets(cluster, group_id, &offsets).await;
     let codes = codes.map_err(|fault| of_group_call(fault, "offsetCommit"))?;
     let failed: JavaHashMap<TopicPartition, ErrorCode> =

@@ -1,10 +1,9 @@
 //! The tables, byte for byte (Kafka: `ConsumerGroupCommand.ConsumerGroupService.print*`). Every table begins with an
 //! empty line. Columns are as wide as Java counts, in UTF-16 units.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_base::sorting::{sort, sort_by_key};
-use klamm_base::{SortedMap, TopicPartition};
+use klamm_base::TopicPartition;
 use klamm_client_core::admin::describe_groups::{GroupDescription, MemberDescription};
 use klamm_client_core::admin::groups::GroupListing;
 use klamm_java::JavaHashMap;
@@ -87,13 +86,13 @@ pub fn offsets(rows: &[OffsetRow], verbose: bool) -> String {
 
 /// `topic:0,1;topic2:3`, or a dash.
 pub fn assignment(partitions: &BTreeSet<TopicPartition>) -> String {
-    let mut topics = SortedMap::<&str, Vec<String>>::new();
+    let mut topics = BTreeMap::<&str, Vec<String>>::new();
     for partition in partitions {
         topics.entry(&partition.topic).or_default().push(partition.partition.to_string());
     }
     let mut topics: Vec<String> =
         topics.into_iter().map(|(topic, partitions)| format!("{topic}:{}", partitions.join(","))).collect();
-    sort(&mut topics);
+    topics.sort();
     if topics.is_empty() { MISSING.to_owned() } else { topics.join(";") }
 }
 
@@ -228,7 +227,7 @@ pub fn deletions(results: &JavaHashMap<TopicPartition, Option<String>>) -> Strin
     let topics = results.keys().map(|partition| &*partition.topic);
     let columns = [widest(NAME_WIDTH, topics), 10, 15];
     let mut rows: Vec<(&TopicPartition, &Option<String>)> = results.iter().collect();
-    sort_by_key(&mut rows, |(partition, _)| format!("{}{}", partition.topic, partition.partition));
+    rows.sort_by_cached_key(|(partition, _)| format!("{}{}", partition.topic, partition.partition));
     let mut text = format!("\n{}", line(&["TOPIC", "PARTITION", "STATUS"], &columns));
     for (partition, error) in rows {
         let index = or_missing((partition.partition >= 0).then_some(partition.partition));

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_base::{CollectByInserting, TopicPartition};
+use klamm_base::TopicPartition;
 use klamm_client_core::admin::topics::{TopicDescription, describe_topics};
 use klamm_client_core::{ClientFault, Cluster};
 
@@ -44,11 +44,10 @@ pub async fn describe(
     let names: Vec<String> = names.iter().cloned().collect();
     let thrown = |fault: ClientFault| Exception::of_fault(fault, "listNodes").in_future();
     match describe_topics(cluster, &names, PARTITIONS_PER_ANSWER).await {
-        Ok(described) => described
-            .into_iter()
-            .map(|(name, response)| (name, response.map_err(thrown)))
-            .collect_by_inserting(),
-        Err(fault) => names.into_iter().map(|name| (name, Err(thrown(fault.clone())))).collect_by_inserting(),
+        Ok(described) => {
+            described.into_iter().map(|(name, response)| (name, response.map_err(thrown))).collect()
+        }
+        Err(fault) => names.into_iter().map(|name| (name, Err(thrown(fault.clone())))).collect(),
     }
 }
 
@@ -60,7 +59,7 @@ pub async fn describe_all(
     cluster: &Cluster,
     partitions: impl Iterator<Item = &TopicPartition>,
 ) -> Result<BTreeMap<String, TopicDescription>, Exception> {
-    let names = partitions.map(|partition| partition.topic.to_string()).collect_by_inserting();
+    let names = partitions.map(|partition| partition.topic.to_string()).collect();
     let described = describe(cluster, &names).await;
     described.into_iter().map(|(name, topic)| Ok((name, topic?))).collect()
 }

@@ -1,8 +1,8 @@
 //! The partitions that the options select (Kafka: `TopicPartitionFilter`, `PartitionFilter`).
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
-use klamm_base::SortedSet;
 use klamm_tool_base::cluster::topic_filter::TopicFilter;
 use klamm_tool_base::exception::Exception;
 
@@ -21,7 +21,7 @@ struct Rule {
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Partitions {
     /// Empty: all.
-    Among(SortedSet<i32>),
+    Among(BTreeSet<i32>),
     Within(Range<i32>),
 }
 
@@ -90,7 +90,7 @@ impl Rule {
         }
         let number = |text: &str, default| if text.is_empty() { Ok(default) } else { integer(text) };
         let partitions = match (partitions.contains('-'), bounds) {
-            (false, [one, _]) if !one.is_empty() => Partitions::Among(SortedSet::from([integer(one)?])),
+            (false, [one, _]) if !one.is_empty() => Partitions::Among(BTreeSet::from([integer(one)?])),
             (_, [from, to]) => Partitions::Within(number(from, 0)?..number(to, i32::MAX)?),
         };
         Ok(Rule { topic: TopicFilter::new(if topic.is_empty() { ".*" } else { topic })?, partitions })
@@ -106,9 +106,9 @@ impl Partitions {
     }
 }
 
-fn partition_set(text: &str) -> Result<SortedSet<i32>, Exception> {
+fn partition_set(text: &str) -> Result<BTreeSet<i32>, Exception> {
     if text.is_empty() {
-        return Ok(SortedSet::new());
+        return Ok(BTreeSet::new());
     }
     split(text).map(str::parse).collect::<Result<_, _>>().map_err(|_| {
         let wants = "--partitions expects a comma separated list of numeric partition ids, but received";

@@ -7,7 +7,7 @@ mod filter;
 use std::collections::BTreeMap;
 use std::io;
 
-use klamm_base::{CollectByInserting, TopicPartition};
+use klamm_base::TopicPartition;
 use klamm_client_core::admin::{records, topics};
 use klamm_client_core::consumer::{IsolationLevel, OffsetSpec};
 use klamm_client_core::{ClientFault, Cluster};
@@ -133,7 +133,7 @@ async fn print_offsets(
     if partitions.is_empty() {
         return Err(terse("Could not match any topic-partitions with the specified filters").into());
     }
-    let wanted = partitions.into_iter().map(|partition| (partition, spec)).collect_by_inserting();
+    let wanted = partitions.into_iter().map(|partition| (partition, spec)).collect();
     let found = records::list_offsets(cluster, &wanted, IsolationLevel::ReadUncommitted).await;
     let mut by_name = BTreeMap::new();
     for (partition, found) in found {

@@ -1,14 +1,16 @@
 //! The JSON that Kafka's tool prints: objects and lists in the order of Java's hash maps, no blanks.
 
+use std::collections::BTreeSet;
+
+use klamm_base::TopicPartition;
 use klamm_base::json_string::quoted;
-use klamm_base::{SortedSet, TopicPartition};
 use klamm_client_core::admin::log_dirs::{LogDirDescription, ReplicaInfo};
 use klamm_java::JavaHashMap;
 
 use klamm_tool_base::exception;
 
 /// Directories by broker; of `topics` only, unless that is empty.
-pub fn text(brokers: &[(i32, Vec<LogDirDescription>)], topics: &SortedSet<&str>) -> String {
+pub fn text(brokers: &[(i32, Vec<LogDirDescription>)], topics: &BTreeSet<&str>) -> String {
     let brokers = brokers.iter().map(|(broker_id, directories)| {
         let directories: JavaHashMap<String, &LogDirDescription> =
             directories.iter().map(|directory| (directory.path.clone(), directory)).collect();
@@ -18,7 +20,7 @@ pub fn text(brokers: &[(i32, Vec<LogDirDescription>)], topics: &SortedSet<&str>)
     format!("{{\"brokers\":{},\"version\":1}}", list(brokers))
 }
 
-fn directory_text(directory: &LogDirDescription, topics: &SortedSet<&str>) -> String {
+fn directory_text(directory: &LogDirDescription, topics: &BTreeSet<&str>) -> String {
     let all: JavaHashMap<TopicPartition, ReplicaInfo> = directory.replicas.iter().cloned().collect();
     let is_wanted = |partition: &TopicPartition| topics.is_empty() || topics.contains(&*partition.topic);
     let shown: JavaHashMap<TopicPartition, ReplicaInfo> =
@@ -69,23 +71,23 @@ mod tests {
     fn lines_are_kafkas() {
         let brokers = [(1, vec![directory("/data", ErrorCode::None, &[("c2", 0)])])];
         let expected = r#"{"brokers":[{"broker":1,"logDirs":[{"partitions":[{"partition":"c2-0","size":106,"offsetLag":0,"isFuture":false}],"error":null,"logDir":"/data"}]}],"version":1}"#;
-        assert_eq!(text(&brokers, &SortedSet::new()), expected);
-        assert_eq!(text(&brokers, &SortedSet::from(["c2"])), expected);
+        assert_eq!(text(&brokers, &BTreeSet::new()), expected);
+        assert_eq!(text(&brokers, &BTreeSet::from(["c2"])), expected);
         let none = r#"{"brokers":[{"broker":1,"logDirs":[{"partitions":[],"error":null,"logDir":"/data"}]}],"version":1}"#;
-        assert_eq!(text(&brokers, &SortedSet::from(["other"])), none);
+        assert_eq!(text(&brokers, &BTreeSet::from(["other"])), none);
     }
 
     #[test]
     fn directories_that_do_not_work_say_why() {
         let brokers = [(7, vec![directory("/a\"b\u{1}", ErrorCode::KafkaStorageError, &[])])];
         let expected = r#"{"brokers":[{"broker":7,"logDirs":[{"partitions":[],"error":"org.apache.kafka.common.errors.KafkaStorageException","logDir":"/a\"b\u0001"}]}],"version":1}"#;
-        assert_eq!(text(&brokers, &SortedSet::new()), expected);
+        assert_eq!(text(&brokers, &BTreeSet::new()), expected);
     }
 
     #[test]
     fn partitions_come_in_the_order_of_a_hash_map() {
         let brokers = [(1, vec![directory("/d", ErrorCode::None, &[("c2", 0), ("c2", 1), ("c2", 2)])])];
-        let text = text(&brokers, &SortedSet::new());
+        let text = text(&brokers, &BTreeSet::new());
         let places: Vec<usize> = ["c2-0", "c2-2", "c2-1"].iter().filter_map(|name| text.find(name)).collect();
         assert!(places.len() == 3 && places.is_sorted(), "{text}");
     }

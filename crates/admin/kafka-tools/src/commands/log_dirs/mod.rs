@@ -2,9 +2,9 @@
 
 mod json;
 
+use std::collections::BTreeSet;
 use std::io;
 
-use klamm_base::SortedSet;
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::log_dirs::describe_log_dirs;
 use klamm_client_core::admin::nodes::describe_cluster;
@@ -56,7 +56,7 @@ fn perform(arguments: &[String], env: &mut Environment<'_>) -> Result<(), Exit> 
 }
 
 async fn show(cluster: &Cluster, options: &Options, env: &mut Environment<'_>) -> Result<(), Exit> {
-    let topics: SortedSet<&str> = words(options.value(&TOPIC_LIST)?).collect();
+    let topics: BTreeSet<&str> = words(options.value(&TOPIC_LIST)?).collect();
     let described = describe_cluster(cluster, false).await;
     let described = described.map_err(|fault| Exception::of_fault(fault, "listNodes").in_future())?;
     let there: JavaHashMap<i32, ()> = described.nodes.iter().map(|node| (node.id, ())).collect();

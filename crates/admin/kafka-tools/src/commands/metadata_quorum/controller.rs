@@ -1,8 +1,9 @@
 //! A controller as its configuration describes it.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
-use klamm_base::{SortedMap, Uuid};
+use klamm_base::Uuid;
 use klamm_client_core::admin::quorum::ControllerEndpoint;
 use klamm_config::Properties;
 
@@ -58,7 +59,7 @@ pub fn directory_id(properties: &Properties) -> Result<Uuid, Exit> {
 /// # Errors
 /// The end of the command: a listener has no address.
 pub fn endpoints(properties: &Properties) -> Result<Vec<ControllerEndpoint>, Exit> {
-    let mut listeners = SortedMap::new();
+    let mut listeners = BTreeMap::new();
     for name in ["listeners", "advertised.listeners"] {
         for text in
             get(properties, name).unwrap_or_default().split(',').filter(|text| !text.trim().is_empty())

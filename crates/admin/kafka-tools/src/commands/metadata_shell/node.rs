@@ -1,9 +1,9 @@
 //! The tree that the shell shows: the parts of an image as directories and files (Kafka:
 //! `org.apache.kafka.image.node`, `RootShellNode`).
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::{CollectByInserting, SortedMap};
 use klamm_java::JavaDouble;
 use klamm_metadata::MetadataImage;
 use klamm_metadata::image::{ConfigMap, ConfigResource, ConfigResourceType, QuotaEntity, TopicImage};
@@ -16,7 +16,7 @@ use super::text;
 pub enum Node<'a> {
     File(String),
     /// The children by name, in the order in which they are shown.
-    Directory(SortedMap<String, Child<'a>>),
+    Directory(BTreeMap<String, Child<'a>>),
 }
 
 /// Makes a child when it is visited: an image may have a million partitions.
@@ -24,9 +24,7 @@ pub type Child<'a> = Box<dyn Fn() -> Node<'a> + 'a>;
 
 impl<'a> Node<'a> {
     fn directory<const N: usize>(children: [(&str, Child<'a>); N]) -> Node<'a> {
-        Node::Directory(
-            children.into_iter().map(|(name, child)| (name.to_owned(), child)).collect_by_inserting(),
-        )
+        Node::Directory(children.into_iter().map(|(name, child)| (name.to_owned(), child)).collect())
     }
 
     pub fn is_directory(&self) -> bool {
@@ -55,7 +53,7 @@ fn listed<'a, T: 'a>(
     node: impl Fn(&T) -> Node<'a> + Copy + 'a,
 ) -> Node<'a> {
     let child = |(name, entry): (String, T)| (name, Box::new(move || node(&entry)) as Child<'a>);
-    Node::Directory(entries.map(child).collect_by_inserting())
+    Node::Directory(entries.map(child).collect())
 }
 
 fn file<'a>(text: impl ToString) -> Child<'a> {
@@ -94,8 +92,8 @@ fn features_node(image: &MetadataImage) -> Node<'_> {
         version.map_or_else(|| "Optional.empty".to_owned(), |version| format!("Optional[{version}]"));
     let finalized = image.features.finalized().into_iter();
     let others = finalized.filter(|(name, _)| *name != klamm_metadata::MetadataVersion::FEATURE_NAME);
-    let mut children: SortedMap<String, Child<'_>> =
-        others.map(|(name, level)| (format!("finalized_{name}"), file(level))).collect_by_inserting();
+    let mut children: BTreeMap<String, Child<'_>> =
+        others.map(|(name, level)| (format!("finalized_{name}"), file(level))).collect();
     children.insert("metadataVersion".to_owned(), file(version));
     Node::Directory(children)
 }
@@ -126,7 +124,7 @@ fn topics_node(image: &MetadataImage) -> Node<'_> {
 }
 
 fn topic_node(topic: &Arc<TopicImage>) -> Node<'_> {
-    let mut children = SortedMap::new();
+    let mut children = BTreeMap::new();
     for (index, partition) in topic.partitions() {
         let child: Child<'_> = Box::new(|| Node::File(text::partition(partition)));
         children.insert(index.to_string(), child);

@@ -1,8 +1,8 @@
 //! The contents of the files of the tree: what Java's `toString` gives for the parts of an image.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
-use klamm_base::SortedMap;
 use klamm_java::java_list;
 use klamm_metadata::image::{
     BrokerRegistration, ControllerRegistration, Endpoint, LeaderRecoveryState, PartitionRegistration,
@@ -57,7 +57,7 @@ pub fn controller(controller: &ControllerRegistration) -> String {
 }
 
 /// Listeners and features of a node.
-fn abilities(listeners: &SortedMap<String, Endpoint>, features: &SortedMap<String, (i16, i16)>) -> String {
+fn abilities(listeners: &BTreeMap<String, Endpoint>, features: &BTreeMap<String, (i16, i16)>) -> String {
     const PROTOCOLS: [&str; 4] = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
     let listener = |(name, endpoint): (&String, &Endpoint)| {
         let Endpoint { host, port, security_protocol } = endpoint;

@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::time::{Duration, Instant};
 
-use klamm_base::{CollectByInserting, ErrorCode, SortedSet, TopicPartition};
+use klamm_base::{ErrorCode, TopicPartition};
 use klamm_client_core::admin::log_dirs::{alter_replica_directories, describe_replicas};
 use klamm_client_core::admin::nodes::describe_cluster;
 use klamm_client_core::admin::reassignments::{Reassignment, alter_reassignments, list_reassignments};
@@ -144,15 +144,12 @@ async fn directories(
     let replicas = partitions
         .iter()
         .flat_map(|(partition, replicas)| replicas.iter().map(move |broker| (*broker, partition.clone())));
-    let alive: SortedSet<i32> = nodes(cluster).await?.into_iter().map(|node| node.id).collect();
-    let replicas = replicas.filter(|(broker, _)| alive.contains(broker)).collect_by_inserting();
+    let alive: BTreeSet<i32> = nodes(cluster).await?.into_iter().map(|node| node.id).collect();
+    let replicas = replicas.filter(|(broker, _)| alive.contains(broker)).collect();
     let described = describe_replicas(cluster, &replicas).await;
     let described =
         described.map_err(|fault| Exception::of_fault(fault, "describeReplicaLogDirs").in_future())?;
-    Ok(described
-        .into_iter()
-        .filter_map(|(replica, found)| Some((replica, found.current?)))
-        .collect_by_inserting())
+    Ok(described.into_iter().filter_map(|(replica, found)| Some((replica, found.current?))).collect())
 }
 
 async fn generate(
@@ -179,7 +176,7 @@ async fn generate(
         return Err(Exception::new(REFUSED, why).into());
     }
     let mut proposed = Replicas::new();
-    let topics: SortedSet<&str> = current.keys().map(|partition| &*partition.topic).collect();
+    let topics: BTreeSet<&str> = current.keys().map(|partition| &*partition.topic).collect();
     for topic in topics {
         let replicas: Vec<&Vec<i32>> =
             current.iter().filter(|(partition, _)| *partition.topic == *topic).map(|(_, it)| it).collect();
@@ -217,7 +214,7 @@ async fn execute(
              change the throttle by resubmitting the current reassignment.",
         ));
     }
-    let alive: SortedSet<i32> = nodes(cluster).await?.into_iter().map(|node| node.id).collect();
+    let alive: BTreeSet<i32> = nodes(cluster).await?.into_iter().map(|node| node.id).collect();
     let mut brokers = JavaHashMap::default();
     for broker in proposed.values().flatten() {
         brokers.insert(*broker, ());
@@ -225,7 +222,7 @@ async fn execute(
     if let Some((unknown, ())) = brokers.iter().find(|(broker, ())| !alive.contains(broker)) {
         return Err(Exception::new(FAILED, format!("Unknown broker id {unknown}")).into());
     }
-    let topics = proposed.keys().map(|partition| partition.topic.to_string()).collect_by_inserting();
+    let topics = proposed.keys().map(|partition| partition.topic.to_string()).collect();
     let mut current = assignments(cluster, topics).await?;
     current.retain(|partition, _| proposed.contains_key(partition));
     let missing: Vec<String> = proposed
@@ -246,8 +243,7 @@ async fn execute(
     throttles::set(cluster, (&moving, &proposed, &current), &targets, options, env).await?;
     let wanted = proposed.iter().map(|(partition, replicas)| (partition.clone(), Some(replicas.clone())));
     let allow_other_factor = !options.has(&options::SAME_FACTOR);
-    alter(cluster, wanted.collect_by_inserting(), allow_other_factor, "Error reassigning partition(s):")
-        .await?;
+    alter(cluster, wanted.collect(), allow_other_factor, "Error reassigning partition(s):").await?;
     let plural = if proposed.len() == 1 { "" } else { "s" };
     let started: Vec<String> = proposed.keys().map(ToString::to_string).collect();
     writeln!(env.out, "Successfully started partition reassignment{plural} for {}", started.join(","))?;
@@ -263,9 +259,7 @@ async fn alter(
     let altered = alter_reassignments(cluster, &targets, allow_other_factor).await;
     let altered = match altered {
         Ok(altered) => altered,
-        Err(fault) => {
-            targets.into_keys().map(|partition| (partition, Err(fault.clone()))).collect_by_inserting()
-        }
+        Err(fault) => targets.into_keys().map(|partition| (partition, Err(fault.clone()))).collect(),
     };
     let why = |(partition, result): (TopicPartition, Result<(), klamm_client_core::ClientFault>)| {
         let exception = Exception::of_fault(result.err()?, "alterPartitionReassignments");
@@ -330,13 +324,9 @@ async fn cancel(
     env: &mut Environment<'_>,
 ) -> Result<(), Exit> {
     let moving = reassignments(cluster).await?;
-    let named: SortedSet<&TopicPartition> =
-        plan.partitions.iter().map(|(partition, _)| partition).collect_by_inserting();
-    let moving: BTreeMap<TopicPartition, Option<Vec<i32>>> = moving
-        .into_keys()
-        .filter(|partition| named.contains(partition))
-        .map(|it| (it, None))
-        .collect_by_inserting();
+    let named: BTreeSet<&TopicPartition> = plan.partitions.iter().map(|(partition, _)| partition).collect();
+    let moving: BTreeMap<TopicPartition, Option<Vec<i32>>> =
+        moving.into_keys().filter(|partition| named.contains(partition)).map(|it| (it, None)).collect();
     if moving.is_empty() {
         writeln!(env.out, "None of the specified partition reassignments are active.")?;
     } else {

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_base::{CollectByInserting, ErrorCode, SortedMap, TopicPartition};
+use klamm_base::{ErrorCode, TopicPartition};
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::log_dirs::{ReplicaDirectories, describe_replicas};
 use klamm_client_core::admin::topics::describe_topics;
@@ -21,11 +21,10 @@ pub async fn verify(
     env: &mut Environment<'_>,
 ) -> Result<(), Exit> {
     let moving = reassignments(cluster).await?;
-    let targets: SortedMap<&TopicPartition, &Vec<i32>> =
-        plan.partitions.iter().map(|(partition, replicas)| (partition, replicas)).collect_by_inserting();
+    let targets: BTreeMap<&TopicPartition, &Vec<i32>> =
+        plan.partitions.iter().map(|(partition, replicas)| (partition, replicas)).collect();
     let resting = targets.keys().filter(|partition| !moving.contains_key(partition));
-    let topics: BTreeSet<String> =
-        resting.map(|partition| partition.topic.to_string()).collect_by_inserting();
+    let topics: BTreeSet<String> = resting.map(|partition| partition.topic.to_string()).collect();
     let current = current(cluster, topics).await?;
     writeln!(env.out, "Status of partition reassignment:")?;
     for (partition, target) in targets {
@@ -103,7 +102,7 @@ pub async fn active_moves(
         .filter_map(|(replica, found)| {
             found.current.filter(|_| found.future.is_some()).map(|it| (replica, it))
         })
-        .collect_by_inserting())
+        .collect())
 }
 
 /// How far a move to the directory `target` is, and whether it has ended.

@@ -2,7 +2,6 @@
 
 use std::path::{Path, PathBuf};
 
-use klamm_base::sorting::sort_by_key;
 use klamm_config::{Properties, parse_properties};
 use rustix::process::{Pid, getpid};
 
@@ -28,7 +27,7 @@ pub fn servers() -> Vec<Server> {
     let Ok(entries) = std::fs::read_dir("/proc") else { return Vec::new() };
     let pids = entries.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse::<i32>().ok());
     let mut servers: Vec<Server> = pids.filter_map(Pid::from_raw).filter_map(server).collect();
-    sort_by_key(&mut servers, |server| server.pid.as_raw_nonzero());
+    servers.sort_by_key(|server| server.pid.as_raw_nonzero());
     servers
 }
 

@@ -1,7 +1,7 @@
 //! `--describe`: the start offsets, the members or the state of groups.
 
-use klamm_base::SortedMap;
-use klamm_base::sorting::sort_by;
+use std::collections::BTreeMap;
+
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::group_state::GroupState;
 use klamm_client_core::admin::share_groups::{ShareGroup, assignment_of, describe_share_group};
@@ -22,7 +22,7 @@ pub async fn run(
     options: &Options,
     env: &mut Environment<'_>,
 ) -> Result<(), Exit> {
-    let mut groups = SortedMap::new();
+    let mut groups = BTreeMap::new();
     for id in ids {
         let group = describe_share_group(cluster, &id).await;
         groups.insert(id, group.map_err(|fault| of_group_call(fault, "describeShareGroups").in_future())?);
@@ -105,7 +105,7 @@ fn members(mut group: ShareGroup, is_verbose: bool) -> String {
         Column::fixed("MEMBER-EPOCH", 13).only_if(is_verbose),
         Column::fixed("ASSIGNMENT", 0),
     ];
-    sort_by(&mut group.members, &|a, b| a.member_id.cmp(&b.member_id));
+    group.members.sort_by(|a, b| a.member_id.cmp(&b.member_id));
     let rows = group.members.into_iter().map(|member| {
         let partitions = assignment_of(&member);
         let assigned = if partitions.is_empty() { String::new() } else { assignment(&partitions) };

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use klamm_base::{CollectByInserting, ErrorCode, TopicPartition};
+use klamm_base::{ErrorCode, TopicPartition};
 use klamm_client_core::admin::group_state::GroupState;
 use klamm_client_core::admin::share_groups::{
     SharePartition, alter_share_offsets, delete_share_offsets, describe_share_group, share_offsets,
@@ -63,9 +63,7 @@ pub async fn reset(cluster: &Cluster, options: &Options, env: &mut Environment<'
     partitions
         .retain(|id| !options.has(&TO_CURRENT) || own.get(id).is_none_or(|state| state.start_offset >= 0));
     let starts = own.into_iter().map(|(id, state)| (id, state.start_offset)).filter(|(_, start)| *start >= 0);
-    let plan = request
-        .plan(id, &partitions, Current::Given(starts.collect_by_inserting()), cluster, options, env)
-        .await?;
+    let plan = request.plan(id, &partitions, Current::Given(starts.collect()), cluster, options, env).await?;
     if options.has(&EXECUTE) {
         execute(cluster, id, &plan).await?;
     }
@@ -75,7 +73,7 @@ pub async fn reset(cluster: &Cluster, options: &Options, env: &mut Environment<'
 }
 
 async fn execute(cluster: &Cluster, id: &str, plan: &Offsets) -> Result<(), Exception> {
-    let offsets = plan.iter().map(|(partition, offset)| (partition.clone(), *offset)).collect_by_inserting();
+    let offsets = plan.iter().map(|(partition, offset)| (partition.clone(), *offset)).collect();
     let failed: JavaHashMap<TopicPartition, ClientFault> = match alter_share_offsets(cluster, id, &offsets)
         .await
     {
@@ -99,10 +97,10 @@ async fn execute(cluster: &Cluster, id: &str, plan: &Offsets) -> Result<(), Exce
 
 pub async fn delete(cluster: &Cluster, options: &Options, env: &mut Environment<'_>) -> Result<(), Exit> {
     let id = options.value(&GROUP)?.unwrap_or_default();
-    let topics = options.values(&TOPIC).into_iter().map(str::to_owned).collect_by_inserting();
+    let topics = options.values(&TOPIC).into_iter().map(str::to_owned).collect();
     let results = match delete_share_offsets(cluster, id, &topics).await {
         Ok(results) => results,
-        Err(fault) => topics.into_iter().map(|topic| (topic, Err(fault.clone()))).collect_by_inserting(),
+        Err(fault) => topics.into_iter().map(|topic| (topic, Err(fault.clone()))).collect(),
     };
     let thrown = |fault: &ClientFault| of_group_call(fault.clone(), "deleteShareGroupOffsets");
     if let Some(fault) = results.values().find_map(|result| result.as_ref().err()) {

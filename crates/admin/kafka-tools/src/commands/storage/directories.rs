@@ -1,10 +1,10 @@
 //! The `meta.properties` of the log directories. Kafka: `MetaPropertiesEnsemble`.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use klamm_base::Uuid;
 use klamm_base::rng::{Rng, random_uuid};
-use klamm_base::sorting::sort;
-use klamm_base::{SortedMap, Uuid};
 use klamm_config::Settings;
 use klamm_log::disk::Disk;
 use klamm_log::files::log_files::read_file;
@@ -16,7 +16,7 @@ use super::fault::IdentityFault;
 /// The log directories of a node, by whether they are formatted. Names are as configured.
 #[derive(Debug, Default)]
 pub struct Directories {
-    pub formatted: SortedMap<String, MetaProperties>,
+    pub formatted: BTreeMap<String, MetaProperties>,
     pub empty: Vec<String>,
     /// Directories whose identity cannot be read.
     pub broken: Vec<(String, LogFault)>,
@@ -26,7 +26,7 @@ pub struct Directories {
 pub fn names(settings: &Settings) -> Vec<String> {
     let dirs = settings.log.dirs.iter().chain([&settings.metadata.log_dir]);
     let mut names: Vec<String> = dirs.map(|dir| dir.as_os_str().to_string_lossy().into_owned()).collect();
-    sort(&mut names);
+    names.sort();
     names.dedup();
     names
 }
@@ -83,7 +83,7 @@ impl Directories {
 
     /// Whether all belong to this node of this cluster and no two have one id.
     pub fn check(&self, cluster_id: &str, node_id: i32) -> Result<(), IdentityFault> {
-        let mut seen: SortedMap<Uuid, &String> = SortedMap::new();
+        let mut seen: BTreeMap<Uuid, &String> = BTreeMap::new();
         for (dir, identity) in &self.formatted {
             let path = || meta_properties_path(dir).display().to_string();
             if let Some(read) = identity.cluster_id.as_ref().filter(|read| *read != cluster_id) {

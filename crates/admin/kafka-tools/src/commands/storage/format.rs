@@ -5,9 +5,9 @@
 //! directory without `meta.properties` counts as unformatted even if it has other files, so that a format that was
 //! interrupted can be repeated.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
-use klamm_base::SortedMap;
 use klamm_base::Uuid;
 use klamm_base::rng::{Rng, random_uuid};
 use klamm_config::Settings;
@@ -112,9 +112,9 @@ pub(super) fn run(
     format(&request, env)
 }
 
-fn levels(matches: &Matches) -> Result<(MetadataVersion, SortedMap<String, i16>), StorageFault> {
+fn levels(matches: &Matches) -> Result<(MetadataVersion, BTreeMap<String, i16>), StorageFault> {
     let mut chosen = matches.value("release-version").map(release).transpose()?;
-    let mut levels = SortedMap::new();
+    let mut levels = BTreeMap::new();
     for text in matches.values("feature") {
         let missing = || FlagFault::FeatureWithoutLevel { text: text.clone() };
         let (name, level) = text.split_once('=').ok_or_else(missing)?;

@@ -1,9 +1,9 @@
 //! `kafka-storage info`: prints the log directories, their node and cluster, and problems.
 
+use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::path::Path;
 
-use klamm_base::SortedMap;
 use klamm_config::Settings;
 use klamm_log::MetaProperties;
 use klamm_log::disk::{Disk, EntryKind};
@@ -87,7 +87,7 @@ fn print_list(out: &mut dyn Write, one: &str, many: &str, lines: &[String]) -> i
 /// The keys of the file in alphabetical order, `key=value`.
 fn in_order(identity: &MetaProperties) -> String {
     let node_key = if identity.version == 0 { "broker.id" } else { "node.id" };
-    let pairs: SortedMap<&str, Option<String>> = SortedMap::from([
+    let pairs: BTreeMap<&str, Option<String>> = BTreeMap::from([
         ("cluster.id", identity.cluster_id.clone()),
         ("directory.id", identity.directory_id.map(|id| id.to_string())),
         (node_key, identity.node_id.map(|id| id.to_string())),

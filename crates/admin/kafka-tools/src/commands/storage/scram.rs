@@ -4,9 +4,9 @@
 //! `SCRAM-SHA-256=[name=alice,password=alice-secret]`, or with `salt` and `saltedpassword` (both base64) in place of the
 //! password; `iterations` is 4096 unless given. A value may be in double quotes and has no comma.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
-use klamm_base::SortedMap;
 use klamm_base::base64;
 use klamm_base::rng::Rng;
 use klamm_metadata::records::UserScramCredentialRecord;
@@ -38,7 +38,7 @@ pub enum ScramFault {
 /// The record of a user that an argument describes.
 pub(super) fn user(argument: &str, rng: &mut dyn Rng) -> Result<UserScramCredentialRecord, ScramFault> {
     let (mechanism, components) = split(argument.trim())?;
-    let mut values = SortedMap::new();
+    let mut values = BTreeMap::new();
     // Commas at the end are ignored.
     for component in components.trim_end_matches(',').split(',') {
         let (name, value) = component
@@ -102,7 +102,7 @@ enum Password<'a> {
 }
 
 /// The plain password if there is one, else the salted one.
-fn password<'a>(values: &mut SortedMap<&str, &'a str>, is_salted: bool) -> Result<Password<'a>, ScramFault> {
+fn password<'a>(values: &mut BTreeMap<&str, &'a str>, is_salted: bool) -> Result<Password<'a>, ScramFault> {
     let salted = values.remove("saltedpassword");
     match (values.remove("password"), salted) {
         (Some(password), _) => Ok(Password::Plain(password)),

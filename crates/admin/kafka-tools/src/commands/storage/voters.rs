@@ -1,6 +1,7 @@
 //! The voters of a dynamic quorum as flags name them. Kafka: `DynamicVoters`.
 
-use klamm_base::SortedMap;
+use std::collections::BTreeMap;
+
 use klamm_base::Uuid;
 use klamm_raft::{ReplicaKey, VoterEndpoint, VoterNode, VoterSet};
 
@@ -8,7 +9,7 @@ use super::fault::VoterFault;
 
 /// `id@host:port:directory-id`, comma-separated; the address is the one of `listener`.
 pub(super) fn parse(text: &str, listener: &str) -> Result<VoterSet, VoterFault> {
-    let mut voters: SortedMap<i32, VoterNode> = SortedMap::new();
+    let mut voters: BTreeMap<i32, VoterNode> = BTreeMap::new();
     for entry in text.split(',').map(str::trim).filter(|entry| !entry.is_empty()) {
         let voter = parse_one(entry, listener)?;
         let id = voter.key.id;
@@ -24,7 +25,7 @@ pub(super) fn parse(text: &str, listener: &str) -> Result<VoterSet, VoterFault> 
 
 /// A voter that understands both levels of kraft.version.
 pub(super) fn voter(key: ReplicaKey, listener: &str, endpoint: VoterEndpoint) -> VoterNode {
-    let listeners = SortedMap::from([(listener.to_uppercase(), endpoint)]);
+    let listeners = BTreeMap::from([(listener.to_uppercase(), endpoint)]);
     VoterNode { key, listeners, supported_kraft_versions: (0, 1) }
 }
 

@@ -1,6 +1,5 @@
 //! `--delete` and `--delete-offsets`
 
-use klamm_base::CollectByInserting;
 use klamm_client_core::Cluster;
 use klamm_java::JavaHashMap;
 use klamm_tool_base::Environment;
@@ -57,7 +56,7 @@ pub async fn offsets(cluster: &Cluster, options: &Options, env: &mut Environment
     let id = options.value(&GROUP)?.unwrap_or_default();
     let mut results = JavaHashMap::default();
     let partitions = match options.has(&ALL_INPUT_TOPICS) {
-        true => input_partitions(cluster, id).await?.into_iter().collect_by_inserting(),
+        true => input_partitions(cluster, id).await?.into_iter().collect(),
         false => partitions(cluster, &options.values(&INPUT_TOPIC), &mut results).await?,
     };
     delete_partitions(cluster, id, &partitions, results, env).await

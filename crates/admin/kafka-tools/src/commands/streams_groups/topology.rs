@@ -1,6 +1,7 @@
 //! `--describe --topology`: the nodes of a topology in the form of Kafka Streams' `Topology.describe` (KIP-1331).
 
-use klamm_base::SortedSet;
+use std::collections::BTreeSet;
+
 use klamm_client_core::admin::streams_groups::StreamsGroup;
 use klamm_java::java_list;
 use klamm_wire::streams_group_describe::{TopologyDescription, TopologyDescriptionNode as Node};
@@ -47,7 +48,7 @@ fn section(title: &str, nodes: &[&Node]) -> String {
             nodes.iter().filter(|other| other.successors.contains(name)).map(|other| &other.name);
         let next = names(successors.iter().collect());
         let previous = names(predecessors.collect());
-        let sorted = |names: &[String]| java_list(SortedSet::from_iter(names));
+        let sorted = |names: &[String]| java_list(BTreeSet::from_iter(names));
         text += &match *node_type {
             SOURCE => format!("    Source: {name} (topics: {})\n      --> {next}\n", sorted(source_topics)),
             PROCESSOR => format!(
@@ -63,7 +64,7 @@ fn section(title: &str, nodes: &[&Node]) -> String {
     text + "\n"
 }
 
-fn names(names: SortedSet<&String>) -> String {
+fn names(names: BTreeSet<&String>) -> String {
     if names.is_empty() {
         "none".to_owned()
     } else {

@@ -1,6 +1,8 @@
 //! `--create`, with its options for partitions, replicas and settings.
 
-use klamm_base::{ErrorCode, SortedMap};
+use std::collections::BTreeMap;
+
+use klamm_base::ErrorCode;
 use klamm_client_core::admin::topics::create_topics;
 use klamm_client_core::{ClientFault, Cluster};
 use klamm_config::value::Value;
@@ -121,7 +123,7 @@ fn parse_id(text: &str) -> Result<i32, Exception> {
 
 /// The elements that occur more than once, in ascending order.
 fn duplicates(ids: &[i32]) -> Vec<String> {
-    let mut counts = SortedMap::<i32, usize>::new();
+    let mut counts = BTreeMap::<i32, usize>::new();
     ids.iter().for_each(|id| *counts.entry(*id).or_default() += 1);
     counts.into_iter().filter(|(_, count)| *count > 1).map(|(id, _)| id.to_string()).collect()
 }
@@ -153,7 +155,7 @@ fn check_configs(configs: &Properties) -> Result<(), Exception> {
     if let Some(name) = configs.keys().find(|name| !rows.contains_key(name.as_str())) {
         return Err(refused(format!("Unknown topic config name: {name}")));
     }
-    let mut values = SortedMap::new();
+    let mut values = BTreeMap::new();
     for (name, definition) in rows {
         let value = match configs.get(*name) {
             Some(text) => Value::parse(definition, text)

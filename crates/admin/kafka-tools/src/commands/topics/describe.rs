@@ -1,9 +1,9 @@
 //! `--describe`: a line for each topic and one for each partition.
 
+use std::collections::BTreeMap;
 use std::fmt::{self, Display};
 
-use klamm_base::sorting::sort_by_key;
-use klamm_base::{CollectByInserting, ErrorCode, SortedMap, Uuid};
+use klamm_base::{ErrorCode, Uuid};
 use klamm_client_core::admin::configs::{Resource, ResourceType, describe_configs};
 use klamm_client_core::admin::topics::{
     PartitionDescription, TopicDescription, describe_topics, describe_topics_by_id,
@@ -30,7 +30,7 @@ const DEFAULT_CONFIG: i8 = 5;
 const PARTITIONS_PER_ANSWER: i32 = 2000;
 
 /// Active reassignments by topic and partition.
-type Reassignments = SortedMap<(String, i32), OngoingPartitionReassignment>;
+type Reassignments = BTreeMap<(String, i32), OngoingPartitionReassignment>;
 
 /// What is known of a topic.
 struct Topic {
@@ -83,21 +83,21 @@ async fn descriptions(options: &Options, cluster: &Cluster) -> Result<Vec<TopicD
     // One map for the futures, another for their results.
     hash_order_from(&mut names, capacity);
     hash_order_from(&mut names, capacity);
-    let places: SortedMap<String, usize> = names.into_iter().cloned().zip(0..).collect();
+    let places: BTreeMap<String, usize> = names.into_iter().cloned().zip(0..).collect();
     let mut topics: Vec<TopicDescription> = described.into_iter().map(|(_, topic)| topic).collect();
-    sort_by_key(&mut topics, |topic| places.get(&topic.name).copied());
+    topics.sort_by_cached_key(|topic| places.get(&topic.name).copied());
     Ok(topics)
 }
 
 async fn configs(
     cluster: &Cluster,
     topics: &[TopicDescription],
-) -> Result<SortedMap<String, Vec<DescribeConfigsResourceResult>>, Exit> {
+) -> Result<BTreeMap<String, Vec<DescribeConfigsResourceResult>>, Exit> {
     let resource =
         |topic: &TopicDescription| Resource { kind: ResourceType::Topic, name: topic.name.clone() };
     let resources: Vec<Resource> = topics.iter().map(resource).collect();
     if resources.is_empty() {
-        return Ok(SortedMap::new());
+        return Ok(BTreeMap::new());
     }
     let of_fault = |fault| Exit::from(Exception::of_fault(fault, "describeConfigs"));
     let described = describe_configs(cluster, &resources).await.map_err(of_fault)?;
@@ -125,7 +125,7 @@ async fn reassignments(cluster: &Cluster, topics: &[TopicDescription]) -> Result
                 let partitions = topic.partitions.into_iter();
                 partitions.map(move |partition| ((name.clone(), partition.partition_index), partition))
             };
-            Ok(response.topics.into_iter().flat_map(of_topic).collect_by_inserting())
+            Ok(response.topics.into_iter().flat_map(of_topic).collect())
         }
         Err(fault) => match (&fault, fault.error_code()) {
             (ClientFault::UnsupportedVersion { .. }, _)

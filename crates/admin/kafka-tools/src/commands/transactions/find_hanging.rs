@@ -1,8 +1,8 @@
 //! Finds transactions that are open in a partition, and that their coordinator has ended or does not know.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_base::{CollectByInserting, ErrorCode, SortedMap, TopicPartition};
+use klamm_base::{ErrorCode, TopicPartition};
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::plans::hanging::{Coordinated, DEFAULT_AGE_MS, is_suspect};
 use klamm_client_core::admin::topics::{describe_topics, list_topics};
@@ -146,8 +146,8 @@ async fn without_coordinator(
     let what = format!("Failed to list transactions for {} producers", producer_ids.len());
     let filter = TransactionFilter { producer_ids, ..TransactionFilter::default() };
     let listings = listed(cluster, &filter, &what, env).await?.into_iter().flat_map(|(_, listings)| listings);
-    let names: SortedMap<i64, String> =
-        listings.map(|listing| (listing.producer_id, listing.transactional_id)).collect_by_inserting();
+    let names: BTreeMap<i64, String> =
+        listings.map(|listing| (listing.producer_id, listing.transactional_id)).collect();
     let mut known = Coordinated::default();
     let mut hanging = Vec::new();
     for (&producer_id, open) in by_producer.iter() {

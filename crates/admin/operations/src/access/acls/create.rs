@@ -1,6 +1,7 @@
 //! Creates ACLs. Refuses those that the cluster would store although they match nothing.
 
-use klamm_base::SortedSet;
+use std::collections::BTreeSet;
+
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::acls::{
     self, AclBinding, AclEntry, AclFilter, Operation, PatternFilter, ResourcePattern,
@@ -45,7 +46,7 @@ impl Change for CreateAcls {
             let filters = selection.filters()?;
             check_alter(cluster, FAILURE).await?;
             let existing = matching(cluster, &filters).await?;
-            let wanted: SortedSet<AclBinding> = filters.iter().filter_map(binding).collect();
+            let wanted: BTreeSet<AclBinding> = filters.iter().filter_map(binding).collect();
             if !mode.is_dry_run() {
                 // Includes the existing ones, because the broker may not know of a deletion yet.
                 create(cluster, &Vec::from_iter(wanted.iter().cloned())).await?;

@@ -1,6 +1,7 @@
 //! Deletes ACLs. In Kafka's filters a missing field matches everything; here it does so only on request.
 
-use klamm_base::SortedSet;
+use std::collections::BTreeSet;
+
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::acls::{self, AclBinding, AclFilter, Operation};
 use schemars::JsonSchema;
@@ -86,9 +87,9 @@ impl DeleteAcls {
     }
 }
 
-async fn delete(cluster: &Cluster, filters: &[AclFilter<'_>]) -> Result<SortedSet<AclBinding>> {
+async fn delete(cluster: &Cluster, filters: &[AclFilter<'_>]) -> Result<BTreeSet<AclBinding>> {
     let results = acls::delete_acls(cluster, filters).await.map_err(needing(Operation::Alter, FAILURE))?;
-    let deleted: SortedSet<AclBinding> = results.iter().flatten().flatten().cloned().collect();
+    let deleted: BTreeSet<AclBinding> = results.iter().flatten().flatten().cloned().collect();
     let failure = match deleted.len() {
         0 => FAILURE.to_owned(),
         count => format!("only {count} ACLs were deleted"),

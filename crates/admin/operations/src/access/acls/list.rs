@@ -1,6 +1,7 @@
 //! Reads, searches and sorts ACLs.
 
-use klamm_base::{CollectByInserting, SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
+
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::acls::{AclBinding, AclFilter, Operation, describe_acls};
 use klamm_security::acl::{Acl, ResourcePattern};
@@ -95,7 +96,7 @@ pub async fn describe(cluster: &Cluster, filter: &AclFilter<'_>) -> Result<Vec<A
 }
 
 /// The ACLs that any of the filters match. One request asks for what the filters have in common.
-pub async fn matching(cluster: &Cluster, filters: &[AclFilter<'_>]) -> Result<SortedSet<AclBinding>> {
+pub async fn matching(cluster: &Cluster, filters: &[AclFilter<'_>]) -> Result<BTreeSet<AclBinding>> {
     let common = filters.iter().copied().reduce(|a, b| AclFilter {
         principal: a.principal.filter(|_| a.principal == b.principal),
         name: a.name.filter(|_| a.name == b.name),
@@ -106,8 +107,8 @@ pub async fn matching(cluster: &Cluster, filters: &[AclFilter<'_>]) -> Result<So
 
 /// Compares each ACL only with the filters that have its texts: there may be 100,000 ACLs and 10,000 filters. All filters
 /// must have the same fields.
-pub fn select(acls: Vec<AclBinding>, filters: &[AclFilter<'_>]) -> SortedSet<AclBinding> {
-    let mut by_texts = SortedMap::<_, Vec<_>>::new();
+pub fn select(acls: Vec<AclBinding>, filters: &[AclFilter<'_>]) -> BTreeSet<AclBinding> {
+    let mut by_texts = BTreeMap::<_, Vec<_>>::new();
     for filter in filters {
         by_texts.entry([filter.principal, filter.name, filter.host]).or_default().push(filter);
     }
@@ -121,7 +122,7 @@ pub fn select(acls: Vec<AclBinding>, filters: &[AclFilter<'_>]) -> SortedSet<Acl
         ];
         by_texts.get(&texts).is_some_and(|filters| filters.iter().any(|filter| filter.matches(&acl)))
     };
-    acls.into_iter().filter(is_selected).collect_by_inserting()
+    acls.into_iter().filter(is_selected).collect()
 }
 
 pub fn borrowed(acl: &AclBinding) -> Acl<'_> {

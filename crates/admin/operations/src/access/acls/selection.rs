@@ -1,6 +1,7 @@
 //! The ACLs that a change names: every combination of its principals, hosts, resources and operations.
 
-use klamm_base::SortedSet;
+use std::collections::BTreeSet;
+
 use klamm_client_core::admin::acls::{AclFilter, PatternFilter};
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -109,8 +110,8 @@ impl AclSelection {
     fn targets(&self) -> Result<Vec<(Option<&AclResource>, Option<AclOperation>)>> {
         self.check_presets()?;
         let mut targets = Vec::new();
-        let named: SortedSet<_> = self.operations.iter().collect();
-        let presets: SortedSet<_> = self.presets.iter().collect();
+        let named: BTreeSet<_> = self.operations.iter().collect();
+        let presets: BTreeSet<_> = self.presets.iter().collect();
         for resource in or_any(&self.resources) {
             let needs = presets.iter().flat_map(|preset| preset.needs());
             let needs = needs.filter(|(kind, _)| resource.is_some_and(|it| it.kind == *kind));
@@ -151,9 +152,9 @@ impl AclSelection {
 }
 
 /// The distinct values, or one `None` if there are none.
-fn or_any<T: Ord>(values: impl IntoIterator<Item = T>) -> SortedSet<Option<T>> {
-    let values: SortedSet<_> = values.into_iter().map(Some).collect();
-    if values.is_empty() { SortedSet::from([None]) } else { values }
+fn or_any<T: Ord>(values: impl IntoIterator<Item = T>) -> BTreeSet<Option<T>> {
+    let values: BTreeSet<_> = values.into_iter().map(Some).collect();
+    if values.is_empty() { BTreeSet::from([None]) } else { values }
 }
 
 fn with_resource(line: CommandLine, resource: &AclResource) -> CommandLine {

@@ -1,7 +1,7 @@
 //! ACLs as people read them: one line for all operations of a principal on a resource.
 
-use klamm_base::SortedMap;
-use klamm_base::sorting::sort;
+use std::collections::BTreeMap;
+
 use klamm_client_core::admin::acls::AclBinding;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -23,7 +23,7 @@ pub struct AclSet {
 
 /// Combines ACLs into sets, sorted by principal and resource, denials first.
 pub fn grouped(acls: impl IntoIterator<Item = AclBinding>) -> Vec<AclSet> {
-    let mut groups = SortedMap::<_, Vec<AclOperation>>::new();
+    let mut groups = BTreeMap::<_, Vec<AclOperation>>::new();
     for AclBinding { pattern, entry } in acls {
         let resource = AclResource {
             kind: pattern.resource_type.into(),
@@ -34,7 +34,7 @@ pub fn grouped(acls: impl IntoIterator<Item = AclBinding>) -> Vec<AclSet> {
         groups.entry(key).or_default().push(entry.operation.into());
     }
     let sets = groups.into_iter().map(|((principal, resource, permission, host), mut operations)| {
-        sort(&mut operations);
+        operations.sort();
         AclSet { principal, resource, permission, host, operations }
     });
     sets.collect()

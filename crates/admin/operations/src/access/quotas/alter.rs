@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use klamm_base::CollectByInserting;
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::acls::Operation;
 use klamm_client_core::admin::quotas::{self, EntityData, OpData};
@@ -82,7 +81,7 @@ impl Change for AlterQuotas {
 
 impl AlterQuotas {
     fn wanted(&self) -> Result<Wanted> {
-        let mut wanted: Wanted = self.unset.iter().map(|key| (*key, None)).collect_by_inserting();
+        let mut wanted: Wanted = self.unset.iter().map(|key| (*key, None)).collect();
         for (key, amount) in &self.set {
             if wanted.insert(*key, Some(key.read(amount)?)).is_some() {
                 return Err(Fault::invalid(format!("{key} is both set and removed")));

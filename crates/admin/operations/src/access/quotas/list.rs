@@ -2,8 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use klamm_base::CollectByInserting;
-use klamm_base::sorting::sort_by;
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::acls::Operation;
 use klamm_client_core::admin::quotas::{DescribedQuotas, NameFilter, describe_quotas};
@@ -44,7 +42,7 @@ pub enum QuotaSort {
 /// The caller may not describe the configs of the cluster.
 pub async fn all(cluster: &Cluster) -> Result<Vec<EntityQuotas>> {
     let mut all = describe(cluster, &[]).await?;
-    sort_by(&mut all, &|a, b| natural(&a.name, &b.name));
+    all.sort_by(|a, b| natural(&a.name, &b.name));
     Ok(all)
 }
 
@@ -67,7 +65,7 @@ pub async fn of_entity(cluster: &Cluster, entity: &QuotaEntity) -> Result<BTreeM
         .await?
         .into_iter()
         .flat_map(|item| item.quotas)
-        .collect_by_inserting())
+        .collect())
 }
 
 async fn describe(cluster: &Cluster, filters: &[(&str, NameFilter<'_>)]) -> Result<Vec<EntityQuotas>> {
@@ -85,5 +83,5 @@ fn read(described: &DescribedQuotas) -> EntityQuotas {
         Some((key, key.quota(value.value)))
     });
     let entity = QuotaEntity::of(described);
-    EntityQuotas { name: entity.to_string(), entity, quotas: quotas.collect_by_inserting() }
+    EntityQuotas { name: entity.to_string(), entity, quotas: quotas.collect() }
 }

@@ -2,7 +2,6 @@
 
 use std::fmt;
 
-use klamm_base::sorting::sort;
 use klamm_client_core::admin::acls::Operation;
 use klamm_client_core::admin::users::{self, DescribedUser, Hash, ScramCredentialDeletion};
 use klamm_client_core::{ClientFault, Cluster, ErrorCode};
@@ -67,7 +66,7 @@ fn read(user: DescribedUser) -> Result<(String, Vec<Credential>)> {
         Some(Credential { mechanism: Hash::from_id(info.mechanism)?.into(), iterations: info.iterations })
     });
     let mut credentials: Vec<Credential> = known.collect();
-    sort(&mut credentials);
+    credentials.sort();
     Ok((user.user, credentials))
 }
 

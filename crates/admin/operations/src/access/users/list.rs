@@ -2,8 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use klamm_base::sorting::sort_by;
-use klamm_base::{CollectByInserting, SortedMap};
 use klamm_client_core::Cluster;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -53,7 +51,7 @@ pub async fn all(cluster: &Cluster) -> Result<Vec<User>> {
         credentials,
     });
     let mut users: Vec<User> = users.collect();
-    sort_by(&mut users, &|a, b| natural(&a.name, &b.name));
+    users.sort_by(|a, b| natural(&a.name, &b.name));
     Ok(users)
 }
 
@@ -69,8 +67,8 @@ pub fn list(all: &[User], query: &UserQuery) -> Page<User> {
     page.map(User::clone)
 }
 
-fn acl_counts(acls: &[AclSet]) -> SortedMap<&str, usize> {
-    let mut counts = SortedMap::new();
+fn acl_counts(acls: &[AclSet]) -> BTreeMap<&str, usize> {
+    let mut counts = BTreeMap::new();
     for set in acls {
         if let Some(name) = set.principal.strip_prefix("User:") {
             *counts.entry(name).or_default() += set.operations.len();
@@ -82,5 +80,5 @@ fn acl_counts(acls: &[AclSet]) -> SortedMap<&str, usize> {
 fn by_user(all: Vec<EntityQuotas>) -> BTreeMap<String, BTreeMap<QuotaKey, Quota>> {
     let own =
         all.into_iter().filter(|item| item.entity.client_id.is_none() && !item.entity.default_client_id);
-    own.filter_map(|item| Some((item.entity.user?, item.quotas))).collect_by_inserting()
+    own.filter_map(|item| Some((item.entity.user?, item.quotas))).collect()
 }

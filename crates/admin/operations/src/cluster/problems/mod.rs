@@ -9,7 +9,6 @@ mod problem;
 #[cfg(test)]
 mod tests;
 
-use klamm_base::sorting::sort_by_key;
 use std::cmp::Reverse;
 
 use schemars::JsonSchema;
@@ -34,7 +33,7 @@ impl Overview {
         let mut problems = nodes::find(&state);
         problems.extend(partitions::find(&state));
         problems.extend(state.directories.iter().filter_map(disks::find));
-        sort_by_key(&mut problems, |problem| Reverse(problem.severity));
+        problems.sort_by_cached_key(|problem| Reverse(problem.severity));
         let verdict = match problems.first().map(|problem| problem.severity) {
             Some(Severity::Critical) => Verdict::Critical,
             Some(Severity::Warning) => Verdict::Degraded,

@@ -1,7 +1,7 @@
 //! Calculates the lag of a group from its offsets and those of the logs.
 
-use klamm_base::sorting::sort_by;
-use klamm_base::{CollectByInserting, SortedMap};
+use std::collections::BTreeMap;
+
 use klamm_client_core::TopicPartition;
 use klamm_client_core::admin::share_groups::SharePartition;
 
@@ -23,7 +23,7 @@ pub fn add(mut group: Group, offsets: &Offsets, ranges: &ByPartition<OffsetRange
             _ => position,
         }
     };
-    let mut positions: SortedMap<_, _> =
+    let mut positions: BTreeMap<_, _> =
         commits.keys().chain(shares.keys()).map(|id| (id.clone(), at(id))).collect();
     let has_owners = group.kind != GroupKind::Share;
     for member in group.members.iter_mut().flatten() {
@@ -40,7 +40,7 @@ pub fn add(mut group: Group, offsets: &Offsets, ranges: &ByPartition<OffsetRange
         _ => ranges.get(id)?.clone().err(),
     };
     let failed = positions.keys().filter_map(|id| Some((id.clone(), Err(fault_of(id)?))));
-    let failed = missing::<()>(&failed.collect_by_inserting());
+    let failed = missing::<()>(&failed.collect());
     group.is_lag_partial = !failed.is_empty();
     group.missing.extend(failed);
     group.topics = by_topic(positions, group.members());
@@ -54,7 +54,7 @@ pub fn add(mut group: Group, offsets: &Offsets, ranges: &ByPartition<OffsetRange
     group.uncommitted = group.topics.iter().map(|topic| topic.uncommitted).fold(0, i64::saturating_add);
     group.is_lag_partial |= group.uncommitted > 0;
     group.lag = known_sum(group.topics.iter().map(|topic| topic.lag));
-    group.members.iter_mut().for_each(|members| sort_by(members, &by_name));
+    group.members.iter_mut().for_each(|members| members.sort_by(by_name));
     group
 }
 
@@ -91,10 +91,10 @@ fn shared(position: GroupPartition, state: &SharePartition) -> GroupPartition {
     }
 }
 
-fn by_topic(positions: SortedMap<TopicPartition, GroupPartition>, members: &[Member]) -> Vec<GroupTopic> {
+fn by_topic(positions: BTreeMap<TopicPartition, GroupPartition>, members: &[Member]) -> Vec<GroupTopic> {
     let subscribed = members.iter().flat_map(|member| &member.subscription);
-    let mut topics: SortedMap<std::sync::Arc<str>, Vec<GroupPartition>> =
-        subscribed.map(|name| (name.as_str().into(), Vec::new())).collect_by_inserting();
+    let mut topics: BTreeMap<std::sync::Arc<str>, Vec<GroupPartition>> =
+        subscribed.map(|name| (name.as_str().into(), Vec::new())).collect();
     for (id, position) in positions {
         topics.entry(id.topic).or_default().push(position);
     }

@@ -12,7 +12,6 @@ mod share;
 mod streams;
 mod topology;
 
-use klamm_base::sorting::sort_by;
 use klamm_client_core::runtime::concurrent::join_all;
 use klamm_client_core::{Cluster, CoordinatorType, TopicPartition};
 
@@ -38,7 +37,7 @@ pub async fn all(cluster: &Cluster) -> Result<(Vec<Group>, Vec<Missing>)> {
     let (listed, mut absent) = list(cluster).await?;
     let read = listed.into_iter().map(|(broker, groups)| of_coordinator(cluster, broker, groups));
     let mut groups: Vec<_> = join_all(read.collect()).await.into_iter().flatten().collect();
-    sort_by(&mut groups, &|a, b| page::natural(&a.0.id, &b.0.id));
+    groups.sort_by(|a, b| page::natural(&a.0.id, &b.0.id));
     // A group that moves may be listed by both coordinators.
     groups.dedup_by(|a, b| a.0.id == b.0.id);
     let ranges = ranges_of(cluster, &groups).await?;

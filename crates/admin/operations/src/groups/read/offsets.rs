@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::CollectByInserting;
 use klamm_client_core::admin::groups::committed_offsets;
 use klamm_client_core::admin::share_groups::SharePartition;
 use klamm_client_core::cluster::ByPartition;
@@ -58,12 +57,12 @@ pub async fn fetch(cluster: &Cluster, broker: i32, ids: &[&str]) -> Result<ByGro
         .groups
         .into_iter()
         .map(|group| (group.group_id.clone(), commits(group).map(Offsets::from)))
-        .collect_by_inserting())
+        .collect())
 }
 
 async fn fetch_one(cluster: &Cluster, id: &str) -> Result<Commits> {
     let found = committed_offsets(cluster, id).await?;
-    Ok(found.into_iter().map(|(partition, committed)| (partition, committed.offset)).collect_by_inserting())
+    Ok(found.into_iter().map(|(partition, committed)| (partition, committed.offset)).collect())
 }
 
 fn commits(group: OffsetFetchResponseGroup) -> Result<Commits> {

@@ -1,6 +1,5 @@
 //! Members and start offsets of the share groups of one coordinator.
 
-use klamm_base::CollectByInserting;
 use klamm_client_core::admin::share_groups::{
     ShareGroup, ShareMember, assignment_of, offsets_in, offsets_request,
 };
@@ -20,7 +19,7 @@ pub async fn describe(
     let request =
         ShareGroupDescribeRequest { group_ids: ids.to_vec(), include_authorized_operations: with_operations };
     let groups = cluster.node(broker).await?.call(&request).await?.groups.into_iter();
-    Ok(groups.map(|group| (group.group_id.clone(), group_of(broker, group))).collect_by_inserting())
+    Ok(groups.map(|group| (group.group_id.clone(), group_of(broker, group))).collect())
 }
 
 fn group_of(coordinator: i32, group: ShareGroup) -> Result<Group> {
@@ -53,7 +52,7 @@ pub async fn offsets(cluster: &Cluster, broker: i32, ids: &[&str]) -> Result<ByG
         let offsets = offsets_in(group).map(|shares| {
             let starts =
                 shares.iter().filter_map(|(id, state)| Some((id.clone(), state.as_ref().ok()?.start_offset)));
-            Offsets { commits: starts.filter(|(_, start)| *start >= 0).collect_by_inserting(), shares }
+            Offsets { commits: starts.filter(|(_, start)| *start >= 0).collect(), shares }
         });
         found.insert(id, offsets.map_err(Into::into));
     }

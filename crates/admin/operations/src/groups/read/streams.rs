@@ -1,6 +1,7 @@
 //! Members and tasks of the streams groups of one coordinator.
 
-use klamm_base::{CollectByInserting, SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
+
 use klamm_client_core::admin::streams_groups::{
     StreamsGroup, Subtopology, TaskIds, partitions_read, subtopologies, topics_read,
 };
@@ -24,7 +25,7 @@ pub async fn describe(
         include_topology_description: false,
     };
     let groups = cluster.node(broker).await?.call(&request).await?.groups.into_iter();
-    Ok(groups.map(|group| (group.group_id.clone(), group_of(broker, group))).collect_by_inserting())
+    Ok(groups.map(|group| (group.group_id.clone(), group_of(broker, group))).collect())
 }
 
 fn group_of(coordinator: i32, mut group: StreamsGroup) -> Result<Group> {
@@ -48,7 +49,7 @@ fn group_of(coordinator: i32, mut group: StreamsGroup) -> Result<Group> {
 /// A member's partitions are those that its active tasks read.
 fn member_of(member: streams_group_describe::Member, subtopologies: &[Subtopology]) -> Member {
     let partitions = |tasks: &[TaskIds]| TopicPartitions::of(&partitions_read(subtopologies, tasks));
-    let topics = SortedSet::from_iter(subtopologies.iter().flat_map(topics_read).cloned());
+    let topics = BTreeSet::from_iter(subtopologies.iter().flat_map(topics_read).cloned());
     let own = &member.assignment;
     let active = names(&own.active_tasks);
     let standby = names(&own.standby_tasks);
@@ -79,8 +80,8 @@ fn restores(member: &streams_group_describe::Member, roles: [&[String]; 3]) -> V
 }
 
 /// By the name of the task. Kafka Streams reports an unknown sum as `i64::MAX`.
-fn known_offsets(offsets: &[TaskOffset]) -> SortedMap<String, i64> {
-    let mut known = SortedMap::new();
+fn known_offsets(offsets: &[TaskOffset]) -> BTreeMap<String, i64> {
+    let mut known = BTreeMap::new();
     for it in offsets {
         if (0..i64::MAX).contains(&it.offset) {
             known.insert(format!("{}_{}", it.subtopology_id, it.partition), it.offset);
@@ -95,6 +96,6 @@ fn names(tasks: &[TaskIds]) -> Vec<String> {
     for task in tasks {
         names.extend(task.partitions.iter().map(|partition| format!("{}_{partition}", task.subtopology_id)));
     }
-    klamm_base::sorting::sort_by(&mut names, &|a, b| crate::page::natural(a, b));
+    names.sort_by(|a, b| crate::page::natural(a, b));
     names
 }

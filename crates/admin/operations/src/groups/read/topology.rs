@@ -1,6 +1,7 @@
 //! Asks the coordinator of a streams group for its topology.
 
-use klamm_base::SortedSet;
+use std::collections::BTreeSet;
+
 use klamm_client_core::admin::streams_groups::{StreamsGroup, subtopologies};
 use klamm_client_core::{ClientFault, Cluster, CoordinatorType};
 use klamm_wire::streams_group_describe::{self as wire, TopicInfo, TopologyDescriptionNode};
@@ -139,5 +140,5 @@ fn topic_names(topology: &Topology) -> Vec<String> {
     for node in &topology.global_nodes {
         all.extend_from_slice(&node.topics);
     }
-    Vec::from_iter(SortedSet::from_iter(all))
+    Vec::from_iter(BTreeSet::from_iter(all))
 }

@@ -4,7 +4,6 @@ pub mod plan;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_base::{CollectByInserting, SortedSet};
 use klamm_client_core::admin::groups::alter_offsets;
 use klamm_client_core::admin::plans::offsets::Position;
 use klamm_client_core::admin::records::{IsolationLevel, OffsetSpec};
@@ -116,8 +115,7 @@ type Committed = BTreeMap<TopicPartition, Option<i64>>;
 
 impl ResetOffsets {
     async fn apply(&self, cluster: &Cluster, partitions: &[PartitionReset], is_share: bool) -> Result<()> {
-        let offsets: BTreeMap<_, _> =
-            partitions.iter().map(|at| (id_of(&at.change), at.change.to)).collect_by_inserting();
+        let offsets: BTreeMap<_, _> = partitions.iter().map(|at| (id_of(&at.change), at.change.to)).collect();
         let response = match is_share {
             true => alter_share_offsets(cluster, &self.group, &offsets).await,
             false => alter_offsets(cluster, &self.group, &offsets).await.map(outcomes),
@@ -134,8 +132,7 @@ impl ResetOffsets {
         };
         model.iter_mut().for_each(|model| model.retain(|_, offset| offset.is_some()));
         let (layout, ids) = self.partitions(cluster, model.as_ref().unwrap_or(committed)).await?;
-        let previewed: BTreeMap<_, _> =
-            self.previewed.iter().map(|change| (id_of(change), change)).collect_by_inserting();
+        let previewed: BTreeMap<_, _> = self.previewed.iter().map(|change| (id_of(change), change)).collect();
         let mut at_time = match self.to {
             ResetTarget::TimeMs(ms) if previewed.is_empty() => {
                 offsets::find(
@@ -174,7 +171,7 @@ impl ResetOffsets {
         let chosen = match (&self.previewed[..], &self.topics[..]) {
             ([], []) => {
                 let own = committed.iter().filter(|(_, offset)| can_move(offset));
-                TopicPartitions::of(&own.map(|(id, _)| id.clone()).collect_by_inserting())
+                TopicPartitions::of(&own.map(|(id, _)| id.clone()).collect())
             }
             ([], topics) => topics.to_vec(),
             (previewed, _) => TopicPartitions::of(&previewed.iter().map(id_of).collect()),
@@ -187,7 +184,7 @@ impl ResetOffsets {
             return Err(fault.with_remedy("Name the topics in which it is to get some."));
         }
         let layout =
-            Layout::of(cluster, SortedSet::from_iter(chosen.iter().map(|topic| &topic.topic))).await?;
+            Layout::of(cluster, BTreeSet::from_iter(chosen.iter().map(|topic| &topic.topic))).await?;
         let ids = existing(&layout, &chosen)?;
         Ok((layout, ids))
     }
@@ -214,7 +211,7 @@ fn committed(group: &Group) -> Committed {
     let partitions = group.topics.iter().flat_map(|topic| {
         topic.partitions.iter().map(|at| (TopicPartition::new(topic.name.as_str(), at.partition), at.offset))
     });
-    partitions.collect_by_inserting()
+    partitions.collect()
 }
 
 fn id_of(change: &OffsetMove) -> TopicPartition {

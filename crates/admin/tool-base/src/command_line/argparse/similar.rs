@@ -1,7 +1,5 @@
 //! Suggests similar names for an unknown one (argparse4j: `printCandidates`).
 
-use klamm_base::sorting::sort;
-
 /// Costs of a letter that is replaced, removed or added; swapping two neighbours costs nothing.
 const REPLACED: usize = 2;
 const REMOVED: usize = 3;
@@ -14,7 +12,7 @@ pub fn similar<'a>(given: &str, names: impl Iterator<Item = &'a str>) -> Vec<&'a
     let bare = |name: &str| name.trim_start_matches('-').to_owned();
     let given = bare(given);
     let mut rated: Vec<(usize, &str)> = names.map(|name| (rate(&given, &bare(name)), name)).collect();
-    sort(&mut rated);
+    rated.sort();
     let least = rated.first().map_or(FAR, |(distance, _)| *distance);
     let near = rated.into_iter().filter(|(distance, _)| *distance == least && least < FAR);
     near.map(|(_, name)| name).collect()

@@ -1,7 +1,5 @@
 //! The table that `--help` prints, in joptsimple's form (`BuiltinHelpFormatter(80, 2)`).
 
-use klamm_base::sorting::sort_by_key;
-
 use super::{Kind, Opt, Parser, Takes};
 
 /// Columns of the whole table.
@@ -18,7 +16,7 @@ impl Parser {
     /// The table with its head, sorted by name; all lines are padded to the same width.
     pub fn usage(&self) -> String {
         let mut options: Vec<&Opt> = self.all().collect();
-        sort_by_key(&mut options, |option| option.name);
+        options.sort_by_key(|option| option.name);
         let mark = options.iter().any(|option| option.is_required);
         let head = if mark { "Option (* = required)" } else { "Option" };
         let mut rows = vec![(head.to_owned(), "Description".to_owned())];

@@ -1,7 +1,9 @@
 //! What a decision about a classic group works with: the group, its timers, the settings, and the result.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
-use klamm_base::{ErrorCode, Now, SortedMap};
+use klamm_base::{ErrorCode, Now};
 use klamm_wire::{JoinGroupResponse, SyncGroupResponse};
 
 use super::group::Changing;
@@ -19,7 +21,7 @@ pub enum After {
     /// A new group. If it is refused, it is removed, and the group that it has `replaced` exists again.
     Created { group_id: String, replaced: Option<Group> },
     /// The assignments of the leader: when committed, all members get theirs.
-    AssignmentStored { group_id: String, generation_id: i32, assignments: SortedMap<String, Bytes> },
+    AssignmentStored { group_id: String, generation_id: i32, assignments: BTreeMap<String, Bytes> },
     /// The group was a consumer group, and must rebalance if its assignments are old.
     Downgraded { group_id: String, must_rebalance: bool },
     /// A static member has joined again with a new id, without a rebalance.
@@ -71,7 +73,7 @@ impl After {
     }
 }
 
-fn assignments_bytes(assignments: &SortedMap<String, Bytes>) -> usize {
+fn assignments_bytes(assignments: &BTreeMap<String, Bytes>) -> usize {
     let bytes = |(id, given): (&String, &Bytes)| memory::ASSIGNED + id.len() + given.len();
     assignments.iter().map(bytes).sum()
 }
@@ -139,7 +141,7 @@ impl DecisionContext<'_> {
     }
 
     /// Adds a record of the group with these assignments.
-    pub(super) fn store(&mut self, assignments: &SortedMap<String, Bytes>) {
+    pub(super) fn store(&mut self, assignments: &BTreeMap<String, Bytes>) {
         let (key, value) = self.group.to_record(assignments);
         self.result.records.push(GroupRecord::GroupMetadata(key, Some(value)));
     }

@@ -1,7 +1,8 @@
 //! A member of a classic group (Kafka: `ClassicGroupMember`).
 
+use std::collections::BTreeSet;
+
 use bytes::Bytes;
-use klamm_base::SortedSet;
 use klamm_wire::join_group::JoinGroupRequestProtocol;
 
 use crate::group::memory;
@@ -90,7 +91,7 @@ impl Member {
     }
 
     /// The first protocol that is a candidate.
-    pub fn vote<'a>(&'a self, candidates: &SortedSet<&str>) -> Option<&'a str> {
+    pub fn vote<'a>(&'a self, candidates: &BTreeSet<&str>) -> Option<&'a str> {
         self.protocol_names().find(|name| candidates.contains(name))
     }
 

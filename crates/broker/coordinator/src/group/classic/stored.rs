@@ -1,7 +1,9 @@
 //! Continues when the records of a group are committed, or were refused.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
-use klamm_base::{ErrorCode, SortedMap};
+use klamm_base::ErrorCode;
 use klamm_wire::JoinGroupResponse;
 
 use super::ClassicGroupState::{CompletingRebalance, Stable};
@@ -13,7 +15,7 @@ impl DecisionContext<'_> {
     pub fn assignment_stored(
         &mut self,
         generation_id: i32,
-        assignments: &SortedMap<String, Bytes>,
+        assignments: &BTreeMap<String, Bytes>,
         outcome: Result<(), ErrorCode>,
     ) {
         if !self.group.is_in(CompletingRebalance) || self.group.generation_id() != generation_id {

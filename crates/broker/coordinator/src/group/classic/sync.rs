@@ -1,7 +1,9 @@
 //! SyncGroup to a classic group.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
-use klamm_base::{ErrorCode, SortedMap};
+use klamm_base::ErrorCode;
 use klamm_wire::SyncGroupRequest;
 use klamm_wire::sync_group::SyncGroupRequestAssignment;
 
@@ -75,7 +77,7 @@ impl DecisionContext<'_> {
         // Assignments for other ids are dropped.
         let is_kept = |given: &&SyncGroupRequestAssignment| self.group.member(&given.member_id).is_some();
         let given = sync.assignments.iter().filter(is_kept);
-        let mut assignments: SortedMap<String, Bytes> =
+        let mut assignments: BTreeMap<String, Bytes> =
             given.map(|given| (given.member_id.clone(), copy_of(&given.assignment))).collect();
         for member_id in self.group.member_ids() {
             // Members without an assignment get an empty one.

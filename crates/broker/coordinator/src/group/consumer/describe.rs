@@ -18,7 +18,7 @@ impl ConsumerGroup {
     pub fn describe(&self, limits: &GroupLimits) -> DescribedGroup {
         let assignor = self.subscriptions().preferred_assignor();
         let mut members = Vec::from_iter(self.members());
-        klamm_base::sorting::sort_by_key(&mut members, |(id, _)| klamm_java::timeline_place(id));
+        members.sort_by_cached_key(|(id, _)| klamm_java::timeline_place(id));
         DescribedGroup {
             group_id: self.group_id.clone(),
             group_state: self.state().name().to_owned(),

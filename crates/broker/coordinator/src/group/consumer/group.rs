@@ -7,7 +7,9 @@
 //! | Reconciling | some member does not have its target assignment yet |
 //! | Stable | all have |
 
-use klamm_base::{Mono, SortedMap, Uuid};
+use std::collections::BTreeMap;
+
+use klamm_base::{Mono, Uuid};
 
 use super::hash::metadata_hash;
 use super::member::{ConsumerMember, Current, LEAVE, non_empty};
@@ -35,14 +37,14 @@ pub struct ConsumerGroup {
     pub target_since_ms: i64,
     /// The log has the topics of the group as brokers before 4.1 wrote them.
     pub has_partition_metadata: bool,
-    members: SortedMap<String, ConsumerMember>,
+    members: BTreeMap<String, ConsumerMember>,
     /// Topics by regular expression.
-    regexes: SortedMap<String, ConsumerGroupRegularExpressionValue>,
+    regexes: BTreeMap<String, ConsumerGroupRegularExpressionValue>,
     /// Member ids by instance id.
-    static_members: SortedMap<String, String>,
+    static_members: BTreeMap<String, String>,
     subscriptions: Subscriptions,
     /// Number of members that hold a partition: more than one only if the log is damaged.
-    holders: SortedMap<Uuid, SortedMap<i32, u32>>,
+    holders: BTreeMap<Uuid, BTreeMap<i32, u32>>,
     bytes: usize,
     pub recent: Recent,
 }
@@ -92,11 +94,11 @@ impl ConsumerGroup {
             target_epoch: FIRST_EPOCH,
             target_since_ms: 0,
             has_partition_metadata: false,
-            members: SortedMap::new(),
-            regexes: SortedMap::new(),
-            static_members: SortedMap::new(),
+            members: BTreeMap::new(),
+            regexes: BTreeMap::new(),
+            static_members: BTreeMap::new(),
             subscriptions: Subscriptions::default(),
-            holders: SortedMap::new(),
+            holders: BTreeMap::new(),
             bytes: memory::GROUP + 3 * group_id.len(),
             recent: Recent::default(),
         }
@@ -122,7 +124,7 @@ impl ConsumerGroup {
     }
 
     /// All members by id.
-    pub fn members(&self) -> &SortedMap<String, ConsumerMember> {
+    pub fn members(&self) -> &BTreeMap<String, ConsumerMember> {
         &self.members
     }
 
@@ -136,7 +138,7 @@ impl ConsumerGroup {
     }
 
     /// Topics by regular expression.
-    pub fn regexes(&self) -> &SortedMap<String, ConsumerGroupRegularExpressionValue> {
+    pub fn regexes(&self) -> &BTreeMap<String, ConsumerGroupRegularExpressionValue> {
         &self.regexes
     }
 
@@ -285,7 +287,7 @@ impl ConsumerGroup {
 
     /// Whether a partition has two readers, which only a damaged log can cause (invariant 40).
     pub fn has_shared_partition(&self) -> bool {
-        self.holders.values().flat_map(SortedMap::values).any(|holders| *holders > 1)
+        self.holders.values().flat_map(BTreeMap::values).any(|holders| *holders > 1)
     }
 
     /// Checks what follows from the members.

@@ -2,7 +2,6 @@
 //! with their own, so it must be the one that Kafka computes (Kafka: `Utils.computeGroupHash`, `computeTopicHash`).
 
 use klamm_base::Uuid;
-use klamm_base::sorting::sort_by;
 use twox_hash::XxHash3_64;
 
 use crate::group::metadata::{GroupMetadata, TopicMetadata};
@@ -28,7 +27,7 @@ fn topic_hash(topic: &TopicMetadata<'_>, metadata: &dyn GroupMetadata) -> u64 {
     for partition in 0..topic.partitions {
         data.extend(partition.to_le_bytes());
         let mut racks = metadata.racks(topic.id, partition);
-        sort_by(&mut racks, &|a, b| a.encode_utf16().cmp(b.encode_utf16()));
+        racks.sort_by(|a, b| a.encode_utf16().cmp(b.encode_utf16()));
         for rack in racks {
             data.extend(units(rack).to_le_bytes());
             put_text(&mut data, rack);

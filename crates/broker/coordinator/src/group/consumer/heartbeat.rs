@@ -8,8 +8,9 @@
 //! ```
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 
-use klamm_base::{ErrorCode, Now, SortedSet, Uuid};
+use klamm_base::{ErrorCode, Now, Uuid};
 use klamm_config::{ConsumerGroupOverrides, ServerAssignor};
 use klamm_wire::consumer_group_heartbeat::request::TopicPartitions;
 use klamm_wire::consumer_group_heartbeat::response::{self, Assignment};
@@ -378,7 +379,7 @@ impl<'a> Heartbeat<'a> {
         if !has_new_subscription && current.is_reconciled_to(target_epoch) {
             return Ok(current.clone());
         }
-        let names: SortedSet<&str> = self.group.topics_of(metadata).map(String::as_str).collect();
+        let names: BTreeSet<&str> = self.group.topics_of(metadata).map(String::as_str).collect();
         let topics = &self.limits.metadata;
         let reads = |id: Uuid| topics.topic_by_id(id).is_some_and(|topic| names.contains(topic.name));
         let reconciliation = Reconciliation {

@@ -1,6 +1,7 @@
 //! The end of a membership: a member leaves, or a timeout has expired (Kafka: `consumerGroupLeave`, `consumerGroupFenceMembers`).
 
-use klamm_base::SortedSet;
+use std::collections::BTreeSet;
+
 use klamm_wire::ConsumerGroupHeartbeatRequest;
 
 use super::group::ConsumerGroup;
@@ -66,7 +67,7 @@ pub fn without(
     let group_id = &group.group_id;
     let mut subscriptions = group.subscriptions().clone();
     let mut records = Vec::new();
-    let mut regexes = SortedSet::new();
+    let mut regexes = BTreeSet::new();
     for (member_id, member) in member_ids.iter().filter_map(|id| Some((id, group.member(id)?))) {
         records.extend(write::without_member(group_id, member_id));
         subscriptions.remove_member(&member.metadata);

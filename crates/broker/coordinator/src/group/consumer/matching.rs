@@ -3,7 +3,9 @@
 //! matched together, so that the group gets one new epoch. The caller does it outside of the coordinator, with the rights
 //! of the client that has sent the heartbeat.
 
-use klamm_base::{Now, SortedMap};
+use std::collections::BTreeMap;
+
+use klamm_base::Now;
 
 use super::group::ConsumerGroup;
 use super::record::ConsumerRecord;
@@ -51,7 +53,7 @@ pub fn due(
 /// Records for new matches, and for a new epoch if the group reads other topics now.
 pub fn matched(
     group: &ConsumerGroup,
-    matches: SortedMap<String, ConsumerGroupRegularExpressionValue>,
+    matches: BTreeMap<String, ConsumerGroupRegularExpressionValue>,
     metadata: &dyn GroupMetadata,
 ) -> Vec<ConsumerRecord> {
     let mut subscriptions = group.subscriptions().clone();

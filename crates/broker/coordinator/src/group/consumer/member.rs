@@ -1,6 +1,8 @@
 //! A member of a consumer group (Kafka: `ConsumerGroupMember`).
 
-use klamm_base::{SortedMap, Uuid};
+use std::collections::BTreeMap;
+
+use klamm_base::Uuid;
 
 use super::assignor::Partitions;
 use crate::group::memory;
@@ -15,7 +17,7 @@ pub const LEAVE: i32 = -1;
 pub const LEAVE_STATIC: i32 = -2;
 
 /// Partitions by topic, each with the epoch in which the member got it.
-pub type Owned = SortedMap<Uuid, SortedMap<i32, i32>>;
+pub type Owned = BTreeMap<Uuid, BTreeMap<i32, i32>>;
 
 /// How far a member is on its way to the target assignment.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -108,7 +110,7 @@ impl Current {
 
     /// A topic counts once, so that a member that revokes partitions needs no more memory than before.
     fn held_bytes(&self) -> usize {
-        let revoking = |topic| self.revoking.get(topic).map_or(0, SortedMap::len);
+        let revoking = |topic| self.revoking.get(topic).map_or(0, BTreeMap::len);
         let assigned = self.assigned.iter().map(|(topic, partitions)| partitions.len() + revoking(topic));
         let revoked = self.revoking.iter().filter(|(topic, _)| !self.assigned.contains_key(topic));
         assigned.chain(revoked.map(|(_, partitions)| partitions.len())).map(memory::assigned_bytes).sum()
@@ -127,7 +129,7 @@ fn owned(topics: Vec<TopicPartitions>, epoch: i32) -> Owned {
 }
 
 fn topic_partitions(owned: &Owned) -> Vec<TopicPartitions> {
-    let topic = |(topic_id, partitions): (&Uuid, &SortedMap<i32, i32>)| TopicPartitions {
+    let topic = |(topic_id, partitions): (&Uuid, &BTreeMap<i32, i32>)| TopicPartitions {
         topic_id: *topic_id,
         partitions: partitions.keys().copied().collect(),
         assignment_epochs: Some(partitions.values().copied().collect()),

@@ -7,7 +7,9 @@
 //!
 //! Between the two, a consumer group has members of both protocols.
 
-use klamm_base::{ErrorCode, Now, SortedMap};
+use std::collections::BTreeMap;
+
+use klamm_base::{ErrorCode, Now};
 use klamm_wire::consumer_protocol::{CONSUMER_PROTOCOL_TYPE, ConsumerProtocolSubscription, decode};
 
 use super::assignor::Partitions;
@@ -59,7 +61,7 @@ pub fn upgrade(
         let (metadata, assigned) = upgraded(member, group, limits).map_err(refuse)?;
         members.push(write::member(group_id, &member.member_id, metadata));
         targets.push(write::target(group_id, &member.member_id, &assigned));
-        let epochs = |partitions: klamm_base::SortedSet<i32>| {
+        let epochs = |partitions: std::collections::BTreeSet<i32>| {
             partitions.into_iter().map(|partition| (partition, epoch)).collect()
         };
         let current = Current {
@@ -155,7 +157,7 @@ pub fn downgrade(
 ) -> Vec<GroupRecord> {
     let none = Partitions::new();
     let mut members = Vec::new();
-    let mut assignments = SortedMap::new();
+    let mut assignments = BTreeMap::new();
     for (member_id, member) in group.members().iter().filter(|(id, _)| !without.contains(&id.as_str())) {
         let Some(classic) = &member.metadata.classic_member_metadata else { continue };
         let target = member.target.as_ref().unwrap_or(&none);

@@ -8,7 +8,9 @@
 //! Unreleased ── each heartbeat ─► as from Stable
 //! ```
 
-use klamm_base::{ErrorCode, SortedMap, Uuid};
+use std::collections::BTreeMap;
+
+use klamm_base::{ErrorCode, Uuid};
 use klamm_wire::consumer_group_heartbeat::request::TopicPartitions;
 
 use super::assignor::Partitions;
@@ -90,7 +92,7 @@ impl Reconciliation<'_> {
         let mut revoking = Owned::new();
         for (topic, partitions) in &member.assigned {
             let target = target(topic);
-            let (kept, gone): (SortedMap<i32, i32>, SortedMap<i32, i32>) =
+            let (kept, gone): (BTreeMap<i32, i32>, BTreeMap<i32, i32>) =
                 partitions.iter().partition(|(partition, _)| target.is_some_and(|t| t.contains(partition)));
             let parts = [(&mut assigned, kept), (&mut revoking, gone)];
             parts.into_iter().filter(|(_, partitions)| !partitions.is_empty()).for_each(

@@ -1,6 +1,6 @@
 //! Numbers of members by topic, regular expression and assignor (Kafka: `SubscriptionCount`).
 
-use klamm_base::SortedMap;
+use std::collections::BTreeMap;
 
 use super::member::non_empty;
 use crate::group::records::consumer::ConsumerGroupMemberMetadataValue;
@@ -8,11 +8,11 @@ use crate::group::records::consumer::ConsumerGroupMemberMetadataValue;
 /// Counts by name. Names with a count of zero are left out.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Subscriptions {
-    pub topics: SortedMap<String, Readers>,
+    pub topics: BTreeMap<String, Readers>,
     /// Number of members by regular expression.
-    pub regexes: SortedMap<String, usize>,
+    pub regexes: BTreeMap<String, usize>,
     /// Number of members by assignor.
-    assignors: SortedMap<String, usize>,
+    assignors: BTreeMap<String, usize>,
     /// Number of members that use the classic protocol.
     pub classic_members: usize,
 }
@@ -26,7 +26,7 @@ pub struct Readers {
     regexes: usize,
 }
 
-fn change(counts: &mut SortedMap<String, usize>, name: &str, is_more: bool) {
+fn change(counts: &mut BTreeMap<String, usize>, name: &str, is_more: bool) {
     match counts.get_mut(name) {
         Some(count) if is_more => *count += 1,
         Some(count) if *count > 1 => *count -= 1,
@@ -105,7 +105,7 @@ mod tests {
         members.iter().for_each(|member| subscriptions.add_member(member));
         subscriptions.add_matches(&["b".to_owned()]);
         assert_eq!(subscriptions.topics["b"], Readers { members: 2, regexes: 1 });
-        assert_eq!(subscriptions.regexes, SortedMap::from([("x.*".to_owned(), 1)]));
+        assert_eq!(subscriptions.regexes, BTreeMap::from([("x.*".to_owned(), 1)]));
         subscriptions.remove_member(&members[1]);
         assert_eq!(subscriptions.preferred_assignor(), Some("range"));
         subscriptions.remove_member(&members[0]);

@@ -1,6 +1,8 @@
 //! The target assignment: the partitions that each member will have (Kafka: `TargetAssignmentBuilder`).
 
-use klamm_base::{SortedMap, SortedSet, Uuid};
+use std::collections::{BTreeMap, BTreeSet};
+
+use klamm_base::Uuid;
 use klamm_config::ServerAssignor;
 
 use super::assignor::{self, Partitions, Subscriber};
@@ -24,8 +26,8 @@ pub fn assign(
     metadata: &dyn GroupMetadata,
 ) -> Vec<Partitions> {
     let none = Partitions::new();
-    let mut topics: SortedMap<Uuid, i32> = SortedMap::new();
-    let mut ids: SortedMap<&str, Option<Uuid>> = SortedMap::new();
+    let mut topics: BTreeMap<Uuid, i32> = BTreeMap::new();
+    let mut ids: BTreeMap<&str, Option<Uuid>> = BTreeMap::new();
     let mut id_of = |name: &'_ str| {
         let topic = metadata.topic_by_name(name)?;
         topics.insert(topic.id, topic.partitions);
@@ -34,7 +36,7 @@ pub fn assign(
     let mut subscribers = Vec::with_capacity(participants.len());
     for participant in participants {
         let names = group.topics_of(participant.metadata);
-        let read: SortedSet<Uuid> =
+        let read: BTreeSet<Uuid> =
             names.filter_map(|name| *ids.entry(name).or_insert_with(|| id_of(name))).collect();
         subscribers.push(Subscriber {
             member_id: participant.member_id,

@@ -1,6 +1,8 @@
 //! Records of consumer groups (Kafka: `GroupCoordinatorRecordHelpers`).
 
-use klamm_base::{SortedSet, Uuid};
+use std::collections::BTreeSet;
+
+use klamm_base::Uuid;
 
 use super::assignor::Partitions;
 use super::group::ConsumerGroup;
@@ -40,7 +42,7 @@ pub fn target_epoch(group_id: &str, assignment_epoch: i32, assignment_timestamp:
 }
 
 pub fn target(group_id: &str, member_id: &str, partitions: &Partitions) -> ConsumerRecord {
-    let topic = |(topic_id, partitions): (&Uuid, &SortedSet<i32>)| TopicPartition {
+    let topic = |(topic_id, partitions): (&Uuid, &BTreeSet<i32>)| TopicPartition {
         topic_id: *topic_id,
         partitions: partitions.iter().copied().collect(),
     };
@@ -100,6 +102,6 @@ pub fn without_group(group: &ConsumerGroup) -> Vec<ConsumerRecord> {
 
 /// Names of topics, sorted and without duplicates.
 pub fn sorted(names: &[String]) -> Vec<String> {
-    let names: SortedSet<&String> = names.iter().collect();
+    let names: BTreeSet<&String> = names.iter().collect();
     names.into_iter().cloned().collect()
 }

@@ -1,6 +1,6 @@
 //! Checks of a shard, for tests and for the simulator.
 
-use klamm_base::SortedSet;
+use std::collections::BTreeSet;
 
 use super::GroupShard;
 use crate::group::classic::{ClassicGroup, ClassicGroupState};
@@ -42,7 +42,7 @@ impl GroupShard {
     pub fn validate(&self) {
         self.groups.values().for_each(|group| group.validate());
         assert_eq!(self.memory(), self.recount(), "bytes as counted, and recalculated");
-        let known: SortedSet<_> = self.groups.values().flat_map(|group| group.timer_keys()).collect();
+        let known: BTreeSet<_> = self.groups.values().flat_map(|group| group.timer_keys()).collect();
         for key in self.timers.keys() {
             assert!(known.contains(key), "the timer {key:?} belongs to no group or member");
         }
@@ -50,7 +50,7 @@ impl GroupShard {
 
     /// Checks that each member of a consumer group or a streams group has a session that will end. Only for a shard that decides.
     pub fn assert_sessions(&self) {
-        let sessions: SortedSet<_> = self.timers.keys().collect();
+        let sessions: BTreeSet<_> = self.timers.keys().collect();
         for group in self.groups.values() {
             for key in group.timer_keys().iter().filter(|key| matches!(key, TimerKey::Session { .. })) {
                 assert!(sessions.contains(key), "{key:?} is not set");
@@ -60,7 +60,7 @@ impl GroupShard {
 
     /// Checks that a shard that was loaded from the same log has the same state. Groups whose last record was refused,
     /// or may have been, are left out.
-    pub fn assert_read_as(&self, read: &GroupShard, left_out: &SortedSet<String>) {
+    pub fn assert_read_as(&self, read: &GroupShard, left_out: &BTreeSet<String>) {
         let ids = self.group_ids().into_iter().chain(read.group_ids());
         for group_id in ids.filter(|group_id| !left_out.contains(*group_id)) {
             match (self.groups.get(group_id), read.groups.get(group_id)) {

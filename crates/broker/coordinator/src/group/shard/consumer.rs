@@ -1,9 +1,10 @@
 //! ConsumerGroupHeartbeat and ConsumerGroupDescribe, the timers of members, and the replay of consumer groups.
 
 use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_base::rng::{Rng, random_uuid};
-use klamm_base::{ErrorCode, Mono, Now, SortedMap, SortedSet};
+use klamm_base::{ErrorCode, Mono, Now};
 use klamm_wire::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse};
 
 use super::GroupShard;
@@ -221,7 +222,7 @@ impl GroupShard {
         &mut self,
         request: RequestId,
         group_id: &str,
-        matches: SortedMap<String, ConsumerGroupRegularExpressionValue>,
+        matches: BTreeMap<String, ConsumerGroupRegularExpressionValue>,
         limits: &GroupLimits,
     ) -> GroupResult {
         self.groups.change_consumer(group_id, |group| group.recent.matching_until = None);
@@ -258,7 +259,7 @@ impl GroupShard {
     /// The log has refused a record of a member: those that have not become members need no timers.
     pub(super) fn forget_unknown_members(&mut self, group_id: &str) {
         self.groups.change_streams(group_id, StreamsGroup::forget_strangers);
-        let known: SortedSet<TimerKey> =
+        let known: BTreeSet<TimerKey> =
             self.groups.get(group_id).iter().flat_map(|it| it.timer_keys()).collect();
         let is_unknown = |key: &&TimerKey| key.group_id() == group_id && !known.contains(*key);
         let unknown: Vec<TimerKey> = self.timers.keys().filter(is_unknown).cloned().collect();
@@ -355,7 +356,7 @@ impl ConsumerMember {
 impl ConsumerGroup {
     /// Maximum memory that the group needs more when these records are applied.
     fn growth(&self, records: &[ConsumerRecord]) -> usize {
-        let mut changed: SortedMap<&str, ConsumerMember> = SortedMap::new();
+        let mut changed: BTreeMap<&str, ConsumerMember> = BTreeMap::new();
         let mut growth = 0;
         for record in records {
             let known = |id: &str| self.member(id).cloned().unwrap_or_default();

@@ -1,6 +1,8 @@
 //! DescribeGroups, ConsumerGroupDescribe and ListGroups: finds the groups.
 
-use klamm_base::{ErrorCode, SortedSet};
+use std::collections::BTreeSet;
+
+use klamm_base::ErrorCode;
 use klamm_wire::consumer_group_describe;
 use klamm_wire::describe_groups::DescribedGroup;
 use klamm_wire::list_groups::ListedGroup;
@@ -17,8 +19,8 @@ const DEAD: &str = "Dead";
 /// Filter of ListGroups; empty lists mean all. Names are compared without case, and states without surrounding blanks.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ListFilter {
-    states: SortedSet<String>,
-    types: SortedSet<String>,
+    states: BTreeSet<String>,
+    types: BTreeSet<String>,
 }
 
 impl ListFilter {
@@ -66,7 +68,7 @@ impl GroupShard {
 
     /// The groups of this shard.
     pub fn list(&self, filter: &ListFilter) -> Vec<ListedGroup> {
-        let is_wanted = |wanted: &SortedSet<String>, name: &str| {
+        let is_wanted = |wanted: &BTreeSet<String>, name: &str| {
             wanted.is_empty() || wanted.contains(&name.to_ascii_lowercase())
         };
         let listed = self.groups.iter().map(|(group_id, group)| listed(group_id, group));
@@ -75,7 +77,7 @@ impl GroupShard {
                 is_wanted(&filter.states, &group.group_state) && is_wanted(&filter.types, &group.group_type)
             })
             .collect();
-        klamm_base::sorting::sort_by_key(&mut listed, |group| klamm_java::timeline_place(&group.group_id));
+        listed.sort_by_cached_key(|group| klamm_java::timeline_place(&group.group_id));
         listed
     }
 }

@@ -1,8 +1,7 @@
 //! All groups of a shard, with their memory.
 
+use std::collections::{BTreeMap, btree_map};
 use std::ops::Bound;
-
-use klamm_base::{SortedMap, sorted};
 
 use crate::group::classic::ClassicGroup;
 use crate::group::classic::group::Changing;
@@ -14,7 +13,7 @@ use crate::group::streams::StreamsGroup;
 /// Groups by id.
 #[derive(Debug, Default)]
 pub struct Groups {
-    by_id: SortedMap<String, Group>,
+    by_id: BTreeMap<String, Group>,
     bytes: usize,
 }
 
@@ -31,12 +30,12 @@ impl Groups {
         self.by_id.len()
     }
 
-    pub fn iter(&self) -> sorted::Iter<'_, String, Group> {
+    pub fn iter(&self) -> btree_map::Iter<'_, String, Group> {
         self.by_id.iter()
     }
 
     /// The groups from this id on.
-    pub fn iter_from(&self, group_id: &str) -> sorted::Range<'_, String, Group> {
+    pub fn iter_from(&self, group_id: &str) -> btree_map::Range<'_, String, Group> {
         self.by_id.range::<str, _>((Bound::Included(group_id), Bound::Unbounded))
     }
 

@@ -1,6 +1,8 @@
 //! The memory limit of a shard.
 
-use klamm_base::{ErrorCode, SortedSet};
+use std::collections::BTreeSet;
+
+use klamm_base::ErrorCode;
 use klamm_wire::{JoinGroupRequest, OffsetCommitRequest};
 
 use super::GroupShard;
@@ -105,7 +107,7 @@ impl GroupShard {
         let mut growth = Memory { kept: group_bytes, uncommitted: 0 };
         for topic in &commit.topics {
             // Partitions whose offsets begin a new list.
-            let mut lists = SortedSet::new();
+            let mut lists = BTreeSet::new();
             for partition in &topic.partitions {
                 let group_id = &commit.group_id;
                 let partition_index = partition.partition_index;

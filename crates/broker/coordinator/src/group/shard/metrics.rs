@@ -1,8 +1,7 @@
 //! Metrics of a shard (Kafka: `GroupCoordinatorMetricsShard`).
 
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
-
-use klamm_base::SortedMap;
 
 use super::GroupShard;
 use crate::group::kind::Group;
@@ -32,7 +31,7 @@ impl Counts {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct GroupMetrics {
     /// Number of groups by type (`classic`, `consumer`, `share`, `streams`) and state, named as in ListGroups.
-    pub groups: SortedMap<(&'static str, &'static str), u64>,
+    pub groups: BTreeMap<(&'static str, &'static str), u64>,
     pub offsets: u64,
     /// Counters since the load. A rebalance of a classic group counts when its assignment is committed.
     pub rebalances: u64,
@@ -79,7 +78,7 @@ impl GroupShard {
     }
 
     pub fn metrics(&self) -> GroupMetrics {
-        let mut groups: SortedMap<_, u64> = SortedMap::new();
+        let mut groups: BTreeMap<_, u64> = BTreeMap::new();
         for group in self.groups.values() {
             *groups.entry((group.type_name(), group.state_name())).or_default() += 1;
         }
@@ -147,7 +146,7 @@ mod tests {
             shard.replay(record, None, GroupRecord::OffsetCommit(key, Some(value)), 0);
         }
         let mut metrics = shard.metrics();
-        assert_eq!(metrics.groups, SortedMap::from([(("classic", "Empty"), 1), (("share", "Empty"), 1)]));
+        assert_eq!(metrics.groups, BTreeMap::from([(("classic", "Empty"), 1), (("share", "Empty"), 1)]));
         assert_eq!(metrics.offsets, 2);
         metrics.add(shard.metrics());
         assert_eq!((metrics.groups[&("classic", "Empty")], metrics.offsets), (2, 4));

@@ -1,6 +1,8 @@
 //! OffsetDelete and DeleteGroups.
 
-use klamm_base::{ErrorCode, SortedSet};
+use std::collections::BTreeSet;
+
+use klamm_base::ErrorCode;
 use klamm_wire::delete_groups::DeletableGroupResult;
 use klamm_wire::offset_delete::{OffsetDeleteResponsePartition, OffsetDeleteResponseTopic};
 use klamm_wire::{DeleteGroupsResponse, OffsetDeleteRequest, OffsetDeleteResponse};
@@ -109,7 +111,7 @@ impl GroupShard {
     }
 
     /// Ids of all groups.
-    pub fn group_ids(&self) -> SortedSet<&str> {
+    pub fn group_ids(&self) -> BTreeSet<&str> {
         self.groups.iter().map(|(group_id, _)| group_id.as_str()).collect()
     }
 }

@@ -1,7 +1,9 @@
 //! Deletes offsets of deleted topics, expired offsets, and then groups without members and offsets. Each call deletes
 //! one piece, so that requests need not wait for the whole.
 
-use klamm_base::{Now, SortedMap, SortedSet, Uuid};
+use std::collections::{BTreeMap, BTreeSet};
+
+use klamm_base::{Now, Uuid};
 
 use super::GroupShard;
 use super::metrics::Counts;
@@ -21,7 +23,7 @@ pub struct Sweep {
 
 impl Sweep {
     /// Topics were deleted, given by name and id.
-    pub fn delete_topics(&mut self, topics: &SortedMap<String, Uuid>) {
+    pub fn delete_topics(&mut self, topics: &BTreeMap<String, Uuid>) {
         for (name, id) in topics {
             self.topics.entry(name.clone()).or_default().insert(*id);
         }
@@ -45,7 +47,7 @@ impl GroupShard {
         if let Some(from) = sweep.topics_from.take() {
             (result.records, sweep.topics_from) = self.offsets.tombstones_of_topics(&sweep.topics, &from);
             if sweep.topics_from.is_none() {
-                let deleted: SortedSet<Uuid> =
+                let deleted: BTreeSet<Uuid> =
                     std::mem::take(&mut sweep.topics).into_values().flatten().collect();
                 result.records.extend(self.share_without_topics(&|id| deleted.contains(&id), limits));
             }

@@ -2,16 +2,17 @@
 //! they have as far as that is even. With more members than partitions, all partitions have about the same
 //! number of members.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use core::cmp::Reverse;
 
-use klamm_base::sorting::sort_by_key;
-use klamm_base::{SortedMap, SortedSet, TopicIdPartition, Uuid};
+use klamm_base::{TopicIdPartition, Uuid};
 
 use super::group::Partitions;
 
 /// A member with the ids of its topics and its last target assignment.
 pub struct Subscriber<'a> {
-    pub topics: SortedSet<Uuid>,
+    pub topics: BTreeSet<Uuid>,
     pub before: &'a Partitions,
 }
 
@@ -46,14 +47,14 @@ fn spread(
     let places_per_partition = readers.len().div_ceil(pool.len());
     let places = places_per_partition * pool.len();
     let reader_count = readers.len();
-    let mut taken_places: SortedMap<TopicIdPartition, usize> = pool.iter().map(|id| (*id, 0)).collect();
+    let mut taken_places: BTreeMap<TopicIdPartition, usize> = pool.iter().map(|id| (*id, 0)).collect();
     let before = |member: usize| members[member].before.range(pool[0]..=pool[pool.len() - 1]);
 
     // If the places do not divide evenly, the first members of this ranking get one more: those that had the
     // most of these partitions, and then those with the fewest partitions of other topics.
     let had = |member: usize| before(member).filter(|id| taken_places.contains_key(id)).count();
     let mut ranking: Vec<(usize, usize)> = readers.into_iter().map(|member| (member, had(member))).collect();
-    sort_by_key(&mut ranking, |&(member, had)| (Reverse(had), assigned[member].len()));
+    ranking.sort_by_cached_key(|&(member, had)| (Reverse(had), assigned[member].len()));
 
     // Members first keep what they had, as far as their quotas and the places of the partitions allow.
     let mut quotas = Vec::new();
@@ -72,7 +73,7 @@ fn spread(
     }
 
     // Then they fill their quotas with the partitions that have the fewest members.
-    let mut emptiest_first: SortedSet<_> = taken_places.into_iter().map(|(id, taken)| (taken, id)).collect();
+    let mut emptiest_first: BTreeSet<_> = taken_places.into_iter().map(|(id, taken)| (taken, id)).collect();
     for Quota { member, left } in quotas.into_iter().rev() {
         for _ in 0..left {
             let next = emptiest_first.iter().find(|(_, id)| !assigned[member].contains(id)).copied();

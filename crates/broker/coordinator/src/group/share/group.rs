@@ -1,6 +1,8 @@
 //! The state of a share group, as its records give it (Kafka: `ShareGroup`).
 
-use klamm_base::{ErrorCode, SortedMap, SortedSet, TopicIdPartition, Uuid};
+use std::collections::{BTreeMap, BTreeSet};
+
+use klamm_base::{ErrorCode, TopicIdPartition, Uuid};
 use klamm_wire::OffsetCommitRequest;
 use klamm_wire::share_group_describe::{Assignment, DescribedGroup, Member, TopicPartitions};
 
@@ -16,7 +18,7 @@ use crate::group::records::share::{
 use crate::group::timer::TimerKey;
 
 /// Partitions of several topics.
-pub type Partitions = SortedSet<TopicIdPartition>;
+pub type Partitions = BTreeSet<TopicIdPartition>;
 
 /// Memory of a partition in a set.
 const PARTITION_BYTES: usize = 32;
@@ -29,7 +31,7 @@ pub struct ShareGroup {
     pub(super) assignment_epoch: i32,
     /// When the target assignment was calculated; 0 allows the next one at once.
     pub(super) assigned_ms: i64,
-    pub(super) members: SortedMap<String, ShareMember>,
+    pub(super) members: BTreeMap<String, ShareMember>,
     /// `None` until a partition gets state.
     pub(super) state: Option<StatePartitions>,
     pub recent: Recent,
@@ -80,7 +82,7 @@ pub(super) struct StatePartitions {
     pub initializing: Partitions,
     pub initialized: Partitions,
     /// State is deleted for whole topics.
-    pub deleting: SortedSet<Uuid>,
+    pub deleting: BTreeSet<Uuid>,
 }
 
 impl ShareGroup {
@@ -91,7 +93,7 @@ impl ShareGroup {
             metadata_hash: 0,
             assignment_epoch: 1,
             assigned_ms: 0,
-            members: SortedMap::new(),
+            members: BTreeMap::new(),
             state: None,
             recent: Recent::default(),
             bytes: 0,

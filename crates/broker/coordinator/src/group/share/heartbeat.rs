@@ -6,8 +6,9 @@
 //! assignment epoch != member epoch ─► the member has its target, and that epoch
 //! ```
 
-use klamm_base::sorting::sort;
-use klamm_base::{ErrorCode, Now, SortedMap, SortedSet, TopicIdPartition, Uuid};
+use std::collections::{BTreeMap, BTreeSet};
+
+use klamm_base::{ErrorCode, Now, TopicIdPartition, Uuid};
 use klamm_config::ShareGroupConfig;
 use klamm_wire::share_group_heartbeat::{Assignment, TopicPartitions};
 use klamm_wire::{ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse};
@@ -153,7 +154,7 @@ impl Heartbeat<'_> {
     fn new_metadata(&self, before: &ShareMember) -> stored::ShareGroupMemberMetadataValue {
         let names = self.request.subscribed_topic_names.as_ref();
         let mut subscribed_topic_names = names.unwrap_or(&before.metadata.subscribed_topic_names).clone();
-        sort(&mut subscribed_topic_names);
+        subscribed_topic_names.sort();
         subscribed_topic_names.dedup();
         let rack_before = before.metadata.rack_id.as_ref().filter(|rack| !rack.is_empty());
         stored::ShareGroupMemberMetadataValue {
@@ -165,9 +166,9 @@ impl Heartbeat<'_> {
     }
 
     /// All members, with the one of this heartbeat as it will be.
-    fn members<'m>(&'m self, member: &'m ShareMember) -> SortedMap<&'m str, &'m ShareMember> {
+    fn members<'m>(&'m self, member: &'m ShareMember) -> BTreeMap<&'m str, &'m ShareMember> {
         let others = self.group.members.iter().map(|(member_id, member)| (member_id.as_str(), member));
-        let mut members: SortedMap<_, _> = others.collect();
+        let mut members: BTreeMap<_, _> = others.collect();
         members.insert(&self.request.member_id, member);
         members
     }
@@ -197,7 +198,7 @@ impl Heartbeat<'_> {
     }
 
     /// Whether a partition of these topics has state, but is in no member's target.
-    fn has_unassigned_partitions(&self, names: &SortedSet<&String>) -> bool {
+    fn has_unassigned_partitions(&self, names: &BTreeSet<&String>) -> bool {
         let members = self.group.members.values();
         let assigned: Partitions = members.flat_map(|member| member.target.iter().copied()).collect();
         let topics = self.topic_ids(names.iter().copied());
@@ -285,7 +286,7 @@ impl Heartbeat<'_> {
         }
     }
 
-    fn topic_ids<'n>(&self, names: impl Iterator<Item = &'n String>) -> SortedSet<Uuid> {
+    fn topic_ids<'n>(&self, names: impl Iterator<Item = &'n String>) -> BTreeSet<Uuid> {
         names.filter_map(|name| Some(self.metadata.topic_by_name(name)?.id)).collect()
     }
 }
@@ -337,6 +338,6 @@ impl ShareGroup {
 }
 
 /// The names of all topics that members read.
-fn subscribed<'a>(members: impl Iterator<Item = &'a ShareMember>) -> SortedSet<&'a String> {
+fn subscribed<'a>(members: impl Iterator<Item = &'a ShareMember>) -> BTreeSet<&'a String> {
     members.flat_map(|member| &member.metadata.subscribed_topic_names).collect()
 }

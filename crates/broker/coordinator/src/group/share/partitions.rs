@@ -11,7 +11,9 @@
 //! any                         the topic is deleted                          none
 //! ```
 
-use klamm_base::{ErrorCode, SortedSet, TopicIdPartition, Uuid};
+use std::collections::BTreeSet;
+
+use klamm_base::{ErrorCode, TopicIdPartition, Uuid};
 
 use super::group::{Partitions, ShareGroup, StatePartitions, by_topic};
 use super::record::{ShareRecord, ShareValue};
@@ -138,7 +140,7 @@ impl ShareGroup {
 
 impl StatePartitions {
     /// All topics that may have state at the share coordinators.
-    fn topics(&self) -> SortedSet<Uuid> {
+    fn topics(&self) -> BTreeSet<Uuid> {
         let known = self.initialized.iter().chain(&self.initializing).map(|id| id.topic_id);
         known.chain(self.deleting.iter().copied()).collect()
     }

@@ -9,10 +9,9 @@
 //! the same assignment from both.
 
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::SortedMap;
-use klamm_base::sorting::sort_by_key;
 use klamm_wire::streams_group_heartbeat::request::TaskOffset;
 
 use super::java_order::{LoadQueue, bucket, buckets_for};
@@ -46,7 +45,7 @@ pub fn assign(workloads: &[Workload], members: &[Candidate<'_>], standbys: usize
     }
     let mut order: Vec<usize> = (0..members.len()).collect();
     let buckets = buckets_for(members.len());
-    sort_by_key(&mut order, |member| bucket(members[*member].member_id, buckets));
+    order.sort_by_cached_key(|member| bucket(members[*member].member_id, buckets));
     let slots = slots(workloads, members, &order);
     let stateful: Vec<usize> = (0..slots.len()).filter(|slot| slots[*slot].is_stateful).collect();
     let (processes, process_of) = processes(members, &order);
@@ -110,7 +109,7 @@ impl Share {
 /// All tasks, by subtopology and partition.
 fn slots(workloads: &[Workload], members: &[Candidate<'_>], order: &[usize]) -> Vec<Slot> {
     let mut slots = Vec::new();
-    let mut ranges = SortedMap::new();
+    let mut ranges = BTreeMap::new();
     for Workload { subtopology, tasks, is_stateful } in workloads {
         ranges.insert(&**subtopology, (slots.len(), *tasks));
         slots.extend((0..*tasks).map(|partition| Slot {
@@ -128,7 +127,7 @@ fn slots(workloads: &[Workload], members: &[Candidate<'_>], order: &[usize]) -> 
     let mut kept = Vec::new();
     for &member in order {
         let Candidate { assigned, offsets, .. } = members[member];
-        let mut state: SortedMap<usize, (bool, i64)> = SortedMap::new();
+        let mut state: BTreeMap<usize, (bool, i64)> = BTreeMap::new();
         for task in assigned.iter() {
             match (task.role, find(&task.subtopology, task.partition)) {
                 (Role::Active, Some(slot)) => slots[slot].runner = Some(member),
@@ -143,14 +142,14 @@ fn slots(workloads: &[Workload], members: &[Candidate<'_>], order: &[usize]) -> 
         }
         kept.extend(state.into_iter().map(|(slot, rank)| (slot, member, rank)));
     }
-    sort_by_key(&mut kept, |(.., rank)| Reverse(*rank));
+    kept.sort_by_key(|(.., rank)| Reverse(*rank));
     kept.into_iter().for_each(|(slot, member, _)| slots[slot].keepers.push(member));
     slots
 }
 
 /// The processes, and the position of each member's process.
 fn processes(members: &[Candidate<'_>], order: &[usize]) -> (Vec<Process>, Vec<usize>) {
-    let mut by_id: SortedMap<&str, (usize, Process)> = SortedMap::new();
+    let mut by_id: BTreeMap<&str, (usize, Process)> = BTreeMap::new();
     for (arrival, &member) in order.iter().enumerate() {
         let (_, process) =
             by_id.entry(members[member].process_id).or_insert_with(|| (arrival, Process::default()));
@@ -159,7 +158,7 @@ fn processes(members: &[Candidate<'_>], order: &[usize]) -> (Vec<Process>, Vec<u
     // Kafka's map has room for all members, and a new key comes first in its bucket.
     let mut all = Vec::from_iter(by_id);
     let buckets = members.len().next_power_of_two();
-    sort_by_key(&mut all, |(id, (arrival, _))| (bucket(id, buckets), Reverse(*arrival)));
+    all.sort_by_cached_key(|(id, (arrival, _))| (bucket(id, buckets), Reverse(*arrival)));
     let processes: Vec<Process> = all.into_iter().map(|(_, (_, process))| process).collect();
     let mut process_of = vec![0; members.len()];
     for (position, process) in processes.iter().enumerate() {
@@ -182,10 +181,10 @@ impl Assignment {
     fn assign_active(&mut self) {
         // By partition, so that a member that loses tasks loses some of each subtopology.
         let mut open: Vec<usize> = (0..self.slots.len()).collect();
-        sort_by_key(&mut open, |slot| self.slots[*slot].task.partition);
+        open.sort_by_key(|slot| self.slots[*slot].task.partition);
         open.retain(|&slot| !self.offer(slot, Role::Active, self.slots[slot].runner));
         open.retain(|&slot| !self.offer(slot, Role::Active, self.best_keeper(slot)));
-        sort_by_key(&mut open, |slot| *slot);
+        open.sort_unstable();
         let mut queue = self.queue();
         for slot in open {
             self.give_to_least_loaded(slot, Role::Active, &mut queue);
@@ -193,7 +192,7 @@ impl Assignment {
     }
 
     fn assign_standbys(&mut self, mut stateful: Vec<usize>, standbys: usize) {
-        sort_by_key(&mut stateful, |slot| Reverse((self.slots[*slot].task.partition, *slot)));
+        stateful.sort_by_key(|slot| Reverse((self.slots[*slot].task.partition, *slot)));
         // A process has at most one copy of a task.
         let standbys = standbys.min(self.processes.len() - 1);
         let mut open = Vec::new();
@@ -207,7 +206,7 @@ impl Assignment {
             }
             open.push((slot, left));
         }
-        sort_by_key(&mut open, |(slot, _)| Reverse(*slot));
+        open.sort_by_key(|(slot, _)| Reverse(*slot));
         let mut queue = self.queue();
         for (slot, left) in open {
             (0..left).for_each(|_| self.give_to_least_loaded(slot, Role::Standby, &mut queue));

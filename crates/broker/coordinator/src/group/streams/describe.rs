@@ -1,6 +1,5 @@
 //! A streams group as StreamsGroupDescribe shows it.
 
-use klamm_base::sorting::{sort, sort_by, sort_by_key};
 use klamm_java::timeline_place;
 use klamm_wire::streams_group_describe::{
     self as described, Assignment, DescribedGroup, Endpoint, KeyValue, Member, TaskIds, TaskOffset,
@@ -33,7 +32,7 @@ impl StreamsGroup {
         });
         let members = self.members().iter().map(|(id, it)| member(id, it, self.recent.offsets(id)));
         let mut members = Vec::from_iter(members);
-        sort_by_key(&mut members, |member| timeline_place(&member.member_id));
+        members.sort_by_cached_key(|member| timeline_place(&member.member_id));
         let (topology_description, topology_description_status) = match &self.recent.description {
             _ if !with_description => (None, 0),
             Description::Kept(description, _) => (Some((**description).clone()), AVAILABLE),
@@ -58,7 +57,7 @@ impl StreamsGroup {
 fn subtopology(it: &Subtopology, layout: Option<&Layout>) -> described::Subtopology {
     let sorted = |names: &[String]| {
         let mut names = names.to_vec();
-        sort(&mut names);
+        names.sort();
         names
     };
     let topic = |it: &TopicInfo| described::TopicInfo {
@@ -72,7 +71,7 @@ fn subtopology(it: &Subtopology, layout: Option<&Layout>) -> described::Subtopol
     };
     let topics = |topics: &[TopicInfo]| {
         let mut topics = Vec::from_iter(topics.iter().map(topic));
-        sort_by(&mut topics, &|a, b| a.name.cmp(&b.name));
+        topics.sort_by(|a, b| a.name.cmp(&b.name));
         topics
     };
     described::Subtopology {

@@ -1,8 +1,9 @@
 //! The state of a streams group, and the replay of its records (Kafka: `StreamsGroup`).
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use klamm_base::{ErrorCode, SortedMap, SortedSet};
+use klamm_base::ErrorCode;
 use klamm_config::StreamsGroupSettings;
 
 use super::member::{Current, LEAVE, StreamsMember, target_from_record};
@@ -31,7 +32,7 @@ pub struct StreamsGroup {
     pub target_epoch: i32,
     /// When the target assignment was computed; 0 if the next one need not wait.
     pub target_timestamp_ms: i64,
-    members: SortedMap<String, StreamsMember>,
+    members: BTreeMap<String, StreamsMember>,
     members_bytes: usize,
     pub(crate) recent: Recent,
 }
@@ -44,13 +45,13 @@ impl StreamsGroup {
             topology: None,
             target_epoch: FIRST_EPOCH,
             target_timestamp_ms: 0,
-            members: SortedMap::new(),
+            members: BTreeMap::new(),
             members_bytes: 0,
             recent: Recent::default(),
         }
     }
 
-    pub fn members(&self) -> &SortedMap<String, StreamsMember> {
+    pub fn members(&self) -> &BTreeMap<String, StreamsMember> {
         &self.members
     }
 
@@ -199,7 +200,7 @@ impl StreamsGroup {
         let stored = self.stored.clone();
         let topology = self.topology.clone();
         let mut part = StreamsGroup { stored, topology, ..StreamsGroup::new(&self.group_id) };
-        let affected: SortedSet<&str> = changes.iter().filter_map(Change::member_id).collect();
+        let affected: BTreeSet<&str> = changes.iter().filter_map(Change::member_id).collect();
         for (member_id, member) in affected.into_iter().filter_map(|id| self.members.get_key_value(id)) {
             part.put(member_id.clone(), member.clone());
         }
@@ -215,8 +216,8 @@ impl StreamsGroup {
 
     /// Checks what decisions guarantee: no task runs twice, and instance ids are unique.
     pub fn assert_consistent(&self) {
-        let mut active = SortedSet::new();
-        let mut instances = SortedSet::new();
+        let mut active = BTreeSet::new();
+        let mut instances = BTreeSet::new();
         for (member_id, StreamsMember { metadata, current, .. }) in &self.members {
             let tasks = current.assigned.iter().chain(current.revoking.iter());
             for task in tasks.filter(|task| task.role == Role::Active) {

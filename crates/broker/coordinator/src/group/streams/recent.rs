@@ -1,8 +1,9 @@
 //! What a coordinator knows about a streams group besides the log. The next coordinator learns it again from heartbeats.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::{Mono, SortedMap};
+use klamm_base::Mono;
 use klamm_wire::streams_group_describe::TopologyDescription;
 use klamm_wire::streams_group_heartbeat::request::TaskOffset;
 
@@ -23,7 +24,7 @@ pub struct Recent {
     pub description: Description,
     /// When a member may be asked for the description again.
     pub description_due: Option<Mono>,
-    offsets: SortedMap<String, Offsets>,
+    offsets: BTreeMap<String, Offsets>,
     offsets_bytes: usize,
 }
 

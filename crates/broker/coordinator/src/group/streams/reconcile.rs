@@ -11,7 +11,9 @@
 //! An active task runs once in the group, and a process has a task in one role at a time, because its threads share the
 //! directory of the task's state. A member that changes the role of a task keeps the task meanwhile.
 
-use klamm_base::{ErrorCode, SortedSet};
+use std::collections::BTreeSet;
+
+use klamm_base::ErrorCode;
 use klamm_wire::StreamsGroupHeartbeatRequest;
 
 use super::group::StreamsGroup;
@@ -90,9 +92,9 @@ impl Step<'_> {
     }
 
     /// The new tasks of the target that the member can get now, and whether there are others.
-    fn free_tasks(&self) -> (SortedSet<Task>, bool) {
+    fn free_tasks(&self) -> (BTreeSet<Task>, bool) {
         let own = &self.member.current.assigned;
-        let mut free: SortedSet<Task> = self.target.iter().filter(|task| !own.has(task)).cloned().collect();
+        let mut free: BTreeSet<Task> = self.target.iter().filter(|task| !own.has(task)).cloned().collect();
         let wanted = free.len();
         for other in self.group.members().values() {
             if free.is_empty() {

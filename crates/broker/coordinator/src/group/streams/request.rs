@@ -1,7 +1,8 @@
 //! Checks of a StreamsGroupHeartbeat that need no group (Kafka: `GroupCoordinatorService`).
 
-use klamm_base::sorting::sort_by;
-use klamm_base::{ErrorCode, SortedSet};
+use std::collections::BTreeSet;
+
+use klamm_base::ErrorCode;
 use klamm_java::java_trim;
 use klamm_wire::StreamsGroupHeartbeatRequest;
 use klamm_wire::streams_group_heartbeat::request::{KeyValue, Subtopology, TaskOffset, Topology};
@@ -56,7 +57,7 @@ pub fn check(request: &StreamsGroupHeartbeatRequest) -> Result<(), Refusal> {
 }
 
 fn has_unique_keys(pairs: &[KeyValue]) -> bool {
-    let mut keys = SortedSet::new();
+    let mut keys = BTreeSet::new();
     pairs.iter().all(|pair| keys.insert(pair.key.as_str()))
 }
 
@@ -66,7 +67,7 @@ fn check_topology(topology: &Topology) -> Result<(), Refusal> {
     if topology.epoch < 0 {
         return invalid("The topology epoch is negative.".to_owned());
     }
-    let mut ids = SortedSet::new();
+    let mut ids = BTreeSet::new();
     for it in &topology.subtopologies {
         let fault =
             if ids.insert(it.subtopology_id.as_str()) { fault_of(it) } else { Some("is given twice") };
@@ -86,10 +87,10 @@ fn fault_of(it: &Subtopology) -> Option<&'static str> {
         are_within(&group.source_topics, it.source_topics.len())
             && are_within(&group.repartition_source_topics, repartitioned.len())
     });
-    let mut names = SortedSet::new();
+    let mut names = BTreeSet::new();
     let are_unique = (repartitioned.iter().chain(changelogs))
         .all(|topic| names.insert(topic.name.as_str()) && has_unique_keys(&topic.topic_configs));
-    let mut sources = SortedSet::new();
+    let mut sources = BTreeSet::new();
     let faults = [
         (!it.source_topics.iter().all(|name| sources.insert(name.as_str())), "has a source topic twice"),
         (it.subtopology_id.len() > SUBTOPOLOGY_ID_BYTES_MAX, "has an id of more than 255 bytes"),
@@ -113,7 +114,7 @@ pub(super) fn sorted_offsets(offsets: &[TaskOffset]) -> Result<Vec<TaskOffset>, 
         (&a.subtopology_id, a.partition).cmp(&(&b.subtopology_id, b.partition))
     };
     let mut offsets = offsets.to_vec();
-    sort_by(&mut offsets, &order);
+    offsets.sort_by(order);
     require(offsets.is_sorted_by(|a, b| order(a, b).is_lt()), "The offset of a task is given twice.")?;
     Ok(offsets)
 }

@@ -1,6 +1,8 @@
 //! The parts of a heartbeat's response: tasks, statuses, and the partitions behind each user endpoint.
 
-use klamm_base::{ErrorCode, SortedSet};
+use std::collections::BTreeSet;
+
+use klamm_base::ErrorCode;
 use klamm_config::StreamsGroupConfig;
 use klamm_wire::StreamsGroupHeartbeatResponse;
 use klamm_wire::create_topics::CreatableTopic;
@@ -103,7 +105,7 @@ fn partitions(
     let mut found = Vec::new();
     for list in lists {
         let Some(position) = topology.position(&list.subtopology_id) else { continue };
-        let topics: SortedSet<&String> = inputs(&topology.subtopologies[position]).collect();
+        let topics: BTreeSet<&String> = inputs(&topology.subtopologies[position]).collect();
         for topic in topics.into_iter().filter_map(|name| metadata.topic_by_name(name)) {
             // Inputs that are not joined may have fewer partitions than there are tasks.
             let existing = &list.partitions[..list.partitions.partition_point(|it| *it < topic.partitions)];

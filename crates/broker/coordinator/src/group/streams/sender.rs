@@ -1,7 +1,6 @@
 //! Finds the member that has sent a heartbeat, checks its epoch, and applies what it says about itself.
 
 use klamm_base::ErrorCode;
-use klamm_base::sorting::sort_by;
 use klamm_wire::StreamsGroupHeartbeatRequest;
 
 use super::group::StreamsGroup;
@@ -129,7 +128,7 @@ pub fn updated(
     let tags = request.client_tags.as_ref().map(|tags| {
         let mut tags: Vec<_> =
             tags.iter().map(|it| KeyValue { key: it.key.clone(), value: it.value.clone() }).collect();
-        sort_by(&mut tags, &|a, b| a.key.encode_utf16().cmp(b.key.encode_utf16()));
+        tags.sort_by(|a, b| a.key.encode_utf16().cmp(b.key.encode_utf16()));
         tags
     });
     StreamsGroupMemberMetadataValue {

@@ -1,8 +1,8 @@
 //! Tasks of a member. A task processes the partitions with one number in all input topics of a subtopology.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::SortedMap;
 use klamm_wire::StreamsGroupHeartbeatRequest;
 
 /// Memory of a task in a sorted map, with the unused part of its chunk.
@@ -42,7 +42,7 @@ impl Task {
 /// Tasks with the member epoch in which they were assigned. Only active tasks of a current assignment have one; for all
 /// others it is 0.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Tasks(pub SortedMap<Task, i32>);
+pub struct Tasks(pub BTreeMap<Task, i32>);
 
 /// The tasks of one role and subtopology, as messages and records list them.
 #[derive(Debug)]

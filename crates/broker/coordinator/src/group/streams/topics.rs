@@ -7,8 +7,9 @@
 //! 2. Repartition topics that are joined with other topics get the number of those.
 //! 3. A subtopology has as many tasks as its largest input has partitions, and its changelogs have one partition for each.
 
-use klamm_base::sorting::sort_by_key;
-use klamm_base::{ErrorCode, SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
+
+use klamm_base::ErrorCode;
 use klamm_wire::create_topics::{CreatableTopic, CreatableTopicConfig};
 use klamm_wire::streams_group_heartbeat::response::Status;
 
@@ -27,7 +28,7 @@ pub struct Layout {
     /// Number of tasks of each subtopology, by position. Empty unless all numbers are known.
     pub tasks: Vec<i32>,
     /// Number of partitions that each internal topic must have.
-    pub partitions: SortedMap<String, i32>,
+    pub partitions: BTreeMap<String, i32>,
 }
 
 enum Failure {
@@ -44,7 +45,7 @@ impl Layout {
         metadata: &dyn GroupMetadata,
         tasks_max: usize,
     ) -> Result<Layout, Refusal> {
-        let counts = Counts { metadata, decided: SortedMap::new() };
+        let counts = Counts { metadata, decided: BTreeMap::new() };
         match counts.layout(topology, tasks_max) {
             Ok(layout) => Ok(layout),
             Err(Failure::Topics(status)) => Ok(Layout { obstacle: Some(status), ..Layout::default() }),
@@ -61,7 +62,7 @@ impl Layout {
         if self.is_ready() {
             return Vec::new();
         }
-        let mut seen = SortedSet::new();
+        let mut seen = BTreeSet::new();
         let topics = topology.subtopologies.iter().flat_map(internal_topics);
         let topics =
             topics.filter(|it| metadata.topic_by_name(&it.name).is_none() && seen.insert(it.name.as_str()));
@@ -86,7 +87,7 @@ fn creatable(topic: &TopicInfo, num_partitions: i32) -> CreatableTopic {
 /// Numbers of partitions while they are decided.
 struct Counts<'a> {
     metadata: &'a dyn GroupMetadata,
-    decided: SortedMap<&'a str, i32>,
+    decided: BTreeMap<&'a str, i32>,
 }
 
 impl<'a> Counts<'a> {
@@ -101,7 +102,7 @@ impl<'a> Counts<'a> {
 
     fn layout(mut self, topology: &'a Topology, tasks_max: usize) -> Result<Layout, Failure> {
         let sources = topology.subtopologies.iter().flat_map(|it| &it.source_topics);
-        let missing: SortedSet<&str> =
+        let missing: BTreeSet<&str> =
             sources.map(String::as_str).filter(|it| self.existing(it).is_none()).collect();
         if !missing.is_empty() {
             let detail = format!("Source topics {} are missing.", listed(&Vec::from_iter(missing)));
@@ -117,8 +118,8 @@ impl<'a> Counts<'a> {
                 "The topology needs {all} tasks, and klamm.group.streams.max.tasks allows {tasks_max}."
             )));
         }
-        let mut partitions = SortedMap::new();
-        let mut missing = SortedSet::new();
+        let mut partitions = BTreeMap::new();
+        let mut missing = BTreeSet::new();
         for TopicInfo { name, .. } in topology.subtopologies.iter().flat_map(internal_topics) {
             let needed = self.decided.get(name.as_str()).copied().unwrap_or(0);
             match self.existing(name) {
@@ -146,7 +147,7 @@ impl<'a> Counts<'a> {
     /// Kafka passes over the subtopologies until nothing changes, and one decides as soon as any of its inputs is known.
     /// Here only those are visited again whose input has become known, in the same order.
     fn decide_repartition_topics(&mut self, ordered: &[&'a Subtopology]) -> Result<(), Failure> {
-        let mut readers: SortedMap<&str, Vec<usize>> = SortedMap::new();
+        let mut readers: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
         for (position, subtopology) in ordered.iter().enumerate() {
             for topic in &subtopology.repartition_source_topics {
                 readers.entry(&topic.name).or_default().push(position);
@@ -155,8 +156,7 @@ impl<'a> Counts<'a> {
                 }
             }
         }
-        let mut visits: SortedSet<(usize, usize)> =
-            (0..ordered.len()).map(|position| (0, position)).collect();
+        let mut visits: BTreeSet<(usize, usize)> = (0..ordered.len()).map(|position| (0, position)).collect();
         let mut has_decided = vec![false; ordered.len()];
         while let Some((pass, position)) = visits.pop_first() {
             let it = ordered[position];
@@ -183,7 +183,7 @@ impl<'a> Counts<'a> {
     }
 
     fn copartition(&mut self, ordered: &[&'a Subtopology]) -> Result<(), Failure> {
-        let mut is_fixed: SortedMap<&str, bool> = SortedMap::new();
+        let mut is_fixed: BTreeMap<&str, bool> = BTreeMap::new();
         for topic in ordered.iter().flat_map(|it| &it.repartition_source_topics) {
             *is_fixed.entry(&topic.name).or_default() |= topic.partitions != 0;
         }
@@ -269,6 +269,6 @@ fn joined<'a>(it: &'a Subtopology, group: &'a CopartitionGroup) -> impl Iterator
 fn in_kafkas_order(topology: &Topology) -> Vec<&Subtopology> {
     let mut ordered: Vec<&Subtopology> = topology.subtopologies.iter().collect();
     let buckets = buckets_for(ordered.len());
-    sort_by_key(&mut ordered, |it| bucket(&it.subtopology_id, buckets));
+    ordered.sort_by_cached_key(|it| bucket(&it.subtopology_id, buckets));
     ordered
 }

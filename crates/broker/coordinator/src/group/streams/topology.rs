@@ -1,7 +1,7 @@
 //! The topology of an application: its subtopologies with their topics (Kafka: `StreamsTopology`).
 
-use klamm_base::sorting::sort_by;
-use klamm_base::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
+
 use klamm_wire::streams_group_heartbeat::request;
 
 use crate::group::consumer::hash::metadata_hash;
@@ -21,15 +21,15 @@ pub struct Topology {
     /// Sorted by id.
     pub subtopologies: Vec<Subtopology>,
     /// The position of the subtopology that reads a topic.
-    readers: SortedMap<String, usize>,
+    readers: BTreeMap<String, usize>,
     bytes: usize,
 }
 
 impl Topology {
     pub fn from_record(value: StreamsGroupTopologyValue) -> Topology {
         let StreamsGroupTopologyValue { epoch, mut subtopologies } = value;
-        sort_by(&mut subtopologies, &|a, b| a.subtopology_id.cmp(&b.subtopology_id));
-        let mut readers = SortedMap::new();
+        subtopologies.sort_by(|a, b| a.subtopology_id.cmp(&b.subtopology_id));
+        let mut readers = BTreeMap::new();
         for (position, subtopology) in subtopologies.iter().enumerate() {
             readers.extend(inputs(subtopology).map(|topic| (topic.clone(), position)));
         }
@@ -59,7 +59,7 @@ impl Topology {
     /// Hash of those input and changelog topics that exist.
     pub fn metadata_hash(&self, metadata: &dyn GroupMetadata) -> i64 {
         let changelogs = self.subtopologies.iter().flat_map(|it| &it.state_changelog_topics);
-        let names: SortedSet<&String> = self.readers.keys().chain(changelogs.map(|it| &it.name)).collect();
+        let names: BTreeSet<&String> = self.readers.keys().chain(changelogs.map(|it| &it.name)).collect();
         metadata_hash(names.into_iter(), metadata)
     }
 

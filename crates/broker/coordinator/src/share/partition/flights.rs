@@ -1,8 +1,9 @@
 //! Offsets that are in flight: acquired, being stored, or on their way to the dead-letter topic.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::{Mono, SortedMap};
+use klamm_base::Mono;
 
 /// Offsets from `first` to `last` that are in flight together.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -53,7 +54,7 @@ impl Flight {
 #[derive(Debug)]
 pub struct Flights {
     /// The key is the last offset, so that the flight with an offset is the first one from that offset on.
-    by_last: SortedMap<i64, Flight>,
+    by_last: BTreeMap<i64, Flight>,
     /// Number of offsets in all flights.
     offsets: i64,
     /// Number of offsets that are acquired.
@@ -66,7 +67,7 @@ pub struct Flights {
 
 impl Default for Flights {
     fn default() -> Flights {
-        Flights { by_last: SortedMap::new(), offsets: 0, acquired: 0, dead: 0, next_expiry: Mono::NEVER }
+        Flights { by_last: BTreeMap::new(), offsets: 0, acquired: 0, dead: 0, next_expiry: Mono::NEVER }
     }
 }
 

@@ -7,7 +7,8 @@
 //! The oldest unfinished record of a key is its *head*, and the later ones are its *successors*. Only a head
 //! gets into a run, so no record is acquired while an earlier one with its key is unfinished (invariant 47).
 
-use klamm_base::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
+
 use klamm_config::QueueConfig;
 use twox_hash::XxHash3_64;
 
@@ -149,29 +150,29 @@ pub(super) struct Index {
     /// The log was read up to this offset.
     end: i64,
     /// Records that were never delivered.
-    new: SortedSet<Run>,
+    new: BTreeSet<Run>,
     /// Records that were released.
-    retries: SortedSet<Run>,
+    retries: BTreeSet<Run>,
     /// Number of unfinished records.
     records: i64,
     /// The hash of each head's key, by the offset of the head.
-    heads: SortedMap<i64, u64>,
+    heads: BTreeMap<i64, u64>,
     /// The hashes of the keys that have a head.
-    busy_keys: SortedSet<u64>,
+    busy_keys: BTreeSet<u64>,
     /// The key of this map is the hash of the record's key, and then its offset.
-    successors: SortedMap<(u64, i64), Successor>,
+    successors: BTreeMap<(u64, i64), Successor>,
     /// The hashes of the successors that are in flight, by offset. They were acquired before the index was
     /// built.
-    successors_in_flight: SortedMap<i64, u64>,
+    successors_in_flight: BTreeMap<i64, u64>,
     /// The due times of the records that are in flight although they are not due, by offset. They were
     /// acquired with other settings, or before the clock was set back.
-    not_due: SortedMap<i64, u64>,
+    not_due: BTreeMap<i64, u64>,
     /// Ranges of offsets without a record for consumers. The map leads from the last offset of a range to its
     /// first one. They are stored only together with a finished neighbour, so that they add no stored range.
-    skipped: SortedMap<i64, i64>,
+    skipped: BTreeMap<i64, i64>,
     /// The back-offs of the index before this one. The map leads from the last offset of a run to its first
     /// offset and its due time.
-    kept_backoffs: SortedMap<i64, (i64, i64)>,
+    kept_backoffs: BTreeMap<i64, (i64, i64)>,
     /// A search reads all runs, so its result is kept until the run at its offset changes.
     last_search: Option<Search>,
 }
@@ -394,7 +395,7 @@ impl Index {
 }
 
 /// Removes and returns the entries from `first` to `last`.
-fn take_range(map: &mut SortedMap<i64, u64>, first: i64, last: i64) -> Vec<(i64, u64)> {
+fn take_range(map: &mut BTreeMap<i64, u64>, first: i64, last: i64) -> Vec<(i64, u64)> {
     let within = map.range(first..).take_while(|(offset, _)| **offset <= last);
     let taken: Vec<(i64, u64)> = within.map(|(offset, key)| (*offset, *key)).collect();
     for (offset, _) in &taken {

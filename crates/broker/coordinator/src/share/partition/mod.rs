@@ -29,9 +29,10 @@ mod queue;
 mod window;
 mod writes;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::{Mono, Now, SortedMap};
+use klamm_base::{Mono, Now};
 use klamm_config::ShareGroupConfig;
 
 pub use self::acknowledge::{Acknowledgement, acknowledgement_type};
@@ -88,7 +89,7 @@ pub struct SharePartition {
     writes: writes::Writes,
     /// The ranges in which offsets were first acquired, so that they are delivered again in the same ranges.
     /// The map leads from the last offset of a range to its first one. It is empty if there is an index.
-    batches: SortedMap<i64, i64>,
+    batches: BTreeMap<i64, i64>,
     /// Only groups with delays, back-off or order have an index.
     index: Option<Box<Index>>,
     /// Increases whenever the index is replaced, so that a new index ignores what was read for an earlier
@@ -123,7 +124,7 @@ impl SharePartition {
             flights,
             deleted_dead: Vec::new(),
             writes: writes::Writes::default(),
-            batches: SortedMap::new(),
+            batches: BTreeMap::new(),
             index: None,
             generation: 0,
             latest: Now { mono: Mono::ZERO, wall_ms: 0 },

@@ -2,7 +2,6 @@
 //! finished.
 
 use klamm_base::Now;
-use klamm_base::sorting::sort_by_key;
 use klamm_config::QueueConfig;
 
 use super::index::{Attempt, Index, Run, Scanned, backoff_ms};
@@ -189,7 +188,7 @@ impl SharePartition {
             acquired.push(self.lock(part, demand, now.mono));
             taken += part_size;
         }
-        sort_by_key(&mut acquired, |range| range.first);
+        acquired.sort_by_key(|range| range.first);
         let mut joined = Vec::new();
         for range in acquired {
             push_joined(&mut joined, range);

@@ -14,8 +14,10 @@ pub mod contract;
 mod record;
 mod requests;
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
-use klamm_base::{ErrorCode, Mono, Now, SortedMap};
+use klamm_base::{ErrorCode, Mono, Now};
 
 use self::contract::{NO_START, ShareStateAfter, ShareStateLimits, StateResponse};
 pub use self::record::ShareStateRecord;
@@ -38,7 +40,7 @@ pub type ShareStateResult = CoordinatorResult<ShareStateShard>;
 /// The share partitions whose keys belong to one partition of the topic.
 #[derive(Debug, Default)]
 pub struct ShareStateShard {
-    partitions: SortedMap<SharePartitionKey, Stored>,
+    partitions: BTreeMap<SharePartitionKey, Stored>,
     /// Memory of all share partitions.
     bytes: usize,
     /// Offset of the last record that was replayed.

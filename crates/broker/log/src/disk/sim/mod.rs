@@ -18,12 +18,12 @@ mod damage;
 mod state;
 mod survival;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use klamm_base::owned::Mutex;
 use klamm_base::rng::SeededRng;
-use klamm_base::{SortedMap, SortedSet};
 
 pub use self::damage::Damage;
 use self::state::{EntryTarget, State};
@@ -36,17 +36,17 @@ pub struct Faults {
     /// The power goes with this operation: it may still be half done, and everything after it fails.
     pub power_cut_at: Option<u64>,
     /// These operations report an input/output error and do nothing; a sync loses what it should have kept.
-    pub fail_at: SortedSet<u64>,
+    pub fail_at: BTreeSet<u64>,
     /// After this number of operations, the next file or directory to be opened lacks a descriptor, once.
     pub no_descriptor_after: Option<u64>,
     /// Bytes that can still be written or preallocated before the disk is full.
     pub space_left: Option<u64>,
     /// File systems at these paths have no space left.
-    pub full: SortedSet<PathBuf>,
+    pub full: BTreeSet<PathBuf>,
     /// Everything at and below these paths reports an input/output error, reads included: a disk that is gone.
-    pub failing: SortedSet<PathBuf>,
+    pub failing: BTreeSet<PathBuf>,
     /// Nothing at and below these paths can be changed any more: a file system that was remounted.
-    pub read_only: SortedSet<PathBuf>,
+    pub read_only: BTreeSet<PathBuf>,
     /// No bytes of files are in memory, so every read that must not wait gives up.
     pub is_uncached: bool,
 }
@@ -118,9 +118,9 @@ impl SimDisk {
     }
 
     /// The content of every file under `dir` as readers see it, for comparing two disks.
-    pub fn image(&self, dir: &Path) -> SortedMap<PathBuf, Vec<u8>> {
+    pub fn image(&self, dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
         let state = self.state.lock();
-        let mut files = SortedMap::new();
+        let mut files = BTreeMap::new();
         if let Ok(EntryTarget::Dir(root)) = state.find(dir) {
             state.collect(root, dir, &mut files);
         }

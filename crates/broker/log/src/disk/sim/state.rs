@@ -1,10 +1,9 @@
 //! State of the simulated disk: files and directories, each with its durable and its current content.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
-
-use klamm_base::{SortedMap, SortedSet};
 
 use super::Faults;
 
@@ -18,7 +17,7 @@ pub(super) struct State {
     pub(super) inodes: Vec<Arc<Inode>>,
     /// The first one is the root, which always exists.
     pub(super) dirs: Vec<Arc<Dir>>,
-    pub(super) locks: SortedSet<PathBuf>,
+    pub(super) locks: BTreeSet<PathBuf>,
     /// Number of restarts: files that were opened before the last one cannot be used.
     pub(super) life: u64,
     pub(super) operations: u64,
@@ -55,7 +54,7 @@ pub(super) enum EntryTarget {
     Dir(usize),
 }
 
-pub(super) type Entries = SortedMap<String, EntryTarget>;
+pub(super) type Entries = BTreeMap<String, EntryTarget>;
 
 #[derive(Default, Clone)]
 pub(super) struct Dir {
@@ -91,7 +90,7 @@ impl State {
         State {
             inodes: Vec::new(),
             dirs: vec![Arc::default()],
-            locks: SortedSet::new(),
+            locks: BTreeSet::new(),
             life: 0,
             operations: 0,
             dead: false,
@@ -106,7 +105,7 @@ impl State {
         State {
             inodes: self.inodes.clone(),
             dirs: self.dirs.clone(),
-            locks: SortedSet::new(),
+            locks: BTreeSet::new(),
             life: self.life,
             operations: self.operations,
             dead: false,
@@ -142,7 +141,7 @@ impl State {
     /// Fails without power, and where [`Faults`] excludes the path.
     pub(super) fn allows(&self, path: &Path, access: Access) -> io::Result<()> {
         self.alive()?;
-        let below = |paths: &SortedSet<PathBuf>| paths.iter().any(|failed| path.starts_with(failed));
+        let below = |paths: &BTreeSet<PathBuf>| paths.iter().any(|failed| path.starts_with(failed));
         if below(&self.faults.failing) {
             return Err(input_output_error());
         }
@@ -223,7 +222,7 @@ impl State {
         dir.pending.push(op);
     }
 
-    pub(super) fn collect(&self, dir: usize, path: &Path, files: &mut SortedMap<PathBuf, Vec<u8>>) {
+    pub(super) fn collect(&self, dir: usize, path: &Path, files: &mut BTreeMap<PathBuf, Vec<u8>>) {
         for (name, node) in &self.dirs[dir].current {
             match node {
                 EntryTarget::File(inode) => {

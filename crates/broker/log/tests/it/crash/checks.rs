@@ -1,8 +1,9 @@
 //! What must be true of an opened directory, one function for each invariant.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use klamm_base::{SortedMap, SortedSet, TopicPartition};
+use klamm_base::TopicPartition;
 use klamm_log::disk::Disk;
 use klamm_log::disk::sim::SimDisk;
 use klamm_log::epochs::EpochEntry;
@@ -32,7 +33,7 @@ pub struct Responses {
     newest: Option<i64>,
 }
 
-pub type AllResponses = SortedMap<TopicPartition, Responses>;
+pub type AllResponses = BTreeMap<TopicPartition, Responses>;
 
 /// Asks a log everything.
 pub fn answers(log: &Log) -> Responses {
@@ -299,7 +300,7 @@ fn aborts_are_exact(found: &Responses, line: &Line) {
 
 /// Invariant 22: a producer's sequence number is in the log once at most.
 fn one_copy_of_a_sequence(found: &Responses) {
-    let mut seen = SortedSet::new();
+    let mut seen = BTreeSet::new();
     for header in headers(&found.bytes) {
         if header.producer_id >= 0 && !header.attributes.is_control() {
             let sequence = (header.producer_id, header.producer_epoch, header.base_sequence);
@@ -312,7 +313,7 @@ fn one_copy_of_a_sequence(found: &Responses) {
 /// the log start only may be remembered or not.
 fn producers_are_those_of_the_batches(log: &Log, found: &Responses, line: &Line) {
     let fold = Fold::over(below(line, found.end));
-    let known: SortedMap<i64, _> = log.producers().collect();
+    let known: BTreeMap<i64, _> = log.producers().collect();
     for id in known.keys() {
         assert!(fold.producers.contains_key(id), "24: producer {id} comes from nowhere");
     }

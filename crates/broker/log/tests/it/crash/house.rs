@@ -1,9 +1,10 @@
 //! A log directory opened as a broker does at its start: marker, checkpoints, partitions, metadata.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use klamm_base::{SortedMap, TopicPartition, Uuid};
+use klamm_base::{TopicPartition, Uuid};
 use klamm_log::disk::sim::SimDisk;
 use klamm_log::{
     Checkpoint, DirKind, Log, LogConfig, LogDir, LogFault, MetadataDir, OpenLog, PartitionDir, Shutdown,
@@ -17,7 +18,7 @@ const WAL_FILE_BYTES: usize = 3200;
 
 pub struct House {
     pub dir: LogDir,
-    pub logs: SortedMap<TopicPartition, Log>,
+    pub logs: BTreeMap<TopicPartition, Log>,
     pub metadata: MetadataDir,
     /// The marker said that everything was left in good order.
     pub was_clean: bool,
@@ -61,7 +62,7 @@ impl House {
         let log_starts = dir.read_checkpoint(Checkpoint::LogStart)?;
         dir.read_checkpoint(Checkpoint::HighWatermark)?;
         let metadata = MetadataDir::open(Arc::new(disk.clone()), Path::new(DIR))?;
-        let mut house = House { dir, logs: SortedMap::new(), metadata, was_clean };
+        let mut house = House { dir, logs: BTreeMap::new(), metadata, was_clean };
         let dirs = house.dir.partition_dirs()?;
         for found in &dirs {
             let name = &found.topic_partition;
@@ -72,7 +73,7 @@ impl House {
                 house.put_away(found, dirs.len() as u8)?;
                 continue;
             }
-            let of = |offsets: &SortedMap<TopicPartition, i64>| offsets.get(name).copied().unwrap_or(0);
+            let of = |offsets: &BTreeMap<TopicPartition, i64>| offsets.get(name).copied().unwrap_or(0);
             let open = open_params(name, was_clean, of(&recovery_points), of(&log_starts));
             let (log, _) = house.dir.open_log(found, open)?;
             house.logs.insert(name.clone(), log);

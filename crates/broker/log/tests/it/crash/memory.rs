@@ -1,8 +1,9 @@
 //! What the outside world remembers of a log directory: what was handed in, what was promised, what is on its way.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::{SortedMap, TopicPartition, Uuid};
+use klamm_base::{TopicPartition, Uuid};
 use klamm_log::{QuorumState, SnapshotId};
 use klamm_records::{BatchHeader, BatchView, ControlRecordType, Limits, Scratch};
 
@@ -18,12 +19,12 @@ fn last_offset(batch: &[u8]) -> i64 {
 /// Everything. The list of partitions stands for the metadata, which is always known at a start.
 #[derive(Clone, Default)]
 pub struct Memory {
-    pub partitions: SortedMap<TopicPartition, PartitionMemory>,
+    pub partitions: BTreeMap<TopicPartition, PartitionMemory>,
     pub metadata: MetadataMemory,
 }
 
 /// The batches that a log must have, by base offset.
-pub type Line = SortedMap<i64, Arc<[u8]>>;
+pub type Line = BTreeMap<i64, Arc<[u8]>>;
 
 #[derive(Clone)]
 pub struct PartitionMemory {
@@ -33,7 +34,7 @@ pub struct PartitionMemory {
     /// The line before a truncation that has not been reported as done.
     pub before_cut: Option<Line>,
     /// Every batch there ever was, by base offset and leader epoch.
-    pub ever: SortedMap<(i64, i32), Arc<[u8]>>,
+    pub ever: BTreeMap<(i64, i32), Arc<[u8]>>,
     /// Reported as written: a kill takes nothing below.
     pub written: i64,
     /// Reported as durable: nothing takes anything below.
@@ -49,7 +50,7 @@ impl PartitionMemory {
             topic_id,
             line: Line::new(),
             before_cut: None,
-            ever: SortedMap::new(),
+            ever: BTreeMap::new(),
             written: 0,
             durable: 0,
             log_start: 0,
@@ -95,9 +96,9 @@ impl PartitionMemory {
 /// The files of the metadata directory other than the log.
 #[derive(Clone, Default)]
 pub struct MetadataMemory {
-    pub snapshots: SortedMap<SnapshotId, Vec<u8>>,
+    pub snapshots: BTreeMap<SnapshotId, Vec<u8>>,
     /// Being written or deleted: may be there, whole.
-    pub uncertain: SortedMap<SnapshotId, Vec<u8>>,
+    pub uncertain: BTreeMap<SnapshotId, Vec<u8>>,
     pub vote: Option<QuorumState>,
     /// The vote that is being written.
     pub next_vote: Option<QuorumState>,
@@ -127,7 +128,7 @@ pub type Abort = (i64, i64, i64);
 /// What producers and transactions a stretch of log amounts to; written without a look at the room's own code.
 #[derive(Default)]
 pub struct Fold {
-    pub producers: SortedMap<i64, ProducerFold>,
+    pub producers: BTreeMap<i64, ProducerFold>,
     pub aborts: Vec<Abort>,
 }
 

@@ -1,7 +1,9 @@
 //! Turns a step of the executor into records.
 
+use std::collections::BTreeSet;
+
 use klamm_balance::{Move, Resource, Step};
-use klamm_base::{SortedSet, TopicPartition};
+use klamm_base::TopicPartition;
 use klamm_config::settings::BalanceSettings;
 
 use super::super::decision::check_fits_one_batch;
@@ -86,7 +88,7 @@ fn of_partitions(view: &View<'_>, seen: &MetadataImage, step: &Step) -> Option<V
             }),
         });
     }
-    let started: SortedSet<_> = step.start.iter().map(|change| &change.partition).collect();
+    let started: BTreeSet<_> = step.start.iter().map(|change| &change.partition).collect();
     for id in step.elect.iter().filter(|id| !started.contains(id)) {
         let (topic, partition) = unchanged(id)?;
         records.extend(leadership::change(view, topic, partition, |change| {

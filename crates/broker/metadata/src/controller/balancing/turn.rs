@@ -1,11 +1,12 @@
 //! One step of the executor, on an image and on sizes that do not change meanwhile.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use klamm_balance::{
     Broker, BrokerState, Cluster, Executor, Partition, RATES, State, Step, THROTTLED_REPLICAS, Topic,
 };
-use klamm_base::{Mono, SortedMap, TopicIdPartition};
+use klamm_base::{Mono, TopicIdPartition};
 use klamm_config::Settings;
 
 use super::usage::Usage;
@@ -15,7 +16,7 @@ pub struct BalanceTurn {
     pub(super) epoch: i32,
     pub(super) image: Arc<MetadataImage>,
     pub(super) settings: Arc<Settings>,
-    pub(super) usage: SortedMap<i32, Arc<Usage>>,
+    pub(super) usage: BTreeMap<i32, Arc<Usage>>,
     pub(super) state: State,
     pub(super) executor: Executor,
     pub(super) step: Step,

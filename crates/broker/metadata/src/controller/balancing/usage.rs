@@ -2,10 +2,11 @@
 //!
 //! This state is not in the log: a new controller asks again.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use klamm_balance::Disk;
-use klamm_base::{Mono, SortedMap, TopicIdPartition};
+use klamm_base::{Mono, TopicIdPartition};
 use klamm_wire::broker_heartbeat::UsageReport;
 
 use crate::image::MetadataImage;
@@ -14,7 +15,7 @@ use crate::image::MetadataImage;
 pub(super) struct Usage {
     pub disks: Vec<Disk>,
     pub directory_moves: usize,
-    pub replicas: SortedMap<TopicIdPartition, i64>,
+    pub replicas: BTreeMap<TopicIdPartition, i64>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -26,7 +27,7 @@ struct OfBroker {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct UsageReports(SortedMap<i32, OfBroker>);
+pub(super) struct UsageReports(BTreeMap<i32, OfBroker>);
 
 impl UsageReports {
     /// Takes a part of a report. If one is lost, the broker's next report counts.
@@ -66,7 +67,7 @@ impl UsageReports {
         self.0.get(&broker)?.complete.as_ref().map(|(at, _)| *at)
     }
 
-    pub fn complete(&self) -> SortedMap<i32, Arc<Usage>> {
+    pub fn complete(&self) -> BTreeMap<i32, Arc<Usage>> {
         self.0.iter().filter_map(|(id, it)| Some((*id, it.complete.as_ref()?.1.clone()))).collect()
     }
 }

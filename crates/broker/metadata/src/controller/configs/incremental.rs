@@ -1,8 +1,9 @@
 //! IncrementalAlterConfigs: single settings are set, deleted, extended and shortened.
 
 use std::cell::Cell;
+use std::collections::BTreeMap;
 
-use klamm_base::{ErrorCode, SortedMap};
+use klamm_base::ErrorCode;
 use klamm_config::definition::{Definition, Kind};
 use klamm_config::{lists, table};
 use klamm_wire::incremental_alter_configs::{AlterConfigsResourceResponse, AlterableConfig};
@@ -59,10 +60,10 @@ fn records_of(
     added: &Cell<usize>,
 ) -> Result<Vec<VersionedRecord>, ApiError> {
     // Of two operations on one name the later counts.
-    let by_name: SortedMap<&str, &AlterableConfig> =
+    let by_name: BTreeMap<&str, &AlterableConfig> =
         configs.iter().map(|config| (config.name.as_str(), config)).collect();
     let now = existing(view, resource);
-    let mut altered = SortedMap::new();
+    let mut altered = BTreeMap::new();
     for (name, config) in by_name {
         let then = value_of(resource, &now, config)?;
         if is_news(resource, now.get(name), then.as_ref()) {

@@ -1,8 +1,9 @@
 //! AlterConfigs: everything a resource has is replaced.
 
 use std::cell::Cell;
+use std::collections::BTreeMap;
 
-use klamm_base::{ErrorCode, SortedMap};
+use klamm_base::ErrorCode;
 use klamm_wire::alter_configs::{AlterConfigsResourceResponse, AlterableConfig};
 use klamm_wire::{AlterConfigsRequest, AlterConfigsResponse};
 
@@ -51,7 +52,7 @@ fn records_of(
     added: &Cell<usize>,
 ) -> Result<Vec<VersionedRecord>, ApiError> {
     // Of two values for one name the later counts.
-    let then: SortedMap<&str, &Option<String>> =
+    let then: BTreeMap<&str, &Option<String>> =
         configs.iter().map(|config| (config.name.as_str(), &config.value)).collect();
     let now = existing(view, resource);
     let news = then.iter().filter(|(name, value)| is_news(resource, now.get(**name), value.as_ref()));

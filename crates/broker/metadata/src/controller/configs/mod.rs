@@ -11,9 +11,10 @@ mod validate;
 
 use std::borrow::Cow;
 use std::cell::Cell;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::{ErrorCode, SortedMap};
+use klamm_base::ErrorCode;
 use klamm_config::table;
 use klamm_wire::{
     AlterConfigsRequest, AlterConfigsResponse, IncrementalAlterConfigsRequest,
@@ -167,7 +168,7 @@ fn drop_surplus_elrs(records: &mut Vec<VersionedRecord>) {
 struct Change {
     resource: ConfigResource,
     /// New value by name; `None` = to be deleted because it was asked for.
-    altered: SortedMap<String, Option<String>>,
+    altered: BTreeMap<String, Option<String>>,
     /// Deleted because they were not mentioned.
     dropped: Vec<String>,
 }
@@ -275,7 +276,7 @@ impl<T> Sorted<T> {
     fn of(resources: impl Iterator<Item = (i8, String, T)>) -> Sorted<T> {
         let mut sorted = Sorted::default();
         // Where each resource stands among the decidable ones, `None` once it has come twice.
-        let mut places: SortedMap<ConfigResource, Option<usize>> = SortedMap::new();
+        let mut places: BTreeMap<ConfigResource, Option<usize>> = BTreeMap::new();
         let mut decidable: Vec<Option<(ConfigResource, T)>> = Vec::new();
         for (type_id, name, what) in resources {
             let resource = ConfigResource { resource_type: ConfigResourceType::from_id(type_id), name };

@@ -1,6 +1,8 @@
 //! Partitions without a leader: what an unclean election would do, and which of them the log should name.
 
-use klamm_base::{Mono, SortedMap, TopicIdPartition, TopicPartition};
+use std::collections::BTreeMap;
+
+use klamm_base::{Mono, TopicIdPartition, TopicPartition};
 use klamm_wire::list_partition_reassignments::{
     LeaderlessPartition, LeaderlessReplica, ListPartitionReassignmentsTopics,
 };
@@ -21,7 +23,7 @@ const SEARCH_INTERVAL_MS: i64 = 5_000;
 pub(in crate::controller) struct Leaderless {
     next_search: Mono,
     /// Whether each partition has been named, by its id and leader epoch.
-    is_named: SortedMap<(TopicIdPartition, i32), bool>,
+    is_named: BTreeMap<(TopicIdPartition, i32), bool>,
 }
 
 impl Controller {

@@ -21,7 +21,6 @@ mod best_replica;
 mod reassignment;
 
 use klamm_base::Uuid;
-use klamm_base::sorting::sort;
 
 use self::best_replica::Candidates;
 use super::log_reports::Report;
@@ -164,7 +163,7 @@ impl Builder<'_> {
         let mut elr = [&self.elr[..], &self.input.partition.isr].concat();
         let lost = self.input.unclean_shutdown;
         elr.retain(|&id| self.keeps_its_log(id) && !self.isr.contains(&id) && Some(id) != lost);
-        sort(&mut elr);
+        elr.sort();
         elr.dedup();
         self.elr = elr;
     }

@@ -1,8 +1,10 @@
 //! CreateAcls and DeleteAcls. The records of one request are applied together, so that no node sees an allowance
 //! without the denial that limits it. Kafka: `AclControlManager`, `AclApis`.
 
+use std::collections::BTreeSet;
+
 use klamm_base::rng::{Rng, random_uuid};
-use klamm_base::{ErrorCode, SortedSet, Uuid};
+use klamm_base::{ErrorCode, Uuid};
 use klamm_security::acl::{
     Acl, AclFilter, CLUSTER_NAME, Network, Operation, PatternFilter, PatternType, Permission,
     ResourcePattern, ResourceType,
@@ -35,7 +37,7 @@ pub(in crate::controller) fn create(
     if request.creations.iter().any(has_number_of_filters) {
         return Err(ApiError::bare(ErrorCode::UnknownServerError));
     }
-    let mut new = SortedSet::new();
+    let mut new = BTreeSet::new();
     let mut records = Vec::new();
     let mut results = Vec::new();
     for creation in &request.creations {
@@ -131,7 +133,7 @@ pub(in crate::controller) fn delete(
     view: &View<'_>,
     request: &DeleteAclsRequest,
 ) -> Result<Decision<DeleteAclsResponse>, ApiError> {
-    let mut ids = SortedSet::new();
+    let mut ids = BTreeSet::new();
     let mut filter_results = Vec::new();
     let mut budget = ResponseBudget::new(view.settings.limits.response);
     for filter in &request.filters {

@@ -2,7 +2,9 @@
 //!
 //! The entities of a request are independent: if one is refused, the others are still changed.
 
-use klamm_base::{ErrorCode, SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
+
+use klamm_base::ErrorCode;
 use klamm_security::quota::{CLIENT_ID, CONNECTION_CREATION_RATE, IP, QuotaKind, USER, parse_address};
 use klamm_wire::alter_client_quotas::request::{EntityData, EntryData, OpData};
 use klamm_wire::alter_client_quotas::response;
@@ -22,7 +24,7 @@ pub(in crate::controller) fn decide(
     request: &AlterClientQuotasRequest,
 ) -> Result<Decision<AlterClientQuotasResponse>, ApiError> {
     let mut records = Vec::new();
-    let mut results: SortedMap<QuotaEntity, ApiError> = SortedMap::new();
+    let mut results: BTreeMap<QuotaEntity, ApiError> = BTreeMap::new();
     let used = view.image.client_quotas.iter().map(|(entity, _)| bytes_of(entity)).sum();
     let mut bytes_left = view.settings.security.quotas.bytes_max.saturating_sub(used);
     for entry in &request.entries {
@@ -63,7 +65,7 @@ fn alter(
     entry: &EntryData,
     bytes_left: &mut usize,
 ) -> Result<Vec<VersionedRecord>, ApiError> {
-    let mut keys = SortedSet::new();
+    let mut keys = BTreeSet::new();
     if !entry.ops.iter().all(|op| keys.insert(&op.key)) {
         return Err(duplicate(entity));
     }

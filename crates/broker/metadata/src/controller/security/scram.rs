@@ -1,6 +1,8 @@
 //! Stores and deletes SCRAM credentials. Kafka: `ScramControlManager`, KIP-554.
 
-use klamm_base::{ErrorCode, SortedMap};
+use std::collections::BTreeMap;
+
+use klamm_base::ErrorCode;
 use klamm_wire::alter_user_scram_credentials::{
     AlterUserScramCredentialsResult, ScramCredentialDeletion, ScramCredentialUpsertion,
 };
@@ -19,7 +21,7 @@ pub(in crate::controller) fn decide(
 ) -> Result<Decision<AlterUserScramCredentialsResponse>, ApiError> {
     let deletions = request.deletions.iter().map(|deletion| (&deletion.name, delete(view, deletion)));
     let upsertions = request.upsertions.iter().map(|upsertion| (&upsertion.name, upsert(upsertion)));
-    let mut by_user: SortedMap<&String, Result<VersionedRecord, ApiError>> = SortedMap::new();
+    let mut by_user: BTreeMap<&String, Result<VersionedRecord, ApiError>> = BTreeMap::new();
     for (name, changed) in deletions.chain(upsertions) {
         let changed = match by_user.get(name) {
             // The response has the first error of each user.

@@ -3,8 +3,10 @@
 //! The nodes 1 to 3 are brokers and controllers, node 4 is a broker. The controllers are real, and share one log whose
 //! records are committed at once.
 
+use std::collections::BTreeMap;
+
+use klamm_base::Mono;
 use klamm_base::rng::{Rng, SeededRng};
-use klamm_base::{Mono, SortedMap};
 use klamm_config::Settings;
 use klamm_metadata::{BrokerWatch, Controller, ControllerOptions, ImageHistory, Probe, ProbeOutcome};
 use klamm_wire::BrokerRegistrationRequest;
@@ -16,7 +18,7 @@ pub const NODES: i32 = 4;
 pub const CONTROLLERS: i32 = 3;
 
 /// How often things have happened, by name.
-pub type Counts = SortedMap<&'static str, u64>;
+pub type Counts = BTreeMap<&'static str, u64>;
 
 /// What all runs begin with.
 pub struct Template {
@@ -84,11 +86,11 @@ pub struct World<'a> {
     /// The active controller and its node.
     pub active: Option<(i32, Controller)>,
     /// The last heartbeat on each connection; `None` when it is closed.
-    pub links: SortedMap<Link, Option<u64>>,
+    pub links: BTreeMap<Link, Option<u64>>,
     /// When each controller's timers run next.
-    pub timers: SortedMap<u64, Mono>,
+    pub timers: BTreeMap<u64, Mono>,
     pub counts: Counts,
-    events: SortedMap<(Mono, u64), (Target, Event)>,
+    events: BTreeMap<(Mono, u64), (Target, Event)>,
     last_number: u64,
 }
 
@@ -105,10 +107,10 @@ impl World<'_> {
             now: Mono::ZERO,
             images: template.images.clone(),
             active: None,
-            links: SortedMap::new(),
-            timers: SortedMap::new(),
+            links: BTreeMap::new(),
+            timers: BTreeMap::new(),
             counts: Counts::new(),
-            events: SortedMap::new(),
+            events: BTreeMap::new(),
             last_number: 0,
         };
         (1..=NODES).for_each(|id| world.schedule(Mono::ZERO, (id, None), Event::Start));

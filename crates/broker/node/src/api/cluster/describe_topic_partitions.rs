@@ -6,7 +6,9 @@
 //!
 //! Difference from Kafka: the error for an empty name is INVALID_TOPIC_EXCEPTION; Kafka fails the whole request.
 
-use klamm_base::{ErrorCode, SortedSet};
+use std::collections::BTreeSet;
+
+use klamm_base::ErrorCode;
 use klamm_metadata::image::TopicImage;
 use klamm_metadata::topic_name;
 use klamm_wire::describe_topic_partitions::response::{
@@ -51,7 +53,7 @@ fn answer(
     let (first_topic, first_partition) =
         cursor.map_or(("", 0), |cursor| (cursor.topic_name.as_str(), cursor.partition_index));
     let all = request.topics.is_empty();
-    let named: SortedSet<&str> = request.topics.iter().map(|topic| &*topic.name).collect();
+    let named: BTreeSet<&str> = request.topics.iter().map(|topic| &*topic.name).collect();
     let is_outside = cursor.is_some() && !all && !named.contains(first_topic);
     if is_outside || first_partition < 0 {
         return refuse(request);

@@ -20,11 +20,12 @@
 //! broker with a store creates `__remote_log_metadata` also without `auto.create.topics.enable`, for `klamm restore`.
 //! While all brokers are fenced, the response lists all of them instead of none.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bytes::Bytes;
 use klamm_base::codec::{Message, Reader};
-use klamm_base::{ErrorCode, SortedSet, Uuid};
+use klamm_base::{ErrorCode, Uuid};
 use klamm_metadata::image::TopicImage;
 use klamm_metadata::topic_name;
 use klamm_remote::METADATA_TOPIC;
@@ -74,13 +75,13 @@ pub async fn handle(
         version: context.api_version,
         request: &request,
         rights: metadata.common.rights(context),
-        not_creatable: SortedSet::new(),
+        not_creatable: BTreeSet::new(),
     };
     let settings = metadata.common.settings();
     if settings.topics.auto_create || settings.remote.store.is_some() {
         let missing = asking.missing(&|name| settings.topics.auto_create || name == METADATA_TOPIC);
         let (creatable, denied) = missing.into_iter().partition(|name| asking.may_create(name));
-        let creatable: SortedSet<&str> = creatable;
+        let creatable: BTreeSet<&str> = creatable;
         auto_topic_creation::create(metadata, context, Creator::Client, creatable);
         asking.not_creatable = denied;
     }
@@ -121,7 +122,7 @@ struct Asking<'a> {
     request: &'a MetadataRequest,
     rights: AuthorizationContext<'a>,
     /// Missing topics that would be created if the client had the right to it.
-    not_creatable: SortedSet<&'a str>,
+    not_creatable: BTreeSet<&'a str>,
 }
 
 /// The topics that a request names.
@@ -155,9 +156,9 @@ impl<'a> Asking<'a> {
     }
 
     /// Valid names of missing topics that the request allows to create.
-    fn missing(&self, is_on_demand: &dyn Fn(&str) -> bool) -> SortedSet<&'a str> {
+    fn missing(&self, is_on_demand: &dyn Fn(&str) -> bool) -> BTreeSet<&'a str> {
         // The flag reads as set in versions that do not have it.
-        let Wanted::Names(names) = self.wanted() else { return SortedSet::new() };
+        let Wanted::Names(names) = self.wanted() else { return BTreeSet::new() };
         let is_missing = |name: &&str| {
             is_on_demand(name)
                 && self.image.topic(name).is_none()
@@ -293,7 +294,7 @@ impl<'a> Asking<'a> {
 
 /// Removes repeated items.
 fn once<T: Ord + Copy>(list: Vec<T>) -> Vec<T> {
-    let mut seen = SortedSet::new();
+    let mut seen = BTreeSet::new();
     list.into_iter().filter(|item| seen.insert(*item)).collect()
 }
 

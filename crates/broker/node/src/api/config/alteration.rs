@@ -1,7 +1,9 @@
 //! What AlterConfigs and IncrementalAlterConfigs have in common: the broker checks a request, answers the parts about its
 //! loggers, and lets the controller decide about the others (Kafka: `ConfigAdminManager`).
 
-use klamm_base::{ErrorCode, SortedMap};
+use std::collections::BTreeMap;
+
+use klamm_base::ErrorCode;
 use klamm_metadata::ApiError;
 use klamm_metadata::controller::{Controller, Decision};
 use klamm_metadata::image::ConfigResourceType;
@@ -85,7 +87,7 @@ async fn as_broker<A: Alteration>(
         checked.push((key, outcome));
     }
     let decided = decide(metadata, context, A::new(remaining, validate_only), true).await;
-    let mut decided: SortedMap<Key, ApiError> = decided.into_iter().collect();
+    let mut decided: BTreeMap<Key, ApiError> = decided.into_iter().collect();
     let outcomes = checked.into_iter().map(|(key, checked)| {
         let outcome = match checked {
             Some(checked) => checked.err().unwrap_or(ApiError::bare(ErrorCode::None)),

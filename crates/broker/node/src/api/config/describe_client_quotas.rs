@@ -1,7 +1,9 @@
 //! DescribeClientQuotas (key 48), versions 0-1: quotas in the metadata that another broker has set (KIP-546). This node
 //! does not enforce them. Kafka: `ClientQuotasImage.describe`.
 
-use klamm_base::{ErrorCode, SortedMap};
+use std::collections::BTreeMap;
+
+use klamm_base::ErrorCode;
 use klamm_metadata::ApiError;
 use klamm_metadata::image::QuotaEntity;
 use klamm_wire::describe_client_quotas::{ComponentData, EntityData, EntryData, ValueData};
@@ -59,8 +61,8 @@ fn refuse(error: ApiError) -> DescribeClientQuotasResponse {
     }
 }
 
-fn filter(components: Vec<ComponentData>) -> Result<SortedMap<String, Match>, ApiError> {
-    let mut filter = SortedMap::new();
+fn filter(components: Vec<ComponentData>) -> Result<BTreeMap<String, Match>, ApiError> {
+    let mut filter = BTreeMap::new();
     for ComponentData { entity_type, match_type, r#match } in components {
         if entity_type.is_empty() {
             return Err(invalid_request("Invalid empty entity type."));
@@ -105,7 +107,7 @@ fn filter(components: Vec<ComponentData>) -> Result<SortedMap<String, Match>, Ap
 }
 
 /// Whether the entity matches the filter. With `strict`, it must have no other parts, so an empty filter matches nothing.
-fn matches(entity: &QuotaEntity, filter: &SortedMap<String, Match>, strict: bool) -> bool {
+fn matches(entity: &QuotaEntity, filter: &BTreeMap<String, Match>, strict: bool) -> bool {
     let is_wanted = |(entity_type, wanted): (&String, &Match)| match (entity.get(entity_type), wanted) {
         (None, _) => false,
         (Some(_), Match::Any) => true,
@@ -114,7 +116,7 @@ fn matches(entity: &QuotaEntity, filter: &SortedMap<String, Match>, strict: bool
     filter.iter().all(is_wanted) && (!strict || entity.len() == filter.len())
 }
 
-fn entry(entity: &QuotaEntity, quotas: &SortedMap<String, f64>) -> EntryData {
+fn entry(entity: &QuotaEntity, quotas: &BTreeMap<String, f64>) -> EntryData {
     let part = |(entity_type, entity_name): (&String, &Option<String>)| EntityData {
         entity_type: entity_type.clone(),
         entity_name: entity_name.clone(),

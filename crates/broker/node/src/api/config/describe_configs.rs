@@ -9,8 +9,9 @@
 //! Each resource has its own error; an unknown type of resource fails the whole request. Entries are sorted by name, those
 //! of topics in Kafka's order. Sensitive values are null. Kafka: `ConfigHelper`.
 
-use klamm_base::sorting::sort_by_key;
-use klamm_base::{ErrorCode, SortedSet};
+use std::collections::BTreeSet;
+
+use klamm_base::ErrorCode;
 use klamm_config::settings::{ConfigEntry, ConfigSource, ConfigSynonym};
 use klamm_config::{ConfigFault, table};
 use klamm_metadata::image::{ConfigResource, ConfigResourceType};
@@ -118,7 +119,7 @@ fn describe(
     request: &DescribeConfigsRequest,
 ) -> Result<(DescribeConfigsResult, usize), ApiError> {
     let resource = resource(asked.resource_type, &asked.resource_name);
-    let keys: SortedSet<&str> = asked.configuration_keys.iter().flatten().map(String::as_str).collect();
+    let keys: BTreeSet<&str> = asked.configuration_keys.iter().flatten().map(String::as_str).collect();
     let is_wanted = |name: &str| keys.is_empty() || keys.contains(name);
     let looked_at;
     let configs = if resource.resource_type == ConfigResourceType::BrokerLogger {
@@ -155,7 +156,7 @@ fn entries(common: &Common, resource: &ConfigResource) -> Result<Vec<ConfigEntry
             match image.topic(name) {
                 Some(_) => {
                     let mut entries = settings.describe_topic_with_synonyms(&own_configs(&image, resource));
-                    sort_by_key(&mut entries, |entry| table::topic_position(&entry.name));
+                    entries.sort_by_cached_key(|entry| table::topic_position(&entry.name));
                     Ok(entries)
                 }
                 None => Err(ApiError::new(ErrorCode::UnknownTopicOrPartition, "")),

@@ -1,7 +1,9 @@
 //! Checks by the broker before a change of settings goes to the controller: the form of the request, and its own
 //! settings, which only it can validate (Kafka: `ConfigAdminManager.preprocess`).
 
-use klamm_base::{ErrorCode, SortedSet};
+use std::collections::BTreeSet;
+
+use klamm_base::ErrorCode;
 use klamm_config::definition::{Definition, Kind};
 use klamm_config::{DynamicLevel, Properties, lists, table};
 use klamm_metadata::ApiError;
@@ -22,11 +24,11 @@ const SUBTRACT: i8 = 3;
 pub type Check = Result<(), ApiError>;
 
 /// Resources that are named more than once.
-pub(super) struct Twice(SortedSet<ConfigResource>);
+pub(super) struct Twice(BTreeSet<ConfigResource>);
 
 impl Twice {
     pub fn among(resources: impl Iterator<Item = Key>) -> Twice {
-        let mut seen = SortedSet::new();
+        let mut seen = BTreeSet::new();
         let resources = resources.map(|(type_id, name)| resource(type_id, &name).canonical());
         Twice(resources.filter(|resource| !seen.insert(resource.clone())).collect())
     }
@@ -42,7 +44,7 @@ pub(super) fn named_twice() -> ApiError {
 
 /// Checks that each name occurs once, and that `without_value` is empty.
 fn check_shape<'a>(names: impl Iterator<Item = &'a str>, without_value: &[&str]) -> Check {
-    let mut seen = SortedSet::new();
+    let mut seen = BTreeSet::new();
     for name in names {
         if !seen.insert(name) {
             return Err(invalid_request("Error due to duplicate config keys"));

@@ -5,8 +5,9 @@
 //! |---|---|
 //! | 1 | subscriptions by regular expression, member ids that clients choose |
 
-use klamm_base::sorting::sort;
-use klamm_base::{ErrorCode, SortedMap};
+use std::collections::BTreeMap;
+
+use klamm_base::ErrorCode;
 use klamm_coordinator::group::consumer::regex::TopicRegex;
 use klamm_coordinator::group::contract::{ConsumerHeartbeat, GroupResponse};
 use klamm_coordinator::group::records::consumer::ConsumerGroupRegularExpressionValue;
@@ -122,10 +123,10 @@ async fn match_topics(
         }
     }
     let timestamp = context.now.wall_ms;
-    let matches: SortedMap<_, _> = matches
+    let matches: BTreeMap<_, _> = matches
         .into_iter()
         .map(|(expression, _, mut topics)| {
-            sort(&mut topics);
+            topics.sort();
             (expression, ConsumerGroupRegularExpressionValue { topics, version, timestamp })
         })
         .collect();

@@ -5,9 +5,10 @@
 //! | 2 | flexible |
 //! | 3 | GROUP_DELETION_FAILED with a message (KIP-1331) |
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use klamm_base::{ErrorCode, SortedSet};
+use klamm_base::ErrorCode;
 use klamm_coordinator::group::contract::GroupResponse;
 use klamm_wire::delete_groups::DeletableGroupResult;
 use klamm_wire::{ApiKey, DeleteGroupsRequest, DeleteGroupsResponse};
@@ -37,7 +38,7 @@ pub async fn handle(
     context: &RequestContext,
     request: DeleteGroupsRequest,
 ) -> DeleteGroupsResponse {
-    let mut seen = SortedSet::new();
+    let mut seen = BTreeSet::new();
     let mut results = Vec::with_capacity(request.groups_names.len());
     for group_id in request.groups_names.iter().filter(|group_id| seen.insert(group_id.as_str())) {
         results.push(for_version(delete(coordinators, context, group_id).await, context.api_version));

@@ -12,7 +12,9 @@
 //!
 //! This file refuses unknown partitions, and the coordinator decides on all others. The empty group id is valid.
 
-use klamm_base::{ErrorCode, SortedMap, Uuid};
+use std::collections::BTreeMap;
+
+use klamm_base::{ErrorCode, Uuid};
 use klamm_coordinator::group::contract::GroupResponse;
 use klamm_wire::offset_commit::{
     OffsetCommitRequestPartition, OffsetCommitRequestTopic, OffsetCommitResponsePartition,
@@ -173,12 +175,12 @@ fn refused(partition_index: i32, error: ErrorCode) -> OffsetCommitResponsePartit
 struct Topics {
     by_id: bool,
     answers: Vec<OffsetCommitResponseTopic>,
-    places: SortedMap<(Uuid, String), usize>,
+    places: BTreeMap<(Uuid, String), usize>,
 }
 
 impl Topics {
     fn new(by_id: bool) -> Topics {
-        Topics { by_id, answers: Vec::new(), places: SortedMap::new() }
+        Topics { by_id, answers: Vec::new(), places: BTreeMap::new() }
     }
 
     fn key(&self, topic_id: Uuid, name: &str) -> (Uuid, String) {

@@ -2,7 +2,9 @@
 //!
 //! This file refuses unknown partitions. The coordinator gets the request in any case, because the group may be unknown.
 
-use klamm_base::{ErrorCode, SortedMap, SortedSet, Uuid};
+use std::collections::{BTreeMap, BTreeSet};
+
+use klamm_base::{ErrorCode, Uuid};
 use klamm_coordinator::group::contract::{GroupLimits, GroupResponse};
 use klamm_coordinator::group::shard::GroupShard;
 use klamm_wire::offset_delete::{
@@ -43,7 +45,7 @@ pub async fn handle(
     let asked = core::mem::take(&mut request.topics);
     let image = coordinators.common.image.get();
     let named: usize = asked.iter().map(|topic| topic.partitions.len()).sum();
-    let mut seen = (named > REPEATED_MAX).then(SortedSet::new);
+    let mut seen = (named > REPEATED_MAX).then(BTreeSet::new);
     let existing = |topic| existing(&image, rights, topic, seen.as_mut(), &mut unknown);
     request.topics = asked.into_iter().filter_map(existing).collect();
     match delete(coordinators, context, &request).await {
@@ -69,7 +71,7 @@ fn existing(
     image: &ImageView,
     rights: AuthorizationContext<'_>,
     mut topic: OffsetDeleteRequestTopic,
-    mut seen: Option<&mut SortedSet<(Uuid, i32)>>,
+    mut seen: Option<&mut BTreeSet<(Uuid, i32)>>,
     unknown: &mut Topics,
 ) -> Option<OffsetDeleteRequestTopic> {
     let denied = rights.check(Operation::Read, Resource::Topic(&topic.name)).err();
@@ -94,7 +96,7 @@ fn existing(
 #[derive(Default)]
 struct Topics {
     answers: Vec<OffsetDeleteResponseTopic>,
-    places: SortedMap<String, usize>,
+    places: BTreeMap<String, usize>,
 }
 
 impl Topics {

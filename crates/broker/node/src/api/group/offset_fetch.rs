@@ -13,7 +13,9 @@
 //!
 //! A group that is not there has no positions, and the empty group id is a group like others.
 
-use klamm_base::{ErrorCode, SortedMap, SortedSet, Uuid};
+use std::collections::{BTreeMap, BTreeSet};
+
+use klamm_base::{ErrorCode, Uuid};
 use klamm_coordinator::group::contract::GroupResponse;
 use klamm_metadata::ResponseBudget;
 use klamm_wire::offset_fetch::{
@@ -67,7 +69,7 @@ pub async fn handle(
     if context.api_version >= FIRST_BATCHED {
         let mut groups = Vec::with_capacity(request.groups.len());
         let mut budget = ResponseBudget::new(coordinators.common.access.response_max);
-        let mut seen = SortedSet::new();
+        let mut seen = BTreeSet::new();
         let mut this_turn = 0;
         for group in request.groups {
             if !seen.insert(group.group_id.clone()) {
@@ -109,7 +111,7 @@ fn pieces(topics: Vec<OffsetFetchRequestTopics>) -> Vec<Vec<OffsetFetchRequestTo
     if topics.iter().map(|topic| topic.partition_indexes.len()).sum::<usize>() <= AT_A_TIME {
         return vec![topics];
     }
-    let mut seen: SortedMap<(String, Uuid), SortedSet<i32>> = SortedMap::new();
+    let mut seen: BTreeMap<(String, Uuid), BTreeSet<i32>> = BTreeMap::new();
     let mut pieces: Vec<Vec<OffsetFetchRequestTopics>> = Vec::new();
     let mut room = 0;
     for OffsetFetchRequestTopics { name, topic_id, mut partition_indexes } in topics {

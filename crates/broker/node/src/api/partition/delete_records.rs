@@ -8,9 +8,10 @@
 //! The response waits until the new log start is synced on this broker, and until all live followers have deleted the
 //! records. The timeout applies to the followers only.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::{ErrorCode, SortedMap};
+use klamm_base::ErrorCode;
 use klamm_wire::delete_records::{DeleteRecordsPartitionResult, DeleteRecordsTopicResult};
 use klamm_wire::{ApiKey, DeleteRecordsRequest, DeleteRecordsResponse};
 
@@ -40,7 +41,7 @@ pub async fn handle(
     request: DeleteRecordsRequest,
 ) -> DeleteRecordsResponse {
     let asked = asked_once(&request);
-    let gather = Gather::new(asked.values().map(SortedMap::len).sum::<usize>() as u64);
+    let gather = Gather::new(asked.values().map(BTreeMap::len).sum::<usize>() as u64);
     let mut responses = Vec::new();
     let mut waiting = Vec::new();
     for (name, offsets) in asked {
@@ -72,7 +73,7 @@ pub async fn handle(
     gather.wait().await;
     drop(deadline);
     let timed_out: Vec<bool> = waiting.iter().map(Waiting::give_up).collect();
-    let failed: SortedMap<u32, ErrorCode> = gather.take_failed().into_iter().collect();
+    let failed: BTreeMap<u32, ErrorCode> = gather.take_failed().into_iter().collect();
     for (waiting, timed_out) in waiting.iter().zip(timed_out) {
         let partition = &waiting.partition;
         let (topic, index) = waiting.place;
@@ -118,8 +119,8 @@ fn result(partition_index: i32, deleted: Result<i64, ErrorCode>) -> DeleteRecord
 }
 
 /// The last offset for each partition. Topics without partitions are left out.
-fn asked_once(request: &DeleteRecordsRequest) -> SortedMap<&str, SortedMap<i32, i64>> {
-    let mut topics: SortedMap<&str, SortedMap<i32, i64>> = SortedMap::new();
+fn asked_once(request: &DeleteRecordsRequest) -> BTreeMap<&str, BTreeMap<i32, i64>> {
+    let mut topics: BTreeMap<&str, BTreeMap<i32, i64>> = BTreeMap::new();
     for topic in &request.topics {
         for partition in &topic.partitions {
             topics.entry(&topic.name).or_default().insert(partition.partition_index, partition.offset);
@@ -158,6 +159,6 @@ mod tests {
         let topics = vec![topic("b", &[(1, 5), (0, 7)]), topic("a", &[]), topic("b", &[(1, 3)])];
         let request = DeleteRecordsRequest { topics, timeout_ms: 0 };
         let asked = asked_once(&request);
-        assert_eq!(asked, SortedMap::from([("b", SortedMap::from([(0, 7), (1, 3)]))]));
+        assert_eq!(asked, BTreeMap::from([("b", BTreeMap::from([(0, 7), (1, 3)]))]));
     }
 }

@@ -10,12 +10,13 @@
 //! A directory that has failed is listed with KAFKA_STORAGE_ERROR and nothing else. The metadata log is not listed.
 //! A field of Klamm asks for the `-stray` directories instead of the replicas.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
 use bytes::Bytes;
 use klamm_base::codec::{Message, Reader};
-use klamm_base::{ErrorCode, SortedMap, SortedSet, Uuid};
+use klamm_base::{ErrorCode, Uuid};
 use klamm_wire::describe_log_dirs::{
     DescribeLogDirsPartition, DescribeLogDirsResult, DescribeLogDirsTopic, STRAY_CONTENTS,
 };
@@ -55,7 +56,7 @@ async fn answer(replicas: &Arc<ReplicaManager>, request: DescribeLogDirsRequest)
     }
     let mut results = Vec::new();
     let settings = replicas.common.settings();
-    for path in settings.log.dirs.iter().collect::<SortedSet<_>>() {
+    for path in settings.log.dirs.iter().collect::<BTreeSet<_>>() {
         let directory = replicas.directories.iter().find(|directory| directory.path() == path);
         let strays = match directory.filter(|directory| !directory.is_offline() && !directory.is_stalled()) {
             Some(directory) => {
@@ -77,7 +78,7 @@ pub fn handle(replicas: &ReplicaManager, request: &DescribeLogDirsRequest) -> De
     let asked = asked(request);
     let partitions = replicas.partitions.all();
     let settings = replicas.common.settings();
-    let mut seen = SortedSet::new();
+    let mut seen = BTreeSet::new();
     let dirs = settings.log.dirs.iter().filter(|dir| seen.insert(*dir));
     let results = dirs.map(|dir| {
         let directory = replicas.directories.iter().find(|directory| directory.path() == dir);
@@ -94,8 +95,8 @@ fn refuse(error: ErrorCode) -> DescribeLogDirsResponse {
 }
 
 /// The partitions in the request; `None`: all.
-fn asked(request: &DescribeLogDirsRequest) -> Option<SortedMap<&str, SortedSet<i32>>> {
-    let mut asked: SortedMap<&str, SortedSet<i32>> = SortedMap::new();
+fn asked(request: &DescribeLogDirsRequest) -> Option<BTreeMap<&str, BTreeSet<i32>>> {
+    let mut asked: BTreeMap<&str, BTreeSet<i32>> = BTreeMap::new();
     for topic in request.topics.as_ref()? {
         asked.entry(&topic.topic).or_default().extend(&topic.partitions);
     }
@@ -106,7 +107,7 @@ fn describe(
     replicas: &ReplicaManager,
     directory: &Arc<Directory>,
     partitions: &[Arc<Partition>],
-    asked: Option<&SortedMap<&str, SortedSet<i32>>>,
+    asked: Option<&BTreeMap<&str, BTreeSet<i32>>>,
 ) -> DescribeLogDirsResult {
     let Ok(space) = directory.log_dir.space() else { return failed(directory.path()) };
     let is_asked = |partition: &Partition| match asked {
@@ -115,7 +116,7 @@ fn describe(
             asked.get(&*partition.topic).is_some_and(|indexes| indexes.contains(&partition.id.partition))
         }
     };
-    let mut topics: SortedMap<&str, Vec<DescribeLogDirsPartition>> = SortedMap::new();
+    let mut topics: BTreeMap<&str, Vec<DescribeLogDirsPartition>> = BTreeMap::new();
     let here = partitions.iter().filter(|partition| Arc::ptr_eq(&partition.directory, directory));
     for partition in here.filter(|partition| is_asked(partition)) {
         topics.entry(&partition.topic).or_default().push(DescribeLogDirsPartition {

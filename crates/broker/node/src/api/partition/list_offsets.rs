@@ -9,9 +9,10 @@
 //! | 7, 8, 9, 11 | the offsets -3 (KIP-734), -4 (KIP-405), -5 (KIP-1005), -6 (KIP-1023) |
 //! | 10 | a timeout for tiered storage (KIP-1075) |
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::{ErrorCode, SortedMap};
+use klamm_base::ErrorCode;
 use klamm_base::{Mono, TopicPartition};
 use klamm_records::Scratch;
 use klamm_replica::ReadBound;
@@ -98,7 +99,7 @@ async fn search_all(
     let mut ended = remote.into_iter().map(|search| {
         Box::pin(async move { (search.partition.name(), search.finish(replicas, context, deadline).await) })
     });
-    let mut found: SortedMap<_, _> = SortedMap::new();
+    let mut found: BTreeMap<_, _> = BTreeMap::new();
     while ended.len() > 0 {
         found.extend(join_all(ended.by_ref().take(SEARCHES_MAX).collect()).await);
     }
@@ -189,12 +190,12 @@ fn answer_all(
 ) -> Vec<ListOffsetsTopicResponse> {
     let all =
         || request.topics.iter().flat_map(|topic| topic.partitions.iter().map(|asked| (&*topic.name, asked)));
-    let mut times: SortedMap<(&str, i32), u32> = SortedMap::new();
+    let mut times: BTreeMap<(&str, i32), u32> = BTreeMap::new();
     for (name, partition) in all() {
         *times.entry((name, partition.partition_index)).or_default() += 1;
     }
     let mut topics: Vec<ListOffsetsTopicResponse> = Vec::new();
-    let mut at: SortedMap<&str, usize> = SortedMap::new();
+    let mut at: BTreeMap<&str, usize> = BTreeMap::new();
     for (name, partition) in all() {
         let index = partition.partition_index;
         let response = match times.remove(&(name, index)) {

@@ -20,11 +20,12 @@ mod refusal;
 mod slow;
 mod transaction;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bytes::Bytes;
 use klamm_base::codec::Records;
-use klamm_base::{ErrorCode, Mono, SortedSet, TopicIdPartition};
+use klamm_base::{ErrorCode, Mono, TopicIdPartition};
 use klamm_records::{BatchHeader, RecordErrors, Scratch};
 use klamm_replica::Acks;
 use klamm_wire::produce::{
@@ -131,7 +132,7 @@ struct Appending<'a> {
     /// Batches that are validated as slow work.
     slow: Vec<Slow>,
     /// Partitions of these batches. Further batches for them are slow work too, so that the order is kept.
-    slow_partitions: SortedSet<TopicIdPartition>,
+    slow_partitions: BTreeSet<TopicIdPartition>,
     /// Maximum number of further record errors in the response.
     record_errors_left: usize,
 }
@@ -172,7 +173,7 @@ impl<'a> Appending<'a> {
             parts,
             confirmed: Confirmed::default(),
             slow: Vec::new(),
-            slow_partitions: SortedSet::new(),
+            slow_partitions: BTreeSet::new(),
             record_errors_left,
         }
     }

@@ -1,7 +1,6 @@
 //! DescribeAcls (key 29), versions 1-3: the ACLs of this node's image that a filter selects, by resource pattern.
 
 use klamm_base::ErrorCode;
-use klamm_base::sorting::sort;
 use klamm_metadata::ApiError;
 use klamm_metadata::controller::read_acl_filter;
 use klamm_security::acl::Acl;
@@ -46,7 +45,7 @@ pub fn handle(common: &Common, request: DescribeAclsRequest) -> DescribeAclsResp
     // A filter with an unknown number selects nothing.
     let selected = read_acl_filter(&filter).map(|filter| image.acls.index().select(&filter));
     let mut acls: Vec<Acl<'_>> = selected.into_iter().flatten().map(|(_, acl)| acl).collect();
-    sort(&mut acls);
+    acls.sort();
     let resources = acls.chunk_by(|a, b| a.pattern == b.pattern).map(resource).collect();
     DescribeAclsResponse { resources, ..DescribeAclsResponse::default() }
 }

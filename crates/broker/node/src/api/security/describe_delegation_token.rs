@@ -6,8 +6,10 @@
 //! | 2 | flexible |
 //! | 3 | the requester (KIP-373) |
 
+use std::collections::BTreeSet;
+
 use bytes::Bytes;
-use klamm_base::{ErrorCode, SortedSet};
+use klamm_base::ErrorCode;
 use klamm_metadata::records::DelegationTokenRecord;
 use klamm_security::token::TokenKey;
 use klamm_wire::describe_delegation_token::{DescribedDelegationToken, DescribedDelegationTokenRenewer};
@@ -52,7 +54,7 @@ fn tokens(
     check_client(&context.connection)?;
     let key = TokenKey::of(&common.static_settings.security.tokens)
         .ok_or(ErrorCode::DelegationTokenAuthDisabled)?;
-    let asked: Option<SortedSet<String>> = request.owners.as_ref().map(|owners| {
+    let asked: Option<BTreeSet<String>> = request.owners.as_ref().map(|owners| {
         owners.iter().map(|owner| format!("{}:{}", owner.principal_type, owner.principal_name)).collect()
     });
     let client = text_of(&context.connection.principal());

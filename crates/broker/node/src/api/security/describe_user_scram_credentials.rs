@@ -1,7 +1,9 @@
 //! DescribeUserScramCredentials (key 50), version 0: users with their mechanisms and numbers of iterations (KIP-554).
 //! Kafka: `ScramImage.describe`.
 
-use klamm_base::{ErrorCode, SortedMap};
+use std::collections::BTreeMap;
+
+use klamm_base::ErrorCode;
 use klamm_metadata::ApiError;
 use klamm_wire::describe_user_scram_credentials::{CredentialInfo, DescribeUserScramCredentialsResult};
 use klamm_wire::{ApiKey, DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse};
@@ -30,12 +32,12 @@ pub fn handle(
     let image = common.image.get();
     let asked = request.users.unwrap_or_default();
     // Number of times that the request names each user.
-    let mut users: SortedMap<&str, usize> = SortedMap::new();
+    let mut users: BTreeMap<&str, usize> = BTreeMap::new();
     match asked.is_empty() {
         true => users.extend(image.scram.iter().map(|credential| (credential.name.as_str(), 1))),
         false => asked.iter().for_each(|user| *users.entry(&user.name).or_default() += 1),
     }
-    let mut infos: SortedMap<&str, Vec<CredentialInfo>> = SortedMap::new();
+    let mut infos: BTreeMap<&str, Vec<CredentialInfo>> = BTreeMap::new();
     for credential in image.scram.iter() {
         let info = CredentialInfo { mechanism: credential.mechanism, iterations: credential.iterations };
         infos.entry(&credential.name).or_default().push(info);

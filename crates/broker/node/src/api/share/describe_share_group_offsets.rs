@@ -8,9 +8,10 @@
 //! The start offset is then the first unfinished one. The stored one, which Kafka reports, is from before the
 //! last acknowledgement.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::{ErrorCode, SortedMap, TopicIdPartition, Uuid};
+use klamm_base::{ErrorCode, TopicIdPartition, Uuid};
 use klamm_coordinator::share::SharePartitionKey;
 use klamm_coordinator::share::shard::contract::{
     NO_LEADER, NO_START, ShareState, StateRefusal, StateRequest,
@@ -82,7 +83,7 @@ pub async fn handle(
     DescribeShareGroupOffsetsResponse { groups, ..Default::default() }
 }
 
-type States = SortedMap<TopicIdPartition, Result<ShareState, StateRefusal>>;
+type States = BTreeMap<TopicIdPartition, Result<ShareState, StateRefusal>>;
 
 /// The description of one group.
 struct Describing<'a> {
@@ -177,7 +178,7 @@ impl Describing<'_> {
         // Without the topic, no share partition has state.
         let has_state =
             image.topic(crate::coordinators::SHARE_STATE_TOPIC).is_some() && !self.group_id.is_empty();
-        let mut requests = SortedMap::new();
+        let mut requests = BTreeMap::new();
         for Entry { id, .. } in entries(topics) {
             if has_state && image.topics.partition(id.topic_id, id.partition).is_some() {
                 requests.insert(id, StateRequest::Summarize);
@@ -224,7 +225,7 @@ impl Describing<'_> {
     /// Moves start offsets past finished records, and removes the counts from before a reset.
     async fn refine(&self, topics: &mut [Topic], summaries: &States) {
         // Only the whole state says which offsets are finished.
-        let mut requests = SortedMap::new();
+        let mut requests = BTreeMap::new();
         for Entry { id, .. } in entries(topics) {
             if let Some(Ok(summary)) = summaries.get(&id)
                 && summary.finished > 0
@@ -248,7 +249,7 @@ impl Describing<'_> {
     async fn add_counts(&self, topics: &mut [Topic]) {
         let common = &self.replicas.common;
         let shares = &self.replicas.shares;
-        let mut elsewhere: SortedMap<Peer, Vec<RequestTopic>> = SortedMap::new();
+        let mut elsewhere: BTreeMap<Peer, Vec<RequestTopic>> = BTreeMap::new();
         for Entry { id, topic_name, partition } in entries(topics) {
             let key = SharePartitionKey {
                 topic_id: id.topic_id,
@@ -273,7 +274,7 @@ impl Describing<'_> {
             let request = DescribeShareGroupOffsetsRequest { groups, klamm_counts: ONLY_OWN_COUNTS };
             calls.push(common.host.peers.call((peer, Channel::Metrics), COUNTS_TIMEOUT_MS, request));
         }
-        let mut found = SortedMap::new();
+        let mut found = BTreeMap::new();
         for call in calls {
             let Ok(response) = call.await else { continue };
             for mut group in response.groups {

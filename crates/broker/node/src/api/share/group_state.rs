@@ -1,9 +1,10 @@
 //! Creates, resets and deletes the state of a share group's partitions: the group's coordinator stores its
 //! intention, the share coordinators do the work, and the group's coordinator stores the outcome.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use klamm_base::{ErrorCode, SortedMap, SortedSet, TopicIdPartition, Uuid};
+use klamm_base::{ErrorCode, TopicIdPartition, Uuid};
 use klamm_coordinator::group::contract::GroupResponse;
 use klamm_coordinator::group::share::partitions::{NO_START, STEP_IS_EARLY, StateStep, StateWork};
 use klamm_coordinator::share::shard::contract::{StateRefusal, StateRequest, StateResponse};
@@ -13,7 +14,7 @@ use crate::broker::Coordinators;
 use crate::host::events::ShareEvent;
 
 /// The outcome for each partition.
-pub type Outcomes = SortedMap<TopicIdPartition, StateResponse>;
+pub type Outcomes = BTreeMap<TopicIdPartition, StateResponse>;
 
 /// How long a step waits for the outcome of an earlier one, and at which interval it is repeated.
 const WAIT_MS: i64 = 15_000;
@@ -69,7 +70,7 @@ pub async fn initialize(
     let outcomes = persister::ask(&coordinators, &group_id, requests.collect()).await;
     log_first_failure(&coordinators, &group_id, "initialize the state", &outcomes);
     let has_state = |id: &TopicIdPartition| outcomes.get(id).is_some_and(Result::is_ok);
-    let mut failed_topics = SortedSet::new();
+    let mut failed_topics = BTreeSet::new();
     for (id, _) in &partitions {
         if !has_state(id) {
             failed_topics.insert(id.topic_id);
@@ -98,19 +99,19 @@ pub async fn delete(
     coordinators: &Arc<Coordinators>,
     group_id: &str,
     topics: Option<Vec<Uuid>>,
-) -> Result<SortedMap<Uuid, Result<(), StateRefusal>>, StateRefusal> {
+) -> Result<BTreeMap<Uuid, Result<(), StateRefusal>>, StateRefusal> {
     let tasks = &coordinators.common.host.tasks;
     let coordinators = coordinators.clone();
     let group_id = Arc::<str>::from(group_id);
     let deletion = async move {
         let work = step(&coordinators, &group_id, StateStep::Delete(topics)).await?;
         if work.partitions.is_empty() {
-            return Ok(SortedMap::new());
+            return Ok(BTreeMap::new());
         }
         let requests = work.partitions.into_iter().map(|(id, _)| (id, StateRequest::Delete));
         let outcomes = persister::ask(&coordinators, &group_id, requests.collect()).await;
         log_first_failure(&coordinators, &group_id, "delete the state", &outcomes);
-        let mut topics: SortedMap<Uuid, Result<(), StateRefusal>> = SortedMap::new();
+        let mut topics: BTreeMap<Uuid, Result<(), StateRefusal>> = BTreeMap::new();
         for (id, outcome) in outcomes {
             // A topic gets the first failure among its partitions.
             let topic_outcome = topics.entry(id.topic_id).or_insert(Ok(()));

@@ -1,8 +1,9 @@
 //! Requests of this broker to share coordinators, here or on other brokers (Kafka: `DefaultStatePersister`).
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::{ErrorCode, SortedMap, TopicIdPartition};
+use klamm_base::{ErrorCode, TopicIdPartition};
 use klamm_coordinator::share::SharePartitionKey;
 use klamm_coordinator::share::shard::contract::{StateRefusal, StateRequest, StateResponse};
 use klamm_wire::{
@@ -34,13 +35,13 @@ const LANES: u32 = 4;
 pub async fn ask(
     coordinators: &Coordinators,
     group_id: &Arc<str>,
-    mut requests: SortedMap<TopicIdPartition, StateRequest>,
-) -> SortedMap<TopicIdPartition, StateResponse> {
+    mut requests: BTreeMap<TopicIdPartition, StateRequest>,
+) -> BTreeMap<TopicIdPartition, StateResponse> {
     let common = &coordinators.common;
     let until = common.host.clock.mono().plus_ms(RETRYING_MS);
     let mut pause_ms = FIRST_PAUSE_MS;
     // A partition keeps this error if no attempt gets a response for it.
-    let mut responses: SortedMap<_, StateResponse> =
+    let mut responses: BTreeMap<_, StateResponse> =
         requests.keys().map(|id| (*id, Err(ErrorCode::CoordinatorNotAvailable.into()))).collect();
     while !requests.is_empty() {
         for (id, response) in attempt(coordinators, group_id, &requests).await {
@@ -68,7 +69,7 @@ pub async fn ask_one(
     key: &SharePartitionKey,
     request: StateRequest,
 ) -> StateResponse {
-    let mut requests = SortedMap::new();
+    let mut requests = BTreeMap::new();
     requests.insert(TopicIdPartition { topic_id: key.topic_id, partition: key.partition }, request);
     let response = ask(coordinators, &key.group_id, requests).await.pop_first();
     response.map_or(Err(ErrorCode::CoordinatorNotAvailable.into()), |(_, response)| response)
@@ -91,7 +92,7 @@ fn is_retriable(common: &Common, id: TopicIdPartition, error: ErrorCode) -> bool
 async fn attempt(
     coordinators: &Coordinators,
     group_id: &Arc<str>,
-    requests: &SortedMap<TopicIdPartition, StateRequest>,
+    requests: &BTreeMap<TopicIdPartition, StateRequest>,
 ) -> Responses {
     let common = &coordinators.common;
     let Some(topic_id) = common.image.get().topic(SHARE_STATE_TOPIC).map(|topic| topic.id) else {
@@ -100,7 +101,7 @@ async fn attempt(
     let settings = common.settings();
     let context = coordinators.share_context(common.now());
     let mut here = Vec::new();
-    let mut elsewhere = SortedMap::<Peer, Requests>::new();
+    let mut elsewhere = BTreeMap::<Peer, Requests>::new();
     for (id, request) in requests {
         let key =
             SharePartitionKey { topic_id: id.topic_id, partition: id.partition, group_id: group_id.clone() };
@@ -131,7 +132,7 @@ async fn attempt(
 /// requests.
 async fn create_state_topic(
     common: &Common,
-    requests: &SortedMap<TopicIdPartition, StateRequest>,
+    requests: &BTreeMap<TopicIdPartition, StateRequest>,
 ) -> Responses {
     let created = create_topic(common, creatable(SHARE_STATE_TOPIC, &common.settings())).await;
     let Err(StateRefusal { error, message }) = created else { return Vec::new() };

@@ -7,11 +7,12 @@
 //! Acknowledgements are committed before records are acquired, so the response can have the next record of a
 //! key.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
 use klamm_base::codec::Records;
-use klamm_base::{ErrorCode, SortedMap, TopicIdPartition};
+use klamm_base::{ErrorCode, TopicIdPartition};
 use klamm_coordinator::share::partition::Demand;
 use klamm_coordinator::share::session::{CLOSE, OPEN, SessionLimits};
 use klamm_coordinator::share::shard::contract::StateRefusal;
@@ -197,7 +198,7 @@ fn update_session(
 fn respond(
     member: &Member<'_>,
     mut fetched: Vec<Fetched>,
-    outcomes: SortedMap<TopicIdPartition, StateRefusal>,
+    outcomes: BTreeMap<TopicIdPartition, StateRefusal>,
 ) -> Response<ShareFetchResponse> {
     {
         let mut sessions = member.replicas.shares.sessions.lock();
@@ -207,7 +208,7 @@ fn respond(
             must_respond || part.size_in_bytes() > 0
         });
     }
-    let mut deliveries: SortedMap<_, _> = outcomes.keys().map(|id| (*id, Ok(Delivery::default()))).collect();
+    let mut deliveries: BTreeMap<_, _> = outcomes.keys().map(|id| (*id, Ok(Delivery::default()))).collect();
     deliveries.extend(fetched.into_iter().map(|part| (part.id, part.delivery)));
     let mut responses = Vec::<ShareFetchableTopicResponse>::new();
     let mut leaders = NewLeaders::default();

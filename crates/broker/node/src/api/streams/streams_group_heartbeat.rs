@@ -5,7 +5,9 @@
 //! |---|---|
 //! | 1 | the request for a description of the topology, the status MISSING_CLIENT_TAGS, a recovery lag of 64 bits |
 
-use klamm_base::{ErrorCode, SortedSet};
+use std::collections::BTreeSet;
+
+use klamm_base::ErrorCode;
 use klamm_coordinator::group::contract::GroupResponse;
 use klamm_coordinator::group::refusal::Refusal;
 use klamm_coordinator::group::streams::request::check;
@@ -94,8 +96,8 @@ fn admit(
     check(request).map_err(|Refusal { error, message }| (error, Some(message)))
 }
 
-fn topics_of(topology: &Topology) -> SortedSet<&str> {
-    let mut topics = SortedSet::new();
+fn topics_of(topology: &Topology) -> BTreeSet<&str> {
+    let mut topics = BTreeSet::new();
     for it in &topology.subtopologies {
         let internal = it.repartition_source_topics.iter().chain(&it.state_changelog_topics);
         let names =

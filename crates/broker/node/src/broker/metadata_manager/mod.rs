@@ -9,11 +9,12 @@ mod quorum_requests;
 mod quorum_responses;
 mod refused_topics;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 
+use klamm_base::Mono;
 use klamm_base::owned::Mutex;
-use klamm_base::{Mono, SortedSet};
 
 pub use quorum_responses::addresses;
 pub use refused_topics::RefusedTopics;
@@ -37,7 +38,7 @@ pub struct MetadataManager {
     /// Copies the metadata log of the active controller on another node.
     pub fetcher: Arc<Mutex<MetadataFetcher>>,
     /// Names of the topics in CreateTopics requests of this broker to the controller on another node.
-    pub requested_topics: Mutex<SortedSet<String>>,
+    pub requested_topics: Mutex<BTreeSet<String>>,
     pub refused_topics: RefusedTopics,
     /// Voters that do not know yet that this node no longer leads the quorum.
     pub resignations: AtomicUsize,

@@ -1,8 +1,9 @@
 //! What other controllers respond, and where they are.
 
+use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 
-use klamm_base::{ErrorCode, SortedMap};
+use klamm_base::ErrorCode;
 use klamm_config::Settings;
 use klamm_raft::{Event, VoterEndpoint, VoterNode};
 use klamm_wire::vote::response::PartitionData as VoteAnswer;
@@ -93,7 +94,7 @@ impl MetadataManager {
     }
 
     /// The address on the listener with which controllers talk to each other.
-    pub fn address_of(&self, endpoints: &SortedMap<String, VoterEndpoint>) -> Option<Peer> {
+    pub fn address_of(&self, endpoints: &BTreeMap<String, VoterEndpoint>) -> Option<Peer> {
         let listener = self.common.static_settings.listeners.controller_names.first()?;
         let endpoint = endpoints.get(listener)?;
         Some(Peer { host: endpoint.host.clone(), port: endpoint.port })

@@ -1,8 +1,10 @@
 //! Why the controller has refused internal topics of streams groups, so that their members can be told (Kafka:
 //! `ExpiringErrorCache`).
 
+use std::collections::BTreeMap;
+
+use klamm_base::Mono;
 use klamm_base::owned::Mutex;
-use klamm_base::{Mono, SortedMap};
 
 /// Maximum number of topics; when it is reached, the entry that expires first is dropped.
 const TOPICS_MAX: usize = 1_000;
@@ -11,7 +13,7 @@ const REASON_CHARACTERS_MAX: usize = 240;
 
 /// Reasons by topic, each with the end of its validity.
 #[derive(Default)]
-pub struct RefusedTopics(Mutex<SortedMap<String, (String, Mono)>>);
+pub struct RefusedTopics(Mutex<BTreeMap<String, (String, Mono)>>);
 
 impl RefusedTopics {
     pub fn add(&self, topic: &str, reason: &str, until: Mono) {

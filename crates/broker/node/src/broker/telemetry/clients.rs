@@ -7,9 +7,10 @@
 //!
 //! A changed subscription resets the times. Clients expire when the next request or scrape finds them overdue.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::{ErrorCode, Mono, SortedMap, Uuid};
+use klamm_base::{ErrorCode, Mono, Uuid};
 use klamm_config::TelemetrySettings;
 use klamm_coordinator::timers::Timers;
 
@@ -82,7 +83,7 @@ struct Pace {
 
 #[derive(Default)]
 pub struct Clients {
-    by_id: SortedMap<Uuid, Client>,
+    by_id: BTreeMap<Uuid, Client>,
     /// When clients without series expire, and those with series. If there are too many, the first kind gives way.
     expiry: [Timers<Uuid>; 2],
     series: usize,

@@ -2,8 +2,6 @@
 
 use std::cmp::Ordering;
 
-use klamm_base::sorting::sort_by;
-
 /// Memory of a series, and of a label, besides their texts.
 const SERIES_BYTES: usize = 120;
 const LABEL_BYTES: usize = 80;
@@ -48,7 +46,7 @@ pub struct Push {
 impl Push {
     /// Sorts the samples, and keeps the first of those that belong to the same series.
     pub fn sort(&mut self) {
-        sort_by(&mut self.samples, &|a, b| a.series.order(&b.series));
+        self.samples.sort_by(|a, b| a.series.order(&b.series));
         self.samples.dedup_by(|a, b| a.series.order(&b.series).is_eq());
     }
 }

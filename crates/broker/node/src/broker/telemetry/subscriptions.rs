@@ -1,9 +1,10 @@
 //! Subscriptions are the configs of resources of the type `client-metrics`. A client gets the metrics of all that match
 //! it, and the shortest of their intervals.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use klamm_base::{SortedMap, SortedSet, Uuid};
+use klamm_base::Uuid;
 use klamm_config::Properties;
 use klamm_coordinator::re2::{Alphabet, Pattern};
 use klamm_java::java_set;
@@ -67,7 +68,7 @@ struct Subscription {
     metrics: Vec<String>,
     interval_ms: i32,
     /// Expressions by property. One that cannot be compiled matches nothing.
-    patterns: SortedMap<String, Option<Pattern>>,
+    patterns: BTreeMap<String, Option<Pattern>>,
 }
 
 impl Subscription {
@@ -103,7 +104,7 @@ impl Subscription {
 
 /// All subscriptions by name.
 #[derive(Default)]
-pub struct Subscriptions(SortedMap<String, Arc<Subscription>>);
+pub struct Subscriptions(BTreeMap<String, Arc<Subscription>>);
 
 impl Subscriptions {
     pub fn is_empty(&self) -> bool {
@@ -112,7 +113,7 @@ impl Subscriptions {
 
     /// The subscriptions of an image. Only those that have changed are compiled again.
     pub fn followed_by(&self, image: &MetadataImage, events: &EventLog) -> Subscriptions {
-        let mut next = SortedMap::new();
+        let mut next = BTreeMap::new();
         for (resource, configs) in image.configs.iter() {
             if resource.resource_type != ConfigResourceType::ClientMetrics {
                 continue;
@@ -128,7 +129,7 @@ impl Subscriptions {
     }
 
     pub fn select(&self, client: &ClientIdentity) -> Selection {
-        let mut metrics = SortedSet::new();
+        let mut metrics = BTreeSet::new();
         let mut interval_ms = INTERVAL_MS;
         for subscription in self.0.values().filter(|it| it.matches(client)) {
             metrics.extend(subscription.metrics.iter().map(String::as_str));

@@ -10,12 +10,13 @@
 //! | the same, with the metadata log or the only one | no start |
 //! | with a metadata log that is not the configured one | no start |
 
+use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use klamm_base::rng::{Rng, random_uuid};
-use klamm_base::{Now, SortedMap, Uuid};
+use klamm_base::{Now, Uuid};
 use klamm_config::Settings;
 use klamm_log::directory::metadata_dir;
 use klamm_log::files::log_files::dir_exists;
@@ -164,7 +165,7 @@ impl Opening<'_> {
 #[derive(Default)]
 struct Identity {
     cluster_id: Option<String>,
-    directory_ids: SortedMap<Uuid, PathBuf>,
+    directory_ids: BTreeMap<Uuid, PathBuf>,
 }
 
 impl Identity {

@@ -13,12 +13,13 @@
 //! | the same, but the metadata names neither of the two | no start, because the right one is unknown |
 //! | in which the disk fails | its directory offline, the others are served |
 
+use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, OnceLock};
 
 use klamm_base::owned::Mutex;
 use klamm_base::rng::random_uuid;
-use klamm_base::{Now, SortedMap, TopicIdPartition, TopicPartition};
+use klamm_base::{Now, TopicIdPartition, TopicPartition};
 use klamm_config::TopicConfig;
 use klamm_log::{
     Checkpoint, DirKind, Log, LogFault, LogSummaries, OpenLog, PartitionDir, Recovery, StrayNote,
@@ -124,11 +125,11 @@ impl From<LogFault> for Refused {
 
 /// Offsets by partition from the checkpoint files.
 struct Checkpoints {
-    recovery_points: SortedMap<TopicPartition, i64>,
-    log_starts: SortedMap<TopicPartition, i64>,
-    high_watermarks: SortedMap<TopicPartition, i64>,
+    recovery_points: BTreeMap<TopicPartition, i64>,
+    log_starts: BTreeMap<TopicPartition, i64>,
+    high_watermarks: BTreeMap<TopicPartition, i64>,
     /// Read when a directory lacks its id.
-    topic_ids: OnceLock<SortedMap<TopicPartition, i64>>,
+    topic_ids: OnceLock<BTreeMap<TopicPartition, i64>>,
 }
 
 /// An opened log that has no `Partition` yet.
@@ -264,10 +265,10 @@ impl Opening<'_> {
     /// without them deleted records would come back.
     fn checkpoints(&self) -> Result<Checkpoints, LogFault> {
         let log_dir = &self.directory.log_dir;
-        let or_reset = |read: Result<SortedMap<_, _>, LogFault>| match read {
+        let or_reset = |read: Result<BTreeMap<_, _>, LogFault>| match read {
             Err(fault @ LogFault::Malformed { .. }) => {
                 self.broker.common.log(StorageEvent::CheckpointReset { fault });
-                Ok(SortedMap::new())
+                Ok(BTreeMap::new())
             }
             read => read,
         };
@@ -317,7 +318,7 @@ impl Opening<'_> {
             let dirs = [other.directory.path().to_owned(), self.directory.path().to_owned()];
             return Err(Refused::Start(StartFault::PartitionTwice { partition: name.clone(), dirs }));
         }
-        let of = |offsets: &SortedMap<TopicPartition, i64>| offsets.get(name).copied().unwrap_or(0);
+        let of = |offsets: &BTreeMap<TopicPartition, i64>| offsets.get(name).copied().unwrap_or(0);
         // A clean stop writes every log into the checkpoint. A directory that is missing there was added since and needs
         // recovery.
         let recovery_points = &checkpoints.recovery_points;
@@ -380,7 +381,7 @@ impl Opening<'_> {
             topic.partition(name.partition).is_some_and(|it| it.replicas.contains(&node_id))
         };
         let Some(topic) = self.image.topics.by_name(&name.topic).filter(is_here) else { return Ok(()) };
-        let has_records = |offsets: &SortedMap<TopicPartition, i64>| offsets.get(name) > Some(&0);
+        let has_records = |offsets: &BTreeMap<TopicPartition, i64>| offsets.get(name) > Some(&0);
         let was_synced = has_records(&checkpoints.recovery_points)
             || (has_records(&checkpoints.high_watermarks)
                 && acknowledge(&configs.of(&topic.name)) == Acknowledge::Durable);
@@ -410,9 +411,8 @@ impl Opening<'_> {
         checkpoints: &Checkpoints,
         is_replaced: bool,
     ) -> Result<(), LogFault> {
-        let of = |offsets: &SortedMap<TopicPartition, i64>| {
-            offsets.get(&dir.topic_partition).copied().unwrap_or(0)
-        };
+        let of =
+            |offsets: &BTreeMap<TopicPartition, i64>| offsets.get(&dir.topic_partition).copied().unwrap_or(0);
         let note = StrayNote {
             is_topic_deleted: self.broker.replicas.strays.is_deleted(dir.topic_id),
             log_start: of(&checkpoints.log_starts),

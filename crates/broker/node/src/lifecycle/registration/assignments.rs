@@ -9,7 +9,9 @@
 //! A report that is outdated when its turn comes is dropped. At most one request is in flight; the next one has all
 //! replicas that were reported meanwhile.
 
-use klamm_base::{ErrorCode, Mono, SortedMap, TopicIdPartition, Uuid};
+use std::collections::BTreeMap;
+
+use klamm_base::{ErrorCode, Mono, TopicIdPartition, Uuid};
 use klamm_wire::assign_replicas_to_dirs::request::{DirectoryData, PartitionData, TopicData};
 use klamm_wire::{AssignReplicasToDirsRequest, AssignReplicasToDirsResponse};
 
@@ -21,7 +23,7 @@ use crate::waiting::scheduled::{HasDeadline, Scheduled};
 const ASSIGNMENTS_PER_REQUEST: usize = 2_250;
 
 /// Ids of directories by replica.
-type Reports = SortedMap<TopicIdPartition, Uuid>;
+type Reports = BTreeMap<TopicIdPartition, Uuid>;
 
 /// The directories of replicas that the controller has yet to confirm.
 #[derive(Default)]
@@ -116,14 +118,14 @@ impl HasDeadline for State {
 
 /// Groups replicas by directory, then by topic.
 fn by_directory(reports: &Reports) -> Vec<DirectoryData> {
-    let mut directories: SortedMap<Uuid, SortedMap<Uuid, Vec<PartitionData>>> = SortedMap::new();
+    let mut directories: BTreeMap<Uuid, BTreeMap<Uuid, Vec<PartitionData>>> = BTreeMap::new();
     for (partition, directory) in reports {
         let topics = directories.entry(*directory).or_default();
         let partition_index = partition.partition;
         topics.entry(partition.topic_id).or_default().push(PartitionData { partition_index });
     }
     let topic = |(topic_id, partitions)| TopicData { topic_id, partitions };
-    let directory = |(id, topics): (Uuid, SortedMap<Uuid, Vec<PartitionData>>)| DirectoryData {
+    let directory = |(id, topics): (Uuid, BTreeMap<Uuid, Vec<PartitionData>>)| DirectoryData {
         id,
         topics: topics.into_iter().map(topic).collect(),
     };

@@ -4,7 +4,6 @@
 use std::sync::Arc;
 
 use klamm_base::Uuid;
-use klamm_base::sorting::sort_by_key;
 use klamm_config::Settings;
 use klamm_metadata::durability::broker_features;
 use klamm_metadata::feature::supported_features;
@@ -124,7 +123,7 @@ fn is_cordoned(directory: &Directory, settings: &Settings) -> bool {
 /// Ids of directories in Kafka's order, which compares the halves of an id as signed numbers.
 fn sorted_ids<'a>(directories: impl Iterator<Item = &'a Arc<Directory>>) -> Vec<Uuid> {
     let mut ids: Vec<Uuid> = directories.map(|directory| directory.id).collect();
-    sort_by_key(&mut ids, |id| {
+    ids.sort_by_cached_key(|id| {
         let (most, least) = id.halves();
         (most.cast_signed(), least.cast_signed())
     });

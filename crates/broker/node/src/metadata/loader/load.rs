@@ -1,10 +1,11 @@
 //! Reads the metadata at the start: bootstrap snapshot, newest snapshot, log, quorum-state (Kafka:
 //! `KafkaRaftClient.initialize`, `MetadataLoader`).
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
-use klamm_base::{Mono, Now, SortedMap, Uuid};
+use klamm_base::{Mono, Now, Uuid};
 use klamm_config::Settings;
 use klamm_log::directory::metadata_dir::{committed_end, read_bootstrap_checkpoint};
 use klamm_log::format::file_name::{FileKind, FileName};
@@ -132,12 +133,12 @@ fn known_snapshots(
     files: &MetadataDir,
     ids: &[SnapshotId],
     log: &Log,
-) -> Result<SortedMap<SnapshotId, Known>, LoadFault> {
+) -> Result<BTreeMap<SnapshotId, Known>, LoadFault> {
     let log_start = log.ends().log_start;
     if log_start > ids.last().map_or(0, |id| id.end_offset) {
         return Err(LoadFault::NoSnapshot { log_start });
     }
-    let mut known = SortedMap::new();
+    let mut known = BTreeMap::new();
     for &id in ids {
         if id.end_offset < log_start {
             files.delete_snapshot(id)?;

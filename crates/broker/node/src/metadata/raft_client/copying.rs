@@ -67,7 +67,7 @@ pub struct LeaderView {
     pub id: i32,
     pub epoch: i32,
     /// The leader's endpoints by listener name.
-    pub endpoints: klamm_base::SortedMap<String, VoterEndpoint>,
+    pub endpoints: std::collections::BTreeMap<String, VoterEndpoint>,
 }
 
 impl RaftClient {

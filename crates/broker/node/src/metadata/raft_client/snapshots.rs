@@ -8,9 +8,10 @@
 //! ```
 //! In this order, every crash leaves a snapshot at or above the log start.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::{Mono, SortedMap};
+use klamm_base::Mono;
 use klamm_config::settings::MetadataSettings;
 use klamm_log::SnapshotId;
 use klamm_metadata::MetadataImage;
@@ -48,7 +49,7 @@ pub struct Known {
 #[derive(Debug)]
 pub struct Snapshots {
     limits: Limits,
-    known: SortedMap<SnapshotId, Known>,
+    known: BTreeMap<SnapshotId, Known>,
     /// Size of the batches that were appended after the newest snapshot.
     bytes_since: u64,
     /// When the writing of the last snapshot began.
@@ -67,7 +68,7 @@ impl Snapshots {
     /// `bytes_since` is the size of the batches after the newest snapshot.
     pub fn new(
         settings: &MetadataSettings,
-        known: SortedMap<SnapshotId, Known>,
+        known: BTreeMap<SnapshotId, Known>,
         bytes_since: u64,
     ) -> Snapshots {
         let limits = Limits {
@@ -79,7 +80,7 @@ impl Snapshots {
         Snapshots::with_limits(limits, known, bytes_since)
     }
 
-    fn with_limits(limits: Limits, known: SortedMap<SnapshotId, Known>, bytes_since: u64) -> Snapshots {
+    fn with_limits(limits: Limits, known: BTreeMap<SnapshotId, Known>, bytes_since: u64) -> Snapshots {
         Snapshots {
             limits,
             known,
@@ -233,7 +234,7 @@ mod tests {
     fn snapshots(limits: Limits) -> Snapshots {
         let known = |bytes| Known { bytes, log_time_ms: Some(1_000) };
         let ids = [0, 100, 200].map(|end_offset| (id(end_offset), known(10)));
-        Snapshots::with_limits(limits, SortedMap::from(ids), 0)
+        Snapshots::with_limits(limits, BTreeMap::from(ids), 0)
     }
 
     const NONE: Limits =

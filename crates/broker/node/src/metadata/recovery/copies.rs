@@ -2,7 +2,6 @@
 
 use std::path::{Path, PathBuf};
 
-use klamm_base::sorting::sort;
 use klamm_log::directory::metadata_dir::{self, SNAPSHOT_MAX_BYTES};
 use klamm_log::directory::segments::Segments;
 use klamm_log::files::log_files::{dir_exists, read_file};
@@ -101,7 +100,7 @@ fn snapshots(disk: &dyn Disk, dir: &Path) -> Result<Vec<SnapshotId>, LogFault> {
         _ => None,
     });
     let mut ids: Vec<SnapshotId> = whole.collect();
-    sort(&mut ids);
+    ids.sort();
     Ok(ids)
 }
 

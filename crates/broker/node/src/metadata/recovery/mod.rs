@@ -5,10 +5,11 @@
 mod copies;
 mod fault;
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use klamm_base::{SortedSet, Uuid};
+use klamm_base::Uuid;
 use klamm_config::Settings;
 use klamm_log::directory::metadata_dir;
 use klamm_log::files::log_files::dir_exists;
@@ -128,7 +129,7 @@ impl<'a> StoppedNode<'a> {
         }
         let known = &copies[source].replica.image.topics;
         found.retain(|(id, _)| *id != Uuid::METADATA_TOPIC_ID && known.by_id(*id).is_none());
-        let names: SortedSet<Arc<str>> = found.into_iter().map(|(_, name)| name).collect();
+        let names: BTreeSet<Arc<str>> = found.into_iter().map(|(_, name)| name).collect();
         Ok(names.into_iter().collect())
     }
 

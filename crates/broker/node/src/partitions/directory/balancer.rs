@@ -2,14 +2,14 @@
 //!
 //! Each response to a heartbeat may cause one turn on the storage thread, which prepares the report for the next heartbeats.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use klamm_balance::directories::{self, DirectoryPlan, Replica, Role};
 use klamm_balance::{Deletions, Disk};
 use klamm_base::owned::Mutex;
-use klamm_base::{Mono, SortedMap, TopicIdPartition};
+use klamm_base::{Mono, TopicIdPartition};
 use klamm_config::Settings;
 use klamm_wire::broker_heartbeat::{BalanceRequest, DiskUsage, TopicUsage, UsageReport};
 
@@ -44,9 +44,9 @@ struct State {
 #[derive(Clone, Default)]
 struct History {
     /// The moves that balancing has begun, with the positions of their targets.
-    moving: SortedMap<TopicIdPartition, usize>,
+    moving: BTreeMap<TopicIdPartition, usize>,
     /// When moves have failed.
-    failed: SortedMap<TopicIdPartition, Mono>,
+    failed: BTreeMap<TopicIdPartition, Mono>,
     deletions: Deletions,
 }
 
@@ -187,7 +187,7 @@ fn start(
     moves: &[(usize, usize)],
     replicas: &[Replica],
     local: &Local<'_>,
-    moving: &mut SortedMap<TopicIdPartition, usize>,
+    moving: &mut BTreeMap<TopicIdPartition, usize>,
     now: Mono,
 ) {
     let settings = &local.settings.balance;

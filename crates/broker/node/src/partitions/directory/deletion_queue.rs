@@ -1,9 +1,10 @@
 //! Removes deleted files. They are renamed at once, and removed after `file.delete.delay.ms`.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use klamm_base::Mono;
 use klamm_base::owned::Mutex;
-use klamm_base::{Mono, SortedMap};
 use klamm_log::{DeletedSegments, LogFault, PartitionDir};
 
 use crate::partitions::Directory;
@@ -33,7 +34,7 @@ pub struct DeletionQueue(Mutex<State>);
 
 #[derive(Default)]
 struct State {
-    waiting: SortedMap<(Mono, u64), (Arc<Directory>, Waste)>,
+    waiting: BTreeMap<(Mono, u64), (Arc<Directory>, Waste)>,
     added: u64,
     /// Segments with delays that begin at the next turn.
     undated: Vec<(i64, Arc<Directory>, DeletedSegments)>,

@@ -17,12 +17,13 @@ mod space;
 mod stall_detector;
 pub mod strays;
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 
 use klamm_base::owned::{Mutex, MutexGuard};
-use klamm_base::{Mono, SortedMap, TopicIdPartition, Uuid};
+use klamm_base::{Mono, TopicIdPartition, Uuid};
 use klamm_log::{Checkpoint, LogDir, LogFault, Writer};
 use klamm_replica::Acknowledge;
 
@@ -52,7 +53,7 @@ pub struct Directory {
     /// Maximum number of bytes that wait for slow writes.
     pub waiting_bytes_max: AtomicU64,
     /// Partitions in which a read has failed since the last check.
-    pub failed_reads: Mutex<SortedMap<TopicIdPartition, LogFault>>,
+    pub failed_reads: Mutex<BTreeMap<TopicIdPartition, LogFault>>,
     /// Reads of fetches that have to wait for this disk.
     pub reads: Arc<SlowWorkQueue>,
     /// The checkpoints may name deleted partitions, because they could not be written.

@@ -9,11 +9,12 @@
 //! name and its records; the next start takes the one in the directory that the metadata names. For that reason,
 //! a copy whose old directory cannot be renamed gets no role while the metadata names that directory.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 
 use klamm_base::owned::Mutex;
-use klamm_base::{Mono, SortedMap, TopicIdPartition};
+use klamm_base::{Mono, TopicIdPartition};
 use klamm_log::PartitionDir;
 use klamm_replica::Throttle;
 
@@ -51,9 +52,9 @@ impl Wanted {
 
 /// The replicas that are moving between log directories.
 pub struct Moves {
-    wanted: Mutex<SortedMap<TopicIdPartition, Wanted>>,
+    wanted: Mutex<BTreeMap<TopicIdPartition, Wanted>>,
     /// Used by the storage thread only.
-    pub(crate) copies: Mutex<SortedMap<TopicIdPartition, Copy>>,
+    pub(crate) copies: Mutex<BTreeMap<TopicIdPartition, Copy>>,
     /// Directories of moves that an earlier process has begun.
     left: Mutex<Vec<(Arc<Directory>, PartitionDir)>>,
     /// While a copy takes the place of a log: the requests that wait for that.

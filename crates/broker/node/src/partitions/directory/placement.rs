@@ -16,7 +16,6 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use klamm_base::Uuid;
-use klamm_base::sorting::sort_by_key;
 use klamm_metadata::directory_id;
 use klamm_metadata::image::PartitionRegistration;
 
@@ -56,7 +55,7 @@ pub fn candidates(
     let is_cordoned = |directory: &&Arc<Directory>| cordoned.iter().any(|dir| dir == directory.path());
     let mut candidates: Vec<_> = online().filter(|directory| !is_cordoned(directory)).cloned().collect();
     // Stable: among equals the order of `log.dirs` decides.
-    sort_by_key(&mut candidates, |directory| {
+    candidates.sort_by_cached_key(|directory| {
         (directory.is_stalled(), directory.space.is_full(), directory.logs())
     });
     candidates.extend(online().find(is_cordoned).cloned());

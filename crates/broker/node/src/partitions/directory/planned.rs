@@ -1,9 +1,10 @@
 //! What this broker knows about replicas that it does not have yet.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use klamm_base::owned::Mutex;
-use klamm_base::{SortedMap, SortedSet, TopicIdPartition, TopicPartition, Uuid};
+use klamm_base::{TopicIdPartition, TopicPartition, Uuid};
 
 use crate::partitions::Directory;
 
@@ -14,9 +15,9 @@ pub struct PlannedReplicas(Mutex<State>);
 #[derive(Default)]
 struct State {
     /// Directories that AlterReplicaLogDirs has chosen (Kafka: `LogManager.preferredLogDirs`).
-    directories: SortedMap<TopicPartition, Arc<Directory>>,
+    directories: BTreeMap<TopicPartition, Arc<Directory>>,
     /// Replicas that were assigned to this broker when it could not create them: no directory has a log of them.
-    postponed: SortedSet<TopicIdPartition>,
+    postponed: BTreeSet<TopicIdPartition>,
 }
 
 impl PlannedReplicas {

@@ -9,11 +9,12 @@
 //! | a snapshot has replaced the image | becomes `-stray` |
 //! | at the start | becomes `-stray`, with a note of whether a record has deleted its topic |
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use klamm_base::owned::{Mutex, MutexGuard};
-use klamm_base::{SortedMap, SortedSet, TopicIdPartition, TopicPartition, Uuid};
+use klamm_base::{TopicIdPartition, TopicPartition, Uuid};
 use klamm_log::{Checkpoint, Log, LogFault, OpenLog, PartitionDir, StrayNote};
 use klamm_metadata::image::PartitionRegistration;
 use klamm_metadata::{MetadataImage, Published};
@@ -26,11 +27,11 @@ const DELETED_TOPICS_MAX: usize = 10_000;
 /// The state of a broker that concerns its `-stray` directories. It is lost when the process ends.
 #[derive(Default)]
 pub struct Strays {
-    deleted_topics: Mutex<SortedSet<Uuid>>,
+    deleted_topics: Mutex<BTreeSet<Uuid>>,
     /// Replicas that have left the image without a record, and whose logs may still be open.
-    unexplained: Mutex<SortedSet<TopicIdPartition>>,
+    unexplained: Mutex<BTreeSet<TopicIdPartition>>,
     /// The directories that an operator restores, by the partitions that get them.
-    chosen: Mutex<SortedMap<TopicIdPartition, Chosen>>,
+    chosen: Mutex<BTreeMap<TopicIdPartition, Chosen>>,
     /// A directory was chosen for a partition that exists already, so the image must be applied again.
     has_work: AtomicBool,
     /// Held by a request while it recovers or removes a directory. Only such requests wait for it.
@@ -109,7 +110,7 @@ impl Strays {
     }
 
     /// The choices. While they are locked, no request removes a chosen directory.
-    pub fn chosen(&self) -> MutexGuard<'_, SortedMap<TopicIdPartition, Chosen>> {
+    pub fn chosen(&self) -> MutexGuard<'_, BTreeMap<TopicIdPartition, Chosen>> {
         self.chosen.lock()
     }
 }

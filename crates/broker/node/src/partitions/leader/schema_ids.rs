@@ -3,7 +3,9 @@
 //! An answer of the registry that allows an id is used however old it is. One that does not counts only if the registry was
 //! asked after the request had arrived: the producer may have registered the schema just before it sent the request.
 
-use klamm_base::{Mono, SortedMap};
+use std::collections::BTreeMap;
+
+use klamm_base::Mono;
 use klamm_config::topic::{SchemaValidation, SubjectNameStrategy};
 use klamm_records::{BatchView, CheckedIds, Field, IdVerdict, Limits, Refusal, Scratch, check_schema_ids};
 
@@ -14,7 +16,7 @@ use crate::waiting::schema_lookups::{Answer, SchemaLookups};
 pub struct KnownSchemas<'a> {
     pub lookups: &'a SchemaLookups,
     /// Those that it has waited for, which the cache may have dropped meanwhile.
-    pub answers: Option<&'a SortedMap<i32, Answer>>,
+    pub answers: Option<&'a BTreeMap<i32, Answer>>,
     pub arrived: Mono,
 }
 

@@ -3,11 +3,12 @@
 //! `cleaner-offset-checkpoint` has the first dirty offset of each log; a log without an entry is dirty from its start.
 //! Retention deletes no segment of a log during its round (see `KeptSegments`).
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use klamm_base::rng::Rng;
-use klamm_base::{Now, SortedMap, TopicPartition};
+use klamm_base::{Now, TopicPartition};
 use klamm_log::{
     Checkpoint, CleanRules, Cleanable, Cleaned, DeletedSegments, Groups, LogFault, MapSize, Postponed,
     RemovalBounds,
@@ -246,9 +247,9 @@ pub fn clean_dirtiest(
 }
 
 /// The first dirty offset of each log. A checkpoint that cannot be read costs additional rounds, but no data.
-fn checkpoint(directory: &Directory) -> Result<SortedMap<TopicPartition, i64>, LogFault> {
+fn checkpoint(directory: &Directory) -> Result<BTreeMap<TopicPartition, i64>, LogFault> {
     match directory.log_dir.read_checkpoint(Checkpoint::Cleaner) {
-        Err(LogFault::Malformed { .. }) => Ok(SortedMap::new()),
+        Err(LogFault::Malformed { .. }) => Ok(BTreeMap::new()),
         read => read,
     }
 }

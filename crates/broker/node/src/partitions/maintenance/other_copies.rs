@@ -12,7 +12,9 @@
 //! After `klamm.log.cleaner.replica.wait.max.ms` they are removed anyway, unless the leader sees that a follower which lacks
 //! them makes progress. A follower that then finds them missing begins again: see [`CopyCheck`].
 
-use klamm_base::{Mono, SortedMap};
+use std::collections::BTreeMap;
+
+use klamm_base::Mono;
 use klamm_log::{Log, RemovalBounds, Removals};
 use klamm_replica::Leader;
 use klamm_wire::fetch::LeaderCompaction;
@@ -33,7 +35,7 @@ pub(in crate::partitions) struct OtherCopies {
     /// The first epoch in which this replica has followed the present leader.
     first_leader_epoch: i32,
     /// The followers that lack committed records: their fetch offsets, and when the cleaner has first seen these.
-    behind: SortedMap<i32, (i64, Mono)>,
+    behind: BTreeMap<i32, (i64, Mono)>,
     pub postponed_warning: Warning,
     pub not_awaited_warning: Warning,
 }

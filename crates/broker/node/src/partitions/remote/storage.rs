@@ -1,10 +1,11 @@
 //! What the tiered partitions of a broker share.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use klamm_base::owned::{Mutex, RwLock};
-use klamm_base::{Mono, SortedMap, SortedSet, TopicIdPartition};
+use klamm_base::{Mono, TopicIdPartition};
 use klamm_config::settings::remote::RemoteSettings;
 use klamm_remote::Layout;
 use klamm_remote::cache::Cache;
@@ -41,7 +42,7 @@ pub struct RemoteStorage {
     pub responses: Arc<ResponseMemory>,
     /// Whether snapshots of catalogues wait for disk space. It keeps that from being logged repeatedly.
     pub delays_snapshots: AtomicBool,
-    catalogue_readers: Mutex<SortedMap<TopicIdPartition, Arc<CatalogueReader>>>,
+    catalogue_readers: Mutex<BTreeMap<TopicIdPartition, Arc<CatalogueReader>>>,
     settings: RwLock<Arc<RemoteSettings>>,
     failures: Mutex<LoggedFailures>,
     pub(super) tasks: Arc<Tasks>,
@@ -53,7 +54,7 @@ pub struct RemoteStorage {
 #[derive(Default)]
 struct LoggedFailures {
     since: Mono,
-    lines: SortedSet<String>,
+    lines: BTreeSet<String>,
 }
 
 impl RemoteStorage {
@@ -127,7 +128,7 @@ impl RemoteStorage {
         let now = self.clock.mono();
         let mut failures = self.failures.lock();
         if failures.lines.is_empty() || failures.since.plus_ms(FAILURES_PERIOD_MS) <= now {
-            *failures = LoggedFailures { since: now, lines: SortedSet::new() };
+            *failures = LoggedFailures { since: now, lines: BTreeSet::new() };
         }
         if failures.lines.len() > FAILURES_MAX {
             return;

@@ -7,11 +7,12 @@
 
 mod leader_share;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 
 use klamm_base::owned::{Mutex, RwLock};
-use klamm_base::{ErrorCode, Mono, Now, SortedMap, SortedSet, Uuid};
+use klamm_base::{ErrorCode, Mono, Now, Uuid};
 use klamm_coordinator::share::SharePartitionKey;
 use klamm_coordinator::share::partition::{Counts, Limit};
 use klamm_coordinator::share::session::{SessionKey, ShareSessions};
@@ -27,7 +28,7 @@ pub struct Shares {
     pub sessions: Mutex<ShareSessions>,
     /// Number of acknowledged offsets by type.
     pub acknowledged: [AtomicU64; 5],
-    table: RwLock<SortedMap<SharePartitionKey, Arc<LeaderShare>>>,
+    table: RwLock<BTreeMap<SharePartitionKey, Arc<LeaderShare>>>,
     /// False until the first share partition is loaded, so that other brokers pay one atomic read for each
     /// append.
     is_used: AtomicBool,
@@ -48,7 +49,7 @@ pub struct Shares {
 struct Agenda {
     timers: Timers<SharePartitionKey>,
     /// The share partitions to visit now.
-    due: SortedSet<SharePartitionKey>,
+    due: BTreeSet<SharePartitionKey>,
     /// The numbers of closed connections, whose sessions must be closed too.
     closed: Vec<u64>,
 }

@@ -1,8 +1,9 @@
 //! The registry's latest answer for each schema id, within a limit of memory.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use klamm_base::{Mono, SortedMap, SortedSet};
+use klamm_base::Mono;
 
 /// Maximum memory of all answers: about 100,000 ids with one subject each.
 const BYTES_MAX: usize = 16 << 20;
@@ -34,8 +35,8 @@ impl Answer {
 #[derive(Default)]
 pub struct Cache {
     /// Answers by schema id, each with the time of its next refresh.
-    answers: SortedMap<i32, (Answer, Mono)>,
-    ranks: SortedSet<(bool, Mono, i32)>,
+    answers: BTreeMap<i32, (Answer, Mono)>,
+    ranks: BTreeSet<(bool, Mono, i32)>,
     bytes: usize,
 }
 

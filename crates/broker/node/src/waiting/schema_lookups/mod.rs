@@ -13,11 +13,12 @@
 
 mod cache;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::sync::{Arc, OnceLock, Weak};
 
 use klamm_base::owned::Mutex;
-use klamm_base::{AddressQueue, Mono, SortedMap, SortedSet};
+use klamm_base::{AddressQueue, Mono};
 
 use self::cache::Cache;
 use crate::waiting::gather::{Gather, Wakes};
@@ -60,13 +61,13 @@ pub struct Asker<'a> {
 struct State {
     cache: Cache,
     /// The requests of each id that is queued or being asked.
-    waiters: SortedMap<i32, Vec<Weak<Waiter>>>,
+    waiters: BTreeMap<i32, Vec<Weak<Waiter>>>,
     /// An id is queued for each of its requests, so that no address has to wait in the queue of another one.
     queue: AddressQueue<(i32, Weak<Waiter>)>,
     /// Ids whose answers are old. They are taken in turn with the queue.
-    refreshes: SortedSet<i32>,
+    refreshes: BTreeSet<i32>,
     is_turn_of_refresh: bool,
-    asked: SortedSet<i32>,
+    asked: BTreeSet<i32>,
 }
 
 struct Waiter {

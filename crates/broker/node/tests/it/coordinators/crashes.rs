@@ -1,9 +1,9 @@
 //! Groups and their offsets through kills and power cuts: what was acknowledged is there afterwards, and what is read
 //! from the log equals what was there before.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
-use klamm_base::SortedMap;
 use klamm_base::rng::{Rng, SeededRng};
 use klamm_sim::machine::DIR;
 use klamm_testing::random::seeds;
@@ -22,8 +22,8 @@ struct Commits {
 struct Run {
     groups: Groups,
     rng: SeededRng,
-    members: SortedMap<&'static str, Member>,
-    commits: SortedMap<(&'static str, i32), Commits>,
+    members: BTreeMap<&'static str, Member>,
+    commits: BTreeMap<(&'static str, i32), Commits>,
     next_offset: i64,
 }
 
@@ -32,8 +32,8 @@ impl Run {
         Run {
             groups: Groups::ready(seed, overrides),
             rng: SeededRng::new(seed),
-            members: SortedMap::new(),
-            commits: SortedMap::new(),
+            members: BTreeMap::new(),
+            commits: BTreeMap::new(),
             next_offset: 1,
         }
     }

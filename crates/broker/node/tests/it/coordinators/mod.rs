@@ -7,9 +7,10 @@ mod repeated;
 mod sweeps;
 mod transactions;
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-use klamm_base::{ErrorCode, SortedSet};
+use klamm_base::ErrorCode;
 use klamm_log::disk::sim::Faults;
 use klamm_sim::calls::{create_topic, delete_topic, produce_to};
 use klamm_sim::{Client, SimNode};
@@ -245,15 +246,15 @@ fn a_failing_disk_takes_its_coordinators_and_no_others() {
         assert_eq!(groups.commit(name, &no_member(), "t", 0, 5), 0);
     }
     let joins: Vec<_> = names.iter().map(|name| groups.send_join(name, "")).collect();
-    let failing = SortedSet::from([PathBuf::from("/two")]);
+    let failing = BTreeSet::from([PathBuf::from("/two")]);
     groups.sim.machine.disk.set_faults(Faults { failing, ..Faults::default() });
     let commits: Vec<_> =
         others.iter().map(|name| groups.send_commit(name, &no_member(), "t", 0, 6)).collect();
     groups.sim.run();
     let told: Vec<Option<i16>> = commits.into_iter().map(|commit| groups.commit_error(commit)).collect();
     let not_here = ErrorCode::NotCoordinator.code();
-    let kinds: SortedSet<Option<i16>> = told.iter().copied().collect();
-    assert_eq!(kinds, SortedSet::from([Some(0), Some(not_here)]), "{told:?}");
+    let kinds: BTreeSet<Option<i16>> = told.iter().copied().collect();
+    assert_eq!(kinds, BTreeSet::from([Some(0), Some(not_here)]), "{told:?}");
     groups.sim.advance(0);
     let mut gone = 0;
     for (name, join) in names.iter().zip(joins) {

@@ -8,8 +8,10 @@ mod reads;
 mod restarts;
 mod shares;
 
+use std::collections::BTreeMap;
+
+use klamm_base::ErrorCode;
 use klamm_base::codec::Records;
-use klamm_base::{ErrorCode, SortedMap};
 use klamm_node::LogEvent;
 use klamm_records::{BatchOptions, Batches};
 use klamm_remote::METADATA_TOPIC;
@@ -57,7 +59,7 @@ const EARLIEST_LOCAL: i64 = -4;
 
 /// `changes` replace settings of the same name.
 fn merged<'a>(base: Configs<'a>, changes: Configs<'a>) -> Vec<(&'a str, &'a str)> {
-    let all: SortedMap<_, _> = base.iter().chain(changes).copied().collect();
+    let all: BTreeMap<_, _> = base.iter().chain(changes).copied().collect();
     all.into_iter().collect()
 }
 

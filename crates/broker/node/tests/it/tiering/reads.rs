@@ -1,6 +1,8 @@
 //! Fetch and ListOffsets of remote records.
 
-use klamm_base::{ErrorCode, SortedSet};
+use std::collections::BTreeSet;
+
+use klamm_base::ErrorCode;
 use klamm_records::BatchOptions;
 use klamm_sim::requests::{fetch, marker, values};
 use klamm_sim::store::Mishap;
@@ -94,7 +96,7 @@ fn a_search_by_timestamp_has_the_same_results_as_on_the_disk() {
     }
     let search = |node: &mut Tiered| Vec::from_iter((-1..22).map(|step| node.offset(first_ms + 50 * step)));
     let local = search(&mut node);
-    assert_eq!(SortedSet::from_iter(local.clone()).len(), 11, "{local:?}");
+    assert_eq!(BTreeSet::from_iter(local.clone()).len(), 11, "{local:?}");
     node.tier(0);
     assert_eq!(search(&mut node), local);
     node.append(1);

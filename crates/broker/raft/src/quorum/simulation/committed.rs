@@ -1,6 +1,6 @@
 //! The committed records, and the checks of logs, snapshots and voters against them.
 
-use klamm_base::SortedMap;
+use std::collections::BTreeMap;
 
 use super::World;
 use super::controller::Controller;
@@ -57,7 +57,7 @@ impl Committed {
     }
 
     /// Compares the records before `end` that were not compared before, and adds new ones.
-    fn check(&mut self, controller: &mut Controller, end: usize, control: &SortedMap<u64, ControlRecord>) {
+    fn check(&mut self, controller: &mut Controller, end: usize, control: &BTreeMap<u64, ControlRecord>) {
         let known = self.records.len().min(end);
         let from = controller.checked.min(known);
         let (log, id) = (&controller.log, controller.quorum.local().key.id);

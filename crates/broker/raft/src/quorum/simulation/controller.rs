@@ -1,9 +1,10 @@
 //! A controller: its process, and the disk that a crash leaves.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use klamm_base::rng::Rng;
-use klamm_base::{Mono, SortedMap, Uuid};
+use klamm_base::{Mono, Uuid};
 
 use super::log::Log;
 use super::{FAULTS_END, NODES, World};
@@ -55,7 +56,7 @@ fn first_directory(id: i32) -> Uuid {
 
 fn node(id: i32, directory: Uuid) -> VoterNode {
     let key = ReplicaKey::new(id, directory);
-    VoterNode { key, listeners: SortedMap::new(), supported_kraft_versions: (0, 1) }
+    VoterNode { key, listeners: BTreeMap::new(), supported_kraft_versions: (0, 1) }
 }
 
 /// The voters in the bootstrap snapshots.

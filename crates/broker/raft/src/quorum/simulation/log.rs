@@ -1,8 +1,8 @@
 //! The log and the snapshots of a controller on its simulated disk.
 
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use klamm_base::SortedMap;
 use klamm_base::rng::{Rng, SeededRng};
 
 use crate::raft_log::is_replaced;
@@ -36,14 +36,14 @@ pub struct Log {
     digest_before: u64,
     /// End of the records that a crash leaves.
     durable: usize,
-    snapshots: SortedMap<OffsetAndEpoch, Rc<Snapshot>>,
+    snapshots: BTreeMap<OffsetAndEpoch, Rc<Snapshot>>,
 }
 
 impl Log {
     /// An empty log with its bootstrap snapshot.
     pub fn formatted(control: Vec<ControlRecord>) -> Log {
         let snapshot = Rc::new(Snapshot { digest: 0, control });
-        Log { snapshots: SortedMap::from([(OffsetAndEpoch::default(), snapshot)]), ..Log::default() }
+        Log { snapshots: BTreeMap::from([(OffsetAndEpoch::default(), snapshot)]), ..Log::default() }
     }
 
     pub fn end_offset(&self) -> usize {
@@ -123,7 +123,7 @@ impl Log {
         let end = id.offset as usize;
         (self.first, self.start, self.durable) = (end, end, end);
         (self.records, self.digest_before) = (Vec::new(), snapshot.digest);
-        self.snapshots = SortedMap::from([(id, snapshot)]);
+        self.snapshots = BTreeMap::from([(id, snapshot)]);
     }
 
     /// What a new process finds after a crash.

@@ -18,8 +18,10 @@ mod log;
 mod network;
 mod unreachable;
 
+use std::collections::BTreeMap;
+
+use klamm_base::Mono;
 use klamm_base::rng::{Rng, SeededRng};
-use klamm_base::{Mono, SortedMap};
 use klamm_testing::random::seeds_from;
 
 use self::administrator::Removal;
@@ -63,7 +65,7 @@ struct World {
     /// The controllers in order of their ids, which begin at 1.
     controllers: Vec<Controller>,
     /// Messages in flight with sender and recipient, by time of arrival and number.
-    network: SortedMap<(Mono, u64), (i32, i32, Message)>,
+    network: BTreeMap<(Mono, u64), (i32, i32, Message)>,
     sent: u64,
     /// Controllers on one side of a split network, and the end of the split.
     split: (Vec<i32>, Mono),
@@ -83,12 +85,12 @@ struct World {
     ms_per_snapshot: u64,
     /// Number of responses that a snapshot needs.
     snapshot_parts: u64,
-    leaders: SortedMap<i32, i32>,
+    leaders: BTreeMap<i32, i32>,
     committed: Committed,
     /// Number of appended records.
     appended: u64,
     /// Control records by the number of their record.
-    control: SortedMap<u64, ControlRecord>,
+    control: BTreeMap<u64, ControlRecord>,
     removal: Option<Removal>,
     /// A controller has lost its disk, and is no voter again yet.
     lost: Option<i32>,
@@ -116,12 +118,12 @@ impl World {
             snapshot_parts: 1 << rng.below(6),
             rng,
             now: Mono::ZERO,
-            network: SortedMap::new(),
+            network: BTreeMap::new(),
             sent: 0,
-            leaders: SortedMap::new(),
+            leaders: BTreeMap::new(),
             committed,
             appended: 0,
-            control: SortedMap::new(),
+            control: BTreeMap::new(),
             removal: None,
             lost: None,
             marks: Marks::default(),

@@ -6,12 +6,12 @@
 
 mod probe;
 
+use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use klamm_base::SortedMap;
 use klamm_client_core::{Address, ClientFault, Connection, ConnectionOptions, Security};
 use klamm_node::{Channel, Failover, Outgoing, Peer, PeerFault, PeerResponse, Recipient, Traffic};
 use tokio::sync::{mpsc, oneshot};
@@ -119,7 +119,7 @@ pub async fn copy_records(work: Arc<Work>, caller: Caller, traffic: Traffic) {
 
 /// Takes requests from the node and passes each to the task of its channel. Never returns.
 pub async fn send_requests(work: Arc<Work>, caller: Caller, traffic: Traffic) {
-    let mut channels = SortedMap::<(Peer, Channel), mpsc::UnboundedSender<(Instant, Outgoing)>>::new();
+    let mut channels = BTreeMap::<(Peer, Channel), mpsc::UnboundedSender<(Instant, Outgoing)>>::new();
     // Dropping the sets ends the tasks together with this one.
     let mut tasks = JoinSet::new();
     let mut probes = JoinSet::new();
@@ -155,7 +155,7 @@ async fn run_channel(
 ) {
     let mut connection: Option<Connection> = None;
     let mut responses = JoinSet::new();
-    let mut logged = SortedMap::<i16, Instant>::new();
+    let mut logged = BTreeMap::<i16, Instant>::new();
     while let Some((taken_at, outgoing)) = requests.recv().await {
         while responses.try_join_next().is_some() {}
         let timeout = Duration::from_millis(outgoing.timeout_ms.into()).saturating_sub(taken_at.elapsed());

@@ -1,9 +1,9 @@
 //! The request that each thread is answering, for thread dumps and for the log line of a panic.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use klamm_base::SortedMap;
 use klamm_base::lock::Mutex;
 
 use crate::handler::RequestKind;
@@ -59,7 +59,7 @@ pub fn get() -> Option<RequestKind> {
 }
 
 /// The requests being answered, by thread ID.
-pub fn of_threads() -> SortedMap<u32, RequestKind> {
+pub fn of_threads() -> BTreeMap<u32, RequestKind> {
     THREADS.lock().iter().filter_map(|thread| Some((thread.id, thread.request()?))).collect()
 }
 

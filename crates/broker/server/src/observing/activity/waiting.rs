@@ -1,9 +1,10 @@
 //! Requests that wait for records, a disk or other clients.
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
+use klamm_base::Mono;
 use klamm_base::lock::Mutex;
-use klamm_base::{Mono, SortedMap};
 
 use crate::handler::RequestKind;
 
@@ -55,8 +56,8 @@ impl WaitingRequests {
 /// Number of waiting requests and the oldest of them, by API key and version.
 pub fn by_kind<'a>(
     network_threads: impl Iterator<Item = &'a WaitingRequests>,
-) -> SortedMap<(i16, i16), (usize, WaitingRequest)> {
-    let mut kinds = SortedMap::new();
+) -> BTreeMap<(i16, i16), (usize, WaitingRequest)> {
+    let mut kinds = BTreeMap::new();
     for request in network_threads.flat_map(WaitingRequests::all) {
         let kind = (request.kind.api_key, request.kind.api_version);
         let (count, oldest) = kinds.entry(kind).or_insert((0, request));
@@ -86,7 +87,7 @@ mod tests {
         network_threads[0].insert(request(11, 30));
         network_threads[1].insert(request(1, 10));
         let kinds = by_kind(network_threads.iter());
-        assert_eq!(kinds, SortedMap::from([((1, 9), (2, request(1, 10))), ((11, 9), (1, request(11, 30)))]));
+        assert_eq!(kinds, BTreeMap::from([((1, 9), (2, request(1, 10))), ((11, 9), (1, request(11, 30)))]));
         assert_eq!(network_threads[0].0.lock().requests.len(), 2, "free places are reused");
     }
 }

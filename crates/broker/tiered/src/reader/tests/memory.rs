@@ -46,7 +46,7 @@ fn a_consumer_waits_only_at_the_beginning_and_each_part_is_loaded_once() {
             let mut broker = Broker::of(layout, &log);
             let waits = consume(&mut broker, &all, ReadLimits { max_bytes: 450_000, ..ALL });
             assert!(waits <= 4, "{waits} waits with segments of {segment_bytes} bytes");
-            assert_eq!(broker.loaded.iter().collect::<SortedSet<_>>().len(), broker.loaded.len());
+            assert_eq!(broker.loaded.iter().collect::<BTreeSet<_>>().len(), broker.loaded.len());
         }
     }
 }

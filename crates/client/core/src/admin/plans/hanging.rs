@@ -1,6 +1,8 @@
 //! Decides which open transactions hang (KIP-664): their coordinator has ended them, or does not know them.
 
-use klamm_base::{SortedMap, TopicPartition};
+use std::collections::BTreeMap;
+
+use klamm_base::TopicPartition;
 
 use crate::admin::transactions::{OpenTransaction, ProducerState};
 
@@ -30,7 +32,7 @@ pub fn open_transaction(partition: TopicPartition, producer: &ProducerState) -> 
 
 /// The transactional ids by producer id, each with the partitions in which its coordinator will write a marker.
 #[derive(Default)]
-pub struct Coordinated(SortedMap<(i64, TopicPartition), String>);
+pub struct Coordinated(BTreeMap<(i64, TopicPartition), String>);
 
 impl Coordinated {
     pub fn add(&mut self, transactional_id: &str, producer_id: i64, partition: TopicPartition) {

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_base::{SortedMap, SortedSet, TopicPartition};
+use klamm_base::TopicPartition;
 
 use crate::admin::configs::{Change, Operation, Resource, ResourceType};
 use crate::admin::reassignments::Reassignment;
@@ -18,12 +18,12 @@ pub const THROTTLED_REPLICAS: [&str; 2] =
 pub type Changes = BTreeMap<Resource, Vec<Change>>;
 
 /// For each partition that moves, the brokers that have it and the brokers that copy it.
-pub struct Copies(SortedMap<TopicPartition, [Vec<i32>; 2]>);
+pub struct Copies(BTreeMap<TopicPartition, [Vec<i32>; 2]>);
 
 impl Copies {
     /// The copies of the reassignments that are running.
     pub fn running(reassignments: &BTreeMap<TopicPartition, Reassignment>) -> Copies {
-        let mut copies = Copies(SortedMap::new());
+        let mut copies = Copies(BTreeMap::new());
         for (partition, Reassignment { replicas, adding, .. }) in reassignments {
             copies.add(partition.clone(), &without(replicas, adding), adding);
         }
@@ -49,7 +49,7 @@ impl Copies {
 
     /// Sets the [`THROTTLED_REPLICAS`] of each topic, such as `0:1,0:2` for partition 0 on the brokers 1 and 2.
     pub fn topic_changes(&self) -> Changes {
-        let mut topics = SortedMap::<&str, [SortedSet<String>; 2]>::new();
+        let mut topics = BTreeMap::<&str, [BTreeSet<String>; 2]>::new();
         for (id, sides) in &self.0 {
             for (list, brokers) in topics.entry(&id.topic).or_default().iter_mut().zip(sides) {
                 list.extend(brokers.iter().map(|broker| format!("{}:{broker}", id.partition)));

@@ -13,9 +13,8 @@ mod strategy;
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
+use klamm_base::TopicPartition;
 use klamm_base::codec::DecodeError;
-use klamm_base::sorting::sort_by_key;
-use klamm_base::{CollectByInserting, TopicPartition};
 
 use super::consumer_protocol::Subscription;
 pub use super::consumer_protocol::decode_assignment;
@@ -151,10 +150,10 @@ impl Assignor {
     /// `racks` has the rack of a member by its id.
     fn assign_in(self, members: &[Member], racks: &BTreeMap<String, String>, layout: &Layout) -> Assignment {
         let mut assignment: Assignment =
-            members.iter().map(|member| (member.member_id.clone(), Vec::new())).collect_by_inserting();
+            members.iter().map(|member| (member.member_id.clone(), Vec::new())).collect();
         let mut sorted: Vec<&Member> = members.iter().collect();
         // Static members first, by their names, so that they keep what they have over restarts.
-        sort_by_key(&mut sorted, |&m| (m.group_instance_id.is_none(), &m.group_instance_id, &m.member_id));
+        sorted.sort_by_key(|&m| (m.group_instance_id.is_none(), &m.group_instance_id, &m.member_id));
         match self {
             Assignor::Sticky => return sticky::assign(members, &layout.counts),
             Assignor::CooperativeSticky => {
@@ -196,7 +195,7 @@ impl Strategy for Assignor {
 
     fn assign(&self, members: Vec<Candidate>, layout: &Layout) -> Result<Assignment, ClientFault> {
         let rack = |member: &Candidate| Some((member.member_id.clone(), member.subscription.rack.clone()?));
-        let racks = members.iter().filter_map(rack).collect_by_inserting();
+        let racks = members.iter().filter_map(rack).collect();
         let members: Vec<Member> = members.into_iter().map(|member| self.member_of(member)).collect();
         Ok(self.assign_in(&members, &racks, layout))
     }

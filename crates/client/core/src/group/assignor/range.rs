@@ -3,9 +3,9 @@
 //! Topics with the same members and the same number of partitions are assigned together, so that a member gets the same
 //! partition of each. Racks never make the numbers of partitions less equal.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_base::{SortedMap, TopicPartition};
+use klamm_base::TopicPartition;
 
 use super::strategy::{Assignment, Layout};
 
@@ -18,7 +18,7 @@ pub struct Taker<'a> {
 
 /// Earlier members get the lower partitions, and those that are left over.
 pub fn assign(members: &[Taker<'_>], layout: &Layout, assignment: &mut Assignment) {
-    let mut alike = SortedMap::<(Vec<usize>, i32), Vec<&String>>::new();
+    let mut alike = BTreeMap::<(Vec<usize>, i32), Vec<&String>>::new();
     for (topic, count) in &layout.counts {
         let takers: Vec<usize> =
             (0..members.len()).filter(|at| members[*at].topics.contains(topic)).collect();

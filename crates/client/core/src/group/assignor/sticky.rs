@@ -6,9 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::{BufMut, Bytes, BytesMut};
+use klamm_base::TopicPartition;
 use klamm_base::codec::Reader;
-use klamm_base::sorting::sort_by_key;
-use klamm_base::{CollectByInserting, SortedMap, SortedSet, TopicPartition};
 
 use super::{Assignment, Member};
 
@@ -17,7 +16,7 @@ struct Shares<'a> {
     members: &'a [Member],
     shares: Vec<BTreeSet<TopicPartition>>,
     /// Members by number of partitions.
-    by_load: SortedSet<(usize, usize)>,
+    by_load: BTreeSet<(usize, usize)>,
 }
 
 impl Shares<'_> {
@@ -68,9 +67,9 @@ pub fn assign(members: &[Member], partitions: &BTreeMap<String, i32>) -> Assignm
     let mut shares = Shares {
         members,
         shares: vec![BTreeSet::new(); members.len()],
-        by_load: (0..members.len()).map(|place| (0, place)).collect_by_inserting(),
+        by_load: (0..members.len()).map(|place| (0, place)).collect(),
     };
-    let wanted: SortedSet<&String> = members.iter().flat_map(|member| &member.topics).collect();
+    let wanted: BTreeSet<&String> = members.iter().flat_map(|member| &member.topics).collect();
     let topics = wanted.into_iter().filter_map(|topic| Some((topic, *partitions.get(topic)?)));
     let all = topics.flat_map(|(topic, count)| (0..count).map(|at| TopicPartition::new(topic.as_str(), at)));
     let owners = owners(members);
@@ -85,9 +84,9 @@ pub fn assign(members: &[Member], partitions: &BTreeMap<String, i32>) -> Assignm
     }
     // Topics with few subscribers come first, because the other topics can balance the result.
     let takers = |topic: &str| members.iter().filter(|member| member.topics.contains(topic)).count();
-    let takers: SortedMap<&str, usize> =
-        partitions.keys().map(|topic| (topic.as_str(), takers(topic))).collect_by_inserting();
-    sort_by_key(&mut free, |partition| takers.get(&*partition.topic).copied());
+    let takers: BTreeMap<&str, usize> =
+        partitions.keys().map(|topic| (topic.as_str(), takers(topic))).collect();
+    free.sort_by_cached_key(|partition| takers.get(&*partition.topic).copied());
     for partition in free {
         if let Some((_, place)) = shares.lightest(&partition) {
             shares.give(place, partition);
@@ -95,15 +94,13 @@ pub fn assign(members: &[Member], partitions: &BTreeMap<String, i32>) -> Assignm
     }
     while shares.move_one() {}
     let shares = members.iter().zip(shares.shares);
-    shares
-        .map(|(member, share)| (member.member_id.clone(), share.into_iter().collect()))
-        .collect_by_inserting()
+    shares.map(|(member, share)| (member.member_id.clone(), share.into_iter().collect())).collect()
 }
 
 /// The valid owners of partitions: claims of the newest generation, unless two members claim the same partition.
-fn owners(members: &[Member]) -> SortedMap<TopicPartition, Option<usize>> {
+fn owners(members: &[Member]) -> BTreeMap<TopicPartition, Option<usize>> {
     let newest = members.iter().map(|member| member.generation_id).max().unwrap_or(-1);
-    let mut owners = SortedMap::new();
+    let mut owners = BTreeMap::new();
     for (place, member) in members.iter().enumerate().filter(|(_, member)| member.generation_id == newest) {
         for partition in &member.owned {
             owners.entry(partition.clone()).and_modify(|owner| *owner = None).or_insert(Some(place));
@@ -115,7 +112,7 @@ fn owners(members: &[Member]) -> SortedMap<TopicPartition, Option<usize>> {
 /// The previous assignment in an eager member's user data: topics with their partitions, and the generation
 /// (Kafka: `StickyAssignor.serializeTopicPartitionAssignment`, version 1).
 pub fn encode_user_data(last: &BTreeSet<TopicPartition>, generation_id: i32) -> Bytes {
-    let mut topics = SortedMap::<&str, Vec<i32>>::new();
+    let mut topics = BTreeMap::<&str, Vec<i32>>::new();
     for partition in last {
         topics.entry(&partition.topic).or_default().push(partition.partition);
     }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use klamm_base::{SortedSet, TopicPartition};
+use klamm_base::TopicPartition;
 
 use crate::fault::ClientFault;
 use crate::group::consumer_protocol::Subscription;
@@ -49,9 +49,9 @@ pub fn without_transfers<'a>(
     owned: impl Iterator<Item = (&'a String, &'a BTreeSet<TopicPartition>)> + Clone,
     mut assignment: Assignment,
 ) -> Assignment {
-    let mut leaving = SortedSet::new();
+    let mut leaving = BTreeSet::new();
     for (member_id, owned) in owned.clone() {
-        let kept: SortedSet<&TopicPartition> = assignment.get(member_id).into_iter().flatten().collect();
+        let kept: BTreeSet<&TopicPartition> = assignment.get(member_id).into_iter().flatten().collect();
         leaving.extend(owned.iter().filter(|partition| !kept.contains(partition)));
     }
     for (member_id, owned) in owned {

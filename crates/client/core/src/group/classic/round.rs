@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_base::{CollectByInserting, ErrorCode, TopicPartition};
+use klamm_base::{ErrorCode, TopicPartition};
 use klamm_wire::consumer_protocol::CONSUMER_PROTOCOL_TYPE;
 use klamm_wire::join_group::JoinGroupRequestProtocol;
 use klamm_wire::sync_group::SyncGroupRequestAssignment;
@@ -142,8 +142,7 @@ impl Round {
         });
         let members: Result<Vec<Candidate>, _> = members.collect();
         let members = members.map_err(|error| ClientFault::Malformed { api: ApiKey::JoinGroup, error })?;
-        let wanted =
-            members.iter().flat_map(|member| member.subscription.topics.clone()).collect_by_inserting();
+        let wanted = members.iter().flat_map(|member| member.subscription.topics.clone()).collect();
         let counts = partition_counts(&self.cluster, &wanted, self.creates_topics).await?;
         if joined.skip_assignment {
             // The leader is a static member that has restarted: all members keep their partitions (KIP-814).
@@ -177,5 +176,5 @@ async fn partition_counts(
         let topic: Arc<crate::Topic> = topic.ok()?;
         Some((name, i32::try_from(topic.partitions.len()).ok()?))
     };
-    Ok(found.into_iter().filter_map(count).collect_by_inserting())
+    Ok(found.into_iter().filter_map(count).collect())
 }

@@ -16,9 +16,9 @@
 //!
 //! Time and requests are the caller's.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_base::{CollectByInserting, ErrorCode, SortedMap, SortedSet, TopicPartition, Uuid};
+use klamm_base::{ErrorCode, TopicPartition, Uuid};
 use klamm_wire::consumer_group_heartbeat::{request, response};
 use klamm_wire::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse};
 
@@ -47,7 +47,7 @@ pub struct Identity {
 }
 
 /// Partitions by topic id.
-type Partitions = SortedMap<Uuid, SortedSet<i32>>;
+type Partitions = BTreeMap<Uuid, BTreeSet<i32>>;
 
 /// Partitions with a number that each change increases, so that a return to former partitions is a change as well.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -92,7 +92,7 @@ pub struct Member {
     /// What the member reads.
     current: Option<Assignment>,
     /// Names of the assigned topics; `None` for a topic that the metadata does not contain.
-    names: SortedMap<Uuid, Option<String>>,
+    names: BTreeMap<Uuid, Option<String>>,
     /// The next heartbeat has all fields.
     sends_all: bool,
     sends_topics: bool,
@@ -113,7 +113,7 @@ impl Member {
             topics: Topics::default(),
             target: None,
             current: None,
-            names: SortedMap::new(),
+            names: BTreeMap::new(),
             sends_all: true,
             sends_topics: false,
             sends_regex: false,
@@ -219,7 +219,7 @@ impl Member {
     }
 
     fn owned(&self) -> Vec<request::TopicPartitions> {
-        let topic = |(topic_id, partitions): (&Uuid, &SortedSet<i32>)| request::TopicPartitions {
+        let topic = |(topic_id, partitions): (&Uuid, &BTreeSet<i32>)| request::TopicPartitions {
             topic_id: *topic_id,
             partitions: partitions.iter().copied().collect(),
         };
@@ -273,15 +273,14 @@ impl Member {
 
     fn assign(&mut self, assignment: response::Assignment) {
         let topics = assignment.topic_partitions.into_iter();
-        let partitions: Partitions = topics
-            .map(|topic| (topic.topic_id, topic.partitions.into_iter().collect()))
-            .collect_by_inserting();
+        let partitions: Partitions =
+            topics.map(|topic| (topic.topic_id, topic.partitions.into_iter().collect())).collect();
         let number = match &self.target {
             Some(target) if target.partitions == partitions => return,
             target => target.as_ref().map_or(0, |target| target.number + 1),
         };
         let current = self.current.iter().flat_map(|current| current.partitions.keys());
-        let topics: BTreeSet<Uuid> = partitions.keys().chain(current).copied().collect_by_inserting();
+        let topics: BTreeSet<Uuid> = partitions.keys().chain(current).copied().collect();
         self.names.retain(|topic, _| topics.contains(topic));
         self.target = Some(Assignment { number, partitions });
     }
@@ -289,10 +288,7 @@ impl Member {
     /// Assigned topics without a name.
     pub fn nameless(&self) -> BTreeSet<Uuid> {
         let topics = self.target.iter().flat_map(|target| target.partitions.keys());
-        topics
-            .filter(|topic| !matches!(self.names.get(*topic), Some(Some(_))))
-            .copied()
-            .collect_by_inserting()
+        topics.filter(|topic| !matches!(self.names.get(*topic), Some(Some(_)))).copied().collect()
     }
 
     /// Whether the metadata contains none of these topics, as far as is known.
@@ -335,7 +331,7 @@ impl Member {
             let name = self.names.get(topic)?.as_deref()?;
             Some(partitions.iter().map(move |partition| TopicPartition::new(name, *partition)))
         });
-        named.flatten().collect_by_inserting()
+        named.flatten().collect()
     }
 
     /// The member has completed this step; the next heartbeat reports it.

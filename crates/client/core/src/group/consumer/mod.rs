@@ -20,7 +20,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use klamm_base::rng::{SeededRng, random_uuid};
-use klamm_base::{CollectByInserting, ErrorCode, SortedMap, TopicPartition, Uuid};
+use klamm_base::{ErrorCode, TopicPartition, Uuid};
 use klamm_wire::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse};
 use tokio::sync::Notify;
 use tokio::time::Instant;
@@ -62,7 +62,7 @@ pub struct Membership {
     leaving: Option<Box<ConsumerGroupHeartbeatRequest>>,
 }
 
-type Names = SortedMap<Uuid, Option<String>>;
+type Names = BTreeMap<Uuid, Option<String>>;
 
 /// The state that polls and heartbeats share.
 struct Shared {
@@ -287,7 +287,7 @@ async fn repeat_after<T, F: Future<Output = Result<T, ClientFault>>>(
 async fn names(cluster: Cluster, topics: BTreeSet<Uuid>, pause: Duration) -> Names {
     tokio::time::sleep(pause).await;
     let known = cluster.topic_names(&topics).await.unwrap_or_default();
-    topics.into_iter().map(|topic| (topic, known.get(&topic).cloned())).collect_by_inserting()
+    topics.into_iter().map(|topic| (topic, known.get(&topic).cloned())).collect()
 }
 
 /// Sends heartbeats until the member has left the group or is lost. A failed one is repeated soon.

@@ -1,9 +1,10 @@
 //! Sends the requests of a transactional producer to the coordinators. [`crate::producer::transactions`] decides about
 //! them, and about their results.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::{ErrorCode, SortedMap, TopicPartition};
+use klamm_base::{ErrorCode, TopicPartition};
 use klamm_wire::add_partitions_to_txn::AddPartitionsToTxnTopic;
 use klamm_wire::txn_offset_commit::{TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic};
 use klamm_wire::{
@@ -159,7 +160,7 @@ async fn add_partitions(
     producer: ProducerId,
     partitions: &[TopicPartition],
 ) -> Result<CoordinatorResponse, ClientFault> {
-    let mut topics = SortedMap::<&Arc<str>, Vec<i32>>::new();
+    let mut topics = BTreeMap::<&Arc<str>, Vec<i32>>::new();
     for partition in partitions {
         topics.entry(&partition.topic).or_default().push(partition.partition);
     }

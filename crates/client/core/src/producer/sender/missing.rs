@@ -8,8 +8,6 @@ use std::sync::Arc;
 
 use klamm_wire::InitProducerIdRequest;
 
-use klamm_base::SortedSet;
-
 use super::{Destination, Event, Sender};
 use crate::producer::sequences::ProducerId;
 use crate::{ClientFault, Cluster};
@@ -45,7 +43,7 @@ impl Sender {
     /// Connects to a leader. Until then the metadata of its partitions is requested repeatedly: they may have moved.
     /// If the authentication fails, so do their batches.
     pub(super) fn connect(&mut self, node: i32, batches: &[Destination]) {
-        let topics: SortedSet<Arc<str>> = batches.iter().map(|batch| batch.partition.topic.clone()).collect();
+        let topics: BTreeSet<Arc<str>> = batches.iter().map(|batch| batch.partition.topic.clone()).collect();
         let partitions: Vec<_> = batches.iter().map(|batch| batch.partition.clone()).collect();
         let shared = self.shared.clone();
         self.begin_to_fetch(Missing::Connection(node), async move {

@@ -8,7 +8,9 @@
 //! | OUT_OF_ORDER_SEQUENCE_NUMBER, UNKNOWN_PRODUCER_ID, INVALID_PRODUCER_EPOCH | follows a gap |
 //! | any other error, no response | failed; the fault may be retriable |
 
-use klamm_base::{ErrorCode, SortedMap, TopicPartition};
+use std::collections::BTreeMap;
+
+use klamm_base::{ErrorCode, TopicPartition};
 use klamm_wire::ProduceResponse;
 use klamm_wire::produce::{
     BatchIndexAndErrorMessage, LeaderIdAndEpoch, NodeEndpoint, PartitionProduceResponse,
@@ -95,7 +97,7 @@ impl Sender {
 }
 
 /// The records that the broker has refused, by their index in the batch, each with its own reason.
-fn refused_records(error: ErrorCode, response: &PartitionProduceResponse) -> SortedMap<usize, ProduceFault> {
+fn refused_records(error: ErrorCode, response: &PartitionProduceResponse) -> BTreeMap<usize, ProduceFault> {
     let record = |refused: &BatchIndexAndErrorMessage| {
         let message = refused.batch_index_error_message.clone().or(response.error_message.clone());
         let fault = ProduceFault::Client(ClientFault::Refused { error, message });

@@ -1,7 +1,5 @@
 //! A broker's settings in DescribeConfigs responses. Kafka: `ConfigHelper.createBrokerConfigEntry`.
 
-use klamm_base::sorting::sort_by;
-
 use super::ConfigEntry;
 use crate::definition::Dynamic;
 use crate::settings::Settings;
@@ -20,7 +18,7 @@ impl Settings {
         for (name, text) in self.values.originals().iter().filter(|(name, _)| !is_public(name)) {
             entries.push(self.broker_entry(name, Some(text.clone()), true));
         }
-        sort_by(&mut entries, &|a, b| a.name.cmp(&b.name));
+        entries.sort_by(|a, b| a.name.cmp(&b.name));
         entries
     }
 

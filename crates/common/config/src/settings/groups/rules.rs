@@ -1,7 +1,7 @@
 //! Rules for combinations of group settings, and for a group's own settings within the broker's bounds.
 //! Kafka: `GroupCoordinatorConfig`, `ShareGroupConfig`, `GroupConfig.validate`.
 
-use klamm_base::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::fault::{ConfigFault, Conflict, GroupFault, Relation, Rule};
 use crate::properties::Properties;
@@ -125,7 +125,7 @@ fn check_order(
 /// Checks the text, because parsing it as a list drops duplicates.
 fn has_duplicates(text: Option<&String>) -> bool {
     let Some(text) = text.map(|text| text.trim()).filter(|text| !text.is_empty()) else { return false };
-    let mut seen = SortedSet::new();
+    let mut seen = BTreeSet::new();
     text.split(',').any(|element| !seen.insert(element.trim()))
 }
 
@@ -173,7 +173,7 @@ fn check_queue(own: &Properties) -> Result<(), ConfigFault> {
 }
 
 /// The parsed settings of a group.
-struct GroupValues(SortedMap<&'static str, Value>);
+struct GroupValues(BTreeMap<&'static str, Value>);
 
 impl GroupValues {
     fn parse(own: &Properties) -> Result<GroupValues, ConfigFault> {

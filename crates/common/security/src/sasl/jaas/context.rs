@@ -1,8 +1,8 @@
 //! Finds the JAAS entries of a login or a mechanism: in its setting, or else in the login file. Kafka: `JaasContext`.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use klamm_base::SortedMap;
 use klamm_config::settings::security::sasl::LoginSettings;
 
 use super::parser::{JaasEntry, parse_entries, parse_sections};
@@ -43,7 +43,7 @@ impl Module {
 #[derive(Clone, Debug)]
 pub struct LoginFile {
     path: PathBuf,
-    sections: SortedMap<String, Vec<JaasEntry>>,
+    sections: BTreeMap<String, Vec<JaasEntry>>,
 }
 
 impl LoginFile {

@@ -1,6 +1,7 @@
 //! The grammar of JAAS entries and files. Kafka: `JaasConfig`; Java: `ConfigFile`.
 
-use klamm_base::SortedMap;
+use std::collections::BTreeMap;
+
 use klamm_config::settings::security::sasl::Secret;
 
 use super::tokens::{SyntaxFault, Token, Tokens};
@@ -12,7 +13,7 @@ const CONTROL_FLAGS: [&str; 4] = ["required", "requisite", "sufficient", "option
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct JaasEntry {
     pub class: String,
-    pub options: SortedMap<String, Secret>,
+    pub options: BTreeMap<String, Secret>,
 }
 
 impl JaasEntry {
@@ -35,9 +36,9 @@ pub fn parse_entries(text: &str) -> Result<Vec<JaasEntry>, SyntaxFault> {
 }
 
 /// Parses a file: its sections by name.
-pub fn parse_sections(text: &str) -> Result<SortedMap<String, Vec<JaasEntry>>, SyntaxFault> {
+pub fn parse_sections(text: &str) -> Result<BTreeMap<String, Vec<JaasEntry>>, SyntaxFault> {
     let mut tokens = Tokens::new(text);
-    let mut sections = SortedMap::new();
+    let mut sections = BTreeMap::new();
     loop {
         let name = match tokens.next()? {
             Token::End => return Ok(sections),
@@ -70,7 +71,7 @@ fn entry(tokens: &mut Tokens<'_>, class: String) -> Result<JaasEntry, SyntaxFaul
     if !matches!(tokens.next()?, Token::Text(word) if is_flag(&word)) {
         return Err(tokens.fault("expected `required` after the class of the login module"));
     }
-    let mut options = SortedMap::new();
+    let mut options = BTreeMap::new();
     loop {
         let name = match tokens.next()? {
             Token::Symbol(';') => return Ok(JaasEntry { class, options }),

@@ -1,8 +1,8 @@
 //! The request for a token with client credentials (RFC 6749, section 4.4). Kafka: `ClientCredentialsJwtRetriever`.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use klamm_base::SortedMap;
 use klamm_base::base64;
 use klamm_base::percent::encode_form;
 use klamm_config::Properties;
@@ -32,7 +32,7 @@ impl Location {
 
 /// The options `ssl.*` of a JAAS entry, which apply to the connections to the issuer.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct TlsOptions(SortedMap<String, Secret>);
+pub(super) struct TlsOptions(BTreeMap<String, Secret>);
 
 impl TlsOptions {
     pub fn of(entry: Option<&JaasEntry>) -> TlsOptions {

@@ -1,8 +1,8 @@
 //! Checks signed tokens: signature, times, issuer, audience. Kafka: `BrokerJwtValidator`.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use klamm_base::SortedSet;
 use klamm_config::Properties;
 use klamm_config::settings::security::sasl::JwtSettings;
 use klamm_java::java_trim;
@@ -107,7 +107,7 @@ impl SignedValidator {
     /// Scopes grant nothing, but like Kafka this refuses empty and repeated ones, and ignores a claim of another type.
     fn check_scopes(&self, jwt: &Jwt<'_>) -> Result<(), String> {
         let claim = &self.settings.scope_claim;
-        let mut seen = SortedSet::new();
+        let mut seen = BTreeSet::new();
         if !jwt.claims.get(claim).is_some_and(|value| value.is_string() || value.is_array()) {
             return Ok(());
         }

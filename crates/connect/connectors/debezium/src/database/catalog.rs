@@ -88,7 +88,7 @@ pub async fn captured_tables(
         let place = options.tables.included.position(&format!("{schema}.{name}"))?;
         tables.push((place, table));
     }
-    klamm_base::sorting::sort_by_key(&mut tables, |(place, _)| *place);
+    tables.sort_by_key(|(place, _)| *place);
     Ok(tables.into_iter().map(|(_, table)| table).collect())
 }
 

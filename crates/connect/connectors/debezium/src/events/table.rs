@@ -217,7 +217,7 @@ fn catalog_key_indexes(relation: &Relation, description: &Description) -> Option
     if key.is_empty() {
         return None;
     }
-    klamm_base::sorting::sort_by_key(&mut key, |known| known.key_place);
+    key.sort_by_key(|known| known.key_place);
     let mut indexes = Vec::new();
     for known in key {
         indexes.push(relation.columns.iter().position(|column| column.name == known.column.name)?);

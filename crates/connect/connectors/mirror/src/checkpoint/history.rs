@@ -11,7 +11,9 @@
 //! A checkpoint that is too far must be replaced in the topic, where the next task and applications would
 //! find it.
 
-use klamm_base::{SortedMap, Uuid};
+use std::collections::BTreeMap;
+
+use klamm_base::Uuid;
 use klamm_client_core::group::Committed;
 use klamm_connect_api::TopicPartition;
 
@@ -27,7 +29,7 @@ struct LastCheckpoint {
 }
 
 /// For each group of a task, the last checkpoint of each partition of the target cluster.
-pub struct History(SortedMap<String, SortedMap<TopicPartition, LastCheckpoint>>);
+pub struct History(BTreeMap<String, BTreeMap<TopicPartition, LastCheckpoint>>);
 
 /// What is needed to translate an offset.
 pub struct TranslationInputs<'a> {
@@ -38,7 +40,7 @@ pub struct TranslationInputs<'a> {
 
 impl History {
     pub fn new(groups: &[String]) -> History {
-        History(groups.iter().map(|group| (group.clone(), SortedMap::new())).collect())
+        History(groups.iter().map(|group| (group.clone(), BTreeMap::new())).collect())
     }
 
     /// Adds the next checkpoint of the topic, unless its group is another task's.
@@ -50,19 +52,19 @@ impl History {
 
     /// The last checkpoints of a group, for the partitions in which it still has offsets.
     pub fn checkpoints(&self, group: &str) -> impl Iterator<Item = &Checkpoint> {
-        let all = self.0.get(group).into_iter().flat_map(SortedMap::values);
+        let all = self.0.get(group).into_iter().flat_map(BTreeMap::values);
         all.filter(|last| last.is_used).map(|last| &last.checkpoint)
     }
 
     /// The topic of each checkpoint.
     pub fn topics(&self) -> impl Iterator<Item = &str> {
-        self.0.values().flat_map(SortedMap::keys).map(|partition| &*partition.topic)
+        self.0.values().flat_map(BTreeMap::keys).map(|partition| &*partition.topic)
     }
 
     /// Returns the new checkpoints that replace those of copies which no longer exist.
     pub fn reset_stale(&mut self, copies: &DescribedTopics) -> Vec<Checkpoint> {
         let mut new = Vec::new();
-        for LastCheckpoint { checkpoint, .. } in self.0.values_mut().flat_map(SortedMap::values_mut) {
+        for LastCheckpoint { checkpoint, .. } in self.0.values_mut().flat_map(BTreeMap::values_mut) {
             if !copies.is_current(&checkpoint.partition.topic, checkpoint.copy_id) {
                 checkpoint.offsets.downstream = 0;
                 checkpoint.copy_id = Uuid::ZERO;

@@ -1,8 +1,7 @@
 //! The time from the creation of a checkpoint to its acknowledgement (Kafka: `MirrorCheckpointMetrics`).
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
-use klamm_base::SortedMap;
 use klamm_connect_api::{Metrics, Receipt, TopicPartition};
 
 use crate::formats::Checkpoint;
@@ -27,7 +26,7 @@ pub struct Latencies {
     metrics: Metrics,
     policy: Policy,
     /// The index in `series` of each group and partition.
-    slots: SortedMap<(String, TopicPartition), usize>,
+    slots: BTreeMap<(String, TopicPartition), usize>,
     series: Vec<Durations>,
     /// Their tokens ascend.
     waiting: VecDeque<Waiting>,
@@ -40,7 +39,7 @@ impl Latencies {
         Latencies {
             metrics,
             policy,
-            slots: SortedMap::new(),
+            slots: BTreeMap::new(),
             series: Vec::new(),
             waiting: VecDeque::new(),
             last_token: 0,

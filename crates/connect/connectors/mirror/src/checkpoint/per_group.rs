@@ -1,9 +1,9 @@
 //! Runs a request for each group in the background, so that a group whose coordinator is down holds up no
 //! other.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use klamm_base::SortedSet;
 use klamm_client_core::runtime::BoxFuture;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until, timeout_at};
@@ -15,13 +15,13 @@ const SPACING: Duration = Duration::from_millis(1);
 pub struct PerGroup<T> {
     running: JoinSet<(String, T)>,
     /// The groups whose request runs, or whose result has not been taken.
-    groups: SortedSet<String>,
+    groups: BTreeSet<String>,
     next_start: Instant,
 }
 
 impl<T: Send + 'static> PerGroup<T> {
     pub fn new() -> PerGroup<T> {
-        PerGroup { running: JoinSet::new(), groups: SortedSet::default(), next_start: Instant::now() }
+        PerGroup { running: JoinSet::new(), groups: BTreeSet::default(), next_start: Instant::now() }
     }
 
     /// Starts a request, unless the result of the group's last one has not been taken yet.

@@ -1,9 +1,8 @@
 //! Finds the groups of the source cluster that read copied topics, and divides them into tasks.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use klamm_base::SortedSet;
 use klamm_client_core::admin::group_state::GroupType;
 use klamm_client_core::admin::groups::{GroupFilter, GroupListing, committed_offsets, list_groups};
 use klamm_client_core::group::Committed;
@@ -86,7 +85,7 @@ impl SourceGroups {
     }
 
     /// The selected groups, and whether all brokers have listed theirs.
-    async fn list(&self) -> Result<(SortedSet<String>, bool), Failure> {
+    async fn list(&self) -> Result<(BTreeSet<String>, bool), Failure> {
         let failed = |fault| failure("cannot list the groups of the source cluster", &fault);
         // A broker that has left would be asked until the deadline.
         self.cluster.retry(|| self.cluster.refresh()).await.map_err(failed)?;
@@ -109,7 +108,7 @@ impl SourceGroups {
             }
             tracing::warn!("{}", failure.remedy("the connector will try again"));
         }
-        let mut names = SortedSet::default();
+        let mut names = BTreeSet::default();
         for group in listed {
             if has_consumers(&group) && self.groups.selects(&group.group_id)? {
                 names.insert(group.group_id);

@@ -3,9 +3,9 @@
 //! A round reads the new offset syncs and the ids of the copies, and then starts a read of each group's
 //! offsets. These are translated as they arrive. Commits have an interval of their own.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use klamm_base::SortedSet;
 use klamm_client_core::{ClientFault, Cluster, ErrorCode};
 use klamm_connect_api::{Failure, Settings};
 use tokio::time::Instant;
@@ -48,9 +48,9 @@ pub struct Rounds {
     /// The running commits in the target cluster.
     writes: PerGroup<Result<(), ClientFault>>,
     /// The groups whose first read has not ended. Their first commit follows it.
-    unread: SortedSet<String>,
+    unread: BTreeSet<String>,
     /// The groups whose last read has failed.
-    failing: SortedSet<String>,
+    failing: BTreeSet<String>,
 }
 
 impl Rounds {
@@ -77,7 +77,7 @@ impl Rounds {
             reads: PerGroup::new(),
             writes: PerGroup::new(),
             unread: groups.iter().cloned().collect(),
-            failing: SortedSet::default(),
+            failing: BTreeSet::default(),
             policy,
             groups,
         })
@@ -161,7 +161,7 @@ impl Rounds {
     /// Returns the checkpoints that replace those of copies which no longer exist.
     async fn begin_round(&mut self) -> Result<Vec<Checkpoint>, Failure> {
         self.read_syncs().await?;
-        let mut topics: SortedSet<String> =
+        let mut topics: BTreeSet<String> =
             self.syncs.topics().map(|original| self.policy.remote_topic(original)).collect();
         topics.extend(self.history.topics().map(str::to_owned));
         let copies = DescribedTopics::describe(&self.target, &topics).await;

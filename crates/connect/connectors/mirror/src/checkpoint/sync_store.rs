@@ -4,7 +4,9 @@
 //! unknown distances: logs have gaps, and transforms drop records. So a position after a sync translates to
 //! the offset after the sync's. Adding the distance would skip records (KAFKA-12468).
 
-use klamm_base::{SortedMap, Uuid};
+use std::collections::BTreeMap;
+
+use klamm_base::Uuid;
 use klamm_connect_api::TopicPartition;
 
 use crate::described::may_be_same;
@@ -16,7 +18,7 @@ const THINNING_STEP: usize = 16;
 /// Keeps fewer than 256 syncs of each partition. They are the denser, the closer they are to the end of the
 /// log.
 #[derive(Default)]
-pub struct SyncStore(SortedMap<TopicPartition, PartitionSyncs>);
+pub struct SyncStore(BTreeMap<TopicPartition, PartitionSyncs>);
 
 /// The syncs of one partition. Both offsets ascend.
 #[derive(Default)]

@@ -3,9 +3,9 @@
 //! A receipt is the worker's report of the offset that a record has got in the target cluster. It names its
 //! record by a token, and tokens are consecutive numbers.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use klamm_base::{SortedMap, SortedSet, Uuid};
+use klamm_base::Uuid;
 use klamm_connect_api::{Metrics, Receipt, TopicPartition};
 
 use super::meter::Meter;
@@ -22,7 +22,7 @@ const WAITING_MAX: usize = 1 << 16;
 const PARTITION_SYNCS_MIN: usize = 64;
 
 /// For each partition of the source cluster, the id of its topic and its end offset.
-pub type Ends = SortedMap<TopicPartition, (Uuid, i64)>;
+pub type Ends = BTreeMap<TopicPartition, (Uuid, i64)>;
 
 /// What the worker does with the records of a task.
 #[derive(Clone, Copy)]
@@ -81,7 +81,7 @@ pub struct Survey {
     /// The syncs that wait for this survey, with the slot of their partition.
     candidates: Vec<(usize, Candidates)>,
     /// The topics of the target cluster whose ids are needed.
-    pub copies: SortedSet<String>,
+    pub copies: BTreeSet<String>,
     /// The partitions of the source cluster whose ends are needed.
     pub originals: Vec<TopicPartition>,
 }

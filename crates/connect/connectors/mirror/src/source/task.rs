@@ -1,11 +1,10 @@
 //! A task of the source connector: it reads its partitions, and reports what the source cluster has lost.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
 use klamm_base::lock::Mutex;
-use klamm_base::{SortedMap, SortedSet};
 use klamm_client_core::admin::groups::committed_offsets;
 use klamm_client_core::consumer::{ConsumedRecord, OffsetSpec, StartAt, list_offsets};
 use klamm_client_core::runtime::now_ms;
@@ -40,7 +39,7 @@ const HOW_TO_CONTINUE: &str =
 /// A task of the source connector.
 pub struct MirrorSource {
     consumer: Consumer,
-    copiers: SortedMap<TopicPartition, Copier>,
+    copiers: BTreeMap<TopicPartition, Copier>,
     shared: Shared,
     deliveries: Arc<Mutex<Deliveries>>,
     background: Background,
@@ -86,7 +85,7 @@ impl Connector for MirrorSource {
         let policy = Policy::new(settings);
         let handling = handling(settings, context);
         let partitions = assigned_partitions(settings)?;
-        let mut copiers = SortedMap::new();
+        let mut copiers = BTreeMap::new();
         for (slot, partition) in partitions.iter().enumerate() {
             copiers.insert(partition.clone(), Copier::new(&policy, partition, slot));
         }
@@ -423,7 +422,7 @@ fn used_clients(settings: &Settings) -> Vec<(Side, ClientKind)> {
 
 /// The partitions of this task, sorted and without repetitions.
 fn assigned_partitions(settings: &Settings) -> Result<Vec<TopicPartition>, Failure> {
-    let mut partitions = SortedSet::new();
+    let mut partitions = BTreeSet::new();
     for text in settings.list(&ASSIGNED_PARTITIONS) {
         let Some(partition) = parse_partition(text) else {
             return Err(Problem::invalid(&ASSIGNED_PARTITIONS, text, "expected TOPIC-PARTITION").into());

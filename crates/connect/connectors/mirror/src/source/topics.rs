@@ -4,7 +4,6 @@
 
 use std::collections::BTreeMap;
 
-use klamm_base::SortedMap;
 use klamm_client_core::admin::acls::{AclFilter, ResourceType as AclResource, create_acls, describe_acls};
 use klamm_client_core::admin::configs::{Resource, ResourceType, alter_configs, describe_configs};
 use klamm_client_core::admin::topics::{
@@ -19,7 +18,7 @@ use crate::requests::{RESPONSE_PARTITIONS_MAX, failure, is_error, new_topic};
 use crate::settings::source::REPLICATION_FACTOR;
 
 /// The number of partitions of each topic.
-pub type PartitionCounts = SortedMap<String, i32>;
+pub type PartitionCounts = BTreeMap<String, i32>;
 
 /// The topics of both clusters.
 pub struct Topics {
@@ -233,8 +232,8 @@ async fn configs(
     cluster: &Cluster,
     names: Vec<String>,
     side: Side,
-) -> Result<SortedMap<String, Vec<TopicConfig>>, Failure> {
-    let mut configs = SortedMap::new();
+) -> Result<BTreeMap<String, Vec<TopicConfig>>, Failure> {
+    let mut configs = BTreeMap::new();
     let side = side.name();
     if names.is_empty() {
         return Ok(configs);

@@ -1,6 +1,5 @@
 //! The statements of `auto.create` and `auto.evolve`.
 
-use klamm_base::sorting;
 use klamm_connect_api::{Failure, Schema, Value};
 
 use super::catalog::Columns;
@@ -55,7 +54,7 @@ fn create(
     }
     let place =
         |field: &SelectedField| order.iter().position(|name| *name == *field.name).unwrap_or(order.len());
-    sorting::sort_by_key(&mut fields, |field| (place(field), field.name.clone()));
+    fields.sort_by_cached_key(|field| (place(field), field.name.clone()));
     let mut parts = Vec::new();
     let mut keys = Vec::new();
     for field in fields {

@@ -1,8 +1,8 @@
 //! Selects the fields that are written, by `pk.mode`, `pk.fields` and `fields.whitelist`.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use klamm_base::SortedSet;
 use klamm_connect_api::{Failure, Schema, Type};
 
 use super::config::{Config, KeyMode};
@@ -141,7 +141,7 @@ fn kafka_coordinates(config: &Config) -> Vec<SelectedField> {
 fn name_columns(selected: &mut [SelectedField], config: &Config) -> Result<(), Failure> {
     let invalid =
         |name: &str| Failure::bad_record(format!("the field {name:?} has no column name of its own"));
-    let mut seen = SortedSet::new();
+    let mut seen = BTreeSet::new();
     for field in selected {
         let Some(column) = config.names.stored(&field.name) else { return Err(invalid(&field.name)) };
         let is_unique = seen.insert(column.clone());

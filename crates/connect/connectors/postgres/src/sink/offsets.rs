@@ -3,7 +3,8 @@
 //! An offset changes only from the value that the task has last read or written. So of two owners of a partition only one
 //! writes each record; the other fails, and begins again at the stored offset.
 
-use klamm_base::SortedMap;
+use std::collections::BTreeMap;
+
 use klamm_connect_api::{Failure, SinkOffsets, SinkRecord, SourceOffset, TopicPartition, Value};
 
 use super::catalog::{Columns, define};
@@ -15,7 +16,7 @@ const NONE: i64 = -1;
 const IS_ROW: &str = "connector = $1 AND topic = $2 AND partition = $3";
 
 /// For each partition, the offset of its next record.
-pub type Positions = SortedMap<TopicPartition, i64>;
+pub type Positions = BTreeMap<TopicPartition, i64>;
 
 /// What an upsert does with an offset that the table already has.
 #[derive(Clone, Copy)]

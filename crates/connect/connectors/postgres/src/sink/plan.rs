@@ -9,8 +9,6 @@ use std::collections::HashMap;
 use std::ops::Range;
 use std::rc::Rc;
 
-use klamm_base::sorting;
-
 use super::config::Action;
 use super::layout::Layout;
 use super::rows::Rows;
@@ -53,7 +51,7 @@ pub fn plan(rows: &Rows, range: Range<usize>) -> Vec<Statement<'_>> {
     // restored here.
     for statement in &mut plan.statements {
         if matches!(statement.layout.action, Action::Merge | Action::Update) {
-            sorting::sort_by_key(&mut statement.rows, |index| *index);
+            statement.rows.sort_unstable();
         }
     }
     plan.statements

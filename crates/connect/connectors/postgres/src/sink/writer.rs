@@ -7,7 +7,6 @@ use std::ops::Range;
 use std::rc::Rc;
 use std::time::Duration;
 
-use klamm_base::sorting;
 use klamm_connect_api::{Context, Failure, FailureKind, SinkOffset, SinkOffsets, SinkRecord};
 use tokio::time::Instant;
 
@@ -178,7 +177,7 @@ impl Writer {
             refused = self.bisect(&rows).await?;
         }
         bad.extend(refused);
-        sorting::sort_by_key(&mut bad, |(index, _)| *index);
+        bad.sort_by_key(|(index, _)| *index);
         Ok(bad)
     }
 

@@ -3,7 +3,8 @@
 //! Before each turn of a cleaner, the batches that its broker has committed are added to the history. So the history has each
 //! batch as it was written.
 
-use klamm_base::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
+
 use klamm_metadata::MetadataImage;
 use klamm_node::LogMetrics;
 
@@ -19,11 +20,11 @@ pub struct History {
     /// The offset after the last entry.
     pub end: i64,
     /// The first offset of each leader epoch that has entries.
-    epoch_starts: SortedMap<i32, i64>,
+    epoch_starts: BTreeMap<i32, i64>,
     /// The brokers that have been replicas in all images.
-    permanent: Option<SortedSet<i32>>,
+    permanent: Option<BTreeSet<i32>>,
     /// For each broker that does not run, an offset that its log has not passed.
-    absent: SortedMap<i32, i64>,
+    absent: BTreeMap<i32, i64>,
     /// A broker whose log is moving to another directory, with the offset from which nothing was removed before.
     pub moving: Option<(i32, i64)>,
 }
@@ -54,7 +55,7 @@ impl Checker {
     }
 
     /// No broker that runs can believe that the one which has ended has more than the longest of their logs.
-    pub fn process_ended(&mut self, id: i32, machines: &SortedMap<i32, Machine>) {
+    pub fn process_ended(&mut self, id: i32, machines: &BTreeMap<i32, Machine>) {
         for (index, history) in self.numbered() {
             let ends = machines.values().filter_map(|machine| Some(log_of(machine, index)?.log_end));
             history.absent.entry(id).or_insert(ends.fold(history.end, i64::max));
@@ -117,12 +118,12 @@ impl History {
 
     /// A copy of these batches must learn the same beginnings of epochs. Nothing ends where epoch 0 begins.
     fn check_epochs<'a>(&self, batches: impl Iterator<Item = &'a Batch>, node: i32, index: i32) {
-        let mut starts = SortedMap::new();
+        let mut starts = BTreeMap::new();
         for (header, _) in batches {
             starts.entry(header.partition_leader_epoch).or_insert(header.base_offset);
         }
         let later =
-            |starts: &SortedMap<i32, i64>| Vec::from_iter(starts.range(1..).map(|(epoch, at)| (*epoch, *at)));
+            |starts: &BTreeMap<i32, i64>| Vec::from_iter(starts.range(1..).map(|(epoch, at)| (*epoch, *at)));
         assert_eq!(later(&starts), later(&self.epoch_starts), "the epochs of {TOPIC}-{index} on node {node}");
     }
 

@@ -1,6 +1,7 @@
 //! Keys and transactions, as a consumer with `read_committed` that has read a partition from its start knows them.
 
-use klamm_base::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
+
 use klamm_records::{BatchView, Limits, Scratch};
 
 use crate::cluster::tiered::committed::Batch;
@@ -51,13 +52,13 @@ fn number(bytes: &[u8]) -> u64 {
 }
 
 /// Batches by their first offsets.
-pub type Entries = SortedMap<i64, Entry>;
+pub type Entries = BTreeMap<i64, Entry>;
 
 /// What a consumer has read.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Table {
     /// The last value of each key that is not deleted.
-    pub values: SortedMap<u64, u64>,
+    pub values: BTreeMap<u64, u64>,
     /// The first offset of the oldest open transaction, where the consumer has stopped.
     pub first_unstable: Option<i64>,
 }
@@ -70,7 +71,7 @@ impl Table {
     }
 
     /// The keys with their values here and in `other`, where these differ.
-    pub fn differences(&self, other: &Table) -> SortedMap<u64, [Option<u64>; 2]> {
+    pub fn differences(&self, other: &Table) -> BTreeMap<u64, [Option<u64>; 2]> {
         let keys = self.values.keys().chain(other.values.keys());
         let both = keys.map(|key| (*key, [self, other].map(|table| table.values.get(key).copied())));
         both.filter(|(_, [own, others])| own != others).collect()
@@ -91,8 +92,8 @@ pub fn markers_and_tombstones(entries: &Entries) -> Vec<i64> {
 /// The keys that are written from the oldest open transaction on. Their earlier records may be compacted already: a broker that
 /// starts takes a transaction as ended if it has its marker, also above the high watermark. The marker may yet be truncated, but
 /// the next one has the same outcome.
-pub fn unstable_keys(entries: &Entries, first_unstable: Option<i64>) -> SortedSet<u64> {
-    let mut keys = SortedSet::new();
+pub fn unstable_keys(entries: &Entries, first_unstable: Option<i64>) -> BTreeSet<u64> {
+    let mut keys = BTreeSet::new();
     for (_, entry) in entries.range(first_unstable.unwrap_or(i64::MAX)..) {
         if let Entry::Writes(writes) | Entry::InTransaction { writes, .. } = entry {
             keys.extend(writes.iter().map(|write| write.key));
@@ -102,9 +103,9 @@ pub fn unstable_keys(entries: &Entries, first_unstable: Option<i64>) -> SortedSe
 }
 
 /// The last committed write of each key before the oldest open transaction, and the first offset of that.
-fn last_writes(entries: &Entries) -> (SortedMap<u64, Write>, Option<i64>) {
+fn last_writes(entries: &Entries) -> (BTreeMap<u64, Write>, Option<i64>) {
     let mut committed: Vec<Write> = Vec::new();
-    let mut open: SortedMap<i64, (i64, Vec<Write>)> = SortedMap::new();
+    let mut open: BTreeMap<i64, (i64, Vec<Write>)> = BTreeMap::new();
     for (offset, entry) in entries {
         match entry {
             Entry::Writes(writes) => committed.extend(writes),
@@ -119,7 +120,7 @@ fn last_writes(entries: &Entries) -> (SortedMap<u64, Write>, Option<i64>) {
         }
     }
     let first_unstable = open.values().map(|(first_offset, _)| *first_offset).min();
-    let mut last: SortedMap<u64, Write> = SortedMap::new();
+    let mut last: BTreeMap<u64, Write> = BTreeMap::new();
     for write in committed.into_iter().filter(|write| first_unstable.is_none_or(|end| write.offset < end)) {
         if last.get(&write.key).is_none_or(|before| before.offset < write.offset) {
             last.insert(write.key, write);

@@ -1,7 +1,7 @@
 //! What the clients of a replicated partition know about it. It must stay true after every fault
 //! (invariants 1 to 6, 22 and 27).
 
-use klamm_base::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A record is known by the producer that has sent it and its sequence number, which both are in its key.
 pub fn key(producer: u32, sequence: i32) -> u64 {
@@ -15,10 +15,10 @@ fn producer_of(key: u64) -> u64 {
 /// What clients have written to and read from one partition.
 #[derive(Debug, Default)]
 pub struct Journal {
-    sent: SortedSet<u64>,
+    sent: BTreeSet<u64>,
     /// Keys of records that were acknowledged or read, by offset, and the other way round.
-    keys: SortedMap<i64, u64>,
-    offsets: SortedMap<u64, i64>,
+    keys: BTreeMap<i64, u64>,
+    offsets: BTreeMap<u64, i64>,
     /// Number of acknowledged records.
     pub acknowledged: u64,
 }
@@ -57,12 +57,12 @@ impl Journal {
     }
 
     /// Checks a whole log: each committed record is in it once, at its offset.
-    pub fn check(&self, log: &SortedMap<i64, u64>) {
+    pub fn check(&self, log: &BTreeMap<i64, u64>) {
         for (offset, key) in &self.keys {
             let found = log.get(offset);
             assert_eq!(found, Some(key), "offset {offset} had {key:#x}, and has {found:x?} now");
         }
-        let distinct: SortedSet<&u64> = log.values().collect();
+        let distinct: BTreeSet<&u64> = log.values().collect();
         assert_eq!(distinct.len(), log.len(), "the log has a record twice");
         assert!(log.values().all(|key| self.sent.contains(key)), "the log has records that were never sent");
     }

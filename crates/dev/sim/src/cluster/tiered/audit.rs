@@ -8,8 +8,9 @@
 //! | 73: a replica begins with the right epochs and producers | when it continues after a remote segment |
 //! | 75: every object belongs to a live segment | at the end |
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use klamm_base::codec::Records;
-use klamm_base::{SortedMap, SortedSet};
 use klamm_node::{LogMetrics, TopicMetrics};
 use klamm_remote::{Catalogue, Event, Layout, METADATA_TOPIC, RemotePartition, RemoteSegment, SegmentState};
 
@@ -40,7 +41,7 @@ pub struct Known {
 pub struct Audit {
     pub partitions: Vec<Known>,
     /// What was seen last of each replica, by node and partition.
-    pub replicas: SortedMap<(i32, i32), LogMetrics>,
+    pub replicas: BTreeMap<(i32, i32), LogMetrics>,
     pub counts: TieringCounts,
     layout: Layout,
     retention_bytes: Option<u64>,
@@ -189,13 +190,13 @@ impl Audit {
         let is_dead = |(of, it): &(&RemotePartition, &RemoteSegment)| {
             !it.is_readable() || it.end <= log_start(of.id.partition)
         };
-        let live: SortedSet<String> = self.segments().flat_map(|(of, it)| self.keys(of, it)).collect();
+        let live: BTreeSet<String> = self.segments().flat_map(|(of, it)| self.keys(of, it)).collect();
         let dead = self.segments().find(is_dead).map(|(of, segment)| format!("{of}: {segment:?}"));
         dead.or_else(|| store.objects.keys().find(|key| !live.contains(*key)).cloned())
     }
 
     /// Checks all replicas when the cluster has recovered, and that the log has what producers know.
-    pub fn check_logs(&self, machines: &SortedMap<i32, Machine>, journals: &[Journal]) {
+    pub fn check_logs(&self, machines: &BTreeMap<i32, Machine>, journals: &[Journal]) {
         for ((index, known), journal) in (0..).zip(&self.partitions).zip(journals) {
             journal.check(&known.committed.keys());
             let producers = known.committed.producers(known.log_start..i64::MAX).len();

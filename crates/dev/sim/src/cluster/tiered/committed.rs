@@ -1,10 +1,10 @@
 //! All batches of a partition that were ever committed, as the disk of its leader has had them.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
-use klamm_base::SortedMap;
 use klamm_base::codec::Records;
 use klamm_log::format::{leader_epoch_checkpoint, producer_snapshot};
 use klamm_records::{BatchHeader, Batches};
@@ -22,7 +22,7 @@ pub fn batches_of(bytes: &Bytes) -> impl Iterator<Item = Batch> {
 }
 
 /// The folder of a replica in one log directory.
-pub struct Folder(SortedMap<PathBuf, Vec<u8>>);
+pub struct Folder(BTreeMap<PathBuf, Vec<u8>>);
 
 impl Folder {
     /// A machine has several if a directory has failed, or a move was interrupted.
@@ -60,7 +60,7 @@ impl Folder {
 
 /// The batches by their first offset, without gaps.
 #[derive(Default)]
-pub struct Committed(SortedMap<i64, Batch>);
+pub struct Committed(BTreeMap<i64, Batch>);
 
 impl Committed {
     pub fn end(&self) -> i64 {
@@ -90,14 +90,14 @@ impl Committed {
     }
 
     /// Offsets and keys of the records outside transactions.
-    pub fn keys(&self) -> SortedMap<i64, u64> {
+    pub fn keys(&self) -> BTreeMap<i64, u64> {
         let plain = self.0.values().filter(|(header, _)| !header.attributes.is_transactional());
         plain.flat_map(|(_, bytes)| values(&Records::Bytes(bytes.clone()))).collect()
     }
 
     /// The last batch of each producer that has one within these offsets.
-    pub fn producers(&self, offsets: Range<i64>) -> SortedMap<i64, &BatchHeader> {
-        let mut producers = SortedMap::new();
+    pub fn producers(&self, offsets: Range<i64>) -> BTreeMap<i64, &BatchHeader> {
+        let mut producers = BTreeMap::new();
         self.headers(offsets).for_each(|header| _ = producers.insert(header.producer_id, header));
         producers
     }

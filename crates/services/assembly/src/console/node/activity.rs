@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use klamm_base::Mono;
 use klamm_base::lock::Mutex;
-use klamm_base::sorting::sort_by;
 use klamm_console::node::{Activity, ApiActivity, ListenerActivity};
 use klamm_node::Services;
 use klamm_wire::ApiKey;
@@ -113,7 +112,7 @@ fn requests(observed: &Observed, before: &Reading, now: &Reading) -> Vec<ApiActi
     };
     let mut apis: Vec<_> =
         ApiKey::ALL.iter().map(of_api).filter(|it| it.per_second > 0.0 || it.waiting > 0).collect();
-    sort_by(&mut apis, &|a, b| b.per_second.total_cmp(&a.per_second));
+    apis.sort_by(|a, b| b.per_second.total_cmp(&a.per_second));
     apis
 }
 

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use klamm_base::CollectByInserting;
 use klamm_client_core::properties::Resolved;
 use klamm_config::definition::Status as Support;
 use klamm_config::properties::MalformedEscape;
@@ -58,7 +57,7 @@ impl Findings {
     pub fn of(file: &[u8], check_files: fn(&Settings) -> Vec<String>) -> Result<Findings, MalformedEscape> {
         let properties = parse_properties(file)?;
         let entries = entries(file);
-        let lines: Lines = entries.iter().map(|entry| (&*entry.name, entry.line)).collect_by_inserting();
+        let lines: Lines = entries.iter().map(|entry| (&*entry.name, entry.line)).collect();
         let (resolved, unresolved) = Resolved::as_far_as_possible(&properties);
         let properties = resolved.properties.clone();
         let mut found = SettingsFindings::of(&properties, &[]);

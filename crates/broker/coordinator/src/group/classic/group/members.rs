@@ -1,7 +1,9 @@
 //! Members of a group, pending member ids, and waiting requests.
 
+use std::collections::BTreeSet;
+
 use bytes::Bytes;
-use klamm_base::{ErrorCode, SortedSet};
+use klamm_base::ErrorCode;
 use klamm_wire::JoinGroupRequest;
 
 use super::ClassicGroup;
@@ -52,7 +54,7 @@ impl ClassicGroup {
     }
 
     /// Member ids that were given out and have not joined yet.
-    pub fn pending_join(&self) -> &SortedSet<String> {
+    pub fn pending_join(&self) -> &BTreeSet<String> {
         &self.pending_join
     }
 
@@ -69,7 +71,7 @@ impl ClassicGroup {
         }
     }
 
-    pub fn pending_sync(&self) -> &SortedSet<String> {
+    pub fn pending_sync(&self) -> &BTreeSet<String> {
         &self.pending_sync
     }
 

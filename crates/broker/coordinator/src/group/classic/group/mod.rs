@@ -23,9 +23,10 @@ mod stored;
 mod subscription;
 mod supported_protocols;
 
+use std::collections::{BTreeMap, BTreeSet};
+
 pub use changing::Changing;
 
-use klamm_base::{SortedMap, SortedSet};
 use klamm_wire::consumer_protocol::CONSUMER_PROTOCOL_TYPE;
 
 use super::member::Member;
@@ -74,15 +75,15 @@ pub struct ClassicGroup {
     protocol_name: Option<String>,
     generation_id: i32,
     leader: Option<String>,
-    members: SortedMap<String, Member>,
+    members: BTreeMap<String, Member>,
     /// Number of members that wait for the next generation.
     awaiting_join: usize,
     /// Member ids by instance id.
-    static_members: SortedMap<String, String>,
+    static_members: BTreeMap<String, String>,
     /// Member ids that were given out and have not joined yet.
-    pending_join: SortedSet<String>,
+    pending_join: BTreeSet<String>,
     /// Members of this generation that have not asked for their assignment yet.
-    pending_sync: SortedSet<String>,
+    pending_sync: BTreeSet<String>,
     /// Protocols and topics of the members.
     supported_protocols: SupportedProtocols,
     /// Topics that the members of the last generation read; `None` if that is unknown. Members that come or go during a
@@ -108,11 +109,11 @@ impl ClassicGroup {
             protocol_name: None,
             generation_id: 0,
             leader: None,
-            members: SortedMap::new(),
+            members: BTreeMap::new(),
             awaiting_join: 0,
-            static_members: SortedMap::new(),
-            pending_join: SortedSet::new(),
-            pending_sync: SortedSet::new(),
+            static_members: BTreeMap::new(),
+            pending_join: BTreeSet::new(),
+            pending_sync: BTreeSet::new(),
             supported_protocols: SupportedProtocols::default(),
             read_topics: None,
             members_bytes: 0,

@@ -1,6 +1,7 @@
 //! What the members of a group have in common: protocols, and the topics that they read.
 
-use klamm_base::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
+
 use klamm_wire::join_group::JoinGroupRequestProtocol;
 
 use super::supported_protocols::ReadTopics;
@@ -10,8 +11,8 @@ impl ClassicGroup {
     /// The protocol that most members prefer among those that all support; `None` without members. Of several, it is the
     /// first by name.
     pub fn select_protocol(&self) -> Option<String> {
-        let candidates: SortedSet<&str> = self.supported_protocols.supported_by(self.members.len()).collect();
-        let mut votes = SortedMap::<&str, usize>::new();
+        let candidates: BTreeSet<&str> = self.supported_protocols.supported_by(self.members.len()).collect();
+        let mut votes = BTreeMap::<&str, usize>::new();
         for vote in self.members.values().filter_map(|member| member.vote(&candidates)) {
             *votes.entry(vote).or_insert(0) += 1;
         }

@@ -1,7 +1,8 @@
 //! A group as a record, and the members as the leader gets them.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
-use klamm_base::SortedMap;
 use klamm_wire::join_group::JoinGroupResponseMember;
 
 use super::{ClassicGroup, ClassicGroupState};
@@ -79,15 +80,12 @@ impl ClassicGroup {
     }
 
     /// The assignments that the members have now.
-    pub fn assignments(&self) -> SortedMap<String, Bytes> {
+    pub fn assignments(&self) -> BTreeMap<String, Bytes> {
         self.members.values().map(|member| (member.member_id.clone(), member.assignment.clone())).collect()
     }
 
     /// The group as its record, with these assignments; members that are not named get nothing.
-    pub fn to_record(
-        &self,
-        assignments: &SortedMap<String, Bytes>,
-    ) -> (GroupMetadataKey, GroupMetadataValue) {
+    pub fn to_record(&self, assignments: &BTreeMap<String, Bytes>) -> (GroupMetadataKey, GroupMetadataValue) {
         let protocol = self.protocol_name.as_deref().unwrap_or_default();
         let member = |member: &Member| MemberMetadata {
             member_id: member.member_id.clone(),

@@ -1,8 +1,8 @@
 //! The topics to which a consumer subscribes (Kafka: `ConsumerProtocolSubscription`).
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
-use klamm_base::SortedMap;
-use klamm_base::sorting::sort;
 use klamm_wire::consumer_protocol::{CONSUMER_PROTOCOL_TYPE, subscribed_topics};
 
 /// Maximum number of topics that are stored per consumer, over all its protocols. A consumer with more counts as
@@ -15,7 +15,7 @@ pub struct Topics(Box<[u8]>);
 
 impl Topics {
     fn new(mut names: Vec<&str>) -> Topics {
-        sort(&mut names);
+        names.sort();
         names.dedup();
         let mut list = Vec::with_capacity(names.iter().map(|name| size_of::<i16>() + name.len()).sum());
         for name in names {
@@ -43,9 +43,9 @@ impl Topics {
 pub fn topics_by_protocol<'a>(
     protocol_type: &str,
     protocols: impl Iterator<Item = (&'a String, &'a Bytes)>,
-) -> SortedMap<&'a str, Option<Topics>> {
+) -> BTreeMap<&'a str, Option<Topics>> {
     let mut left = if protocol_type == CONSUMER_PROTOCOL_TYPE { TOPICS_MAX } else { 0 };
-    let mut topics = SortedMap::new();
+    let mut topics = BTreeMap::new();
     for (name, metadata) in protocols {
         topics.entry(name.as_str()).or_insert_with(|| {
             let topics = subscribed_topics(metadata, left)?;

@@ -4,10 +4,10 @@
 //! Consumers of a group mostly name the same topics: these are stored once, and removed with the last member that
 //! names them.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use klamm_base::{SortedMap, SortedSet};
 
 use super::subscription::{Topics, topics_by_protocol};
 use crate::group::classic::member::Member;
@@ -16,7 +16,7 @@ use crate::group::memory::{list_bytes, topic_bytes};
 /// Protocols by name.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct SupportedProtocols {
-    protocols: SortedMap<String, Protocol>,
+    protocols: BTreeMap<String, Protocol>,
     /// Memory of the topics.
     bytes: usize,
 }
@@ -28,15 +28,15 @@ struct Protocol {
     /// Number of members whose metadata cannot be read.
     unclear: usize,
     /// Number of members by their exact list of topics.
-    lists: SortedMap<Topics, usize>,
+    lists: BTreeMap<Topics, usize>,
     /// Number of lists that have a topic. Shared with the last generation until it changes.
-    topics: Arc<SortedMap<String, usize>>,
+    topics: Arc<BTreeMap<String, usize>>,
 }
 
 /// Topics that the members of a generation read.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ReadTopics {
-    topics: Arc<SortedMap<String, usize>>,
+    topics: Arc<BTreeMap<String, usize>>,
     bytes: usize,
 }
 
@@ -185,7 +185,7 @@ impl Protocol {
         if self.lists.get(topics).is_some_and(|members| *members > 1) {
             return 0;
         }
-        let stay: SortedSet<&str> = instead.into_iter().flat_map(Topics::iter).collect();
+        let stay: BTreeSet<&str> = instead.into_iter().flat_map(Topics::iter).collect();
         let gone = topics.iter().filter(|topic| self.topics.get(*topic) == Some(&1) && !stay.contains(topic));
         list_bytes(topics.size_in_bytes()) + gone.map(|topic| topic_bytes(topic.len())).sum::<usize>()
     }

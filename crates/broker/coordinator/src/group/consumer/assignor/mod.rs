@@ -8,11 +8,13 @@ mod range;
 mod uneven;
 mod uniform;
 
-use klamm_base::{SortedMap, SortedSet, Uuid};
+use std::collections::{BTreeMap, BTreeSet};
+
+use klamm_base::Uuid;
 use klamm_config::ServerAssignor;
 
 /// Partitions by topic.
-pub type Partitions = SortedMap<Uuid, SortedSet<i32>>;
+pub type Partitions = BTreeMap<Uuid, BTreeSet<i32>>;
 
 /// A member as assignors see it.
 #[derive(Clone, Debug)]
@@ -20,7 +22,7 @@ pub struct Subscriber<'a> {
     pub member_id: &'a str,
     pub instance_id: Option<&'a str>,
     /// Existing topics that the member reads.
-    pub topics: SortedSet<Uuid>,
+    pub topics: BTreeSet<Uuid>,
     /// What the last assignment gave to the member.
     pub assigned: &'a Partitions,
 }
@@ -30,7 +32,7 @@ pub struct Subscriber<'a> {
 pub fn assign(
     assignor: ServerAssignor,
     members: &[Subscriber<'_>],
-    topics: &SortedMap<Uuid, i32>,
+    topics: &BTreeMap<Uuid, i32>,
 ) -> Vec<Partitions> {
     match assignor {
         ServerAssignor::Range => range::assign(members, topics),

@@ -1,8 +1,9 @@
 //! Ranges (Kafka: `RangeAssignor`). Static members come first, in the order of their instance ids, so that they keep their
 //! ranges when they return with new member ids.
 
-use klamm_base::sorting::sort_by_key;
-use klamm_base::{SortedMap, Uuid};
+use std::collections::BTreeMap;
+
+use klamm_base::Uuid;
 
 use super::{Partitions, Subscriber};
 
@@ -14,8 +15,8 @@ struct Topic {
     extra: i32,
 }
 
-pub fn assign(members: &[Subscriber<'_>], topics: &SortedMap<Uuid, i32>) -> Vec<Partitions> {
-    let mut ranges: SortedMap<Uuid, Topic> = SortedMap::new();
+pub fn assign(members: &[Subscriber<'_>], topics: &BTreeMap<Uuid, i32>) -> Vec<Partitions> {
+    let mut ranges: BTreeMap<Uuid, Topic> = BTreeMap::new();
     for (id, partitions) in topics {
         let readers = members.iter().filter(|member| member.topics.contains(id)).count();
         let readers = i32::try_from(readers).unwrap_or(i32::MAX);
@@ -24,7 +25,7 @@ pub fn assign(members: &[Subscriber<'_>], topics: &SortedMap<Uuid, i32>) -> Vec<
         }
     }
     let mut order: Vec<usize> = (0..members.len()).collect();
-    sort_by_key(&mut order, |index| {
+    order.sort_by_cached_key(|index| {
         let Subscriber { member_id, instance_id, .. } = members[*index];
         (instance_id.is_none(), instance_id.unwrap_or(member_id))
     });

@@ -8,7 +8,7 @@ fn topic(number: u8) -> Uuid {
     Uuid([number; 16])
 }
 
-fn members(subscriptions: &[Vec<u8>]) -> Vec<(String, SortedSet<Uuid>)> {
+fn members(subscriptions: &[Vec<u8>]) -> Vec<(String, BTreeSet<Uuid>)> {
     let member = |(index, topics): (usize, &Vec<u8>)| {
         (format!("m{index:02}"), topics.iter().map(|number| topic(*number)).collect())
     };
@@ -17,8 +17,8 @@ fn members(subscriptions: &[Vec<u8>]) -> Vec<(String, SortedSet<Uuid>)> {
 
 fn assign(
     assignor: ServerAssignor,
-    members: &[(String, SortedSet<Uuid>)],
-    topics: &SortedMap<Uuid, i32>,
+    members: &[(String, BTreeSet<Uuid>)],
+    topics: &BTreeMap<Uuid, i32>,
     before: &[Partitions],
 ) -> Vec<Partitions> {
     let none = Partitions::new();
@@ -33,12 +33,12 @@ fn assign(
 }
 
 fn count(partitions: &Partitions) -> usize {
-    partitions.values().map(SortedSet::len).sum()
+    partitions.values().map(BTreeSet::len).sum()
 }
 
 /// Every partition of a topic that is read belongs to exactly one of its readers (invariant 41).
-fn check(members: &[(String, SortedSet<Uuid>)], topics: &SortedMap<Uuid, i32>, assigned: &[Partitions]) {
-    let mut seen = SortedSet::new();
+fn check(members: &[(String, BTreeSet<Uuid>)], topics: &BTreeMap<Uuid, i32>, assigned: &[Partitions]) {
+    let mut seen = BTreeSet::new();
     for ((member_id, subscribed), partitions) in members.iter().zip(assigned) {
         for (topic, partitions) in partitions {
             assert!(subscribed.contains(topic), "{member_id} does not read {topic}");
@@ -56,7 +56,7 @@ fn check(members: &[(String, SortedSet<Uuid>)], topics: &SortedMap<Uuid, i32>, a
 #[test]
 fn ranges_are_continuous_and_the_first_are_larger() {
     let members = members(&[vec![1, 2], vec![1, 2], vec![1]]);
-    let topics = SortedMap::from([(topic(1), 7), (topic(2), 3)]);
+    let topics = BTreeMap::from([(topic(1), 7), (topic(2), 3)]);
     let assigned = assign(ServerAssignor::Range, &members, &topics, &[]);
     let of =
         |index: usize, number| assigned[index].get(&topic(number)).map(|set| set.iter().copied().collect());
@@ -70,18 +70,18 @@ fn static_members_come_first() {
     let subscriber = |member_id, instance_id| Subscriber {
         member_id,
         instance_id,
-        topics: SortedSet::from([topic(1)]),
+        topics: BTreeSet::from([topic(1)]),
         assigned: &none,
     };
     let members = [subscriber("a", None), subscriber("z", Some("i2")), subscriber("y", Some("i3"))];
-    let assigned = super::assign(ServerAssignor::Range, &members, &SortedMap::from([(topic(1), 3)]));
+    let assigned = super::assign(ServerAssignor::Range, &members, &BTreeMap::from([(topic(1), 3)]));
     let first = |index: usize| assigned[index][&topic(1)].first().copied();
     assert_eq!([first(0), first(1), first(2)], [Some(2), Some(0), Some(1)]);
 }
 
 #[test]
 fn uniform_members_keep_what_they_have() {
-    let topics = SortedMap::from([(topic(1), 5), (topic(2), 5)]);
+    let topics = BTreeMap::from([(topic(1), 5), (topic(2), 5)]);
     let two = members(&[vec![1, 2], vec![1, 2]]);
     let before = assign(ServerAssignor::Uniform, &two, &topics, &[]);
     assert_eq!([count(&before[0]), count(&before[1])], [5, 5]);
@@ -89,14 +89,14 @@ fn uniform_members_keep_what_they_have() {
     let after = assign(ServerAssignor::Uniform, &three, &topics, &before);
     assert_eq!([count(&after[0]), count(&after[1]), count(&after[2])], [4, 3, 3]);
     for (before, after) in before.iter().zip(&after) {
-        let is_kept = |(topic, partitions): (&Uuid, &SortedSet<i32>)| partitions.is_subset(&before[topic]);
+        let is_kept = |(topic, partitions): (&Uuid, &BTreeSet<i32>)| partitions.is_subset(&before[topic]);
         assert!(after.iter().all(is_kept), "nothing moves between the first two");
     }
 }
 
 #[test]
 fn a_reader_of_more_topics_gets_fewer_partitions_of_the_shared_one() {
-    let topics = SortedMap::from([(topic(1), 4), (topic(2), 2)]);
+    let topics = BTreeMap::from([(topic(1), 4), (topic(2), 2)]);
     let members = members(&[vec![1], vec![1, 2]]);
     let assigned = assign(ServerAssignor::Uniform, &members, &topics, &[]);
     assert_eq!([count(&assigned[0]), count(&assigned[1])], [3, 3]);
@@ -117,7 +117,7 @@ proptest! {
             let first = subscriptions[0].clone();
             subscriptions.fill(first);
         }
-        let topics: SortedMap<Uuid, i32> = (0..5).map(|number| (topic(number), sizes[number as usize])).collect();
+        let topics: BTreeMap<Uuid, i32> = (0..5).map(|number| (topic(number), sizes[number as usize])).collect();
         for assignor in ServerAssignor::ALL {
             let mut members = members(&subscriptions);
             let mut assigned = assign(assignor, &members, &topics, &[]);

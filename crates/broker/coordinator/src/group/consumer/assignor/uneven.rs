@@ -2,8 +2,9 @@
 //! partitions; free ones go to the members with the fewest, and then partitions move until no topic can be balanced
 //! better.
 
-use klamm_base::sorting::sort_by;
-use klamm_base::{SortedMap, SortedSet, Uuid};
+use std::collections::{BTreeMap, BTreeSet};
+
+use klamm_base::Uuid;
 
 use super::{Partitions, Subscriber};
 
@@ -38,7 +39,7 @@ impl Balance {
     }
 
     /// Members by load.
-    fn by_load(&self, members: impl Iterator<Item = usize>) -> SortedSet<(usize, usize)> {
+    fn by_load(&self, members: impl Iterator<Item = usize>) -> BTreeSet<(usize, usize)> {
         members.map(|member| (self.load[member], member)).collect()
     }
 
@@ -67,14 +68,14 @@ impl Balance {
     }
 }
 
-pub fn assign(members: &[Subscriber<'_>], topics: &SortedMap<Uuid, i32>) -> Vec<Partitions> {
-    let mut readers: SortedMap<Uuid, Vec<usize>> = SortedMap::new();
+pub fn assign(members: &[Subscriber<'_>], topics: &BTreeMap<Uuid, i32>) -> Vec<Partitions> {
+    let mut readers: BTreeMap<Uuid, Vec<usize>> = BTreeMap::new();
     for (index, member) in members.iter().enumerate() {
         member.topics.iter().for_each(|topic| readers.entry(*topic).or_default().push(index));
     }
     let mut balance =
         Balance { assigned: vec![Partitions::new(); members.len()], load: vec![0; members.len()] };
-    let mut free: SortedMap<Uuid, SortedSet<i32>> = SortedMap::new();
+    let mut free: BTreeMap<Uuid, BTreeSet<i32>> = BTreeMap::new();
     for topic in readers.keys() {
         free.insert(*topic, (0..topics.get(topic).copied().unwrap_or(0)).collect());
     }
@@ -87,7 +88,7 @@ pub fn assign(members: &[Subscriber<'_>], topics: &SortedMap<Uuid, i32>) -> Vec<
     }
     // Topics with many partitions for each reader come first, because their partitions can balance the others.
     let mut order: Vec<Uuid> = readers.keys().copied().collect();
-    sort_by(&mut order, &|a, b| {
+    order.sort_by(|a, b| {
         let size = |topic| topics.get(topic).copied().unwrap_or(0) as usize;
         let of_a = readers[a].len();
         let of_b = readers[b].len();

@@ -1,14 +1,16 @@
 //! Equal numbers of partitions for members that read the same topics (Kafka: `UniformHomogeneousAssignmentBuilder`).
 
-use klamm_base::{SortedMap, SortedSet, Uuid};
+use std::collections::{BTreeMap, BTreeSet};
+
+use klamm_base::Uuid;
 
 use super::{Partitions, Subscriber};
 
-pub fn assign(members: &[Subscriber<'_>], topics: &SortedMap<Uuid, i32>) -> Vec<Partitions> {
+pub fn assign(members: &[Subscriber<'_>], topics: &BTreeMap<Uuid, i32>) -> Vec<Partitions> {
     let Some(first) = members.first() else { return Vec::new() };
     let read = || topics.iter().filter(|(id, _)| first.topics.contains(id));
     // Partitions that no member has.
-    let mut free: SortedSet<(Uuid, i32)> =
+    let mut free: BTreeSet<(Uuid, i32)> =
         read().flat_map(|(id, partitions)| (0..*partitions).map(|partition| (*id, partition))).collect();
     let quota = free.len() / members.len();
     // Members that get one partition more.

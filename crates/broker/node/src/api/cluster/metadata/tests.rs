@@ -16,7 +16,7 @@ fn ask(version: i16, listener: &str, request: &MetadataRequest) -> MetadataRespo
         version,
         request,
         rights: AuthorizationContext::ALL,
-        not_creatable: SortedSet::new(),
+        not_creatable: BTreeSet::new(),
     };
     let mut writer = Writer::new();
     let response = asking.topics().map_or_else(|refused| refused, |topics| asking.answer(topics.collect()));
@@ -218,7 +218,7 @@ fn only_legal_names_of_missing_topics_are_created() {
             version,
             request,
             rights: AuthorizationContext::ALL,
-            not_creatable: SortedSet::new(),
+            not_creatable: BTreeSet::new(),
         };
         asking.missing(&|_| true).into_iter().map(str::to_owned).collect::<Vec<_>>()
     };

@@ -1,10 +1,11 @@
 //! Batches that are appended later than the others: their validation is slow work or needs the Schema Registry, or
 //! their partition is changing its log directory.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use klamm_base::{ErrorCode, Mono, SortedMap};
+use klamm_base::{ErrorCode, Mono};
 use klamm_records::Scratch;
 use klamm_wire::ApiKey;
 
@@ -45,7 +46,7 @@ impl<'a> SlowBatchValidator<'a> {
 
     /// Each round adds answers of the registry, until they decide all ids or the time of the request is over.
     pub async fn examine(&mut self, slow: &Slow) -> Result<Ready, AppendFailure> {
-        let mut answers: Option<Arc<SortedMap<i32, Answer>>> = None;
+        let mut answers: Option<Arc<BTreeMap<i32, Answer>>> = None;
         loop {
             let ids = match self.examine_with(slow, answers.clone()).await {
                 Err(AppendFailure::UndecidedIds(ids)) => ids,
@@ -61,7 +62,7 @@ impl<'a> SlowBatchValidator<'a> {
     async fn examine_with(
         &self,
         slow: &Slow,
-        answers: Option<Arc<SortedMap<i32, Answer>>>,
+        answers: Option<Arc<BTreeMap<i32, Answer>>>,
     ) -> Result<Ready, AppendFailure> {
         let host = &self.replicas.common.host;
         let target = slow.target.clone();

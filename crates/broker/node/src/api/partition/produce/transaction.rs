@@ -1,7 +1,9 @@
 //! The transaction of a Produce request: its coordinator must know the partitions before their first records
 //! (KIP-890; Kafka: `ReplicaManager.maybeSendPartitionsToTransactionCoordinator`).
 
-use klamm_base::{ErrorCode, Now, SortedMap};
+use std::collections::BTreeMap;
+
+use klamm_base::{ErrorCode, Now};
 use klamm_coordinator::txn::contract::Producer;
 use klamm_coordinator::txn::records::PartitionsSchema;
 use klamm_log::{Beginning, Verification};
@@ -25,8 +27,8 @@ pub struct Transaction {
 #[derive(Default)]
 pub struct Confirmed {
     is_checked: bool,
-    verifications: SortedMap<(usize, usize), Verification>,
-    refused: SortedMap<(usize, usize), RefusedPartition>,
+    verifications: BTreeMap<(usize, usize), Verification>,
+    refused: BTreeMap<(usize, usize), RefusedPartition>,
 }
 
 /// Why a batch is not appended: the error of the response, and that of the coordinator.

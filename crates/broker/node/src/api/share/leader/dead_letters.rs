@@ -4,10 +4,11 @@
 //! A write that may succeed later is repeated without a limit, and its records stay unfinished meanwhile. If
 //! the settings allow no write, the records are archived as in Kafka, and the log names them.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use klamm_base::{ErrorCode, SortedMap, TopicIdPartition};
+use klamm_base::{ErrorCode, TopicIdPartition};
 use klamm_coordinator::share::partition::DeadRange;
 use klamm_records::{BatchBuilder, BatchHeader, BatchOptions, Header, Limits, Scratch};
 use klamm_wire::create_topics::{CreatableTopic, CreatableTopicConfig};
@@ -277,7 +278,7 @@ impl Letters {
         let mut size = BatchHeader::SIZE;
         let mut without_record = Vec::new();
         // These are the dead records of the stored batch that was read last, and the end of that batch.
-        let mut contents = SortedMap::new();
+        let mut contents = BTreeMap::new();
         let mut read_end = 0;
         for dead in &self.dead {
             if self.copies && dead.first >= read_end {
@@ -318,8 +319,8 @@ impl Letters {
         partition: &Partition,
         offset: i64,
         scratch: &mut Scratch,
-    ) -> Result<(SortedMap<i64, Content>, i64), ErrorCode> {
-        let mut contents = SortedMap::new();
+    ) -> Result<(BTreeMap<i64, Content>, i64), ErrorCode> {
+        let mut contents = BTreeMap::new();
         let reads_committed = false;
         let spans = match SpanRead::one_batch(offset, reads_committed).run(partition) {
             Err(ErrorCode::OffsetOutOfRange | ErrorCode::CorruptMessage) => {

@@ -1,9 +1,10 @@
 //! What ShareFetch and ShareAcknowledge have in common: the member, its rights, and its acknowledgements.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use klamm_base::{ErrorCode, SortedMap, TopicIdPartition};
+use klamm_base::{ErrorCode, TopicIdPartition};
 use klamm_config::ShareGroupConfig;
 use klamm_coordinator::share::SharePartitionKey;
 use klamm_coordinator::share::partition::Acknowledgement;
@@ -34,7 +35,7 @@ const RANGES_MAX: usize = 1_000_000;
 #[derive(Default)]
 pub struct Acknowledgements {
     /// A partition has an error if its acknowledgements are malformed.
-    by_partition: SortedMap<TopicIdPartition, Result<Vec<Acknowledgement>, ErrorCode>>,
+    by_partition: BTreeMap<TopicIdPartition, Result<Vec<Acknowledgement>, ErrorCode>>,
     /// Number of ranges in all partitions.
     ranges: usize,
 }
@@ -114,8 +115,8 @@ impl<'a> Member<'a> {
         &self,
         acknowledgements: Acknowledgements,
         closes_session: bool,
-    ) -> SortedMap<TopicIdPartition, StateRefusal> {
-        let mut outcomes: SortedMap<TopicIdPartition, StateRefusal> = SortedMap::new();
+    ) -> BTreeMap<TopicIdPartition, StateRefusal> {
+        let mut outcomes: BTreeMap<TopicIdPartition, StateRefusal> = BTreeMap::new();
         let mut ids = Vec::new();
         let mut commits = Vec::new();
         for (id, all) in acknowledgements.by_partition {
@@ -218,7 +219,7 @@ fn key_of(session: &SessionKey, id: TopicIdPartition) -> SharePartitionKey {
 #[derive(Default)]
 pub struct NewLeaders {
     /// Host, port and rack by broker.
-    pub endpoints: SortedMap<i32, (String, i32, Option<String>)>,
+    pub endpoints: BTreeMap<i32, (String, i32, Option<String>)>,
 }
 
 impl NewLeaders {

@@ -1,6 +1,8 @@
 //! The batches of a part of the log, from their headers alone.
 
-use klamm_base::{ErrorCode, SortedSet};
+use std::collections::BTreeSet;
+
+use klamm_base::ErrorCode;
 use klamm_log::{FileSlice, without_waiting};
 use klamm_records::{BatchHeader, BatchPrefix};
 use klamm_replica::ReadBound;
@@ -99,7 +101,7 @@ impl SpanRead {
         // The aborted transactions are sorted by their first offsets (invariant 31).
         let mut aborted = found.aborted.unwrap_or_default().into_iter().peekable();
         // These producers have a transaction that is open at `position`, and will be aborted.
-        let mut aborting = SortedSet::new();
+        let mut aborting = BTreeSet::new();
         let mut headers = HeaderReader { slice: &slice, window: Vec::new(), window_at: 0 };
         let mut all = Vec::<Span>::new();
         let mut end = self.first;
