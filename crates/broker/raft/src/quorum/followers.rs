@@ -66,6 +66,11 @@ impl Followers {
         self.voters.get(&voter_id).is_some_and(has_reached_goal)
     }
 
+    /// Whether a fetch of a voter has arrived at or after `since`.
+    pub fn has_fetched_since(&self, voter_id: i32, since: Mono) -> bool {
+        self.voters.get(&voter_id).and_then(|follower| follower.fetched_at).is_some_and(|at| at >= since)
+    }
+
     fn extend_deadline(&mut self, now: Mono) {
         let (factor, divisor) = QUORUM_TIMEOUT_FACTOR;
         self.deadline = match self.voters.is_empty() {

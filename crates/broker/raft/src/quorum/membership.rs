@@ -53,17 +53,29 @@ impl Quorum {
             VoterChange::Add(node) => Ok(voters.with(node)),
             VoterChange::Remove(replica) => {
                 let remaining = voters.without(replica).ok_or_else(|| self.not_found(*replica))?;
-                self.check_majority_remains(&remaining)?;
+                self.check_majority_remains(&remaining, Mono::ZERO)?;
                 Ok(remaining)
             }
             VoterChange::Update(node) => voters.updated(node).ok_or_else(|| self.not_found(node.key)),
         }
     }
 
+    /// Like [`Quorum::check_change`] for a removal, but counts only the voters that have fetched at or after `since`. One
+    /// that has stopped a moment ago still counts as caught up.
+    ///
+    /// # Errors
+    /// [`VoterChangeFault`]
+    pub fn check_removal(&self, voter: ReplicaKey, since: Mono) -> Result<(), VoterChangeFault> {
+        let remaining = self.check_change(&VoterChange::Remove(voter))?;
+        self.check_majority_remains(&remaining, since)
+    }
+
     /// A removal takes effect before it is committed. If it made the quorum depend on a voter that has never had the log,
     /// no leader could be elected again: with [amnesia](super::amnesia), that voter would wait for the removed one.
-    fn check_majority_remains(&self, remaining: &VoterSet) -> Result<(), VoterChangeFault> {
-        let is_behind = |id: &i32| *id != self.local.key.id && !self.followers.has_caught_up(*id);
+    fn check_majority_remains(&self, remaining: &VoterSet, since: Mono) -> Result<(), VoterChangeFault> {
+        let is_ready =
+            |id: i32| self.followers.has_caught_up(id) && self.followers.has_fetched_since(id, since);
+        let is_behind = |id: &i32| *id != self.local.key.id && !is_ready(*id);
         let behind: Vec<i32> = remaining.voter_ids().filter(is_behind).collect();
         let has_majority = remaining.len() - behind.len() > remaining.len() / 2;
         if has_majority { Ok(()) } else { Err(VoterChangeFault::NoMajorityLeft { behind }) }

@@ -1,8 +1,8 @@
 //! RemoveRaftVoter (key 81), version 0: removes a controller from the voters of the quorum (KIP-853).
 
-use klamm_base::ErrorCode;
+use klamm_base::{ErrorCode, Mono};
 use klamm_metadata::ApiError;
-use klamm_raft::{ReplicaKey, VoterChange};
+use klamm_raft::{ReplicaKey, VoterChange, VoterChangeFault};
 use klamm_wire::{ApiKey, RemoveRaftVoterRequest, RemoveRaftVoterResponse};
 
 use super::add_raft_voter::check_leader;
@@ -10,6 +10,10 @@ use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::MetadataManager;
 use crate::broker::authorizer::Operation;
 use crate::host::request::RequestContext;
+
+/// Maximum time to wait for the next fetches of the voters that remain. It is below the timeout of a controller's requests.
+const FETCH_WAIT_MS: i64 = 1_000;
+const CHECK_INTERVAL_MS: i64 = 5;
 
 pub const API: Api = Api {
     key: ApiKey::RemoveRaftVoter,
@@ -35,7 +39,30 @@ async fn handle(
         let why = "Remove voter request didn't include a valid voter";
         return Err(ApiError::new(ErrorCode::InvalidRequest, why));
     }
-    metadata.controller.change_voters(&VoterChange::Remove(voter), context.now).await
+    let change = VoterChange::Remove(voter);
+    metadata.raft.check_change(&change)?;
+    wait_for_remaining_voters(metadata, voter, context.now.mono).await?;
+    metadata.controller.change_voters(&change, metadata.common.now()).await
+}
+
+/// Waits until a majority of the remaining voters has shown that it still runs. A removal takes effect at once, so
+/// without them the quorum would lose its leader.
+async fn wait_for_remaining_voters(
+    metadata: &MetadataManager,
+    voter: ReplicaKey,
+    asked_at: Mono,
+) -> Result<(), ApiError> {
+    let deadline = asked_at.plus_ms(FETCH_WAIT_MS);
+    metadata.raft.answer_waiting_fetches();
+    loop {
+        let has_time = metadata.common.now().mono < deadline;
+        match metadata.raft.check_removal(voter, asked_at) {
+            Err(VoterChangeFault::NoMajorityLeft { .. }) if has_time => {
+                metadata.common.sleep(CHECK_INTERVAL_MS).await
+            }
+            checked => return checked.map_err(|fault| ApiError::new(fault.error(), fault.to_string())),
+        }
+    }
 }
 
 fn answer(removed: Result<(), ApiError>) -> RemoveRaftVoterResponse {

@@ -1,10 +1,11 @@
 //! Changes of the quorum's voters, and of `kraft.version`, by the leader (KIP-853).
 
-use klamm_base::Now;
+use klamm_base::{Mono, Now};
 use klamm_metadata::ApiError;
 use klamm_raft::{Action, ReplicaKey, VoterChange, VoterChangeFault};
 
 use super::{RaftClient, State};
+use crate::waiting::gather::Wakes;
 
 impl RaftClient {
     /// Whether this leader can change the voters now.
@@ -13,6 +14,21 @@ impl RaftClient {
     /// The refusal, with Kafka's message.
     pub fn check_change(&self, change: &VoterChange) -> Result<(), ApiError> {
         self.state.lock().quorum.check_change(change).map(drop).map_err(refusal)
+    }
+
+    /// Whether this leader can remove a voter, if only those count that have fetched at or after `since`.
+    ///
+    /// # Errors
+    /// The refusal, which tells the caller whether waiting can help.
+    pub fn check_removal(&self, voter: ReplicaKey, since: Mono) -> Result<(), VoterChangeFault> {
+        self.state.lock().quorum.check_removal(voter, since)
+    }
+
+    /// Answers the fetches that wait for records, so that each running replica sends its next one at once.
+    pub fn answer_waiting_fetches(&self) {
+        let mut wakes = Wakes::default();
+        self.state.lock().waiting_fetches.drain(..).for_each(|gather| gather.interrupt(&mut wakes));
+        wakes.wake_all();
     }
 
     /// Appends the voters after a change. The response waits for the commit.

@@ -170,6 +170,15 @@ fn a_removal_waits_until_a_majority_of_the_others_has_caught_up() {
     fetched(&mut quorum, 3, 33);
     assert!(quorum.check_change(&own).is_ok());
 
+    // Voter 3 may have stopped since its last fetch.
+    let asked_at = Mono::ZERO.plus_ms(1);
+    quorum.step(Event::Fetched { replica: other(2).key, end_offset: 33 }, asked_at).expect("a leader");
+    assert_eq!(
+        quorum.check_removal(other(2).key, asked_at),
+        Err(VoterChangeFault::NoMajorityLeft { behind: vec![3] })
+    );
+    assert_eq!(quorum.check_removal(other(3).key, asked_at), Ok(()));
+
     // Only voter 2 continues to fetch.
     for seconds in 1..=4 {
         let now = Mono::ZERO.plus_ms(1_000 * seconds);
