@@ -27,6 +27,8 @@ use crate::metadata::raft_client::replica::Position;
 const WAIT_MS_MAX: i32 = 500;
 /// Longest time between two responses of a leader that can be reached.
 const SILENCE_MAX_MS: i64 = 3 * WAIT_MS_MAX as i64;
+/// Time without a leader after which the log reports it. An ordinary election is shorter.
+const REPORT_AFTER_MS: i64 = 3_000;
 /// Maximum bytes in one response (Kafka: `controller.quorum.fetch.max.bytes`,
 /// `controller.quorum.fetch.snapshot.max.bytes`).
 const BYTES_MAX: i32 = 1 << 20;
@@ -61,6 +63,8 @@ pub struct MetadataFetcher {
     refusal: Option<ErrorCode>,
     /// What [`MetadataFetcher::new_fault`] has returned since the last valid response.
     known_fault: Option<RegistrationFault>,
+    /// When the first request has failed since the last valid response.
+    failing_since: Option<Mono>,
     snapshot: Option<Snapshot>,
     /// When the next request is due.
     next: Mono,
@@ -129,6 +133,7 @@ impl MetadataFetcher {
             leader: None,
             refusal: None,
             known_fault: None,
+            failing_since: None,
             snapshot: None,
             next: Mono::ZERO,
             answered_at: Mono::ZERO,
@@ -260,7 +265,6 @@ impl MetadataFetcher {
     /// The leader has responded with a part of its log.
     pub fn copied(&mut self, now: Mono) {
         self.refusal = None;
-        self.known_fault = None;
         self.has_reconnected = false;
         self.answered_at = now;
     }
@@ -305,8 +309,19 @@ impl MetadataFetcher {
         }
     }
 
-    /// Like [`MetadataFetcher::fault`], but returns the same fault only once until there is a valid response.
-    pub fn new_fault(&mut self) -> Option<RegistrationFault> {
+    /// A leader is known. Returns whether [`MetadataFetcher::new_fault`] has reported that there was none.
+    pub fn end_fault(&mut self) -> bool {
+        self.failing_since = None;
+        self.known_fault.take().is_some()
+    }
+
+    /// Like [`MetadataFetcher::fault`], but returns the same fault only once until [`MetadataFetcher::end_fault`]. Missing
+    /// responses count only when they have lasted for some seconds.
+    pub fn new_fault(&mut self, now: Mono) -> Option<RegistrationFault> {
+        let failing_since = *self.failing_since.get_or_insert(now);
+        if self.refusal.is_none() && now.ms_since(failing_since) < REPORT_AFTER_MS {
+            return None;
+        }
         let fault = self.fault();
         let is_new = self.known_fault.as_ref() != Some(&fault);
         self.known_fault = Some(fault.clone());
@@ -453,14 +468,21 @@ mod tests {
         fetcher.failed(Mono(0));
         assert_eq!(receiver(&mut fetcher, Mono(19_999)), None);
         assert_eq!(receiver(&mut fetcher, Mono(20_000)), Some(2));
-        assert!(fetcher.new_fault().is_some() && fetcher.new_fault().is_none());
         assert!(fetcher.set_leader(Some(peer(7))) && !fetcher.set_leader(Some(peer(7))));
         fetcher.answered(Mono(20_000));
         fetcher.copied(Mono(20_000));
         assert_eq!(receiver(&mut fetcher, Mono(20_000)), Some(7));
         fetcher.failed(Mono(20_000));
         assert_eq!(receiver(&mut fetcher, Mono(40_000)), Some(1), "the failed leader is no longer known");
-        assert!(fetcher.new_fault().is_some());
+    }
+
+    #[test]
+    fn a_missing_leader_is_reported_once_and_only_after_the_time_of_an_election() {
+        let mut fetcher = fetcher();
+        let mut is_reported = |ms| fetcher.new_fault(Mono::ZERO.plus_ms(ms)).is_some();
+        assert_eq!([500, 3_499, 3_500, 9_000].map(&mut is_reported), [false, false, true, false]);
+        assert!(fetcher.end_fault() && !fetcher.end_fault());
+        assert_eq!(fetcher.new_fault(Mono::ZERO.plus_ms(10_000)), None);
     }
 
     #[test]

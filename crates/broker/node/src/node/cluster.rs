@@ -126,6 +126,9 @@ impl Node {
     /// Sends the next Fetch or FetchSnapshot for the metadata log, if this node copies it and one is due.
     pub(super) fn metadata_fetch_turn(&self, now: Now) {
         if !self.broker.metadata.raft.copies() {
+            if self.broker.metadata.raft.active_epoch().is_some() {
+                self.broker.metadata.note_leader_found();
+            }
             return;
         }
         let position = self.broker.metadata.raft.position();
@@ -213,7 +216,7 @@ impl Node {
         self.broker.metadata.update_controllers();
         let mut fetcher = self.broker.metadata.fetcher.lock();
         fetcher.failed(now.mono);
-        if is_running && let Some(why) = fetcher.new_fault() {
+        if is_running && let Some(why) = fetcher.new_fault(now.mono) {
             self.broker.common.log(MetadataEvent::ControllerLost { why });
         }
         let has_asked_all = fetcher.has_asked_all();

@@ -11,6 +11,7 @@ use klamm_wire::fetch::PartitionData;
 
 use super::MetadataManager;
 use crate::host::events::MetadataEvent;
+use crate::host::events::MetadataEvent;
 use crate::host::fault::{Divergence, LoadFault};
 
 impl MetadataManager {
@@ -95,6 +96,15 @@ impl MetadataManager {
     /// The disk has failed.
     pub fn copied(&self, now: Now) -> Result<(), LoadFault> {
         self.fetcher.lock().copied(now.mono);
+        self.note_leader_found();
         self.raft.step(Event::LeaderResponded, now)
+    }
+
+    /// Logs the active controller, if the log has said that there is none.
+    pub fn note_leader_found(&self) {
+        let was_reported = self.fetcher.lock().end_fault();
+        if was_reported {
+            self.common.log(MetadataEvent::ControllerFound { controller: self.raft.leader().id });
+        }
     }
 }

@@ -46,6 +46,8 @@ pub enum MetadataEvent {
     MetadataKept { dir: PathBuf },
     /// The active controller no longer responds, or refuses this broker.
     ControllerLost { why: RegistrationFault },
+    /// There is an active controller again.
+    ControllerFound { controller: i32 },
     /// Another node has refused a request of this one, or its response cannot be decoded.
     RequestFailed { request: ApiKey, why: String },
     /// The metadata contains something that this node does not apply.
@@ -74,6 +76,7 @@ impl MetadataEvent {
             | MetadataEvent::NotApplied(_) => Severity::Warn,
             MetadataEvent::SnapshotWritten { .. }
             | MetadataEvent::MetadataCleaned { .. }
+            | MetadataEvent::ControllerFound { .. }
             | MetadataEvent::Balance(_)
             | MetadataEvent::BrokerDead(_)
             | MetadataEvent::SessionExpired { .. } => Severity::Info,
@@ -95,6 +98,7 @@ impl MetadataEvent {
             | MetadataEvent::WithoutVoters { .. }
             | MetadataEvent::VoterWaits(_)
             | MetadataEvent::MetadataKept { .. }
+            | MetadataEvent::ControllerFound { .. }
             | MetadataEvent::ControllerLost { .. } => "org.apache.kafka.raft.KafkaRaftClient",
             MetadataEvent::UncleanElections(_) | MetadataEvent::Leaderless(_) => {
                 "org.apache.kafka.controller.PartitionChangeBuilder"
@@ -169,6 +173,9 @@ impl fmt::Display for MetadataEvent {
                     f,
                     "there is no active controller: {why}; requests that change the cluster have to wait. If most controllers have lost their disks, see `klamm quorum recover --help`"
                 )
+            }
+            MetadataEvent::ControllerFound { controller } => {
+                write!(f, "node {controller} is the active controller now")
             }
             MetadataEvent::VoterWaits(wait) => write_voter_wait(f, wait),
             MetadataEvent::MetadataKept { dir } => write!(
