@@ -10,13 +10,39 @@ use crate::cluster::words::{counted, duration, listed};
 
 pub fn find(state: &ClusterState) -> Vec<Problem> {
     let mut problems = Vec::from_iter((state.has_controller == Some(false)).then(no_controller));
-    problems.extend(state.nodes.iter().filter_map(down));
+    let replaced = state.quorum.as_ref().map(with_new_disk).unwrap_or_default();
+    problems.extend(replaced.iter().map(|id| old_disk_votes(*id)));
+    let is_explained = |node: &ClusterNode| !node.is_broker && replaced.contains(&node.id);
+    problems.extend(state.nodes.iter().filter(|node| !is_explained(node)).filter_map(down));
     if let Some(quorum) = &state.quorum {
         let is_running = |id| state.nodes.iter().any(|it| it.id == id && it.state == NodeState::Running);
         problems.extend(no_spare_voter(quorum, state.nodes.len()));
-        problems.extend(quorum.voters.iter().filter(|voter| is_running(voter.id)).filter_map(behind));
+        let running =
+            quorum.voters.iter().filter(|voter| is_running(voter.id) && !replaced.contains(&voter.id));
+        problems.extend(running.filter_map(behind));
     }
     problems
+}
+
+/// The voters that are silent, while their nodes fetch with another directory id.
+fn with_new_disk(quorum: &Quorum) -> Vec<i32> {
+    let is_silent = |replica: &QuorumReplica| replica.state == QuorumReplicaState::Silent;
+    let observes =
+        |id: i32| quorum.observers.iter().any(|observer| observer.id == id && !is_silent(observer));
+    quorum
+        .voters
+        .iter()
+        .filter(|voter| is_silent(voter) && observes(voter.id))
+        .map(|voter| voter.id)
+        .collect()
+}
+
+fn old_disk_votes(id: i32) -> Problem {
+    let title = format!("Controller {id} has a new disk, and no vote");
+    let evidence = "It copies the metadata log, but the voter is still its old directory.".to_owned();
+    let action = "Remove the old directory with `kafka-metadata-quorum remove-controller`; `describe --replication` shows its \
+        id. Then run `add-controller` for this node. With controller.quorum.auto.join.enable=true, the node does both itself.";
+    Warning.problem("voter_replaced", title, evidence, action).with_link(format!("/nodes/{id}"))
 }
 
 fn no_controller() -> Problem {

@@ -48,6 +48,18 @@ fn a_single_node_with_single_replicas_is_healthy() {
 }
 
 #[test]
+fn a_controller_with_a_new_disk_is_not_called_down() {
+    let replace = |state: &mut ClusterState| {
+        state.nodes[2].is_broker = false;
+        state.nodes[2].state = NodeState::Unreachable;
+        let quorum = state.quorum.as_mut().expect("described");
+        quorum.observers.push(quorum.voters[2].clone());
+        set_voter(state, 2, QuorumReplicaState::Silent);
+    };
+    assert_eq!(found(5, replace), [("voter_replaced", Warning)]);
+}
+
+#[test]
 fn a_dead_voter_is_one_problem_and_endangers_only_a_small_quorum() {
     let kill = |state: &mut ClusterState| {
         state.nodes[2].state = NodeState::Fenced;
