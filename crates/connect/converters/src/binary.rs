@@ -11,6 +11,9 @@ pub(crate) const CONVERTER_TYPE: Setting = Setting::string("converter.type")
 
 pub(crate) const SETTINGS: &[Setting] = &[CONVERTER_TYPE];
 
+/// The bits of Java's `Double.NaN`.
+const CANONICAL_NAN: u64 = 0x7ff8_0000_0000_0000;
+
 type Make = fn(&Settings, Role) -> Result<Box<dyn Converter>, Failure>;
 
 pub(crate) const CLASSES: [(&str, Make); 7] = [
@@ -23,18 +26,23 @@ pub(crate) const CLASSES: [(&str, Make); 7] = [
     ("org.apache.kafka.connect.converters.DoubleConverter", |_, _| binary(Type::Float64)),
 ];
 
-/// Converts the values of its schema.
-struct BinaryConverter(Schema);
+/// The converter for one of the types in [`CLASSES`].
+struct BinaryConverter {
+    /// The schema of all values that are read. It is optional, because a key or a value can be missing.
+    schema: Schema,
+}
 
 fn binary(kind: Type) -> Result<Box<dyn Converter>, Failure> {
-    Ok(Box::new(BinaryConverter(Schema::optional(kind))))
+    Ok(Box::new(BinaryConverter { schema: Schema::optional(kind) }))
 }
 
 impl Converter for BinaryConverter {
     fn encode(&mut self, _: &str, data: &SchemaAndValue, out: &mut Vec<u8>) -> Result<bool, ConvertFault> {
-        let kind = &self.0.kind;
+        let kind = &self.schema.kind;
         // Java's converters for numbers ignore the schema.
-        if let (Type::Bytes | Type::Boolean, Some(schema)) = (kind, &data.schema)
+        let checks_schema = matches!(kind, Type::Bytes | Type::Boolean);
+        if checks_schema
+            && let Some(schema) = &data.schema
             && schema.kind != *kind
         {
             let message = format!(
@@ -46,23 +54,20 @@ impl Converter for BinaryConverter {
         }
         match &data.value {
             Value::Null => return Ok(false),
-            value if !is_scalar_of(kind, value) => return Err(mismatch(&self.0, value).into()),
+            value if !is_scalar_of(kind, value) => return Err(mismatch(&self.schema, value).into()),
             value => write(out, value),
         }
         Ok(true)
     }
 
     fn decode(&mut self, _: &str, bytes: Option<&Bytes>) -> Result<SchemaAndValue, ConvertFault> {
-        let kind = &self.0.kind;
-        let Some(bytes) = bytes else { return Ok(SchemaAndValue::new(&self.0, Value::Null)) };
-        let refused = || {
-            Failure::bad_record(format!(
-                "these {} bytes are not a value of the type {}",
-                bytes.len(),
-                kind.name()
-            ))
+        let kind = &self.schema.kind;
+        let Some(bytes) = bytes else { return Ok(SchemaAndValue::new(&self.schema, Value::Null)) };
+        let Some(value) = read(kind, bytes) else {
+            let message = format!("these {} bytes are not a value of the type {}", bytes.len(), kind.name());
+            return Err(Failure::bad_record(message).into());
         };
-        Ok(SchemaAndValue::new(&self.0, read(kind, bytes).ok_or_else(refused)?))
+        Ok(SchemaAndValue::new(&self.schema, value))
     }
 }
 
@@ -75,12 +80,13 @@ fn write(out: &mut Vec<u8>, value: &Value) {
         Value::Int64(number) => out.extend(number.to_be_bytes()),
         Value::Float32(number) => out.extend(number.to_be_bytes()),
         // Kafka writes every NaN of this size with the same bits.
-        Value::Float64(number) if number.is_nan() => out.extend((0x7ff8_u64 << 48).to_be_bytes()),
+        Value::Float64(number) if number.is_nan() => out.extend(CANONICAL_NAN.to_be_bytes()),
         Value::Float64(number) => out.extend(number.to_be_bytes()),
         _ => {}
     }
 }
 
+/// Returns `None` if the length does not fit the type, or if a boolean is neither 0 nor 1.
 fn read(kind: &Type, bytes: &Bytes) -> Option<Value> {
     Some(match (kind, &bytes[..]) {
         (Type::Bytes, _) => Value::Bytes(bytes.clone()),

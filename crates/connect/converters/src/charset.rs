@@ -3,6 +3,8 @@
 use std::borrow::Cow;
 use std::char::REPLACEMENT_CHARACTER;
 
+const BYTE_ORDER_MARK: u16 = 0xfeff;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Charset {
     Utf8,
@@ -15,7 +17,7 @@ pub(crate) enum Charset {
 }
 
 impl Charset {
-    /// By its name or a common alias, in any case.
+    /// Finds a character set by its name or a common alias, ignoring case.
     pub fn named(name: &str) -> Option<Charset> {
         Some(match name.to_ascii_uppercase().as_str() {
             "UTF-8" | "UTF8" => Charset::Utf8,
@@ -28,20 +30,23 @@ impl Charset {
         })
     }
 
+    /// Appends the bytes of `text`. A character that the set lacks becomes a question mark.
     pub fn encode(self, text: &str, out: &mut Vec<u8>) {
-        let narrow = |last: char| text.chars().map(move |it| if it <= last { it as u8 } else { b'?' });
         match self {
             Charset::Utf8 => out.extend_from_slice(text.as_bytes()),
-            Charset::Ascii => out.extend(narrow('\x7f')),
-            Charset::Latin1 => out.extend(narrow('\u{ff}')),
+            Charset::Ascii => encode_single_bytes(text, '\x7f', out),
+            Charset::Latin1 => encode_single_bytes(text, '\u{ff}', out),
             Charset::Utf16 | Charset::Utf16BigEndian => {
-                let mark = (self == Charset::Utf16 && !text.is_empty()).then_some(0xfeff);
-                out.extend(mark.into_iter().chain(text.encode_utf16()).flat_map(u16::to_be_bytes));
+                if self == Charset::Utf16 && !text.is_empty() {
+                    out.extend(BYTE_ORDER_MARK.to_be_bytes());
+                }
+                out.extend(text.encode_utf16().flat_map(u16::to_be_bytes));
             }
             Charset::Utf16LittleEndian => out.extend(text.encode_utf16().flat_map(u16::to_le_bytes)),
         }
     }
 
+    /// Returns the text of `bytes`. Invalid bytes become U+FFFD.
     pub fn decode(self, bytes: &[u8]) -> Cow<'_, str> {
         let ascii = |byte: &u8| if byte.is_ascii() { char::from(*byte) } else { REPLACEMENT_CHARACTER };
         match (self, bytes) {
@@ -56,7 +61,13 @@ impl Charset {
     }
 }
 
-/// Unlike `String::from_utf8_lossy`, it replaces an encoded surrogate by one character.
+/// Appends one byte for each character. `highest` is the last character that the set has.
+fn encode_single_bytes(text: &str, highest: char, out: &mut Vec<u8>) {
+    out.extend(text.chars().map(|character| if character <= highest { character as u8 } else { b'?' }));
+}
+
+/// Decodes UTF-8 as Java does. Unlike `String::from_utf8_lossy`, it replaces an encoded surrogate by one
+/// character, and not by one for each byte.
 pub(crate) fn utf8(mut bytes: &[u8]) -> Cow<'_, str> {
     if let Ok(text) = str::from_utf8(bytes) {
         return text.into();
@@ -64,8 +75,11 @@ pub(crate) fn utf8(mut bytes: &[u8]) -> Cow<'_, str> {
     let mut text = String::with_capacity(bytes.len());
     while let Some(chunk) = bytes.utf8_chunks().next() {
         text.push_str(chunk.valid());
-        text.extend((!chunk.invalid().is_empty()).then_some(REPLACEMENT_CHARACTER));
+        if !chunk.invalid().is_empty() {
+            text.push(REPLACEMENT_CHARACTER);
+        }
         bytes = match &bytes[chunk.valid().len()..] {
+            // The three bytes of a surrogate, or its first two, are skipped together.
             [0xed, 0xa0..=0xbf, 0x80..=0xbf, rest @ ..] | [0xed, 0xa0..=0xbf, rest @ ..] => rest,
             rest => &rest[chunk.invalid().len()..],
         };
@@ -73,13 +87,16 @@ pub(crate) fn utf8(mut bytes: &[u8]) -> Cow<'_, str> {
     text.into()
 }
 
-/// A high surrogate is replaced together with what follows it, if that is not a low one.
-fn utf16(mut bytes: &[u8], unit: fn([u8; 2]) -> u16) -> String {
+/// Decodes UTF-16. A high surrogate that no low one follows is replaced together with the unit after it.
+fn utf16(mut bytes: &[u8], read_unit: fn([u8; 2]) -> u16) -> String {
     let mut text = String::with_capacity(bytes.len());
     while !bytes.is_empty() {
-        let mut units = bytes.as_chunks().0.iter().copied().map(unit).peekable();
-        let length = if matches!(units.peek(), Some(0xd800..0xdc00)) { 4 } else { 2 };
-        text.push(char::decode_utf16(units).next().and_then(Result::ok).unwrap_or(REPLACEMENT_CHARACTER));
+        let (pairs, _) = bytes.as_chunks::<2>();
+        let mut units = pairs.iter().copied().map(read_unit).peekable();
+        let is_high_surrogate = matches!(units.peek(), Some(0xd800..0xdc00));
+        let character = char::decode_utf16(units).next().and_then(Result::ok);
+        text.push(character.unwrap_or(REPLACEMENT_CHARACTER));
+        let length = if is_high_surrogate { 4 } else { 2 };
         bytes = bytes.get(length..).unwrap_or_default();
     }
     text

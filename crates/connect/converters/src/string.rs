@@ -45,6 +45,10 @@ impl Converter for StringConverter {
     }
 
     fn decode(&mut self, _: &str, bytes: Option<&Bytes>) -> Result<SchemaAndValue, ConvertFault> {
-        Ok(SchemaAndValue::new(&self.schema, bytes.map(|bytes| Value::from(&*self.charset.decode(bytes)))))
+        let value = match bytes {
+            Some(bytes) => Value::from(&*self.charset.decode(bytes)),
+            None => Value::Null,
+        };
+        Ok(SchemaAndValue::new(&self.schema, value))
     }
 }

@@ -1,4 +1,5 @@
-//! The attributes of an Avro type that keep the properties of Connect's schema. Their order is part of the registered text.
+//! The attributes of an Avro type that keep the properties of Connect's schema. Their order is part of the
+//! registered text.
 
 use klamm_connect_api::{Failure, Logical, Schema, Type};
 use klamm_schema::Document;
@@ -21,11 +22,15 @@ impl Members {
         self.0.push((key.to_owned(), value));
     }
 
+    /// Adds nothing if `text` is `None`.
     pub fn add_text(&mut self, key: &str, text: Option<&str>) {
-        self.0.extend(text.map(|text| (key.to_owned(), text.into())));
+        if let Some(text) = text {
+            self.add(key, text.into());
+        }
     }
 }
 
+/// Adds the attributes that keep the logical type, the metadata and the parameters of `schema`.
 pub(super) fn annotate(members: &mut Members, schema: &Schema, options: Options) -> Result<(), Failure> {
     if logical::is_decimal(schema) {
         members.add("scale", i64::from(logical::scale(schema)?).into());
@@ -51,8 +56,8 @@ pub(super) fn logical_type(logical: Logical) -> &'static str {
 }
 
 fn precision(schema: &Schema) -> Result<i64, Failure> {
-    let precision = schema.parameter(PRECISION).map_or(Ok(PRECISION_DEFAULT), str::parse);
-    precision.map_err(|_| Failure::bad_record(format!("the parameter {PRECISION} is not an integer")))
+    let Some(precision) = schema.parameter(PRECISION) else { return Ok(PRECISION_DEFAULT) };
+    precision.parse().map_err(|_| Failure::bad_record(format!("the parameter {PRECISION} is not an integer")))
 }
 
 fn add_metadata(members: &mut Members, schema: &Schema, options: Options) -> Result<(), Failure> {
@@ -61,17 +66,20 @@ fn add_metadata(members: &mut Members, schema: &Schema, options: Options) -> Res
         members.add("connect.version", i64::from(version).into());
     }
     add_parameters(members, schema);
-    if let (Some(default), None) = (&schema.default, schema.parameter(FIELD_DEFAULT)) {
+    let is_default_of_field = schema.parameter(FIELD_DEFAULT).is_some();
+    if !is_default_of_field && let Some(default) = &schema.default {
         let writer = DefaultWriter { scrubs_names: options.scrubs_names };
         members.add("connect.default", writer.json(schema, default)?);
     }
     members.add_text("connect.name", schema.name.as_deref());
+    // Avro has no integers that are smaller than `int`.
     if matches!(schema.kind, Type::Int8 | Type::Int16) {
         members.add_text("connect.type", Some(&schema.kind.name().to_ascii_lowercase()));
     }
     Ok(())
 }
 
+/// Adds the attribute `connect.parameters`, unless it would be empty.
 pub(super) fn add_parameters(members: &mut Members, schema: &Schema) {
     let mut parameters = Members::default();
     for (name, value) in schema.parameters.iter().filter(|(name, _)| name != FIELD_DEFAULT) {

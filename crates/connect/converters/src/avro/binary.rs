@@ -1,4 +1,5 @@
-//! Avro's binary encoding, which `klamm_schema` has, with Connect's failures and its limit on the number of values.
+//! Avro's binary encoding, which `klamm_schema` has, with Connect's failures and its limit on the number of
+//! values.
 
 use klamm_connect_api::Failure;
 use klamm_schema::avro_binary;
@@ -6,7 +7,7 @@ pub(super) use klamm_schema::avro_binary::{put_bytes, put_count, put_long};
 
 type PutItem<'a> = &'a mut dyn FnMut(&mut Vec<u8>, usize) -> Result<(), Failure>;
 
-/// An array or a map with `count` items, in one block.
+/// Appends an array or a map with `count` items, in one block. `put_item` appends the item with an index.
 pub(super) fn put_items(out: &mut Vec<u8>, count: usize, put_item: PutItem<'_>) -> Result<(), Failure> {
     if count > 0 {
         put_count(out, count);
@@ -14,6 +15,7 @@ pub(super) fn put_items(out: &mut Vec<u8>, count: usize, put_item: PutItem<'_>) 
     for index in 0..count {
         put_item(out, index)?;
     }
+    // An empty block ends the items.
     out.push(0);
     Ok(())
 }
@@ -21,7 +23,8 @@ pub(super) fn put_items(out: &mut Vec<u8>, count: usize, put_item: PutItem<'_>) 
 /// The bytes that are not read yet.
 pub(super) struct Input<'a> {
     rest: avro_binary::Input<'a>,
-    /// Number of values that may still be read. Empty records take no bytes, so a short input could have any number of them.
+    /// Number of values that may still be read. Empty records take no bytes, so a short input could have any
+    /// number of them.
     values_left: usize,
 }
 
@@ -30,6 +33,7 @@ impl<'a> Input<'a> {
         Input { rest: avro_binary::Input(bytes), values_left: crate::logical::values_max(bytes.len()) }
     }
 
+    /// Counts values that are about to be created, and fails if they exceed the limit for this input.
     pub fn count_values(&mut self, count: usize) -> Result<(), Failure> {
         let left = self.values_left.checked_sub(count);
         self.values_left =
@@ -57,7 +61,7 @@ impl<'a> Input<'a> {
         self.rest.bytes().map_err(Failure::bad_record)
     }
 
-    /// The position of one of `count` branches or symbols.
+    /// Reads the position of one of `count` branches or symbols.
     pub fn position(&mut self, count: usize) -> Result<usize, Failure> {
         self.rest.position(count, "branch or symbol").map_err(Failure::bad_record)
     }

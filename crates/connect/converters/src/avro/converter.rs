@@ -9,6 +9,8 @@ use super::reading::Reading;
 use super::settings::{of_client, options, registry_failure, strategy};
 use super::writing::Writing;
 
+/// `encode` and `decode` do not wait for the registry. If they need an answer from it, they remember the
+/// request and return [`ConvertFault::MustLookUp`]. The caller then awaits `look_up`, and repeats the call.
 struct AvroConverter {
     writing: Writing,
     reading: Reading,
@@ -32,17 +34,19 @@ impl Converter for AvroConverter {
         data: &SchemaAndValue,
         out: &mut Vec<u8>,
     ) -> Result<bool, ConvertFault> {
-        match &data.schema {
-            _ if !data.value.is_null() => self.writing.encode(topic, data, out).map(|()| true),
-            Some(schema) if !schema.is_optional => {
-                Err(Failure::bad_record("Found null value for non-optional schema").into())
+        if data.value.is_null() {
+            if data.schema.as_ref().is_some_and(|schema| !schema.is_optional) {
+                return Err(Failure::bad_record("Found null value for non-optional schema").into());
             }
-            _ => Ok(false),
+            return Ok(false);
         }
+        self.writing.encode(topic, data, out)?;
+        Ok(true)
     }
 
     fn decode(&mut self, topic: &str, bytes: Option<&Bytes>) -> Result<SchemaAndValue, ConvertFault> {
-        bytes.map_or(Ok(SchemaAndValue::NULL), |bytes| self.reading.decode(topic, bytes))
+        let Some(bytes) = bytes else { return Ok(SchemaAndValue::NULL) };
+        self.reading.decode(topic, bytes)
     }
 
     fn look_up(&mut self) -> LocalFuture<'_, Result<(), Failure>> {

@@ -14,11 +14,15 @@ use crate::logical::{decimal, in_field, is_decimal, restored};
 
 type Read = Result<Value, Failure>;
 
-/// Reads the values of one Avro schema. It has no layout for values without a schema in Connect.
-pub(super) struct Decoder(Option<Layout>);
+/// Reads the values of one Avro schema.
+pub(super) struct Decoder {
+    /// `None` for the schema `Anything`, whose values have no schema in Connect.
+    layout: Option<Layout>,
+}
 
 impl Decoder {
-    /// `version` is that in the registry. It becomes the version of Connect's schema, unless that has its own.
+    /// `version` is the version of the schema in the registry. It becomes the version of Connect's schema,
+    /// unless that has its own.
     pub fn new(
         avro: &klamm_schema::Schema,
         version: Option<i32>,
@@ -26,24 +30,27 @@ impl Decoder {
     ) -> Result<Decoder, Failure> {
         let text = avro.resolved().ok_or_else(|| Failure::bad_record("the schema is nested too deeply"))?;
         if text == anything::schema_text() {
-            return Ok(Decoder(None));
+            return Ok(Decoder { layout: None });
         }
         let json = Document::parse(&text).map_err(Failure::bad_record)?;
-        from_avro(&json, version, options).map(Some).map(Decoder)
+        let layout = from_avro(&json, version, options)?;
+        Ok(Decoder { layout: Some(layout) })
     }
 
-    /// Reads what follows the schema id in a record. As in Java, bytes after the value are ignored, and null has no schema.
+    /// Reads what follows the schema id in a record. As in Java, bytes after the value are ignored, and null
+    /// has no schema.
     pub fn decode(&self, payload: &[u8]) -> Result<SchemaAndValue, Failure> {
         let input = &mut Input::new(payload);
-        let value = match &self.0 {
+        let value = match &self.layout {
             None => anything::read(input, 0)?,
             Some(layout) if layout.is_only_bytes() => bytes(&layout.schema, payload)?,
             Some(layout) => read(input, layout)?,
         };
-        Ok(SchemaAndValue {
-            schema: self.0.as_ref().filter(|_| !value.is_null()).map(|it| it.schema.clone()),
-            value,
-        })
+        let schema = match &self.layout {
+            Some(layout) if !value.is_null() => Some(layout.schema.clone()),
+            _ => None,
+        };
+        Ok(SchemaAndValue { schema, value })
     }
 }
 
@@ -53,20 +60,34 @@ fn read(input: &mut Input<'_>, layout: &Layout) -> Read {
     match &layout.form {
         Form::Primitive => primitive(input, schema),
         Form::Fixed(size) => bytes(schema, input.take(*size)?),
-        Form::Enum(symbols) => Ok(Value::String(symbols.list[input.position(symbols.list.len())?].clone())),
-        Form::Optional { null, .. } if input.position(2)? == *null => Ok(Value::Null),
-        Form::Optional { other, .. } => read(input, other),
-        Form::Single(branch) => input.position(1).and_then(|_| read(input, branch)),
+        Form::Enum(symbols) => {
+            let position = input.position(symbols.list.len())?;
+            Ok(Value::String(symbols.list[position].clone()))
+        }
+        Form::Optional { null, other } => {
+            let branch = input.position(2)?;
+            if branch == *null { Ok(Value::Null) } else { read(input, other) }
+        }
+        Form::Single(branch) => {
+            // The position is encoded although there is only one branch.
+            input.position(1)?;
+            read(input, branch)
+        }
         Form::Union { null, others } => union(input, schema, *null, others),
         Form::Record(layouts) => record(input, schema, layouts),
         Form::Array(element) => {
             let mut values = Vec::new();
-            input.items(&mut |input| read(input, element).map(|value| values.push(value)))?;
+            input.items(&mut |input| {
+                values.push(read(input, element)?);
+                Ok(())
+            })?;
             Ok(Value::Array(values))
         }
-        Form::Map(values) => {
-            map(input, &|input| Ok((Value::from(&*utf8(input.bytes()?)), read(input, values)?)))
-        }
+        Form::Map(values) => map(input, &|input| {
+            let key = Value::from(&*utf8(input.bytes()?));
+            let value = read(input, values)?;
+            Ok((key, value))
+        }),
         Form::Entries { fields, is_key_first } => map(input, &|input| {
             let first = read(input, &fields[0])?;
             let second = read(input, &fields[1])?;
@@ -106,14 +127,18 @@ fn record(input: &mut Input<'_>, schema: &Schema, layouts: &[Layout]) -> Read {
     Ok(Value::Struct(Struct::new(schema.clone(), values)))
 }
 
+/// Reads a union as a struct in which only the field of one branch is set.
 fn union(input: &mut Input<'_>, schema: &Schema, null: Option<usize>, others: &[Layout]) -> Read {
-    let branch = input.position(others.len() + usize::from(null.is_some()))?;
+    let branch_count = others.len() + usize::from(null.is_some());
+    let branch = input.position(branch_count)?;
     if Some(branch) == null {
         return Ok(Value::Null);
     }
     // Each unused branch is a null in the struct.
     input.count_values(others.len() - 1)?;
-    let index = branch - usize::from(null.is_some_and(|null| null < branch));
+    // The struct has no field for the branch null.
+    let is_after_null = null.is_some_and(|null| null < branch);
+    let index = if is_after_null { branch - 1 } else { branch };
     let mut values = vec![Value::Null; others.len()];
     values[index] = read(input, &others[index])?;
     Ok(Value::Struct(Struct::new(schema.clone(), values)))
@@ -123,6 +148,9 @@ type ReadEntry<'a> = &'a dyn Fn(&mut Input<'_>) -> Result<(Value, Value), Failur
 
 fn map(input: &mut Input<'_>, read_entry: ReadEntry<'_>) -> Read {
     let mut entries = Vec::new();
-    input.items(&mut |input| read_entry(input).map(|entry| entries.push(entry)))?;
+    input.items(&mut |input| {
+        entries.push(read_entry(input)?);
+        Ok(())
+    })?;
     Ok(Value::Map(in_hash_order(entries)))
 }

@@ -11,35 +11,40 @@ use super::names::{self, split};
 use super::options::Options;
 use super::properties::{Place, as_text, complete, scalar, text};
 
-/// `json` is a valid schema as Java prints it: each named type is defined where it first occurs.
+/// Converts an Avro schema. `json` is a valid schema as Java prints it: each named type is defined where it
+/// first occurs.
 pub(super) fn from_avro(json: &Document, version: Option<i32>, options: Options) -> Result<Layout, Failure> {
     let mut converter =
-        FromAvro { options, size: Size::default(), defined: HashMap::new(), open: Vec::new() };
-    converter.convert(Avro { json, space: "" }, Place { version, ..Place::default() })
+        FromAvro { options, size: Size::default(), defined: HashMap::new(), open_records: Vec::new() };
+    converter.convert(AvroType { json, enclosing_namespace: "" }, Place { version, ..Place::default() })
 }
 
-/// A type, and the namespace in which it is written.
+/// A type in the JSON of an Avro schema: a name, an object, or an array with the branches of a union.
 #[derive(Clone, Copy)]
-struct Avro<'a> {
+struct AvroType<'a> {
     json: &'a Document,
-    space: &'a str,
+    /// The namespace of the types around it, which applies unless the type has its own.
+    enclosing_namespace: &'a str,
 }
 
-impl<'a> Avro<'a> {
+impl<'a> AvroType<'a> {
+    /// Returns a word such as `int` or `record`. A union has none in JSON, and gets `union`.
     fn keyword(self) -> &'a str {
         self.json.as_str().or_else(|| text(self.json, "type")).unwrap_or("union")
     }
 
-    fn own_space(self) -> &'a str {
-        text(self.json, "namespace").unwrap_or(self.space)
+    fn namespace(self) -> &'a str {
+        text(self.json, "namespace").unwrap_or(self.enclosing_namespace)
     }
 
+    /// Returns `None` unless this is the definition of a record, an enum or a fixed type.
     fn full_name(self) -> Option<String> {
-        Some(joined(self.own_space(), text(self.json, "name")?))
+        Some(qualified(self.namespace(), text(self.json, "name")?))
     }
 
-    fn part(self, json: Option<&'a Document>) -> Avro<'a> {
-        Avro { json: json.unwrap_or(&Document::Null), space: self.own_space() }
+    /// Returns a type within this one, such as that of a field.
+    fn nested(self, json: Option<&'a Document>) -> AvroType<'a> {
+        AvroType { json: json.unwrap_or(&Document::Null), enclosing_namespace: self.namespace() }
     }
 
     fn list(self, key: &str) -> &'a [Document] {
@@ -47,36 +52,37 @@ impl<'a> Avro<'a> {
     }
 }
 
-fn joined(space: &str, name: &str) -> String {
-    if space.is_empty() || name.contains('.') { name.to_owned() } else { format!("{space}.{name}") }
+/// Returns the full name. A name that has a dot is a full name already.
+fn qualified(namespace: &str, name: &str) -> String {
+    if namespace.is_empty() || name.contains('.') { name.to_owned() } else { format!("{namespace}.{name}") }
 }
 
 struct FromAvro<'a> {
     options: Options,
     size: Size,
-    defined: HashMap<String, Avro<'a>>,
+    /// The definitions of the named types so far, by their full names.
+    defined: HashMap<String, AvroType<'a>>,
     /// The names of the records whose fields are being converted.
-    open: Vec<String>,
+    open_records: Vec<String>,
 }
 
 /// A schema without the properties that `complete` adds.
 type Base = Result<(SchemaBuilder, Form), Failure>;
 
 impl<'a> FromAvro<'a> {
-    fn convert(&mut self, avro: Avro<'a>, place: Place<'_>) -> Result<Layout, Failure> {
+    fn convert(&mut self, avro: AvroType<'a>, place: Place<'_>) -> Result<Layout, Failure> {
         self.size.enter()?;
-        let avro = self.resolved(avro);
+        let avro = self.resolve(avro);
         let layout = match avro.json.items() {
+            // A union of null and one other type becomes an optional schema.
             Some(branches @ [_, _]) if let Some(null) = null_among(avro, branches) => {
                 // The default of the field is lost, as in Java.
-                let other = self.convert(
-                    avro.part(branches.get(1 - null)),
-                    Place { is_optional: true, ..Place::default() },
-                )?;
+                let optional = Place { is_optional: true, ..Place::default() };
+                let other = self.convert(avro.nested(branches.get(1 - null)), optional)?;
                 Layout { schema: other.schema.clone(), form: Form::Optional { null, other: Box::new(other) } }
             }
             Some([branch]) if self.options.flattens_single_branch => {
-                let branch = self.convert(avro.part(Some(branch)), Place::default())?;
+                let branch = self.convert(avro.nested(Some(branch)), Place::default())?;
                 Layout { schema: branch.schema.clone(), form: Form::Single(Box::new(branch)) }
             }
             _ => {
@@ -91,25 +97,29 @@ impl<'a> FromAvro<'a> {
         Ok(layout)
     }
 
-    /// The definition for a name. A definition is remembered.
-    fn resolved(&mut self, avro: Avro<'a>) -> Avro<'a> {
+    /// Replaces a reference to a named type with its definition. If `avro` is a definition, it is remembered
+    /// for later references.
+    fn resolve(&mut self, avro: AvroType<'a>) -> AvroType<'a> {
         if let Some(name) = avro.full_name() {
             self.defined.insert(name, avro);
         }
-        let is_primitive = |name: &&str| *name == "null" || scalar(name, &Document::Null).is_ok();
-        let find = |name: &str| {
-            self.defined.get(&joined(avro.space, name)).or_else(|| self.defined.get(name)).copied()
-        };
-        avro.json.as_str().filter(|name| !is_primitive(name)).and_then(find).unwrap_or(avro)
+        let Some(name) = avro.json.as_str() else { return avro };
+        let is_primitive = name == "null" || scalar(name, &Document::Null).is_ok();
+        if is_primitive {
+            return avro;
+        }
+        let in_namespace = self.defined.get(&qualified(avro.enclosing_namespace, name));
+        let definition = in_namespace.or_else(|| self.defined.get(name));
+        definition.copied().unwrap_or(avro)
     }
 
-    fn base(&mut self, avro: Avro<'a>) -> Base {
+    fn base(&mut self, avro: AvroType<'a>) -> Base {
         match avro.keyword() {
             "record" | "error" => self.record(avro),
             "enum" => Ok(self.enumeration(avro)),
-            "array" => self.array(avro.part(avro.json.get("items"))),
+            "array" => self.array(avro.nested(avro.json.get("items"))),
             "map" => {
-                let values = self.convert(avro.part(avro.json.get("values")), Place::default())?;
+                let values = self.convert(avro.nested(avro.json.get("values")), Place::default())?;
                 let kind = Type::Map(SchemaBuilder::new(Type::String).build(), values.schema.clone());
                 Ok((SchemaBuilder::new(kind), Form::Map(Box::new(values))))
             }
@@ -119,105 +129,119 @@ impl<'a> FromAvro<'a> {
         }
     }
 
-    fn array(&mut self, items: Avro<'a>) -> Base {
-        let items = self.resolved(items);
-        if items.full_name().as_deref() != Some(names::MAP_ENTRY)
-            && text(items.json, names::INTERNAL_TYPE) != Some("MapEntry")
-        {
-            let element = self.convert(items, Place::default())?;
-            return Ok((
-                SchemaBuilder::new(Type::Array(element.schema.clone())),
-                Form::Array(Box::new(element)),
-            ));
+    fn array(&mut self, items: AvroType<'a>) -> Base {
+        let items = self.resolve(items);
+        let is_map_entry = items.full_name().as_deref() == Some(names::MAP_ENTRY)
+            || text(items.json, names::INTERNAL_TYPE) == Some("MapEntry");
+        if is_map_entry {
+            return self.map_of_entries(items);
         }
-        let (first, second, is_key_first) = match items.list("fields") {
-            [first, second] if let Some(order) = key_order(first, second) => (first, second, order),
-            _ => {
-                return Err(Failure::bad_record(
-                    "the entries of a map must have only the fields key and value",
-                ));
-            }
-        };
-        let mut convert = |field: &'a Document| self.convert(items.part(field.get("type")), Place::default());
-        let fields = Box::new([convert(first)?, convert(second)?]);
-        let schema = |is_first: bool| fields[usize::from(!is_first)].schema.clone();
-        Ok((
-            SchemaBuilder::new(Type::Map(schema(is_key_first), schema(!is_key_first))),
-            Form::Entries { fields, is_key_first },
-        ))
+        let element = self.convert(items, Place::default())?;
+        let kind = Type::Array(element.schema.clone());
+        Ok((SchemaBuilder::new(kind), Form::Array(Box::new(element))))
     }
 
-    fn record(&mut self, avro: Avro<'a>) -> Base {
+    /// Avro's maps have only strings as keys, so any other map is an array of `entry` records.
+    fn map_of_entries(&mut self, entry: AvroType<'a>) -> Base {
+        let invalid = || Failure::bad_record("the entries of a map must have only the fields key and value");
+        let [first, second] = entry.list("fields") else { return Err(invalid()) };
+        let is_key_first = match (text(first, "name"), text(second, "name")) {
+            (Some("key"), Some("value")) => true,
+            (Some("value"), Some("key")) => false,
+            _ => return Err(invalid()),
+        };
+        let first = self.convert(entry.nested(first.get("type")), Place::default())?;
+        let second = self.convert(entry.nested(second.get("type")), Place::default())?;
+        let (key, value) = if is_key_first { (&first, &second) } else { (&second, &first) };
+        let kind = Type::Map(key.schema.clone(), value.schema.clone());
+        Ok((SchemaBuilder::new(kind), Form::Entries { fields: Box::new([first, second]), is_key_first }))
+    }
+
+    fn record(&mut self, avro: AvroType<'a>) -> Base {
         let name = avro.full_name().unwrap_or_default();
-        if self.open.contains(&name) {
+        if self.open_records.contains(&name) {
             return Err(Failure::bad_record(format!(
                 "the record {name} contains itself, which Klamm does not support"
             )));
         }
-        self.open.push(name);
+        self.open_records.push(name);
         let mut docs = Vec::new();
         let mut fields = Vec::new();
         let mut layouts = Vec::new();
-        docs.extend(self.note(names::RECORD_DOC, "", text(avro.json, "doc")));
+        docs.extend(self.metadata_parameter(names::RECORD_DOC, "", text(avro.json, "doc")));
         for field in avro.list("fields") {
             let name = text(field, "name").unwrap_or_default();
             let place = Place { default: field.get("default"), ..Place::default() };
-            let layout = self
-                .convert(avro.part(field.get("type")), place)
-                .map_err(|it| it.context(format_args!("field {name}")))?;
+            let converted = self.convert(avro.nested(field.get("type")), place);
+            let layout = converted.map_err(|failure| failure.context(format_args!("field {name}")))?;
             let layout = self.with_field_parameters(layout, field);
-            docs.extend(self.note(names::FIELD_DOC, name, text(field, "doc")));
+            docs.extend(self.metadata_parameter(names::FIELD_DOC, name, text(field, "doc")));
             fields.push(Field::new(name, layout.schema.clone()));
             layouts.push(layout);
         }
-        self.open.pop();
-        Ok((
-            SchemaBuilder { parameters: docs, ..SchemaBuilder::new(Type::Struct(fields)) },
-            Form::Record(layouts),
-        ))
+        self.open_records.pop();
+        let builder = SchemaBuilder { parameters: docs, ..SchemaBuilder::new(Type::Struct(fields)) };
+        Ok((builder, Form::Record(layouts)))
     }
 
-    /// A field has parameters if its type is only named there.
+    /// Adds the `connect.parameters` of a field to its schema. They are on the field if its type is only a
+    /// reference, which cannot have attributes.
     fn with_field_parameters(&self, layout: Layout, field: &Document) -> Layout {
-        let parameters = field.get("connect.parameters").and_then(Document::members);
-        let Some(parameters) = parameters.filter(|_| self.options.has_connect_metadata) else {
+        if !self.options.has_connect_metadata {
+            return layout;
+        }
+        let Some(parameters) = field.get("connect.parameters").and_then(Document::members) else {
             return layout;
         };
-        let add = |builder: SchemaBuilder, (name, value): &(String, Document)| {
-            builder.with_parameter(name, &as_text(value))
-        };
-        let schema = parameters.iter().fold(layout.schema.to_builder(), add).build();
-        layout.with_schema(&schema)
+        let mut builder = layout.schema.to_builder();
+        for (name, value) in parameters {
+            builder = builder.with_parameter(name, &as_text(value));
+        }
+        layout.with_schema(&builder.build())
     }
 
-    fn enumeration(&self, avro: Avro<'a>) -> (SchemaBuilder, Form) {
+    /// An enum becomes a string whose parameters keep its name and its symbols.
+    fn enumeration(&self, avro: AvroType<'a>) -> (SchemaBuilder, Form) {
         let full_name = avro.full_name().unwrap_or_default();
-        let mut parameters = Vec::new();
+        let (_, simple_name) = split(&full_name);
         let symbols: Vec<Arc<str>> =
             avro.list("symbols").iter().filter_map(Document::as_str).map(Arc::from).collect();
-        parameters.extend(self.note(names::ENUM_DOC, split(&full_name).1, text(avro.json, "doc")));
-        parameters.extend(self.note(names::ENUM_DEFAULT, split(&full_name).1, text(avro.json, "default")));
+        let mut parameters = Vec::new();
+        parameters.extend(self.metadata_parameter(names::ENUM_DOC, simple_name, text(avro.json, "doc")));
+        parameters.extend(self.metadata_parameter(
+            names::ENUM_DEFAULT,
+            simple_name,
+            text(avro.json, "default"),
+        ));
         parameters.push((names::ENUM.to_owned(), full_name));
-        parameters
-            .extend(symbols.iter().map(|symbol| ([names::ENUM_SYMBOL, symbol].concat(), symbol.to_string())));
+        for symbol in &symbols {
+            parameters.push((format!("{}{symbol}", names::ENUM_SYMBOL), symbol.to_string()));
+        }
         (SchemaBuilder { parameters, ..SchemaBuilder::new(Type::String) }, Form::Enum(Symbols::new(symbols)))
     }
 
-    /// A parameter that only `connect.meta.data` adds.
-    fn note(&self, prefix: &str, name: &str, text: Option<&str>) -> Option<(String, String)> {
-        text.filter(|_| self.options.has_connect_metadata)
-            .map(|text| ([prefix, name].concat(), text.to_owned()))
+    /// Returns the name and the value of a parameter, if there is a value and `connect.meta.data` is true.
+    fn metadata_parameter(&self, prefix: &str, name: &str, value: Option<&str>) -> Option<(String, String)> {
+        if !self.options.has_connect_metadata {
+            return None;
+        }
+        value.map(|value| ([prefix, name].concat(), value.to_owned()))
     }
 
-    fn union(&mut self, avro: Avro<'a>) -> Base {
+    /// A union becomes a struct with an optional field for each branch other than null.
+    fn union(&mut self, avro: AvroType<'a>) -> Base {
         let branches = avro.json.items().unwrap_or_default();
         let null = null_among(avro, branches);
         let mut fields = Vec::<Field>::new();
         let mut others = Vec::new();
-        for (_, json) in branches.iter().enumerate().filter(|(index, _)| Some(*index) != null) {
-            let branch = self.resolved(avro.part(Some(json)));
+        for (index, json) in branches.iter().enumerate() {
+            if null == Some(index) {
+                continue;
+            }
+            let branch = self.resolve(avro.nested(Some(json)));
             let full_name = branch.full_name().unwrap_or_else(|| branch.keyword().to_owned());
-            let name = if self.options.is_enhanced { &full_name } else { split(&full_name).1 };
+            let (_, simple_name) = split(&full_name);
+            let name = if self.options.is_enhanced { full_name.as_str() } else { simple_name };
             if fields.iter().any(|field| *field.name == *name) {
                 let remedy = "set enhanced.avro.schema.support=true";
                 return Err(Failure::bad_record(format!(
@@ -234,21 +258,13 @@ impl<'a> FromAvro<'a> {
     }
 }
 
-fn fixed(avro: Avro<'_>) -> Base {
+fn fixed(avro: AvroType<'_>) -> Base {
     let builder = scalar("fixed", avro.json)?;
     let size = avro.json.get("size").and_then(Document::as_i64).unwrap_or(0);
     Ok((builder.with_parameter(names::FIXED_SIZE, &size.to_string()), Form::Fixed(size as usize)))
 }
 
-fn null_among<'a>(union: Avro<'a>, branches: &'a [Document]) -> Option<usize> {
-    branches.iter().position(|branch| union.part(Some(branch)).keyword() == "null")
-}
-
-/// Whether the key is first; `None` if the fields have other names.
-fn key_order(first: &Document, second: &Document) -> Option<bool> {
-    match (text(first, "name")?, text(second, "name")?) {
-        ("key", "value") => Some(true),
-        ("value", "key") => Some(false),
-        _ => None,
-    }
+/// Returns the position of the branch `null` in a union.
+fn null_among<'a>(union: AvroType<'a>, branches: &'a [Document]) -> Option<usize> {
+    branches.iter().position(|branch| union.nested(Some(branch)).keyword() == "null")
 }

@@ -10,13 +10,14 @@ const TYPES_MAX: usize = 100_000;
 /// Maximum number of types around a type.
 const DEPTH_MAX: usize = 100;
 
+/// A schema of Connect, and the Avro type in which its values are encoded.
 pub(super) struct Layout {
     pub schema: Schema,
     pub form: Form,
 }
 
 impl Layout {
-    /// `schema` differs only in its attributes.
+    /// Replaces the schema with one that differs only in its attributes.
     pub fn with_schema(self, schema: &Schema) -> Layout {
         let form = match self.form {
             Form::Optional { null, other } => {
@@ -43,9 +44,11 @@ impl Layout {
     }
 }
 
+/// The kind of an Avro type, with the layouts of the types within it.
 pub(super) enum Form {
     /// The primitive type that corresponds to the schema's.
     Primitive,
+    /// A fixed type with this number of bytes.
     Fixed(usize),
     Enum(Symbols),
     Array(Box<Layout>),
@@ -70,6 +73,7 @@ pub(super) enum Form {
     },
 }
 
+/// The symbols of an enum. Avro encodes a symbol as its position in `list`.
 pub(super) struct Symbols {
     pub list: Vec<Arc<str>>,
     pub positions: HashMap<Arc<str>, usize>,
@@ -77,7 +81,9 @@ pub(super) struct Symbols {
 
 impl Symbols {
     pub fn new(list: Vec<Arc<str>>) -> Symbols {
-        Symbols { positions: list.iter().cloned().zip(0..).collect(), list }
+        let positions =
+            list.iter().enumerate().map(|(position, symbol)| (symbol.clone(), position)).collect();
+        Symbols { list, positions }
     }
 }
 
@@ -89,6 +95,10 @@ pub(super) struct Size {
 }
 
 impl Size {
+    /// Number of bytes of text that count as much as one type.
+    pub const BYTES_PER_UNIT: usize = 100;
+
+    /// Counts a type. The types until the next call of [`Size::leave`] are nested within it.
     pub fn enter(&mut self) -> Result<(), Failure> {
         self.depth += 1;
         if self.depth > DEPTH_MAX {
@@ -99,13 +109,13 @@ impl Size {
         self.add(1)
     }
 
-    /// Counts what is copied at each use of a type, in units of about 100 bytes.
+    /// Counts what is copied at each use of a type, in units of [`Size::BYTES_PER_UNIT`].
     pub fn add(&mut self, count: usize) -> Result<(), Failure> {
         self.types += count;
-        match self.types {
-            0..=TYPES_MAX => Ok(()),
-            _ => Err(Failure::bad_record(format!("the schema has more than {TYPES_MAX} parts"))),
+        if self.types > TYPES_MAX {
+            return Err(Failure::bad_record(format!("the schema has more than {TYPES_MAX} parts")));
         }
+        Ok(())
     }
 
     pub fn leave(&mut self) {

@@ -1,4 +1,5 @@
-//! The names with which Confluent's converter marks Avro's types in Connect's schemas, and names that Avro accepts.
+//! The names with which Confluent's converter marks Avro's types in Connect's schemas, and names that Avro
+//! accepts.
 
 use klamm_connect_api::{SchemaBuilder, Type};
 
@@ -18,7 +19,7 @@ pub(super) const ENUM_DOC: &str = "io.confluent.connect.avro.enum.doc.";
 pub(super) const ENUM_DEFAULT: &str = "io.confluent.connect.avro.enum.default.";
 pub(super) const RECORD_DOC: &str = "io.confluent.connect.avro.record.doc";
 pub(super) const FIELD_DOC: &str = "io.confluent.connect.avro.field.doc.";
-/// The default is that of an Avro field, and not an attribute of its type.
+/// Marks a schema whose default comes from an Avro field, and not from the attribute `connect.default`.
 pub(super) const FIELD_DEFAULT: &str = "io.confluent.connect.avro.field.default";
 pub(super) const FIXED_SIZE: &str = "connect.fixed.size";
 pub(super) const PRECISION: &str = "connect.decimal.precision";
@@ -33,15 +34,18 @@ pub(super) fn is_map_key(keys: &SchemaBuilder) -> bool {
     matches!(keys.kind, Type::String) && !keys.is_optional
 }
 
-/// The namespace and the rest of a full name.
+/// Splits a full name into its namespace, which can be empty, and its simple name.
 pub(super) fn split(name: &str) -> (&str, &str) {
     name.rsplit_once('.').unwrap_or(("", name))
 }
 
 /// Encodes a name as for a URL, and then replaces all but letters and digits by underscores.
 pub(super) fn scrubbed(name: &str) -> String {
-    let mut valid =
-        String::from(if name.starts_with(|first: char| first.is_ascii_digit()) { "x" } else { "" });
+    let mut valid = String::new();
+    // A name in Avro must not begin with a digit.
+    if name.starts_with(|first: char| first.is_ascii_digit()) {
+        valid.push('x');
+    }
     for byte in name.bytes() {
         match byte {
             b'0'..=b'9' | b'A'..=b'Z' | b'a'..=b'z' => valid.push(byte.into()),

@@ -11,7 +11,7 @@ use super::decoder::Decoder;
 use super::options::Options;
 use super::settings::registry_failure;
 
-/// Maximum number of pairs of a topic and an id. A cache that has them begins again.
+/// Maximum number of cached decoders. A full cache is cleared.
 const SCHEMAS_MAX: usize = 10_000;
 /// The error codes of a registry for a reference that it cannot resolve.
 const SUBJECT_NOT_FOUND: i32 = 40401;
@@ -22,12 +22,15 @@ pub(super) struct Reading {
     strategy: Strategy,
     options: Options,
     is_key: bool,
-    /// By topic, because the version of a schema depends on the subject. Schemas that cannot be used are kept too.
+    /// The decoders by topic and schema id. The topic matters because the version of a schema depends on the
+    /// subject. For a schema that can never be used, the failure is cached instead.
     decoders: HashMap<String, HashMap<SchemaId, Result<Decoder, Failure>>>,
-    count: usize,
-    /// An id whose schema, or one that it refers to, the registry lacks. Only one call reports it, because it may be added later.
+    /// Number of entries in all inner maps of `decoders`.
+    decoder_count: usize,
+    /// An id whose schema, or one that it refers to, the registry lacks. Only the next `decode` of that id
+    /// reports the failure. It is not cached, because the schema may be registered later.
     unknown: Option<(SchemaId, Failure)>,
-    /// What the last call has lacked.
+    /// The topic and the id that the last `decode` needs to have looked up.
     pub pending: Option<(String, SchemaId)>,
 }
 
@@ -39,7 +42,7 @@ impl Reading {
             options,
             is_key,
             decoders: HashMap::new(),
-            count: 0,
+            decoder_count: 0,
             unknown: None,
             pending: None,
         }
@@ -47,9 +50,12 @@ impl Reading {
 
     pub fn decode(&mut self, topic: &str, bytes: &[u8]) -> Result<SchemaAndValue, ConvertFault> {
         let framed = Framed::read(bytes, None).map_err(Failure::bad_record)?;
-        if let Some(decoder) = self.decoders.get(topic).and_then(|by_id| by_id.get(&framed.id)) {
-            let decoded = decoder.as_ref().map_err(Failure::clone)?.decode(&framed.payload);
-            return Ok(decoded.map_err(|failure| Failure::bad_record(framed.mismatch(failure)))?);
+        if let Some(cached) = self.decoders.get(topic).and_then(|by_id| by_id.get(&framed.id)) {
+            let decoder = cached.as_ref().map_err(Failure::clone)?;
+            return match decoder.decode(&framed.payload) {
+                Ok(data) => Ok(data),
+                Err(failure) => Err(Failure::bad_record(framed.mismatch(failure)).into()),
+            };
         }
         if let Some((_, failure)) = self.unknown.take_if(|(id, _)| *id == framed.id) {
             return Err(failure.into());
@@ -58,7 +64,9 @@ impl Reading {
         Err(ConvertFault::MustLookUp)
     }
 
-    /// Its failures are never bad records: the next `decode` returns those.
+    /// Requests the schema with this id from the registry, and caches its decoder.
+    ///
+    /// It never fails with a bad record. If the record is at fault, the next `decode` reports that.
     pub async fn look_up(&mut self, topic: String, id: SchemaId) -> Result<(), Failure> {
         let decoder = match self.decoder(&topic, id).await {
             Err(fault) if is_unknown(id, &fault) => {
@@ -67,19 +75,17 @@ impl Reading {
             }
             found => found.map_err(registry_failure)?,
         };
-        if self.count == SCHEMAS_MAX {
+        if self.decoder_count == SCHEMAS_MAX {
             self.decoders = HashMap::new();
-            self.count = 0;
+            self.decoder_count = 0;
         }
-        self.count += 1;
-        self.decoders
-            .entry(topic)
-            .or_default()
-            .insert(id, decoder.map_err(|it| it.context(format_args!("schema id {id}"))));
+        self.decoder_count += 1;
+        let decoder = decoder.map_err(|failure| failure.context(format_args!("schema id {id}")));
+        self.decoders.entry(topic).or_default().insert(id, decoder);
         Ok(())
     }
 
-    /// The inner error is that of a schema that can never be used.
+    /// The outer error is a fault of the registry. The inner one says that the schema can never be used.
     async fn decoder(&self, topic: &str, id: SchemaId) -> Result<Result<Decoder, Failure>, RegistryFault> {
         let text = &self.registry.schema(id).await?;
         if text.format != Format::Avro {
@@ -99,18 +105,27 @@ impl Reading {
         Ok(Decoder::new(&avro, version, self.options))
     }
 
-    /// `None` if the subject lacks the schema, as after records were copied from another topic.
+    /// Returns the version that the schema has in the subject. It is `None` if the subject lacks the schema,
+    /// as it does after records were copied from another topic.
     async fn version(&self, subject: &str, text: &SchemaText) -> Result<Option<i32>, RegistryFault> {
         match self.registry.look_up(subject, text).await {
-            Err(fault) if fault.cause == Cause::Status(404) && fault.code.is_some() => Ok(None),
-            found => found.map(|found| Some(found.version)),
+            Ok(found) => Ok(Some(found.version)),
+            Err(fault) if is_not_found(&fault) => Ok(None),
+            Err(fault) => Err(fault),
         }
     }
 }
 
-/// Other data can look like a GUID or a negative id, for which not all registries have a resource.
+/// Whether the registry has answered that it lacks a resource. A 404 without an error code is not such an
+/// answer.
+fn is_not_found(fault: &RegistryFault) -> bool {
+    fault.cause == Cause::Status(404) && fault.code.is_some()
+}
+
+/// Whether the fault means that the record has an id which the registry cannot resolve.
 fn is_unknown(id: SchemaId, fault: &RegistryFault) -> bool {
-    fault.is_of_record()
-        || matches!(fault.code, Some(SUBJECT_NOT_FOUND | VERSION_NOT_FOUND))
-        || (!matches!(id, SchemaId::Number(0..)) && fault.cause == Cause::Status(404) && fault.code.is_some())
+    let lacks_reference = matches!(fault.code, Some(SUBJECT_NOT_FOUND | VERSION_NOT_FOUND));
+    // Other data can look like a GUID or a negative id, for which not all registries have a resource.
+    let is_unusual_id = !matches!(id, SchemaId::Number(0..));
+    fault.is_of_record() || lacks_reference || (is_unusual_id && is_not_found(fault))
 }

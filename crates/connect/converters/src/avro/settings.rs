@@ -172,11 +172,12 @@ pub(super) fn options(settings: &Settings) -> Options {
 }
 
 pub(super) fn strategy(settings: &Settings, role: Role) -> Strategy {
-    Strategy::from_class(settings.text(if role == Role::Key { &KEY_STRATEGY } else { &VALUE_STRATEGY }))
-        .unwrap_or_default()
+    let setting = if role == Role::Key { &KEY_STRATEGY } else { &VALUE_STRATEGY };
+    Strategy::from_class(settings.text(setting)).unwrap_or_default()
 }
 
-/// The properties for the registry's client. They name no config providers, because only the worker may choose those.
+/// The properties for the registry's client. They name no config providers, because only the worker may
+/// choose those.
 pub(super) fn of_client(settings: &Settings) -> Properties {
     let mut properties = settings.properties().clone();
     // The client also knows names of other libraries, which Confluent's converter ignores.
@@ -186,8 +187,9 @@ pub(super) fn of_client(settings: &Settings) -> Properties {
     properties
 }
 
-/// For a fault that is not caused by the record: waiting helps, or an operator must act.
+/// Converts a fault that the record has not caused. It is transient if waiting can help, and fatal if an
+/// operator must act.
 pub(super) fn registry_failure(fault: RegistryFault) -> Failure {
-    let may_pass = fault.is_retriable() || matches!(fault.cause, Cause::Malformed | Cause::Status(500..));
-    if may_pass { Failure::transient(fault) } else { Failure::fatal(fault) }
+    let is_transient = fault.is_retriable() || matches!(fault.cause, Cause::Malformed | Cause::Status(500..));
+    if is_transient { Failure::transient(fault) } else { Failure::fatal(fault) }
 }

@@ -11,30 +11,34 @@ use super::layout::{Form, Layout, Size, Symbols};
 use super::names::{self, is_map_key, is_union, scrubbed, split};
 use super::options::Options;
 
+/// Maximum number of bytes of a fixed type.
+const FIXED_BYTES_MAX: usize = 1 << 26;
+
+/// The JSON of an Avro type, and the layout of its values.
 type Converted = Result<(Document, Layout), Failure>;
 /// A type without the attributes of `annotate`.
 type Base = Result<(Members, Form), Failure>;
 
 pub(super) fn to_avro(schema: &Schema, options: Options) -> Converted {
-    ToAvro {
+    let mut converter = ToAvro {
         options,
         size: Size::default(),
-        unnamed: HashMap::new(),
+        generated_names: HashMap::new(),
         defined: HashMap::new(),
-        of_fields: HashSet::new(),
-    }
-    .convert(schema)
+        field_type_names: HashSet::new(),
+    };
+    converter.convert(schema)
 }
 
 struct ToAvro {
     options: Options,
     size: Size,
-    /// The names that were made for schemas without one.
-    unnamed: HashMap<Schema, String>,
-    /// The first schema with each name.
+    /// The names that were generated for schemas without one, because Avro needs a name.
+    generated_names: HashMap<Schema, String>,
+    /// For each full name in Avro, the first schema that has used it.
     defined: HashMap<String, Schema>,
-    /// The names of the schemas of fields.
-    of_fields: HashSet<String>,
+    /// The names of the schemas of all fields so far.
+    field_type_names: HashSet<String>,
 }
 
 impl ToAvro {
@@ -49,27 +53,34 @@ impl ToAvro {
         Ok((json, Layout { schema: schema.clone(), form }))
     }
 
+    /// Converts a struct that stands for a union. Each field is a branch, after null if the struct is
+    /// optional.
     fn union(&mut self, schema: &Schema, fields: &[Field]) -> Result<(Document, Form), Failure> {
-        let mut branches = Vec::from_iter(schema.is_optional.then(|| "null".into()));
+        let mut branches = Vec::new();
+        let mut null = None;
+        if schema.is_optional {
+            branches.push(Document::from("null"));
+            null = Some(0);
+        }
         let mut others = Vec::new();
         for field in fields {
             let (json, layout) = self.convert(&as_required(&field.schema))?;
             branches.push(json);
             others.push(Layout { schema: field.schema.clone(), ..layout });
         }
-        Ok((Document::Array(branches), Form::Union { null: schema.is_optional.then_some(0), others }))
+        Ok((Document::Array(branches), Form::Union { null, others }))
     }
 
-    /// The default of a field belongs to the first branch.
+    /// Converts an optional schema to a union of null and its type.
     fn optional(&mut self, schema: &Schema) -> Result<(Document, Form), Failure> {
         let (json, form) = self.required(&as_required(schema))?;
-        let null = usize::from(schema.default.is_some() && !matches!(schema.kind, Type::Struct(_)));
+        // In Avro, the default of a field must be a value of the first branch.
+        let is_null_last = schema.default.is_some() && !matches!(schema.kind, Type::Struct(_));
+        let null = if is_null_last { 1 } else { 0 };
         let mut branches = vec![json];
         branches.insert(null, "null".into());
-        Ok((
-            Document::Array(branches),
-            Form::Optional { null, other: Box::new(Layout { schema: schema.clone(), form }) },
-        ))
+        let other = Box::new(Layout { schema: schema.clone(), form });
+        Ok((Document::Array(branches), Form::Optional { null, other }))
     }
 
     fn required(&mut self, schema: &Schema) -> Result<(Document, Form), Failure> {
@@ -97,18 +108,20 @@ impl ToAvro {
                 }
                 _ => primitive("bytes"),
             },
-            Type::Array(element) => self.collection(["array", "items"], element, Form::Array),
+            Type::Array(element) => self.collection("array", "items", element, Form::Array),
             Type::Map(keys, values) if is_map_key(keys) => {
-                self.collection(["map", "values"], values, Form::Map)
+                self.collection("map", "values", values, Form::Map)
             }
             Type::Map(keys, values) => self.entries(schema, keys, values),
             Type::Struct(fields) => self.record(schema, fields),
         }
     }
 
+    /// Makes an array or a map. `key` is the name of the member that has the type of its elements.
     fn collection(
         &mut self,
-        [keyword, key]: [&str; 2],
+        keyword: &str,
+        key: &str,
         element: &Schema,
         form: fn(Box<Layout>) -> Form,
     ) -> Base {
@@ -119,8 +132,9 @@ impl ToAvro {
     }
 
     fn enumeration(&mut self, schema: &Schema, full_name: &str) -> (Members, Form) {
-        let own_name = self.name(schema);
-        let parameter = |prefix: &str| schema.parameter(&[prefix, split(&own_name).1].concat());
+        let schema_name = self.name(schema);
+        let (_, simple_name) = split(&schema_name);
+        let parameter = |prefix: &str| schema.parameter(&[prefix, simple_name].concat());
         let mut members = named("enum", full_name);
         members.add_text("doc", parameter(names::ENUM_DOC));
         members.add("symbols", Document::Array(symbols(schema).map(Document::from).collect()));
@@ -128,14 +142,15 @@ impl ToAvro {
         (members, Form::Enum(Symbols::new(symbols(schema).map(Into::into).collect())))
     }
 
-    /// All decimals have one name, so only the first size and scale can be a fixed type. Others are written as bytes.
+    /// All decimals have one name, so only the first size and scale can be a fixed type. Others are written
+    /// as bytes.
     fn is_other_fixed_decimal(&self, schema: &Schema) -> bool {
         let first = schema.name.as_ref().and_then(|name| self.defined.get(name));
         crate::logical::is_decimal(schema) && first.is_some_and(|first| !is_encoded_equally(first, schema))
     }
 
     fn fixed(&mut self, schema: &Schema, size: &str) -> Base {
-        let size = size.parse().ok().filter(|size: &usize| *size <= 1 << 26);
+        let size = size.parse().ok().filter(|size: &usize| *size <= FIXED_BYTES_MAX);
         let size = size.ok_or_else(|| {
             Failure::bad_record(format!("the parameter {} is not a size", names::FIXED_SIZE))
         })?;
@@ -144,18 +159,21 @@ impl ToAvro {
         Ok((members, Form::Fixed(size)))
     }
 
+    /// Converts a map whose keys Avro does not allow to an array of records with a key and a value.
     fn entries(&mut self, schema: &Schema, keys: &Schema, values: &Schema) -> Base {
-        let mut entry = named(
-            "record",
-            &if schema.name.is_some() { self.name(schema) } else { names::MAP_ENTRY.to_owned() },
-        );
-        let key = self.field("key", keys, None)?;
-        let value = self.field("value", values, None)?;
-        entry.add("fields", Document::Array(vec![key.0, value.0]));
-        entry.add_text(names::INTERNAL_TYPE, schema.name.is_some().then_some("MapEntry"));
+        let has_name = schema.name.is_some();
+        let entry_name = if has_name { self.name(schema) } else { names::MAP_ENTRY.to_owned() };
+        let mut entry = named("record", &entry_name);
+        let (key_json, key_layout) = self.field("key", keys, None)?;
+        let (value_json, value_layout) = self.field("value", values, None)?;
+        entry.add("fields", Document::Array(vec![key_json, value_json]));
+        if has_name {
+            // The name no longer tells a reader that the record is the entry of a map.
+            entry.add(names::INTERNAL_TYPE, "MapEntry".into());
+        }
         let mut members = Members::of_type("array");
         members.add("items", self.defined_once(entry, schema)?);
-        Ok((members, Form::Entries { fields: Box::new([key.1, value.1]), is_key_first: true }))
+        Ok((members, Form::Entries { fields: Box::new([key_layout, value_layout]), is_key_first: true }))
     }
 
     fn record(&mut self, schema: &Schema, fields: &[Field]) -> Base {
@@ -175,10 +193,13 @@ impl ToAvro {
     }
 
     fn field(&mut self, name: &str, schema: &Schema, doc: Option<&str>) -> Converted {
-        let is_repeated = schema.name.as_ref().is_some_and(|name| !self.of_fields.insert(name.clone()));
+        let is_repeated = match &schema.name {
+            Some(type_name) => !self.field_type_names.insert(type_name.clone()),
+            None => false,
+        };
         let mut members = Members::default();
         let (json, layout) = self.convert(schema)?;
-        members.add_text("name", Some(&self.valid(name)));
+        members.add_text("name", Some(&self.scrubbed_if_enabled(name)));
         members.add("type", json);
         members.add_text("doc", doc);
         let writer = DefaultWriter { scrubs_names: self.options.scrubs_names };
@@ -188,33 +209,42 @@ impl ToAvro {
             None if schema.is_optional => members.add("default", Document::Null),
             None => {}
         }
+        // A repeated type is only a reference, which cannot have attributes. So the field gets the
+        // parameters.
         if is_repeated && layout.is_named() && self.options.has_connect_metadata {
             add_parameters(&mut members, schema);
         }
         Ok((Document::Object(members.0), layout))
     }
 
+    /// Returns the full name of a schema in Avro. Equal schemas without a name get the same generated one.
     fn name(&mut self, schema: &Schema) -> String {
         if let Some(name) = &schema.name {
-            return name.split('.').map(|part| self.valid(part)).collect::<Vec<_>>().join(".");
+            let parts: Vec<String> = name.split('.').map(|part| self.scrubbed_if_enabled(part)).collect();
+            return parts.join(".");
         }
-        let number = self.unnamed.len() + 1;
-        let make =
-            || if number == 1 { names::UNNAMED.to_owned() } else { format!("{}{number}", names::UNNAMED) };
-        self.unnamed.entry(schema.clone()).or_insert_with(make).clone()
+        if let Some(name) = self.generated_names.get(schema) {
+            return name.clone();
+        }
+        let number = self.generated_names.len() + 1;
+        let name =
+            if number == 1 { names::UNNAMED.to_owned() } else { format!("{}{number}", names::UNNAMED) };
+        self.generated_names.insert(schema.clone(), name.clone());
+        name
     }
 
-    fn valid(&self, name: &str) -> String {
+    fn scrubbed_if_enabled(&self, name: &str) -> String {
         if self.options.scrubs_names { scrubbed(name) } else { name.to_owned() }
     }
 
-    /// A type whose name is defined already is replaced by that name, so it must be encoded in the same way.
+    /// Returns the JSON of a type. Avro allows only one definition of each name, so a later type with that
+    /// name becomes a reference to the first. That is correct only if both are encoded in the same way.
     fn defined_once(&mut self, members: Members, schema: &Schema) -> Result<Document, Failure> {
         let json = Document::Object(members.0);
         let text = |key| json.get(key).and_then(Document::as_str);
         let name = match (text("namespace"), text("name")) {
             (Some(""), Some(name)) => name.to_owned(),
-            (Some(space), Some(name)) => format!("{space}.{name}"),
+            (Some(namespace), Some(name)) => format!("{namespace}.{name}"),
             _ => return Ok(json),
         };
         match self.defined.get(&name) {
@@ -230,11 +260,12 @@ impl ToAvro {
     }
 }
 
+/// Begins the definition of a record, an enum or a fixed type.
 fn named(keyword: &str, full_name: &str) -> Members {
     let mut members = Members::of_type(keyword);
-    let (space, name) = split(full_name);
+    let (namespace, name) = split(full_name);
     members.add_text("name", Some(name));
-    members.add_text("namespace", Some(space));
+    members.add_text("namespace", Some(namespace));
     members
 }
 
@@ -242,6 +273,7 @@ fn as_required(schema: &Schema) -> Schema {
     SchemaBuilder { is_optional: false, ..schema.to_builder() }.build()
 }
 
+/// Returns the symbols of an enum, each of which is a parameter of its schema.
 fn symbols(schema: &Schema) -> impl Iterator<Item = &str> {
     schema.parameters.iter().filter_map(|(name, _)| name.strip_prefix(names::ENUM_SYMBOL))
 }
@@ -254,7 +286,8 @@ fn is_encoded_equally(first: &Schema, other: &Schema) -> bool {
         && is_same("scale")
 }
 
-/// Whether a default contains an entry of a map as a pair. Avro has a record there, so the field gets no default.
+/// Whether a default contains an entry of a map as a pair. Avro has a record there, so the field gets no
+/// default.
 fn has_pairs(schema: &Schema, value: &Value) -> bool {
     match (&schema.kind, value) {
         (Type::Array(element), Value::Array(values)) => values.iter().any(|value| has_pairs(element, value)),

@@ -10,30 +10,35 @@ use super::options::Options;
 use super::settings::registry_failure;
 
 pub(super) struct Writing {
-    client: Client,
-    by_schema: SchemaCache<SchemaUse>,
-    schemaless: Option<SchemaUse>,
-    /// What the last call has lacked.
+    config: WriterConfig,
+    by_schema: SchemaCache<RecordWriter>,
+    /// The writer for values without a schema. It is created for the first such value.
+    schemaless: Option<RecordWriter>,
+    /// The request to the registry whose answer the last `encode` needs.
     pub pending: Option<Lookup>,
 }
 
-struct Client {
+/// The settings from which each [`RecordWriter`] is created.
+struct WriterConfig {
+    /// The properties for the registry's client.
     properties: Properties,
     options: Options,
     is_key: bool,
 }
 
-struct SchemaUse {
+/// Writes the keys or values that have one schema of Connect.
+struct RecordWriter {
     encoder: Encoder,
+    /// Finds the target for a topic: the id and the Avro schema with which its records are written.
     ids: SchemaWriter,
-    /// The last target, and whether the registry has exactly the encoder's schema for it.
-    last: Option<(Arc<Target>, bool)>,
+    /// The last target, and whether its schema equals the encoder's. This saves a comparison for each record.
+    last_target: Option<(Arc<Target>, bool)>,
 }
 
 impl Writing {
     pub fn new(properties: Properties, options: Options, is_key: bool) -> Writing {
         Writing {
-            client: Client { properties, options, is_key },
+            config: WriterConfig { properties, options, is_key },
             by_schema: SchemaCache::default(),
             schemaless: None,
             pending: None,
@@ -46,15 +51,15 @@ impl Writing {
         data: &SchemaAndValue,
         out: &mut Vec<u8>,
     ) -> Result<(), ConvertFault> {
-        let used = match (&data.schema, &mut self.schemaless) {
+        let writer = match (&data.schema, &mut self.schemaless) {
             (Some(schema), _) => {
-                self.by_schema.get_or_derive(schema, || self.client.prepare(Some(schema)))?
+                self.by_schema.get_or_derive(schema, || self.config.writer_for(Some(schema)))?
             }
-            (None, Some(used)) => used,
-            (None, unused) => unused.insert(self.client.prepare(None)?),
+            (None, Some(writer)) => writer,
+            (None, missing) => missing.insert(self.config.writer_for(None)?),
         };
-        match used.ids.target(topic, self.client.is_key) {
-            Ok(target) => Ok(used.write(target, &data.value, out)?),
+        match writer.ids.target(topic, self.config.is_key) {
+            Ok(target) => Ok(writer.write(target, &data.value, out)?),
             Err(Miss::Failed(fault)) => Err(registry_failure(fault).into()),
             Err(Miss::Pending(lookup)) => {
                 self.pending = Some(lookup);
@@ -64,31 +69,38 @@ impl Writing {
     }
 }
 
-impl Client {
-    fn prepare(&self, schema: Option<&Schema>) -> Result<SchemaUse, Failure> {
+impl WriterConfig {
+    fn writer_for(&self, schema: Option<&Schema>) -> Result<RecordWriter, Failure> {
         let encoder = Encoder::new(schema, &self.options)?;
         let text = SchemaText::new(Format::Avro, encoder.schema_text());
         let ids =
             SchemaWriter::new(&self.properties, Format::Avro, Some(text), None).map_err(registry_failure)?;
-        Ok(SchemaUse { encoder, ids, last: None })
+        Ok(RecordWriter { encoder, ids, last_target: None })
     }
 }
 
-impl SchemaUse {
-    /// With `use.latest.version` or `use.schema.id`, the data is converted by Avro's rules if the schemas differ.
+impl RecordWriter {
+    /// Appends the id of the target and the value.
+    ///
+    /// With `use.latest.version` or `use.schema.id`, the target can have another schema than the encoder. The
+    /// value is then encoded with the encoder's schema, and converted by Avro's rules of schema resolution.
     fn write(&mut self, target: Arc<Target>, value: &Value, out: &mut Vec<u8>) -> Result<(), Failure> {
-        let own = self.encoder.avro_schema();
-        let selected = target.schema();
-        let is_own = match &self.last {
-            Some((last, is_own)) if Arc::ptr_eq(last, &target) => *is_own,
-            _ => self.last.insert((target.clone(), own.canonical() == selected.canonical())).1,
+        let encoder_schema = self.encoder.avro_schema();
+        let target_schema = target.schema();
+        let is_same_schema = match &self.last_target {
+            Some((last, is_same)) if Arc::ptr_eq(last, &target) => *is_same,
+            _ => {
+                let is_same = encoder_schema.canonical() == target_schema.canonical();
+                self.last_target = Some((target.clone(), is_same));
+                is_same
+            }
         };
         out.extend_from_slice(&target.prefix);
         let start = out.len();
         self.encoder.encode_payload(out, value)?;
-        if !is_own {
-            let converted = own
-                .resolve_avro(selected, &out[start..])
+        if !is_same_schema {
+            let converted = encoder_schema
+                .resolve_avro(target_schema, &out[start..])
                 .map_err(|fault| Failure::bad_record(target.mismatch(fault)))?;
             out.truncate(start);
             out.extend(converted);

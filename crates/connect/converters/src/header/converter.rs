@@ -1,4 +1,4 @@
-//! The converter around the parser and the printer.
+//! `SimpleHeaderConverter`, which calls the printer to write a header and the parser to read one.
 
 use klamm_connect_api::{Bytes, ConvertFault, Converter, Failure, Role, SchemaAndValue, Settings, Value};
 
@@ -7,28 +7,33 @@ use super::parse::parse;
 use super::print::print;
 use crate::charset::utf8;
 
-struct SimpleHeaderConverter(Schemas);
-
-pub(crate) fn make(_: &Settings, _: Role) -> Result<Box<dyn Converter>, Failure> {
-    Ok(Box::new(SimpleHeaderConverter(Schemas::new())))
+struct SimpleHeaderConverter {
+    schemas: Schemas,
 }
 
-/// The value that a header with this text has (Kafka: `Values.parseString`); `None` if it has more than 100 levels.
+pub(crate) fn make(_: &Settings, _: Role) -> Result<Box<dyn Converter>, Failure> {
+    Ok(Box::new(SimpleHeaderConverter { schemas: Schemas::new() }))
+}
+
+/// Returns the value that a header with this text has (Kafka: `Values.parseString`), or `None` if the text is
+/// nested more than 100 levels deep.
 pub fn parse_literal(text: &str) -> Option<SchemaAndValue> {
     parse(text, &Schemas::new())
 }
 
 impl Converter for SimpleHeaderConverter {
     fn encode(&mut self, _: &str, data: &SchemaAndValue, out: &mut Vec<u8>) -> Result<bool, ConvertFault> {
-        if !data.value.is_null() {
-            print(out, &data.value);
+        if data.value.is_null() {
+            return Ok(false);
         }
-        Ok(!data.value.is_null())
+        print(out, &data.value);
+        Ok(true)
     }
 
     /// A text that is nested too deeply stays bytes, as it does in Java when the stack overflows.
     fn decode(&mut self, _: &str, bytes: Option<&Bytes>) -> Result<SchemaAndValue, ConvertFault> {
         let Some(bytes) = bytes else { return Ok(SchemaAndValue::NULL) };
-        Ok(parse(&utf8(bytes), &self.0).unwrap_or_else(|| self.0.scalar(Value::Bytes(bytes.clone()))))
+        let parsed = parse(&utf8(bytes), &self.schemas);
+        Ok(parsed.unwrap_or_else(|| self.schemas.scalar(Value::Bytes(bytes.clone()))))
     }
 }

@@ -1,6 +1,7 @@
 //! Values from the text of a header (Kafka: `Values.parseString`).
 //!
-//! A text is a string unless it begins with another value. What follows that value is dropped, so `1,2` is the number 1.
+//! A text is a string unless it begins with another value. What follows that value is dropped, so `1,2` is
+//! the number 1.
 
 use klamm_connect_api::{SchemaAndValue, Value};
 use klamm_java::java_trim;
@@ -12,28 +13,31 @@ use super::tokens::Tokens;
 /// Maximum number of arrays and maps around a value.
 const DEPTH_MAX: usize = 100;
 
-/// `None` if the text is nested too deeply.
+/// Returns `None` if the text is nested too deeply.
 pub(super) fn parse(text: &str, schemas: &Schemas) -> Option<SchemaAndValue> {
     let mut parser = Parser { tokens: Tokens(text), schemas, depth: 0 };
     let parsed = parser.value();
-    (parser.depth <= DEPTH_MAX).then(|| parsed.unwrap_or_else(|| schemas.scalar(as_string(text).into())))
+    if parser.depth > DEPTH_MAX {
+        return None;
+    }
+    Some(parsed.unwrap_or_else(|| schemas.scalar(as_string(text).into())))
 }
 
-/// If spaces precede an invalid array or map, Java keeps only the spaces.
+/// Returns the string for a text that is no other value. That is the whole text, with one exception: if
+/// spaces precede an invalid array or map, Java keeps only the spaces.
 fn as_string(text: &str) -> &str {
     let rest = text.trim_start_matches(|character| character <= ' ');
-    if rest.len() < text.len() && rest.starts_with(['[', '{']) {
-        &text[..text.len() - rest.len()]
-    } else {
-        text
-    }
+    let spaces = &text[..text.len() - rest.len()];
+    if !spaces.is_empty() && rest.starts_with(['[', '{']) { spaces } else { text }
 }
 
-/// Its functions return `None` if the text is not what they read.
+/// A recursive descent parser. Each method returns `None` if the text does not continue with its kind of
+/// value.
 struct Parser<'a> {
     tokens: Tokens<'a>,
     schemas: &'a Schemas,
-    /// Number of open arrays and maps. It stays as it is after a failure.
+    /// Number of open arrays and maps. A failure leaves it as it is, so that `parse` can tell whether the
+    /// text was too deep.
     depth: usize,
 }
 
@@ -50,19 +54,22 @@ impl Parser<'_> {
             return self.scalar();
         }
         self.depth += 1;
-        let value = match is_array {
-            _ if self.depth > DEPTH_MAX => None,
-            true => self.array(),
-            false => self.map(),
-        }?;
+        if self.depth > DEPTH_MAX {
+            return None;
+        }
+        let value = if is_array { self.array()? } else { self.map()? };
         self.depth -= 1;
         Some(value)
     }
 
+    /// Reads `null`, `true` or `false`. Outside arrays and maps, the word must be the whole text.
     fn word(&mut self) -> Option<SchemaAndValue> {
         let mut after = self.tokens;
-        let value = match java_trim(after.take()) {
-            _ if self.depth == 0 && !after.is_empty() => return None,
+        let token = java_trim(after.take());
+        if self.depth == 0 && !after.is_empty() {
+            return None;
+        }
+        let value = match token {
             "null" => SchemaAndValue::NULL,
             word @ ("true" | "false") => self.schemas.scalar(Value::Boolean(word == "true")),
             _ => return None,
@@ -71,31 +78,38 @@ impl Parser<'_> {
         Some(value)
     }
 
+    /// Reads a date, a time, a timestamp or a number.
     fn scalar(&mut self) -> Option<SchemaAndValue> {
         let token = java_trim(self.tokens.take());
         let first = token.chars().next()?;
-        if digit(first).is_some()
-            && let Some(time) = self.temporal(token)
-        {
+        let begins_with_digit = digit(first).is_some();
+        if begins_with_digit && let Some(time) = self.temporal(token) {
             return Some(time);
         }
-        let is_number = digit(first).is_some() || matches!(first, '+' | '-');
-        Some(self.schemas.scalar(is_number.then(|| number(token))??))
+        if !begins_with_digit && !matches!(first, '+' | '-') {
+            return None;
+        }
+        Some(self.schemas.scalar(number(token)?))
     }
 
-    /// A time has two colons, so it consists of five tokens.
+    /// Reads a date, a time or a timestamp whose `first` token was taken already.
     fn temporal(&mut self, first: &str) -> Option<SchemaAndValue> {
+        // A time has two colons, which are delimiters. So four more tokens can belong to it.
         let mut after = self.tokens;
-        if (0..4).all(|_| !after.take().is_empty()) {
-            let rest = &self.tokens.0[..self.tokens.0.len() - after.0.len()];
-            if let Some((logical, millis)) = temporal(&[first, rest].concat()) {
+        let has_four_more = (0..4).all(|_| !after.take().is_empty());
+        if has_four_more {
+            let unread = self.tokens.0;
+            let four_tokens = &unread[..unread.len() - after.0.len()];
+            if let Some((logical, millis)) = temporal(&[first, four_tokens].concat()) {
                 self.tokens = after;
                 return Some(self.schemas.temporal(logical, millis));
             }
         }
-        temporal(first).map(|(logical, millis)| self.schemas.temporal(logical, millis))
+        let (logical, millis) = temporal(first)?;
+        Some(self.schemas.temporal(logical, millis))
     }
 
+    /// Reads what follows an opening quotation mark: a date, a time, a timestamp, or else a string.
     /// Backslashes stay in the string.
     fn quoted(&mut self) -> SchemaAndValue {
         let mut content = String::new();
@@ -115,7 +129,9 @@ impl Parser<'_> {
             if self.tokens.takes("]") {
                 break;
             }
-            self.tokens.takes(",").then_some(())?;
+            if !self.tokens.takes(",") {
+                return None;
+            }
         }
         elements.into_array()
     }
@@ -125,8 +141,11 @@ impl Parser<'_> {
         let mut keys = Elements::default();
         let mut values = Elements::default();
         while !self.tokens.takes("}") {
-            keys.push(self.value().filter(|key| !key.value.is_null())?);
-            self.tokens.takes(":").then_some(())?;
+            let key = self.value()?;
+            if key.value.is_null() || !self.tokens.takes(":") {
+                return None;
+            }
+            keys.push(key);
             values.push(self.value()?);
             self.tokens.takes(",");
         }

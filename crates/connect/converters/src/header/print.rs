@@ -9,7 +9,7 @@ use klamm_connect_api::Value;
 
 use crate::logical::DAY_MS;
 
-/// Strings and bytes have quotation marks only within other values.
+/// Appends the text of a value. Strings and bytes have quotation marks only within other values.
 pub(super) fn print(out: &mut Vec<u8>, value: &Value) {
     match value {
         Value::String(text) => out.extend_from_slice(text.as_bytes()),
@@ -18,22 +18,27 @@ pub(super) fn print(out: &mut Vec<u8>, value: &Value) {
     }
 }
 
+/// Appends a value in the form that it has within an array, a map or a struct.
 fn embedded(out: &mut Vec<u8>, value: &Value) {
     match value {
         Value::String(text) => quoted(out, text),
         Value::Bytes(bytes) => quoted(out, &base64::encode(bytes)),
         Value::Array(values) => list(out, b"[]", values.len(), &|out, index| embedded(out, &values[index])),
         Value::Map(entries) => list(out, b"{}", entries.len(), &|out, index| {
-            embedded(out, &entries[index].0);
+            let (key, value) = &entries[index];
+            embedded(out, key);
             out.push(b':');
-            embedded(out, &entries[index].1);
+            embedded(out, value);
         }),
         Value::Struct(fields) => list(out, b"{}", fields.values().len(), &|out, index| {
             let field = &fields.schema().fields()[index];
             let value = &fields.values()[index];
             quoted(out, &field.name);
             out.push(b':');
-            embedded(out, field.schema.default.as_ref().filter(|_| value.is_null()).unwrap_or(value));
+            match &field.schema.default {
+                Some(default) if value.is_null() => embedded(out, default),
+                _ => embedded(out, value),
+            }
         }),
         _ => match value.as_millis() {
             Some(millis) => temporal(out, millis),
@@ -47,11 +52,14 @@ fn write_display(out: &mut Vec<u8>, value: &dyn Display) {
     let _ = write!(out, "{value}");
 }
 
-fn list(out: &mut Vec<u8>, brackets: &[u8; 2], count: usize, element: &dyn Fn(&mut Vec<u8>, usize)) {
+/// Appends `count` elements between the two `brackets`, separated by commas.
+fn list(out: &mut Vec<u8>, brackets: &[u8; 2], count: usize, write_element: &dyn Fn(&mut Vec<u8>, usize)) {
     out.push(brackets[0]);
     for index in 0..count {
-        out.extend((index > 0).then_some(b','));
-        element(out, index);
+        if index > 0 {
+            out.push(b',');
+        }
+        write_element(out, index);
     }
     out.push(brackets[1]);
 }
@@ -59,13 +67,16 @@ fn list(out: &mut Vec<u8>, brackets: &[u8; 2], count: usize, element: &dyn Fn(&m
 fn quoted(out: &mut Vec<u8>, text: &str) {
     out.push(b'"');
     for byte in text.bytes() {
-        out.extend(matches!(byte, b'"' | b'\\').then_some(b'\\'));
+        if matches!(byte, b'"' | b'\\') {
+            out.push(b'\\');
+        }
         out.push(byte);
     }
     out.push(b'"');
 }
 
-/// The instant decides the form, not its type: before 2 January 1970 only the time is written, and at midnight only the date.
+/// Appends a date, a time or a timestamp. The instant decides the form, and not the type of the value: before
+/// 2 January 1970 only the time is written, and at midnight only the date.
 fn temporal(out: &mut Vec<u8>, millis: i64) {
     let time = millis.rem_euclid(DAY_MS);
     if millis >= DAY_MS {

@@ -1,6 +1,9 @@
-//! The parts of a header's text: each of `:,{}[]"` that follows no backslash, and the texts between them.
+//! Splits the text of a header into tokens. A token is a delimiter, or the text between two delimiters.
 
 use klamm_java::java_trim;
+
+/// Each of these is a token of its own, unless a backslash escapes it.
+const DELIMITERS: &[u8] = b":,{}[]\"";
 
 /// The text that is not read yet. Copy it to return to a position.
 #[derive(Clone, Copy)]
@@ -11,20 +14,22 @@ impl<'a> Tokens<'a> {
         self.0.is_empty()
     }
 
-    /// Empty at the end.
+    /// Takes the next token. At the end of the text, it is empty.
     pub fn take(&mut self) -> &'a str {
-        let mut is_escaped = false;
-        let delimiter = self.0.bytes().position(|byte| {
-            let is_delimiter = !is_escaped && b":,{}[]\"".contains(&byte);
-            is_escaped = byte == b'\\' && !is_escaped;
-            is_delimiter
-        });
-        let token;
-        (token, self.0) = self.0.split_at(delimiter.map_or(self.0.len(), |at| at.max(1)));
+        let length = match first_delimiter(self.0) {
+            // The token is the delimiter itself.
+            Some(0) => 1,
+            Some(position) => position,
+            None => self.0.len(),
+        };
+        let (token, rest) = self.0.split_at(length);
+        self.0 = rest;
         token
     }
 
-    /// Takes the next token if it is `expected`. Spaces before a delimiter are dropped in any case, even within quotation marks.
+    /// Takes the next token if it is `expected`, and returns whether it was.
+    ///
+    /// Spaces before a delimiter are dropped in any case, even within quotation marks.
     pub fn takes(&mut self, expected: &str) -> bool {
         let mut after = *self;
         let mut token = java_trim(after.take());
@@ -32,9 +37,22 @@ impl<'a> Tokens<'a> {
             *self = after;
             token = after.take();
         }
-        if token == expected {
-            *self = after;
+        if token != expected {
+            return false;
         }
-        token == expected
+        *self = after;
+        true
     }
+}
+
+/// Returns the position of the first delimiter that is not escaped.
+fn first_delimiter(text: &str) -> Option<usize> {
+    let mut is_escaped = false;
+    for (position, byte) in text.bytes().enumerate() {
+        if !is_escaped && DELIMITERS.contains(&byte) {
+            return Some(position);
+        }
+        is_escaped = byte == b'\\' && !is_escaped;
+    }
+    None
 }

@@ -46,10 +46,13 @@ const NO_ENVELOPE: &str = "JsonConverter with schemas.enable requires \"schema\"
 struct JsonConverter {
     options: Options,
     has_schemas: bool,
-    /// `schema.content`
-    configured: Option<Schema>,
-    texts: SchemaCache<Vec<u8>>,
-    known: KnownSchemas,
+    /// The schema of the setting `schema.content`. With it, records that are read have no envelope.
+    configured_schema: Option<Schema>,
+    /// The JSON of each schema that was written.
+    schema_texts: SchemaCache<Vec<u8>>,
+    /// The schemas that were read.
+    known_schemas: KnownSchemas,
+    /// The tokens of the last record. They are kept so that the next record can use their memory.
     tokens: Tokens,
 }
 
@@ -57,23 +60,27 @@ pub(crate) fn make(settings: &Settings, _: Role) -> Result<Box<dyn Converter>, F
     let decimal_format =
         if settings.is(&DECIMAL_FORMAT, "NUMERIC") { DecimalFormat::Numeric } else { DecimalFormat::Base64 };
     let options = Options { decimal_format, replaces_null_with_default: settings.flag(&REPLACE_NULL) };
-    let configured = configured_schema(settings.text(&SCHEMA_CONTENT).as_bytes(), options);
+    let configured_schema = parse_schema_content(settings.text(&SCHEMA_CONTENT).as_bytes(), options)
+        .map_err(|failure| Failure::fatal(format!("schema.content is invalid: {failure}")))?;
+    let cache_size = usize::try_from(settings.number(&CACHE_SIZE)).unwrap_or(0);
     Ok(Box::new(JsonConverter {
         options,
         has_schemas: settings.flag(&SCHEMAS_ENABLE),
-        configured: configured
-            .map_err(|failure| Failure::fatal(format!("schema.content is invalid: {failure}")))?,
-        texts: SchemaCache::default(),
-        known: KnownSchemas::new(settings.number(&CACHE_SIZE).try_into().unwrap_or(0)),
+        configured_schema,
+        schema_texts: SchemaCache::default(),
+        known_schemas: KnownSchemas::new(cache_size),
         tokens: Tokens::default(),
     }))
 }
 
-fn configured_schema(bytes: &[u8], options: Options) -> Result<Option<Schema>, Failure> {
+fn parse_schema_content(bytes: &[u8], options: Options) -> Result<Option<Schema>, Failure> {
     if bytes.is_empty() {
         return Ok(None);
     }
-    read_schema(Node { bytes, tokens: Tokens::default().scan(bytes, None)? }, options).map(|read| read.0)
+    let mut tokens = Tokens::default();
+    let root = Node { bytes, tokens: tokens.scan(bytes, None)? };
+    let (schema, _) = read_schema(root, options)?;
+    Ok(schema)
 }
 
 impl Converter for JsonConverter {
@@ -88,28 +95,32 @@ impl Converter for JsonConverter {
         out.extend_from_slice(ENVELOPE_START);
         match &data.schema {
             Some(schema) => {
-                out.extend_from_slice(self.texts.get_or_derive(schema, || schema_text(schema, self.options))?)
+                let text = self.schema_texts.get_or_derive(schema, || schema_text(schema, self.options))?;
+                out.extend_from_slice(text);
             }
             None => out.extend_from_slice(b"null"),
         }
         out.extend_from_slice(b",\"payload\":");
-        Writer { out, options: self.options, depth: 1 }.value(data.schema.as_ref(), &data.value)?;
+        // The envelope is one open object around the payload.
+        let mut writer = Writer { out, options: self.options, depth: 1 };
+        writer.value(data.schema.as_ref(), &data.value)?;
         out.push(b'}');
         Ok(true)
     }
 
     fn decode(&mut self, _: &str, bytes: Option<&Bytes>) -> Result<SchemaAndValue, ConvertFault> {
         let Some(bytes) = bytes else { return Ok(SchemaAndValue::NULL) };
-        let bytes =
-            &*in_utf8(bytes).ok_or_else(|| Failure::bad_record("the bytes are not a text in JSON"))?;
-        let root = Node { bytes, tokens: self.tokens.scan(bytes, self.known.recognize(bytes))? };
-        let (schema, payload) = match &self.configured {
-            _ if !self.has_schemas => (None, root),
-            Some(schema) => (Some(schema.clone()), root),
-            None => {
-                let (schema, payload) = envelope(root).ok_or_else(|| Failure::bad_record(NO_ENVELOPE))?;
-                (self.known.get(schema, self.options)?, payload)
-            }
+        let text = in_utf8(bytes).ok_or_else(|| Failure::bad_record("the bytes are not a text in JSON"))?;
+        let bytes: &[u8] = &text;
+        let known_schema_range = self.known_schemas.recognize(bytes);
+        let root = Node { bytes, tokens: self.tokens.scan(bytes, known_schema_range)? };
+        let (schema, payload) = if !self.has_schemas {
+            (None, root)
+        } else if let Some(schema) = &self.configured_schema {
+            (Some(schema.clone()), root)
+        } else {
+            let (schema, payload) = envelope(root).ok_or_else(|| Failure::bad_record(NO_ENVELOPE))?;
+            (self.known_schemas.get(schema, self.options)?, payload)
         };
         let implied_left = &Cell::new(values_max(bytes.len()));
         let reader = Reader {
@@ -117,13 +128,15 @@ impl Converter for JsonConverter {
             is_checked: false,
             implied_left,
         };
-        let value =
-            schema.as_ref().map_or_else(|| Ok(schemaless(payload)), |it| reader.value(it, Some(payload)))?;
+        let value = match &schema {
+            Some(schema) => reader.value(schema, Some(payload))?,
+            None => schemaless(payload),
+        };
         Ok(SchemaAndValue { schema, value })
     }
 }
 
-/// The schema and the payload of an object that has nothing else.
+/// Returns the members `schema` and `payload` of an object, or `None` if it lacks one or has other members.
 fn envelope(root: Node<'_>) -> Option<(Node<'_>, Node<'_>)> {
     let mut schema = None;
     let mut payload = None;
@@ -134,5 +147,5 @@ fn envelope(root: Node<'_>) -> Option<(Node<'_>, Node<'_>)> {
             _ => return None,
         }
     }
-    schema.zip(payload)
+    Some((schema?, payload?))
 }

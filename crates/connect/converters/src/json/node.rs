@@ -13,7 +13,7 @@ use super::tokens::{Kind, Token};
 pub(super) struct Node<'a> {
     /// The whole text.
     pub bytes: &'a [u8],
-    /// The first one is that of this value.
+    /// The token of this value, followed by the tokens of all values within it.
     pub tokens: &'a [Token],
 }
 
@@ -26,7 +26,7 @@ impl<'a> Node<'a> {
         matches!(self.kind(), Kind::Integer | Kind::Fraction)
     }
 
-    /// For messages.
+    /// Names the kind of the value, for the messages of failures.
     pub fn description(self) -> &'static str {
         match self.kind() {
             Kind::Missing => "an empty text",
@@ -39,12 +39,13 @@ impl<'a> Node<'a> {
         }
     }
 
-    /// The value as it is written.
+    /// Returns the part of the text that is this value.
     pub fn source(self) -> &'a [u8] {
-        &self.bytes[self.tokens[0].start as usize..self.tokens[0].end as usize]
+        let token = &self.tokens[0];
+        &self.bytes[token.start as usize..token.end as usize]
     }
 
-    /// `None` if it is not a string.
+    /// Returns the content of a string without its quotation marks and escapes, or `None` for other values.
     pub fn text(self) -> Option<Cow<'a, str>> {
         match (self.kind(), self.source()) {
             (Kind::PlainString, [_, content @ .., _]) => str::from_utf8(content).ok().map(Cow::Borrowed),
@@ -53,20 +54,19 @@ impl<'a> Node<'a> {
         }
     }
 
-    /// Whether it is this string.
+    /// Whether the value is a string with this content.
     pub fn is(self, text: &str) -> bool {
         match (self.kind(), self.source()) {
             (Kind::PlainString, [_, content @ .., _]) => content == text.as_bytes(),
-            _ => self.text().is_some_and(|own| own == text),
+            _ => self.text().is_some_and(|content| content == text),
         }
     }
 
-    /// The lowest 64 bits of the part before the point; 0 if it is not a number.
+    /// Returns the lowest 64 bits of the part before the decimal point, or 0 if the value is not a number.
     pub fn wrapping_i64(self) -> i64 {
-        let add = |low: i64, digit: &u8| low.wrapping_mul(10).wrapping_add((digit - b'0').into());
         match (self.kind(), self.source()) {
-            (Kind::Integer, [b'-', digits @ ..]) => digits.iter().fold(0, add).wrapping_neg(),
-            (Kind::Integer, digits) => digits.iter().fold(0, add),
+            (Kind::Integer, [b'-', digits @ ..]) => parse_wrapping(digits).wrapping_neg(),
+            (Kind::Integer, digits) => parse_wrapping(digits),
             _ => self.decimal().map_or(0, |number| number.wrapping_i64()),
         }
     }
@@ -75,48 +75,82 @@ impl<'a> Node<'a> {
         Decimal::parse(self.number()?)
     }
 
-    /// The text of a number; `None` for other values.
+    /// Returns the text of a number, or `None` for other values.
     pub fn number(self) -> Option<&'a str> {
-        self.is_number().then(|| str::from_utf8(self.source()).ok())?
+        if !self.is_number() {
+            return None;
+        }
+        str::from_utf8(self.source()).ok()
     }
 
-    /// The text from which to parse a floating-point number. Java reads a decimal first, whose zero has no sign.
+    /// Returns the text from which to parse a floating-point number. It is "0" for values of other kinds, and
+    /// also for a negative zero: Java reads a decimal first, whose zero has no sign.
     pub fn floating(self) -> &'a str {
-        let is_zero =
-            |text: &str| !text.bytes().take_while(|it| !matches!(it, b'e' | b'E')).any(|it| it > b'0');
-        self.number().filter(|text| !is_zero(text)).unwrap_or("0")
+        match self.number() {
+            Some(text) if !is_zero(text) => text,
+            _ => "0",
+        }
     }
 
-    /// The elements of an array, or the names and values of an object in turn.
+    /// Returns the elements of an array, or the names and values of an object in turn.
     pub fn children(self) -> impl Iterator<Item = Node<'a>> {
         let mut rest = &self.tokens[1..=self.tokens[0].inner as usize];
         from_fn(move || {
-            Some(Node { bytes: self.bytes, tokens: rest.split_off(..=rest.first()?.inner as usize)? })
+            // A child consists of its own token, and the `inner` tokens after it.
+            let inner = rest.first()?.inner as usize;
+            let tokens = rest.split_off(..=inner)?;
+            Some(Node { bytes: self.bytes, tokens })
         })
     }
 
-    /// The names and values of an object, with repetitions. Other values have none.
+    /// Returns the names and values of an object, including repeated names. Other values have no members.
     pub fn members(self) -> impl Iterator<Item = (Node<'a>, Node<'a>)> {
-        let mut children = self.children().take_while(move |_| self.kind() == Kind::Object);
-        from_fn(move || children.next().zip(children.next()))
+        let is_object = self.kind() == Kind::Object;
+        let mut children = self.children();
+        from_fn(move || {
+            if !is_object {
+                return None;
+            }
+            let name = children.next()?;
+            let value = children.next()?;
+            Some((name, value))
+        })
     }
 
-    /// A repeated name keeps its first place and its last value.
+    /// Like [`Node::members`], but a repeated name keeps only its first position and its last value.
     pub fn unique_members(self) -> Vec<(Cow<'a, str>, Node<'a>)> {
         let mut members = Vec::<(Cow<'a, str>, Node<'a>)>::new();
-        let mut places = HashMap::new();
+        let mut positions = HashMap::new();
         for (name, value) in self.members() {
             let name = name.text().unwrap_or_default();
-            match *places.entry(name.clone()).or_insert(members.len()) {
-                place if place < members.len() => members[place].1 = value,
-                _ => members.push((name, value)),
+            let position = *positions.entry(name.clone()).or_insert(members.len());
+            if position < members.len() {
+                members[position].1 = value;
+            } else {
+                members.push((name, value));
             }
         }
         members
     }
 
-    /// The last value with this name.
+    /// Returns the value of the last member with this name.
     pub fn get(self, name: &str) -> Option<Node<'a>> {
-        self.members().filter(|(own, _)| own.is(name)).last().map(|(_, value)| value)
+        let (_, value) = self.members().filter(|(member_name, _)| member_name.is(name)).last()?;
+        Some(value)
     }
+}
+
+/// Parses decimal digits, and keeps the lowest 64 bits of the number.
+fn parse_wrapping(digits: &[u8]) -> i64 {
+    let mut number: i64 = 0;
+    for digit in digits {
+        number = number.wrapping_mul(10).wrapping_add(i64::from(digit - b'0'));
+    }
+    number
+}
+
+/// Whether all digits before the exponent of a number are zeros.
+fn is_zero(number: &str) -> bool {
+    let mut mantissa = number.bytes().take_while(|byte| !matches!(byte, b'e' | b'E'));
+    !mantissa.any(|byte| matches!(byte, b'1'..=b'9'))
 }

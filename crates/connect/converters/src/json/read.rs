@@ -1,6 +1,7 @@
 //! Values from JSON (Kafka: `JsonConverter.convertToConnect`).
 //!
-//! As in Java, a scalar of another type becomes zero, false or null, and an integer that is too large loses its highest bits.
+//! As in Java, a scalar of another type becomes zero, false or null, and an integer that is too large loses
+//! its highest bits.
 
 use std::cell::Cell;
 use std::collections::HashMap;
@@ -13,10 +14,10 @@ use super::strings::from_base64;
 use super::tokens::Kind;
 use crate::logical::{self, count_values};
 
-/// Maximum number of fields among which a name is searched one by one.
+/// Maximum number of fields among which a name is searched one by one. Larger structs use a hash map.
 const SEARCHED_FIELDS_MAX: usize = 100;
 
-/// Integers have 64 bits, other numbers are `FLOAT64`, and objects are maps.
+/// Reads a value without a schema. Integers have 64 bits, other numbers are `FLOAT64`, and objects are maps.
 pub(super) fn schemaless(node: Node<'_>) -> Value {
     match node.kind() {
         Kind::Array => Value::Array(schemaless_array(node)),
@@ -54,13 +55,15 @@ fn string(node: Node<'_>) -> Value {
     node.text().map_or(Value::Null, |text| Value::from(&*text))
 }
 
+/// Reads values that have a schema.
 #[derive(Clone, Copy)]
 pub(super) struct Reader<'a> {
     pub replaces_null_with_default: bool,
-    /// Java checks only fields and defaults for a null that a scalar of another type has become.
+    /// Whether a required string or bytes must be a string in JSON. Otherwise a scalar of another type
+    /// becomes null. Java notices that null only within the fields of structs, and in defaults.
     pub is_checked: bool,
-    /// Number of further values that may stand for nulls and missing fields. Defaults can contain defaults, so a short text could
-    /// otherwise need any amount of memory.
+    /// Number of values that may still be created for nulls and missing fields. Defaults can contain
+    /// defaults, so without this limit a short text could need any amount of memory.
     pub implied_left: &'a Cell<usize>,
 }
 
@@ -69,7 +72,10 @@ type Read = Result<Value, Failure>;
 impl Reader<'_> {
     /// `node` is `None` for a missing field.
     pub fn value(self, schema: &Schema, node: Option<Node<'_>>) -> Read {
-        let Some(node) = node.filter(|node| node.kind() != Kind::Null) else { return self.null(schema) };
+        let node = match node {
+            Some(node) if node.kind() != Kind::Null => node,
+            _ => return self.null(schema),
+        };
         match (schema.logical(), &schema.kind) {
             (Some(logical), _) => logical_value(schema, logical, node),
             (_, Type::Array(element)) => self.array(element, node),
@@ -80,12 +86,16 @@ impl Reader<'_> {
         }
     }
 
+    /// Returns the value for a null or a missing field: the default of the schema, or else null.
     fn null(self, schema: &Schema) -> Read {
-        let default = schema.default.as_ref().filter(|_| self.replaces_null_with_default);
-        let left = self.implied_left.get().checked_sub(default.map_or(1, count_values));
-        self.implied_left.set(left.ok_or_else(|| {
-            Failure::bad_record("nulls and missing fields stand for more than 8 values for each byte")
-        })?);
+        let default = if self.replaces_null_with_default { schema.default.as_ref() } else { None };
+        let implied = default.map_or(1, count_values);
+        let Some(left) = self.implied_left.get().checked_sub(implied) else {
+            return Err(Failure::bad_record(
+                "nulls and missing fields stand for more than 8 values for each byte",
+            ));
+        };
+        self.implied_left.set(left);
         match default {
             Some(default) => Ok(default.clone()),
             _ if schema.is_optional => Ok(Value::Null),
@@ -115,7 +125,7 @@ impl Reader<'_> {
         }
     }
 
-    /// Java also takes the values of an object as elements.
+    /// Reads an array. As in Java, the values of an object also count as elements.
     fn array(self, element: &Schema, node: Node<'_>) -> Read {
         let mut values = Vec::new();
         if node.kind() == Kind::Object {
@@ -131,6 +141,7 @@ impl Reader<'_> {
         Ok(Value::Array(values))
     }
 
+    /// Reads a map whose keys are strings.
     fn object(self, values: &Schema, node: Node<'_>) -> Read {
         if node.kind() != Kind::Object {
             return Err(unexpected(node, "an object for a map with strings as keys"));
@@ -142,6 +153,7 @@ impl Reader<'_> {
         Ok(Value::Map(in_hash_order(entries)))
     }
 
+    /// Reads a map whose keys are not strings, which is an array of `[key, value]`.
     fn pairs(self, keys: &Schema, values: &Schema, node: Node<'_>) -> Read {
         let is_pair = |pair: Node<'_>| pair.kind() == Kind::Array && pair.children().count() == 2;
         if node.kind() != Kind::Array || !node.children().all(is_pair) {
@@ -150,7 +162,9 @@ impl Reader<'_> {
         let mut entries = Vec::new();
         for pair in node.children() {
             let mut parts = pair.children();
-            entries.push((self.value(keys, parts.next())?, self.value(values, parts.next())?));
+            let key = self.value(keys, parts.next())?;
+            let value = self.value(values, parts.next())?;
+            entries.push((key, value));
         }
         Ok(Value::Map(in_hash_order(entries)))
     }
@@ -164,29 +178,48 @@ impl Reader<'_> {
         let by_field = unordered_members(fields, node);
         let mut in_order = node.members().map(|(_, value)| value);
         for (index, field) in fields.iter().enumerate() {
-            let member = by_field.as_ref().map_or_else(|| in_order.next(), |members| members[index]);
-            values.push(
-                reader.value(&field.schema, member).map_err(|failure| logical::in_field(failure, field))?,
-            );
+            let member = match &by_field {
+                Some(members) => members[index],
+                None => in_order.next(),
+            };
+            let value = reader.value(&field.schema, member);
+            values.push(value.map_err(|failure| logical::in_field(failure, field))?);
         }
         Ok(Value::Struct(Struct::new(schema.clone(), values)))
     }
 }
 
-/// The value of each field; `None` in the usual case that the members are the first fields in their order.
+/// Whether the members of an object are the first fields of the struct, in their order.
+fn has_members_in_order(fields: &[Field], node: Node<'_>) -> bool {
+    for (index, (name, _)) in node.members().enumerate() {
+        match fields.get(index) {
+            Some(field) if name.is(&field.name) => {}
+            _ => return false,
+        }
+    }
+    true
+}
+
+/// Finds the member of an object for each field. Members with unknown names are ignored.
+///
+/// Returns `None` in the usual case that the members are in order, which needs no search and no allocation.
 fn unordered_members<'a>(fields: &[Field], node: Node<'a>) -> Option<Vec<Option<Node<'a>>>> {
-    let mut names = fields.iter();
-    if node.members().all(|(name, _)| names.next().is_some_and(|field| name.is(&field.name))) {
+    if has_members_in_order(fields, node) {
         return None;
     }
     let mut members = vec![None; fields.len()];
+    let index_by_name: Option<HashMap<&str, usize>> = if fields.len() > SEARCHED_FIELDS_MAX {
+        Some(fields.iter().enumerate().map(|(index, field)| (&*field.name, index)).collect())
+    } else {
+        None
+    };
+    // A search begins after the field of the previous member, and wraps around. So it is short if the
+    // members are in order and only some are missing.
     let mut next = 0;
-    let places: Option<HashMap<&str, usize>> = (fields.len() > SEARCHED_FIELDS_MAX)
-        .then(|| fields.iter().map(|field| &*field.name).zip(0..).collect());
     for (name, value) in node.members() {
         let name = name.text().unwrap_or_default();
-        let index = match &places {
-            Some(places) => places.get(&*name).copied(),
+        let index = match &index_by_name {
+            Some(index_by_name) => index_by_name.get(&*name).copied(),
             None => (next..fields.len()).chain(0..next).find(|index| *fields[*index].name == *name),
         };
         if let Some(index) = index {
@@ -213,9 +246,11 @@ fn logical_value(schema: &Schema, logical: Logical, node: Node<'_>) -> Read {
     }
 }
 
-/// `None` if the value is not a string.
+/// Decodes a string in base64. Returns `None` if the value is not a string.
 fn bytes(node: Node<'_>) -> Result<Option<Vec<u8>>, Failure> {
-    node.text().map(|text| from_base64(&text).ok_or_else(|| unexpected(node, "bytes in base64"))).transpose()
+    let Some(text) = node.text() else { return Ok(None) };
+    let decoded = from_base64(&text).ok_or_else(|| unexpected(node, "bytes in base64"))?;
+    Ok(Some(decoded))
 }
 
 #[cold]

@@ -12,7 +12,8 @@ use super::schema_text::type_name;
 use super::tokens::Kind;
 use crate::logical::values_max;
 
-/// Maximum number of schemas around a schema. All stages of a task recurse over them on the stack of its thread.
+/// Maximum number of schemas around a schema. All stages of a task recurse over nested schemas, and the stack
+/// of the task's thread must not overflow.
 const SCHEMA_DEPTH_MAX: usize = 100;
 
 const SCALARS: [Type; 9] = [
@@ -27,8 +28,12 @@ const SCALARS: [Type; 9] = [
     Type::Int8,
 ];
 
-/// The schema, which is `None` for null, and the number of values that the nulls in its defaults stand for.
+/// Reads a schema, or `None` for null. Also returns the number of values that were created for the nulls and
+/// missing fields in its defaults, because they take memory that the size of the text does not show.
 pub(super) fn read_schema(node: Node<'_>, options: Options) -> Result<(Option<Schema>, usize), Failure> {
+    if node.kind() == Kind::Null {
+        return Ok((None, 0));
+    }
     let implied_max = values_max(node.source().len());
     let implied_left = &Cell::new(implied_max);
     let defaults = Reader {
@@ -36,13 +41,15 @@ pub(super) fn read_schema(node: Node<'_>, options: Options) -> Result<(Option<Sc
         is_checked: true,
         implied_left,
     };
-    let schema = (node.kind() != Kind::Null).then(|| SchemaReader { defaults, depth: 0 }.schema(node));
-    Ok((schema.transpose()?, implied_max - implied_left.get()))
+    let schema = SchemaReader { defaults, depth: 0 }.schema(node)?;
+    Ok((Some(schema), implied_max - implied_left.get()))
 }
 
 #[derive(Clone, Copy)]
 struct SchemaReader<'a> {
+    /// Reads the default values of schemas.
     defaults: Reader<'a>,
+    /// Number of schemas around the one that is read.
     depth: usize,
 }
 
@@ -53,14 +60,12 @@ impl SchemaReader<'_> {
                 "the schema is nested more than {SCHEMA_DEPTH_MAX} levels deep"
             )));
         }
-        let kind = SchemaReader { depth: self.depth + 1, ..self }.kind(node)?;
+        let nested_reader = SchemaReader { depth: self.depth + 1, ..self };
+        let kind = nested_reader.kind(node)?;
         let schema = attributes(kind, node)?.build();
         let Some(default) = node.get("default") else { return Ok(schema) };
-        match self
-            .defaults
-            .value(&schema, Some(default))
-            .map_err(|failure| failure.context("Invalid default value"))?
-        {
+        let default = self.defaults.value(&schema, Some(default));
+        match default.map_err(|failure| failure.context("Invalid default value"))? {
             Value::Struct(_) => Err(Failure::bad_record("Invalid default value: a struct cannot have one")),
             default => Ok(schema.to_builder().with_default(default).build()),
         }
@@ -77,28 +82,32 @@ impl SchemaReader<'_> {
             "array" => Ok(Type::Array(part("items")?)),
             "map" => Ok(Type::Map(part("keys")?, part("values")?)),
             "struct" => self.fields(node).map(Type::Struct),
-            _ => (SCALARS.into_iter().find(|kind| type_name(kind) == name))
-                .ok_or_else(|| Failure::bad_record(format!("Unknown schema type: {name:.100}"))),
+            _ => {
+                let scalar = SCALARS.into_iter().find(|kind| type_name(kind) == name);
+                scalar.ok_or_else(|| Failure::bad_record(format!("Unknown schema type: {name:.100}")))
+            }
         }
     }
 
     fn fields(self, node: Node<'_>) -> Result<Vec<Field>, Failure> {
-        let list = node.get("fields").filter(|list| list.kind() == Kind::Array);
-        let list = list
-            .ok_or_else(|| Failure::bad_record("the schema of a struct must contain the array 'fields'"))?;
+        let Some(list) = node.get("fields").filter(|list| list.kind() == Kind::Array) else {
+            return Err(Failure::bad_record("the schema of a struct must contain the array 'fields'"));
+        };
         let mut fields = Vec::new();
         let mut names = HashSet::new();
         for field in list.children() {
-            let name = text(field, "field").filter(|name| !name.is_empty() && names.insert(name.clone()));
-            let name = name
-                .ok_or_else(|| Failure::bad_record("each field of a struct needs its own name in 'field'"))?;
+            let name = text(field, "field").unwrap_or_default();
+            let is_repeated = !names.insert(name.clone());
+            if name.is_empty() || is_repeated {
+                return Err(Failure::bad_record("each field of a struct needs its own name in 'field'"));
+            }
             fields.push(Field::new(name, self.schema(field)?));
         }
         Ok(fields)
     }
 }
 
-/// An attribute of another type counts as missing.
+/// Reads all attributes of a schema except its default. An attribute of a wrong type counts as missing.
 fn attributes(kind: Type, node: Node<'_>) -> Result<SchemaBuilder, Failure> {
     let mut parameters = Vec::new();
     for (name, value) in node.get("parameters").map(Node::unique_members).unwrap_or_default() {
@@ -106,20 +115,19 @@ fn attributes(kind: Type, node: Node<'_>) -> Result<SchemaBuilder, Failure> {
             value.text().ok_or_else(|| Failure::bad_record("Schema parameters must have string values."))?;
         parameters.push((name.into_owned(), value.into_owned()));
     }
+    let version = node.get("version").filter(|version| version.kind() == Kind::Integer);
     Ok(SchemaBuilder {
         kind,
         is_optional: node.get("optional").is_some_and(|flag| flag.kind() == Kind::True),
         default: None,
         name: text(node, "name"),
-        version: node
-            .get("version")
-            .filter(|it| it.kind() == Kind::Integer)
-            .map(|it| it.wrapping_i64() as i32),
+        version: version.map(|version| version.wrapping_i64() as i32),
         doc: text(node, "doc"),
         parameters,
     })
 }
 
+/// Returns the member `name` of an object, if it is a string.
 fn text(node: Node<'_>, name: &str) -> Option<String> {
     Some(node.get(name)?.text()?.into_owned())
 }

@@ -6,10 +6,13 @@ use super::options::Options;
 use super::text::write_string;
 use super::write::Writer;
 
-/// The text of a schema within an envelope.
+/// The depth of the member `schema` in a record: the envelope is one open object around it.
+const ENVELOPE_DEPTH: usize = 1;
+
+/// Returns the text of a schema, for the member `schema` of an envelope.
 pub(super) fn schema_text(schema: &Schema, options: Options) -> Result<Vec<u8>, Failure> {
     let mut out = Vec::new();
-    write_schema(&mut Writer { out: &mut out, options, depth: 1 }, schema, None)?;
+    write_schema(&mut Writer { out: &mut out, options, depth: ENVELOPE_DEPTH }, schema, None)?;
     Ok(out)
 }
 
@@ -30,11 +33,13 @@ pub(super) fn type_name(kind: &Type) -> &'static str {
     }
 }
 
-/// Appends the schema and a comma, unless it is the outermost one.
+/// Appends a schema. `field` is its name if it belongs to a field of a struct.
+///
+/// A comma follows each member and each nested schema. [`Writer::close`] removes the last one.
 fn write_schema(writer: &mut Writer<'_>, schema: &Schema, field: Option<&str>) -> Result<(), Failure> {
     writer.open(b'{')?;
     text_member(writer, "type", Some(type_name(&schema.kind)));
-    write_parts(writer, &schema.kind)?;
+    write_nested_schemas(writer, &schema.kind)?;
     value_member(writer, "optional", None, &Value::Boolean(schema.is_optional))?;
     text_member(writer, "name", schema.name.as_deref());
     if let Some(version) = schema.version {
@@ -52,22 +57,26 @@ fn write_schema(writer: &mut Writer<'_>, schema: &Schema, field: Option<&str>) -
     }
     text_member(writer, "field", field);
     writer.close(b'}');
-    writer.out.extend((writer.depth > 1).then_some(b','));
+    if writer.depth > ENVELOPE_DEPTH {
+        writer.out.push(b',');
+    }
     Ok(())
 }
 
-fn write_parts(writer: &mut Writer<'_>, kind: &Type) -> Result<(), Failure> {
-    let mut part = |key: &str, schema: &Schema| {
-        name(writer, key);
-        write_schema(writer, schema, None)
-    };
+/// Appends the members that contain the nested schemas of an array, a map or a struct.
+fn write_nested_schemas(writer: &mut Writer<'_>, kind: &Type) -> Result<(), Failure> {
     match kind {
-        Type::Array(element) => part("items", element),
-        Type::Map(keys, values) => part("keys", keys).and_then(|()| part("values", values)),
+        Type::Array(element) => schema_member(writer, "items", element),
+        Type::Map(keys, values) => {
+            schema_member(writer, "keys", keys)?;
+            schema_member(writer, "values", values)
+        }
         Type::Struct(fields) => {
             name(writer, "fields");
             writer.open(b'[')?;
-            fields.iter().try_for_each(|field| write_schema(writer, &field.schema, Some(&field.name)))?;
+            for field in fields {
+                write_schema(writer, &field.schema, Some(&field.name))?;
+            }
             writer.close(b']');
             writer.out.push(b',');
             Ok(())
@@ -81,6 +90,12 @@ fn name(writer: &mut Writer<'_>, key: &str) {
     writer.out.push(b':');
 }
 
+fn schema_member(writer: &mut Writer<'_>, key: &str, schema: &Schema) -> Result<(), Failure> {
+    name(writer, key);
+    write_schema(writer, schema, None)
+}
+
+/// Appends nothing if `text` is `None`.
 fn text_member(writer: &mut Writer<'_>, key: &str, text: Option<&str>) {
     if let Some(text) = text {
         name(writer, key);

@@ -9,15 +9,18 @@ use super::options::{DEPTH_MAX, DecimalFormat, Options};
 use super::text::{write_base64, write_string};
 use crate::logical::{self, mismatch};
 
-/// Appends the value as `JsonConverter` writes it with `schemas.enable=false`. A null without a schema is `null`.
+/// Appends the value as `JsonConverter` writes it with `schemas.enable=false`. A null without a schema is
+/// `null`.
 ///
 /// # Errors
-/// A bad record if the value does not fit its schema, or is a struct, decimal or time without one. A part of it may
-/// have been appended.
+/// A bad record if the value does not fit its schema, or is a struct, decimal or time without one. A part of
+/// it may have been appended.
 pub fn write_value(out: &mut Vec<u8>, data: &SchemaAndValue, options: &Options) -> Result<(), Failure> {
     Writer { out, options: *options, depth: 0 }.value(data.schema.as_ref(), &data.value)
 }
 
+/// Appends JSON to a buffer. It writes a comma after each element, and [`Writer::close`] removes the last
+/// one.
 pub(super) struct Writer<'a> {
     pub out: &'a mut Vec<u8>,
     pub options: Options,
@@ -54,14 +57,20 @@ impl Writer<'_> {
         }
     }
 
-    /// What replaces null.
+    /// Returns the default that is written instead of null, or `None` if null itself is written.
     fn default_of<'s>(&self, schema: &'s Schema) -> Result<Option<&'s Value>, Failure> {
-        match schema.default.as_ref().filter(|it| self.options.replaces_null_with_default && !it.is_null()) {
-            None if !schema.is_optional => Err(Failure::bad_record(
-                "Conversion error: null value for field that is required and has no default value",
-            )),
-            default => Ok(default),
+        if self.options.replaces_null_with_default
+            && let Some(default) = &schema.default
+            && !default.is_null()
+        {
+            return Ok(Some(default));
         }
+        if !schema.is_optional {
+            return Err(Failure::bad_record(
+                "Conversion error: null value for field that is required and has no default value",
+            ));
+        }
+        Ok(None)
     }
 
     fn logical(&mut self, schema: &Schema, value: &Value) -> Written {
@@ -83,6 +92,7 @@ impl Writer<'_> {
             Value::Int64(number) => write_integer(self.out, *number),
             Value::Float32(number) if number.is_finite() => write_f32(self.out, *number),
             Value::Float64(number) if number.is_finite() => write_f64(self.out, *number),
+            // JSON has no numbers for NaN and the infinities.
             Value::Float32(_) | Value::Float64(_) => write_string(self.out, &value.to_string()),
             Value::String(text) => write_string(self.out, text),
             Value::Bytes(bytes) => write_base64(self.out, bytes),
@@ -101,6 +111,7 @@ impl Writer<'_> {
         Ok(())
     }
 
+    /// Writes an object if the keys are strings, and otherwise an array of `[key, value]`.
     fn map(&mut self, schemas: Option<(&Schema, &Schema)>, entries: &[(Value, Value)]) -> Written {
         let (keys, values) = schemas.unzip();
         let is_object = match keys {
@@ -113,7 +124,7 @@ impl Writer<'_> {
                 self.name(keys, key)?;
                 self.value(values, value)?;
             } else {
-                self.pair((keys, key), (values, value))?;
+                self.pair(keys, key, values, value)?;
             }
             self.out.push(b',');
         }
@@ -121,6 +132,7 @@ impl Writer<'_> {
         Ok(())
     }
 
+    /// Writes the key of a map as the name of a member, with its colon.
     fn name(&mut self, schema: Option<&Schema>, key: &Value) -> Written {
         let key = match schema {
             Some(schema) if key.is_null() => self.default_of(schema)?.unwrap_or(key),
@@ -135,11 +147,17 @@ impl Writer<'_> {
         Ok(())
     }
 
-    fn pair(&mut self, key: (Option<&Schema>, &Value), value: (Option<&Schema>, &Value)) -> Written {
+    fn pair(
+        &mut self,
+        key_schema: Option<&Schema>,
+        key: &Value,
+        value_schema: Option<&Schema>,
+        value: &Value,
+    ) -> Written {
         self.open(b'[')?;
-        self.value(key.0, key.1)?;
+        self.value(key_schema, key)?;
         self.out.push(b',');
-        self.value(value.0, value.1)?;
+        self.value(value_schema, value)?;
         self.close(b']');
         Ok(())
     }
@@ -159,6 +177,7 @@ impl Writer<'_> {
         Ok(())
     }
 
+    /// Begins an array or an object.
     pub fn open(&mut self, bracket: u8) -> Written {
         if self.depth == DEPTH_MAX {
             return Err(Failure::bad_record(format!(
@@ -170,7 +189,7 @@ impl Writer<'_> {
         Ok(())
     }
 
-    /// Replaces the comma after the last element, if there is one.
+    /// Ends an array or an object. The bracket replaces the comma after the last element, if there is one.
     pub fn close(&mut self, bracket: u8) {
         self.out.pop_if(|last| *last == b',');
         self.out.push(bracket);
