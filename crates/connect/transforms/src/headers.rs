@@ -17,15 +17,17 @@ const DROPPED: Setting =
     Setting::list("headers").required().rule(lists::SOME_NAMES).doc("The headers that are removed.");
 pub const DROP_SETTINGS: &[Setting] = &[DROPPED];
 
-struct DropHeaders(Vec<Arc<str>>);
+struct DropHeaders {
+    names: Vec<Arc<str>>,
+}
 
 pub fn dropping(settings: &Settings) -> Made {
-    Ok(Box::new(DropHeaders(lists::distinct(settings.text(&DROPPED)))))
+    Ok(Box::new(DropHeaders { names: lists::distinct(settings.text(&DROPPED)) }))
 }
 
 impl Transform for DropHeaders {
     fn apply(&mut self, record: &mut Record, _: Option<&Origin>) -> Result<Verdict, Failure> {
-        record.headers.retain(|header| !self.0.contains(&header.key));
+        record.headers.retain(|header| !self.names.contains(&header.key));
         Ok(Verdict::Keep)
     }
 }
@@ -35,17 +37,20 @@ const LITERAL: Setting =
     Setting::string("value.literal").required().doc("Its value, whose type is derived from the text.");
 pub const INSERT_SETTINGS: &[Setting] = &[HEADER, LITERAL];
 
-struct InsertHeader(Header);
+struct InsertHeader {
+    header: Header,
+}
 
 pub fn inserting(settings: &Settings) -> Made {
     let value = parse_literal(settings.text(&LITERAL))
         .ok_or_else(|| Failure::fatal("value.literal is nested more than 100 levels deep"))?;
-    Ok(Box::new(InsertHeader(Header { key: settings.text(&HEADER).into(), value })))
+    let header = Header { key: settings.text(&HEADER).into(), value };
+    Ok(Box::new(InsertHeader { header }))
 }
 
 impl Transform for InsertHeader {
     fn apply(&mut self, record: &mut Record, _: Option<&Origin>) -> Result<Verdict, Failure> {
-        record.headers.push(self.0.clone());
+        record.headers.push(self.header.clone());
         Ok(Verdict::Keep)
     }
 }
@@ -64,10 +69,12 @@ const PURPOSE: &str = "header from field";
 struct HeaderFrom {
     part: Part,
     fields: Vec<Arc<str>>,
+    /// The name of the header for each of `fields`.
     headers: Vec<Arc<str>>,
+    /// Whether the fields are removed from the key or value.
     moves: bool,
     uses_defaults: bool,
-    /// The fields that remain after a move.
+    /// For each schema, the fields that remain after a move.
     selections: SchemaCache<Selection>,
 }
 
@@ -116,31 +123,35 @@ impl HeaderFrom {
     ) -> Result<SchemaAndValue, Failure> {
         let source = structs::take(value, old, PURPOSE)?;
         for (name, header) in self.fields.iter().zip(&self.headers) {
-            let at = structs::index_of(old, name)?;
-            let field = &old.fields()[at];
-            let mut value = source.values()[at].clone();
+            let index = structs::index_of(old, name)?;
+            let field = &old.fields()[index];
+            let mut value = source.values()[index].clone();
             structs::fill(field, &mut value, self.uses_defaults);
             if value.is_null() {
                 structs::check(field, &value)?;
             }
-            headers
-                .push(Header { key: Arc::clone(header), value: SchemaAndValue::new(&field.schema, value) });
+            let value = SchemaAndValue::new(&field.schema, value);
+            headers.push(Header { key: Arc::clone(header), value });
         }
         if !self.moves {
             return Ok(SchemaAndValue::new(old, source));
         }
-        let selection = self.selections.get_or_derive(old, || {
-            let kept = old
-                .fields()
-                .iter()
-                .cloned()
-                .enumerate()
-                .filter(|(_, field)| !self.fields.contains(&field.name));
-            let (sources, fields) = kept.unzip();
-            Ok(Selection { schema: structs::like(old, Type::Struct(fields)).build(), sources })
-        })?;
+        let selection = self.selections.get_or_derive(old, || Ok(selection_without(old, &self.fields)))?;
         selection.apply(source, self.uses_defaults)
     }
+}
+
+/// Selects all fields of a struct except those that are `moved` to headers.
+fn selection_without(old: &Schema, moved: &[Arc<str>]) -> Selection {
+    let mut fields = Vec::new();
+    let mut sources = Vec::new();
+    for (position, field) in old.fields().iter().enumerate() {
+        if !moved.contains(&field.name) {
+            fields.push(field.clone());
+            sources.push(position);
+        }
+    }
+    Selection { schema: structs::like(old, Type::Struct(fields)).build(), sources }
 }
 
 impl Transform for HeaderFrom {

@@ -28,15 +28,17 @@ impl Transform for Filter {
     }
 }
 
-struct HasHeaderKey(String);
+struct HasHeaderKey {
+    name: String,
+}
 
 pub fn has_header(settings: &Settings) -> MadePredicate {
-    Ok(Box::new(HasHeaderKey(settings.text(&NAME).to_owned())))
+    Ok(Box::new(HasHeaderKey { name: settings.text(&NAME).to_owned() }))
 }
 
 impl Predicate for HasHeaderKey {
     fn test(&mut self, record: &Record) -> Result<bool, Failure> {
-        Ok(record.headers.iter().any(|header| *header.key == *self.0))
+        Ok(record.headers.iter().any(|header| *header.key == *self.name))
     }
 }
 
@@ -54,16 +56,16 @@ impl Predicate for RecordIsTombstone {
 
 struct TopicNameMatches {
     pattern: Pattern,
+    /// Whether the pattern matches, for each topic that was tested.
     results: TopicCache<bool>,
 }
 
 pub fn topic_matches(settings: &Settings) -> MadePredicate {
-    match settings.text(&PATTERN) {
-        "" => Err(Problem::invalid(&PATTERN, "", "String must be non-empty").into()),
-        text => {
-            Ok(Box::new(TopicNameMatches { pattern: Pattern::new(text)?, results: TopicCache::default() }))
-        }
+    let text = settings.text(&PATTERN);
+    if text.is_empty() {
+        return Err(Problem::invalid(&PATTERN, "", "String must be non-empty").into());
     }
+    Ok(Box::new(TopicNameMatches { pattern: Pattern::new(text)?, results: TopicCache::default() }))
 }
 
 impl Predicate for TopicNameMatches {

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use klamm_connect_api::settings::Rule;
 use klamm_connect_api::{Failure, Origin, Record, Setting, Settings, Transform, Verdict};
+use klamm_java::time::DatePattern;
 
 use crate::common::{Made, Replacement, TopicCache};
 use crate::date_pattern;
-use klamm_java::time::DatePattern;
 
 const REGEX: Setting = Setting::string("regex")
     .required()
@@ -20,6 +20,7 @@ pub const REGEX_SETTINGS: &[Setting] = &[REGEX, REPLACEMENT];
 
 struct RegexRouter {
     replacement: Replacement,
+    /// The new topic for each old one, or `None` if the expression does not match it.
     topics: TopicCache<Option<Arc<str>>>,
 }
 
@@ -30,9 +31,8 @@ pub fn by_regex(settings: &Settings) -> Made {
 
 impl Transform for RegexRouter {
     fn apply(&mut self, record: &mut Record, _: Option<&Origin>) -> Result<Verdict, Failure> {
-        if let Some(topic) =
-            self.topics.get_or_derive(&record.topic, || self.replacement.apply(&record.topic))?
-        {
+        let new_topic = self.topics.get_or_derive(&record.topic, || self.replacement.apply(&record.topic))?;
+        if let Some(topic) = new_topic {
             record.topic = Arc::clone(topic);
         }
         Ok(Verdict::Keep)
@@ -51,16 +51,28 @@ pub const TIMESTAMP_SETTINGS: &[Setting] = &[TOPIC_FORMAT, TIMESTAMP_FORMAT];
 struct TimestampRouter {
     template: String,
     pattern: DatePattern,
-    /// The text of the current record's time.
+    /// The text of the current record's time. It is a field so that the next record can use its memory.
     time: String,
-    /// For each old topic, the last text of a time and the new topic for it.
-    last: TopicCache<Option<(String, Arc<str>)>>,
+    /// The route of the last record of each old topic. Successive records mostly have the same text of their
+    /// time, and can then share the name of the new topic.
+    last_routes: TopicCache<Option<Route>>,
+}
+
+/// The new `topic` for records whose time has this text.
+struct Route {
+    time: String,
+    topic: Arc<str>,
 }
 
 pub fn by_timestamp(settings: &Settings) -> Made {
     let template = settings.text(&TOPIC_FORMAT).to_owned();
     let pattern = date_pattern::parse(settings.text(&TIMESTAMP_FORMAT))?;
-    Ok(Box::new(TimestampRouter { template, pattern, time: String::new(), last: TopicCache::default() }))
+    Ok(Box::new(TimestampRouter {
+        template,
+        pattern,
+        time: String::new(),
+        last_routes: TopicCache::default(),
+    }))
 }
 
 impl Transform for TimestampRouter {
@@ -68,13 +80,16 @@ impl Transform for TimestampRouter {
         let millis = record.timestamp_ms.ok_or_else(|| Failure::bad_record("Timestamp missing on record"))?;
         self.time.clear();
         self.pattern.append(millis, &mut self.time);
-        let last = self.last.get_or_derive(&record.topic, || Ok(None))?;
-        last.take_if(|(time, _)| *time != self.time);
-        let (_, topic) = last.get_or_insert_with(|| {
-            let topic = self.template.replace("${topic}", &record.topic).replace("${timestamp}", &self.time);
-            (self.time.clone(), topic.into())
-        });
-        record.topic = Arc::clone(topic);
+        let last_route = self.last_routes.get_or_derive(&record.topic, || Ok(None))?;
+        if let Some(route) = last_route.as_ref()
+            && route.time == self.time
+        {
+            record.topic = Arc::clone(&route.topic);
+            return Ok(Verdict::Keep);
+        }
+        let topic = self.template.replace("${topic}", &record.topic).replace("${timestamp}", &self.time);
+        record.topic = topic.into();
+        *last_route = Some(Route { time: self.time.clone(), topic: Arc::clone(&record.topic) });
         Ok(Verdict::Keep)
     }
 }

@@ -5,10 +5,13 @@ use std::sync::Arc;
 use klamm_connect_api::data::hash_code;
 use klamm_connect_api::{Failure, Value};
 
-/// Takes the entries out of a value.
+/// Number of buckets of a `HashMap` for which no capacity was given.
+const DEFAULT_BUCKETS: usize = 16;
+
+/// Takes the entries out of a value, and leaves null. `purpose` names the transform in the failure's message.
 ///
 /// # Errors
-/// A bad record, if it is no map.
+/// A bad record, if the value is not a map.
 pub fn take(value: &mut Value, purpose: &str) -> Result<Vec<(Value, Value)>, Failure> {
     match std::mem::take(value) {
         Value::Map(entries) => Ok(entries),
@@ -16,6 +19,7 @@ pub fn take(value: &mut Value, purpose: &str) -> Result<Vec<(Value, Value)>, Fai
     }
 }
 
+/// The failure for a value without a schema that is not a map.
 pub fn no_map(found: &Value, purpose: &str) -> Failure {
     let found = found.type_name();
     Failure::bad_record(format!(
@@ -23,8 +27,10 @@ pub fn no_map(found: &Value, purpose: &str) -> Failure {
     ))
 }
 
+/// Returns the key of an entry as the name of a field.
+///
 /// # Errors
-/// A bad record, if the key is no string.
+/// A bad record, if the key is not a string.
 pub fn name_of(key: Value) -> Result<Arc<str>, Failure> {
     match key {
         Value::String(name) => Ok(name),
@@ -32,9 +38,11 @@ pub fn name_of(key: Value) -> Result<Arc<str>, Failure> {
     }
 }
 
-/// The entries of a `HashMap` in the order of their arrival, and the size of its table.
+/// Imitates Java's `HashMap`, so that [`HashedMap::into_value`] has the entries in Java's order.
 pub struct HashedMap {
+    /// The entries in the order in which they were added.
     entries: Vec<(Value, Value)>,
+    /// The size of Java's table, on which the order depends. It is a power of two.
     buckets: usize,
 }
 
@@ -46,23 +54,31 @@ impl HashedMap {
 
     /// Java 17: `new HashMap<>(map)`.
     pub fn copy_of(entries: Vec<(Value, Value)>) -> HashedMap {
-        let buckets = if entries.is_empty() { 16 } else { (entries.len() * 4 / 3 + 1).next_power_of_two() };
+        let buckets = if entries.is_empty() {
+            DEFAULT_BUCKETS
+        } else {
+            (entries.len() * 4 / 3 + 1).next_power_of_two()
+        };
         HashedMap { entries, buckets }
     }
 
-    /// The value of an entry, which is added as null if it is missing.
+    /// Returns the value of an entry. A missing entry is first added with the value null.
     pub fn entry(&mut self, name: &Arc<str>) -> &mut Value {
         let found = self.entries.iter().position(|(key, _)| key.as_str() == Some(&**name));
-        let at = found.unwrap_or(self.entries.len());
-        if found.is_none() {
-            self.add(Arc::clone(name), Value::Null);
-        }
-        &mut self.entries[at].1
+        let index = match found {
+            Some(index) => index,
+            None => {
+                self.add(Arc::clone(name), Value::Null);
+                self.entries.len() - 1
+            }
+        };
+        &mut self.entries[index].1
     }
 
     /// Adds an entry that the map does not have.
     pub fn add(&mut self, name: Arc<str>, value: Value) {
         self.entries.push((Value::String(name), value));
+        // Java doubles the table when it is more than three quarters full.
         if self.entries.len() * 4 > self.buckets * 3 {
             self.buckets *= 2;
         }
@@ -72,10 +88,15 @@ impl HashedMap {
         self.entries.retain(|(key, _)| !matches!(key, Value::String(name) if names.contains(name)));
     }
 
+    /// Returns the entries in the order of their buckets. The sort is stable, so the entries of one bucket
+    /// stay in the order in which they were added.
     pub fn into_value(mut self) -> Value {
         self.entries.sort_by_cached_key(|(key, _)| {
+            // Java's `HashMap.hash` mixes the upper half into the lower one, whose lowest bits are the
+            // bucket.
             let hash = hash_code(key).cast_unsigned();
-            (hash ^ (hash >> 16)) as usize & (self.buckets - 1)
+            let mixed = hash ^ (hash >> 16);
+            mixed as usize & (self.buckets - 1)
         });
         Value::Map(self.entries)
     }

@@ -13,6 +13,8 @@ pub enum Part {
 
 /// A transform that needs nothing of a record but one part.
 pub trait Change {
+    /// Changes the key or the value in place.
+    ///
     /// # Errors
     /// A bad record.
     fn change(&mut self, data: &mut SchemaAndValue) -> Result<(), Failure>;
@@ -28,17 +30,18 @@ impl Part {
 
     /// The transform that applies `change` to this part.
     pub fn changed_by(self, change: Box<dyn Change>) -> Box<dyn Transform> {
-        Box::new(Changing { part: self, change })
+        Box::new(PartTransform { part: self, change })
     }
 }
 
-struct Changing {
+struct PartTransform {
     part: Part,
     change: Box<dyn Change>,
 }
 
-impl Transform for Changing {
+impl Transform for PartTransform {
     fn apply(&mut self, record: &mut Record, _: Option<&Origin>) -> Result<Verdict, Failure> {
-        self.change.change(self.part.of(record)).map(|()| Verdict::Keep)
+        self.change.change(self.part.of(record))?;
+        Ok(Verdict::Keep)
     }
 }

@@ -7,10 +7,11 @@ use klamm_connect_api::{
 pub const USES_DEFAULTS: Setting = Setting::boolean("replace.null.with.default", true)
     .doc("Whether a field that is null gets the default of its schema.");
 
-/// Takes the struct out of a value that has `schema`.
+/// Takes the struct out of a value that has `schema`, and leaves null. `purpose` names the transform in the
+/// failure's message.
 ///
 /// # Errors
-/// A bad record, if it is no struct with the fields of the schema.
+/// A bad record, if the value is not a struct with the fields of the schema.
 pub fn take(value: &mut Value, schema: &Schema, purpose: &str) -> Result<Struct, Failure> {
     match std::mem::take(value) {
         Value::Struct(found) if found.schema() == schema || found.schema().kind == schema.kind => Ok(found),
@@ -19,6 +20,7 @@ pub fn take(value: &mut Value, schema: &Schema, purpose: &str) -> Result<Struct,
     }
 }
 
+/// The failure for a value with a schema that is not a struct. `found` is the name of its type.
 pub fn no_struct(found: &str, purpose: &str) -> Failure {
     Failure::bad_record(format!("Only Struct objects supported for [{purpose}], found: {found}"))
 }
@@ -38,17 +40,21 @@ pub fn index_of(schema: &Schema, name: &str) -> Result<usize, Failure> {
     schema.index_of(name).ok_or_else(|| Failure::bad_record(format!("{name} is not a valid field name")))
 }
 
-/// The type of a struct.
+/// Makes the type of a struct with these fields.
 ///
 /// # Errors
 /// A bad record, if a name is empty or repeated.
 pub fn type_of(fields: Vec<Field>) -> Result<Type, Failure> {
     let mut names = std::collections::HashSet::new();
-    match fields.iter().find(|field| field.name.is_empty() || !names.insert(field.name.clone())) {
-        Some(field) if field.name.is_empty() => Err(Failure::bad_record("a field would have an empty name")),
-        Some(field) => Err(Failure::bad_record(format!("two fields would have the name {}", field.name))),
-        None => Ok(Type::Struct(fields)),
+    for field in &fields {
+        if field.name.is_empty() {
+            return Err(Failure::bad_record("a field would have an empty name"));
+        }
+        if !names.insert(field.name.clone()) {
+            return Err(Failure::bad_record(format!("two fields would have the name {}", field.name)));
+        }
     }
+    Ok(Type::Struct(fields))
 }
 
 /// A required schema without a default, with the name, version, description and parameters of `source`.
@@ -64,7 +70,10 @@ pub fn like(source: &Schema, kind: Type) -> SchemaBuilder {
 
 /// Replaces a null with the field's default, if `uses_defaults`.
 pub fn fill(field: &Field, value: &mut Value, uses_defaults: bool) {
-    if let (true, Value::Null, Some(default)) = (uses_defaults, &*value, &field.schema.default) {
+    if uses_defaults
+        && value.is_null()
+        && let Some(default) = &field.schema.default
+    {
         *value = default.clone();
     }
 }
@@ -72,7 +81,8 @@ pub fn fill(field: &Field, value: &mut Value, uses_defaults: bool) {
 /// Checks a value that has the field's type. What it contains was checked by its converter or connector.
 ///
 /// # Errors
-/// A bad record, if the field is required and null, or the value is a struct with another schema, as every default is.
+/// A bad record, if the field is required and null, or if the value is a struct with another schema. That
+/// includes each struct that is a default, because its own schema lacks that default.
 pub fn check(field: &Field, value: &Value) -> Result<(), Failure> {
     match value {
         Value::Null if !field.schema.is_optional => Err(Failure::bad_record(format!(
@@ -86,7 +96,8 @@ pub fn check(field: &Field, value: &Value) -> Result<(), Failure> {
     }
 }
 
-/// The values of a struct, for another one with the same fields.
+/// Takes the values out of a struct, for another one with the same fields. Each passes [`fill`] and
+/// [`check`].
 ///
 /// # Errors
 /// As [`check`].
@@ -100,7 +111,7 @@ pub fn copied(source: Struct, uses_defaults: bool) -> Result<Vec<Value>, Failure
     Ok(values)
 }
 
-/// A struct with its schema.
+/// Makes a struct from `values`, and pairs it with its schema.
 pub fn data(schema: &Schema, values: Vec<Value>) -> SchemaAndValue {
     SchemaAndValue::new(schema, Struct::new(schema.clone(), values))
 }
@@ -108,7 +119,8 @@ pub fn data(schema: &Schema, values: Vec<Value>) -> SchemaAndValue {
 /// Makes a struct from some fields of another one.
 pub struct Selection {
     pub schema: Schema,
-    /// For each field of `schema`, the position of its value in the other struct. None is repeated.
+    /// For each field of `schema`, the position of its value in the other struct. No position is repeated,
+    /// because the value is moved.
     pub sources: Vec<usize>,
 }
 
@@ -116,16 +128,18 @@ impl Selection {
     /// # Errors
     /// A bad record, if a value does not fit its new field.
     pub fn apply(&self, source: Struct, uses_defaults: bool) -> Result<SchemaAndValue, Failure> {
-        let schema = source.schema().clone();
-        let mut old = source.into_values();
+        let old_schema = source.schema().clone();
+        let mut old_values = source.into_values();
         let mut values = Vec::with_capacity(self.sources.len());
-        for (field, &at) in self.schema.fields().iter().zip(&self.sources) {
-            let from = &schema.fields()[at];
-            let mut value = std::mem::take(&mut old[at]);
-            fill(from, &mut value, uses_defaults);
-            match from.schema == field.schema {
-                true => check(field, &value)?,
-                false => field.schema.validate(&value).map_err(|failure| failure.context(&field.name))?,
+        for (field, &position) in self.schema.fields().iter().zip(&self.sources) {
+            let old_field = &old_schema.fields()[position];
+            let mut value = std::mem::take(&mut old_values[position]);
+            fill(old_field, &mut value, uses_defaults);
+            // The value is known to fit its old schema. Only another schema needs a complete validation.
+            if old_field.schema == field.schema {
+                check(field, &value)?;
+            } else {
+                field.schema.validate(&value).map_err(|failure| failure.context(&field.name))?;
             }
             values.push(value);
         }

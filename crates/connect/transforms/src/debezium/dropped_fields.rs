@@ -15,14 +15,16 @@ pub const FROM_KEY: Setting =
 pub const KEEPS_REQUIRED: Setting = Setting::boolean("drop.fields.keep.schema.compatible", true)
     .doc("Whether only optional fields are removed.");
 
-/// Maximum number of lists whose schemas are kept. The cache then begins again.
+/// Maximum number of lists of names whose transforms are cached. A full cache is cleared.
 const LISTS_MAX: usize = 1000;
 
 pub struct DroppedFields {
-    /// Empty if nothing is removed.
+    /// The name of the header. If it is empty, nothing is removed.
     header: String,
+    /// Whether the fields are removed from the key too.
     is_for_key: bool,
     keeps_required: bool,
+    /// A transform for each list of names. It is kept because it caches the new schemas.
     removals: HashMap<Vec<Arc<str>>, ReplaceField>,
 }
 
@@ -37,15 +39,19 @@ impl DroppedFields {
     }
 
     /// # Errors
-    /// A bad record, if the header is no list, or the key or value has no fields.
+    /// A bad record, if the header is not a list, or the key or value has no fields.
     pub fn apply(&mut self, record: &mut Record) -> Result<(), Failure> {
-        let header =
-            record.headers.iter().find(|header| !self.header.is_empty() && *header.key == *self.header);
-        let names: Vec<Arc<str>> = match header.map(|header| &header.value.value) {
-            None | Some(Value::Null) => return Ok(()),
-            Some(Value::Array(names)) if names.is_empty() => return Ok(()),
-            Some(Value::Array(names)) => names.iter().filter_map(Value::as_str).map(Arc::from).collect(),
-            Some(_) => return Err(Failure::bad_record(format!("the header {} is not a list", self.header))),
+        if self.header.is_empty() {
+            return Ok(());
+        }
+        let Some(header) = record.headers.iter().find(|header| *header.key == *self.header) else {
+            return Ok(());
+        };
+        let names: Vec<Arc<str>> = match &header.value.value {
+            Value::Null => return Ok(()),
+            Value::Array(names) if names.is_empty() => return Ok(()),
+            Value::Array(names) => names.iter().filter_map(Value::as_str).map(Arc::from).collect(),
+            _ => return Err(Failure::bad_record(format!("the header {} is not a list", self.header))),
         };
         if self.is_for_key && !record.key.value.is_null() {
             self.remove(names.clone(), &mut record.key)?;
@@ -55,8 +61,10 @@ impl DroppedFields {
 
     fn remove(&mut self, mut names: Vec<Arc<str>>, data: &mut SchemaAndValue) -> Result<(), Failure> {
         if self.keeps_required {
-            let missing = || Failure::bad_record(format!("{} needs a schema", KEEPS_REQUIRED.name));
-            let fields = structs::fields_of(data.schema.as_ref().ok_or_else(missing)?, "dropping fields")?;
+            let Some(schema) = &data.schema else {
+                return Err(Failure::bad_record(format!("{} needs a schema", KEEPS_REQUIRED.name)));
+            };
+            let fields = structs::fields_of(schema, "dropping fields")?;
             names.retain(|name| fields.iter().any(|field| field.name == *name && field.schema.is_optional));
         }
         if names.is_empty() {
@@ -65,9 +73,8 @@ impl DroppedFields {
         if self.removals.len() >= LISTS_MAX {
             self.removals.clear();
         }
-        self.removals
-            .entry(names)
-            .or_insert_with_key(|names| ReplaceField::excluding(names.clone()))
-            .change(data)
+        let removal =
+            self.removals.entry(names).or_insert_with_key(|names| ReplaceField::excluding(names.clone()));
+        removal.change(data)
     }
 }

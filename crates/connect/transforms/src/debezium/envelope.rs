@@ -8,10 +8,9 @@ pub const BEFORE: &str = "before";
 pub const AFTER: &str = "after";
 pub const OPERATION: &str = "op";
 
-/// `None` if the value is no envelope, such as that of a heartbeat.
+/// Returns the schema of an envelope, or `None` if the value is something else, such as a heartbeat.
 pub fn schema_of(data: &SchemaAndValue) -> Option<Schema> {
-    data.schema
-        .as_ref()
-        .filter(|schema| schema.name.as_ref().is_some_and(|name| name.ends_with(SUFFIX)))
-        .cloned()
+    let schema = data.schema.as_ref()?;
+    let name = schema.name.as_ref()?;
+    if name.ends_with(SUFFIX) { Some(schema.clone()) } else { None }
 }

@@ -1,4 +1,5 @@
-//! `ToLogicalTopicRouter` and its older name `ByLogicalTableRouter`: send the events of several tables to one topic.
+//! `ToLogicalTopicRouter` and its older name `ByLogicalTableRouter`: send the events of several tables to one
+//! topic.
 
 use std::sync::Arc;
 
@@ -50,22 +51,33 @@ pub const TABLE_SETTINGS: &[Setting] = &[
 ];
 const PURPOSE: &str = "Updating schema";
 
+// The two values of the last argument of `structs::copied`.
+const WITH_DEFAULTS: bool = true;
+const WITHOUT_DEFAULTS: bool = false;
+
 struct Router {
+    /// Derives the new topic from the old one.
     topic: Replacement,
-    /// The field that keys get.
+    /// The field that is added to keys, so that rows of different tables have different keys. It is `None`
+    /// with `key.enforce.uniqueness=false`.
     key_field: Option<Field>,
+    /// Derives the value of that field from the old topic.
     key_value: Option<Replacement>,
-    adjust: fn(&str) -> String,
-    /// By the old topic; `None` if its records stay unchanged.
+    /// Makes the new topic valid as a part of the names of schemas (`schema.name.adjustment.mode`).
+    adjust_name: fn(&str) -> String,
+    /// The route for each old topic, or `None` if its records stay unchanged.
     routes: TopicCache<Option<Route>>,
 }
 
+/// What happens to the records of one old topic.
 struct Route {
+    /// The new topic.
     topic: Arc<str>,
     /// The new topic as the beginning of the names of schemas.
     namespace: String,
-    /// The value of the key's field, from the first record with a key on.
+    /// The value of the field that is added to keys. It is derived for the first record that has a key.
     table: Option<Arc<str>>,
+    /// The new schemas of keys and of envelopes, by the old ones.
     keys: SchemaCache<Schema>,
     envelopes: SchemaCache<Schema>,
 }
@@ -82,67 +94,86 @@ fn make(settings: &Settings, key_field: &str) -> Made {
     if let Some(empty) = [REGEX, REPLACEMENT].iter().find(|setting| settings.text(setting).is_empty()) {
         return Err(Failure::fatal(format!("{} must not be empty", empty.name)));
     }
-    Ok(Box::new(Router {
-        topic: Replacement::new(settings.text(&REGEX), settings.text(&REPLACEMENT))?,
-        key_field: settings.flag(&IS_UNIQUE).then(|| Field::new(key_field, Schema::required(Type::String))),
-        key_value: match (settings.text(&KEY_REGEX), settings.text(&KEY_REPLACEMENT)) {
-            ("", _) => None,
-            (_, "") => {
-                return Err(Failure::fatal(
-                    "key.field.replacement must be non-empty if key.field.regex is set.",
-                ));
-            }
-            (regex, template) => Some(Replacement::new(regex, template)?),
-        },
-        adjust: match settings.text(&NAMING).to_ascii_lowercase().as_str() {
-            "avro" => with_underscores,
-            "avro_unicode" => with_code_units,
-            _ => str::to_owned,
-        },
-        routes: TopicCache::default(),
-    }))
-}
-
-fn with_underscores(name: &str) -> String {
-    let kept = |(at, unit): (usize, u16)| allowed(unit).filter(|c| at > 0 || *c != '.').unwrap_or('_');
-    let start = name.starts_with(|c: char| c.is_ascii_digit()).then_some('_');
-    start.into_iter().chain(name.encode_utf16().enumerate().map(kept)).collect()
-}
-
-fn with_code_units(name: &str) -> String {
-    let kept = |(at, unit): (usize, u16)| match allowed(unit).filter(|c| at > 0 || c.is_ascii_alphabetic()) {
-        Some(c) => c.to_string(),
-        None => format!("_u{}{unit:x}", if unit < 0x100 { "00" } else { "" }),
+    let topic = Replacement::new(settings.text(&REGEX), settings.text(&REPLACEMENT))?;
+    let key_field = settings.flag(&IS_UNIQUE).then(|| Field::new(key_field, Schema::required(Type::String)));
+    let key_value = match (settings.text(&KEY_REGEX), settings.text(&KEY_REPLACEMENT)) {
+        ("", _) => None,
+        (_, "") => {
+            return Err(Failure::fatal("key.field.replacement must be non-empty if key.field.regex is set."));
+        }
+        (regex, template) => Some(Replacement::new(regex, template)?),
     };
-    name.encode_utf16().enumerate().map(kept).collect()
+    let adjust_name: fn(&str) -> String = match settings.text(&NAMING).to_ascii_lowercase().as_str() {
+        "avro" => with_underscores,
+        "avro_unicode" => with_code_units,
+        _ => str::to_owned,
+    };
+    Ok(Box::new(Router { topic, key_field, key_value, adjust_name, routes: TopicCache::default() }))
 }
 
-fn allowed(unit: u16) -> Option<char> {
+/// The mode `avro`: replaces each unit of UTF-16 that is not allowed with an underscore. A name must not
+/// begin with a dot, which is replaced too, or with a digit, which gets an underscore before it.
+fn with_underscores(name: &str) -> String {
+    let mut adjusted = String::new();
+    if name.starts_with(|first: char| first.is_ascii_digit()) {
+        adjusted.push('_');
+    }
+    for (index, unit) in name.encode_utf16().enumerate() {
+        match allowed_character(unit) {
+            Some(character) if index > 0 || character != '.' => adjusted.push(character),
+            _ => adjusted.push('_'),
+        }
+    }
+    adjusted
+}
+
+/// The mode `avro_unicode`: replaces each unit of UTF-16 that is not allowed with `_u` and its code in
+/// hexadecimal. Only a letter is allowed at the beginning.
+fn with_code_units(name: &str) -> String {
+    let mut adjusted = String::new();
+    for (index, unit) in name.encode_utf16().enumerate() {
+        match allowed_character(unit) {
+            Some(character) if index > 0 || character.is_ascii_alphabetic() => adjusted.push(character),
+            _ => {
+                let zeros = if unit < 0x100 { "00" } else { "" };
+                adjusted += &format!("_u{zeros}{unit:x}");
+            }
+        }
+    }
+    adjusted
+}
+
+/// Returns the character if it is a letter or a digit of ASCII, or a dot.
+fn allowed_character(unit: u16) -> Option<char> {
     char::from_u32(unit.into()).filter(|c| c.is_ascii_alphanumeric() || *c == '.')
 }
 
 impl Transform for Router {
     fn apply(&mut self, record: &mut Record, _: Option<&Origin>) -> Result<Verdict, Failure> {
         let route = self.routes.get_or_derive(&record.topic, || {
-            Ok(self.topic.apply(&record.topic)?.filter(|topic| !topic.is_empty()).map(|topic| {
-                let (keys, envelopes) = Default::default();
-                Route { namespace: (self.adjust)(&topic), topic, table: None, keys, envelopes }
-            }))
+            let new_topic = self.topic.apply(&record.topic)?.filter(|topic| !topic.is_empty());
+            Ok(new_topic.map(|topic| Route::new(topic, self.adjust_name)))
         })?;
         let Some(route) = route else { return Ok(Verdict::Keep) };
         record.key = match std::mem::take(&mut record.key.value) {
             Value::Null => SchemaAndValue::NULL,
             Value::Struct(key) => {
                 if self.key_field.is_some() && route.table.is_none() {
-                    let replaced = self.key_value.as_ref().map_or(Ok(None), |it| it.apply(&record.topic))?;
-                    route.table = replaced.or_else(|| Some(Arc::clone(&record.topic)));
+                    let replaced = match &self.key_value {
+                        Some(replacement) => replacement.apply(&record.topic)?,
+                        None => None,
+                    };
+                    route.table = Some(replaced.unwrap_or_else(|| Arc::clone(&record.topic)));
                 }
                 route.key(key, self.key_field.as_ref())?
             }
             other => return Err(structs::no_struct(other.type_name(), PURPOSE)),
         };
-        if let Some(old) = envelope::schema_of(&record.value).filter(|_| !record.value.value.is_null()) {
-            record.value = route.envelope(structs::take(&mut record.value.value, &old, PURPOSE)?)?;
+        if !record.value.value.is_null()
+            && let Some(old) = envelope::schema_of(&record.value)
+        {
+            let event = structs::take(&mut record.value.value, &old, PURPOSE)?;
+            record.value = route.envelope(event)?;
         }
         record.topic = Arc::clone(&route.topic);
         Ok(Verdict::Keep)
@@ -150,17 +181,34 @@ impl Transform for Router {
 }
 
 impl Route {
+    fn new(topic: Arc<str>, adjust_name: fn(&str) -> String) -> Route {
+        Route {
+            namespace: adjust_name(&topic),
+            topic,
+            table: None,
+            keys: SchemaCache::default(),
+            envelopes: SchemaCache::default(),
+        }
+    }
+
+    /// Names the schema of a key after the new topic, and adds `field` to it.
     fn key(&mut self, key: Struct, field: Option<&Field>) -> Result<SchemaAndValue, Failure> {
         let old = key.schema();
         let schema = self.keys.get_or_derive(old, || {
-            let fields = old.fields().iter().chain(field).cloned().collect();
+            let mut fields = old.fields().to_vec();
+            if let Some(field) = field {
+                fields.push(field.clone());
+            }
             Ok(renamed(old, structs::type_of(fields)?, &self.namespace, ".Key"))
         })?;
-        let mut values = structs::copied(key, false)?;
-        values.extend(self.table.clone().map(Value::String));
+        let mut values = structs::copied(key, WITHOUT_DEFAULTS)?;
+        if let Some(table) = &self.table {
+            values.push(Value::String(Arc::clone(table)));
+        }
         Ok(structs::data(schema, values))
     }
 
+    /// Names the schemas of an envelope and of its two rows after the new topic.
     fn envelope(&mut self, event: Struct) -> Result<SchemaAndValue, Failure> {
         let old = event.schema();
         let schema = self.envelopes.get_or_derive(old, || {
@@ -171,12 +219,13 @@ impl Route {
             }
             Ok(renamed(old, Type::Struct(fields), &self.namespace, envelope::SUFFIX))
         })?;
-        let mut values = structs::copied(event, true)?;
-        for (field, value) in
-            schema.fields().iter().zip(&mut values).filter(|(field, value)| is_row(field) && !value.is_null())
-        {
-            let row = structs::take(value, &field.schema, PURPOSE)?;
-            *value = Struct::new(field.schema.clone(), structs::copied(row, false)?).into();
+        let mut values = structs::copied(event, WITH_DEFAULTS)?;
+        for (field, value) in schema.fields().iter().zip(&mut values) {
+            if is_row(field) && !value.is_null() {
+                let row = structs::take(value, &field.schema, PURPOSE)?;
+                let columns = structs::copied(row, WITHOUT_DEFAULTS)?;
+                *value = Struct::new(field.schema.clone(), columns).into();
+            }
         }
         Ok(structs::data(schema, values))
     }
@@ -187,7 +236,6 @@ fn is_row(field: &Field) -> bool {
 }
 
 fn renamed(old: &Schema, kind: Type, namespace: &str, suffix: &str) -> Schema {
-    SchemaBuilder { is_optional: old.is_optional, ..structs::like(old, kind) }
-        .named(&[namespace, suffix].concat())
-        .build()
+    let builder = SchemaBuilder { is_optional: old.is_optional, ..structs::like(old, kind) };
+    builder.named(&[namespace, suffix].concat()).build()
 }

@@ -52,6 +52,9 @@ pub const SETTINGS: &[Setting] = &[
 ];
 const PURPOSE: &str = "extracting the row";
 
+/// The last argument of `structs::copied` if nulls stay null.
+const WITHOUT_DEFAULTS: bool = false;
+
 /// What a delete becomes.
 #[derive(Clone, Copy, PartialEq)]
 enum Deletes {
@@ -64,19 +67,23 @@ enum Deletes {
 struct ExtractNewRecordState {
     deletes: Deletes,
     keeps_tombstones: bool,
-    /// Add `__deleted` with the value false or true.
-    markers: [InsertField; 2],
-    route: String,
+    /// In the modes that rewrite, these add the field `__deleted` with the text "true" or "false".
+    deleted_marker: InsertField,
+    not_deleted_marker: InsertField,
+    /// The setting `route.by.field`. If it is empty, records keep their topic.
+    route_field: String,
+    /// The settings `add.fields` and `add.headers`.
     fields: Metadata,
     headers: Metadata,
     dropped: DroppedFields,
-    /// The operation of a tombstone.
-    deletion: SchemaAndValue,
-    /// The schema with the added fields, by those of the envelope and the row.
+    /// The value of the header for the operation of a tombstone.
+    delete_operation: SchemaAndValue,
+    /// The schema of a row with the added fields, by the schema of the envelope and then by that of the row.
     schemas: SchemaCache<SchemaCache<Schema>>,
 }
 
 pub fn make(settings: &Settings) -> Made {
+    let uses_defaults = settings.flag(&USES_DEFAULTS);
     Ok(Box::new(ExtractNewRecordState {
         deletes: match settings.text(&MODE).to_ascii_lowercase().as_str() {
             "drop" => Deletes::Dropped,
@@ -85,13 +92,13 @@ pub fn make(settings: &Settings) -> Made {
             _ => Deletes::OldRow,
         },
         keeps_tombstones: settings.is(&MODE, "rewrite-with-tombstone"),
-        markers: ["false", "true"]
-            .map(|text| InsertField::constant("__deleted", text, settings.flag(&USES_DEFAULTS))),
-        route: settings.text(&ROUTE).to_owned(),
+        deleted_marker: InsertField::constant("__deleted", "true", uses_defaults),
+        not_deleted_marker: InsertField::constant("__deleted", "false", uses_defaults),
+        route_field: settings.text(&ROUTE).to_owned(),
         fields: Metadata::new(settings.text(&FIELDS), settings.text(&FIELDS_PREFIX))?,
         headers: Metadata::new(settings.text(&HEADERS), settings.text(&HEADERS_PREFIX))?,
         dropped: DroppedFields::new(settings),
-        deletion: SchemaAndValue::new(&Schema::required(Type::String), "d"),
+        delete_operation: SchemaAndValue::new(&Schema::required(Type::String), "d"),
         schemas: SchemaCache::default(),
     }))
 }
@@ -99,10 +106,9 @@ pub fn make(settings: &Settings) -> Made {
 impl Transform for ExtractNewRecordState {
     fn apply(&mut self, record: &mut Record, _: Option<&Origin>) -> Result<Verdict, Failure> {
         if record.value.value.is_null() {
-            let names = self.headers.names_of_operation();
-            record
-                .headers
-                .extend(names.map(|name| Header { key: Arc::clone(name), value: self.deletion.clone() }));
+            for name in self.headers.names_of_operation() {
+                record.headers.push(Header { key: Arc::clone(name), value: self.delete_operation.clone() });
+            }
             return Ok(if self.keeps_tombstones { Verdict::Keep } else { Verdict::Drop });
         }
         let Some(schema) = envelope::schema_of(&record.value) else { return Ok(Verdict::Keep) };
@@ -115,33 +121,46 @@ impl Transform for ExtractNewRecordState {
         let is_delete = event.values()[after].is_null();
         let row = if is_delete { structs::index_of(&schema, BEFORE)? } else { after };
         // A truncation has no row.
-        if event.values()[row].is_null() || (is_delete && self.deletes == Deletes::Dropped) {
+        if event.values()[row].is_null() {
+            return Ok(Verdict::Drop);
+        }
+        if is_delete && self.deletes == Deletes::Dropped {
             return Ok(Verdict::Drop);
         }
         if is_delete {
             self.route(&event.values()[row], &mut record.topic)?;
         }
-        self.extract(event, row, after, record).map(|()| Verdict::Keep)
+        self.extract(event, row, after, record)?;
+        Ok(Verdict::Keep)
     }
 }
 
 impl ExtractNewRecordState {
     /// Replaces `topic` with the text of the row's field `route.by.field`, unless that is null or blank.
     fn route(&self, row: &Value, topic: &mut Arc<str>) -> Result<(), Failure> {
-        if self.route.is_empty() {
+        if self.route_field.is_empty() {
             return Ok(());
         }
         let Value::Struct(row) = row else { return Err(structs::no_struct(row.type_name(), PURPOSE)) };
-        let at = structs::index_of(row.schema(), &self.route)?;
-        match (&row.schema().fields()[at].schema.kind, &row.values()[at]) {
+        let position = structs::index_of(row.schema(), &self.route_field)?;
+        let kind = &row.schema().fields()[position].schema.kind;
+        match (kind, &row.values()[position]) {
             (_, Value::String(text)) if !text.trim().is_empty() => *topic = Arc::clone(text),
             (Type::String, _) => {}
-            _ => return Err(Failure::bad_record(format!("Field '{}' is not of type STRING", self.route))),
+            _ => {
+                return Err(Failure::bad_record(format!(
+                    "Field '{}' is not of type STRING",
+                    self.route_field
+                )));
+            }
         }
         Ok(())
     }
 
-    /// `row` and `after` are positions in the event, which differ for a delete.
+    /// Replaces the value of the record with the row of its event.
+    ///
+    /// `after` is the position of the field `after` in the event. `row` is the same position, or that of the
+    /// field `before` if the event is a delete.
     fn extract(
         &mut self,
         mut event: Struct,
@@ -152,9 +171,9 @@ impl ExtractNewRecordState {
         let schema = event.schema().clone();
         let is_delete = row != after;
         if is_delete && self.deletes != Deletes::OldRow {
-            let schema =
-                (self.deletes == Deletes::NullWithSchema).then(|| schema.fields()[after].schema.clone());
-            record.value = SchemaAndValue { schema, value: Value::Null };
+            let has_schema = self.deletes == Deletes::NullWithSchema;
+            let row_schema = if has_schema { Some(schema.fields()[after].schema.clone()) } else { None };
+            record.value = SchemaAndValue { schema: row_schema, value: Value::Null };
             return self.dropped.apply(record);
         }
         let added: Vec<Value> =
@@ -162,7 +181,8 @@ impl ExtractNewRecordState {
         let value = std::mem::take(&mut event.values_mut()[row]);
         record.value = SchemaAndValue::new(&schema.fields()[row].schema, value);
         if self.deletes == Deletes::OldRow {
-            self.markers[usize::from(is_delete)].apply(record, None)?;
+            let marker = if is_delete { &mut self.deleted_marker } else { &mut self.not_deleted_marker };
+            marker.apply(record, None)?;
         }
         // Debezium removes fields from a delete before it adds others, and from other events afterwards.
         if is_delete {
@@ -174,6 +194,7 @@ impl ExtractNewRecordState {
         self.dropped.apply(record)
     }
 
+    /// Appends the fields of `add.fields` to the row in `data`. `added` has their values.
     fn add_fields(
         &mut self,
         envelope: &Schema,
@@ -186,15 +207,16 @@ impl ExtractNewRecordState {
         };
         let old = row.schema().clone();
         let located = self.fields.locate(envelope)?;
-        let schema = self.schemas.get_or_derive(envelope, || Ok(SchemaCache::default()))?.get_or_derive(
-            &old,
-            || {
-                let fields = old.fields().iter().chain(located.iter().map(|located| &located.field));
-                Ok(structs::like(&old, structs::type_of(fields.cloned().collect())?).build())
-            },
-        )?;
-        located.iter().zip(&added).try_for_each(|(located, value)| structs::check(&located.field, value))?;
-        let mut values = structs::copied(row, false)?;
+        let schemas_by_row = self.schemas.get_or_derive(envelope, || Ok(SchemaCache::default()))?;
+        let schema = schemas_by_row.get_or_derive(&old, || {
+            let mut fields = old.fields().to_vec();
+            fields.extend(located.iter().map(|located| located.field.clone()));
+            Ok(structs::like(&old, structs::type_of(fields)?).build())
+        })?;
+        for (located, value) in located.iter().zip(&added) {
+            structs::check(&located.field, value)?;
+        }
+        let mut values = structs::copied(row, WITHOUT_DEFAULTS)?;
         values.extend(added);
         *data = structs::data(schema, values);
         Ok(())

@@ -20,22 +20,31 @@ const SPEC: Setting = Setting::list("spec")
 pub const SETTINGS: &[Setting] = &[SPEC, USES_DEFAULTS];
 const PURPOSE: &str = "cast types";
 
+// The two values of the last argument of `cast`.
+const WITH_SCHEMA: bool = true;
+const WITHOUT_SCHEMA: bool = false;
+
+/// The parsed setting `spec`.
 enum Spec {
+    /// The type for the whole key or value.
     Whole(Type),
-    /// In the order of a `HashMap`, in which missing fields are added to a map.
+    /// The type for each field. They are in the order of Java's `HashMap`, because the fields that a map
+    /// lacks are added to it in that order.
     Fields(Vec<(Arc<str>, Type)>),
 }
 
 pub fn make(settings: &Settings, part: Part) -> Made {
-    let spec = settings.text(&SPEC);
-    Ok(part.changed_by(match parse(spec).map_err(|reason| Problem::invalid(&SPEC, spec, reason))? {
+    let text = settings.text(&SPEC);
+    let spec = parse(text).map_err(|reason| Problem::invalid(&SPEC, text, reason))?;
+    let change: Box<dyn Change> = match spec {
         Spec::Whole(target) => Box::new(CastWhole { target, schemas: SchemaCache::default() }),
         Spec::Fields(targets) => Box::new(CastFields {
             targets,
             uses_defaults: settings.flag(&USES_DEFAULTS),
             plans: SchemaCache::default(),
         }),
-    }))
+    };
+    Ok(part.changed_by(change))
 }
 
 fn parse(spec: &str) -> Result<Spec, String> {
@@ -52,12 +61,10 @@ fn parse(spec: &str) -> Result<Spec, String> {
             }
         }
     }
-    match targets.is_empty() {
-        true => Err("Must specify at least one field to cast.".to_owned()),
-        false => {
-            Ok(Spec::Fields(targets.into_iter().map(|(field, target)| (field.into(), target)).collect()))
-        }
+    if targets.is_empty() {
+        return Err("Must specify at least one field to cast.".to_owned());
     }
+    Ok(Spec::Fields(targets.into_iter().map(|(field, target)| (field.into(), target)).collect()))
 }
 
 fn type_named(name: &str) -> Result<Type, String> {
@@ -67,9 +74,14 @@ fn type_named(name: &str) -> Result<Type, String> {
 
 /// Completes `new` with the optionality of `old` and the cast of its default.
 fn with_default_of(old: &Schema, new: SchemaBuilder) -> Result<Schema, Failure> {
-    let default = old.default.as_ref().map(|default| cast(default, &new.kind, true)).transpose()?;
+    let default = match &old.default {
+        Some(default) => Some(cast(default, &new.kind, WITH_SCHEMA)?),
+        None => None,
+    };
     let schema = SchemaBuilder { is_optional: old.is_optional, default, ..new }.build();
-    schema.default.iter().try_for_each(|default| schema.validate(default))?;
+    if let Some(default) = &schema.default {
+        schema.validate(default)?;
+    }
     Ok(schema)
 }
 
@@ -95,8 +107,15 @@ impl Change for CastWhole {
 struct CastFields {
     targets: Vec<(Arc<str>, Type)>,
     uses_defaults: bool,
-    /// The new schema, and the positions of the fields that are cast.
-    plans: SchemaCache<(Schema, Vec<usize>)>,
+    plans: SchemaCache<Plan>,
+}
+
+/// How the structs of one schema are cast.
+struct Plan {
+    /// The schema of the result.
+    schema: Schema,
+    /// The positions of the fields that are cast.
+    positions: Vec<usize>,
 }
 
 impl Change for CastFields {
@@ -108,33 +127,36 @@ impl Change for CastFields {
             let mut map = HashedMap::copy_of(maps::take(&mut data.value, PURPOSE)?);
             for (name, target) in &self.targets {
                 let value = map.entry(name);
-                *value = cast(value, target, false).map_err(|failure| failure.context(name))?;
+                *value = cast(value, target, WITHOUT_SCHEMA).map_err(|failure| failure.context(name))?;
             }
             data.value = map.into_value();
             return Ok(());
         };
-        let mut values = structs::copied(structs::take(&mut data.value, old, PURPOSE)?, self.uses_defaults)?;
-        let (schema, positions) = self.plans.get_or_derive(old, || plan(old, &self.targets))?;
-        for &at in positions.iter() {
-            let field = &schema.fields()[at];
-            values[at] = cast(&values[at], &field.schema.kind, true)
-                .map_err(|failure| failure.context(&field.name))?;
+        let source = structs::take(&mut data.value, old, PURPOSE)?;
+        let mut values = structs::copied(source, self.uses_defaults)?;
+        let plan = self.plans.get_or_derive(old, || Plan::new(old, &self.targets))?;
+        for &position in &plan.positions {
+            let field = &plan.schema.fields()[position];
+            let result = cast(&values[position], &field.schema.kind, WITH_SCHEMA);
+            values[position] = result.map_err(|failure| failure.context(&field.name))?;
         }
-        *data = structs::data(schema, values);
+        *data = structs::data(&plan.schema, values);
         Ok(())
     }
 }
 
-fn plan(old: &Schema, targets: &[(Arc<str>, Type)]) -> Result<(Schema, Vec<usize>), Failure> {
-    let mut fields = old.fields().to_vec();
-    let mut positions = Vec::new();
-    for (name, target) in targets {
-        let Some(at) = old.index_of(name) else { continue };
-        fields[at] = Field::new(
-            Arc::clone(name),
-            with_default_of(&fields[at].schema, SchemaBuilder::new(target.clone()))?,
-        );
-        positions.push(at);
+impl Plan {
+    /// A target for a field that the schema lacks is ignored.
+    fn new(old: &Schema, targets: &[(Arc<str>, Type)]) -> Result<Plan, Failure> {
+        let mut fields = old.fields().to_vec();
+        let mut positions = Vec::new();
+        for (name, target) in targets {
+            let Some(position) = old.index_of(name) else { continue };
+            let schema = with_default_of(&fields[position].schema, SchemaBuilder::new(target.clone()))?;
+            fields[position] = Field::new(Arc::clone(name), schema);
+            positions.push(position);
+        }
+        let schema = with_default_of(old, structs::like(old, Type::Struct(fields)))?;
+        Ok(Plan { schema, positions })
     }
-    Ok((with_default_of(old, structs::like(old, Type::Struct(fields)))?, positions))
 }

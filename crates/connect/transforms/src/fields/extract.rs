@@ -21,11 +21,14 @@ pub fn make(settings: &Settings, part: Part) -> Made {
 
 impl Change for ExtractField {
     fn change(&mut self, data: &mut SchemaAndValue) -> Result<(), Failure> {
+        // Usually the value can be moved out. If it is null or missing, the slower lookups below find its
+        // default, or the reason for a failure.
         let taken = self.path.take(&mut data.value, data.schema.is_some());
         *data = match (&data.schema, &data.value) {
-            (None, root) => {
-                SchemaAndValue::schemaless(taken.map_or_else(|| self.path.value_in_map(root, PURPOSE), Ok)?)
-            }
+            (None, root) => match taken {
+                Some(value) => SchemaAndValue::schemaless(value),
+                None => SchemaAndValue::schemaless(self.path.value_in_map(root, PURPOSE)?),
+            },
             (Some(schema), root @ (Value::Null | Value::Struct(_))) => {
                 let value = taken.unwrap_or_else(|| self.path.value_in_struct(root, self.uses_defaults));
                 SchemaAndValue::new(&self.path.field_in(schema)?.schema, value)

@@ -14,6 +14,8 @@ const DELIMITER: Setting =
     Setting::string("delimiter").default(".").doc("The text between the names of nested fields.");
 pub const SETTINGS: &[Setting] = &[DELIMITER];
 const PURPOSE: &str = "flattening";
+/// This transform has no setting `replace.null.with.default`: a null always gets the default of its field.
+const USES_DEFAULTS: bool = true;
 
 struct Flatten {
     names: Names,
@@ -62,6 +64,8 @@ impl Names {
         if prefix.is_empty() { name } else { [prefix, &*self.delimiter, &*name].concat().into() }
     }
 
+    /// Appends the entries of a map without a schema to `flat`, including those of nested maps.
+    ///
     /// Of two entries with the same joined name, the first gives the position and the last the value.
     fn add_entries(
         &mut self,
@@ -80,58 +84,68 @@ impl Names {
                 | Value::Timestamp(_) => {
                     return Err(unsupported(value.type_name(), "without", &name));
                 }
-                _ => match *self.positions.entry(Arc::clone(&name)).or_insert(flat.len()) {
-                    at if at < flat.len() => flat[at].1 = value,
-                    _ => flat.push((Value::String(name), value)),
-                },
+                _ => {
+                    let position = *self.positions.entry(Arc::clone(&name)).or_insert(flat.len());
+                    if position < flat.len() {
+                        flat[position].1 = value;
+                    } else {
+                        flat.push((Value::String(name), value));
+                    }
+                }
             }
         }
         Ok(())
     }
 
-    /// A field is optional if a struct around it is. Without a default of its own, it has its value in the default of that struct.
+    /// Appends the fields of a struct's schema to `flat`, including those of nested structs.
+    ///
+    /// A field is optional if a struct around it is. A field without a default of its own gets the value that
+    /// it has in the default of its struct.
     fn add_fields(
         &self,
         schema: &Schema,
         prefix: &str,
-        is_optional: bool,
-        default: Option<&Value>,
+        is_struct_optional: bool,
+        struct_default: Option<&Value>,
         flat: &mut Vec<Field>,
     ) -> Result<(), Failure> {
         for field in schema.fields() {
             let name = self.joined(prefix, Arc::clone(&field.name));
-            let is_optional = is_optional || field.schema.is_optional;
-            let default = field
-                .schema
-                .default
-                .as_ref()
-                .or_else(|| default?.get(&field.name))
-                .filter(|it| !it.is_null());
+            let is_optional = is_struct_optional || field.schema.is_optional;
+            let default = match &field.schema.default {
+                Some(default) => Some(default),
+                None => struct_default.and_then(|fields| fields.get(&field.name)),
+            };
+            let default = default.filter(|value| !value.is_null());
             match field.schema.kind {
                 Type::Struct(_) => self.add_fields(&field.schema, &name, is_optional, default, flat)?,
                 Type::Map(..) => return Err(unsupported("MAP", "with", &name)),
-                _ => flat.push(Field::new(
-                    name,
-                    SchemaBuilder { is_optional, default: default.cloned(), ..field.schema.to_builder() },
-                )),
+                _ => {
+                    let builder =
+                        SchemaBuilder { is_optional, default: default.cloned(), ..field.schema.to_builder() };
+                    flat.push(Field::new(name, builder));
+                }
             }
         }
         Ok(())
     }
 }
 
+/// Appends the values of a struct to `values`, in the order of `flat`, which has the fields of the result.
 fn add_values(nested: Struct, flat: &[Field], values: &mut Vec<Value>) -> Result<(), Failure> {
     let schema = nested.schema().clone();
     for (field, mut value) in schema.fields().iter().zip(nested.into_values()) {
         match (&field.schema.kind, &value) {
             (Type::Struct(_), Value::Null) => {
-                values.resize(values.len() + leaves(&field.schema), Value::Null)
+                // All fields within a struct that is null are null.
+                values.resize(values.len() + leaf_count(&field.schema), Value::Null);
             }
             (Type::Struct(_), _) => {
-                add_values(structs::take(&mut value, &field.schema, PURPOSE)?, flat, values)?
+                let inner = structs::take(&mut value, &field.schema, PURPOSE)?;
+                add_values(inner, flat, values)?;
             }
             _ => {
-                structs::fill(field, &mut value, true);
+                structs::fill(field, &mut value, USES_DEFAULTS);
                 structs::check(&flat[values.len()], &value)?;
                 values.push(value);
             }
@@ -141,15 +155,15 @@ fn add_values(nested: Struct, flat: &[Field], values: &mut Vec<Value>) -> Result
 }
 
 /// Number of fields that a schema has after flattening.
-fn leaves(schema: &Schema) -> usize {
+fn leaf_count(schema: &Schema) -> usize {
     match &schema.kind {
-        Type::Struct(fields) => fields.iter().map(|field| leaves(&field.schema)).sum(),
+        Type::Struct(fields) => fields.iter().map(|field| leaf_count(&field.schema)).sum(),
         _ => 1,
     }
 }
 
-fn unsupported(kind: &str, with: &str, field: &str) -> Failure {
+fn unsupported(kind: &str, with_or_without: &str, field: &str) -> Failure {
     Failure::bad_record(format!(
-        "Flatten transformation does not support {kind} for record {with} schemas (for field {field})."
+        "Flatten transformation does not support {kind} for record {with_or_without} schemas (for field {field})."
     ))
 }

@@ -29,9 +29,10 @@ impl Change for HoistField {
             data.value = Value::Map(vec![(Value::String(Arc::clone(&self.name)), value)]);
             return Ok(());
         };
-        let derive =
-            || structs::type_of(vec![Field::new(Arc::clone(&self.name), old.clone())]).map(Schema::required);
-        let schema = self.schemas.get_or_derive(old, derive)?;
+        let schema = self.schemas.get_or_derive(old, || {
+            let field = Field::new(Arc::clone(&self.name), old.clone());
+            Ok(Schema::required(structs::type_of(vec![field])?))
+        })?;
         structs::check(&schema.fields()[0], &value)?;
         *data = structs::data(schema, vec![value]);
         Ok(())

@@ -26,6 +26,7 @@ pub const SETTINGS: &[Setting] =
     &[TOPIC, PARTITION, OFFSET, TIMESTAMP, STATIC_FIELD, STATIC_VALUE, USES_DEFAULTS];
 const PURPOSE: &str = "field insertion";
 
+/// What an added field contains.
 enum Content {
     Topic,
     Partition,
@@ -49,10 +50,12 @@ pub fn make(settings: &Settings, part: Part) -> Made {
         (TIMESTAMP, Content::Timestamp),
         (STATIC_FIELD, Content::Constant(settings.text(&STATIC_VALUE).into())),
     ];
-    let given = all
-        .into_iter()
-        .filter_map(|(setting, content)| Some(addition(settings.optional(&setting)?, content)));
-    let additions: Vec<_> = given.collect();
+    let mut additions = Vec::new();
+    for (setting, content) in all {
+        if let Some(spec) = settings.optional(&setting) {
+            additions.push(addition(spec, content));
+        }
+    }
     if additions.is_empty() {
         return Err(Failure::fatal("No field insertion configured"));
     }
@@ -67,6 +70,7 @@ pub fn make(settings: &Settings, part: Part) -> Made {
     }))
 }
 
+/// `spec` is the name of the field. With the suffix `!` it is required; with `?` or no suffix it is optional.
 fn addition(spec: &str, content: Content) -> (Field, Content) {
     let schema = match content {
         Content::Topic | Content::Constant(_) => SchemaBuilder::new(Type::String),
@@ -75,26 +79,37 @@ fn addition(spec: &str, content: Content) -> (Field, Content) {
         Content::Timestamp => SchemaBuilder::logical(Logical::Timestamp),
     };
     let name = spec.strip_suffix(['!', '?']).unwrap_or(spec);
-    (Field::new(name, SchemaBuilder { is_optional: !spec.ends_with('!'), ..schema }), content)
+    let is_optional = !spec.ends_with('!');
+    (Field::new(name, SchemaBuilder { is_optional, ..schema }), content)
 }
 
 impl Content {
-    fn of(&self, record: &Record, origin: Option<&Origin>, has_schema: bool) -> Result<Value, Failure> {
+    /// Returns the value for a map without a schema, in which a timestamp is a number.
+    fn value_for_map(&self, record: &Record, origin: Option<&Origin>) -> Result<Value, Failure> {
         Ok(match self {
             Content::Topic => Arc::clone(&record.topic).into(),
             Content::Partition => record.partition.into(),
             Content::Offset => {
-                origin.ok_or_else(|| Failure::bad_record("offset.field works only in a sink"))?.offset.into()
+                let origin =
+                    origin.ok_or_else(|| Failure::bad_record("offset.field works only in a sink"))?;
+                origin.offset.into()
             }
-            Content::Timestamp if has_schema => record.timestamp_ms.map_or(Value::Null, Value::Timestamp),
             Content::Timestamp => record.timestamp_ms.into(),
             Content::Constant(text) => Arc::clone(text).into(),
         })
     }
+
+    /// Returns the value for a struct, in which a timestamp has its logical type.
+    fn value_for_struct(&self, record: &Record, origin: Option<&Origin>) -> Result<Value, Failure> {
+        match self {
+            Content::Timestamp => Ok(record.timestamp_ms.map_or(Value::Null, Value::Timestamp)),
+            _ => self.value_for_map(record, origin),
+        }
+    }
 }
 
 impl InsertField {
-    /// Adds an optional field with a text to values.
+    /// Makes the transform that adds a field with this text to the value of each record.
     pub fn constant(name: &str, text: &str, uses_defaults: bool) -> InsertField {
         let additions = vec![addition(name, Content::Constant(text.into()))];
         InsertField { part: Part::Value, additions, uses_defaults, schemas: SchemaCache::default() }
@@ -103,9 +118,9 @@ impl InsertField {
     fn insert_into_map(&self, record: &mut Record, origin: Option<&Origin>) -> Result<(), Failure> {
         let mut map = HashedMap::copy_of(maps::take(&mut self.part.of(record).value, PURPOSE)?);
         for (field, content) in &self.additions {
-            match content.of(record, origin, false)? {
-                Value::Null => {}
-                value => *map.entry(&field.name) = value,
+            let value = content.value_for_map(record, origin)?;
+            if !value.is_null() {
+                *map.entry(&field.name) = value;
             }
         }
         self.part.of(record).value = map.into_value();
@@ -121,11 +136,12 @@ impl InsertField {
         let source = structs::take(&mut self.part.of(record).value, old, PURPOSE)?;
         let mut values = structs::copied(source, self.uses_defaults)?;
         for (_, content) in &self.additions {
-            values.push(content.of(record, origin, true)?);
+            values.push(content.value_for_struct(record, origin)?);
         }
         let schema = self.schemas.get_or_derive(old, || {
-            let fields = old.fields().iter().chain(self.additions.iter().map(|(field, _)| field));
-            Ok(structs::like(old, structs::type_of(fields.cloned().collect())?).build())
+            let mut fields = old.fields().to_vec();
+            fields.extend(self.additions.iter().map(|(field, _)| field.clone()));
+            Ok(structs::like(old, structs::type_of(fields)?).build())
         })?;
         *self.part.of(record) = structs::data(schema, values);
         Ok(())
@@ -135,8 +151,10 @@ impl InsertField {
 impl Transform for InsertField {
     fn apply(&mut self, record: &mut Record, origin: Option<&Origin>) -> Result<Verdict, Failure> {
         let data = self.part.of(record);
+        if data.value.is_null() {
+            return Ok(Verdict::Keep);
+        }
         match data.schema.clone() {
-            _ if data.value.is_null() => {}
             Some(old) => self.insert_into_struct(&old, record, origin)?,
             None => self.insert_into_map(record, origin)?,
         }

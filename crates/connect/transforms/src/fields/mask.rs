@@ -19,15 +19,17 @@ pub const SETTINGS: &[Setting] = &[FIELDS, REPLACEMENT, USES_DEFAULTS];
 const PURPOSE: &str = "mask fields";
 
 struct MaskField {
-    /// In the order of a `HashSet`, in which missing fields are added to a map.
+    /// The masked fields. They are in the order of Java's `HashSet`, because the fields that a map lacks are
+    /// added to it in that order.
     names: Vec<Arc<str>>,
-    /// Empty without a replacement.
+    /// The new value of strings. It is empty without the setting `replacement`.
     text: Arc<str>,
-    /// `None` if the replacement is no number.
+    /// The new value of numbers. It is zero without a replacement, and `None` if that is not a number.
     number: Option<Number>,
     uses_defaults: bool,
 }
 
+/// The replacement in the forms for decimals, integers and floating-point numbers.
 struct Number {
     exact: Decimal,
     integer: i64,
@@ -36,9 +38,11 @@ struct Number {
 
 pub fn make(settings: &Settings, part: Part) -> Made {
     let mut names = lists::distinct(settings.text(&FIELDS));
+    // This is the capacity of Java's `new HashSet<>(names)`.
     let capacity = (names.len() * 4 / 3 + 1).max(16);
     hash_order_from(&mut names, capacity);
-    let number = Decimal::parse(settings.optional(&REPLACEMENT).unwrap_or("0")).map(|exact| Number {
+    let number_text = settings.optional(&REPLACEMENT).unwrap_or("0");
+    let number = Decimal::parse(number_text).map(|exact| Number {
         integer: exact.wrapping_i64(),
         float: exact.to_f64(),
         exact,
@@ -51,23 +55,24 @@ pub fn make(settings: &Settings, part: Part) -> Made {
 impl MaskField {
     fn mask(&self, name: &str, value: &mut Value) -> Result<(), Failure> {
         let has_replacement = !self.text.is_empty();
-        *value = match (&*value, &self.number, has_replacement) {
-            (Value::Null, ..) => Value::Null,
-            (Value::String(_), ..) => Value::String(Arc::clone(&self.text)),
-            (Value::Int8(_), Some(number), _) => Value::Int8(number.integer as i8),
-            (Value::Int16(_), Some(number), _) => Value::Int16(number.integer as i16),
-            (Value::Int32(_), Some(number), _) => Value::Int32(number.integer as i32),
-            (Value::Int64(_), Some(number), _) => Value::Int64(number.integer),
-            (Value::Float32(_), Some(number), _) => Value::Float32(number.float as f32),
-            (Value::Float64(_), Some(number), _) => Value::Float64(number.float),
-            (Value::Decimal(_), Some(number), _) => Value::Decimal(number.exact.clone()),
-            (Value::Boolean(_), _, false) => Value::Boolean(false),
-            (Value::Date(_), _, false) => Value::Date(0),
-            (Value::Time(_), _, false) => Value::Time(0),
-            (Value::Timestamp(_), _, false) => Value::Timestamp(0),
-            (Value::Array(_), _, false) => Value::Array(Vec::new()),
-            (Value::Map(_), _, false) => Value::Map(Vec::new()),
-            (other, ..) => {
+        *value = match (&*value, &self.number) {
+            (Value::Null, _) => Value::Null,
+            (Value::String(_), _) => Value::String(Arc::clone(&self.text)),
+            (Value::Int8(_), Some(number)) => Value::Int8(number.integer as i8),
+            (Value::Int16(_), Some(number)) => Value::Int16(number.integer as i16),
+            (Value::Int32(_), Some(number)) => Value::Int32(number.integer as i32),
+            (Value::Int64(_), Some(number)) => Value::Int64(number.integer),
+            (Value::Float32(_), Some(number)) => Value::Float32(number.float as f32),
+            (Value::Float64(_), Some(number)) => Value::Float64(number.float),
+            (Value::Decimal(_), Some(number)) => Value::Decimal(number.exact.clone()),
+            // The remaining types can be emptied, but cannot take a replacement.
+            (Value::Boolean(_), _) if !has_replacement => Value::Boolean(false),
+            (Value::Date(_), _) if !has_replacement => Value::Date(0),
+            (Value::Time(_), _) if !has_replacement => Value::Time(0),
+            (Value::Timestamp(_), _) if !has_replacement => Value::Timestamp(0),
+            (Value::Array(_), _) if !has_replacement => Value::Array(Vec::new()),
+            (Value::Map(_), _) if !has_replacement => Value::Map(Vec::new()),
+            (other, _) => {
                 let kind = other.type_name();
                 let how = if has_replacement { " with this replacement" } else { "" };
                 return Err(Failure::bad_record(format!("cannot mask the field {name} of type {kind}{how}")));
@@ -81,14 +86,18 @@ impl Change for MaskField {
     fn change(&mut self, data: &mut SchemaAndValue) -> Result<(), Failure> {
         let Some(schema) = &data.schema else {
             let mut map = HashedMap::copy_of(maps::take(&mut data.value, PURPOSE)?);
-            self.names.iter().try_for_each(|name| self.mask(name, map.entry(name)))?;
+            for name in &self.names {
+                self.mask(name, map.entry(name))?;
+            }
             data.value = map.into_value();
             return Ok(());
         };
-        let mut values =
-            structs::copied(structs::take(&mut data.value, schema, PURPOSE)?, self.uses_defaults)?;
+        let source = structs::take(&mut data.value, schema, PURPOSE)?;
+        let mut values = structs::copied(source, self.uses_defaults)?;
         for name in &self.names {
-            schema.index_of(name).map_or(Ok(()), |at| self.mask(name, &mut values[at]))?;
+            if let Some(position) = schema.index_of(name) {
+                self.mask(name, &mut values[position])?;
+            }
         }
         data.value = Struct::new(schema.clone(), values).into();
         Ok(())

@@ -27,7 +27,8 @@ const RENAMES: Setting = Setting::list("renames")
 pub const SETTINGS: &[Setting] = &[EXCLUDE, INCLUDE, RENAMES, USES_DEFAULTS];
 const PURPOSE: &str = "field replacement";
 
-/// Old and new names, in the order of a `HashMap`.
+/// Pairs of an old and a new name. They are in the order of Java's `HashMap`, which decides between two old
+/// names that have the same new one.
 type Renames = Vec<(Arc<str>, Arc<str>)>;
 
 pub struct ReplaceField {
@@ -66,6 +67,7 @@ fn parse_renames(list: &str) -> Result<Renames, String> {
 }
 
 impl ReplaceField {
+    /// Makes the transform that only removes these fields.
     pub fn excluding(excluded: Vec<Arc<str>>) -> ReplaceField {
         ReplaceField {
             rules: Rules { excluded, ..Rules::default() },
@@ -77,9 +79,14 @@ impl ReplaceField {
 
 impl Change for ReplaceField {
     fn change(&mut self, data: &mut SchemaAndValue) -> Result<(), Failure> {
+        if data.value.is_null() {
+            return Ok(());
+        }
         match &data.schema {
-            _ if data.value.is_null() => {}
-            None => data.value = self.rules.apply_to_map(maps::take(&mut data.value, PURPOSE)?)?,
+            None => {
+                let entries = maps::take(&mut data.value, PURPOSE)?;
+                data.value = self.rules.apply_to_map(entries)?;
+            }
             Some(old) => {
                 let source = structs::take(&mut data.value, old, PURPOSE)?;
                 let selection = self.selections.get_or_derive(old, || self.rules.selection(old))?;
@@ -91,16 +98,19 @@ impl Change for ReplaceField {
 }
 
 impl Rules {
-    /// `None` if the field is removed.
+    /// Returns the name that a field has afterwards, or `None` if it is removed.
     fn new_name(&self, name: &Arc<str>) -> Option<Arc<str>> {
-        let is_kept =
-            !self.excluded.contains(name) && (self.included.is_empty() || self.included.contains(name));
-        is_kept.then(|| {
-            Arc::clone(self.renames.iter().find(|(old, _)| old == name).map_or(name, |(_, new)| new))
-        })
+        let is_included = self.included.is_empty() || self.included.contains(name);
+        if !is_included || self.excluded.contains(name) {
+            return None;
+        }
+        match self.renames.iter().find(|(old, _)| old == name) {
+            Some((_, new)) => Some(Arc::clone(new)),
+            None => Some(Arc::clone(name)),
+        }
     }
 
-    /// The last old name that is renamed to `name`.
+    /// Returns the last old name that is renamed to `name`.
     fn renamed_to(&self, name: &str) -> Option<&str> {
         self.renames.iter().rfind(|(_, new)| **new == *name).map(|(old, _)| &**old)
     }
@@ -108,22 +118,28 @@ impl Rules {
     fn apply_to_map(&self, entries: Vec<(Value, Value)>) -> Result<Value, Failure> {
         let mut map = HashedMap::with_capacity(entries.len());
         for (key, value) in entries {
-            match self.new_name(&maps::name_of(key)?) {
-                Some(name) if self.renamed_to(&name).is_some() => *map.entry(&name) = value,
-                Some(name) => map.add(name, value),
-                None => {}
+            let Some(name) = self.new_name(&maps::name_of(key)?) else { continue };
+            // Only a rename can give two entries the same name, so other names need no search.
+            if self.renamed_to(&name).is_some() {
+                *map.entry(&name) = value;
+            } else {
+                map.add(name, value);
             }
         }
         Ok(map.into_value())
     }
 
-    /// As in Java, a field with the new name of a rule takes the value of the old name, even if the struct lacks that one.
+    /// Derives the new schema of a struct, and the sources of its values.
+    ///
+    /// As in Java, a field that has the new name of a rename always takes its value from the old name. That
+    /// fails if the struct has no field with the old name.
     fn selection(&self, old: &Schema) -> Result<Selection, Failure> {
         let mut fields = Vec::new();
         let mut sources = Vec::new();
         for field in old.fields() {
             let Some(name) = self.new_name(&field.name) else { continue };
-            sources.push(structs::index_of(old, self.renamed_to(&name).unwrap_or(&name))?);
+            let source_name = self.renamed_to(&name).unwrap_or(&name);
+            sources.push(structs::index_of(old, source_name)?);
             fields.push(Field::new(name, field.schema.clone()));
         }
         Ok(Selection { schema: structs::like(old, structs::type_of(fields)?).build(), sources })

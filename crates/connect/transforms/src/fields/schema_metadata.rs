@@ -37,21 +37,25 @@ pub fn make(settings: &Settings, part: Part) -> Made {
 impl Change for SetSchemaMetadata {
     fn change(&mut self, data: &mut SchemaAndValue) -> Result<(), Failure> {
         let Some(old) = &data.schema else {
-            let missing = || Failure::bad_record(format!("Schema required for [{PURPOSE}]"));
-            return data.value.is_null().then_some(()).ok_or_else(missing);
+            if data.value.is_null() {
+                return Ok(());
+            }
+            return Err(Failure::bad_record(format!("Schema required for [{PURPOSE}]")));
         };
         let schema = self.schemas.get_or_derive(old, || {
+            // This refuses a schema that is not that of a struct.
             structs::fields_of(old, PURPOSE)?;
             let name = self.name.as_ref().or(old.name.as_ref()).cloned();
-            Ok(SchemaBuilder { name, version: self.version.or(old.version), ..old.to_builder() }.build())
+            let version = self.version.or(old.version);
+            Ok(SchemaBuilder { name, version, ..old.to_builder() }.build())
         })?;
-        *data = match data.value {
-            Value::Null => SchemaAndValue::new(schema, Value::Null),
-            _ => structs::data(
-                schema,
-                structs::copied(structs::take(&mut data.value, old, PURPOSE)?, self.uses_defaults)?,
-            ),
-        };
+        if data.value.is_null() {
+            *data = SchemaAndValue::new(schema, Value::Null);
+            return Ok(());
+        }
+        let source = structs::take(&mut data.value, old, PURPOSE)?;
+        let values = structs::copied(source, self.uses_defaults)?;
+        *data = structs::data(schema, values);
         Ok(())
     }
 }

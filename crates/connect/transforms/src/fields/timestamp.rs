@@ -8,12 +8,12 @@ use klamm_connect_api::{
     Failure, Logical, Schema, SchemaAndValue, SchemaBuilder, SchemaCache, Setting, Settings, Struct, Type,
     Value,
 };
+use klamm_java::time::{DAY_MS, DatePattern};
 
 use crate::common::maps::{self, HashedMap};
 use crate::common::structs::{self, USES_DEFAULTS};
 use crate::common::{Change, Made, Part};
 use crate::date_pattern;
-use klamm_java::time::{DAY_MS, DatePattern};
 
 const FIELD: Setting = Setting::string("field")
     .default("")
@@ -35,25 +35,64 @@ const PURPOSE: &str = "converting timestamp formats";
 
 struct TimestampConverter {
     conversion: Conversion,
-    /// The new schema of a struct, and the position of the field in it.
-    plans: SchemaCache<(Schema, Option<usize>)>,
+    plans: SchemaCache<Plan>,
+}
+
+/// How the structs of one schema are converted.
+struct Plan {
+    /// The schema of the result.
+    schema: Schema,
+    /// The position of the converted field, or `None` if the struct lacks it.
+    position: Option<usize>,
 }
 
 struct Conversion {
+    /// The name of the converted field. If it is empty, the whole key or value is converted.
     field: Arc<str>,
-    /// The required and the optional schema of the result.
-    targets: [Schema; 2],
+    /// The schema of the result, for an input that is required and for one that is optional.
+    required_target: Schema,
+    optional_target: Schema,
     pattern: Option<DatePattern>,
-    /// A number times the first of these, divided by the second, is in milliseconds.
-    unit: (i64, i64),
-    /// Decides the century of years with two digits.
+    precision: Precision,
+    /// The time at which the transform was created. It decides the century of years with two digits.
     started_at_ms: i64,
     uses_defaults: bool,
 }
 
+/// The unit of times that are numbers (`unix.precision`).
+#[derive(Clone, Copy)]
+enum Precision {
+    Seconds,
+    Milliseconds,
+    Microseconds,
+    Nanoseconds,
+}
+
+impl Precision {
+    fn number_to_millis(self, number: i64) -> i64 {
+        match self {
+            Precision::Seconds => number.saturating_mul(1000),
+            Precision::Milliseconds => number,
+            Precision::Microseconds => number / 1000,
+            Precision::Nanoseconds => number / 1_000_000,
+        }
+    }
+
+    fn millis_to_number(self, millis: i64) -> i64 {
+        match self {
+            Precision::Seconds => millis / 1000,
+            Precision::Milliseconds => millis,
+            Precision::Microseconds => millis.saturating_mul(1000),
+            Precision::Nanoseconds => millis.saturating_mul(1_000_000),
+        }
+    }
+}
+
 pub fn make(settings: &Settings, part: Part) -> Made {
-    let pattern =
-        Some(settings.text(&FORMAT)).filter(|text| !text.is_empty()).map(date_pattern::parse).transpose()?;
+    let pattern = match settings.text(&FORMAT) {
+        "" => None,
+        text => Some(date_pattern::parse(text)?),
+    };
     let target = match settings.text(&TARGET) {
         "string" if pattern.is_none() => {
             return Err(Failure::fatal("target.type=string needs the setting format"));
@@ -66,13 +105,14 @@ pub fn make(settings: &Settings, part: Part) -> Made {
     };
     let conversion = Conversion {
         field: settings.text(&FIELD).into(),
-        targets: [target.clone().build(), target.optional().build()],
+        required_target: target.clone().build(),
+        optional_target: target.optional().build(),
         pattern,
-        unit: match settings.text(&PRECISION) {
-            "seconds" => (1000, 1),
-            "microseconds" => (1, 1000),
-            "nanoseconds" => (1, 1_000_000),
-            _ => (1, 1),
+        precision: match settings.text(&PRECISION) {
+            "seconds" => Precision::Seconds,
+            "microseconds" => Precision::Microseconds,
+            "nanoseconds" => Precision::Nanoseconds,
+            _ => Precision::Milliseconds,
         },
         started_at_ms: SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis() as i64,
         uses_defaults: settings.flag(&USES_DEFAULTS),
@@ -98,9 +138,9 @@ impl Change for TimestampConverter {
                 data.schema = Some(conversion.target_for(old));
             }
             Some(old) => {
-                let (schema, at) = self.plans.get_or_derive(old, || conversion.plan(old))?;
-                let value = conversion.convert_struct(&mut data.value, old, schema, *at)?;
-                *data = SchemaAndValue::new(schema, value);
+                let plan = self.plans.get_or_derive(old, || conversion.plan(old))?;
+                let value = conversion.convert_struct(&mut data.value, old, &plan.schema, plan.position)?;
+                *data = SchemaAndValue::new(&plan.schema, value);
             }
         }
         Ok(())
@@ -109,68 +149,72 @@ impl Change for TimestampConverter {
 
 impl Conversion {
     fn target_for(&self, old: &Schema) -> Schema {
-        self.targets[usize::from(old.is_optional)].clone()
+        if old.is_optional { self.optional_target.clone() } else { self.required_target.clone() }
     }
 
-    fn plan(&self, old: &Schema) -> Result<(Schema, Option<usize>), Failure> {
+    fn plan(&self, old: &Schema) -> Result<Plan, Failure> {
         let mut fields = structs::fields_of(old, PURPOSE)?.to_vec();
-        let at = old.index_of(&self.field);
-        if let Some(at) = at {
-            fields[at].schema = self.target_for(&fields[at].schema);
+        let position = old.index_of(&self.field);
+        if let Some(position) = position {
+            fields[position].schema = self.target_for(&fields[position].schema);
         }
         let new = SchemaBuilder { is_optional: old.is_optional, ..structs::like(old, Type::Struct(fields)) };
-        let default =
-            self.convert_struct(&mut old.default.clone().unwrap_or_default(), old, &new.clone().build(), at)?;
-        Ok((new.with_default(default).build(), at))
+        // The default of the struct is converted like any other value.
+        let mut old_default = old.default.clone().unwrap_or_default();
+        let default = self.convert_struct(&mut old_default, old, &new.clone().build(), position)?;
+        Ok(Plan { schema: new.with_default(default).build(), position })
     }
 
+    /// Takes the struct out of `value`, and returns it with the schema `new` and the converted field.
     fn convert_struct(
         &self,
         value: &mut Value,
         old: &Schema,
         new: &Schema,
-        at: Option<usize>,
+        position: Option<usize>,
     ) -> Result<Value, Failure> {
         if value.is_null() {
             return Ok(Value::Null);
         }
-        let mut values = structs::copied(structs::take(value, old, PURPOSE)?, self.uses_defaults)?;
-        if let Some(at) = at {
-            check_schema(&old.fields()[at].schema)?;
-            self.convert(&mut values[at])?;
+        let source = structs::take(value, old, PURPOSE)?;
+        let mut values = structs::copied(source, self.uses_defaults)?;
+        if let Some(position) = position {
+            check_schema(&old.fields()[position].schema)?;
+            self.convert(&mut values[position])?;
         }
         Ok(Struct::new(new.clone(), values).into())
     }
 
+    /// Converts one time in place: first to milliseconds since 1970, and from those to the target.
     fn convert(&self, value: &mut Value) -> Result<(), Failure> {
-        let (factor, divisor) = self.unit;
         let millis = match &*value {
             Value::Null => return Ok(()),
-            Value::Int64(number) => number.saturating_mul(factor) / divisor,
+            Value::Int64(number) => self.precision.number_to_millis(*number),
             Value::String(text) => self.parse(text)?,
             other => other.as_millis().ok_or_else(|| no_time(other.type_name()))?,
         };
-        let target = &self.targets[0];
+        let target = &self.required_target;
         *value = match (target.logical(), &self.pattern) {
             (Some(Logical::Date), _) => {
-                let days = i32::try_from(millis.div_euclid(DAY_MS));
-                Value::Date(days.map_err(|_| {
-                    Failure::bad_record("the time is beyond the range of Date; check unix.precision")
-                })?)
+                let Ok(days) = i32::try_from(millis.div_euclid(DAY_MS)) else {
+                    return Err(Failure::bad_record(
+                        "the time is beyond the range of Date; check unix.precision",
+                    ));
+                };
+                Value::Date(days)
             }
             (Some(Logical::Time), _) => Value::Time(millis.rem_euclid(DAY_MS) as i32),
             (Some(_), _) => Value::Timestamp(millis),
             (None, Some(pattern)) if target.kind == Type::String => pattern.format(millis).into(),
-            (None, _) => Value::Int64(millis.saturating_mul(divisor) / factor),
+            (None, _) => Value::Int64(self.precision.millis_to_number(millis)),
         };
         Ok(())
     }
 
     fn parse(&self, text: &str) -> Result<i64, Failure> {
-        let pattern = self
-            .pattern
-            .as_ref()
-            .ok_or_else(|| Failure::bad_record("a time as text needs the setting format"))?;
+        let Some(pattern) = &self.pattern else {
+            return Err(Failure::bad_record("a time as text needs the setting format"));
+        };
         pattern.parse(text, self.started_at_ms).ok_or_else(|| {
             Failure::bad_record(format!(
                 "Could not parse timestamp: the value does not match pattern ({})",
@@ -180,13 +224,11 @@ impl Conversion {
     }
 }
 
+/// Refuses a schema whose values cannot be times.
 fn check_schema(schema: &Schema) -> Result<(), Failure> {
-    match (schema.logical(), &schema.kind) {
-        (Some(Logical::Date | Logical::Time | Logical::Timestamp), _) | (_, Type::String | Type::Int64) => {
-            Ok(())
-        }
-        _ => Err(no_time(schema.type_name())),
-    }
+    let is_temporal = matches!(schema.logical(), Some(Logical::Date | Logical::Time | Logical::Timestamp));
+    let is_text_or_number = matches!(schema.kind, Type::String | Type::Int64);
+    if is_temporal || is_text_or_number { Ok(()) } else { Err(no_time(schema.type_name())) }
 }
 
 fn no_time(kind: &str) -> Failure {

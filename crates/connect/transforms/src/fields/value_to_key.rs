@@ -19,9 +19,10 @@ pub const SETTINGS: &[Setting] = &[FIELDS, USES_DEFAULTS, SYNTAX_VERSION];
 const PURPOSE: &str = "copying fields from value to key";
 
 struct ValueToKey {
-    /// The text of a path is also the name of its field in the key.
+    /// Each path with its text, which is also the name of its field in the key.
     paths: Vec<(Arc<str>, Path)>,
     uses_defaults: bool,
+    /// The schema of the key, for each schema of a value.
     schemas: SchemaCache<Schema>,
 }
 
@@ -56,7 +57,9 @@ impl ValueToKey {
         })?;
         let values: Vec<Value> =
             self.paths.iter().map(|(_, path)| path.value_in_struct(value, self.uses_defaults)).collect();
-        schema.fields().iter().zip(&values).try_for_each(|(field, value)| structs::check(field, value))?;
+        for (field, value) in schema.fields().iter().zip(&values) {
+            structs::check(field, value)?;
+        }
         Ok(structs::data(schema, values))
     }
 }
