@@ -1,4 +1,9 @@
 //! Avro's object container files.
+//!
+//! | Part | Content |
+//! |---|---|
+//! | head | the magic bytes; a map with the schema and the codec; the marker |
+//! | each block | the number of its records; the size of their compressed bytes; those bytes; the marker |
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io::{self, Read, Write};
@@ -7,6 +12,20 @@ use flate2::read::DeflateDecoder;
 use flate2::write::DeflateEncoder;
 use flate2::{Compression, Crc};
 
+const MAGIC: &[u8] = b"Obj\x01";
+/// Number of entries in the map of the head.
+const METADATA_ENTRIES: usize = 2;
+/// The byte of [`METADATA_ENTRIES`] in zigzag encoding.
+const METADATA_ENTRIES_ENCODED: u8 = 4;
+const MARKER_BYTES: usize = 16;
+/// A block of Snappy ends with the CRC-32 of its uncompressed bytes.
+const CHECKSUM_BYTES: usize = 4;
+/// Snappy's ratio of compression is below 22. A block that claims much more is damaged.
+const SNAPPY_RATIO_MAX: usize = 32;
+/// Maximum number of bytes of a count or a size that is read.
+const NUMBER_BYTES_MAX: usize = 5;
+
+/// The compression of the blocks.
 #[derive(Clone, Copy)]
 pub enum Codec {
     Null,
@@ -18,28 +37,24 @@ pub enum Codec {
 pub struct Container {
     pub bytes: Vec<u8>,
     codec: Codec,
-    /// Follows the head and each block.
-    marker: [u8; 16],
+    /// Avro's sync marker, which follows the head and each block.
+    marker: [u8; MARKER_BYTES],
 }
 
 impl Container {
-    /// The marker is derived from `key` instead of being random, so that a repeated upload has the same bytes.
+    /// Begins a file with its head. `key` is the name of its object.
     pub fn new(key: &str, schema: &str, codec: Codec) -> Container {
-        let marker = [0_u8, 1].into_iter().fold(0_u128, |marker, half| {
-            let mut hasher = DefaultHasher::new();
-            (half, key).hash(&mut hasher);
-            marker << 64 | u128::from(hasher.finish())
-        });
-        let mut file = Container { bytes: b"Obj\x01".to_vec(), codec, marker: marker.to_be_bytes() };
+        let mut file = Container { bytes: MAGIC.to_vec(), codec, marker: marker_of(key) };
         let name = match codec {
             Codec::Null => "null",
             Codec::Deflate => "deflate",
             Codec::Snappy => "snappy",
         };
-        file.number(2);
+        file.number(METADATA_ENTRIES);
         for text in ["avro.schema", schema, "avro.codec", name] {
             file.sized(text.as_bytes());
         }
+        // A count of zero ends the map.
         file.number(0);
         file.bytes.extend(file.marker);
         file
@@ -70,12 +85,13 @@ impl Container {
         Ok(())
     }
 
+    /// Appends bytes with their length before them.
     fn sized(&mut self, bytes: &[u8]) {
         self.number(bytes.len());
         self.bytes.extend_from_slice(bytes);
     }
 
-    /// A `long` that is not negative.
+    /// Appends a `long` that is not negative. Its zigzag encoding is twice the number, as a varint.
     fn number(&mut self, number: usize) {
         let mut rest = number << 1;
         while rest >= 0x80 {
@@ -86,35 +102,62 @@ impl Container {
     }
 }
 
-/// The first `len` bytes of the records in a file that [`Container`] has written with this codec; `None` if it is another file.
+/// The marker is derived from the key instead of being random, so that a repeated upload has the same bytes.
+fn marker_of(key: &str) -> [u8; MARKER_BYTES] {
+    let hash_of_half = |half: u8| {
+        let mut hasher = DefaultHasher::new();
+        (half, key).hash(&mut hasher);
+        u128::from(hasher.finish())
+    };
+    let marker = (hash_of_half(0) << 64) | hash_of_half(1);
+    marker.to_be_bytes()
+}
+
+/// Returns the first `len` bytes of the records in a file that [`Container`] has written with this codec, or
+/// `None` if it is another file.
 pub fn beginning(file: &[u8], codec: Codec, len: usize) -> Option<Vec<u8>> {
-    let rest = &mut file.strip_prefix(b"Obj\x01\x04")?;
-    (0..4).try_for_each(|_| take_sized(rest).map(drop))?;
-    // The end of the metadata, and the marker.
-    *rest = rest.get(17..)?;
-    take_number(rest)?;
+    let mut after_count = file.strip_prefix(MAGIC)?.strip_prefix(&[METADATA_ENTRIES_ENCODED])?;
+    let rest = &mut after_count;
+    for _ in 0..METADATA_ENTRIES {
+        let _name = take_sized(rest)?;
+        let _value = take_sized(rest)?;
+    }
+    // The zero that ends the map is one byte, and the marker follows it.
+    *rest = rest.get(1 + MARKER_BYTES..)?;
+    let _record_count = take_number(rest)?;
     let block = take_sized(rest)?;
     let mut records = vec![0; len];
     match codec {
         Codec::Null => records.copy_from_slice(block.get(..len)?),
         Codec::Deflate => DeflateDecoder::new(block).read_exact(&mut records).ok()?,
         Codec::Snappy => {
-            let compressed = &block[..block.len().checked_sub(4)?];
-            // Snappy's ratio is below 22, so a damaged length cannot exhaust the memory.
-            snap::raw::decompress_len(compressed).ok().filter(|len| len / 32 <= compressed.len())?;
-            records.copy_from_slice(snap::raw::Decoder::new().decompress_vec(compressed).ok()?.get(..len)?);
+            let compressed = &block[..block.len().checked_sub(CHECKSUM_BYTES)?];
+            // The length is checked first, so that a damaged one cannot exhaust the memory.
+            let claimed_len = snap::raw::decompress_len(compressed).ok()?;
+            if claimed_len / SNAPPY_RATIO_MAX > compressed.len() {
+                return None;
+            }
+            let decompressed = snap::raw::Decoder::new().decompress_vec(compressed).ok()?;
+            records.copy_from_slice(decompressed.get(..len)?);
         }
     }
     Some(records)
 }
 
+/// Reads what [`Container::sized`] has written.
 fn take_sized<'a>(rest: &mut &'a [u8]) -> Option<&'a [u8]> {
     let len = take_number(rest)?;
     rest.split_off(..len)
 }
 
+/// Reads what [`Container::number`] has written.
 fn take_number(rest: &mut &[u8]) -> Option<usize> {
-    let last = rest.iter().take(5).position(|byte| *byte < 0x80)?;
+    // Each byte has seven bits of the number, with the lowest ones first. Only the last byte is below 0x80.
+    let last = rest.iter().take(NUMBER_BYTES_MAX).position(|byte| *byte < 0x80)?;
     let bytes = rest.split_off(..=last)?;
-    Some(bytes.iter().rev().fold(0, |number, byte| number << 7 | usize::from(byte & 0x7f)) >> 1)
+    let mut zigzag: usize = 0;
+    for byte in bytes.iter().rev() {
+        zigzag = (zigzag << 7) | usize::from(byte & 0x7f);
+    }
+    Some(zigzag >> 1)
 }

@@ -1,13 +1,17 @@
-//! Decides what happens if the bucket has an object with the name of a new one, as it does when a topic's offsets begin again.
+//! Decides what happens if the bucket has an object with the name of a new one, as it does when a topic's
+//! offsets begin again.
 //!
-//! The names are looked up before the plan of an upload is committed. So what a repetition finds under them is its predecessor's.
-//! That may have other records, for instance because the repetition is divided, but it has the same first one.
+//! The names are looked up before the plan of an upload is committed. So if a task repeats a plan, the
+//! objects that it finds under these names were written by the task that made the plan, its predecessor. Such
+//! an object may have other records, for instance because the repetition is divided, but it has the same
+//! first record.
 
 use klamm_connect_api::{Bytes, Failure};
 
 use crate::object::{Object, Packing};
 
-/// How much longer than its own object a repetition reads that of its predecessor, to get the first block.
+/// Number of bytes that a repetition reads beyond the length of its own object. The object of the predecessor
+/// can be longer, and its first block is needed to compare the first record.
 const FIRST_BLOCK_BYTES_MAX: u64 = 32 << 20;
 
 /// An object that is ready for its upload.
@@ -15,12 +19,14 @@ pub struct Packed {
     pub key: String,
     pub content: Bytes,
     packing: Packing,
+    /// The size of the first record before compression.
     first_len: usize,
 }
 
-/// What the stored object is.
+/// How a stored object relates to the new one with the same key.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Existing {
+    /// It has the same bytes, so no upload is needed.
     Equal,
     /// An interrupted upload of the same plan has left it, and it must be replaced.
     Unfinished,
@@ -41,18 +47,25 @@ impl Packed {
 
     /// The number of stored bytes that [`Packed::compare`] needs.
     pub fn compared_bytes(&self, is_repetition: bool) -> u64 {
-        self.content.len() as u64 + if is_repetition { FIRST_BLOCK_BYTES_MAX } else { 1 }
+        // One more byte shows whether the stored object is longer.
+        let extra = if is_repetition { FIRST_BLOCK_BYTES_MAX } else { 1 };
+        self.content.len() as u64 + extra
     }
 
+    /// `stored` is the beginning of the stored object, with at most [`Packed::compared_bytes`].
     pub fn compare(&self, stored: &[u8], is_repetition: bool) -> Existing {
-        let first = |content: &[u8]| self.packing.beginning(content, self.first_len);
         if stored == self.content {
             Existing::Equal
-        } else if is_repetition && first(stored).is_some_and(|record| Some(record) == first(&self.content)) {
+        } else if is_repetition && self.has_same_first_record(stored) {
             Existing::Unfinished
         } else {
             Existing::Foreign
         }
+    }
+
+    fn has_same_first_record(&self, stored: &[u8]) -> bool {
+        let Some(stored_record) = self.packing.beginning(stored, self.first_len) else { return false };
+        self.packing.beginning(&self.content, self.first_len) == Some(stored_record)
     }
 }
 

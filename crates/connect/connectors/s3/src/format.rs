@@ -8,11 +8,12 @@ use crate::settings::{AVRO, DECIMALS, FORMAT, HAS_METADATA, IS_ENHANCED, JSON, S
 pub enum Format {
     /// One line for each record.
     Json(json::Options),
-    /// With the text after each record.
+    /// The bytes of each value as they are, followed by this separator.
     Bytes(String),
     Avro(Encoders),
 }
 
+/// An Avro encoder for each schema that has occurred, and one for values without a schema.
 pub struct Encoders {
     options: avro::Options,
     by_schema: SchemaCache<avro::Encoder>,
@@ -30,11 +31,9 @@ impl Format {
             return Ok(Format::Json(json::Options { decimal_format, ..json::Options::default() }));
         }
         if settings.is(&FORMAT, AVRO) {
-            let has_connect_metadata = settings.flag(&HAS_METADATA);
-            let is_enhanced = settings.flag(&IS_ENHANCED);
             let options = avro::Options {
-                has_connect_metadata,
-                is_enhanced,
+                has_connect_metadata: settings.flag(&HAS_METADATA),
+                is_enhanced: settings.flag(&IS_ENHANCED),
                 scrubs_names: settings.flag(&SCRUBS_NAMES),
                 ..avro::Options::default()
             };
@@ -44,7 +43,8 @@ impl Format {
                 schemaless: None,
             }));
         }
-        // Without trimming, because a separator is often a space or a line end.
+        // The property is read directly, without trimming, because a separator is often a space or a line
+        // end.
         let separator =
             settings.properties().get(SEPARATOR.name).map_or(settings.text(&SEPARATOR), String::as_str);
         let reason =
@@ -59,7 +59,10 @@ impl Format {
     pub fn encode(&mut self, data: &SchemaAndValue, out: &mut Vec<u8>) -> Result<(), Failure> {
         out.clear();
         match (self, &data.value) {
-            (Format::Json(options), _) => json::write_value(out, data, options).map(|()| out.push(b'\n'))?,
+            (Format::Json(options), _) => {
+                json::write_value(out, data, options)?;
+                out.push(b'\n');
+            }
             (Format::Avro(encoders), value) => encoders.get(data.schema.as_ref())?.encode(out, value)?,
             (Format::Bytes(separator), Value::Bytes(bytes)) => {
                 out.extend_from_slice(bytes);
@@ -98,15 +101,33 @@ impl Encoders {
     }
 }
 
+/// Replaces the escapes of Java's strings. Returns `None` if one is invalid or not supported.
 fn unescaped(mut text: &str) -> Option<String> {
     let mut plain = String::new();
     while let Some((before, escape)) = text.split_once('\\') {
-        let (c, len) = match escape.chars().next()? {
-            'u' => (char::from_u32(u32::from_str_radix(escape.get(1..5)?, 16).ok()?)?, 5),
-            letter => (char::from(b"\n\r\t\x08\x0c\"'\\"["nrtbf\"'\\".find(letter)?]), 1),
-        };
-        plain.extend(before.chars().chain([c]));
+        let (character, len) = read_escape(escape)?;
+        plain.push_str(before);
+        plain.push(character);
         text = &escape[len..];
     }
-    Some(plain + text)
+    plain.push_str(text);
+    Some(plain)
+}
+
+/// Reads the escape after a backslash. Returns its character, and its length without the backslash.
+fn read_escape(escape: &str) -> Option<(char, usize)> {
+    let character = match escape.chars().next()? {
+        'u' => {
+            let code = u32::from_str_radix(escape.get(1..5)?, 16).ok()?;
+            return Some((char::from_u32(code)?, 5));
+        }
+        'n' => '\n',
+        'r' => '\r',
+        't' => '\t',
+        'b' => '\x08',
+        'f' => '\x0c',
+        same @ ('"' | '\'' | '\\') => same,
+        _ => return None,
+    };
+    Some((character, 1))
 }

@@ -15,15 +15,19 @@ use crate::zone::Zone;
 /// Maximum length of a key in S3.
 const KEY_BYTES_MAX: usize = 1024;
 
+/// What the folders within that of a topic are named after (`partitioner.class`).
 enum Partitioner {
+    /// The number of the partition.
     Partition,
+    /// The values of these fields, with one level of folders for each.
     Fields(Vec<String>),
+    /// The period of `duration_ms` that contains the time of the record.
     Time { duration_ms: i64, pattern: DatePattern, zone: Zone },
 }
 
 pub struct Layout {
     partitioner: Partitioner,
-    /// Empty, or it ends with the delimiter.
+    /// The setting `topics.dir` followed by the delimiter, or empty if the setting is.
     top: String,
     delimiter: String,
     name_delimiter: String,
@@ -66,22 +70,39 @@ impl Layout {
     /// A bad record, if a field is missing or cannot be a name.
     pub fn folder(&self, record: &SinkRecord, period: i64, out: &mut String) -> Result<(), Failure> {
         out.clear();
-        out.extend([&*record.record.topic, &*self.delimiter]);
+        out.push_str(&record.record.topic);
+        out.push_str(&self.delimiter);
         match &self.partitioner {
-            Partitioner::Partition => _ = write!(out, "partition={}", record.origin.partition.partition),
+            Partitioner::Partition => {
+                // Writing to a string cannot fail.
+                let _ = write!(out, "partition={}", record.origin.partition.partition);
+            }
             Partitioner::Time { pattern, .. } => pattern.append(period, out),
             Partitioner::Fields(names) => {
-                for (at, name) in names.iter().enumerate() {
-                    let delimiter = if at == 0 { "" } else { &self.delimiter };
-                    let value = field(&record.record.value.value, name)?;
-                    if value.as_str().is_some_and(|text| self.has_delimiter(text)) {
-                        return Err(Failure::bad_record(format!(
-                            "the field {name} cannot name a folder, because it contains / or directory.delim"
-                        )));
-                    }
-                    _ = write!(out, "{delimiter}{name}={value}");
-                }
+                self.append_field_folders(names, &record.record.value.value, out)?
             }
+        }
+        Ok(())
+    }
+
+    /// Appends a folder `name=value` for each of the fields.
+    fn append_field_folders(
+        &self,
+        names: &[String],
+        record_value: &Value,
+        out: &mut String,
+    ) -> Result<(), Failure> {
+        for (index, name) in names.iter().enumerate() {
+            let value = folder_field(record_value, name)?;
+            if value.as_str().is_some_and(|text| self.has_delimiter(text)) {
+                return Err(Failure::bad_record(format!(
+                    "the field {name} cannot name a folder, because it contains / or directory.delim"
+                )));
+            }
+            if index > 0 {
+                out.push_str(&self.delimiter);
+            }
+            let _ = write!(out, "{name}={value}");
         }
         Ok(())
     }
@@ -90,7 +111,8 @@ impl Layout {
         text.contains('/') || (!self.delimiter.is_empty() && text.contains(&self.delimiter))
     }
 
-    /// The key of an object in `folder` that begins with this record. Its origin makes the key unique, whatever transforms do.
+    /// Returns the key of an object in `folder` whose first record has the origin `first`. The key is unique
+    /// because it has the original topic, partition and offset, which no transform can change.
     ///
     /// # Errors
     /// A bad record, if S3 would refuse the key, or take it for another one.
@@ -102,12 +124,12 @@ impl Layout {
         let key = format!(
             "{top}{folder}{delimiter}{topic}{between}{partition}{between}{offset:0offset_width$}{extension}"
         );
-        match key.len() > KEY_BYTES_MAX || has_relative_part(&key) || key.contains(char::is_control) {
-            true => Err(Failure::bad_record(format!(
+        if key.len() > KEY_BYTES_MAX || has_relative_part(&key) || key.contains(char::is_control) {
+            return Err(Failure::bad_record(format!(
                 "the key of its object would have more than {KEY_BYTES_MAX} bytes, a control character, or a folder named . or .."
-            ))),
-            false => Ok(key),
+            )));
         }
+        Ok(key)
     }
 }
 
@@ -115,33 +137,42 @@ fn has_relative_part(path: &str) -> bool {
     path.split('/').any(|name| matches!(name, "." | ".."))
 }
 
-fn field<'a>(value: &'a Value, name: &str) -> Result<&'a Value, Failure> {
-    let is_name = |value: &&Value| {
-        matches!(value, Value::Null | Value::Boolean(_) | Value::String(_)) || value.as_i64().is_some()
-    };
-    let missing = || {
-        Failure::bad_record(format!(
+/// Returns the value of a field, if a folder can be named after its type.
+fn folder_field<'a>(record_value: &'a Value, name: &str) -> Result<&'a Value, Failure> {
+    match record_value.get(name) {
+        Some(value @ (Value::Null | Value::Boolean(_) | Value::String(_))) => Ok(value),
+        Some(value) if value.as_i64().is_some() => Ok(value),
+        _ => Err(Failure::bad_record(format!(
             "the value needs the field {name} with a string, an integer or a boolean"
-        ))
-    };
-    value.get(name).filter(is_name).ok_or_else(missing)
+        ))),
+    }
 }
 
 fn partitioner(settings: &Settings) -> Result<Partitioner, Problem> {
-    let delimiter = settings.text(&FOLDER_DELIMITER).replace('\'', "''");
-    let day = format!("'year='YYYY'{delimiter}month='MM'{delimiter}day='dd");
-    let is = |class| settings.is(&PARTITIONER, class);
-    let (duration_ms, format) = match settings.list(&FIELDS) {
-        _ if is(BY_PARTITION) => return Ok(Partitioner::Partition),
-        names if is(BY_FIELDS) && names.is_empty() => {
+    if settings.is(&PARTITIONER, BY_PARTITION) {
+        return Ok(Partitioner::Partition);
+    }
+    if settings.is(&PARTITIONER, BY_FIELDS) {
+        let names = settings.list(&FIELDS);
+        if names.is_empty() {
             return Err(Problem::new(&FIELDS, "FieldPartitioner needs partition.field.name"));
         }
-        names if is(BY_FIELDS) => {
-            return Ok(Partitioner::Fields(names.into_iter().map(str::to_owned).collect()));
-        }
-        _ if is(BY_DAY) => (DAY_MS, day),
-        _ if is(BY_HOUR) => (DAY_MS / 24, format!("{day}'{delimiter}hour='HH")),
-        _ => (settings.number(&DURATION), settings.text(&PATH_FORMAT).trim_end_matches('/').to_owned()),
+        return Ok(Partitioner::Fields(names.into_iter().map(str::to_owned).collect()));
+    }
+    time_partitioner(settings)
+}
+
+/// `DailyPartitioner` and `HourlyPartitioner` are a `TimeBasedPartitioner` with a fixed duration and pattern.
+fn time_partitioner(settings: &Settings) -> Result<Partitioner, Problem> {
+    // The delimiter becomes literal text of the pattern, in which a quote is written twice.
+    let delimiter = settings.text(&FOLDER_DELIMITER).replace('\'', "''");
+    let day = format!("'year='YYYY'{delimiter}month='MM'{delimiter}day='dd");
+    let (duration_ms, format) = if settings.is(&PARTITIONER, BY_DAY) {
+        (DAY_MS, day)
+    } else if settings.is(&PARTITIONER, BY_HOUR) {
+        (DAY_MS / 24, format!("{day}'{delimiter}hour='HH"))
+    } else {
+        (settings.number(&DURATION), settings.text(&PATH_FORMAT).trim_end_matches('/').to_owned())
     };
     if duration_ms <= 0 {
         return Err(Problem::new(&DURATION, "TimeBasedPartitioner needs a positive partition.duration.ms"));
@@ -151,7 +182,8 @@ fn partitioner(settings: &Settings) -> Result<Partitioner, Problem> {
     Ok(Partitioner::Time { duration_ms, pattern, zone: Zone::new(settings, "a partitioner by time")? })
 }
 
-/// `format` has the letters of Joda-Time, in which Y is the year of the calendar, and weeks are those of ISO 8601.
+/// `format` has the letters of Joda-Time, in which Y is the year of the calendar, and weeks are those of ISO
+/// 8601.
 fn pattern(format: &str, locale: &str) -> Result<DatePattern, String> {
     if format.is_empty() {
         return Err("TimeBasedPartitioner needs a pattern".to_owned());
@@ -160,8 +192,11 @@ fn pattern(format: &str, locale: &str) -> Result<DatePattern, String> {
         return Err("the names of months need an English locale".to_owned());
     }
     let pattern = date_pattern::parse(format).map_err(|failure| failure.message)?;
-    let translated = pattern.translated(|letter| {
-        if letter == 'Y' { Some('y') } else { "yMdDHhKkms".contains(letter).then_some(letter) }
+    let translated = pattern.translated(|letter| match letter {
+        'Y' => Some('y'),
+        // These mean the same in Joda-Time and in `SimpleDateFormat`.
+        'y' | 'M' | 'd' | 'D' | 'H' | 'h' | 'K' | 'k' | 'm' | 's' => Some(letter),
+        _ => None,
     });
     translated.map_err(|letter| format!("Klamm does not support the letter {letter}"))
 }

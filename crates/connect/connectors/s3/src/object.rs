@@ -1,5 +1,5 @@
-//! The records of an object, and its content. They are compressed only at the end, because each open stream of gzip would
-//! need hundreds of kilobytes.
+//! The records of an object, and its content. They are compressed only at the end, because each open stream
+//! of gzip would need hundreds of kilobytes.
 
 use std::io::{self, Read, Write};
 use std::sync::Arc;
@@ -24,31 +24,37 @@ pub enum Packing {
 }
 
 impl Packing {
-    /// The packing, and the end of the objects' names.
+    /// Returns the packing, and the extension of the objects' names.
     pub fn new(settings: &Settings) -> (Packing, String) {
         if settings.is(&FORMAT, AVRO) {
-            let codecs = [("deflate", Codec::Deflate), ("snappy", Codec::Snappy)];
-            let codec = codecs
-                .into_iter()
-                .find(|(name, _)| settings.is(&CODEC, name))
-                .map_or(Codec::Null, |(_, codec)| codec);
+            let codec = if settings.is(&CODEC, "deflate") {
+                Codec::Deflate
+            } else if settings.is(&CODEC, "snappy") {
+                Codec::Snappy
+            } else {
+                Codec::Null
+            };
             return (Packing::Avro(codec), ".avro".to_owned());
         }
         let extension = if settings.is(&FORMAT, JSON) { ".json" } else { settings.text(&EXTENSION) };
+        // The level -1 selects the default.
         let level = u32::try_from(settings.number(&LEVEL)).map_or(Compression::default(), Compression::new);
-        match settings.is(&COMPRESSION, "gzip") {
-            true => (Packing::Gzip(level), format!("{extension}.gz")),
-            false => (Packing::Plain, extension.to_owned()),
+        if settings.is(&COMPRESSION, "gzip") {
+            (Packing::Gzip(level), format!("{extension}.gz"))
+        } else {
+            (Packing::Plain, extension.to_owned())
         }
     }
 
-    /// The first `len` bytes of the records in an object; `None` if it has fewer, or another packing.
+    /// Unpacks the first `len` bytes of the records in an object. Returns `None` if the object has fewer, or
+    /// has another packing.
     pub fn beginning(self, content: &[u8], len: usize) -> Option<Vec<u8>> {
         match self {
             Packing::Plain => content.get(..len).map(<[u8]>::to_vec),
             Packing::Gzip(_) => {
                 let mut records = vec![0; len];
-                GzDecoder::new(content).read_exact(&mut records).ok().map(|()| records)
+                GzDecoder::new(content).read_exact(&mut records).ok()?;
+                Some(records)
             }
             Packing::Avro(codec) => container::beginning(content, codec, len),
         }
@@ -60,9 +66,15 @@ pub struct Object {
     /// The size of the first record.
     pub first_len: usize,
     schema_text: Arc<str>,
+    /// The encoded records, one after another.
     records: Vec<u8>,
-    /// The size of each block, and the number of its records.
-    blocks: Vec<(usize, usize)>,
+    /// Divides `records` into blocks. Only Avro files use them.
+    blocks: Vec<Block>,
+}
+
+struct Block {
+    bytes: usize,
+    record_count: usize,
 }
 
 impl Object {
@@ -76,14 +88,15 @@ impl Object {
         }
         self.records.extend_from_slice(record);
         match self.blocks.last_mut() {
-            Some((size, count)) if *size < BLOCK_BYTES => {
-                (*size, *count) = (*size + record.len(), *count + 1)
+            Some(block) if block.bytes < BLOCK_BYTES => {
+                block.bytes += record.len();
+                block.record_count += 1;
             }
-            _ => self.blocks.push((record.len(), 1)),
+            _ => self.blocks.push(Block { bytes: record.len(), record_count: 1 }),
         }
     }
 
-    /// Equal records give equal bytes.
+    /// Packs the records. Equal records give equal bytes, so that a repeated upload recognizes its object.
     ///
     /// # Errors
     /// A compressor has failed.
@@ -98,9 +111,10 @@ impl Object {
             Packing::Avro(codec) => {
                 let mut file = Container::new(&self.key, &self.schema_text, codec);
                 let mut start = 0;
-                for (size, count) in self.blocks {
-                    file.block(count, &self.records[start..start + size])?;
-                    start += size;
+                for block in self.blocks {
+                    let end = start + block.bytes;
+                    file.block(block.record_count, &self.records[start..end])?;
+                    start = end;
                 }
                 Ok(file.bytes)
             }

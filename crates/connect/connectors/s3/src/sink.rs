@@ -27,14 +27,20 @@ pub struct S3Sink {
     /// Whether credentials that may not read the bucket fail the task.
     must_read: bool,
     has_warned_of_reading: Cell<bool>,
-    /// A call has failed or was dropped, so that the writer does not know what is stored.
+    /// Set during `put` and `flush`, and cleared when they succeed. If it is set when a call begins, an
+    /// earlier call has failed or its future was dropped, and the writer no longer knows what is stored.
     is_interrupted: bool,
 }
 
+/// Translates the connector's settings into those of the object store.
+///
 /// # Errors
 /// Only one half of the access key is given.
 pub fn backend(settings: &Settings) -> Result<Backend, Problem> {
-    let given = |setting: &Setting| Some(settings.text(setting).to_owned()).filter(|text| !text.is_empty());
+    let given = |setting: &Setting| match settings.text(setting) {
+        "" => None,
+        text => Some(text.to_owned()),
+    };
     let credentials = match (given(&KEY_ID), given(&SECRET)) {
         (Some(access_key_id), Some(secret_access_key)) => {
             CredentialSource::Static { access_key_id, secret_access_key, session_token: None }
@@ -80,45 +86,55 @@ impl S3Sink {
         })
     }
 
-    /// The first commit also fails if another task has the partition by now.
+    /// Carries out the uploads that are due, in their order.
     async fn upload_all(&mut self) -> Result<(), Failure> {
-        while let Some(Upload { partition, is_repetition, before, objects, after }) =
-            self.writer.next_upload()
-        {
-            let commit = async |offset| self.context.commit(&[(partition.clone(), offset)].into()).await;
-            let mut missing = Vec::new();
-            for object in self.pack(objects).await? {
-                match self.look_up(&object, is_repetition).await? {
-                    Some(Existing::Equal) => {}
-                    None | Some(Existing::Unfinished) => missing.push(object),
-                    Some(Existing::Foreign) => {
-                        // Tells whether it is a successor's. A new plan would make it look like a predecessor's.
-                        commit(if is_repetition { before } else { plan::at(before.offset, None, &[]) })
-                            .await?;
-                        return Err(conflict(&self.store.location(&object.key)));
-                    }
-                }
-            }
-            commit(before).await?;
-            for Packed { key, content, .. } in missing {
-                self.store
-                    .execute(StoreRequest::Put { key, content: Box::new(content) })
-                    .await
-                    .map_err(failure)?;
-            }
-            commit(after).await?;
+        while let Some(upload) = self.writer.next_upload() {
+            self.upload(upload).await?;
         }
         Ok(())
     }
 
-    /// Compression can take seconds, during which the task's consumer must send heartbeats.
+    /// Looks for existing objects, commits the plan, stores the objects, and commits the offset after them.
+    ///
+    /// The commit of the plan also fails if another task has the partition by now, so nothing is stored then.
+    async fn upload(&self, upload: Upload) -> Result<(), Failure> {
+        let Upload { partition, is_repetition, before, objects, after } = upload;
+        let commit = async |offset| self.context.commit(&[(partition.clone(), offset)].into()).await;
+        let mut missing = Vec::new();
+        for object in self.pack(objects).await? {
+            match self.look_up(&object, is_repetition).await? {
+                Some(Existing::Equal) => {}
+                None | Some(Existing::Unfinished) => missing.push(object),
+                Some(Existing::Foreign) => {
+                    // The object may be that of a task which has taken over the partition. This commit then
+                    // fails, and no conflict is reported. It must not contain a new plan: after a restart,
+                    // the object would look like the work of an interrupted upload, and could be replaced.
+                    let unchanged = if is_repetition { before } else { plan::at(before.offset, None, &[]) };
+                    commit(unchanged).await?;
+                    return Err(conflict(&self.store.location(&object.key)));
+                }
+            }
+        }
+        commit(before).await?;
+        for Packed { key, content, .. } in missing {
+            let request = StoreRequest::Put { key, content: Box::new(content) };
+            self.store.execute(request).await.map_err(store_failure)?;
+        }
+        commit(after).await?;
+        Ok(())
+    }
+
+    /// Compresses the objects on another thread. That can take seconds, during which the task's consumer must
+    /// send heartbeats.
     async fn pack(&self, objects: Vec<Object>) -> Result<Vec<Packed>, Failure> {
         let packing = self.writer.packing;
         let pack = move || objects.into_iter().map(|object| Packed::new(object, packing)).collect();
         tokio::task::spawn_blocking(pack).await.map_err(Failure::fatal)?
     }
 
-    /// `None` if the store has no object with this name, or it may be replaced anyway.
+    /// Compares an object with the stored one that has its key.
+    ///
+    /// Returns `None` if there is no such object, or if it may be replaced without a comparison.
     async fn look_up(&self, object: &Packed, is_repetition: bool) -> Result<Option<Existing>, Failure> {
         if self.replaces {
             return Ok(None);
@@ -129,9 +145,10 @@ impl S3Sink {
             Ok(stored) => object.compare(&stored, is_repetition),
             Err(fault) if fault.kind == StoreFaultKind::NotFound => return Ok(None),
             Err(fault) if fault.kind == StoreFaultKind::Refused => {
-                return self.accept_refusal(&object.key, fault).await.map(|()| None);
+                self.accept_refusal(&object.key, fault).await?;
+                return Ok(None);
             }
-            Err(fault) => return Err(failure(fault)),
+            Err(fault) => return Err(store_failure(fault)),
         };
         if existing == Existing::Unfinished {
             let connector = &self.context.connector;
@@ -141,20 +158,26 @@ impl S3Sink {
         Ok(Some(existing))
     }
 
-    /// Returns if the credentials may not read at all, and need not. They are then also refused for a name without an object.
-    /// Otherwise the object exists, for instance in an archive or with another key of encryption.
+    /// Decides whether an upload may continue although the store has refused to read `key`.
+    ///
+    /// It may if the credentials cannot read at all, and the settings do not require that. To find out, this
+    /// reads a key that has no object. If only `key` is refused, its object exists and must not be replaced.
+    /// It is then for instance in an archive, or encrypted with another key.
     async fn accept_refusal(&self, key: &str, refusal: StoreFault) -> Result<(), Failure> {
-        let refusal = failure(refusal).remedy("with klamm.existing.objects=replace, the bucket is not read");
+        let refusal =
+            store_failure(refusal).remedy("with klamm.existing.objects=replace, the bucket is not read");
         if self.must_read {
             return Err(refusal);
         }
         let absent = StoreRequest::Get { key: format!("{key}.absent"), range: Some(0..1) };
         match self.store.execute(absent).await {
             Err(fault) if fault.kind == StoreFaultKind::Refused => {}
-            Err(fault) if fault.kind != StoreFaultKind::NotFound => return Err(failure(fault)),
+            Err(fault) if fault.kind != StoreFaultKind::NotFound => return Err(store_failure(fault)),
+            // The credentials can read other keys.
             _ => return Err(refusal),
         }
-        if !self.has_warned_of_reading.replace(true) {
+        if !self.has_warned_of_reading.get() {
+            self.has_warned_of_reading.set(true);
             let connector = &self.context.connector;
             tracing::warn!("connector {connector} uploads without looking for existing objects: {refusal}");
         }
@@ -162,7 +185,8 @@ impl S3Sink {
     }
 }
 
-fn failure(fault: StoreFault) -> Failure {
+/// A refusal needs an operator. After any other fault, the task is restarted.
+fn store_failure(fault: StoreFault) -> Failure {
     if fault.kind == StoreFaultKind::Refused { Failure::fatal(fault) } else { Failure::transient(fault) }
 }
 
@@ -170,7 +194,14 @@ impl Connector for S3Sink {
     const SETTINGS: &'static [Setting] = SETTINGS;
 
     fn check(settings: &Settings) -> Vec<Problem> {
-        [Writer::new(settings).err(), backend(settings).err()].into_iter().flatten().collect()
+        let mut problems = Vec::new();
+        if let Err(problem) = Writer::new(settings) {
+            problems.push(problem);
+        }
+        if let Err(problem) = backend(settings) {
+            problems.push(problem);
+        }
+        problems
     }
 
     async fn open(settings: &Settings, context: &Context) -> Result<S3Sink, Failure> {
@@ -186,18 +217,20 @@ impl Sink for S3Sink {
         partitions: &[TopicPartition],
         offsets: &mut SinkOffsets,
     ) -> Result<(), Failure> {
-        partitions.iter().for_each(|partition| self.writer.assign(partition, offsets.get(partition)));
+        for partition in partitions {
+            self.writer.assign(partition, offsets.get(partition));
+        }
         Ok(())
     }
 
     async fn put(&mut self, records: Vec<SinkRecord>) -> Result<(), Failure> {
         let now_ms = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis() as i64;
-        let was_interrupted = std::mem::replace(&mut self.is_interrupted, true);
-        if was_interrupted {
+        if self.is_interrupted {
             return Err(Failure::transient(
                 "an upload was interrupted, and must be repeated from the committed offsets",
             ));
         }
+        self.is_interrupted = true;
         self.writer.tick(now_ms);
         self.upload_all().await?;
         for record in records {
@@ -207,7 +240,8 @@ impl Sink for S3Sink {
                 }
                 added => added,
             };
-            // The records before one that stops the task are stored, so that an operator can skip only that one.
+            // The records before one that stops the task are stored, so that an operator can skip only that
+            // one.
             if added.is_err() {
                 self.writer.close_all();
             }
@@ -219,10 +253,12 @@ impl Sink for S3Sink {
     }
 
     async fn flush(&mut self, offsets: &mut SinkOffsets) -> Result<(), Failure> {
-        if std::mem::replace(&mut self.is_interrupted, true) {
+        if self.is_interrupted {
+            // It is not known which records are stored, so no offset may be committed.
             offsets.clear();
             return Ok(());
         }
+        self.is_interrupted = true;
         for (partition, position) in &*offsets {
             self.writer.reach(partition, position.offset);
         }
@@ -238,7 +274,9 @@ impl Sink for S3Sink {
     }
 
     async fn revoked(&mut self, partitions: &[TopicPartition]) -> Result<(), Failure> {
-        partitions.iter().for_each(|partition| self.writer.revoke(partition));
+        for partition in partitions {
+            self.writer.revoke(partition);
+        }
         Ok(())
     }
 }

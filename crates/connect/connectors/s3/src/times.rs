@@ -5,10 +5,17 @@ use klamm_time::DatePattern;
 
 use crate::settings::{EXTRACTOR, TIME_FIELD};
 
+/// The present time for `DatePattern::parse`. It only matters for years of two digits, which are not used
+/// here.
+const UNUSED_NOW_MS: i64 = 0;
+
+/// Where the time of a record comes from (`timestamp.extractor`).
 pub enum Times {
+    /// The clock of the worker.
     Clock,
+    /// The timestamp of the record.
     Timestamp,
-    /// The path of the field, and the pattern of a text without its fraction.
+    /// A field of the value: its path, and the pattern for a text without its fraction of a second.
     Field(String, DatePattern),
 }
 
@@ -35,11 +42,12 @@ impl Times {
                 record.timestamp_ms.ok_or_else(|| Failure::bad_record("the record has no timestamp"))
             }
             Times::Field(path, pattern) => {
-                let time =
-                    path.split('.').try_fold(&record.value.value, Value::get).and_then(|value| match value {
-                        Value::String(text) => parse(text, pattern),
-                        _ => value.as_millis().or_else(|| value.as_i64()),
-                    });
+                let field = path.split('.').try_fold(&record.value.value, Value::get);
+                let time = match field {
+                    Some(Value::String(text)) => parse(text, pattern),
+                    Some(value) => value.as_millis().or_else(|| value.as_i64()),
+                    None => None,
+                };
                 time.ok_or_else(|| {
                     Failure::bad_record(format!(
                         "the field {path} must have a timestamp, milliseconds since 1970, or a text such as 2024-01-31T10:00:00.000Z"
@@ -50,9 +58,14 @@ impl Times {
     }
 }
 
+/// Parses a time in ISO 8601. Its fraction of a second is optional and can have any length, which a pattern
+/// cannot express. So the fraction is cut out, and added afterwards.
 fn parse(text: &str, pattern: &DatePattern) -> Option<i64> {
-    let Some((whole, rest)) = text.split_once('.') else { return pattern.parse(text, 0) };
-    let (fraction, zone) = rest.split_at(rest.bytes().take_while(u8::is_ascii_digit).count());
+    let Some((whole, rest)) = text.split_once('.') else { return pattern.parse(text, UNUSED_NOW_MS) };
+    let digits = rest.bytes().take_while(u8::is_ascii_digit).count();
+    let (fraction, zone) = rest.split_at(digits);
+    // This cuts the fraction to three digits, or pads it with zeros on the right.
     let millis: i64 = format!("{fraction:0<3.3}").parse().ok()?;
-    pattern.parse(&[whole, zone].concat(), 0)?.checked_add(millis)
+    let whole_ms = pattern.parse(&[whole, zone].concat(), UNUSED_NOW_MS)?;
+    whole_ms.checked_add(millis)
 }

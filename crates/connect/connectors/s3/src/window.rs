@@ -1,4 +1,5 @@
-//! The records of a partition that are not uploaded yet. All their objects are uploaded together, so one offset tells what is stored.
+//! A window is the records of a partition that are not uploaded yet. All their objects are uploaded together,
+//! so one offset tells what is stored.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -12,6 +13,7 @@ pub struct Window {
     /// The offset of the first record, and the one after the last.
     pub start: i64,
     pub end: i64,
+    /// Number of records.
     pub count: i64,
     /// The memory of the objects.
     pub bytes: usize,
@@ -20,19 +22,23 @@ pub struct Window {
     pub period: i64,
     /// The clock's time at which the schedule ends the window.
     pub due_at_ms: i64,
+    /// The schema that all records have.
     pub schema: Option<Schema>,
+    /// That schema as the head of each object has it.
     pub schema_text: Arc<str>,
-    /// By their folders.
+    /// One object for each folder, by the name of the folder.
     pub objects: HashMap<String, Object>,
 }
 
-/// Commit `before`, store the objects, and commit `after`.
+/// A window that has ended. The task commits `before`, stores the objects, and then commits `after`.
 pub struct Upload {
     pub partition: TopicPartition,
     /// Whether it repeats the plan of a predecessor, or a part of it.
     pub is_repetition: bool,
+    /// The offset of the first record, with the plan of this upload.
     pub before: SinkOffset,
     pub objects: Vec<Object>,
+    /// The offset after the last record. It has a plan only if a repetition continues there.
     pub after: SinkOffset,
 }
 
@@ -49,6 +55,7 @@ pub struct Progress {
 }
 
 impl Progress {
+    /// The state of a partition that begins at its committed offset.
     pub fn at(committed: &SinkOffset) -> Progress {
         Progress {
             plan: Plan::of(committed),
@@ -63,13 +70,21 @@ impl Progress {
         let window = self.window.take()?;
         let is_repetition = self.plan.is_some();
         let plan = self.plan.unwrap_or(Plan { end: window.end, time_ms: window.time_ms });
-        self.plan.take_if(|plan| plan.end <= window.end);
+        if plan.end <= window.end {
+            self.plan = None;
+        }
         self.cuts.retain(|cut| *cut > window.end);
-        let cut = self.plan.map(|_| window.end);
+        // If the plan continues, the end of this window is a new cut. It is committed before the upload, so
+        // that a successor ends its window there too.
+        let mut cuts_before = Vec::new();
+        if self.plan.is_some() {
+            cuts_before.push(window.end);
+        }
+        cuts_before.extend_from_slice(&self.cuts);
         Some(Upload {
             partition: partition.clone(),
             is_repetition,
-            before: plan::at(window.start, Some(plan), &[cut.as_slice(), &self.cuts].concat()),
+            before: plan::at(window.start, Some(plan), &cuts_before),
             objects: window.objects.into_values().collect(),
             after: plan::at(window.end, self.plan, &self.cuts),
         })
@@ -88,6 +103,7 @@ impl Progress {
 
     /// What can be committed when all records before `position` have been added.
     pub fn durable(&self, position: i64) -> SinkOffset {
-        plan::at(self.window.as_ref().map_or(position, |window| window.start), self.plan, &self.cuts)
+        let first_not_uploaded = self.window.as_ref().map_or(position, |window| window.start);
+        plan::at(first_not_uploaded, self.plan, &self.cuts)
     }
 }

@@ -1,5 +1,8 @@
 //! Decides which records form which objects, and when they are uploaded. It does no I/O.
 //!
+//! A window is the records of one partition that are not uploaded yet; see `window`. For plans and cuts, see
+//! `plan`.
+//!
 //! | The window of a partition ends | when |
 //! |---|---|
 //! | before a record | its schema differs; or `rotate.interval.ms` has passed; or its time belongs to another folder, with that interval or with the clock as its time |
@@ -23,19 +26,30 @@ use crate::times::Times;
 use crate::window::{Progress, Upload, Window};
 use crate::zone::Zone;
 
-/// Memory of an object besides its names and records.
+/// Estimated memory of an object besides its names and records.
 const OBJECT_BYTES: usize = 256;
-/// The objects of a window are uploaded one after another, and all within `max.poll.interval.ms`.
+/// Maximum number of objects in a window. They are uploaded one after another, and all uploads must end
+/// within `max.poll.interval.ms`.
 const OBJECTS_MAX: usize = 500;
 
+/// The settings that decide when a window ends.
 struct Rules {
+    /// Maximum number of records in a window (`flush.size`).
     flush_size: i64,
+    /// `rotate.interval.ms`, if it is enabled.
     interval_ms: Option<i64>,
-    schedule: Option<(i64, Zone)>,
+    schedule: Option<Schedule>,
+    /// Maximum memory of all windows (`klamm.buffer.bytes`).
     bytes_max: usize,
     ignores_nulls: bool,
     /// `None` if nothing depends on the times of records.
     times: Option<Times>,
+}
+
+/// `rotate.schedule.interval.ms`: windows end at each multiple of the interval after midnight in the zone.
+struct Schedule {
+    interval_ms: i64,
+    zone: Zone,
 }
 
 pub struct Writer {
@@ -46,8 +60,10 @@ pub struct Writer {
     partitions: HashMap<TopicPartition, Progress>,
     /// The memory of all windows.
     bytes: usize,
+    /// The uploads of the windows that have ended, with the oldest one first.
     due: VecDeque<Upload>,
-    /// The bytes and the folder of the current record.
+    /// The bytes and the folder of the current record. They are fields so that the next one can use their
+    /// memory.
     encoded: Vec<u8>,
     folder: String,
 }
@@ -55,25 +71,44 @@ pub struct Writer {
 impl Rules {
     fn new(settings: &Settings, layout: &Layout) -> Result<Rules, Problem> {
         let positive = |setting| Some(settings.number(setting)).filter(|millis| *millis > 0);
-        let times = (layout.uses_times() || positive(&INTERVAL).is_some()).then(|| Times::new(settings));
+        let interval_ms = positive(&INTERVAL);
+        let schedule = match positive(&SCHEDULE) {
+            Some(millis) => Some(Schedule { interval_ms: millis, zone: Zone::new(settings, SCHEDULE.name)? }),
+            None => None,
+        };
+        let times = if layout.uses_times() || interval_ms.is_some() {
+            Some(Times::new(settings).map_err(|failure| Problem::new(&EXTRACTOR, failure))?)
+        } else {
+            None
+        };
         Ok(Rules {
             flush_size: settings.number(&FLUSH_SIZE),
-            interval_ms: positive(&INTERVAL),
-            schedule: positive(&SCHEDULE)
-                .map(|millis| Zone::new(settings, SCHEDULE.name).map(|zone| (millis, zone)))
-                .transpose()?,
+            interval_ms,
+            schedule,
             bytes_max: settings.number(&BUFFER) as usize,
             ignores_nulls: settings.is(&NULLS, "ignore"),
-            times: times.transpose().map_err(|failure| Problem::new(&EXTRACTOR, failure))?,
+            times,
         })
     }
 
+    /// Whether the window must end before this record is added.
     fn ends_before(&self, window: &Window, record: &Record, time_ms: i64, period: i64) -> bool {
+        let is_other_schema = window.schema != record.value.schema;
         // A plan has one time, so folders that depend on the clock need a window each.
         let has_one_period = self.interval_ms.is_some() || matches!(self.times, Some(Times::Clock));
-        window.schema != record.value.schema
-            || (has_one_period && period != window.period)
-            || self.interval_ms.is_some_and(|interval| time_ms.saturating_sub(window.time_ms) >= interval)
+        let is_other_period = has_one_period && period != window.period;
+        let elapsed_ms = time_ms.saturating_sub(window.time_ms);
+        let has_interval_passed = self.interval_ms.is_some_and(|interval_ms| elapsed_ms >= interval_ms);
+        is_other_schema || is_other_period || has_interval_passed
+    }
+
+    /// Returns the time at which a window that begins now must end. Without a schedule, that time never
+    /// comes.
+    fn due_at_ms(&self, now_ms: i64) -> i64 {
+        match &self.schedule {
+            Some(schedule) => schedule.zone.next_multiple(now_ms, schedule.interval_ms),
+            None => i64::MAX,
+        }
     }
 }
 
@@ -85,8 +120,17 @@ impl Writer {
         let layout = Layout::new(settings, extension)?;
         let rules = Rules::new(settings, &layout)?;
         let format = Format::new(settings)?;
-        let (partitions, due, encoded, folder) = Default::default();
-        Ok(Writer { packing, rules, layout, format, partitions, bytes: 0, due, encoded, folder })
+        Ok(Writer {
+            packing,
+            rules,
+            layout,
+            format,
+            partitions: HashMap::new(),
+            bytes: 0,
+            due: VecDeque::new(),
+            encoded: Vec::new(),
+            folder: String::new(),
+        })
     }
 
     /// Begins a partition at its committed offset, without the records that were kept for it.
@@ -95,12 +139,12 @@ impl Writer {
         self.partitions.insert(partition.clone(), committed.map(Progress::at).unwrap_or_default());
     }
 
+    /// Forgets a partition, and drops its window without an upload.
     pub fn revoke(&mut self, partition: &TopicPartition) {
-        self.bytes -= self
-            .partitions
-            .remove(partition)
-            .and_then(|progress| progress.window)
-            .map_or(0, |window| window.bytes);
+        let Some(progress) = self.partitions.remove(partition) else { return };
+        if let Some(window) = progress.window {
+            self.bytes -= window.bytes;
+        }
     }
 
     /// The uploads must be carried out in this order, before [`Writer::durable`] is called.
@@ -108,6 +152,8 @@ impl Writer {
         self.due.pop_front()
     }
 
+    /// Adds a record to the window of its partition. Windows that end because of it become uploads.
+    ///
     /// # Errors
     /// A bad record, which is then in no object. A fatal failure if its offset goes back.
     pub fn add(&mut self, record: &SinkRecord, now_ms: i64) -> Result<(), Failure> {
@@ -116,26 +162,30 @@ impl Writer {
         self.check_order(partition, offset)?;
         let plan = self.reach(partition, offset);
         if record.record.value.value.is_null() {
-            let refusal = || {
-                Failure::bad_record(
-                    "the record has no value; behavior.on.null.values=ignore leaves such records out",
-                )
-            };
-            return self.rules.ignores_nulls.then_some(()).ok_or_else(refusal);
+            if self.rules.ignores_nulls {
+                return Ok(());
+            }
+            return Err(Failure::bad_record(
+                "the record has no value; behavior.on.null.values=ignore leaves such records out",
+            ));
         }
+        // A repetition uses the time of its plan, so that the records get the same folders as the first time.
         let clock_ms = plan.map_or(now_ms, |plan| plan.time_ms);
-        let time_ms = self.rules.times.as_ref().map_or(Ok(0), |times| times.of(&record.record, clock_ms))?;
+        let time_ms = match &self.rules.times {
+            Some(times) => times.of(&record.record, clock_ms)?,
+            None => 0,
+        };
         let period = self.layout.period(time_ms);
         self.layout.folder(record, period, &mut self.folder)?;
         self.format.encode(&record.record.value, &mut self.encoded)?;
-        if self
-            .window(partition)
-            .is_some_and(|window| self.rules.ends_before(window, &record.record, time_ms, period))
+        if let Some(window) = self.window(partition)
+            && self.rules.ends_before(window, &record.record, time_ms, period)
         {
             self.close(partition);
         }
         let is_full = self.append(record, time_ms, period, now_ms)?;
-        if is_full || plan.is_some_and(|plan| plan.end == offset + 1) {
+        let is_last_of_plan = plan.is_some_and(|plan| plan.end == offset + 1);
+        if is_full || is_last_of_plan {
             self.close(partition);
         }
         self.limit_memory();
@@ -144,36 +194,45 @@ impl Writer {
 
     /// Ends the windows whose time has come.
     pub fn tick(&mut self, now_ms: i64) {
-        let is_due = |progress: &Progress| {
-            progress.plan.is_none() && progress.window.as_ref().is_some_and(|it| it.due_at_ms <= now_ms)
-        };
-        let due: Vec<_> = self
-            .partitions
-            .iter()
-            .filter(|(_, progress)| is_due(progress))
-            .map(|(it, _)| it.clone())
-            .collect();
-        due.iter().for_each(|partition| self.close(partition));
+        let mut ended = Vec::new();
+        for (partition, progress) in &self.partitions {
+            // A repetition must end where its plan ends, whatever the clock says.
+            let is_repetition = progress.plan.is_some();
+            let is_due = progress.window.as_ref().is_some_and(|window| window.due_at_ms <= now_ms);
+            if is_due && !is_repetition {
+                ended.push(partition.clone());
+            }
+        }
+        for partition in &ended {
+            self.close(partition);
+        }
     }
 
     /// Ends all windows, because the task stops.
     pub fn close_all(&mut self) {
-        Vec::from_iter(self.partitions.keys().cloned()).iter().for_each(|partition| self.close(partition));
+        let partitions: Vec<TopicPartition> = self.partitions.keys().cloned().collect();
+        for partition in &partitions {
+            self.close(partition);
+        }
     }
 
-    /// All records before `position` have been added, or never will be. Returns the plan that goes on there.
+    /// Tells the writer that all records before `position` have been added, or never will be. The window ends
+    /// if this passes a cut or the end of the plan.
+    ///
+    /// Returns the plan to which the record at `position` belongs, if there is one.
     pub fn reach(&mut self, partition: &TopicPartition, position: i64) -> Option<Plan> {
         let progress = self.partitions.get(partition)?;
-        if !progress.has_passed_plan(position) {
-            let plan = progress.plan;
-            if progress.has_passed_cut(position) {
-                self.close(partition);
-            }
-            return plan;
+        if progress.has_passed_plan(position) {
+            self.close(partition);
+            // `close` keeps the plan if its last offsets have no records in the window.
+            self.partitions.get_mut(partition)?.plan = None;
+            return None;
         }
-        self.close(partition);
-        self.partitions.get_mut(partition)?.plan = None;
-        None
+        let plan = progress.plan;
+        if progress.has_passed_cut(position) {
+            self.close(partition);
+        }
+        plan
     }
 
     /// Lowers the consumer's positions to the first records that are not uploaded.
@@ -185,6 +244,7 @@ impl Writer {
         }
     }
 
+    /// Fails if the offset is below that of an earlier record, and otherwise remembers it.
     fn check_order(&mut self, partition: &TopicPartition, offset: i64) -> Result<(), Failure> {
         let Some(progress) = self.partitions.get_mut(partition) else { return Ok(()) };
         if offset < progress.next {
@@ -210,10 +270,13 @@ impl Writer {
         period: i64,
         now_ms: i64,
     ) -> Result<bool, Failure> {
-        let SinkRecord { origin, record: Record { value, .. } } = record;
-        let slot = &mut self.partitions.entry(origin.partition.clone()).or_default().window;
-        let is_new = slot.as_ref().is_none_or(|window| !window.objects.contains_key(&self.folder));
-        let key = is_new.then(|| self.layout.key(&self.folder, origin)).transpose()?;
+        let origin = &record.origin;
+        let schema = &record.record.value.schema;
+        let progress = self.partitions.entry(origin.partition.clone()).or_default();
+        let slot = &mut progress.window;
+        let has_object = slot.as_ref().is_some_and(|window| window.objects.contains_key(&self.folder));
+        // The key is made before the window changes, because the record is in no object if that fails.
+        let new_key = if has_object { None } else { Some(self.layout.key(&self.folder, origin)?) };
         let window = match slot {
             Some(window) => window,
             None => slot.insert(Window {
@@ -223,41 +286,50 @@ impl Writer {
                 bytes: 0,
                 time_ms,
                 period,
-                due_at_ms: self
-                    .rules
-                    .schedule
-                    .as_ref()
-                    .map_or(i64::MAX, |(millis, zone)| zone.next_multiple(now_ms, *millis)),
-                schema: value.schema.clone(),
-                schema_text: self.format.schema_text(value.schema.as_ref())?.into(),
+                due_at_ms: self.rules.due_at_ms(now_ms),
+                schema: schema.clone(),
+                schema_text: self.format.schema_text(schema.as_ref())?.into(),
                 objects: HashMap::new(),
             }),
         };
-        let bytes = self.encoded.len() + key.as_ref().map_or(0, |key| OBJECT_BYTES + 2 * key.len());
-        window
-            .objects
-            .extend(key.map(|key| (self.folder.clone(), Object::new(key, Arc::clone(&window.schema_text)))));
-        window.objects.get_mut(&self.folder).into_iter().for_each(|object| object.append(&self.encoded));
+        let mut bytes = self.encoded.len();
+        if let Some(key) = new_key {
+            // The key counts twice, because its folder is kept as well.
+            bytes += OBJECT_BYTES + 2 * key.len();
+            let object = Object::new(key, Arc::clone(&window.schema_text));
+            window.objects.insert(self.folder.clone(), object);
+        }
+        if let Some(object) = window.objects.get_mut(&self.folder) {
+            object.append(&self.encoded);
+        }
         window.end = origin.offset + 1;
-        window.count = window.count + 1;
-        window.bytes = window.bytes + bytes;
+        window.count += 1;
+        window.bytes += bytes;
         self.bytes += bytes;
         Ok(window.count >= self.rules.flush_size || window.objects.len() >= OBJECTS_MAX)
     }
 
+    /// Ends the largest windows until the others fit into `klamm.buffer.bytes`.
     fn limit_memory(&mut self) {
         while self.bytes > self.rules.bytes_max {
-            let sizes = self
-                .partitions
-                .iter()
-                .filter_map(|(partition, it)| Some((it.window.as_ref()?.bytes, partition)));
-            let Some(largest) = sizes.max().map(|(_, partition)| partition.clone()) else { return };
+            let sizes = self.partitions.iter().filter_map(|(partition, progress)| {
+                let window = progress.window.as_ref()?;
+                Some((window.bytes, partition))
+            });
+            let Some((_, largest)) = sizes.max() else { return };
+            let largest = largest.clone();
             self.close(&largest);
         }
     }
 
+    /// Ends the window of a partition, if it has one, and queues its upload.
     fn close(&mut self, partition: &TopicPartition) {
-        self.bytes -= self.window(partition).map_or(0, |window| window.bytes);
-        self.due.extend(self.partitions.get_mut(partition).and_then(|progress| progress.close(partition)));
+        let Some(progress) = self.partitions.get_mut(partition) else { return };
+        if let Some(window) = &progress.window {
+            self.bytes -= window.bytes;
+        }
+        if let Some(upload) = progress.close(partition) {
+            self.due.push_back(upload);
+        }
     }
 }

@@ -8,7 +8,8 @@ use crate::settings::TIMEZONE;
 pub struct Zone(klamm_time::Zone);
 
 impl Zone {
-    /// Reads the file of a named zone. `user` is the setting that needs one.
+    /// Reads the setting, and the zone's file if it is given by name. `user` says what needs the zone, for
+    /// the message if it is missing.
     ///
     /// # Errors
     /// The zone is missing or unknown.
@@ -29,6 +30,8 @@ impl Zone {
 
     /// The first time after `now_ms` that is a multiple of `interval_ms` after the last midnight.
     pub fn next_multiple(&self, now_ms: i64, interval_ms: i64) -> i64 {
-        now_ms.saturating_add(interval_ms - self.local(now_ms).rem_euclid(DAY_MS) % interval_ms)
+        let since_midnight_ms = self.local(now_ms).rem_euclid(DAY_MS);
+        let since_multiple_ms = since_midnight_ms % interval_ms;
+        now_ms.saturating_add(interval_ms - since_multiple_ms)
     }
 }
