@@ -5,6 +5,9 @@ use super::calendar::{
 };
 use super::pattern::{DatePattern, Token};
 
+/// A field with at least this number of letters is written as a full name, and not as an abbreviation.
+const FULL_NAME_LETTERS: usize = 4;
+
 impl DatePattern {
     /// The text of a time in milliseconds since 1970, in UTC.
     pub fn format(&self, millis: i64) -> String {
@@ -30,51 +33,75 @@ impl DatePattern {
                 Token::Field(letter @ ('z' | 'Z' | 'X'), count) => {
                     append_zone(letter, count, offset_seconds, out)
                 }
-                Token::Field(letter, count) => match time.name(letter, count) {
-                    Some(name) => out.push_str(name),
-                    None => {
-                        let is_short_year = count == 2 && matches!(letter, 'y' | 'Y');
-                        append_number(time.number(letter), count, is_short_year, out);
-                    }
-                },
+                Token::Field(letter, count) => time.append_field(letter, count, out),
             }
         }
     }
 }
 
-/// Other zones than UTC are written as Java writes those without a name.
+/// Appends a zone. A zone other than UTC is written as Java writes one that has no name.
+///
+/// | Letters | UTC | One hour ahead |
+/// |---|---|---|
+/// | `z` | `UTC` | `GMT+01:00` |
+/// | `Z` | `+0000` | `+0100` |
+/// | `X`, `XX`, `XXX` | `Z` | `+01`, `+0100`, `+01:00` |
 fn append_zone(letter: char, count: usize, offset_seconds: i32, out: &mut String) {
-    match (letter, offset_seconds) {
-        ('z', 0) => return out.push_str(UTC_NAMES[usize::from(count >= 4)]),
-        ('X', 0) => return out.push('Z'),
-        ('z', _) => out.push_str("GMT"),
-        _ => {}
+    if offset_seconds == 0 && letter == 'z' {
+        let [short_name, full_name] = UTC_NAMES;
+        out.push_str(if count >= FULL_NAME_LETTERS { full_name } else { short_name });
+        return;
+    }
+    if offset_seconds == 0 && letter == 'X' {
+        out.push('Z');
+        return;
+    }
+    if letter == 'z' {
+        out.push_str("GMT");
     }
     out.push(if offset_seconds < 0 { '-' } else { '+' });
-    let minutes = i64::from(offset_seconds).abs() / 60;
-    append_number(minutes / 60, 2, false, out);
+    let minutes = u64::from(offset_seconds.unsigned_abs()) / 60;
+    append_digits(minutes / 60, 2, out);
     match (letter, count) {
         ('X', 1) => return,
         ('X', 3) | ('z', _) => out.push(':'),
         _ => {}
     }
-    append_number(minutes % 60, 2, false, out);
+    append_digits(minutes % 60, 2, out);
 }
 
+/// A local time, split into the parts from which all fields are computed.
 struct Time {
-    /// Since 1970.
+    /// Number of days since 1970.
     day: i64,
+    /// The year 0 is 1 BC.
     year: i64,
+    /// January is 1.
     month: i64,
     day_of_month: i64,
-    /// Since midnight.
+    /// Number of milliseconds since midnight.
     millis: i64,
 }
 
 impl Time {
-    /// `None` if the field is a number.
+    /// Appends the field that the pattern has as `count` repetitions of `letter`.
+    fn append_field(&self, letter: char, count: usize, out: &mut String) {
+        if let Some(name) = self.name(letter, count) {
+            out.push_str(name);
+            return;
+        }
+        let number = self.number(letter);
+        if number < 0 {
+            out.push('-');
+        }
+        let is_short_year = count == 2 && matches!(letter, 'y' | 'Y');
+        let magnitude = if is_short_year { number.unsigned_abs() % 100 } else { number.unsigned_abs() };
+        append_digits(magnitude, count, out);
+    }
+
+    /// Returns the text of a field that is a name, or `None` if the field is a number.
     fn name(&self, letter: char, count: usize) -> Option<&'static str> {
-        let shortened = |name: &'static str| if count >= 4 { name } else { &name[..3] };
+        let shortened = |name: &'static str| if count >= FULL_NAME_LETTERS { name } else { &name[..3] };
         Some(match letter {
             'G' => ERAS[usize::from(self.year > 0)],
             'M' | 'L' if count >= 3 => shortened(MONTHS[self.month as usize - 1]),
@@ -84,12 +111,14 @@ impl Time {
         })
     }
 
+    /// Returns the value of a field that is a number. [`DatePattern`] has the meanings of the letters.
     fn number(&self, letter: char) -> i64 {
         let hour = self.millis / 3_600_000;
         // A week begins on Sunday, and belongs to the year of its last day.
         let saturday = self.day + 6 - weekday(self.day);
         match letter {
             'y' if self.year > 0 => self.year,
+            // Years BC are counted backwards from 1.
             'y' => 1 - self.year,
             'Y' => date_of(saturday).0,
             'M' | 'L' => self.month,
@@ -105,18 +134,21 @@ impl Time {
             'h' => (hour + 11) % 12 + 1,
             'm' => self.millis / 60_000 % 60,
             's' => self.millis / 1000 % 60,
+            // Only `S` remains.
             _ => self.millis % 1000,
         }
     }
 }
 
-/// Writes at least `width` digits; exactly two if the number `is_short_year`.
-fn append_number(number: i64, width: usize, is_short_year: bool, out: &mut String) {
-    let magnitude = if is_short_year { number.unsigned_abs() % 100 } else { number.unsigned_abs() };
-    let digits = magnitude.checked_ilog10().unwrap_or(0) + 1;
-    out.extend((number < 0).then_some('-'));
-    out.extend(std::iter::repeat_n('0', width.saturating_sub(digits as usize)));
-    out.extend((0..digits).rev().map(|place| char::from(b'0' + (magnitude / 10_u64.pow(place) % 10) as u8)));
+/// Appends a number, with leading zeros if it has fewer than `width` digits.
+fn append_digits(number: u64, width: usize, out: &mut String) {
+    let digits = number.checked_ilog10().unwrap_or(0) + 1;
+    let zeros = width.saturating_sub(digits as usize);
+    out.extend(std::iter::repeat_n('0', zeros));
+    for place in (0..digits).rev() {
+        let digit = number / 10_u64.pow(place) % 10;
+        out.push(char::from(b'0' + digit as u8));
+    }
 }
 
 #[cfg(test)]

@@ -4,16 +4,20 @@ use super::calendar::{DAY_MS, ERAS, HALF_DAYS, MONTHS, UTC_NAMES, WEEKDAYS, date
 use super::pattern::{DatePattern, Token};
 use super::resolve::{Fields, Unit};
 
+/// Maximum number of years by which a year with two digits is in the past.
+const SHORT_YEAR_PAST_MAX: i64 = 80;
+
 impl DatePattern {
     /// The milliseconds since 1970 that the beginning of `text` means; `None` if it does not match.
     ///
-    /// As by default in Java, a value beyond its range counts into the next larger field. A year with two digits is at
-    /// most 80 years before `now_ms`. Of the names of zones, only UTC and GMT are known.
+    /// As by default in Java, a value beyond its range counts into the next larger field. A year with two
+    /// digits is at most 80 years before `now_ms`. Of the names of zones, only UTC and GMT are known.
     pub fn parse(&self, text: &str, now_ms: i64) -> Option<i64> {
         Some(self.read_fields(text, now_ms)?.millis())
     }
 
-    /// Like [`DatePattern::parse`], but year, month, day of the month and time of day must be within their ranges.
+    /// Like [`DatePattern::parse`], but year, month, day of the month and time of day must be within their
+    /// ranges.
     pub fn parse_strictly(&self, text: &str, now_ms: i64) -> Option<i64> {
         let fields = self.read_fields(text, now_ms)?;
         fields.are_in_range().then(|| fields.millis())
@@ -21,19 +25,22 @@ impl DatePattern {
 
     fn read_fields(&self, text: &str, now_ms: i64) -> Option<Fields> {
         let (year, month, day) = date_of(now_ms.div_euclid(DAY_MS));
-        let mut reader =
-            Reader { rest: text, fields: Fields::default(), first_year: year - 80, is_century_open: false };
-        for (at, token) in self.tokens.iter().enumerate() {
+        let first_year = year - SHORT_YEAR_PAST_MAX;
+        let mut reader = Reader { rest: text, fields: Fields::default(), first_year, is_century_open: false };
+        for (index, token) in self.tokens.iter().enumerate() {
             match *token {
                 Token::Literal(c) => reader.rest = reader.rest.strip_prefix(c)?,
-                Token::Field(letter, count) => reader.field(letter, count, self.tokens.get(at + 1))?,
+                Token::Field(letter, count) => reader.field(letter, count, self.tokens.get(index + 1))?,
             }
         }
-        if reader.rest.len() == text.len() {
+        let has_read_nothing = reader.rest.len() == text.len();
+        if has_read_nothing {
             return None;
         }
-        let earliest_ms =
-            (first_of_month(reader.first_year, month - 1) + day - 1) * DAY_MS + now_ms.rem_euclid(DAY_MS);
+        // The hundred years that two digits can mean begin at the present date and time in `first_year`. An
+        // earlier time of that year belongs to their end.
+        let earliest_day = first_of_month(first_year, month - 1) + day - 1;
+        let earliest_ms = earliest_day * DAY_MS + now_ms.rem_euclid(DAY_MS);
         if reader.is_century_open && reader.fields.millis() < earliest_ms {
             reader.fields.add_century();
         }
@@ -42,6 +49,7 @@ impl DatePattern {
 }
 
 struct Reader<'a> {
+    /// The text that is not read yet.
     rest: &'a str,
     fields: Fields,
     /// The earliest year that two digits can mean.
@@ -50,16 +58,28 @@ struct Reader<'a> {
     is_century_open: bool,
 }
 
+/// Whether a field of a pattern is a number, and not a name or a zone.
 fn is_number(letter: char, count: usize) -> bool {
-    !matches!((letter, count), ('G' | 'E' | 'a' | 'z' | 'Z' | 'X', _) | ('M' | 'L', 3..))
+    match letter {
+        'G' | 'E' | 'a' | 'z' | 'Z' | 'X' => false,
+        'M' | 'L' => count < 3,
+        _ => true,
+    }
 }
 
 impl Reader<'_> {
+    /// Reads one field. `next` is the token after it in the pattern. Returns `None` if the text does not
+    /// match.
     fn field(&mut self, letter: char, count: usize, next: Option<&Token>) -> Option<()> {
         if is_number(letter, count) {
             // Only a number that another one follows directly has a fixed width.
-            let is_limited = matches!(next, Some(&Token::Field(letter, count)) if is_number(letter, count));
-            return self.numeric_field(letter, count, is_limited.then_some(count));
+            let width = match next {
+                Some(&Token::Field(next_letter, next_count)) if is_number(next_letter, next_count) => {
+                    Some(count)
+                }
+                _ => None,
+            };
+            return self.numeric_field(letter, count, width);
         }
         let (unit, value) = match letter {
             'G' => (Unit::Era, self.name(&ERAS)?),
@@ -75,7 +95,9 @@ impl Reader<'_> {
     fn numeric_field(&mut self, letter: char, count: usize, width: Option<usize>) -> Option<()> {
         let (number, has_two_digits) = self.number(width)?;
         let mut year = number;
-        if matches!(letter, 'y' | 'Y') && count <= 2 && has_two_digits {
+        let is_short_year = matches!(letter, 'y' | 'Y') && count <= 2 && has_two_digits;
+        if is_short_year {
+            // This is the first year from `first_year` on that ends with these digits.
             year = self.first_year + (number - self.first_year).rem_euclid(100);
             self.is_century_open = year == self.first_year;
         }
@@ -88,7 +110,9 @@ impl Reader<'_> {
             'w' => (Unit::WeekOfYear, number),
             'W' => (Unit::WeekOfMonth, number),
             'F' => (Unit::WeekdayInMonth, number),
-            'u' => (Unit::Weekday, if (1..=7).contains(&number) { number % 7 + 1 } else { number }),
+            // The text counts from Monday, and the unit from Sunday.
+            'u' if (1..=7).contains(&number) => (Unit::Weekday, number % 7 + 1),
+            'u' => (Unit::Weekday, number),
             'k' if number == 24 => (Unit::HourOfDay, 0),
             'H' | 'k' => (Unit::HourOfDay, number),
             'h' if number == 12 => (Unit::Hour, 0),
@@ -101,65 +125,123 @@ impl Reader<'_> {
         Some(())
     }
 
-    /// A number in the range of Java's `int`, and whether its text is two digits. Spaces before it count into the width.
+    /// Reads a number of at most `width` characters, including the spaces before it. Returns it as Java's
+    /// `int`, and whether its text is exactly two digits.
     fn number(&mut self, width: Option<usize>) -> Option<(i64, bool)> {
         let window = self.rest.as_bytes().get(..width.unwrap_or(self.rest.len()))?;
         let start = window.iter().take_while(|byte| matches!(**byte, b' ' | b'\t')).count();
-        let sign = usize::from(window.get(start) == Some(&b'-'));
-        let digits = window[start + sign..].iter().take_while(|byte| byte.is_ascii_digit()).count();
-        let text = &self.rest[start..start + sign + digits];
-        let number = text
-            .parse::<i64>()
-            .map(|long| long as i32)
-            .or_else(|_| text.parse::<f64>().map(|double| double as i32));
-        self.rest = &self.rest[start + sign + digits..];
-        Some((number.ok()?.into(), sign == 0 && digits == 2))
+        let is_negative = window.get(start) == Some(&b'-');
+        let digits_start = if is_negative { start + 1 } else { start };
+        let digits = window[digits_start..].iter().take_while(|byte| byte.is_ascii_digit()).count();
+        let end = digits_start + digits;
+        let text = &self.rest[start..end];
+        self.rest = &self.rest[end..];
+        // As in Java, a `long` loses its highest bits, and a larger number is a `double` that is clamped.
+        let number = match text.parse::<i64>() {
+            Ok(long) => long as i32,
+            Err(_) => text.parse::<f64>().ok()? as i32,
+        };
+        Some((i64::from(number), !is_negative && digits == 2))
     }
 
-    /// Skips `word` in any case, if the text goes on with it.
+    /// Skips `word` if the text continues with it, ignoring case. Returns whether it did.
     fn skip(&mut self, word: &str) -> bool {
         let is_next = self.rest.get(..word.len()).is_some_and(|next| next.eq_ignore_ascii_case(word));
-        self.rest = &self.rest[if is_next { word.len() } else { 0 }..];
+        if is_next {
+            self.rest = &self.rest[word.len()..];
+        }
         is_next
     }
 
+    /// Skips the first of `names` with which the text continues, and returns its index.
     fn name(&mut self, names: &[&str]) -> Option<i64> {
-        names.iter().position(|name| self.skip(name)).map(|at| at as i64)
+        let index = names.iter().position(|name| self.skip(name))?;
+        Some(index as i64)
     }
 
+    /// Like [`Reader::name`], but the first three letters of a name are enough.
     fn long_or_short_name(&mut self, names: &[&str]) -> Option<i64> {
-        self.name(names).or_else(|| names.iter().position(|name| self.skip(&name[..3])).map(|at| at as i64))
+        if let Some(index) = self.name(names) {
+            return Some(index);
+        }
+        let index = names.iter().position(|name| self.skip(&name[..3]))?;
+        Some(index as i64)
     }
 
-    /// The minutes by which the zone is ahead of UTC.
+    /// Reads a zone, and returns the minutes by which it is ahead of UTC.
     fn zone(&mut self, letter: char, count: usize) -> Option<i64> {
-        let is_iso = letter == 'X';
-        // After a space, GMT is only a name, which no offset can follow.
-        let is_after_gmt = !is_iso && self.skip("GMT");
-        if !is_after_gmt {
-            self.rest = self.rest.trim_start_matches([' ', '\t']);
+        if letter == 'X' { self.iso_zone(count) } else { self.general_zone() }
+    }
+
+    /// Reads the zone of `X`, `XX` or `XXX`: `Z`, or an offset such as `+01`, `+0100` or `+01:00`.
+    fn iso_zone(&mut self, count: usize) -> Option<i64> {
+        self.skip_spaces();
+        if let Some(rest) = self.rest.strip_prefix('Z') {
+            self.rest = rest;
+            return Some(0);
         }
-        if is_iso && self.rest.starts_with('Z') {
-            return self.name(&["Z"]);
-        }
-        let Some(sign) = self.name(&["-", "+"]).map(|at| at * 2 - 1) else {
-            // A name does not replace an offset that the text had before.
-            let minutes = if is_after_gmt { 0 } else { self.fields.or(Unit::ZoneMinutes, 0) };
-            let is_known = is_after_gmt || (!is_iso && (self.name(&UTC_NAMES).is_some() || self.skip("GMT")));
-            return is_known.then_some(minutes);
-        };
-        let hours = if is_after_gmt { self.digits(2).or_else(|| self.digits(1))? } else { self.digits(2)? };
-        let has_colon = is_after_gmt || (is_iso && count == 3);
-        if has_colon && !self.skip(":") {
+        let sign = self.sign()?;
+        let hours = self.digits(2)?;
+        if count == 3 && !self.skip(":") {
             return None;
         }
-        let minutes = if is_iso && count == 1 { 0 } else { self.digits(2)? };
-        (hours < 24 && minutes < 60).then_some(sign * (hours * 60 + minutes))
+        let minutes = if count == 1 { 0 } else { self.digits(2)? };
+        offset_minutes(sign, hours, minutes)
     }
 
+    /// Reads the zone of `z` or `Z`: an offset such as `GMT+1:00` or `+0100`, or a name of UTC.
+    fn general_zone(&mut self) -> Option<i64> {
+        if self.skip("GMT") {
+            let Some(sign) = self.sign() else { return Some(0) };
+            let hours = self.digits(2).or_else(|| self.digits(1))?;
+            if !self.skip(":") {
+                return None;
+            }
+            let minutes = self.digits(2)?;
+            return offset_minutes(sign, hours, minutes);
+        }
+        self.skip_spaces();
+        if let Some(sign) = self.sign() {
+            let hours = self.digits(2)?;
+            let minutes = self.digits(2)?;
+            return offset_minutes(sign, hours, minutes);
+        }
+        // After a space, GMT is only a name, which no offset can follow.
+        let is_known_name = self.name(&UTC_NAMES).is_some() || self.skip("GMT");
+        if !is_known_name {
+            return None;
+        }
+        // A name does not replace an offset that the text had before.
+        Some(self.fields.or(Unit::ZoneMinutes, 0))
+    }
+
+    fn skip_spaces(&mut self) {
+        self.rest = self.rest.trim_start_matches([' ', '\t']);
+    }
+
+    /// Reads the sign of an offset as -1 or 1.
+    fn sign(&mut self) -> Option<i64> {
+        if self.skip("-") {
+            Some(-1)
+        } else if self.skip("+") {
+            Some(1)
+        } else {
+            None
+        }
+    }
+
+    /// Reads a number of exactly `count` digits.
     fn digits(&mut self, count: usize) -> Option<i64> {
         let text = self.rest.get(..count).filter(|text| text.bytes().all(|byte| byte.is_ascii_digit()))?;
         self.rest = &self.rest[count..];
         text.parse().ok()
     }
+}
+
+/// Returns the offset of a zone in minutes, or `None` if a part is out of its range.
+fn offset_minutes(sign: i64, hours: i64, minutes: i64) -> Option<i64> {
+    if hours >= 24 || minutes >= 60 {
+        return None;
+    }
+    Some(sign * (hours * 60 + minutes))
 }

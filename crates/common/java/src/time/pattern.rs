@@ -13,14 +13,28 @@ pub(super) enum Token {
     Field(char, usize),
 }
 
-/// A pattern such as `yyyy-MM-dd'T'HH:mm`.
+/// A pattern such as `yyyy-MM-dd'T'HH:mm`. Text in single quotes is literal. The letters mean:
+///
+/// | Letters | Field |
+/// |---|---|
+/// | `G` | era: BC or AD |
+/// | `y`, `Y` | year; year to which the week belongs |
+/// | `M`, `L` | month, as a name if there are three or more letters |
+/// | `w`, `W` | week of the year; of the month |
+/// | `D`, `d` | day of the year; of the month |
+/// | `E`, `u` | weekday as a name; as a number, where Monday is 1 |
+/// | `F` | occurrence of the weekday in its month, such as 2 for the second Friday |
+/// | `a` | AM or PM |
+/// | `H`, `k`, `K`, `h` | hour: 0-23; 1-24; 0-11; 1-12 |
+/// | `m`, `s`, `S` | minute; second; millisecond |
+/// | `z`, `Z`, `X` | zone: as a name; as in RFC 822; as in ISO 8601 |
 #[derive(Clone, Debug)]
 pub struct DatePattern {
     text: String,
     pub(super) tokens: Vec<Token>,
 }
 
-/// Why a text is no pattern.
+/// Why a text is not a valid pattern.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PatternFault {
     /// This letter has no meaning, or not with this number of repetitions.
@@ -43,9 +57,10 @@ impl fmt::Display for PatternFault {
     }
 }
 
-static ISO: LazyLock<[DatePattern; 3]> = LazyLock::new(|| {
-    ["yyyy-MM-dd", "HH:mm:ss.SSS'Z'", "yyyy-MM-dd'T'HH:mm:ss.SSS'Z'"].map(DatePattern::constant)
-});
+static ISO_DATE: LazyLock<DatePattern> = LazyLock::new(|| DatePattern::constant("yyyy-MM-dd"));
+static ISO_TIME: LazyLock<DatePattern> = LazyLock::new(|| DatePattern::constant("HH:mm:ss.SSS'Z'"));
+static ISO_TIMESTAMP: LazyLock<DatePattern> =
+    LazyLock::new(|| DatePattern::constant("yyyy-MM-dd'T'HH:mm:ss.SSS'Z'"));
 
 impl DatePattern {
     /// # Errors
@@ -54,7 +69,7 @@ impl DatePattern {
         Ok(DatePattern { text: text.to_owned(), tokens: tokens_of(text)? })
     }
 
-    /// A pattern of this program.
+    /// Parses a pattern that is written in the source code, and so is known to be valid.
     ///
     /// # Panics
     /// If it is invalid.
@@ -64,17 +79,17 @@ impl DatePattern {
 
     /// A date in ISO 8601.
     pub fn iso_date() -> &'static DatePattern {
-        &ISO[0]
+        &ISO_DATE
     }
 
     /// A time of day in UTC, in ISO 8601.
     pub fn iso_time() -> &'static DatePattern {
-        &ISO[1]
+        &ISO_TIME
     }
 
     /// A date and time in UTC, in ISO 8601.
     pub fn iso_timestamp() -> &'static DatePattern {
-        &ISO[2]
+        &ISO_TIMESTAMP
     }
 
     /// The pattern as it was written.
@@ -89,7 +104,10 @@ impl DatePattern {
     pub fn translated(mut self, translate: fn(char) -> Option<char>) -> Result<DatePattern, char> {
         for token in &mut self.tokens {
             if let Token::Field(letter, _) = token {
-                *letter = translate(*letter).filter(|new| LETTERS.contains(*new)).ok_or(*letter)?;
+                match translate(*letter) {
+                    Some(new) if LETTERS.contains(new) => *letter = new,
+                    _ => return Err(*letter),
+                }
             }
         }
         Ok(self)
@@ -101,12 +119,20 @@ fn tokens_of(text: &str) -> Result<Vec<Token>, PatternFault> {
     let mut rest = text.chars().peekable();
     let mut is_quoted = false;
     while let Some(c) = rest.next() {
-        if c == '\'' && rest.next_if_eq(&'\'').is_none() {
-            is_quoted = !is_quoted;
+        if c == '\'' {
+            // Two quotes stand for one literal quote, both within and outside quoted text.
+            if rest.next_if_eq(&'\'').is_some() {
+                tokens.push(Token::Literal(c));
+            } else {
+                is_quoted = !is_quoted;
+            }
         } else if is_quoted || !c.is_ascii_alphabetic() {
             tokens.push(Token::Literal(c));
         } else {
-            let count = 1 + std::iter::from_fn(|| rest.next_if_eq(&c)).count();
+            let mut count = 1;
+            while rest.next_if_eq(&c).is_some() {
+                count += 1;
+            }
             if !LETTERS.contains(c) || (c == 'X' && count > 3) {
                 return Err(PatternFault::UnknownLetter { letter: c, count });
             }
