@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use klamm_assembly::Resolved;
 use klamm_assembly::{
     ConfigFault, ConsoleSettings, EnvironmentFault, MalformedEscape, RealDisk, RegistrySettings, ServerFault,
-    Settings, StartFault,
+    Settings, SettingsFault, StartFault,
 };
 use klamm_server::listener::BindFault;
 use klamm_server::listener::host_name;
@@ -72,11 +72,11 @@ pub enum CommandFault {
     /// Why `klamm serve` refuses the settings; at least one reason.
     Settings {
         origin: Origin,
-        faults: Vec<ConfigFault>,
+        faults: Vec<SettingsFault>,
     },
     /// An invalid setting of `klamm dev`.
     DevSetting {
-        fault: Box<ConfigFault>,
+        fault: Box<SettingsFault>,
     },
     /// `klamm dev` on a directory that another one uses.
     DevRunning {
@@ -209,7 +209,7 @@ impl fmt::Display for CommandFault {
 fn write_refused_settings(
     f: &mut fmt::Formatter<'_>,
     origin: &Origin,
-    faults: &[ConfigFault],
+    faults: &[SettingsFault],
 ) -> fmt::Result {
     if let [fault] = faults {
         return write!(f, "{origin}: {}", with_advice(fault, origin, "; "));
@@ -229,10 +229,10 @@ fn write_other_security(f: &mut fmt::Formatter<'_>, dir: &Path, is_secure: bool)
 }
 
 /// The reason with what to do about it. Kafka's messages say what is valid.
-fn with_advice(fault: &ConfigFault, origin: &Origin, separator: &str) -> String {
+fn with_advice(fault: &SettingsFault, origin: &Origin, separator: &str) -> String {
     origin.hidden.hide(&match (fault, fault.advice()) {
         // With a file, the message is Kafka's. Without one, it also names the variable.
-        (ConfigFault::Missing { name }, _) if origin.file.is_none() => {
+        (SettingsFault::Value(ConfigFault::Missing { name }), _) if origin.file.is_none() => {
             let setting = origin.setting(name);
             format!("{fault} Set {setting}, or remove all KAFKA_* variables to use the defaults.")
         }

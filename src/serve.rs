@@ -63,7 +63,7 @@ pub fn run(arguments: &ServeArguments) -> Result<StoppedBy, CommandFault> {
     let (settings, origin) = read(arguments, &variables)?;
     let variables = bitnami::translate(&variables).map_err(CommandFault::Variables)?;
     logging::init(Levels::of_variables(|name| variables.get(name).map(String::as_str)));
-    logging::adopt(&settings.observing);
+    logging::adopt_format(settings.observing.log_is_json);
     for option in ignored_options(&text_variables(std::env::vars_os()), settings.observing.http.is_some()) {
         logging::warn("kafka.server.KafkaRaftServer", format_args!("{option}; {}", option.advice()));
     }

@@ -1,6 +1,6 @@
 //! The web console of `klamm dev`. It starts at its first request, so it costs nothing where it is not used.
 
-use klamm_assembly::{ConfigFault, ConsoleSettings, Properties, Settings, check_console};
+use klamm_assembly::{ConsoleSettings, Properties, Settings, SettingsFault, check_console};
 use klamm_server::listener::{BindFault, bind};
 
 use crate::arguments::{DevArguments, ServicePort};
@@ -33,7 +33,7 @@ pub fn settings(
     properties: &Properties,
     arguments: &DevArguments,
     port: Option<u16>,
-) -> Result<Settings, ConfigFault> {
+) -> Result<Settings, SettingsFault> {
     let scheme = if arguments.secure { "https" } else { "http" };
     let own = port.map(|port| (ConsoleSettings::LISTENER.to_owned(), format!("{scheme}://localhost:{port}")));
     let overrides: Vec<_> = own.into_iter().chain(arguments.overrides.iter().cloned()).collect();

@@ -5,11 +5,11 @@ use std::sync::Arc;
 
 use klamm_base::rng::SeededRng;
 use klamm_base::{Now, Uuid};
-use klamm_config::ConsumerGroupOverrides;
 use klamm_coordinator::group::contract::{Caller, GroupLimits, GroupResult};
 use klamm_coordinator::group::metadata::{GroupMetadata, TopicMetadata};
 use klamm_coordinator::group::shard::GroupShard;
 use klamm_coordinator::shard::RequestId;
+use klamm_settings::ConsumerGroupOverrides;
 use klamm_wire::ConsumerGroupHeartbeatRequest;
 
 /// Members that send requests.

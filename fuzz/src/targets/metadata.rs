@@ -6,7 +6,6 @@ use crate::input::{Input, put_piece};
 use crate::seeds::{files, golden};
 use crate::targets::records::seal_all;
 use bytes::Bytes;
-use klamm_config::Settings;
 use klamm_metadata::batch::{self, Content};
 use klamm_metadata::bootstrap::{Format, FormatQuorum};
 use klamm_metadata::image::Provenance;
@@ -17,6 +16,7 @@ use klamm_metadata::{
 };
 use klamm_raft::partition_state::PartitionState;
 use klamm_raft::{ControlRecord, VoterSet};
+use klamm_settings::Settings;
 use std::path::Path;
 use std::sync::{Arc, LazyLock};
 

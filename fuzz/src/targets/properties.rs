@@ -4,11 +4,10 @@
 use crate::Target;
 use crate::allocation::bounded;
 use crate::seeds::files;
-use klamm_config::environment::properties_of_variables;
 use klamm_config::value::Value;
-use klamm_config::{
-    DynamicLevel, Properties, Settings, SettingsFindings, check_client_metrics, parse_properties, table,
-};
+use klamm_config::{Properties, parse_properties};
+use klamm_settings::environment::properties_of_variables;
+use klamm_settings::{DynamicLevel, Settings, SettingsFault, SettingsFindings, check_client_metrics, table};
 use std::path::Path;
 use std::sync::LazyLock;
 
@@ -74,7 +73,7 @@ fn rows(properties: &Properties) {
 }
 
 fn server(properties: &Properties) {
-    let told = |result: &Result<Settings, klamm_config::ConfigFault>| {
+    let told = |result: &Result<Settings, SettingsFault>| {
         result.as_ref().err().map(|fault| (fault.to_string(), fault.java_message()))
     };
     let file = Settings::for_tool(properties);
@@ -137,7 +136,7 @@ fn variables(properties: Properties) {
 
 /// Lines that Kafka was asked about, alone and together.
 pub fn seeds() -> Vec<Vec<u8>> {
-    let rules = files::read("crates/common/config/tests/data/rules.txt");
+    let rules = files::read("crates/broker/settings/tests/data/rules.txt");
     let rules = String::from_utf8(rules).expect("the rules are text");
     let mut seeds = Vec::new();
     for (number, line) in rules.lines().enumerate() {

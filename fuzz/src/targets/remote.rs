@@ -5,7 +5,6 @@
 use bytes::Bytes;
 use klamm_base::Mono;
 use klamm_base::owned::Mutex;
-use klamm_config::settings::remote::{ChunkCompression, LayoutSettings};
 use klamm_log::Retention;
 use klamm_records::Scratch;
 use klamm_remote::cache::Cache;
@@ -17,6 +16,7 @@ use klamm_remote::reader::{Batches, ReadFault, ReadLimits, Reader, first_at_or_a
 use klamm_remote::{
     Catalogue, Event, History, Layout, RemotePartition, RemoteSegment, SegmentState, StoreRequest,
 };
+use klamm_settings::remote::{ChunkCompression, LayoutSettings};
 
 use crate::Target;
 use crate::allocation::bounded;

@@ -6,8 +6,7 @@ use std::sync::{Arc, LazyLock};
 
 use klamm_base::Mono;
 use klamm_base::rng::SeededRng;
-use klamm_config::Settings;
-use klamm_config::settings::security::sasl::{LoginSettings, Secret};
+use klamm_config::sasl::{LoginSettings, Secret};
 use klamm_security::sasl::kerberos::NameRules;
 use klamm_security::sasl::oauth::{KeySet, KeySource};
 use klamm_security::sasl::scram::Hash;
@@ -15,6 +14,7 @@ use klamm_security::sasl::{
     Accounts, BearerToken, Beginning, ClientStep, Handshake, Login, LoginFile, Mechanism, Progress,
     SaslContext, SaslListener, SaslResources, ScramCredential, Session, TokenLogin, TokenSource, jaas,
 };
+use klamm_settings::Settings;
 use klamm_transport::tls::PrincipalRules;
 
 use crate::Target;

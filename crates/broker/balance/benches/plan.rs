@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use klamm_balance::{Broker, Cluster, Disk, Goal, Leaving, Partition, Topic, plan};
 use klamm_base::rng::{Rng, SeededRng};
-use klamm_config::settings::BalanceSettings;
+use klamm_settings::BalanceSettings;
 
 const PARTITIONS: u64 = 100_000;
 

@@ -3,7 +3,7 @@
 
 use std::cmp::Reverse;
 
-use klamm_config::settings::BalanceSettings;
+use klamm_settings::BalanceSettings;
 
 use crate::Disk;
 

@@ -15,7 +15,7 @@ use std::fmt::Display;
 
 use klamm_base::TopicPartition;
 use klamm_config::Properties;
-use klamm_config::settings::balance_state::{BROKERS, DECOMMISSION, MOVES, PAUSED, RATES, RUN};
+use klamm_settings::balance_state::{BROKERS, DECOMMISSION, MOVES, PAUSED, RATES, RUN};
 
 use crate::{Cause, Leaving, Obstacle, Partition};
 

@@ -3,8 +3,9 @@
 //! A broker says it with supported features that are never finalized. Every controller, also Kafka's, stores the
 //! features of a registration, so the next controller knows them although the broker may be dead by then.
 
-use klamm_config::topic::Durability;
-use klamm_config::{Properties, Settings};
+use klamm_config::Properties;
+use klamm_settings::Settings;
+use klamm_settings::topic::Durability;
 
 use crate::image::{BrokerRegistration, ConfigResourceType};
 use crate::{MetadataImage, MetadataRecord};

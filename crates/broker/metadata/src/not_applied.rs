@@ -3,8 +3,7 @@
 
 use std::fmt;
 
-use klamm_config::Settings;
-use klamm_config::settings::LimitSettings;
+use klamm_settings::{LimitSettings, Settings};
 
 use crate::image::{ConfigResourceType, MetadataImage};
 
@@ -179,7 +178,7 @@ mod tests {
     use std::path::Path;
 
     use klamm_base::Uuid;
-    use klamm_config::settings::security::authorization::STANDARD_AUTHORIZER;
+    use klamm_settings::security::authorization::STANDARD_AUTHORIZER;
 
     use super::*;
     use crate::MetadataRecord;

@@ -8,9 +8,8 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::thread::JoinHandle;
 
-use klamm_config::Settings;
-use klamm_config::settings::SocketSettings;
 use klamm_node::{ListenerRole, Traffic};
+use klamm_settings::{Settings, SocketSettings};
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use klamm_config::Properties;
+
 use crate::environment::EnvironmentFault;
 
 const PREFIX: &str = "KAFKA_CFG_";
@@ -84,7 +86,7 @@ pub fn translate(variables: &BTreeMap<String, String>) -> Result<BTreeMap<String
 }
 
 /// The defaults of Bitnami's image for the settings that `properties` lack.
-pub fn defaults(properties: &crate::Properties) -> impl Iterator<Item = (String, String)> {
+pub fn defaults(properties: &Properties) -> impl Iterator<Item = (String, String)> {
     let is_set = |name: &str| {
         properties.contains_key(name) || (name == "log.dirs" && properties.contains_key("log.dir"))
     };

@@ -1,11 +1,12 @@
 //! The table as Markdown, for the README and the documentation.
 
-use crate::definition::{Definition, Refusal, Status};
 use crate::table;
+use klamm_config::definition::{Definition, Refusal, Status};
+use klamm_config::table::Table;
 use std::fmt::Write;
 
 /// The resources with a table, in the order of the documentation.
-fn resources() -> [(&'static str, &'static table::Table); 4] {
+fn resources() -> [(&'static str, &'static Table); 4] {
     [
         ("broker", table::broker()),
         ("topic", table::topic()),

@@ -12,9 +12,9 @@
 //!
 //! Kafka: `KafkaDockerWrapper.getServerConfigsFromEnv` and the image's `configure` script.
 
-use crate::properties::{MalformedEscape, Properties, parse_properties};
+use klamm_config::properties::MalformedEscape;
+use klamm_config::{Properties, parse_properties};
 use std::collections::BTreeMap;
-use std::ffi::OsString;
 use std::fmt;
 
 const PREFIX: &str = "KAFKA_";
@@ -36,11 +36,6 @@ const NO_PROPERTIES: [&str; 11] = [
     "KAFKA_TOOLS_LOG4J_LOGLEVEL",
     "KAFKA_VERSION",
 ];
-
-/// The variables of a process without those that are not UTF-8.
-pub fn text_variables(all: impl Iterator<Item = (OsString, OsString)>) -> BTreeMap<String, String> {
-    all.filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?))).collect()
-}
 
 /// Why variables cannot be read as properties.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 //! `server.properties` of a cluster with ZooKeeper: which lines to replace, and by what. Kafka 4 ignores the old lines and
 //! reports only that `process.roles` is missing.
 
-use crate::properties::Properties;
+use klamm_config::Properties;
 use std::fmt;
 
 /// Properties that Kafka 4 has removed together with ZooKeeper, besides `zookeeper.*`.
@@ -75,7 +75,8 @@ impl fmt::Display for Replacement {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Settings, parse_properties};
+    use crate::Settings;
+    use klamm_config::parse_properties;
 
     fn replacement(file: &str) -> (Properties, Option<Replacement>) {
         let file = parse_properties(file.as_bytes()).expect("well formed");

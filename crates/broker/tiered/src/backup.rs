@@ -13,9 +13,9 @@ use std::fmt;
 
 use bytes::Bytes;
 use klamm_base::Uuid;
-use klamm_config::settings::remote::LayoutSettings;
 use klamm_log::Retention;
 use klamm_records::crc::crc32c;
+use klamm_settings::remote::LayoutSettings;
 use serde_json::{Map, Value, json};
 
 use crate::objects::Layout;

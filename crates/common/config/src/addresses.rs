@@ -1,4 +1,4 @@
-//! Addresses of controllers as settings name them. Kafka: `QuorumConfig`.
+//! Addresses as settings name them. Kafka: `QuorumConfig`.
 
 use crate::fault::{ConfigFault, QuorumFault};
 
@@ -11,7 +11,7 @@ pub struct Voter {
 }
 
 /// Entries `id@host:port`; of two with one id the later wins, as in Kafka's map.
-pub(crate) fn parse_voters(entries: &[String]) -> Result<Vec<Voter>, ConfigFault> {
+pub fn parse_voters(entries: &[String]) -> Result<Vec<Voter>, ConfigFault> {
     let mut voters: Vec<Voter> = Vec::with_capacity(entries.len());
     for entry in entries {
         let (id, address) = entry.split_once('@').ok_or(QuorumFault::VoterShape)?;
@@ -29,7 +29,7 @@ pub(crate) fn parse_voters(entries: &[String]) -> Result<Vec<Voter>, ConfigFault
 }
 
 /// Entries `host:port`.
-pub(crate) fn parse_servers(entries: &[String]) -> Result<Vec<(String, u16)>, ConfigFault> {
+pub fn parse_servers(entries: &[String]) -> Result<Vec<(String, u16)>, ConfigFault> {
     let mut servers = Vec::with_capacity(entries.len());
     for entry in entries {
         let (host, port) =
@@ -40,7 +40,7 @@ pub(crate) fn parse_servers(entries: &[String]) -> Result<Vec<(String, u16)>, Co
 }
 
 /// `[protocol://][host]:port` with or without brackets. Kafka: `Utils.getHost`, `Utils.getPort`.
-pub(crate) fn host_and_port(address: &str) -> Option<(String, &str)> {
+pub fn host_and_port(address: &str) -> Option<(String, &str)> {
     let address = match address.split_once("://") {
         Some((protocol, rest)) if protocol.chars().all(|c| is_host_char(c) && c != ':') => rest,
         _ => address,
@@ -53,48 +53,8 @@ pub(crate) fn host_and_port(address: &str) -> Option<(String, &str)> {
 }
 
 /// Kafka: `Utils.VALID_HOST_CHARACTERS`.
-pub(crate) fn is_host_char(c: char) -> bool {
+pub fn is_host_char(c: char) -> bool {
     c.is_ascii_alphanumeric() || matches!(c, '-' | '%' | '.' | '_' | ':')
-}
-
-/// The address of a listener for `http` or `https`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct HttpListener {
-    pub is_https: bool,
-    /// The host; empty for all interfaces.
-    pub host: String,
-    /// 0 = any free port.
-    pub port: u16,
-}
-
-impl HttpListener {
-    /// Reads `http://host:port` or `https://host:port`. The host may be empty.
-    pub fn parse(text: &str) -> Option<HttpListener> {
-        let (scheme, address) = text.trim_end_matches('/').split_once("://")?;
-        let is_https = scheme.eq_ignore_ascii_case("https");
-        let (host, port) =
-            host_and_port(address).filter(|_| is_https || scheme.eq_ignore_ascii_case("http"))?;
-        Some(HttpListener { is_https, host, port: port.parse().ok()? })
-    }
-
-    pub fn is_loopback(&self) -> bool {
-        self.host == "localhost" || self.host.parse::<std::net::IpAddr>().is_ok_and(|ip| ip.is_loopback())
-    }
-
-    pub fn is_on_all_interfaces(&self) -> bool {
-        ["", "0.0.0.0", "::"].contains(&self.host.as_str())
-    }
-}
-
-impl std::fmt::Display for HttpListener {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let scheme = if self.is_https { "https" } else { "http" };
-        match self.host.as_str() {
-            "" => write!(f, "{scheme}://0.0.0.0:{}", self.port),
-            host if host.contains(':') => write!(f, "{scheme}://[{host}]:{}", self.port),
-            host => write!(f, "{scheme}://{host}:{}", self.port),
-        }
-    }
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
-//! One row of the table: the definition of a property. Kafka: `ConfigDef.ConfigKey`.
+//! One row of a table: the definition of a property. Kafka: `ConfigDef.ConfigKey`.
 //!
-//! The builders are `const`, so that a row of the table is one readable line:
+//! The builders are `const`, so that a row is one readable line:
 //! `int("num.partitions", 1).at_least(1).works("...")`.
 
 use klamm_java::JavaDouble;
@@ -136,17 +136,17 @@ pub struct Synonym {
 }
 
 /// A broker property of the same unit.
-pub(crate) const fn as_is(name: &'static str) -> Synonym {
+pub const fn as_is(name: &'static str) -> Synonym {
     Synonym { name, factor: 1 }
 }
 
 /// A broker property in minutes for one in milliseconds.
-pub(crate) const fn minutes(name: &'static str) -> Synonym {
+pub const fn minutes(name: &'static str) -> Synonym {
     Synonym { name, factor: 60_000 }
 }
 
 /// A broker property in hours for one in milliseconds.
-pub(crate) const fn hours(name: &'static str) -> Synonym {
+pub const fn hours(name: &'static str) -> Synonym {
     Synonym { name, factor: 3_600_000 }
 }
 
@@ -167,7 +167,7 @@ pub const fn int(name: &'static str, default: i32) -> Definition {
     row(name, Kind::Int, Default::Number(default as i64))
 }
 
-pub(crate) const fn short(name: &'static str, default: i16) -> Definition {
+pub const fn short(name: &'static str, default: i16) -> Definition {
     row(name, Kind::Short, Default::Number(default as i64))
 }
 
@@ -175,7 +175,7 @@ pub const fn long(name: &'static str, default: i64) -> Definition {
     row(name, Kind::Long, Default::Number(default))
 }
 
-pub(crate) const fn double(name: &'static str, default: f64) -> Definition {
+pub const fn double(name: &'static str, default: f64) -> Definition {
     row(name, Kind::Double, Default::Double(default))
 }
 
@@ -227,45 +227,45 @@ impl Definition {
         self.bounds(Bounds::Elements { allowed, may_be_empty: false })
     }
 
-    pub(crate) const fn per_broker(mut self) -> Definition {
+    pub const fn per_broker(mut self) -> Definition {
         self.dynamic = Dynamic::PerBroker;
         self
     }
 
-    pub(crate) const fn cluster(mut self) -> Definition {
+    pub const fn cluster(mut self) -> Definition {
         self.dynamic = Dynamic::ClusterWide;
         self
     }
 
-    pub(crate) const fn internal(mut self) -> Definition {
+    pub const fn internal(mut self) -> Definition {
         self.internal = true;
         self
     }
 
-    pub(crate) const fn from(mut self, synonyms: &'static [Synonym]) -> Definition {
+    pub const fn from(mut self, synonyms: &'static [Synonym]) -> Definition {
         self.synonyms = synonyms;
         self
     }
 
     /// Sets the description and leaves the status.
-    pub(crate) const fn doc(mut self, doc: &'static str) -> Definition {
+    pub const fn doc(mut self, doc: &'static str) -> Definition {
         self.doc = doc;
         self
     }
 
-    pub(crate) const fn works(mut self, doc: &'static str) -> Definition {
+    pub const fn works(mut self, doc: &'static str) -> Definition {
         self.status = Status::Works;
         self.doc = doc;
         self
     }
 
-    pub(crate) const fn partly(mut self, missing: &'static str, doc: &'static str) -> Definition {
+    pub const fn partly(mut self, missing: &'static str, doc: &'static str) -> Definition {
         self.status = Status::Partly(missing);
         self.doc = doc;
         self
     }
 
-    pub(crate) const fn refused(mut self, reason: &'static str, advice: &'static str) -> Definition {
+    pub const fn refused(mut self, reason: &'static str, advice: &'static str) -> Definition {
         self.status = Status::Refused(Refusal { reason, advice });
         self
     }

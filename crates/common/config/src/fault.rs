@@ -1,36 +1,17 @@
-//! Why a setting is refused, with Kafka's messages.
-//!
-//! In the order of the checks: one value ([`ConfigFault`]), listeners and voters ([`ListenerFault`],
-//! [`QuorumFault`]), combinations of settings ([`Rule`], [`Conflict`]), changes at run time
-//! ([`DynamicFault`]), settings of groups and subscriptions ([`GroupFault`], [`ClientMetricsFault`]), settings of
-//! security ([`SecurityFault`]) and of tiered storage ([`RemoteFault`]).
+//! Why a value is refused, with Kafka's messages.
 
-mod dynamic;
-mod listener;
-mod remote;
-mod resource;
-mod rule;
+mod quorum;
 mod security;
 
-use crate::definition::{Kind, Refusal};
-use crate::zookeeper::Replacement;
+use crate::definition::Kind;
 use std::fmt;
 
-pub use dynamic::{DynamicFault, Reconfiguration};
-pub use listener::{ListWhy, ListenerFault, ListenerRule, QuorumFault};
-pub use remote::{RemoteFault, RetentionFault};
-pub use resource::{ClientMetricsFault, GroupFault};
-pub use rule::{Conflict, Relation, Rule};
+pub use quorum::QuorumFault;
 pub use security::SecurityFault;
 
-/// A rejected setting. `Display` is one line and Kafka's message where Kafka has one.
+/// A rejected value. `Display` is one line and Kafka's message where Kafka has one.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ConfigFault {
-    /// No property of that name in the resource's table; `resource` as in Kafka's message, e.g. `topic`.
-    UnknownName {
-        resource: &'static str,
-        name: String,
-    },
     /// A property without default was not set.
     Missing {
         name: &'static str,
@@ -50,37 +31,8 @@ pub enum ConfigFault {
     ListElementEmpty {
         name: &'static str,
     },
-    /// Stored as a dynamic value at a level where the property cannot be set.
-    NotDynamic {
-        name: String,
-    },
-    /// A stored dynamic value is valid by itself, but not together with the other settings.
-    Conflicting {
-        name: String,
-        why: Box<ConfigFault>,
-    },
-    /// The value refers to a config provider where none is asked.
-    Unresolved {
-        name: String,
-    },
-    /// Conflicting listeners.
-    Listener(ListenerFault),
     Quorum(QuorumFault),
-    /// Conflicting settings.
-    Rule(Rule),
-    Conflict(Conflict),
-    Dynamic(DynamicFault),
-    Group(GroupFault),
-    ClientMetrics(ClientMetricsFault),
     Security(SecurityFault),
-    Remote(RemoteFault),
-    /// Kafka accepts the value; Klamm refuses it.
-    Refused {
-        name: &'static str,
-        refusal: Refusal,
-    },
-    /// The file is for a cluster with ZooKeeper.
-    ZooKeeper(Box<Replacement>),
 }
 
 /// What an invalid value was expected to be.
@@ -103,9 +55,6 @@ pub enum Expected {
 impl fmt::Display for ConfigFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            ConfigFault::UnknownName { resource, name } => {
-                write!(f, "Unknown {resource} config name: {name}")
-            }
             ConfigFault::Missing { name } => {
                 write!(f, "Missing required configuration \"{name}\" which has no default value.")
             }
@@ -123,27 +72,8 @@ impl fmt::Display for ConfigFault {
             ConfigFault::ListElementEmpty { name } => {
                 write!(f, "Configuration '{name}' values must not be empty.")
             }
-            ConfigFault::NotDynamic { name } => write!(f, "{name} cannot be set dynamically at this level"),
-            ConfigFault::Conflicting { name, why } => {
-                write!(f, "{name} conflicts with other settings, so change or delete it: {why}")
-            }
-            ConfigFault::Unresolved { name } => {
-                write!(
-                    f,
-                    "{name} refers to a config provider, which works only in the settings of klamm serve"
-                )
-            }
-            ConfigFault::Listener(fault) => fault.fmt(f),
             ConfigFault::Quorum(fault) => fault.fmt(f),
-            ConfigFault::Rule(rule) => rule.fmt(f),
-            ConfigFault::Conflict(conflict) => conflict.fmt(f),
-            ConfigFault::Dynamic(fault) => fault.fmt(f),
-            ConfigFault::Group(fault) => fault.fmt(f),
-            ConfigFault::ClientMetrics(fault) => fault.fmt(f),
             ConfigFault::Security(fault) => fault.fmt(f),
-            ConfigFault::Remote(fault) => fault.fmt(f),
-            ConfigFault::Refused { name, refusal } => write!(f, "{name} is refused: {}", refusal.reason),
-            ConfigFault::ZooKeeper(replacement) => replacement.fmt(f),
         }
     }
 }
@@ -178,9 +108,7 @@ impl ConfigFault {
     /// What to do about it, where the message does not say what is valid.
     pub fn advice(&self) -> Option<&'static str> {
         match self {
-            ConfigFault::Refused { refusal, .. } => Some(refusal.advice),
             ConfigFault::Security(fault) => fault.advice,
-            ConfigFault::Remote(fault) => fault.advice(),
             ConfigFault::ListElementEmpty { .. } => Some("remove the extra comma"),
             ConfigFault::Invalid { value, .. } if value.starts_with(['"', '\'']) => {
                 Some("values in a properties file have no quotation marks: remove them")
@@ -188,78 +116,13 @@ impl ConfigFault {
             _ => None,
         }
     }
-
-    /// The message in a response. Where Kafka checks a rule with Scala's `require`, it begins with "requirement failed: ".
-    pub fn java_message(&self) -> String {
-        let is_scala_require = match self {
-            ConfigFault::Rule(rule) => rule.is_scala_require(),
-            ConfigFault::Conflict(conflict) => conflict.is_scala_require(),
-            ConfigFault::Listener(fault) => fault.is_scala_require(),
-            _ => false,
-        };
-        if is_scala_require { format!("requirement failed: {self}") } else { self.to_string() }
-    }
 }
 
 impl std::error::Error for ConfigFault {}
 
-impl From<ListenerFault> for ConfigFault {
-    fn from(fault: ListenerFault) -> ConfigFault {
-        ConfigFault::Listener(fault)
-    }
-}
-
 impl From<QuorumFault> for ConfigFault {
     fn from(fault: QuorumFault) -> ConfigFault {
         ConfigFault::Quorum(fault)
-    }
-}
-
-impl From<Rule> for ConfigFault {
-    fn from(fault: Rule) -> ConfigFault {
-        ConfigFault::Rule(fault)
-    }
-}
-
-impl From<Conflict> for ConfigFault {
-    fn from(fault: Conflict) -> ConfigFault {
-        ConfigFault::Conflict(fault)
-    }
-}
-
-impl From<ListenerRule> for ConfigFault {
-    fn from(rule: ListenerRule) -> ConfigFault {
-        ConfigFault::Listener(ListenerFault::Rule(rule))
-    }
-}
-
-impl From<DynamicFault> for ConfigFault {
-    fn from(fault: DynamicFault) -> ConfigFault {
-        ConfigFault::Dynamic(fault)
-    }
-}
-
-impl From<GroupFault> for ConfigFault {
-    fn from(fault: GroupFault) -> ConfigFault {
-        ConfigFault::Group(fault)
-    }
-}
-
-impl From<ClientMetricsFault> for ConfigFault {
-    fn from(fault: ClientMetricsFault) -> ConfigFault {
-        ConfigFault::ClientMetrics(fault)
-    }
-}
-
-impl From<RemoteFault> for ConfigFault {
-    fn from(fault: RemoteFault) -> ConfigFault {
-        ConfigFault::Remote(fault)
-    }
-}
-
-impl From<RetentionFault> for ConfigFault {
-    fn from(fault: RetentionFault) -> ConfigFault {
-        ConfigFault::Conflict(Conflict::Retention(fault))
     }
 }
 

@@ -1,37 +1,6 @@
-//! The place of remote segments, and the form of their objects.
+//! The settings of an object store: a directory, or a bucket and its credentials.
 
 use std::path::PathBuf;
-
-/// Where and how segments are stored.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct StoreSettings {
-    pub layout: LayoutSettings,
-    pub backend: Backend,
-}
-
-/// Names and contents of the objects of a segment.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum LayoutSettings {
-    /// That of Aiven's plug-in.
-    Aiven {
-        /// The beginning of all keys. No slash is added.
-        key_prefix: String,
-        /// Number of bytes of a segment that are compressed together.
-        chunk_bytes: u32,
-        compression: ChunkCompression,
-    },
-    /// That of Kafka's class for tests. Keys begin with `kafka-tiered-storage/`.
-    LocalTieredStorage,
-}
-
-/// Which segments are compressed when they are copied.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ChunkCompression {
-    Never,
-    /// Those whose first batch is not compressed.
-    Uncompressed,
-    Always,
-}
 
 /// The service that keeps the objects.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,8 +1,6 @@
 //! Settings of delegation tokens.
 
-use super::sasl::Secret;
-use crate::fault::ConfigFault;
-use crate::settings::values::Values;
+use crate::sasl::Secret;
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct TokenSettings {
@@ -16,17 +14,4 @@ pub struct TokenSettings {
     pub expiry_check_interval_ms: i64,
     /// `klamm.max.delegation.token.bytes`
     pub bytes_max: usize,
-}
-
-impl TokenSettings {
-    pub(super) fn from_values(values: &Values) -> Result<TokenSettings, ConfigFault> {
-        let secret_key = values.text("delegation.token.secret.key").filter(|key| !key.is_empty());
-        Ok(TokenSettings {
-            secret_key: secret_key.map(Secret::new),
-            max_lifetime_ms: values.long("delegation.token.max.lifetime.ms"),
-            expiry_time_ms: values.long("delegation.token.expiry.time.ms"),
-            expiry_check_interval_ms: values.long("delegation.token.expiry.check.interval.ms"),
-            bytes_max: values.int("klamm.max.delegation.token.bytes").unsigned_abs() as usize,
-        })
-    }
 }

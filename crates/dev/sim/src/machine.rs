@@ -11,7 +11,6 @@ use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use bytes::Bytes;
 use klamm_base::rng::{Rng, SeededRng};
 use klamm_base::{Mono, Now, Uuid};
-use klamm_config::Settings;
 use klamm_log::disk::sim::{Faults, SimDisk};
 use klamm_log::{Disk, LogDir, MetaProperties, MetadataDir, SnapshotId, Writes};
 use klamm_metadata::bootstrap::{Format, FormatQuorum};
@@ -19,6 +18,7 @@ use klamm_node::{
     Connection, Node, NodeFault, NodeOptions, OneWorker, PeerResponse, Phase, Recipient, RequestOutcome,
     SlowWork, StartFault, WallClock,
 };
+use klamm_settings::Settings;
 
 use crate::executor::{Executor, TaskId};
 

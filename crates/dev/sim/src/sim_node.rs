@@ -9,10 +9,10 @@ use std::sync::Arc;
 use bytes::Bytes;
 use klamm_base::rng::{Rng, SeededRng, random_uuid};
 use klamm_base::{Mono, Now};
-use klamm_config::Settings;
 use klamm_log::disk::sim::SimDisk;
 use klamm_metadata::bootstrap::FormatQuorum;
 use klamm_node::{Connection, ListenerRole, Node, Phase, Principal, RequestOutcome, StartFault};
+use klamm_settings::Settings;
 
 use crate::executor::TaskId;
 use crate::machine::{Clocks, DIR, Machine, WALL_MS};

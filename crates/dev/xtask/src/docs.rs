@@ -28,7 +28,7 @@ pub fn check(repo: &Repo) -> Findings {
 /// What the Helm chart needs to refuse a wrong name or value.
 fn chart_settings() -> String {
     let mut text = "# Written by `cargo xtask docs` from the table of settings. The chart checks the value `config` with it.\n".to_owned();
-    for row in klamm_config::table::broker().values() {
+    for row in klamm_settings::table::broker().values() {
         let mut rules = vec![format!("kind: {}", row.kind.java_name())];
         match row.bounds {
             Bounds::Range { min, max } => {
@@ -56,10 +56,10 @@ fn chart_settings() -> String {
 fn settings() -> String {
     format!(
         "# Settings\n\n\
-         Written by `cargo xtask docs` from the table in `crates/common/config`. A setting works, or is refused at the \
+         Written by `cargo xtask docs` from the table in `crates/broker/settings`. A setting works, or is refused at the \
          start with the reason, or is in a list \"No effect yet\": then it is checked, and logged once at the start.\n\n\
          ## What has an effect\n\n{}\n## What works\n\n{}",
-        klamm_config::docs::settings_by_status(),
-        klamm_config::docs::working_settings(),
+        klamm_settings::docs::settings_by_status(),
+        klamm_settings::docs::working_settings(),
     )
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use klamm_base::text::Quoted;
 use klamm_config::environment::text_variables;
 use klamm_config::jvm::ConnectionOptions;
-use klamm_config::settings::security::tls::{StoreSource, TlsOptions, TrustStore};
+use klamm_config::tls::{StoreSource, TlsOptions, TrustStore};
 use klamm_http::Method;
 use klamm_http::client::{Fetch, Url, connector};
 use klamm_transport::{TlsConnector, java_options};

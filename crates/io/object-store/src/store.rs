@@ -3,7 +3,7 @@
 use std::pin::Pin;
 
 use bytes::Bytes;
-use klamm_config::settings::remote::Backend;
+use klamm_config::store::Backend;
 use klamm_store_requests::{StoreFault, StoreRequest, StoreResponse};
 
 use crate::directory::Directory;

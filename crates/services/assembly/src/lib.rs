@@ -27,14 +27,16 @@ pub use store::check_store;
 // Used by the `klamm` program, which depends on this crate and the server only.
 pub use klamm_base::rng::{Rng, random_uuid};
 pub use klamm_client_core::properties::Resolved;
-pub use klamm_config::bitnami;
-pub use klamm_config::environment::{EnvironmentFault, text_variables};
+pub use klamm_config::environment::text_variables;
 pub use klamm_config::jvm::ignored_options;
 pub use klamm_config::properties::MalformedEscape;
-pub use klamm_config::settings::{ConsoleSettings, RegistrySettings, dev_properties};
-pub use klamm_config::{ConfigFault, Properties, Settings, SettingsFindings, nearest, parse_properties};
+pub use klamm_config::{ConfigFault, Properties, nearest, parse_properties};
 pub use klamm_log::disk::real::RealDisk;
 pub use klamm_log::disk::{Disk, DiskLock};
 pub use klamm_log::{Checkpoint, DirKind, LogDir, LogFault, Replayed};
 pub use klamm_node::{MetadataCopy, NewQuorum, RecoveryFault, RecoveryPlan, StartFault, StoppedNode};
+pub use klamm_settings::environment::EnvironmentFault;
+pub use klamm_settings::{
+    ConsoleSettings, RegistrySettings, Settings, SettingsFault, SettingsFindings, bitnami, dev_properties,
+};
 pub use klamm_transport::tls::{Issued, Profile};

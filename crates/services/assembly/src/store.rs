@@ -3,10 +3,10 @@
 use std::io;
 use std::sync::Arc;
 
-use klamm_config::Settings;
 use klamm_node::{Node, Services, StoreCall, StoreQueue};
 use klamm_server::panics::in_owned_state;
 use klamm_server::scheduling::priority::lower_priority;
+use klamm_settings::Settings;
 use klamm_store::{Environment, Store};
 use tokio::sync::{Notify, oneshot};
 use tracing::{info, warn};

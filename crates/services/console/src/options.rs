@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use klamm_base::rng::Rng;
 use klamm_client_core::Address;
-use klamm_config::settings::{ConsoleSettings, HttpListener};
 use klamm_security::sasl::{Identity, Login, Mechanism};
+use klamm_settings::{ConsoleSettings, HttpListener};
 use klamm_transport::{TlsAcceptor, TlsConnector};
 
 use crate::node::LocalNode;

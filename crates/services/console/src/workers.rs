@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use klamm_config::Properties;
-use klamm_config::settings::ConsoleSettings;
 use klamm_operations::connectors::{self, Connect};
 use klamm_operations::{Fault, FaultKind};
+use klamm_settings::ConsoleSettings;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
 /// Maximum time for one request. A plug-in that checks settings may wait for its database.

@@ -6,8 +6,8 @@ use std::task::Poll;
 use std::time::Duration;
 
 use klamm_client_core::runtime::RepeatedFaultLog;
-use klamm_config::settings::HttpListener;
 use klamm_http::LazyListener;
+use klamm_settings::HttpListener;
 use tokio::sync::{mpsc, oneshot};
 use tracing::error;
 

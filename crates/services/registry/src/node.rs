@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use klamm_access::{Access, AccessOptions};
 use klamm_client_core::admin::nodes::describe_cluster;
-use klamm_config::settings::RegistrySettings;
 use klamm_http::{Request, Response};
+use klamm_settings::RegistrySettings;
 use tokio::sync::RwLock;
 use tokio::time::timeout;
 use tracing::debug;

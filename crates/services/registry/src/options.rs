@@ -4,7 +4,7 @@ use std::net::TcpListener;
 
 use klamm_access::AccessOptions;
 use klamm_client_core::{Cluster, ClusterOptions, Security};
-use klamm_config::settings::{HttpListener, RegistrySettings};
+use klamm_settings::{HttpListener, RegistrySettings};
 use klamm_transport::{TlsAcceptor, TlsConnector};
 
 pub struct Options {

@@ -4,8 +4,8 @@ use std::io;
 use std::rc::Rc;
 use std::time::Duration;
 
-use klamm_config::settings::{HttpListener, RegistrySettings};
 use klamm_http::{Method, Request};
+use klamm_settings::{HttpListener, RegistrySettings};
 use klamm_transport::TlsAcceptor;
 use tokio::net::TcpListener;
 use tokio::runtime::Runtime;

@@ -24,7 +24,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use klamm_base::{Mono, TopicPartition};
-use klamm_config::settings::BalanceSettings;
+use klamm_settings::BalanceSettings;
 
 use crate::{BrokerState, Cluster, Deletions, Goal, Leaving, Move, Obstacle, Run, State, plan};
 use throttles::Lists;

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use klamm_base::Mono;
-use klamm_config::settings::{BalanceMode, BalanceSettings};
+use klamm_settings::{BalanceMode, BalanceSettings};
 
 use super::Step;
 use crate::{BrokerLoad, BrokerState, Cluster, Goal, Leaving, plan};

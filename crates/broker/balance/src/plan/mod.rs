@@ -21,7 +21,7 @@ mod sizes;
 use std::collections::BTreeMap;
 
 use klamm_base::TopicPartition;
-use klamm_config::settings::BalanceSettings;
+use klamm_settings::BalanceSettings;
 
 use crate::{Cause, Cluster, Obstacle};
 use placement::Placement;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use klamm_config::settings::BalanceSettings;
+use klamm_settings::BalanceSettings;
 
 use super::{Goal, Leaving, Load, Move};
 use crate::{Broker, Cluster, Partition};

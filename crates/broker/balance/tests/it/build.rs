@@ -1,7 +1,7 @@
 //! Clusters and settings for tests.
 
 use klamm_balance::{Broker, Cluster, Disk, Goal, Leaving, Partition, Plan, Topic};
-use klamm_config::settings::BalanceSettings;
+use klamm_settings::BalanceSettings;
 
 pub const GB: i64 = 1 << 30;
 pub const BALANCE: fn() -> Goal = || Goal { balances: true, ..Goal::default() };

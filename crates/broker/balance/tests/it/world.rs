@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use klamm_balance::*;
 use klamm_base::{Mono, TopicPartition};
 use klamm_config::Properties;
-use klamm_config::settings::BalanceSettings;
+use klamm_settings::BalanceSettings;
 
 use crate::build::{survives_as_well, with_disks};
 

@@ -3,8 +3,10 @@
 use std::sync::Arc;
 
 use klamm_base::ErrorCode;
-use klamm_config::{ConsumerGroupSettings, Properties, ShareGroupConfig, ShareSettings};
-use klamm_config::{StreamsGroupConfig, StreamsGroupSettings};
+use klamm_config::Properties;
+use klamm_settings::{
+    ConsumerGroupSettings, ShareGroupConfig, ShareSettings, StreamsGroupConfig, StreamsGroupSettings,
+};
 use klamm_wire::ShareGroupHeartbeatResponse;
 use klamm_wire::offset_fetch::OffsetFetchResponseGroup;
 use klamm_wire::{

@@ -3,7 +3,8 @@
 use std::fmt::Debug;
 
 use klamm_base::Uuid;
-use klamm_config::{ConsumerGroupOverrides, Properties};
+use klamm_config::Properties;
+use klamm_settings::ConsumerGroupOverrides;
 
 /// One version of the metadata.
 pub trait GroupMetadata: Debug + Send + Sync {

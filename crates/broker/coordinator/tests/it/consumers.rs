@@ -11,13 +11,13 @@
 use std::collections::BTreeMap;
 
 use klamm_base::{ErrorCode, Uuid};
-use klamm_config::{ConsumerGroupOverrides, MigrationPolicy};
 use klamm_coordinator::group::consumer::record::ConsumerRecord;
 use klamm_coordinator::group::consumer::regex::TopicRegex;
 use klamm_coordinator::group::metadata::{GroupMetadata, TopicMetadata};
 use klamm_coordinator::group::records::consumer::{
     ConsumerGroupRegularExpressionValue, TopicPartitions as RecordedPartitions,
 };
+use klamm_settings::{ConsumerGroupOverrides, MigrationPolicy};
 use klamm_wire::ConsumerGroupHeartbeatRequest;
 use klamm_wire::consumer_group_describe::Assignment;
 use klamm_wire::consumer_group_heartbeat::request::TopicPartitions;

@@ -5,13 +5,14 @@ use std::sync::Arc;
 
 use klamm_base::rng::{Rng, SeededRng};
 use klamm_base::{ErrorCode, Mono, Now};
-use klamm_config::{Properties, ShareGroupConfig, ShareSettings};
+use klamm_config::Properties;
 use klamm_coordinator::share::partition::acknowledgement_type::{ACCEPT, GAP, REJECT, RELEASE, RENEW};
 use klamm_coordinator::share::partition::{
     Acknowledgement, Acquired, Demand, Limit, LogBatch, Scanned, SharePartition, due_time,
 };
 use klamm_coordinator::share::ranges::{ARCHIVING, StateRange, StateRanges};
 use klamm_coordinator::share::shard::contract::ShareState;
+use klamm_settings::{ShareGroupConfig, ShareSettings};
 use klamm_testing::random::seeds;
 
 const MEMBERS: [&str; 3] = ["a", "b", "c"];

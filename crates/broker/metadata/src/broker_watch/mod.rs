@@ -19,7 +19,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use klamm_base::Mono;
-use klamm_config::Settings;
+use klamm_settings::Settings;
 
 use crate::image::{ClusterImage, Endpoint};
 pub use watched::ProbeOutcome;

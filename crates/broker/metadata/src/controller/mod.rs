@@ -55,7 +55,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use klamm_base::{Mono, Uuid};
-use klamm_config::Settings;
+use klamm_settings::Settings;
 
 pub use activation::ActivationFault;
 pub use balancing::{BalanceEvent, BalanceTurn};

@@ -8,7 +8,7 @@
 //! ```
 
 use klamm_base::Mono;
-use klamm_config::settings::ElectionSettings;
+use klamm_settings::ElectionSettings;
 
 use super::leadership;
 use super::partition_change::Election;

@@ -1,7 +1,7 @@
 //! Input of a decision: the latest image, and the settings with its dynamic values.
 
 use klamm_base::{ErrorCode, TopicIdPartition, Uuid};
-use klamm_config::{Settings, TopicConfig};
+use klamm_settings::{Settings, TopicConfig};
 
 use super::decision::{ApiError, RECORDS_PER_BATCH_MAX};
 use super::log_reports::{LogReports, Report};

@@ -191,7 +191,7 @@ impl ConfigsImage {
 mod tests {
     use std::path::Path;
 
-    use klamm_config::Settings;
+    use klamm_settings::Settings;
 
     use super::*;
 

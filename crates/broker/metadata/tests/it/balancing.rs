@@ -1,7 +1,7 @@
 //! Users change a topic while the controller moves one of its partitions.
 
-use klamm_config::settings::balance_state::DECOMMISSION;
 use klamm_metadata::TopicRights;
+use klamm_settings::balance_state::DECOMMISSION;
 use klamm_wire::create_partitions::CreatePartitionsTopic;
 use klamm_wire::incremental_alter_configs::{AlterConfigsResource, AlterableConfig};
 use klamm_wire::{CreatePartitionsRequest, IncrementalAlterConfigsRequest};

@@ -7,7 +7,6 @@ use std::sync::Arc;
 
 use klamm_base::rng::SeededRng;
 use klamm_base::{Mono, Uuid};
-use klamm_config::Settings;
 use klamm_metadata::batch::{self, Content, Stamp};
 use klamm_metadata::bootstrap::{BootstrapMetadata, Format, FormatQuorum};
 use klamm_metadata::{
@@ -16,6 +15,7 @@ use klamm_metadata::{
 };
 use klamm_raft::ControlRecord;
 use klamm_raft::records::LeaderChangeMessage;
+use klamm_settings::Settings;
 use klamm_wire::broker_registration::{Feature, Listener};
 use klamm_wire::create_topics::{CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig};
 use klamm_wire::{BrokerHeartbeatRequest, BrokerRegistrationRequest, CreateTopicsRequest};

@@ -20,9 +20,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
 use klamm_base::ErrorCode;
-use klamm_config::topic::Durability;
 use klamm_metadata::durability::broker_features;
 use klamm_metadata::{ApiError, Decision, LogState};
+use klamm_settings::topic::Durability;
 use klamm_wire::alter_partition::request::{BrokerState, PartitionData, TopicData};
 use klamm_wire::alter_partition_reassignments::{ReassignablePartition, ReassignableTopic};
 use klamm_wire::broker_heartbeat::LogReport;

@@ -5,10 +5,10 @@ use std::sync::{Arc, OnceLock};
 
 use klamm_base::owned::RwLock;
 use klamm_base::{ErrorCode, Now, Uuid};
-use klamm_config::{Settings, ShareGroupConfig, TopicConfig};
 use klamm_metadata::MetadataImage;
 use klamm_metadata::feature::SHARE_VERSION;
 use klamm_metadata::image::{ConfigResource, ConfigResourceType};
+use klamm_settings::{Settings, ShareGroupConfig, TopicConfig};
 
 use super::authorizer::{AuthorizationContext, Authorizer, Operation, Resource};
 use super::quotas::Quotas;

@@ -6,9 +6,9 @@ use std::sync::atomic::{AtomicU8, Ordering};
 
 use klamm_base::Mono;
 use klamm_base::owned::Mutex;
-use klamm_config::Settings;
 use klamm_metadata::image::ClientQuotasImage;
 use klamm_security::quota::{AddressQuotas, Client, ClientQuotas, QuotaKind, UsageMetrics};
+use klamm_settings::Settings;
 
 use crate::host::request::RequestContext;
 

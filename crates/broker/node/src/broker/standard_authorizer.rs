@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use klamm_base::owned::RwLock;
-use klamm_config::settings::security::authorization::AuthorizationSettings;
+use klamm_config::authorization::AuthorizationSettings;
 use klamm_security::acl::{AclIndex, Policy, Requester, Rule};
 
 use super::authorizer::{Authorizer, Operation, Resource, ResourceType};

@@ -5,11 +5,12 @@ use std::sync::Arc;
 
 use klamm_base::Uuid;
 use klamm_base::owned::Mutex;
-use klamm_config::{ConsumerGroupOverrides, Properties};
+use klamm_config::Properties;
 use klamm_coordinator::group::metadata::{GroupMetadata, TopicMetadata};
 use klamm_metadata::MetadataImage;
 use klamm_metadata::delta::Published;
 use klamm_metadata::image::{ConfigResource, ConfigResourceType, TopicImage};
+use klamm_settings::ConsumerGroupOverrides;
 
 /// An image, and when its topics have changed.
 #[derive(Debug)]

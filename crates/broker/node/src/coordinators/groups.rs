@@ -7,7 +7,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use bytes::Bytes;
 use klamm_base::owned::{Mutex, RwLock};
 use klamm_base::{ErrorCode, Mono, Now, Uuid};
-use klamm_config::Settings;
 use klamm_coordinator::group::contract::{GroupLimits, GroupResponse, GroupResult};
 use klamm_coordinator::group::metadata::GroupMetadata;
 use klamm_coordinator::group::offsets::{OffsetKey, OffsetKeyRef, StoredOffset};
@@ -16,6 +15,7 @@ use klamm_coordinator::shard::{CoordinatorShard, DecisionLimits, Memory, Request
 use klamm_metadata::MetadataImage;
 use klamm_metadata::delta::Published;
 use klamm_records::{BatchOptions, Compression, CompressionType};
+use klamm_settings::Settings;
 
 use super::group_metadata::PublishedTopics;
 use super::load::LoadProgress;

@@ -14,12 +14,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use bytes::Bytes;
 use klamm_base::owned::Mutex;
 use klamm_base::{ErrorCode, Now};
-use klamm_config::Settings;
 use klamm_coordinator::txn::contract::{Producer, RefusedMarker, TransactionMarkers};
 use klamm_coordinator::txn::records::PartitionsSchema;
 use klamm_coordinator::txn::shard::TransactionShard;
 use klamm_coordinator::txn::transitions::WITH_EPOCH_BUMP;
 use klamm_records::{EndTxnMarker, end_txn_batch};
+use klamm_settings::Settings;
 use klamm_wire::write_txn_markers::{WritableTxnMarker, WritableTxnMarkerTopic};
 use klamm_wire::{ApiKey, WriteTxnMarkersRequest};
 

@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use klamm_base::{ErrorCode, Mono, Now, Uuid};
-use klamm_config::Settings;
 use klamm_coordinator::group::metadata::GroupMetadata;
 use klamm_coordinator::shard::Memory;
 use klamm_coordinator::share::SharePartitionKey;
 use klamm_coordinator::share::shard::ShareStateShard;
 use klamm_coordinator::share::shard::contract::{ShareStateLimits, StateRequest, StateResponse};
 use klamm_records::{BatchOptions, Compression, CompressionType};
+use klamm_settings::Settings;
 
 use super::metrics::RuntimeMetrics;
 use super::runtime::{CoordinatorRuntime, LoadTurn};

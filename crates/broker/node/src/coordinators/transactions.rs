@@ -4,7 +4,6 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
 use klamm_base::{ErrorCode, Mono, Now};
-use klamm_config::Settings;
 use klamm_coordinator::shard::{Memory, RequestId};
 use klamm_coordinator::txn::contract::{
     TransactionResponse, TransactionResult, TransactionSettings, TransactionTask,
@@ -12,6 +11,7 @@ use klamm_coordinator::txn::contract::{
 use klamm_coordinator::txn::shard::TransactionShard;
 use klamm_metadata::feature::TRANSACTION_VERSION;
 use klamm_records::BatchOptions;
+use klamm_settings::Settings;
 
 use super::markers::{Markers, Owners};
 use super::runtime::{CoordinatorRuntime, LoadTurn};

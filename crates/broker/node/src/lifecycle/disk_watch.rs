@@ -6,9 +6,9 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use klamm_base::Mono;
-use klamm_config::Settings;
 use klamm_log::Writes;
 use klamm_metadata::directory_id::LOST;
+use klamm_settings::Settings;
 
 use super::hand_over::Replica;
 use super::repairs::Repairs;

@@ -2,8 +2,8 @@
 //! `ReplicaManager`, `LogCleaner`).
 
 use klamm_base::Mono;
-use klamm_config::Settings;
 use klamm_log::Checkpoint;
+use klamm_settings::Settings;
 
 use super::scrubber::TURN_PAUSE_MS;
 

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use klamm_base::Now;
-use klamm_config::TopicConfig;
 use klamm_log::{Checkpoint, LogFault, MapSize};
+use klamm_settings::TopicConfig;
 
 use crate::broker::Broker;
 use crate::host::events::StorageEvent;

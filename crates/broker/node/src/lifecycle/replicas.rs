@@ -8,11 +8,11 @@ use std::sync::atomic::Ordering;
 
 use klamm_base::rng::random_uuid;
 use klamm_base::{Now, TopicIdPartition, TopicPartition, Uuid};
-use klamm_config::TopicConfig;
 use klamm_log::{DirKind, LogFault, OpenLog};
 use klamm_metadata::MetadataImage;
 use klamm_metadata::image::{LeaderRecoveryState, PartitionRegistration, TopicImage};
 use klamm_replica::{Acknowledge, FollowerTerm, LeaderTerm};
+use klamm_settings::TopicConfig;
 
 use crate::broker::Broker;
 use crate::host::events::DiskEvent;

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use klamm_config::TopicConfig;
 use klamm_metadata::MetadataImage;
+use klamm_settings::TopicConfig;
 
 use crate::broker::Common;
 

@@ -9,9 +9,9 @@
 
 use bytes::{Bytes, BytesMut};
 use klamm_base::{ErrorCode, Mono, Uuid};
-use klamm_config::Settings;
 use klamm_log::SnapshotId;
 use klamm_raft::OffsetAndEpoch;
+use klamm_settings::Settings;
 use klamm_wire::fetch::{FetchPartition, FetchTopic, ReplicaState};
 use klamm_wire::fetch_snapshot::request::{self, PartitionSnapshot, TopicSnapshot};
 use klamm_wire::{FetchRequest, FetchSnapshotRequest};

@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use klamm_balance::State;
 use klamm_base::{Now, TopicPartition};
-use klamm_config::Settings;
 use klamm_metadata::MetadataImage;
 use klamm_metadata::image::PartitionRegistration;
+use klamm_settings::Settings;
 
 use super::Node;
 use crate::metadata::raft_client::quorum::QuorumView;

@@ -52,9 +52,9 @@ use bytes::Bytes;
 use klamm_base::Now;
 use klamm_base::owned::Mutex;
 use klamm_base::rng::Rng;
-use klamm_config::Settings;
 use klamm_log::{Disk, LogFault};
 use klamm_security::quota::UsageMetrics;
+use klamm_settings::Settings;
 
 use crate::api::{RequestClass, classify, pipeline};
 use crate::broker::Broker;

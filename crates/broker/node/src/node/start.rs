@@ -6,13 +6,12 @@ use std::sync::{Arc, OnceLock};
 use klamm_base::owned::{Mutex, RwLock};
 use klamm_base::rng::random_uuid;
 use klamm_base::{Now, Uuid};
-use klamm_config::Settings;
-use klamm_config::settings::LimitSettings;
-use klamm_config::topic::Durability;
 use klamm_metadata::durability::settings_before_crash;
 use klamm_metadata::mixed_cluster::marked_incarnation_id;
 use klamm_metadata::{ControllerOptions, not_applied};
 use klamm_replica::fetch_session::FetchSessionCache;
+use klamm_settings::topic::Durability;
+use klamm_settings::{LimitSettings, Settings};
 
 use super::{Node, NodeOptions};
 use crate::api::partition::fetch;

@@ -1,12 +1,11 @@
 //! Topics that the cluster keeps for itself (Kafka: `Topic.isInternal`).
 
-use klamm_config::topic::Durability;
-use klamm_config::topic::TopicTiering;
-use klamm_config::{Settings, TopicConfig};
 use klamm_metadata::MetadataImage;
 use klamm_metadata::durability::is_durable_for_others;
 pub use klamm_metadata::durability::{following_durability, sets_durability};
 use klamm_remote::METADATA_TOPIC;
+use klamm_settings::topic::{Durability, TopicTiering};
+use klamm_settings::{Settings, TopicConfig};
 use klamm_wire::create_topics::{CreatableTopic, CreatableTopicConfig};
 
 /// Clients are shown them as internal, and may not write them.

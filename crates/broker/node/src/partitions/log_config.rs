@@ -1,7 +1,7 @@
 //! The settings of a topic in the form that the log needs.
 
-use klamm_config::{Settings, TopicConfig};
 use klamm_log::{LogConfig, Retention};
+use klamm_settings::{Settings, TopicConfig};
 
 /// What a reader walks through at most behind the last entry that the index has: with small batches, a thousand.
 const INDEX_INTERVAL_BYTES_MAX: i32 = 64 * 1024;

@@ -5,13 +5,13 @@ use std::sync::{Arc, OnceLock};
 
 use klamm_base::owned::{Mutex, MutexGuard, RwLock};
 use klamm_base::{ErrorCode, Mono, TopicIdPartition, TopicPartition, Uuid};
-use klamm_config::TopicConfig;
-use klamm_config::topic::Durability;
 use klamm_log::{DirKind, Log, LogFault, LogOffset, LogView, PartitionDir};
 use klamm_replica::{
     Acknowledge, FollowerTerm, LeaderTerm, LogOffsetMetadata, NewBytes, PartitionState, Released, Role,
     VisibleEnds,
 };
+use klamm_settings::TopicConfig;
+use klamm_settings::topic::Durability;
 
 use super::directory::Directory;
 use super::maintenance::other_copies::OtherCopies;

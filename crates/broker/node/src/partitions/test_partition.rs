@@ -4,10 +4,10 @@ use std::path::Path;
 use std::sync::Arc;
 
 use klamm_base::{Mono, Now, TopicIdPartition, TopicPartition, Uuid};
-use klamm_config::{Settings, TopicConfig};
 use klamm_log::disk::sim::SimDisk;
 use klamm_log::{AppendOrigin, LogDir, OpenLog};
 use klamm_replica::{FollowerTerm, LeaderTerm};
+use klamm_settings::{Settings, TopicConfig};
 
 use super::{Copying, Directory, Partition, log_config};
 use crate::waiting::gather::Wakes;

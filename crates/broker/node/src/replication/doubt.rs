@@ -8,7 +8,7 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use klamm_base::Mono;
-use klamm_config::Settings;
+use klamm_settings::Settings;
 
 /// When the doubt ends at the latest; 0 while the broker has the controller.
 #[derive(Default)]

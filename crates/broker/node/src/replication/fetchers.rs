@@ -17,9 +17,8 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use klamm_base::owned::Mutex;
 use klamm_base::{ErrorCode, Mono, Now, TopicIdPartition};
-use klamm_config::Settings;
-use klamm_config::settings::ReplicationSettings;
 use klamm_replica::{LeaderResponse, Step};
+use klamm_settings::{ReplicationSettings, Settings};
 
 use super::fetcher::{Fetcher, FetcherRequest};
 use super::requests::{self, FetchLimits, Replica};

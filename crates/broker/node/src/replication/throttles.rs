@@ -2,8 +2,8 @@
 
 use klamm_base::Mono;
 use klamm_base::owned::Mutex;
-use klamm_config::settings::ReplicationSettings;
 use klamm_replica::Throttle;
+use klamm_settings::ReplicationSettings;
 
 use crate::partitions::Partition;
 

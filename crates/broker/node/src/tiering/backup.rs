@@ -8,12 +8,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use klamm_base::{ErrorCode, Mono, Uuid};
-use klamm_config::Settings;
 use klamm_log::Retention;
 use klamm_metadata::MetadataImage;
 use klamm_metadata::image::TopicImage;
 use klamm_remote::backup::{self, Document, SavedAcl, SavedCluster, SavedOffset, SavedOffsets, SavedTopic};
 use klamm_remote::{METADATA_TOPIC, StoreRequest};
+use klamm_settings::Settings;
 
 use crate::broker::{Coordinators, ReplicaManager};
 use crate::coordinators::{GROUP_METADATA_TOPIC, GroupCoordinators};

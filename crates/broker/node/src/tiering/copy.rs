@@ -9,10 +9,10 @@
 use std::sync::Arc;
 
 use klamm_base::rng::random_uuid;
-use klamm_config::topic::TopicTiering;
 use klamm_log::{ExportedSegment, LogView, SegmentRange};
 use klamm_remote::objects::upload::{Upload, new_segment};
 use klamm_remote::{Event, RemoteSegment, RemoteSegments, SegmentState, StoreFault, StoreFaultKind};
+use klamm_settings::topic::TopicTiering;
 
 use super::context::Context;
 use crate::host::events::{RemoteEvent, RemoteFault};

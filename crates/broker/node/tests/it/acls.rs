@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use klamm_base::ErrorCode;
 use klamm_base::rng::SeededRng;
-use klamm_config::settings::security::authorization::STANDARD_AUTHORIZER;
 use klamm_node::{Connection, ListenerRole, Operation, Principal, ResourceType};
+use klamm_settings::security::authorization::STANDARD_AUTHORIZER;
 use klamm_sim::calls::{create_topic, topics};
 use klamm_sim::requests::{batch, produce};
 use klamm_sim::{Client, SimNode};

@@ -6,9 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use klamm_base::lock::Mutex;
-use klamm_config::Settings;
-use klamm_config::settings::{ListenerLimits, SocketSettings};
 use klamm_node::Node;
+use klamm_settings::{ListenerLimits, Settings, SocketSettings};
 
 use crate::admission::{Admission, Bounds, BoundsNow};
 

@@ -5,8 +5,8 @@ use std::fmt::Display;
 use std::sync::Arc;
 
 use klamm_base::lock::Mutex;
-use klamm_config::settings::SecurityProtocol;
 use klamm_node::Principal;
+use klamm_settings::SecurityProtocol;
 use klamm_transport::tls::{HandshakeQueue, PrincipalRules};
 use klamm_transport::{HandshakeFault, Stream, TlsAcceptor};
 use tokio::time::{Instant, timeout_at};

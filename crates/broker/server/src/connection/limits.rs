@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_config::settings::SocketSettings;
+use klamm_settings::SocketSettings;
 
 /// No limit. Short enough to be added to any `Instant`.
 const NEVER: Duration = Duration::from_secs(30 * 365 * 24 * 3600);

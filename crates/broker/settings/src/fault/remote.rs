@@ -3,7 +3,7 @@
 use std::fmt;
 use std::path::PathBuf;
 
-use crate::definition::Refusal;
+use klamm_config::definition::Refusal;
 
 /// A setting of the store or of the metadata topic that cannot be honoured. Names include their prefix.
 #[derive(Clone, Debug, PartialEq, Eq)]

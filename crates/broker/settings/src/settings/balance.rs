@@ -2,10 +2,11 @@
 
 use std::path::PathBuf;
 
+use klamm_config::Properties;
+use klamm_config::definition::Refusal;
+
 use super::values::Values;
-use crate::definition::Refusal;
-use crate::fault::ConfigFault;
-use crate::properties::Properties;
+use crate::fault::SettingsFault;
 
 const EXCLUDE: &str = "klamm.balance.exclude.topics";
 
@@ -49,20 +50,20 @@ impl BalanceSettings {
     ///
     /// # Errors
     /// A value is invalid.
-    pub fn of(properties: &Properties) -> Result<BalanceSettings, ConfigFault> {
+    pub fn of(properties: &Properties) -> Result<BalanceSettings, SettingsFault> {
         let (values, faults) = Values::read(properties.clone(), &Properties::new());
-        match faults.into_iter().find(|fault| !matches!(fault, ConfigFault::Missing { .. })) {
+        match faults.into_iter().find(|fault| !fault.is_missing()) {
             Some(fault) => Err(fault),
             None => BalanceSettings::from_values(&values),
         }
     }
 
-    pub(super) fn from_values(values: &Values) -> Result<BalanceSettings, ConfigFault> {
+    pub(super) fn from_values(values: &Values) -> Result<BalanceSettings, SettingsFault> {
         let is_allowed = |c: char| c.is_ascii_alphanumeric() || "._-*".contains(c);
         if !values.list(EXCLUDE).iter().all(|name| name.chars().all(is_allowed)) {
             let reason = "it is a list of topics, not a regular expression";
             let refusal = Refusal { reason, advice: "write it as orders,logs-*, for example" };
-            return Err(ConfigFault::Refused { name: EXCLUDE, refusal });
+            return Err(SettingsFault::Refused { name: EXCLUDE, refusal });
         }
         Ok(BalanceSettings {
             mode: match values.text("klamm.balance.mode") {

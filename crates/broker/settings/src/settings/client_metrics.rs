@@ -1,10 +1,11 @@
 //! The settings of a client-metrics subscription. Kafka: `ClientMetricsConfigs.validate`.
 
-use crate::fault::{ClientMetricsFault, ConfigFault};
-use crate::properties::Properties;
-use crate::table;
-use crate::value::Value;
+use klamm_config::Properties;
+use klamm_config::value::Value;
 use klamm_java::pattern::is_java_pattern;
+
+use crate::fault::{ClientMetricsFault, SettingsFault};
+use crate::table;
 
 /// Properties of clients that `match` can test.
 const MATCHED: [&str; 6] = [
@@ -22,7 +23,7 @@ const INTERVAL_MS: std::ops::RangeInclusive<i64> = 100..=3_600_000;
 /// Checks all settings that the subscription `name` would have.
 ///
 /// Faults of names, the interval and the subscription's own name are INVALID_REQUEST, the others INVALID_CONFIG.
-pub fn check_client_metrics(name: &str, own: &Properties) -> Result<(), ConfigFault> {
+pub fn check_client_metrics(name: &str, own: &Properties) -> Result<(), SettingsFault> {
     if name.is_empty() {
         return Err(ClientMetricsFault::NoName.into());
     }

@@ -2,12 +2,14 @@
 
 use std::time::Duration;
 
+use klamm_config::addresses::{host_and_port, is_host_char};
+use klamm_config::definition::Refusal;
+
 use super::listeners::{Endpoint, ListenerSettings, NO_SASL, SecurityProtocol};
 use super::security::tls::TlsSettings;
 use super::values::Values;
-use crate::addresses::{HttpListener, host_and_port, is_host_char};
-use crate::definition::Refusal;
-use crate::fault::ConfigFault;
+use crate::fault::SettingsFault;
+use crate::http_listener::HttpListener;
 
 const SASL_LISTENER: &str = "klamm.console.sasl.listener";
 const HOST_NAMES: &str = "klamm.console.host.names";
@@ -68,7 +70,7 @@ impl ConsoleSettings {
     /// The protocol of a broker's listener that `https` corresponds to.
     pub const PROTOCOL: SecurityProtocol = SecurityProtocol::SaslSsl;
 
-    pub(super) fn from_values(values: &Values) -> Result<ConsoleSettings, ConfigFault> {
+    pub(super) fn from_values(values: &Values) -> Result<ConsoleSettings, SettingsFault> {
         let text = |name| values.text(name).unwrap_or_default().trim();
         let names = values.list(HOST_NAMES).iter().filter(|name| !name.is_empty());
         let host_names: Option<_> = names.map(|name| host_name(name)).collect();
@@ -81,12 +83,12 @@ impl ConsoleSettings {
             is_read_only: values.boolean("klamm.console.read.only")
                 || (allows_anonymous && !values.boolean(ConsoleSettings::ANONYMOUS_CHANGES)),
             sasl_listener: text(SASL_LISTENER).to_uppercase(),
-            host_names: host_names.ok_or(ConfigFault::Refused { name: HOST_NAMES, refusal: NO_HOST })?,
+            host_names: host_names.ok_or(SettingsFault::Refused { name: HOST_NAMES, refusal: NO_HOST })?,
             session_lifetime: Duration::from_millis(lifetime_ms.unsigned_abs().into()),
             allows_anonymous,
             is_for_development: false,
             connect_urls: connect_urls
-                .ok_or(ConfigFault::Refused { name: ConsoleSettings::CONNECT_URL, refusal: NO_WORKERS })?,
+                .ok_or(SettingsFault::Refused { name: ConsoleSettings::CONNECT_URL, refusal: NO_WORKERS })?,
             connect_file: text(ConsoleSettings::CONNECT_FILE).to_owned(),
         })
     }
@@ -102,7 +104,7 @@ impl ConsoleSettings {
     pub fn client_listener<'a>(
         &self,
         listeners: &'a ListenerSettings,
-    ) -> Result<Option<&'a Endpoint>, ConfigFault> {
+    ) -> Result<Option<&'a Endpoint>, SettingsFault> {
         if self.listener.is_none() {
             return Ok(None);
         }
@@ -113,19 +115,19 @@ impl ConsoleSettings {
             let open = with(SecurityProtocol::Plaintext).or_else(|| with(SecurityProtocol::Ssl));
             return open
                 .map(Some)
-                .ok_or(ConfigFault::Refused { name: ConsoleSettings::ANONYMOUS, refusal: NOT_OPEN });
+                .ok_or(SettingsFault::Refused { name: ConsoleSettings::ANONYMOUS, refusal: NOT_OPEN });
         }
         let found = listeners.for_logins(&self.sasl_listener);
         found.map(Some).ok_or(match self.sasl_listener.is_empty() {
-            true => ConfigFault::Refused { name: ConsoleSettings::LISTENER, refusal: NO_USERS },
-            false => ConfigFault::Refused { name: SASL_LISTENER, refusal: NO_SASL },
+            true => SettingsFault::Refused { name: ConsoleSettings::LISTENER, refusal: NO_USERS },
+            false => SettingsFault::Refused { name: SASL_LISTENER, refusal: NO_SASL },
         })
     }
 
     /// Whether the console can listen in this node.
-    pub(super) fn check(&self, is_broker: bool, tls: &TlsSettings) -> Result<(), ConfigFault> {
+    pub(super) fn check(&self, is_broker: bool, tls: &TlsSettings) -> Result<(), SettingsFault> {
         if self.listener.is_some() && !is_broker {
-            Err(ConfigFault::Refused { name: ConsoleSettings::LISTENER, refusal: NO_BROKER })
+            Err(SettingsFault::Refused { name: ConsoleSettings::LISTENER, refusal: NO_BROKER })
         } else if self.uses_tls() {
             Ok(tls.check_bound(ConsoleSettings::LISTENER_NAME, ConsoleSettings::PROTOCOL)?)
         } else if self.listener.is_some()
@@ -133,18 +135,18 @@ impl ConsoleSettings {
                 .own_client_auth(ConsoleSettings::LISTENER_NAME)
                 .is_some_and(|it| it.eq_ignore_ascii_case("required"))
         {
-            Err(ConfigFault::Refused { name: ConsoleSettings::LISTENER, refusal: NO_CERTIFICATES })
+            Err(SettingsFault::Refused { name: ConsoleSettings::LISTENER, refusal: NO_CERTIFICATES })
         } else {
             Ok(())
         }
     }
 }
 
-fn listener(text: &str) -> Result<Option<HttpListener>, ConfigFault> {
+fn listener(text: &str) -> Result<Option<HttpListener>, SettingsFault> {
     match HttpListener::parse(text) {
         Some(it) if it.host.is_empty() => Ok(Some(HttpListener { host: "localhost".to_owned(), ..it })),
         None if !text.is_empty() => {
-            Err(ConfigFault::Refused { name: ConsoleSettings::LISTENER, refusal: NO_ADDRESS })
+            Err(SettingsFault::Refused { name: ConsoleSettings::LISTENER, refusal: NO_ADDRESS })
         }
         listener => Ok(listener),
     }

@@ -3,8 +3,9 @@
 
 use std::sync::LazyLock;
 
+use klamm_config::Properties;
+
 use super::values::Values;
-use crate::properties::Properties;
 
 /// `group.consumer.*`; times in milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -14,15 +14,17 @@
 //! `server.properties` is edited. Kafka then ignores all stored values, also a longer retention. Here only the values that
 //! conflict are ignored.
 
+use klamm_config::definition::{Definition, Dynamic, Kind, Status};
+use klamm_config::fault::Expected;
+use klamm_config::value::Value;
+use klamm_config::{ConfigFault, Properties, with_variables};
+use klamm_java::java_set;
+
 use super::layers::Layers;
 use super::synonyms::{self, of_listener};
 use super::{Settings, groups};
-use crate::definition::{Definition, Dynamic, Kind, Status};
-use crate::fault::{ConfigFault, Conflict, DynamicFault, Expected};
-use crate::properties::Properties;
+use crate::fault::{Conflict, DynamicFault, SettingsFault};
 use crate::table;
-use crate::value::Value;
-use klamm_java::java_set;
 
 /// The brokers that a dynamic setting is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -71,23 +73,23 @@ fn is_of_one_broker(name: &str) -> bool {
 }
 
 /// Refuses invalid values, and Java classes other than the default, because none can be loaded.
-fn check_value(name: &str, text: &str) -> Result<(), ConfigFault> {
+fn check_value(name: &str, text: &str) -> Result<(), SettingsFault> {
     let Some(row) = row_of(name) else { return Ok(()) };
     let value = Value::parse(row, text)?;
     if row.kind == Kind::Class && value != Value::default_of(row) {
         let value = value.to_text().unwrap_or_default();
-        return Err(ConfigFault::Invalid { name: row.name, value, expected: Expected::Class });
+        return Err(ConfigFault::Invalid { name: row.name, value, expected: Expected::Class }.into());
     }
     Ok(())
 }
 
 /// The valid values of `stored` that can be set at `level`. `faults` gets the reasons for leaving out the others.
-pub(super) fn layer(stored: &Properties, level: DynamicLevel, faults: &mut Vec<ConfigFault>) -> Properties {
+pub(super) fn layer(stored: &Properties, level: DynamicLevel, faults: &mut Vec<SettingsFault>) -> Properties {
     let mut layer = Properties::new();
     for (name, text) in stored {
         let misplaced = level == DynamicLevel::Cluster && is_of_one_broker(name);
         if is_read_only(name) || OF_KEY_STORES.contains(&name.as_str()) || misplaced {
-            faults.push(ConfigFault::NotDynamic { name: name.clone() });
+            faults.push(SettingsFault::NotDynamic { name: name.clone() });
         } else if let Err(fault) = check_value(name, text) {
             faults.push(fault);
         } else {
@@ -105,19 +107,23 @@ impl Settings {
 
     /// Whether `proposed` can replace this broker's dynamic settings of `level`. Kafka:
     /// `DynamicBrokerConfig.validate`; it responds to a fault with INVALID_REQUEST and the fault's
-    /// [`ConfigFault::java_message`].
-    pub fn check_dynamic(&self, proposed: &Properties, level: DynamicLevel) -> Result<(), ConfigFault> {
+    /// [`SettingsFault::java_message`].
+    pub fn check_dynamic(&self, proposed: &Properties, level: DynamicLevel) -> Result<(), SettingsFault> {
         self.after_change(proposed, level).map(drop)
     }
 
     /// Like [`Settings::check_dynamic`], but returns the settings that the change would lead to.
-    pub fn after_change(&self, proposed: &Properties, level: DynamicLevel) -> Result<Settings, ConfigFault> {
+    pub fn after_change(
+        &self,
+        proposed: &Properties,
+        level: DynamicLevel,
+    ) -> Result<Settings, SettingsFault> {
         check_names(proposed, level)?;
         let mut layers = self.layers.clone();
         layers.dynamic(level).clone_from(proposed);
         // Otherwise a client could read the files and variables of the node.
-        if let Some(name) = crate::with_variables(&layers.merged()).next() {
-            return Err(ConfigFault::Unresolved { name: name.clone() });
+        if let Some(name) = with_variables(&layers.merged()).next() {
+            return Err(SettingsFault::Unresolved { name: name.clone() });
         }
         let then = Settings::resolve(layers.merged(), layers)?;
         super::reconfigure::check(self, &then)?;
@@ -132,7 +138,7 @@ struct StoredValue<'a> {
     name: &'a String,
     text: &'a String,
     /// Why the last attempt to apply it has failed.
-    conflict: Option<ConfigFault>,
+    conflict: Option<SettingsFault>,
 }
 
 impl Layers {
@@ -155,7 +161,7 @@ impl Layers {
 
 impl Settings {
     /// The settings with as many of the dynamic values of `layers` as fit together. `faults` gets the others.
-    pub(super) fn resolve_dynamic(&self, layers: &Layers, faults: &mut Vec<ConfigFault>) -> Settings {
+    pub(super) fn resolve_dynamic(&self, layers: &Layers, faults: &mut Vec<SettingsFault>) -> Settings {
         let mut originals = layers.merged();
         faults.extend(self.adjust(&mut originals));
         match Settings::resolve(originals, layers.clone()) {
@@ -165,7 +171,7 @@ impl Settings {
     }
 
     /// Begins with the static settings, and adds each dynamic value that causes no conflict.
-    fn resolve_one_by_one(&self, stored: &Layers, faults: &mut Vec<ConfigFault>) -> Settings {
+    fn resolve_one_by_one(&self, stored: &Layers, faults: &mut Vec<SettingsFault>) -> Settings {
         let mut accepted = Layers { cluster: Properties::new(), own: Properties::new(), ..stored.clone() };
         let mut settings = self.resolve_adjusted(&accepted).unwrap_or_else(|_| self.clone());
         let mut left_out = stored.stored_values();
@@ -188,19 +194,19 @@ impl Settings {
             }
         }
         faults.extend(left_out.into_iter().filter_map(|value| {
-            Some(ConfigFault::Conflicting { name: value.name.clone(), why: Box::new(value.conflict?) })
+            Some(SettingsFault::Conflicting { name: value.name.clone(), why: Box::new(value.conflict?) })
         }));
         settings
     }
 
-    fn resolve_adjusted(&self, layers: &Layers) -> Result<Settings, ConfigFault> {
+    fn resolve_adjusted(&self, layers: &Layers) -> Result<Settings, SettingsFault> {
         let mut originals = layers.merged();
         self.adjust(&mut originals);
         Settings::resolve(originals, layers.clone()).map(|settings| self.carry_over_to(settings))
     }
 
     /// Corrects the stored values that can be used in part. Returns a fault if it has dropped a part.
-    fn adjust(&self, originals: &mut Properties) -> Option<ConfigFault> {
+    fn adjust(&self, originals: &mut Properties) -> Option<SettingsFault> {
         groups::rules::clamp(originals);
         // A directory that has left `log.dirs` must not end the cordon of the others.
         let cordoned = originals.get_mut("cordoned.log.dirs")?;
@@ -216,7 +222,7 @@ impl Settings {
     }
 }
 
-fn check_names(proposed: &Properties, level: DynamicLevel) -> Result<(), ConfigFault> {
+fn check_names(proposed: &Properties, level: DynamicLevel) -> Result<(), SettingsFault> {
     let named = |wrong: &dyn Fn(&str) -> bool| -> Option<String> {
         let names: Vec<&str> = proposed.keys().map(String::as_str).filter(|name| wrong(name)).collect();
         (!names.is_empty()).then(|| java_set(&names))
@@ -237,13 +243,13 @@ fn check_names(proposed: &Properties, level: DynamicLevel) -> Result<(), ConfigF
 }
 
 /// Refuses values that Kafka supports and this broker does not.
-fn check_served(proposed: &Properties) -> Result<(), ConfigFault> {
+fn check_served(proposed: &Properties) -> Result<(), SettingsFault> {
     for (name, text) in proposed {
         if let Some(row) = synonyms::row_of(name)
             && let Status::Refused(refusal) = row.status
             && Value::parse(row, text)? != Value::default_of(row)
         {
-            return Err(ConfigFault::Refused { name: row.name, refusal });
+            return Err(SettingsFault::Refused { name: row.name, refusal });
         }
     }
     Ok(())

@@ -1,8 +1,9 @@
 //! All that is wrong with the properties of a node, and what has no effect, so that one start names everything.
 
+use klamm_config::Properties;
+
 use super::{Layers, Settings, names_without_effect, rules, unknown_names, with_overrides};
-use crate::fault::ConfigFault;
-use crate::properties::Properties;
+use crate::fault::SettingsFault;
 use crate::settings::remote::Selection;
 use crate::settings::values::Values;
 use crate::zookeeper::Replacement;
@@ -11,7 +12,7 @@ use crate::zookeeper::Replacement;
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct SettingsFindings {
     /// Why the node does not start; empty if [`Settings::from_properties`] accepts the properties.
-    pub refused: Vec<ConfigFault>,
+    pub refused: Vec<SettingsFault>,
     /// Names of unknown properties, as in [`Settings`].
     pub unknown: Vec<String>,
     pub without_effect: Vec<String>,
@@ -28,8 +29,8 @@ impl SettingsFindings {
         let unknown = unknown_names(&file);
         let without_effect = names_without_effect(&file, &values, &Selection::of(&file, &values).used);
         if let Some(replacement) = Replacement::of(&file) {
-            refused.retain(|fault| !matches!(fault, ConfigFault::Missing { .. }));
-            refused.insert(0, ConfigFault::ZooKeeper(Box::new(replacement)));
+            refused.retain(|fault| !fault.is_missing());
+            refused.insert(0, SettingsFault::ZooKeeper(Box::new(replacement)));
         }
         let is_valid = refused.is_empty();
         let of_values = rules::refused_values(&values);
@@ -84,7 +85,7 @@ mod tests {
     /// The name of each refused setting is in its message.
     fn assert_named(pairs: &[(&str, &str)], names: &[&str]) {
         let refused = findings(pairs).refused;
-        let told: Vec<String> = refused.iter().map(ConfigFault::to_string).collect();
+        let told: Vec<String> = refused.iter().map(SettingsFault::to_string).collect();
         assert_eq!(told.len(), names.len(), "{told:#?}");
         for name in names {
             assert!(told.iter().any(|line| line.contains(name)), "{name} in {told:#?}");
@@ -162,7 +163,7 @@ mod tests {
         let file = pairs.map(|(name, value)| (name.to_string(), value.to_string())).into();
         let refused = SettingsFindings::of(&file, &[]).refused;
         assert!(
-            matches!(refused[..], [ConfigFault::ZooKeeper(_), ConfigFault::Refused { .. }]),
+            matches!(refused[..], [SettingsFault::ZooKeeper(_), SettingsFault::Refused { .. }]),
             "{refused:?}"
         );
     }

@@ -1,7 +1,8 @@
 //! The levels a broker value can come from. Kafka: `DynamicBrokerConfig`.
 
+use klamm_config::Properties;
+
 use super::synonyms;
-use crate::properties::Properties;
 
 /// Where a value comes from; the discriminants are those of DescribeConfigs. Kafka: `ConfigSource`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

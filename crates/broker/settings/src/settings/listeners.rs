@@ -2,12 +2,12 @@
 //!
 //! Kafka: `SocketServerConfigs.listenerListToEndPoints`, `AbstractKafkaConfig`, `KafkaConfig`.
 
-use crate::ConfigFault;
-use crate::addresses::is_host_char;
-use crate::definition::Refusal;
+use crate::SettingsFault;
 use crate::fault::{Conflict, ListWhy, ListenerFault, ListenerRule};
 use crate::settings::quorum::QuorumSettings;
 use crate::settings::values::Values;
+use klamm_config::addresses::is_host_char;
+use klamm_config::definition::Refusal;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
@@ -98,7 +98,7 @@ impl ListenerSettings {
     pub(super) fn from_values(
         values: &Values,
         quorum: &QuorumSettings,
-    ) -> Result<ListenerSettings, ConfigFault> {
+    ) -> Result<ListenerSettings, SettingsFault> {
         let protocols = ProtocolMap::from_values(values)?;
         let controller_names = values.list("controller.listener.names").to_vec();
         let is_controller = values.list("process.roles").iter().any(|role| role == "controller");
@@ -149,7 +149,7 @@ fn advertised_controller(
     bound: &[Endpoint],
     told: &[Endpoint],
     quorum: &QuorumSettings,
-) -> Result<Vec<Endpoint>, ConfigFault> {
+) -> Result<Vec<Endpoint>, SettingsFault> {
     let explicit = !values.is_null("advertised.listeners");
     let of_name = |among: &[Endpoint], name: &String| among.iter().find(|e| e.name == *name).cloned();
     let mut advertised = Vec::new();
@@ -178,7 +178,7 @@ fn advertised_controller(
 impl ProtocolMap {
     /// Kafka: `effectiveListenerSecurityProtocolMap`: while the map is not set and nothing asks for TLS or
     /// SASL, the controller's listeners speak plaintext without being in it.
-    fn from_values(values: &Values) -> Result<ProtocolMap, ConfigFault> {
+    fn from_values(values: &Values) -> Result<ProtocolMap, SettingsFault> {
         const NAME: &str = "listener.security.protocol.map";
         let mut map = BTreeMap::new();
         for (listener, protocol) in pairs(NAME, values.text(NAME).unwrap_or_default())? {
@@ -209,7 +209,7 @@ impl ProtocolMap {
     }
 
     /// Parses a list of listeners. `distinct_ports` is for listeners that are bound.
-    fn endpoints(&self, entries: &[String], distinct_ports: bool) -> Result<Vec<Endpoint>, ConfigFault> {
+    fn endpoints(&self, entries: &[String], distinct_ports: bool) -> Result<Vec<Endpoint>, SettingsFault> {
         let read = || {
             let endpoints =
                 entries.iter().map(|entry| self.endpoint(entry)).collect::<Result<Vec<_>, _>>()?;
@@ -246,7 +246,7 @@ impl ProtocolMap {
     }
 
     /// Kafka: `interBrokerListenerNameAndSecurityProtocol`.
-    fn inter_broker(&self, values: &Values) -> Result<String, ConfigFault> {
+    fn inter_broker(&self, values: &Values) -> Result<String, SettingsFault> {
         const PROTOCOL: &str = "security.inter.broker.protocol";
         let Some(listener) = values.text("inter.broker.listener.name") else {
             return Ok(values.text(PROTOCOL).unwrap_or_default().to_string());
@@ -285,7 +285,7 @@ fn check_ports(endpoints: &[Endpoint]) -> Result<(), ListWhy> {
 
 /// `a:1, b:2`, each split at its last colon. Templates leave commas at the end, which are ignored; lists do not allow them.
 /// Kafka: `Csv.parseCsvMap`.
-pub(super) fn pairs(name: &'static str, text: &str) -> Result<Vec<(String, String)>, ConfigFault> {
+pub(super) fn pairs(name: &'static str, text: &str) -> Result<Vec<(String, String)>, SettingsFault> {
     let text = text.trim_end_matches(|c: char| c == ',' || c.is_whitespace());
     if text.is_empty() {
         return Ok(Vec::new());

@@ -32,11 +32,11 @@ mod validation;
 mod values;
 mod views;
 
-use crate::definition::{Default, Status};
-use crate::fault::ConfigFault;
-use crate::properties::Properties;
+use crate::fault::SettingsFault;
 use crate::table;
-use crate::value::Value;
+use klamm_config::definition::{Default, Status};
+use klamm_config::value::Value;
+use klamm_config::{Properties, with_variables};
 use layers::Layers;
 use remote::{RemoteSettings, Selection};
 use security::SecuritySettings;
@@ -45,7 +45,6 @@ use std::sync::Arc;
 use topic::{TopicConfig, TopicValues};
 use values::Values;
 
-pub use crate::addresses::{HttpListener, Voter};
 pub use crate::table::balance::balance_state;
 pub use balance::{BalanceMode, BalanceSettings};
 pub use client_metrics::check_client_metrics;
@@ -115,7 +114,7 @@ impl Settings {
     pub fn from_properties(
         properties: &Properties,
         overrides: &[(String, String)],
-    ) -> Result<Settings, ConfigFault> {
+    ) -> Result<Settings, SettingsFault> {
         let layers = Layers { file: with_overrides(properties, overrides), ..Layers::default() };
         let settings = Settings::from_layers(layers)?;
         rules::check_served(&settings, &settings.values)?;
@@ -124,7 +123,7 @@ impl Settings {
 
     /// Like [`Settings::from_properties`] for a tool that only reads the file: accepts what Kafka supports and this broker
     /// does not (TLS).
-    pub fn for_tool(properties: &Properties) -> Result<Settings, ConfigFault> {
+    pub fn for_tool(properties: &Properties) -> Result<Settings, SettingsFault> {
         let layers = Layers { file: with_overrides(properties, &[]), ..Layers::default() };
         Settings::from_layers(layers)
     }
@@ -136,7 +135,7 @@ impl Settings {
         port: u16,
         controller_port: u16,
         overrides: &[(String, String)],
-    ) -> Result<Settings, ConfigFault> {
+    ) -> Result<Settings, SettingsFault> {
         Settings::from_properties(&dev_properties(dir, port, controller_port), overrides)
     }
 
@@ -213,12 +212,12 @@ impl Settings {
         Settings { listeners: self.listeners.clone(), console: self.console.clone(), ..changed }
     }
 
-    fn from_layers(layers: Layers) -> Result<Settings, ConfigFault> {
+    fn from_layers(layers: Layers) -> Result<Settings, SettingsFault> {
         Settings::resolve(layers.merged(), layers)
     }
 
     /// Kafka: `new KafkaConfig`.
-    fn resolve(originals: Properties, layers: Layers) -> Result<Settings, ConfigFault> {
+    fn resolve(originals: Properties, layers: Layers) -> Result<Settings, SettingsFault> {
         let values = Values::resolve(originals, &layers.machine)?;
         let settings = Settings::from_values(values, layers)?;
         rules::check_kafkas_rules(&settings, &settings.values)?;
@@ -226,7 +225,7 @@ impl Settings {
     }
 
     /// Settings with valid values, whose combination is not checked.
-    fn from_values(values: Values, layers: Layers) -> Result<Settings, ConfigFault> {
+    fn from_values(values: Values, layers: Layers) -> Result<Settings, SettingsFault> {
         let values = Arc::new(values);
         let quorum = QuorumSettings::from_values(&values)?;
         let log = LogSettings::from_values(&values);
@@ -272,7 +271,7 @@ impl Settings {
         &self,
         cluster_default: &Properties,
         own: &Properties,
-    ) -> (Settings, Vec<ConfigFault>) {
+    ) -> (Settings, Vec<SettingsFault>) {
         let mut faults = Vec::new();
         let mut layers = Layers {
             machine: self.layers.machine.clone(),
@@ -284,12 +283,12 @@ impl Settings {
         if layers == self.layers {
             return (self.clone(), faults);
         }
-        for name in crate::with_variables(&layers.merged()) {
+        for name in with_variables(&layers.merged()) {
             layers.own.remove(name).or_else(|| layers.cluster.remove(name));
-            faults.push(ConfigFault::Unresolved { name: name.clone() });
+            faults.push(SettingsFault::Unresolved { name: name.clone() });
         }
         // Those of the cluster that a value of the broker has hidden.
-        for name in crate::with_variables(&layers.merged()) {
+        for name in with_variables(&layers.merged()) {
             layers.cluster.remove(name);
         }
         let settings = self.resolve_dynamic(&layers, &mut faults);
@@ -318,7 +317,7 @@ impl Settings {
 
     /// Checks the configs of a CreateTopics or AlterConfigs request as the controller does
     /// (Kafka: `LogConfig.validate`). The fault's text is the message of the INVALID_CONFIG error.
-    pub fn check_topic_configs(&self, overrides: &Properties) -> Result<(), ConfigFault> {
+    pub fn check_topic_configs(&self, overrides: &Properties) -> Result<(), SettingsFault> {
         topic::check_topic_configs(overrides, self.topic_values(&Properties::new()), self.remote.is_enabled)
     }
 
@@ -328,7 +327,7 @@ impl Settings {
         &self,
         existing: &Properties,
         proposed: &Properties,
-    ) -> Result<(), ConfigFault> {
+    ) -> Result<(), SettingsFault> {
         // Brokers may serve a tiered topic under a controller without tiered storage.
         let may_be_tiered = self.remote.is_enabled || topic::is_true(existing, "remote.storage.enable");
         topic::check_topic_configs(proposed, self.topic_values(&Properties::new()), may_be_tiered)?;

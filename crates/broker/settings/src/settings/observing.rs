@@ -1,9 +1,10 @@
 //! Settings of metrics, health and the log of the node.
 
+use klamm_config::addresses::host_and_port;
+use klamm_config::definition::Refusal;
+
 use super::values::Values;
-use crate::addresses::host_and_port;
-use crate::definition::Refusal;
-use crate::fault::ConfigFault;
+use crate::fault::SettingsFault;
 
 const HTTP_LISTENER: &str = "klamm.http.listener";
 
@@ -32,7 +33,7 @@ pub struct HttpAddress {
 }
 
 impl ObservingSettings {
-    pub(super) fn from_values(values: &Values) -> Result<ObservingSettings, ConfigFault> {
+    pub(super) fn from_values(values: &Values) -> Result<ObservingSettings, SettingsFault> {
         let lines = u32::try_from(values.int("klamm.log.lines.per.second")).unwrap_or(0);
         let http = http_address(values.text(HTTP_LISTENER).unwrap_or_default())?;
         Ok(ObservingSettings {
@@ -88,7 +89,7 @@ impl TelemetrySettings {
     }
 }
 
-fn http_address(text: &str) -> Result<Option<HttpAddress>, ConfigFault> {
+fn http_address(text: &str) -> Result<Option<HttpAddress>, SettingsFault> {
     let text = text.trim();
     if text.is_empty() {
         return Ok(None);
@@ -97,7 +98,7 @@ fn http_address(text: &str) -> Result<Option<HttpAddress>, ConfigFault> {
         reason: "an address is host:port, or :port",
         advice: "write it as localhost:9404, for example",
     };
-    let refused = || ConfigFault::Refused { name: HTTP_LISTENER, refusal };
+    let refused = || SettingsFault::Refused { name: HTTP_LISTENER, refusal };
     let (host, port) = host_and_port(text).filter(|_| !text.contains("://")).ok_or_else(refused)?;
     let port = port.parse().map_err(|_| refused())?;
     let host = if host.is_empty() { "localhost".to_owned() } else { host };

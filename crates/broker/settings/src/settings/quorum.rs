@@ -1,8 +1,8 @@
 //! The controller quorum: voters, addresses, timeouts. Kafka: `QuorumConfig`.
 
-use crate::ConfigFault;
-use crate::addresses::{Voter, parse_servers, parse_voters};
-use crate::fault::QuorumFault;
+use klamm_config::addresses::{Voter, parse_servers, parse_voters};
+
+use crate::SettingsFault;
 use crate::settings::values::Values;
 
 /// The controller quorum. `controller.quorum.*`; times in milliseconds.
@@ -24,7 +24,7 @@ pub struct QuorumSettings {
 }
 
 impl QuorumSettings {
-    pub(super) fn from_values(values: &Values) -> Result<QuorumSettings, ConfigFault> {
+    pub(super) fn from_values(values: &Values) -> Result<QuorumSettings, SettingsFault> {
         Ok(QuorumSettings {
             voters: parse_voters(values.list("controller.quorum.voters"))?,
             bootstrap_servers: parse_servers(values.list("controller.quorum.bootstrap.servers"))?,
@@ -42,9 +42,9 @@ impl QuorumSettings {
 
 impl QuorumSettings {
     /// Refuses the address 0.0.0.0, to which other nodes cannot connect.
-    pub(super) fn check_routable(&self) -> Result<(), ConfigFault> {
+    pub(super) fn check_routable(&self) -> Result<(), SettingsFault> {
         match self.voters.iter().find(|voter| voter.host == "0.0.0.0") {
-            Some(voter) => Err(QuorumFault::VoterUnroutable { host: voter.host.clone() }.into()),
+            Some(voter) => Err(SettingsFault::VoterUnroutable { host: voter.host.clone() }),
             None => Ok(()),
         }
     }

@@ -4,15 +4,16 @@
 
 use std::collections::BTreeSet;
 
+use klamm_config::definition::Dynamic;
+use klamm_java::text::{java_set, scala_set};
+
 use super::Settings;
 use super::listeners::{Endpoint, ListenerSettings};
 use super::remote::retention::{BROKER_SIZE, BROKER_TIME, Retention, TOPIC_SIZE, TOPIC_TIME};
 use super::topic::TopicValues;
 use super::values::Values;
-use crate::definition::Dynamic;
-use crate::fault::{ConfigFault, DynamicFault, Reconfiguration, RetentionFault};
+use crate::fault::{DynamicFault, Reconfiguration, RetentionFault, SettingsFault};
 use crate::table;
-use klamm_java::text::{java_set, scala_set};
 
 const THREAD_POOLS: [&str; 4] =
     ["num.io.threads", "num.replica.fetchers", "num.recovery.threads.per.data.dir", "background.threads"];
@@ -27,7 +28,7 @@ const REMOTE_THREAD_POOLS: [&str; 4] = [
 type Check = Result<(), Reconfiguration>;
 
 /// Kafka: `DynamicBrokerConfig.processReconfiguration`.
-pub(super) fn check(now: &Settings, then: &Settings) -> Result<(), ConfigFault> {
+pub(super) fn check(now: &Settings, then: &Settings) -> Result<(), SettingsFault> {
     for endpoint in &now.listeners.broker {
         check_listener(now, then, &endpoint.name).map_err(DynamicFault::Reconfiguration)?;
     }
@@ -36,7 +37,7 @@ pub(super) fn check(now: &Settings, then: &Settings) -> Result<(), ConfigFault> 
 }
 
 /// Kafka opens and closes listeners. Here a change must name the listeners that are open; their addresses are ignored.
-fn check_listeners(now: &ListenerSettings, then: &ListenerSettings) -> Result<(), ConfigFault> {
+fn check_listeners(now: &ListenerSettings, then: &ListenerSettings) -> Result<(), SettingsFault> {
     let all = |listeners: &ListenerSettings| -> Vec<Endpoint> {
         listeners.broker.iter().chain(&listeners.controller).cloned().collect()
     };

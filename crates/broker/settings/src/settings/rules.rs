@@ -1,22 +1,25 @@
 //! Rules for combinations of settings. Kafka: `KafkaConfig.validateValues`, in its order.
 
-use crate::ConfigFault;
-use crate::addresses::is_host_char;
-use crate::definition::{Definition, Status};
+use klamm_config::addresses::is_host_char;
+use klamm_config::definition::{Definition, Refusal, Status};
+use klamm_config::store::Backend;
+use klamm_config::value::Value;
+use klamm_config::with_variables;
+
+use crate::SettingsFault;
 use crate::fault::{Conflict, ListenerFault, ListenerRule, RemoteFault, Rule};
 use crate::replica_selector::ReplicaSelector;
 use crate::settings::Settings;
 use crate::settings::listeners::{Endpoint, pairs};
+use crate::settings::remote::Selection;
 use crate::settings::remote::retention::{TOPIC_SIZE, TOPIC_TIME};
-use crate::settings::remote::{Backend, Selection};
 use crate::settings::topic::TopicValues;
 use crate::settings::values::Values;
 use crate::table;
-use crate::value::Value;
 
-type Check = Result<(), ConfigFault>;
+type Check = Result<(), SettingsFault>;
 
-fn require(holds: bool, rule: impl Into<ConfigFault>) -> Check {
+fn require(holds: bool, rule: impl Into<SettingsFault>) -> Check {
     if holds { Ok(()) } else { Err(rule.into()) }
 }
 
@@ -26,7 +29,7 @@ pub(super) fn check_kafkas_rules(settings: &Settings, values: &Values) -> Check 
 }
 
 /// The faults of all groups of rules, at most one of each.
-pub(super) fn kafkas_rules(settings: &Settings, values: &Values) -> Vec<ConfigFault> {
+pub(super) fn kafkas_rules(settings: &Settings, values: &Values) -> Vec<SettingsFault> {
     let is_broker = settings.identity.is_broker;
     let protocols = values.list("group.coordinator.rebalance.protocols");
     let broker_id = values.int("broker.id");
@@ -174,7 +177,7 @@ pub(super) fn check_served(settings: &Settings, values: &Values) -> Check {
 }
 
 /// Listeners whose security settings cannot be honoured. Kafka finds these when it opens the listeners.
-pub(super) fn refused_listeners(settings: &Settings) -> Vec<ConfigFault> {
+pub(super) fn refused_listeners(settings: &Settings) -> Vec<SettingsFault> {
     let mut faults = settings.security.tls.faults(&settings.listeners);
     faults.extend(
         settings
@@ -187,14 +190,14 @@ pub(super) fn refused_listeners(settings: &Settings) -> Vec<ConfigFault> {
 }
 
 /// Settings of tiered storage that cannot be honoured. Kafka finds these when a broker starts, so tools accept them.
-pub(super) fn refused_remote(settings: &Settings) -> Vec<ConfigFault> {
+pub(super) fn refused_remote(settings: &Settings) -> Vec<SettingsFault> {
     let selection = Selection::of(&settings.layers.file, &settings.values);
-    let mut faults = Vec::from_iter(selection.faults.into_iter().map(ConfigFault::from));
+    let mut faults = Vec::from_iter(selection.faults.into_iter().map(SettingsFault::from));
     if settings.remote.is_enabled && settings.identity.is_broker {
         // Kafka: `LogConfig.validateBrokerLogConfigValues`, which has the names of topic configs in its messages.
         let defaults = TopicValues::of_broker(&settings.values);
         let checks = [TOPIC_SIZE, TOPIC_TIME].map(|names| defaults.retention(names).check_local());
-        faults.extend(checks.into_iter().filter_map(Result::err).map(ConfigFault::from));
+        faults.extend(checks.into_iter().filter_map(Result::err).map(SettingsFault::from));
     }
     // The next start would refuse its folders, which are not partitions.
     if let Some(Backend::Directory(store)) = selection.store.map(|store| store.backend) {
@@ -219,7 +222,7 @@ fn is_set_for_listener(values: &Values, row: &'static Definition) -> bool {
 }
 
 /// Values that only Kafka supports.
-pub(super) fn refused_values(values: &Values) -> Vec<ConfigFault> {
+pub(super) fn refused_values(values: &Values) -> Vec<SettingsFault> {
     let class = values.text("replica.selector.class");
     let selector = class.filter(|class| ReplicaSelector::of_class(class).is_none());
     let selector = selector.map(|class| Conflict::ReplicaSelector { class: class.to_owned() }.into());
@@ -228,20 +231,20 @@ pub(super) fn refused_values(values: &Values) -> Vec<ConfigFault> {
             if *values.get(name) != Value::default_of(definition)
                 || is_set_for_listener(values, definition) =>
         {
-            Some(ConfigFault::Refused { name, refusal })
+            Some(SettingsFault::Refused { name, refusal })
         }
         _ => None,
     });
     let lacks_class = |name: &String| !values.is_set(&format!("config.providers.{name}.class"));
-    let refusal = crate::definition::Refusal {
+    let refusal = Refusal {
         reason: "a provider has no class",
         advice: "set config.providers.NAME.class for each name, or remove the name",
     };
     let classless = values.list("config.providers").iter().any(lacks_class);
     let refused =
-        refused.chain(classless.then_some(ConfigFault::Refused { name: "config.providers", refusal }));
+        refused.chain(classless.then_some(SettingsFault::Refused { name: "config.providers", refusal }));
     let unresolved =
-        crate::with_variables(values.originals()).map(|name| ConfigFault::Unresolved { name: name.clone() });
+        with_variables(values.originals()).map(|name| SettingsFault::Unresolved { name: name.clone() });
     selector
         .into_iter()
         .chain(super::security::authorization::refused(values))

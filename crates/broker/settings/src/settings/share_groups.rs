@@ -3,10 +3,11 @@
 
 use std::sync::{Arc, LazyLock};
 
+use klamm_config::Properties;
+use klamm_config::duration::iso_duration_ms;
+
 use super::consumer_groups::BoundedSetting;
 use super::values::Values;
-use crate::duration::iso_duration_ms;
-use crate::properties::Properties;
 use crate::table::{BACKOFF_MAX_MS, DELAY_MAX_MS, LOOKAHEAD_RECORDS};
 
 /// `group.share.*`, `share.coordinator.*` and `errors.deadletterqueue.*`; times in milliseconds.

@@ -1,7 +1,8 @@
 //! Broker properties that set the same value in different units, and properties of a single listener.
 //! Kafka: `DynamicBrokerConfig.brokerConfigSynonyms`.
 
-use crate::definition::{Definition, Kind};
+use klamm_config::definition::{Definition, Kind};
+
 use crate::table;
 
 /// Synonyms are listed in order of precedence.

@@ -1,5 +1,7 @@
 //! Layers, dynamic changes, typed topic configs, refused and unknown settings.
 
+use klamm_config::addresses::Voter;
+
 use super::*;
 use crate::fault::{GroupFault, Rule};
 use crate::settings::topic::{CompressionType, TimestampType};
@@ -10,7 +12,7 @@ fn properties(pairs: &[(&str, &str)]) -> Properties {
 }
 
 /// A combined node with `pairs` on top.
-fn settings_with(pairs: &[(&str, &str)]) -> Result<Settings, ConfigFault> {
+fn settings_with(pairs: &[(&str, &str)]) -> Result<Settings, SettingsFault> {
     let overrides: Vec<(String, String)> =
         pairs.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect();
     Settings::dev(Path::new("/data"), 9092, 9093, &overrides)
@@ -107,7 +109,7 @@ fn invalid_dynamic_values_are_left_out_and_reported() {
         ]),
         &properties(&[]),
     );
-    let told: Vec<String> = faults.iter().map(ConfigFault::to_string).collect();
+    let told: Vec<String> = faults.iter().map(SettingsFault::to_string).collect();
     assert_eq!(
         told,
         [
@@ -125,8 +127,11 @@ fn conflicting_dynamic_values_change_nothing() {
     let file = settings(&[]);
     let (same, faults) =
         file.with_dynamic(&properties(&[("log.cleaner.dedupe.buffer.size", "5")]), &properties(&[]));
-    let why = Box::new(ConfigFault::Rule(Rule::DedupeBuffer));
-    assert_eq!(faults, [ConfigFault::Conflicting { name: "log.cleaner.dedupe.buffer.size".to_owned(), why }]);
+    let why = Box::new(SettingsFault::Rule(Rule::DedupeBuffer));
+    assert_eq!(
+        faults,
+        [SettingsFault::Conflicting { name: "log.cleaner.dedupe.buffer.size".to_owned(), why }]
+    );
     assert!(same.values == file.values && same.log == file.log, "the values in effect");
     assert_eq!(same.layers.cluster["log.cleaner.dedupe.buffer.size"], "5", "the stored layer is described");
 }

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use crate::definition::Definition;
-use crate::fault::{ConfigFault, Conflict, Rule};
-use crate::properties::Properties;
+use klamm_config::Properties;
+use klamm_config::definition::Definition;
+use klamm_config::value::Value;
+
+use crate::fault::{Conflict, Rule, SettingsFault};
 use crate::settings::remote::retention::{Retention, RetentionNames, TOPIC_SIZE, TOPIC_TIME};
 use crate::settings::values::Values;
 use crate::table;
-use crate::value::Value;
 
 /// `compression.type`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -359,7 +360,7 @@ pub(crate) fn is_true(properties: &Properties, name: &str) -> bool {
 pub(crate) fn check_remote_storage_kept(
     existing: &Properties,
     proposed: &Properties,
-) -> Result<(), ConfigFault> {
+) -> Result<(), SettingsFault> {
     let turned_off =
         is_true(existing, "remote.storage.enable") && !is_true(proposed, "remote.storage.enable");
     match turned_off && !is_true(proposed, "remote.log.delete.on.disable") {
@@ -373,10 +374,10 @@ pub(crate) fn check_topic_configs(
     overrides: &Properties,
     broker: TopicValues,
     has_tiered_storage: bool,
-) -> Result<(), ConfigFault> {
+) -> Result<(), SettingsFault> {
     let topic = table::topic();
     if let Some(name) = overrides.keys().find(|name| !topic.contains_key(name.as_str())) {
-        return Err(ConfigFault::UnknownName { resource: "topic", name: name.clone() });
+        return Err(SettingsFault::UnknownName { resource: "topic", name: name.clone() });
     }
     for (name, text) in overrides {
         Value::parse(topic[name.as_str()], text)?;
@@ -395,7 +396,7 @@ pub(crate) fn check_topic_configs(
 }
 
 /// The rules for a tiered topic, in Kafka's order.
-fn check_tiered(values: &TopicValues) -> Result<(), ConfigFault> {
+fn check_tiered(values: &TopicValues) -> Result<(), SettingsFault> {
     if values.has("cleanup.policy", "compact") {
         return Err(Rule::RemoteStorageCompacted.into());
     }

@@ -1,6 +1,7 @@
 //! The registry that the broker asks when it validates schema ids. The names of the settings are Confluent's.
 
-use crate::properties::Properties;
+use klamm_config::Properties;
+
 use crate::table;
 
 const URL: &str = "schema.registry.url";

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use crate::definition::Default;
-use crate::fault::ConfigFault;
-use crate::properties::Properties;
+use klamm_config::definition::Default;
+use klamm_config::value::Value;
+use klamm_config::{ConfigFault, Properties};
+
+use crate::fault::SettingsFault;
 use crate::table;
-use crate::value::Value;
 
 /// Properties without a default.
 const REQUIRED: [&str; 3] = ["process.roles", "node.id", "controller.listener.names"];
@@ -31,18 +32,18 @@ impl std::fmt::Debug for Values {
 
 impl Values {
     /// Parses `originals`; the first rejected value is the fault. `defaults` replace those of the table.
-    pub fn resolve(originals: Properties, defaults: &Properties) -> Result<Values, ConfigFault> {
+    pub fn resolve(originals: Properties, defaults: &Properties) -> Result<Values, SettingsFault> {
         let (values, faults) = Values::read(originals, defaults);
         faults.into_iter().next().map_or(Ok(values), Err)
     }
 
     /// Like [`Values::resolve`], but uses the default in place of each rejected value, and returns all faults.
-    pub fn read(originals: Properties, defaults: &Properties) -> (Values, Vec<ConfigFault>) {
+    pub fn read(originals: Properties, defaults: &Properties) -> (Values, Vec<SettingsFault>) {
         let mut faults = Vec::new();
         for name in REQUIRED {
             assert_eq!(table::broker()[name].default, Default::Required, "{name} has a default");
             if !originals.contains_key(name) {
-                faults.push(ConfigFault::Missing { name });
+                faults.push(ConfigFault::Missing { name }.into());
             }
         }
         let mut parsed = BTreeMap::new();
@@ -50,7 +51,7 @@ impl Values {
             let text = originals.get(*name).or_else(|| defaults.get(*name));
             let value = text.map_or(Ok(Value::default_of(definition)), |text| Value::parse(definition, text));
             let value = value.unwrap_or_else(|fault| {
-                faults.push(fault);
+                faults.push(fault.into());
                 Value::default_of(definition)
             });
             parsed.insert(*name, value);

@@ -1,6 +1,6 @@
 //! Broker properties: authorization.
 
-use crate::definition::{Definition, int, string};
+use klamm_config::definition::{Definition, int, string};
 
 pub(super) const ROWS: &[Definition] = &[
     string("authorizer.class.name", "").partly(

@@ -1,6 +1,7 @@
 //! Broker properties that Kafka does not have: balancing and the removal of brokers.
 
-use crate::definition::{Definition, int, list, long, string};
+use klamm_config::definition::{Definition, int, list, long, string};
+
 use balance_state::{BROKERS, DECOMMISSION, MOVES, PAUSED, RATES, RUN};
 
 /// Names of the dynamic settings that hold the state of balancing. `klamm-balance` describes their values.

@@ -1,6 +1,6 @@
 //! Client-metrics properties. Kafka: `ClientMetricsConfigs`.
 
-use crate::definition::{Definition, int, list};
+use klamm_config::definition::{Definition, int, list};
 
 pub(super) const ROWS: &[Definition] = &[
     int("interval.ms", 300_000).works("Interval at which a client pushes its metrics."),

@@ -1,6 +1,6 @@
 //! Broker properties that Kafka does not have: the web console.
 
-use crate::definition::{Definition, boolean, int, list, string};
+use klamm_config::definition::{Definition, boolean, int, list, string};
 
 pub(super) const ROWS: &[Definition] = &[
     string("klamm.console.listener", "")

@@ -1,6 +1,6 @@
 //! Group properties. Kafka: `GroupConfig`.
 
-use crate::definition::{Bounds, Definition, Kind, as_is, boolean, int, list, long, null, string};
+use klamm_config::definition::{Bounds, Definition, Kind, as_is, boolean, int, list, long, null, string};
 
 pub(super) const ROWS: &[Definition] = &[
     int("consumer.assignment.interval.ms", 1000)

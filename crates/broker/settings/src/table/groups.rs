@@ -1,6 +1,6 @@
 //! Broker properties: groups, offsets and share state.
 
-use crate::definition::{Bounds, Definition, Kind, boolean, int, list, long, null, short, string};
+use klamm_config::definition::{Bounds, Definition, Kind, boolean, int, list, long, null, short, string};
 
 pub(super) const ROWS: &[Definition] = &[
     boolean("errors.deadletterqueue.auto.create.topics.enable", false)

@@ -1,7 +1,7 @@
 //! Broker properties that Kafka does not have: limits on memory and state that clients can cause.
 //! docs/reference/bounds.md lists all limits.
 
-use crate::definition::{Bounds, Definition, Kind, int, long, null};
+use klamm_config::definition::{Bounds, Definition, Kind, int, long, null};
 
 pub(super) const ROWS: &[Definition] = &[
     long("klamm.group.memory.max.bytes", 268_435_456)

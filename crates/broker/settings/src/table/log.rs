@@ -1,7 +1,8 @@
 //! Broker properties: log directories, topic defaults, retention and compaction.
 
+use klamm_config::definition::{Bounds, Definition, Kind, boolean, double, int, list, long, null, string};
+
 use super::{COMPRESSION, DURABILITY, TIMESTAMP};
-use crate::definition::{Bounds, Definition, Kind, boolean, double, int, list, long, null, string};
 
 pub(super) const ROWS: &[Definition] = &[
     null("alter.config.policy.class.name", Kind::Class)

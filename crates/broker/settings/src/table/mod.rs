@@ -1,5 +1,5 @@
 //! Every property of Kafka 4.4, one row each, and the look-up by name. Properties named `klamm.` or
-//! `confluent.` are not counted below.
+//! `confluent.` are not counted below. The rows of TLS and SASL come from `klamm-config`, because clients have them too.
 //!
 //! | Resource | Rows | Kafka |
 //! |---|---|---|
@@ -8,6 +8,7 @@
 //! | group | 27 | `GroupConfig` |
 //! | client metrics | 3 | `ClientMetricsConfigs` |
 
+mod authentication;
 mod authorization;
 pub(crate) mod balance;
 mod client_metrics;
@@ -23,18 +24,17 @@ mod quotas;
 mod registry;
 mod remote;
 mod replication;
-mod sasl;
 mod sockets;
-mod tls;
 mod tokens;
 mod topic;
 mod transactions;
 
-use crate::definition::Definition;
+use std::sync::LazyLock;
+
+use klamm_config::table::{SASL_ROWS, TLS_ROWS, Table, table_of};
+
 pub(crate) use queues::LOOKAHEAD_RECORDS;
 pub use queues::{BACKOFF_MAX_MS, DELAY_MAX_MS};
-use std::collections::BTreeMap;
-use std::sync::LazyLock;
 
 /// Values of `compression.type`.
 const COMPRESSION: &[&str] = &["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"];
@@ -43,15 +43,8 @@ const DURABILITY: &[&str] = &["os", "commit"];
 /// Values of the timestamp type.
 const TIMESTAMP: &[&str] = &["CreateTime", "LogAppendTime"];
 
-/// The rows of one kind of resource by name.
-pub type Table = BTreeMap<&'static str, &'static Definition>;
-
-fn table(areas: &[&'static [Definition]]) -> Table {
-    areas.iter().flat_map(|area| area.iter()).map(|row| (row.name, row)).collect()
-}
-
 static BROKER: LazyLock<Table> = LazyLock::new(|| {
-    table(&[
+    table_of(&[
         node::ROWS,
         sockets::ROWS,
         log::ROWS,
@@ -66,16 +59,17 @@ static BROKER: LazyLock<Table> = LazyLock::new(|| {
         console::ROWS,
         remote::ROWS,
         authorization::ROWS,
-        sasl::ROWS,
-        tls::ROWS,
+        authentication::ROWS,
+        SASL_ROWS,
+        TLS_ROWS,
         tokens::ROWS,
     ])
 });
 static BROKER_DYNAMIC: LazyLock<Table> =
-    LazyLock::new(|| table(&[quotas::DYNAMIC_ROWS, balance::DYNAMIC_ROWS]));
-static TOPIC: LazyLock<Table> = LazyLock::new(|| table(&[topic::ROWS]));
-static GROUP: LazyLock<Table> = LazyLock::new(|| table(&[group::ROWS, queues::ROWS]));
-static CLIENT_METRICS: LazyLock<Table> = LazyLock::new(|| table(&[client_metrics::ROWS]));
+    LazyLock::new(|| table_of(&[quotas::DYNAMIC_ROWS, balance::DYNAMIC_ROWS]));
+static TOPIC: LazyLock<Table> = LazyLock::new(|| table_of(&[topic::ROWS]));
+static GROUP: LazyLock<Table> = LazyLock::new(|| table_of(&[group::ROWS, queues::ROWS]));
+static CLIENT_METRICS: LazyLock<Table> = LazyLock::new(|| table_of(&[client_metrics::ROWS]));
 
 /// Properties that a file can set.
 pub fn broker() -> &'static Table {

@@ -1,6 +1,6 @@
 //! Broker properties: process roles, identity, the controller quorum and its log.
 
-use crate::definition::{Bounds, Definition, Kind, boolean, int, list, long, null, required};
+use klamm_config::definition::{Bounds, Definition, Kind, boolean, int, list, long, null, required};
 
 pub(super) const ROWS: &[Definition] = &[
     int("background.threads", 10).at_least(1).cluster().doc("Number of threads for background tasks."),

@@ -1,6 +1,6 @@
 //! Broker properties that Kafka does not have: metrics, health and the log of the node.
 
-use crate::definition::{Definition, int, list, string};
+use klamm_config::definition::{Definition, int, list, string};
 
 pub(super) const ROWS: &[Definition] = &[
     string("klamm.http.listener", "")

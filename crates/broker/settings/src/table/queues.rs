@@ -1,6 +1,6 @@
 //! Group properties that only Klamm has: delays, back-off and order in share groups.
 
-use crate::definition::{Definition, boolean, long, string};
+use klamm_config::definition::{Definition, boolean, long, string};
 
 /// The default of `klamm.share.retry.backoff.max.ms`.
 pub const BACKOFF_MAX_MS: i64 = 900_000;

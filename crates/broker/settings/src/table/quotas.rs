@@ -1,6 +1,6 @@
 //! Broker properties: quotas, throttles and metrics.
 
-use crate::definition::{Definition, Kind, int, list, long, null, string};
+use klamm_config::definition::{Definition, Kind, int, list, long, null, string};
 
 pub(super) const ROWS: &[Definition] = &[
     int("alter.log.dirs.replication.quota.window.num", 11)

@@ -1,6 +1,6 @@
 //! Broker properties that Kafka does not have: the Schema Registry in the broker's process.
 
-use crate::definition::{Definition, boolean, int, string};
+use klamm_config::definition::{Definition, boolean, int, string};
 
 pub(super) const ROWS: &[Definition] = &[
     string("klamm.schema.registry.listeners", "")

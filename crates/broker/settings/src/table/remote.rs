@@ -1,6 +1,6 @@
 //! Broker properties: tiered storage.
 
-use crate::definition::{Bounds, Definition, Kind, boolean, double, int, long, null, string};
+use klamm_config::definition::{Bounds, Definition, Kind, boolean, double, int, long, null, string};
 
 pub(super) const ROWS: &[Definition] = &[
     boolean("follower.fetch.last.tiered.offset.enable", false)

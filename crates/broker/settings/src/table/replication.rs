@@ -1,6 +1,6 @@
 //! Broker properties: replicas, leaders and their fetchers.
 
-use crate::definition::{Definition, Kind, boolean, int, long, null};
+use klamm_config::definition::{Definition, Kind, boolean, int, long, null};
 
 pub(super) const ROWS: &[Definition] = &[
     boolean("auto.leader.rebalance.enable", true)

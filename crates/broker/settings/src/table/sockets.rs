@@ -1,6 +1,6 @@
 //! Broker properties: listeners, connections and request limits.
 
-use crate::definition::{Definition, Kind, int, list, long, null, string};
+use klamm_config::definition::{Definition, Kind, int, list, long, null, string};
 
 pub(super) const ROWS: &[Definition] = &[
     null("advertised.listeners", Kind::List)

@@ -1,6 +1,6 @@
 //! Broker properties: delegation tokens.
 
-use crate::definition::{Definition, Kind, int, long, null};
+use klamm_config::definition::{Definition, Kind, int, long, null};
 
 pub(super) const ROWS: &[Definition] = &[
     long("delegation.token.expiry.check.interval.ms", 3_600_000)

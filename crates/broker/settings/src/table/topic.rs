@@ -1,9 +1,10 @@
 //! Topic properties. Kafka: `LogConfig`.
 
-use super::{COMPRESSION, DURABILITY, TIMESTAMP};
-use crate::definition::{
+use klamm_config::definition::{
     Bounds, Definition, Kind, as_is, boolean, double, hours, int, list, long, minutes, null, string,
 };
+
+use super::{COMPRESSION, DURABILITY, TIMESTAMP};
 
 const STRATEGIES: &[&str] = &[
     "io.confluent.kafka.serializers.subject.TopicNameStrategy",

@@ -1,6 +1,6 @@
 //! Broker properties: transactions.
 
-use crate::definition::{Definition, boolean, int, short};
+use klamm_config::definition::{Definition, boolean, int, short};
 
 pub(super) const ROWS: &[Definition] = &[
     int("add.partitions.to.txn.retry.backoff.max.ms", 100)

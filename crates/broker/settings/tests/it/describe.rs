@@ -1,7 +1,7 @@
 //! Compares descriptions of a topic with those of a Kafka 4.4.0 broker that has values at every level.
 
-use klamm_config::settings::{ConfigEntry, ConfigSource};
-use klamm_config::{Properties, Settings};
+use klamm_config::Properties;
+use klamm_settings::{ConfigEntry, ConfigSource, Settings};
 
 const DESCRIBED: &str = include_str!("../data/kafka-4.4.0-describe-topic.txt");
 const CREATED: &str = include_str!("../data/kafka-4.4.0-create-topic.txt");

@@ -1,8 +1,8 @@
 //! Dynamic settings: which changes are accepted, which stored values are used, and how they are described. Messages are
 //! those of a Kafka 4.4.0 broker.
 
-use klamm_config::settings::{ConfigEntry, ConfigSource};
-use klamm_config::{DynamicLevel, Properties, Settings, check_client_metrics};
+use klamm_config::Properties;
+use klamm_settings::{ConfigEntry, ConfigSource, DynamicLevel, Settings, check_client_metrics};
 
 fn properties(pairs: &[(&str, &str)]) -> Properties {
     pairs.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect()
@@ -242,7 +242,7 @@ fn settings_of_groups_and_subscriptions_are_checked() {
 #[test]
 fn the_cordon_of_a_removed_directory_leaves_the_other_dynamic_settings_in_effect() {
     let one = |name: &str, value: &str| [(name.to_owned(), value.to_owned())].into();
-    let settings = klamm_config::Settings::dev("/a".as_ref(), 1, 2, &[]).unwrap();
+    let settings = klamm_settings::Settings::dev("/a".as_ref(), 1, 2, &[]).unwrap();
     let (settings, faults) =
         settings.with_dynamic(&one("message.max.bytes", "77"), &one("cordoned.log.dirs", "/gone,/a"));
     assert_eq!((settings.topic_defaults.max_message_bytes, settings.log.cordoned_dirs.len()), (77, 1));

@@ -1,6 +1,7 @@
 //! Whole configurations that Kafka 4.4.0 accepts or refuses, with its messages.
 
-use klamm_config::{Properties, Settings, SettingsFindings};
+use klamm_config::Properties;
+use klamm_settings::{Settings, SettingsFindings};
 
 const CASES: &str = include_str!("../data/kafka-4.4.0-rules.tsv");
 

@@ -1,8 +1,9 @@
 //! Compares every row with Kafka's definition, in both directions.
 
 use klamm_config::definition::{Bounds, Default, Definition, Dynamic};
-use klamm_config::table::{self, Table};
+use klamm_config::table::Table;
 use klamm_config::value::Value;
+use klamm_settings::table;
 
 const FACTS: &str = include_str!("../data/kafka-4.4.0-table.tsv");
 

@@ -1,8 +1,8 @@
 //! Parses 28 texts for one property of each kind and compares value or message with Kafka's.
 
 use klamm_config::definition::Definition;
-use klamm_config::table;
 use klamm_config::value::Value;
+use klamm_settings::table;
 
 const OUTCOMES: &str = include_str!("../data/kafka-4.4.0-values.tsv");
 

@@ -4,11 +4,11 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use klamm_config::settings::remote::LayoutSettings;
 use klamm_log::format::{
     leader_epoch_checkpoint, offset_index, producer_snapshot, time_index, transaction_index,
 };
 use klamm_records::crc::crc32c;
+use klamm_settings::remote::LayoutSettings;
 
 use super::manifest::{IndexKind, Manifest, ManifestFault};
 use super::{INDEXES, LOG, Layout, MANIFEST, chunks};

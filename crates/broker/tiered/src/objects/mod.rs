@@ -19,7 +19,8 @@ pub mod upload;
 
 use bytes::Bytes;
 use klamm_base::codec::{DecodeError, Reader};
-use klamm_config::settings::remote::{Backend, LayoutSettings, StoreSettings};
+use klamm_config::store::Backend;
+use klamm_settings::remote::{LayoutSettings, StoreSettings};
 
 use crate::segment::{RemotePartition, RemoteSegment, SegmentState};
 use crate::store::StoreRequest;

@@ -1,8 +1,8 @@
 //! Names and contents of objects, compared with those that Aiven's plug-in has written.
 
 use klamm_base::rng::{Rng, SeededRng};
-use klamm_config::settings::remote::ChunkCompression;
 use klamm_log::{ExportedSegment, FileSlice};
+use klamm_settings::remote::ChunkCompression;
 
 use super::load::Loaded;
 use super::manifest::{BLOCK_BYTES, Manifest, ManifestFault, described_segment};

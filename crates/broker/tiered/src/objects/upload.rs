@@ -6,11 +6,11 @@ use std::sync::Arc;
 use bytes::Bytes;
 use klamm_base::Uuid;
 use klamm_base::owned::Mutex;
-use klamm_config::settings::remote::{ChunkCompression, LayoutSettings};
 use klamm_log::epochs::EpochCache;
 use klamm_log::format::leader_epoch_checkpoint;
 use klamm_log::{ExportedSegment, FileSlice};
 use klamm_records::crc::crc32c;
+use klamm_settings::remote::{ChunkCompression, LayoutSettings};
 
 use super::manifest::{IndexKind, Manifest, ends_of};
 use super::{INDEXES, LOG, Layout, MANIFEST, chunks};

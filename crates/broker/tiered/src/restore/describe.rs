@@ -3,10 +3,10 @@
 use std::pin::Pin;
 
 use bytes::Bytes;
-use klamm_config::settings::remote::LayoutSettings;
 use klamm_log::epochs::{EpochCache, EpochEntry};
 use klamm_log::format::{leader_epoch_checkpoint, offset_index, time_index};
 use klamm_records::Batches;
+use klamm_settings::remote::LayoutSettings;
 
 use super::inventory::SegmentObjects;
 use crate::event::Event;

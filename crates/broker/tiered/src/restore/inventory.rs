@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use klamm_base::{TopicIdPartition, Uuid};
-use klamm_config::settings::remote::LayoutSettings;
+use klamm_settings::remote::LayoutSettings;
 
 use crate::backup;
 use crate::objects::{INDEXES, IndexKind, LOCAL_PREFIX, LOG, Layout, MANIFEST};

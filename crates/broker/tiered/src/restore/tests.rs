@@ -5,12 +5,12 @@ use std::task::{Context, Poll, Waker};
 
 use bytes::Bytes;
 use klamm_base::Uuid;
-use klamm_config::settings::remote::{ChunkCompression, LayoutSettings};
 use klamm_log::Retention;
 use klamm_log::epochs::EpochEntry;
 use klamm_log::format::leader_epoch_checkpoint;
 use klamm_log::format::producer_snapshot::{self, ProducerSnapshotEntry};
 use klamm_records::{BatchBuilder, BatchOptions, Scratch};
+use klamm_settings::remote::{ChunkCompression, LayoutSettings};
 use serde_json::json;
 
 use super::*;

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use klamm_base::Mono;
 use klamm_base::owned::Mutex;
-use klamm_config::settings::remote::{ChunkCompression, LayoutSettings};
 use klamm_log::{ExportedSegment, Log};
+use klamm_settings::remote::{ChunkCompression, LayoutSettings};
 
 use super::{catalogue, id, logs, partition};
 use crate::cache::{Cache, PartKey};

@@ -147,10 +147,10 @@ pub enum Effect {
 }
 
 pub fn effect(name: &str) -> Effect {
-    // Brokers are clients too, so their table has the others.
+    // Only clients have these two, so they are not among the rows that clients share with brokers.
     let is_security = matches!(name, "sasl.mechanism" | "sasl.oauthbearer.header.urlencode")
         || ((name.starts_with("ssl.") || name.starts_with("sasl."))
-            && klamm_config::table::broker().contains_key(name));
+            && klamm_config::table::security().contains_key(name));
     match [ADMIN, PRODUCER, CONSUMER].into_iter().any(|rows| find(rows, name).is_some()) {
         true if WITHOUT_EFFECT.iter().any(|prefix| name.starts_with(prefix)) => Effect::None,
         false if !is_security && !name.starts_with("config.providers.") => Effect::Unknown,
@@ -168,7 +168,7 @@ pub fn is_of_admin(name: &str) -> bool {
 /// The names of all properties.
 pub fn names<'a>() -> impl Iterator<Item = &'a str> {
     let own = [COMMON, ADMIN, PRODUCER, CONSUMER].into_iter().flatten().map(|row| row.name);
-    let security = klamm_config::table::broker()
+    let security = klamm_config::table::security()
         .keys()
         .copied()
         .filter(|name| name.starts_with("ssl.") || name.starts_with("sasl."));

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_config::settings::security::tls::TlsOptions;
+use klamm_config::tls::TlsOptions;
 use klamm_http::client::{Fetch, Fetched, Url};
 use klamm_security::sasl::{BearerToken, TokenEndpoint};
 use tokio::time::Instant;

@@ -39,7 +39,7 @@ pub use crate::fault::authentication::AuthenticationFault;
 #[cfg(not(feature = "sasl"))]
 pub(crate) use absent::*;
 pub use fault::SecurityFault;
-pub use klamm_config::settings::security::tls::TlsOptions;
+pub use klamm_config::tls::TlsOptions;
 #[cfg(feature = "sasl")]
 pub use klamm_security::sasl::{Login, scram::Hash as ScramHash};
 pub use tls::TlsConnector;

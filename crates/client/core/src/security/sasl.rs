@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use klamm_config::Properties;
-use klamm_config::settings::security::sasl::LoginSettings;
+use klamm_config::sasl::LoginSettings;
 use klamm_security::sasl::{Login, LoginFile};
 
 use super::fault::SecurityFault;

@@ -4,7 +4,7 @@ use std::io;
 use std::sync::Arc;
 
 use klamm_config::Properties;
-use klamm_config::settings::security::tls::TlsOptions;
+use klamm_config::tls::TlsOptions;
 pub use klamm_transport::TlsConnector;
 use klamm_transport::tls::Layered;
 use klamm_transport::{HandshakeFault, Stream};

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use super::{system_properties, system_property, system_property_or_empty};
-use crate::settings::security::tls::{Password, StoreSource, TrustStore};
+use crate::tls::{Password, StoreSource, TrustStore};
 
 const TRUST_STORE: &str = "javax.net.ssl.trustStore";
 const CHECK_REVOCATION: &str = "com.sun.net.ssl.checkRevocation";

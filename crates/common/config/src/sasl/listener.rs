@@ -51,7 +51,11 @@ pub struct JwtSettings {
 }
 
 impl ListenerSaslSettings {
-    pub(super) fn read(texts: &Properties, listener: &str) -> Result<ListenerSaslSettings, ConfigFault> {
+    /// Reads the settings of the listener with this name from those of a node.
+    ///
+    /// # Errors
+    /// A value is invalid.
+    pub fn read(texts: &Properties, listener: &str) -> Result<ListenerSaslSettings, ConfigFault> {
         let scope = Scope::of_listener(texts, listener);
         let names = scope.list("sasl.enabled.mechanisms")?;
         let read = |name: &String| MechanismSettings::read(&Scope::of_mechanism(texts, listener, name), name);

@@ -72,6 +72,18 @@ impl LoginSettings {
         LoginSettings::read(&scope, mechanism)
     }
 
+    /// Reads from the settings of a node how it logs in to this listener of other nodes.
+    ///
+    /// # Errors
+    /// A value is invalid.
+    pub fn of_node(
+        texts: &Properties,
+        listener: &str,
+        mechanism: &str,
+    ) -> Result<LoginSettings, ConfigFault> {
+        LoginSettings::read(&Scope::of_mechanism(texts, listener, mechanism), mechanism)
+    }
+
     /// Whether the JAAS entry must come from the file of `-Djava.security.auth.login.config`.
     pub fn needs_login_file(&self) -> bool {
         self.jaas.is_none()

@@ -7,7 +7,8 @@ use crate::properties::Properties;
 use crate::table;
 use crate::value::Value;
 
-pub(super) const JAAS: &str = "sasl.jaas.config";
+/// The setting with a JAAS entry.
+pub const JAAS: &str = "sasl.jaas.config";
 pub(super) const MAX_REAUTH: &str = "connections.max.reauth.ms";
 
 /// A setting that names a Java class.
@@ -19,21 +20,15 @@ pub struct JavaClass {
 }
 
 /// The row of a setting of SASL, whose name may have the prefix of a listener.
-pub(super) fn definition_of(name: &str) -> Option<&'static Definition> {
+pub fn definition_of(name: &str) -> Option<&'static Definition> {
     let row = |name: &str| {
         let is_of_sasl = name.starts_with("sasl.") || name == MAX_REAUTH;
-        table::broker().get(name).copied().filter(|_| is_of_sasl)
+        table::security().get(name).copied().filter(|_| is_of_sasl)
     };
     match name.strip_prefix("listener.name.") {
         Some(rest) => rest.match_indices('.').find_map(|(at, _)| row(&rest[at + 1..])),
         None => row(name),
     }
-}
-
-/// Parses all values, also those of listeners and mechanisms that are not in use.
-pub(super) fn check_all(texts: &Properties) -> Result<(), ConfigFault> {
-    let rows = texts.iter().filter_map(|(name, text)| Some((definition_of(name)?, text)));
-    rows.into_iter().try_for_each(|(row, text)| Value::parse(row, text).map(drop))
 }
 
 /// The settings as one listener, one of its mechanisms, or a client sees them.
@@ -88,7 +83,7 @@ impl<'a> Scope<'a> {
     }
 
     fn value(&self, name: &str) -> Result<Value, ConfigFault> {
-        let row = table::broker()[name];
+        let row = table::security()[name];
         let found = if row.kind == Kind::List { self.find_any(name) } else { self.find(name) };
         found.map_or(Ok(Value::default_of(row)), |(_, text)| Value::parse(row, text))
     }

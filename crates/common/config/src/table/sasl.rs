@@ -1,4 +1,4 @@
-//! Broker properties: SASL.
+//! The properties of SASL, with the defaults and descriptions that they have on a broker.
 
 use crate::definition::{
     Bounds, Definition, Kind, boolean, class, double, int, list, long, null, short, string,
@@ -7,7 +7,7 @@ use crate::definition::{
 const OTHER_CLASSES: &str = "classes that are not a part of Kafka are refused";
 const KERBEROS: &str = "needs a build with the feature `gssapi`";
 
-pub(super) const ROWS: &[Definition] = &[
+pub const SASL_ROWS: &[Definition] = &[
     long("connections.max.reauth.ms", 0)
         .works("Maximum time after which a client must authenticate again; 0 disables it."),
     null("sasl.client.callback.handler.class", Kind::Class)

@@ -73,7 +73,8 @@ impl TlsOptions {
         Ok(TlsOptions::read(Source { properties, prefix: "" })?)
     }
 
-    pub(super) fn read(source: Source<'_>) -> Result<TlsOptions, SecurityFault> {
+    /// Like [`TlsOptions::from_properties`], for properties that may have the prefix of a listener.
+    pub fn read(source: Source<'_>) -> Result<TlsOptions, SecurityFault> {
         check_engine(source)?;
         let cipher_suites = source.list("ssl.cipher.suites").unwrap_or_default();
         Ok(TlsOptions {

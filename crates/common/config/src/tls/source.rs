@@ -6,7 +6,7 @@ use crate::fault::SecurityFault;
 use crate::properties::Properties;
 
 #[derive(Clone, Copy)]
-pub(super) struct Source<'a> {
+pub struct Source<'a> {
     pub properties: &'a Properties,
     /// Empty, or e.g. `listener.name.external.`.
     pub prefix: &'a str,

@@ -1,4 +1,4 @@
-//! Reading doubles, durations and long lists; the rest is compared with Kafka's own responses in `tests/it`.
+//! Reading doubles, durations and long lists; the rest is compared with Kafka's own responses in `klamm-settings`.
 
 use super::*;
 use crate::table;
@@ -31,6 +31,6 @@ fn durations_are_javas() {
 fn a_long_list_keeps_the_first_of_each_element_in_order() {
     let elements: Vec<String> = (0..300_000).rev().map(|n| n.to_string()).collect();
     let text = elements.join(",");
-    let parsed = Value::parse(table::broker()["ssl.cipher.suites"], &format!("{text},{text}"));
+    let parsed = Value::parse(table::security()["ssl.cipher.suites"], &format!("{text},{text}"));
     assert!(parsed == Ok(Value::List(elements)));
 }

@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::net::IpAddr;
 
-use klamm_config::settings::security::authorization::AuthorizationSettings;
+use klamm_config::authorization::AuthorizationSettings;
 
 use super::CLUSTER_NAME;
 use super::binding::{Acl, ResourcePattern, WILDCARD};

@@ -4,7 +4,7 @@ use core::net::{IpAddr, Ipv4Addr};
 use std::collections::HashMap;
 
 use klamm_base::Mono;
-use klamm_config::settings::security::quotas::{QuotaSettings, QuotaWindow};
+use klamm_config::quotas::{QuotaSettings, QuotaWindow};
 
 use super::accounts::Accounts;
 use super::rate::Rate;

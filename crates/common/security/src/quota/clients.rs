@@ -2,7 +2,7 @@
 //! `ClientQuotaManager`, `ClientRequestQuotaManager`, `ControllerMutationQuotaManager`.
 
 use klamm_base::Mono;
-use klamm_config::settings::security::quotas::{QuotaSettings, QuotaWindow};
+use klamm_config::quotas::{QuotaSettings, QuotaWindow};
 
 use super::accounts::Accounts;
 use super::kind::QuotaKind;

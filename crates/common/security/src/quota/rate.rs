@@ -1,7 +1,7 @@
 //! A rate over a window of samples, and the time for which a client must pause to get back to its quota. The results are
 //! the same as those of Kafka's `Rate` and `QuotaUtils.throttleTime`, so that brokers of both kinds throttle alike.
 
-use klamm_config::settings::security::quotas::QuotaWindow;
+use klamm_config::quotas::QuotaWindow;
 
 #[derive(Clone, Copy, Debug)]
 struct Sample {

@@ -1,7 +1,7 @@
 //! Throttle times compared with Kafka's, and the properties that operators rely on.
 
 use klamm_base::Mono;
-use klamm_config::settings::security::quotas::{QuotaSettings, QuotaWindow};
+use klamm_config::quotas::{QuotaSettings, QuotaWindow};
 use proptest::prelude::*;
 
 use super::accounts::Accounts;

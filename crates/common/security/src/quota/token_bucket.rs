@@ -1,7 +1,7 @@
 //! A rate with a burst (KIP-599): a request of any size is admitted while there is no debt, and the debt is then paid off at
 //! the rate. Kafka: `TokenBucket`.
 
-use klamm_config::settings::security::quotas::QuotaWindow;
+use klamm_config::quotas::QuotaWindow;
 
 /// A new bucket is full.
 #[derive(Clone, Copy, Debug, Default)]

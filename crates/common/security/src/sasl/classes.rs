@@ -1,6 +1,6 @@
 //! Kafka's own Java classes that settings of SASL may name. Any other class cannot be honoured.
 
-use klamm_config::settings::security::sasl::{JavaClass, LoginSettings};
+use klamm_config::sasl::{JavaClass, LoginSettings};
 
 use super::fault::SetupFault;
 use super::mechanism::Mechanism;

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use klamm_config::settings::security::sasl::{ListenerSaslSettings, MechanismSettings};
+use klamm_config::sasl::{ListenerSaslSettings, MechanismSettings};
 
 use super::classes::{self, SIGNED_VALIDATOR, UNSECURED_VALIDATOR};
 use super::fault::SetupFault;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use klamm_base::rng::Rng;
-use klamm_config::settings::security::sasl::{LoginSettings, Secret};
+use klamm_config::sasl::{LoginSettings, Secret};
 
 use super::classes;
 use super::client::{ClientExchange, ClientFault};

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use klamm_config::settings::security::sasl::Secret;
+use klamm_config::sasl::Secret;
 use subtle::ConstantTimeEq;
 
 use super::client::{ClientExchange, ClientFault, ClientStep};

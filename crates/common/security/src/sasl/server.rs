@@ -6,7 +6,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use klamm_base::rng::Rng;
 use klamm_base::text::Quoted;
-use klamm_config::settings::security::sasl::Secret;
+use klamm_config::sasl::Secret;
 
 use super::hash::Hash;
 

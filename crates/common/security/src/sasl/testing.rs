@@ -6,8 +6,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use klamm_base::Mono;
 use klamm_base::rng::SeededRng;
-use klamm_config::Settings;
-use klamm_config::settings::security::sasl::{LoginSettings, Secret};
+use klamm_config::sasl::{ListenerSaslSettings, LoginSettings, Secret};
 
 use super::client::ClientStep;
 use super::fault::SetupFault;
@@ -77,8 +76,8 @@ pub fn listener_with(
 ) -> Result<Session, SetupFault> {
     let name =
         |name: &str| if name.starts_with('.') { format!("listener.name.in{name}") } else { name.to_owned() };
-    let pairs = Vec::from_iter(pairs.iter().map(|(short, text)| (name(short), text.to_string())));
-    let settings = Settings::dev(Path::new("/data"), 9092, 9093, &pairs)?.security.sasl.of_listener("IN")?;
+    let properties = pairs.iter().map(|(short, text)| (name(short), text.to_string())).collect();
+    let settings = ListenerSaslSettings::read(&properties, "IN")?;
     let file = LoginFile::parse(Path::new("jaas.conf"), file.as_bytes())?;
     let provided =
         &mut SaslResources { login_file: Some(&file), key_source: &mut |_| keys.clone(), kerberos: None };

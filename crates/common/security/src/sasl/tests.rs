@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use klamm_base::{Mono, base64};
-use klamm_config::settings::security::sasl::LoginSettings;
+use klamm_config::sasl::LoginSettings;
 
 use super::hash::Hash;
 use super::jaas::LoginFile;

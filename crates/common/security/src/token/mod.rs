@@ -5,7 +5,7 @@
 
 use std::fmt;
 
-use klamm_config::settings::security::tokens::TokenSettings;
+use klamm_config::tokens::TokenSettings;
 use ring::hmac;
 use subtle::ConstantTimeEq;
 

@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex};
 
-use klamm_config::settings::security::tls::TlsOptions;
+use klamm_config::tls::TlsOptions;
 use klamm_connect_api::{Origin, Properties, Record, SchemaAndValue, SinkRecord, TopicPartition, Value};
 use klamm_transport::tls::{Issued, Profile};
 use klamm_transport::{Stream, TlsAcceptor};

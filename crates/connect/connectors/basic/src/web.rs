@@ -1,6 +1,6 @@
 //! What the clients of HTTP share: TLS settings, and the kinds of their errors.
 
-use klamm_config::settings::security::tls::TlsOptions;
+use klamm_config::tls::TlsOptions;
 use klamm_connect_api::{Failure, Settings};
 use klamm_http::client::{FetchFault, Url};
 use klamm_transport::TlsConnector;

@@ -3,7 +3,7 @@
 use std::cell::Cell;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use klamm_config::settings::remote::{Backend, CredentialSource, S3Settings};
+use klamm_config::store::{Backend, CredentialSource, S3Settings};
 use klamm_connect_api::{
     Connector, Context, Failure, FailureKind, Problem, Setting, Settings, Sink, SinkOffsets, SinkRecord,
     TopicPartition,

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use klamm_client_core::security::TlsOptions;
-use klamm_config::settings::security::tls::ClientAuth;
+use klamm_config::tls::ClientAuth;
 use klamm_connect_api::{Setting, Settings};
 use klamm_http::client::credentials;
 use klamm_http::{Method, Request};

@@ -5,11 +5,12 @@ use std::path::{Path, PathBuf};
 
 use klamm_base::Uuid;
 use klamm_base::rng::{SeededRng, random_uuid};
-use klamm_config::{Properties, Settings};
+use klamm_config::Properties;
 use klamm_log::disk::sim::SimDisk;
 use klamm_metadata::bootstrap::FormatQuorum;
 use klamm_node::{ListenerRole, Phase};
 use klamm_raft::{KRAFT_VERSION_0, KRAFT_VERSION_1, ReplicaKey, VoterEndpoint, VoterNode};
+use klamm_settings::Settings;
 
 use crate::machine::{Clocks, DIR, Machine, format_log_dir};
 

@@ -9,13 +9,13 @@ use std::path::{Path, PathBuf};
 
 use klamm_base::Mono;
 use klamm_base::rng::{Rng, SeededRng, random_uuid};
-use klamm_config::topic::Durability;
 use klamm_log::disk::sim::{Faults, SimDisk};
 use klamm_log::{Disk, Malformed};
 use klamm_metadata::bootstrap::FormatQuorum;
 use klamm_metadata::image::{LeaderRecoveryState, PartitionRegistration};
 use klamm_node::{LogEvent, Phase, StorageEvent};
 use klamm_records::BatchFault;
+use klamm_settings::topic::Durability;
 
 use super::compacted::checker::log_of;
 use super::replicated::partitions;

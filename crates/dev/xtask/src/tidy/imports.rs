@@ -27,21 +27,34 @@ const CRATES: &[Entry] = &[
     with_io("wire-derive", &[]),
     pure("wire", &["base", "wire-derive"]),
     pure("records", &["base"]),
-    pure("config", &["base", "java"]),
+    pure("config", &["java"]),
     pure("security", &["base", "java", "config"]),
+    // The table and the rules of a broker, which clients do not compile (ADR 0023).
+    pure("settings", &["java", "config"]),
     pure("raft", &["base", "wire-derive"]),
     pure("replica", &["base"]),
     // The controller and the command line run the same planner (ADR 0016).
-    pure("balance", &["base", "config"]),
+    pure("balance", &["base", "config", "settings"]),
     // The metadata log and its snapshots are batches that hold the quorum's control records too (ADR 0002).
     pure(
         "metadata",
-        &["base", "java", "wire-derive", "wire", "records", "config", "security", "raft", "balance"],
+        &[
+            "base",
+            "java",
+            "wire-derive",
+            "wire",
+            "records",
+            "config",
+            "settings",
+            "security",
+            "raft",
+            "balance",
+        ],
     ),
-    pure("coordinator", &["base", "java", "wire-derive", "wire", "config"]),
+    pure("coordinator", &["base", "java", "wire-derive", "wire", "config", "settings"]),
     pure("log", &["base", "java", "records"]),
     // The controller's crate has the records of `__remote_log_metadata`, and `log` the formats of indexes.
-    pure("remote", &["base", "records", "config", "metadata", "log", "store-requests"]),
+    pure("remote", &["base", "records", "config", "settings", "metadata", "log", "store-requests"]),
     pure(
         "node",
         &[
@@ -51,6 +64,7 @@ const CRATES: &[Entry] = &[
             "wire",
             "records",
             "config",
+            "settings",
             "security",
             "raft",
             "replica",
@@ -84,7 +98,7 @@ const CRATES: &[Entry] = &[
             "base",
             "wire",
             "records",
-            "config",
+            "settings",
             "security",
             "schema",
             "transport",
@@ -131,6 +145,7 @@ const CRATES: &[Entry] = &[
         &[
             "base",
             "config",
+            "settings",
             "security",
             "transport",
             "http",
@@ -155,7 +170,7 @@ const CRATES: &[Entry] = &[
     ),
     with_io(
         "server",
-        &["base", "wire", "config", "security", "log", "node", "client-core", "transport", "process"],
+        &["base", "wire", "settings", "security", "log", "node", "client-core", "transport", "process"],
     ),
     // Only this crate knows both the server and the services next to it (ADR 0012).
     with_io(
@@ -166,6 +181,7 @@ const CRATES: &[Entry] = &[
             "java",
             "wire",
             "config",
+            "settings",
             "security",
             "gssapi",
             "log",
@@ -289,6 +305,7 @@ const CRATES: &[Entry] = &[
             "wire",
             "records",
             "config",
+            "settings",
             "raft",
             "replica",
             "metadata",
@@ -301,7 +318,7 @@ const CRATES: &[Entry] = &[
     with_io("testing", &[]),
     // The minimal broker validates batches, and the clients build them.
     with_io("bench", &["records"]),
-    with_io("xtask", &["base", "wire", "config", "metadata", "coordinator", "raft"]),
+    with_io("xtask", &["base", "wire", "config", "settings", "metadata", "coordinator", "raft"]),
 ];
 
 /// The folders in `crates`. Each imports only itself and those before it.

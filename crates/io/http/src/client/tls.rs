@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_config::settings::security::tls::TlsOptions;
+use klamm_config::tls::TlsOptions;
 use klamm_transport::tls::Credentials;
 use klamm_transport::{TlsConnector, TlsSetupFault, java_options};
 

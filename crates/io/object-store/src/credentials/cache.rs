@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use klamm_base::lock::Mutex;
-use klamm_config::settings::remote::CredentialSource;
+use klamm_config::store::CredentialSource;
 use tokio::time::Instant;
 use tracing::warn;
 

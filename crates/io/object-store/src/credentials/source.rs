@@ -3,7 +3,7 @@
 
 use std::path::PathBuf;
 
-use klamm_config::settings::remote::CredentialSource;
+use klamm_config::store::CredentialSource;
 
 use super::files;
 use super::keys::Keys;

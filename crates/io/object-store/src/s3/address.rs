@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use klamm_config::settings::remote::S3Settings;
+use klamm_config::store::S3Settings;
 use klamm_http::client::{FetchFault, Url};
 
 use crate::environment::Environment;

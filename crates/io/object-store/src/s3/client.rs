@@ -3,7 +3,7 @@
 use std::pin::Pin;
 use std::sync::Arc;
 
-use klamm_config::settings::remote::S3Settings;
+use klamm_config::store::S3Settings;
 use klamm_http::client::{Fetch, FetchFault, Pool, Sending};
 use tokio::time::{Instant, sleep, timeout};
 

@@ -20,7 +20,7 @@ mod upload;
 use std::ops::Range;
 
 use bytes::Bytes;
-use klamm_config::settings::remote::S3Settings;
+use klamm_config::store::S3Settings;
 use klamm_http::Method;
 use klamm_store_requests::{StoreFaultKind, StoreRequest};
 

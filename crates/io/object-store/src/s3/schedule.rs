@@ -12,7 +12,7 @@
 
 use std::time::Duration;
 
-use klamm_config::settings::remote::S3Settings;
+use klamm_config::store::S3Settings;
 
 use super::request::Request;
 use crate::text::random;

@@ -4,7 +4,7 @@
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use bytes::Bytes;
-use klamm_config::settings::remote::S3Settings;
+use klamm_config::store::S3Settings;
 use klamm_http::Method;
 use klamm_store_requests::{Content, StoreFaultKind};
 use tracing::warn;

@@ -16,7 +16,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_config::settings::remote::{Backend, CredentialSource, S3Settings};
+use klamm_config::store::{Backend, CredentialSource, S3Settings};
 use klamm_store_requests::{Content, FilePart, SourceFile, StoreFaultKind, StoreRequest, StoreResponse};
 
 use crate::{Environment, Store};

@@ -1,6 +1,6 @@
 //! Reads, deletions and listings against a scripted S3, and its faults.
 
-use klamm_config::settings::security::tls::{KeyStore, Password, StoreSource, TlsOptions};
+use klamm_config::tls::{KeyStore, Password, StoreSource, TlsOptions};
 use klamm_transport::TlsAcceptor;
 use klamm_transport::tls::{Issued, Profile};
 

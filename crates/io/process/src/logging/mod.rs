@@ -22,7 +22,6 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use klamm_base::lock::Mutex;
-use klamm_config::settings::ObservingSettings;
 use tracing::span::{Attributes, Id, Record};
 use tracing::subscriber::Interest;
 use tracing::{Event, Metadata, Subscriber};
@@ -74,9 +73,9 @@ pub fn recent_lines(after: u64) -> Vec<RecentLine> {
 }
 
 /// Sets the format that the settings name, unless the variable is set.
-pub fn adopt(settings: &ObservingSettings) {
+pub fn adopt_format(is_json: bool) {
     if std::env::var_os(FORMAT_VARIABLE).is_none() {
-        LOG.is_json.store(settings.log_is_json, Ordering::Relaxed);
+        LOG.is_json.store(is_json, Ordering::Relaxed);
     }
 }
 
@@ -108,9 +107,9 @@ fn now_ms() -> u64 {
     u64::try_from(since_1970.as_millis()).unwrap_or(u64::MAX)
 }
 
-/// Limits the number of similar lines per second, for when clients can connect.
-pub fn bound(settings: &ObservingSettings) {
-    LOG.limits.set(settings.log_lines_per_second);
+/// Limits the number of similar lines per second, for when clients can connect. `None` is no limit.
+pub fn bound(lines_per_second: Option<u32>) {
+    LOG.limits.set(lines_per_second);
 }
 
 /// Logs a line at INFO for a caller that does not use `tracing`.

@@ -5,7 +5,7 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use klamm_config::settings::security::tls::{KeyStore, Password, StoreSource, TrustStore};
+use klamm_config::tls::{KeyStore, Password, StoreSource, TrustStore};
 use rustls::sign::CertifiedKey;
 
 use super::contents::Contents;

@@ -4,7 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use klamm_base::lock::Mutex;
-use klamm_config::settings::security::tls::{ClientAuth, TlsOptions};
+use klamm_config::tls::{ClientAuth, TlsOptions};
 use rustls::server::NoServerSessionStorage;
 use rustls::{DistinguishedName, ServerConfig, ServerConnection, SupportedCipherSuite};
 

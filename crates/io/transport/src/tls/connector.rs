@@ -5,7 +5,7 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use klamm_base::lock::Mutex;
-use klamm_config::settings::security::tls::TlsOptions;
+use klamm_config::tls::TlsOptions;
 use rustls::client::Resumption;
 use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::{ClientConfig, ClientConnection};

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use klamm_config::settings::security::tls::StoreSource;
+use klamm_config::tls::StoreSource;
 
 use crate::stores::fault::StoreFault;
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use klamm_config::settings::security::tls::{TlsOptions, TlsVersion};
+use klamm_config::tls::{TlsOptions, TlsVersion};
 use rustls::crypto::{CryptoProvider, ring};
 use rustls::{SupportedCipherSuite, SupportedProtocolVersion};
 

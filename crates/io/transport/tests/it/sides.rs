@@ -3,7 +3,7 @@
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use klamm_config::Properties;
-use klamm_config::settings::security::tls::TlsOptions;
+use klamm_config::tls::TlsOptions;
 use klamm_transport::tls::{Issued, Profile};
 use klamm_transport::{BufferSizes, HandshakeFault, Stream, TlsAcceptor, TlsConnector};
 use tokio::net::TcpListener;

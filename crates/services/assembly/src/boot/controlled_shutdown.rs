@@ -8,8 +8,8 @@
 
 use std::time::{Duration, Instant};
 
-use klamm_config::settings::IdentitySettings;
 use klamm_node::Phase;
+use klamm_settings::IdentitySettings;
 use tracing::{info, warn};
 
 use klamm_server::host::work::Work;

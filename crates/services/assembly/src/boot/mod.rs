@@ -18,8 +18,7 @@ use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-use klamm_config::settings::Endpoint;
-use klamm_config::{Settings, nearest};
+use klamm_config::nearest;
 use klamm_log::disk::real::RealDisk;
 use klamm_node::{ListenerRole, Node, NodeOptions, Phase, StartFault};
 use klamm_process::heap;
@@ -31,6 +30,7 @@ use klamm_server::panics::in_owned_state;
 use klamm_server::scheduling::start_threads::StartThreads;
 use klamm_server::serving::{Serving, ServingThreads, join};
 use klamm_server::{Clock, OsRng, logging};
+use klamm_settings::{Endpoint, Settings};
 use tokio::sync::oneshot;
 use tokio::task::{JoinSet, LocalSet};
 use tracing::{error, info, warn};
@@ -79,7 +79,7 @@ pub fn serve(settings: Settings, ready: impl FnOnce(&Settings)) -> Result<Stoppe
 async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<StoppedBy, ServerFault> {
     let mut signals =
         StopSignals::catch().map_err(|source| ServerFault::System { what: "signal handler", source })?;
-    logging::adopt(&settings.observing);
+    logging::adopt_format(settings.observing.log_is_json);
     let dumped = thread_dump::Subject::default();
     let _thread_dumps = ThreadDumps::start(dumped.clone()).map_err(no_thread)?;
     let clock = Clock::start();
@@ -137,7 +137,7 @@ async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<St
         serving.tasks.spawn_local(security.follow_changes(&work.node));
         security.announce(&settings);
         announce(&settings);
-        logging::bound(&settings.observing);
+        logging::bound(settings.observing.log_lines_per_second);
         ready(&settings);
         supervisor::notify("READY=1");
         run_until_stopped(&mut signals, &mut serving.tasks, &work, registry, &settings).await;
@@ -389,7 +389,7 @@ fn name_ignored_settings(settings: &Settings) {
 
 /// An unknown name, with the most similar known name.
 fn with_suggestion(name: &str) -> String {
-    match nearest(name, klamm_config::table::broker().keys().copied()) {
+    match nearest(name, klamm_settings::table::broker().keys().copied()) {
         Some(meant) => format!("{name} (did you mean {meant}?)"),
         None => name.to_owned(),
     }

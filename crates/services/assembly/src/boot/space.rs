@@ -3,9 +3,9 @@
 use std::path::Path;
 use std::time::Duration;
 
-use klamm_config::Settings;
 use klamm_log::Disk;
 use klamm_log::disk::real::RealDisk;
+use klamm_settings::Settings;
 use tracing::warn;
 
 /// Free space for the vote, the first records of the metadata log, and checkpoints.

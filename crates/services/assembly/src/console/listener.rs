@@ -1,8 +1,7 @@
 //! The broker's listener to which the console connects for its users.
 
-use klamm_config::Settings;
-use klamm_config::settings::security::tls::ClientAuth;
-use klamm_config::settings::{ConsoleSettings, Endpoint, RegistrySettings, SecurityProtocol};
+use klamm_config::tls::ClientAuth;
+use klamm_settings::{ConsoleSettings, Endpoint, RegistrySettings, SecurityProtocol, Settings};
 
 /// The end of a remedy.
 pub const OTHER_LISTENER: &str = "name another listener in klamm.console.sasl.listener";

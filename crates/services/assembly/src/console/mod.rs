@@ -12,8 +12,6 @@ use std::net::TcpListener;
 use std::sync::Arc;
 
 use klamm_client_core::Address;
-use klamm_config::Settings;
-use klamm_config::settings::{ConsoleSettings, Endpoint, HttpListener, RegistrySettings};
 use klamm_console::{ClusterAccess, Console, Logins, Options, RegistryAccess, Workers};
 use klamm_node::Services;
 use klamm_security::sasl::Mechanism;
@@ -21,6 +19,7 @@ use klamm_server::OsRng;
 use klamm_server::listener::{bind, machine_name};
 use klamm_server::logging;
 use klamm_server::metrics::Observed;
+use klamm_settings::{ConsoleSettings, Endpoint, HttpListener, RegistrySettings, Settings};
 use tracing::{info, warn};
 
 use crate::fault::ServerFault;

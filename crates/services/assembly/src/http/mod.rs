@@ -19,10 +19,10 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use klamm_config::settings::HttpAddress;
 use klamm_http::{Options, Request, Response};
 use klamm_server::listener::{Bound, bind};
 use klamm_server::metrics::Observed;
+use klamm_settings::HttpAddress;
 use tokio::net::TcpListener;
 
 use crate::fault::ServerFault;

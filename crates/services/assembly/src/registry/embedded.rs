@@ -3,15 +3,13 @@
 use std::sync::Arc;
 
 use klamm_client_core::{Address, ClusterOptions};
-use klamm_config::Settings;
-use klamm_config::settings::RegistrySettings;
-use klamm_config::settings::SecurityProtocol;
-use klamm_config::settings::security::tls::ClientAuth;
+use klamm_config::tls::ClientAuth;
 use klamm_node::Node;
 use klamm_registry::{AccessOptions, Authority, CLIENT_ID_PREFIX, ClusterAccess, Handle, Options, Registry};
 use klamm_security::sasl::Mechanism;
 use klamm_server::clock::Clock;
 use klamm_server::listener::machine_name;
+use klamm_settings::{RegistrySettings, SecurityProtocol, Settings};
 use tracing::{info, warn};
 
 use super::broker::LocalBroker;

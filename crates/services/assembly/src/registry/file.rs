@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use klamm_access::SettingNames;
 use klamm_client_core::{Security, properties};
-use klamm_config::settings::security::tls::{ClientAuth, TlsOptions};
-use klamm_config::settings::{HttpListener, RegistrySettings};
-use klamm_config::{ConfigFault, Properties, nearest};
+use klamm_config::tls::{ClientAuth, TlsOptions};
+use klamm_config::{Properties, nearest};
 use klamm_http::client::credentials;
 use klamm_java::java_trim;
 use klamm_process::variables::service_properties;
 use klamm_registry::{AccessOptions, ClusterAccess};
+use klamm_settings::{HttpListener, RegistrySettings, SettingsFault};
 use klamm_transport::tls::PrincipalRules;
 use klamm_transport::{TlsAcceptor, TlsConnector, java_options};
 
@@ -168,7 +168,7 @@ impl File<'_> {
             Some(other) => other,
         };
         given.insert("ssl.client.auth".to_owned(), wanted.to_owned());
-        let options = TlsOptions::from_properties(&given).map_err(with_advice)?;
+        let options = TlsOptions::from_properties(&given).map_err(|fault| with_advice(fault.into()))?;
         // Otherwise the customers of every public authority would be admitted.
         match options.client_auth != ClientAuth::None
             && options.trust_store.is_none()
@@ -209,7 +209,7 @@ impl File<'_> {
     /// Names without an effect, each with the most similar known one.
     pub fn unknown(&self) -> Vec<String> {
         let known = || NAMES.into_iter().chain(RegistrySettings::names_of_process());
-        let is_of_kafka = |name: &str| klamm_config::table::broker().contains_key(name);
+        let is_of_kafka = |name: &str| klamm_settings::table::broker().contains_key(name);
         let is_known = |name: &str| match name.strip_prefix(STORE) {
             _ if known().any(|it| it == name) || name.starts_with("config.providers") => true,
             Some(name) => is_of_kafka(name) || name == "security.protocol" || name.starts_with("sasl."),
@@ -223,7 +223,7 @@ impl File<'_> {
     }
 }
 
-fn with_advice(fault: ConfigFault) -> String {
+fn with_advice(fault: SettingsFault) -> String {
     fault.advice().map_or_else(|| fault.to_string(), |advice| format!("{fault}; {advice}"))
 }
 

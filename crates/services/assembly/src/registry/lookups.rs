@@ -7,9 +7,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use klamm_client_core::registry::Registry;
-use klamm_config::Settings;
 use klamm_node::{Node, SchemaLookups, Services};
 use klamm_registry::Handle;
+use klamm_settings::Settings;
 use tokio::sync::Notify;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};

@@ -2,7 +2,7 @@
 
 use klamm_client_core::properties::Resolved;
 use klamm_config::Properties;
-use klamm_config::settings::security::tls::ClientAuth;
+use klamm_config::tls::ClientAuth;
 use klamm_process::java_options;
 use klamm_process::signals::{StopSignals, StoppedBy};
 use klamm_registry::{CLIENT_ID_PREFIX, Options, Registry};

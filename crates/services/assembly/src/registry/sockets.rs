@@ -4,9 +4,9 @@ use std::net::TcpListener;
 use std::time::Duration;
 
 use klamm_client_core::ClusterOptions;
-use klamm_config::settings::{HttpListener, RegistrySettings};
 use klamm_server::listener::bind;
 use klamm_server::listener::descriptors::raise_limit;
+use klamm_settings::{HttpListener, RegistrySettings};
 
 use crate::fault::ServerFault;
 

@@ -6,12 +6,12 @@
 use std::sync::Arc;
 
 use klamm_base::lock::Mutex;
-use klamm_config::Settings;
-use klamm_config::settings::security::tls::{ListenerTls, TlsOptions};
-use klamm_config::settings::{ConsoleSettings, RegistrySettings, SecurityProtocol};
+use klamm_config::tls::TlsOptions;
 use klamm_http::client::credentials;
 use klamm_server::clock::Clock;
 use klamm_server::connection::handshake::TlsListener;
+use klamm_settings::security::tls::ListenerTls;
+use klamm_settings::{ConsoleSettings, RegistrySettings, SecurityProtocol, Settings};
 use klamm_transport::tls::{Credentials, PrincipalRules, check_handshake, check_replacement};
 use klamm_transport::{TlsAcceptor, TlsConnector, TlsSetupFault};
 

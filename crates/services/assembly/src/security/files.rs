@@ -2,7 +2,7 @@
 
 use std::os::unix::fs::MetadataExt;
 
-use klamm_config::settings::security::tls::TlsOptions;
+use klamm_config::tls::TlsOptions;
 use klamm_transport::SECRET_FILES;
 
 /// Versions of the key store and the trust store. A version is `None` if there is no such file.

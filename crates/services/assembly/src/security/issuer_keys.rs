@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use klamm_base::lock::RwLock;
-use klamm_config::settings::security::tls::TlsOptions;
+use klamm_config::tls::TlsOptions;
 use klamm_http::client::{Fetch, Url, connector};
 use klamm_security::sasl::SetupFault;
 use klamm_security::sasl::oauth::{KeyEndpoint, KeySet, KeySource, Location};

@@ -18,13 +18,13 @@ mod variables;
 use std::sync::Arc;
 
 use klamm_client_core::Security;
-use klamm_config::Settings;
-use klamm_config::settings::security::warnings::refused_stored;
 use klamm_node::{Node, Services};
 use klamm_process::java_options;
 use klamm_security::sasl::Login;
 use klamm_server::connection::handshake::TlsListener;
 use klamm_server::host::peers::Caller;
+use klamm_settings::Settings;
+use klamm_settings::security::warnings::refused_stored;
 use klamm_transport::TlsConnector;
 
 use crate::fault::ServerFault;

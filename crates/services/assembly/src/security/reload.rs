@@ -10,9 +10,9 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use klamm_config::Settings;
-use klamm_config::settings::security::tls::ListenerTls;
 use klamm_node::Node;
+use klamm_settings::Settings;
+use klamm_settings::security::tls::ListenerTls;
 use tracing::{error, info};
 
 use super::certificates::Certificates;

@@ -4,11 +4,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_config::Settings;
-use klamm_config::settings::security::sasl::{ListenerSaslSettings, LoginSettings};
+use klamm_config::sasl::{ListenerSaslSettings, LoginSettings};
 use klamm_process::java_options;
 use klamm_security::sasl::oauth::{KeyEndpoint, KeySource};
 use klamm_security::sasl::{Login, LoginFile, SaslListener, SaslResources};
+use klamm_settings::Settings;
 use tokio::task::JoinSet;
 use tracing::warn;
 

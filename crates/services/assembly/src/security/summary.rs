@@ -1,10 +1,9 @@
 //! The log line that tells how a listener is protected.
 
-use klamm_config::Settings;
-use klamm_config::settings::Endpoint;
-use klamm_config::settings::security::tls::ClientAuth;
+use klamm_config::tls::ClientAuth;
 use klamm_security::sasl::SaslListener;
 use klamm_server::clock::Clock;
+use klamm_settings::{Endpoint, Settings};
 use klamm_transport::java_options;
 use klamm_transport::tls::{Credentials, OwnCertificate};
 use tracing::{info, warn};

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use klamm_config::Properties;
-use klamm_config::environment::{self, EnvironmentFault, SECRETS};
+use klamm_settings::environment::{self, EnvironmentFault, SECRETS};
 
 /// Each variable, and the setting that it provides: the path of its file, or for a password the contents.
 const VARIABLES: [(&str, &str); 5] = [

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use klamm_config::settings::HttpListener;
 use klamm_http::client::{Fetch, Url};
 use klamm_operations::{Fault, FaultKind, Result};
+use klamm_settings::HttpListener;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 

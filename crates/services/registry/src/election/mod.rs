@@ -13,7 +13,7 @@ use std::time::Duration;
 use klamm_client_core::group::classic::{Refusal, remove_member, remove_predecessors};
 use klamm_client_core::runtime::RepeatedFaultLog;
 use klamm_client_core::{ClientFault, Cluster};
-use klamm_config::settings::RegistrySettings;
+use klamm_settings::RegistrySettings;
 use tokio::sync::watch;
 use tokio::time::sleep;
 use tracing::info;

@@ -5,8 +5,8 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use klamm_access::Rights;
-use klamm_config::settings::RegistrySettings;
 use klamm_http::Status;
+use klamm_settings::RegistrySettings;
 use tokio::sync::Semaphore;
 
 use crate::api::{self, Call, Context, Decision, Fault};

@@ -22,8 +22,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use klamm_access::Access;
-use klamm_config::settings::RegistrySettings;
 use klamm_http::{Request, Response, Status};
+use klamm_settings::RegistrySettings;
 use tokio::time::{Instant, sleep, timeout_at};
 use tracing::info;
 

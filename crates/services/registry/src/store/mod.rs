@@ -19,7 +19,7 @@ use std::time::Duration;
 use klamm_base::ErrorCode;
 use klamm_client_core::runtime::RepeatedFaultLog;
 use klamm_client_core::{ClientFault, Cluster};
-use klamm_config::settings::RegistrySettings;
+use klamm_settings::RegistrySettings;
 use tokio::sync::{Mutex, OwnedRwLockReadGuard};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 use tracing::warn;

@@ -6,7 +6,7 @@ use std::time::Duration;
 use klamm_base::ErrorCode;
 use klamm_client_core::Cluster;
 use klamm_client_core::runtime::RepeatedFaultLog;
-use klamm_config::settings::RegistrySettings;
+use klamm_settings::RegistrySettings;
 use tracing::error;
 
 use super::copy::{LocalCopy, Position};

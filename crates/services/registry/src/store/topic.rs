@@ -4,7 +4,7 @@ use klamm_base::ErrorCode;
 use klamm_client_core::admin::configs::{Resource, ResourceType, describe_configs};
 use klamm_client_core::admin::topics::{CreatableTopic, CreatableTopicConfig, create_topics};
 use klamm_client_core::{ClientFault, Cluster, CoordinatorType};
-use klamm_config::settings::RegistrySettings;
+use klamm_settings::RegistrySettings;
 use tracing::{info, warn};
 
 use super::fault::StoreFault;

@@ -11,7 +11,7 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use klamm_base::{ErrorCode, Now, Uuid};
-use klamm_config::{ConsumerGroupOverrides, ServerAssignor};
+use klamm_settings::{ConsumerGroupOverrides, ServerAssignor};
 use klamm_wire::consumer_group_heartbeat::request::TopicPartitions;
 use klamm_wire::consumer_group_heartbeat::response::{self, Assignment};
 use klamm_wire::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse};

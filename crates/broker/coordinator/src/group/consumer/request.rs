@@ -2,7 +2,7 @@
 //! `GroupCoordinatorService.throwIfConsumerGroupHeartbeatRequestIsInvalid`).
 
 use klamm_base::ErrorCode;
-use klamm_config::ConsumerGroupSettings;
+use klamm_settings::ConsumerGroupSettings;
 use klamm_wire::ConsumerGroupHeartbeatRequest;
 
 use super::heartbeat::Refusal;

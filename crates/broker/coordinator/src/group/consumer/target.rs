@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_base::Uuid;
-use klamm_config::ServerAssignor;
+use klamm_settings::ServerAssignor;
 
 use super::assignor::{self, Partitions, Subscriber};
 use super::group::ConsumerGroup;

@@ -7,7 +7,7 @@
 
 use klamm_base::rng::{Rng, random_uuid};
 use klamm_base::{ErrorCode, Now};
-use klamm_config::MigrationPolicy;
+use klamm_settings::MigrationPolicy;
 use klamm_wire::consumer_group_heartbeat::request::TopicPartitions;
 use klamm_wire::consumer_protocol::{CONSUMER_PROTOCOL_TYPE, ConsumerProtocolSubscription, decode};
 use klamm_wire::leave_group::{MemberIdentity, MemberResponse};

@@ -9,7 +9,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_base::{ErrorCode, Now, TopicIdPartition, Uuid};
-use klamm_config::ShareGroupConfig;
+use klamm_settings::ShareGroupConfig;
 use klamm_wire::share_group_heartbeat::{Assignment, TopicPartitions};
 use klamm_wire::{ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse};
 

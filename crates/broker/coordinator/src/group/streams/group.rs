@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use klamm_base::ErrorCode;
-use klamm_config::StreamsGroupSettings;
+use klamm_settings::StreamsGroupSettings;
 
 use super::member::{Current, LEAVE, StreamsMember, target_from_record};
 use super::recent::{Compared, Description, Recent};

@@ -8,7 +8,7 @@
 use std::sync::Arc;
 
 use klamm_base::{ErrorCode, Mono, Now};
-use klamm_config::StreamsGroupConfig;
+use klamm_settings::StreamsGroupConfig;
 use klamm_wire::StreamsGroupHeartbeatRequest;
 use klamm_wire::streams_group_heartbeat::response::Status;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use klamm_base::ErrorCode;
-use klamm_config::StreamsGroupConfig;
+use klamm_settings::StreamsGroupConfig;
 use klamm_wire::StreamsGroupHeartbeatResponse;
 use klamm_wire::create_topics::CreatableTopic;
 use klamm_wire::streams_group_heartbeat::response::{

@@ -1,7 +1,7 @@
 //! Computes the target assignment of a group, and its records (Kafka: `streams.TargetAssignmentBuilder`).
 
 use klamm_base::Now;
-use klamm_config::StreamsGroupConfig;
+use klamm_settings::StreamsGroupConfig;
 
 use super::assignor::{Candidate, Workload, assign};
 use super::group::StreamsGroup;

@@ -9,7 +9,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_config::QueueConfig;
+use klamm_settings::QueueConfig;
 use twox_hash::XxHash3_64;
 
 /// The header with the time at which a record is due.

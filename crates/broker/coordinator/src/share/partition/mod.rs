@@ -33,7 +33,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use klamm_base::{Mono, Now};
-use klamm_config::ShareGroupConfig;
+use klamm_settings::ShareGroupConfig;
 
 pub use self::acknowledge::{Acknowledgement, acknowledgement_type};
 use self::flights::{Flight, Flights, Status};

@@ -2,7 +2,7 @@
 //! finished.
 
 use klamm_base::Now;
-use klamm_config::QueueConfig;
+use klamm_settings::QueueConfig;
 
 use super::index::{Attempt, Index, Run, Scanned, backoff_ms};
 use super::{AT_ONCE_MS, Acquired, Demand, PieceKind, SharePartition, push_joined};

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use klamm_base::ErrorCode;
-use klamm_config::ShareCoordinatorSettings;
+use klamm_settings::ShareCoordinatorSettings;
 
 use crate::group::metadata::GroupMetadata;
 pub use crate::group::share::partitions::NO_START;

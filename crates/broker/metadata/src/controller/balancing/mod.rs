@@ -16,8 +16,7 @@ use std::sync::Arc;
 
 use klamm_balance::{Cause, Executor, Obstacle, Run, State, Status, Step};
 use klamm_base::{Mono, TopicPartition};
-use klamm_config::Settings;
-use klamm_config::settings::BalanceMode;
+use klamm_settings::{BalanceMode, Settings};
 use klamm_wire::BrokerHeartbeatRequest;
 use klamm_wire::broker_heartbeat::BalanceRequest;
 use klamm_wire::list_partition_reassignments::{BalanceSetting, BalanceStatus, LeavingBroker};

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use klamm_balance::{Move, Resource, Step};
 use klamm_base::TopicPartition;
-use klamm_config::settings::BalanceSettings;
+use klamm_settings::BalanceSettings;
 
 use super::super::decision::check_fits_one_batch;
 use super::super::partition_change::{Election, Target};

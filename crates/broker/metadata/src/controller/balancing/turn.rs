@@ -7,7 +7,7 @@ use klamm_balance::{
     Broker, BrokerState, Cluster, Executor, Partition, RATES, State, Step, THROTTLED_REPLICAS, Topic,
 };
 use klamm_base::{Mono, TopicIdPartition};
-use klamm_config::Settings;
+use klamm_settings::Settings;
 
 use super::usage::Usage;
 use crate::image::{BrokerRegistration, MetadataImage, TopicImage};

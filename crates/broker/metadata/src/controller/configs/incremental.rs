@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use klamm_base::ErrorCode;
 use klamm_config::definition::{Definition, Kind};
-use klamm_config::{lists, table};
+use klamm_settings::{lists, table};
 use klamm_wire::incremental_alter_configs::{AlterConfigsResourceResponse, AlterableConfig};
 use klamm_wire::{IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse};
 

@@ -2,9 +2,8 @@
 //! `ConfigurationControlManager.validateAlterConfig`, `ConfigResourceExistenceChecker`.
 
 use klamm_base::ErrorCode;
-use klamm_config::ConfigFault;
-use klamm_config::check_client_metrics;
-use klamm_config::fault::ClientMetricsFault;
+use klamm_settings::fault::ClientMetricsFault;
+use klamm_settings::{SettingsFault, check_client_metrics};
 
 use super::super::decision::ApiError;
 use super::super::view::View;
@@ -101,7 +100,7 @@ fn is_fewer_dirs(now: Option<&str>, then: Option<&str>) -> bool {
 }
 
 fn check_whole(view: &View<'_>, resource: &ConfigResource, now: &ConfigMap, then: &ConfigMap) -> Check {
-    let told = |fault: ConfigFault| ApiError::new(error_code_of(&fault), fault.to_string());
+    let told = |fault: SettingsFault| ApiError::new(error_code_of(&fault), fault.to_string());
     match resource.resource_type {
         ConfigResourceType::Topic => {
             check_topic_name(&resource.name)?;
@@ -120,10 +119,10 @@ fn check_whole(view: &View<'_>, resource: &ConfigResource, now: &ConfigMap, then
     }
 }
 
-fn error_code_of(fault: &ConfigFault) -> ErrorCode {
+fn error_code_of(fault: &SettingsFault) -> ErrorCode {
     use ClientMetricsFault::{Interval, NoName, Unknown};
     match fault {
-        ConfigFault::ClientMetrics(NoName | Unknown { .. } | Interval { .. }) => ErrorCode::InvalidRequest,
+        SettingsFault::ClientMetrics(NoName | Unknown { .. } | Interval { .. }) => ErrorCode::InvalidRequest,
         _ => ErrorCode::InvalidConfig,
     }
 }

@@ -162,7 +162,7 @@ fn invalid(message: impl Into<String>) -> ApiError {
 mod tests {
     use std::path::Path;
 
-    use klamm_config::Settings;
+    use klamm_settings::Settings;
 
     use super::*;
     use crate::image::MetadataImage;

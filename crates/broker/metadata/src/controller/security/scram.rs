@@ -105,7 +105,7 @@ mod tests {
     use std::path::Path;
 
     use bytes::Bytes;
-    use klamm_config::Settings;
+    use klamm_settings::Settings;
 
     use super::*;
     use crate::image::MetadataImage;

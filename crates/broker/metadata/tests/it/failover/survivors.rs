@@ -1,8 +1,8 @@
 //! Which replica leads after the others have failed, and what an operator learns if none does (ADR 0013).
 
 use klamm_base::TopicPartition;
-use klamm_config::topic::Durability;
 use klamm_metadata::durability::{has_unconfirmed_isr, settings_before_crash, unsafe_for_kafka};
+use klamm_settings::topic::Durability;
 use klamm_wire::list_partition_reassignments::ListPartitionReassignmentsTopics;
 use klamm_wire::{BrokerHeartbeatRequest, ListPartitionReassignmentsRequest};
 

@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 
 use klamm_base::Mono;
 use klamm_base::rng::{Rng, SeededRng};
-use klamm_config::Settings;
 use klamm_metadata::{BrokerWatch, Controller, ControllerOptions, ImageHistory, Probe, ProbeOutcome};
+use klamm_settings::Settings;
 use klamm_wire::BrokerRegistrationRequest;
 
 use super::host::{Address, Host, Link, Process};

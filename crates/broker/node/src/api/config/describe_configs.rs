@@ -12,10 +12,9 @@
 use std::collections::BTreeSet;
 
 use klamm_base::ErrorCode;
-use klamm_config::settings::{ConfigEntry, ConfigSource, ConfigSynonym};
-use klamm_config::{ConfigFault, table};
 use klamm_metadata::image::{ConfigResource, ConfigResourceType};
 use klamm_metadata::{ApiError, ResponseBudget, topic_name};
+use klamm_settings::{ConfigEntry, ConfigSource, ConfigSynonym, SettingsFault, table};
 use klamm_wire::describe_configs::{
     DescribeConfigsResource, DescribeConfigsResourceResult, DescribeConfigsResult, DescribeConfigsSynonym,
 };
@@ -148,7 +147,7 @@ fn entries(common: &Common, resource: &ConfigResource) -> Result<Vec<ConfigEntry
     let settings = common.settings();
     let name = resource.name.as_str();
     // An invalid stored value is an internal error, without details for the client.
-    let told = |_: ConfigFault| ApiError::bare(ErrorCode::UnknownServerError);
+    let told = |_: SettingsFault| ApiError::bare(ErrorCode::UnknownServerError);
     match resource.resource_type {
         ConfigResourceType::Topic => {
             topic_name::validate(name)

@@ -19,9 +19,10 @@ pub mod list_config_resources;
 mod preprocess;
 
 use klamm_base::ErrorCode;
-use klamm_config::{Properties, table};
+use klamm_config::Properties;
 use klamm_metadata::ApiError;
 use klamm_metadata::image::{ConfigResource, ConfigResourceType};
+use klamm_settings::table;
 
 use crate::broker::authorizer::Resource;
 use crate::metadata::image::ImageView;

@@ -4,10 +4,11 @@
 use std::collections::BTreeSet;
 
 use klamm_base::ErrorCode;
+use klamm_config::Properties;
 use klamm_config::definition::{Definition, Kind};
-use klamm_config::{DynamicLevel, Properties, lists, table};
 use klamm_metadata::ApiError;
 use klamm_metadata::image::{ConfigResource, ConfigResourceType};
+use klamm_settings::{DynamicLevel, lists, table};
 use klamm_wire::{alter_configs, incremental_alter_configs};
 
 use super::alteration::Key;

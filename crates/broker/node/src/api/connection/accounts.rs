@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use klamm_config::settings::security::sasl::Secret;
+use klamm_config::sasl::Secret;
 use klamm_metadata::records::UserScramCredentialRecord;
 use klamm_metadata::{MetadataImage, MetadataRecord};
 use klamm_security::sasl::scram::Hash;

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 
 use klamm_base::ErrorCode;
-use klamm_config::Settings;
 use klamm_raft::{Event, VoterEndpoint, VoterNode};
+use klamm_settings::Settings;
 use klamm_wire::vote::response::PartitionData as VoteAnswer;
 use klamm_wire::{BeginQuorumEpochRequest, UpdateRaftVoterRequest, VoteRequest};
 

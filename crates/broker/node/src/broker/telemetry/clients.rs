@@ -11,8 +11,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use klamm_base::{ErrorCode, Mono, Uuid};
-use klamm_config::TelemetrySettings;
 use klamm_coordinator::timers::Timers;
+use klamm_settings::TelemetrySettings;
 
 use super::series::{Push, Series};
 use super::subscriptions::{ClientIdentity, Selection};

@@ -11,8 +11,8 @@ mod subscriptions;
 use std::sync::Arc;
 
 use klamm_base::owned::{Mutex, RwLock};
-use klamm_config::{TelemetryReceiver, TelemetrySettings};
 use klamm_metadata::MetadataImage;
+use klamm_settings::{TelemetryReceiver, TelemetrySettings};
 
 pub use clients::{ClientSeries, Clients, TelemetryCounts, TelemetryMetrics, Visit};
 pub use series::{Push, Sample, Series};

@@ -5,11 +5,11 @@ use std::path::PathBuf;
 
 use klamm_base::TopicPartition;
 use klamm_base::text::listed;
-use klamm_config::ConfigFault;
 use klamm_log::{LogFault, SnapshotId};
 use klamm_metadata::mixed_cluster::SettingsAtRisk;
 use klamm_metadata::{BalanceEvent, DeadBroker, NotApplied, UncleanElection};
 use klamm_raft::{ReplicaKey, VoterWait};
+use klamm_settings::SettingsFault;
 use klamm_wire::ApiKey;
 
 use super::line::{PARTITIONS_SHOWN, Severity};
@@ -55,7 +55,7 @@ pub enum MetadataEvent {
     /// Topics or groups have settings that the cluster's nodes of Kafka would drop.
     SettingsAtRisk(SettingsAtRisk),
     /// A stored broker setting is invalid, or contradicts other settings.
-    SettingLeftOut { fault: ConfigFault },
+    SettingLeftOut { fault: SettingsFault },
 }
 
 impl MetadataEvent {

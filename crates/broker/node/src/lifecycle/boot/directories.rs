@@ -17,10 +17,10 @@ use std::sync::Arc;
 
 use klamm_base::rng::{Rng, random_uuid};
 use klamm_base::{Now, Uuid};
-use klamm_config::Settings;
 use klamm_log::directory::metadata_dir;
 use klamm_log::files::log_files::dir_exists;
 use klamm_log::{Disk, DiskFault, DiskOp, LogDir, LogFault, Malformed, MetaProperties};
+use klamm_settings::Settings;
 
 use super::start_fault;
 use crate::host::fault::StartFault;

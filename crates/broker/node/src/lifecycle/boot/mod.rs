@@ -19,8 +19,8 @@ use std::sync::Arc;
 
 use klamm_base::Now;
 use klamm_base::rng::random_uuid;
-use klamm_config::Settings;
 use klamm_log::{DirKind, LogFault};
+use klamm_settings::Settings;
 
 use crate::host::fault::{LoadFault, StartFault};
 use crate::host::random::SharedRng;

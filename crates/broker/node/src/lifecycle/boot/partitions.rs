@@ -20,13 +20,13 @@ use std::sync::{Arc, OnceLock};
 use klamm_base::owned::Mutex;
 use klamm_base::rng::random_uuid;
 use klamm_base::{Now, TopicIdPartition, TopicPartition};
-use klamm_config::TopicConfig;
 use klamm_log::{
     Checkpoint, DirKind, Log, LogFault, LogSummaries, OpenLog, PartitionDir, Recovery, StrayNote,
 };
 use klamm_metadata::MetadataImage;
 use klamm_metadata::image::TopicImage;
 use klamm_replica::Acknowledge;
+use klamm_settings::TopicConfig;
 
 use super::directories::Directories;
 use super::losses::{self, Found};

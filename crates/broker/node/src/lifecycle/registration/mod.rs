@@ -23,7 +23,7 @@ pub mod controller_registration;
 pub mod requests;
 
 use klamm_base::{ErrorCode, Mono, Uuid};
-use klamm_config::Settings;
+use klamm_settings::Settings;
 use klamm_wire::{BrokerHeartbeatResponse, BrokerRegistrationResponse};
 
 /// Delay of the next heartbeat while the broker waits for the controller to let it catch up or shut down.

@@ -4,9 +4,9 @@
 use std::sync::Arc;
 
 use klamm_base::Uuid;
-use klamm_config::Settings;
 use klamm_metadata::durability::broker_features;
 use klamm_metadata::feature::supported_features;
+use klamm_settings::Settings;
 use klamm_wire::broker_registration::{Feature, Listener};
 use klamm_wire::{
     BrokerHeartbeatRequest, BrokerRegistrationRequest, ControllerRegistrationRequest, controller_registration,

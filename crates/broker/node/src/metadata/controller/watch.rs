@@ -4,9 +4,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use klamm_base::Mono;
 use klamm_base::owned::Mutex;
-use klamm_config::Settings;
 use klamm_metadata::image::ClusterImage;
 use klamm_metadata::{BrokerWatch, DeadBroker, Probe, ProbeOutcome};
+use klamm_settings::Settings;
 use klamm_wire::BrokerHeartbeatRequest;
 
 use crate::host::peers::Peers;

@@ -6,7 +6,6 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use klamm_base::{Mono, Now, Uuid};
-use klamm_config::Settings;
 use klamm_log::directory::metadata_dir::{committed_end, read_bootstrap_checkpoint};
 use klamm_log::format::file_name::{FileKind, FileName};
 use klamm_log::{
@@ -20,6 +19,7 @@ use klamm_raft::raft_log::is_replaced;
 use klamm_raft::{
     ControlRecord, Event, OffsetAndEpoch, Quorum, ReplicaKey, Timeouts, VoterEndpoint, VoterNode, VoterSet,
 };
+use klamm_settings::Settings;
 
 use crate::host::fault::LoadFault;
 use crate::metadata::raft_client::RaftClient;

@@ -12,12 +12,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use klamm_base::Mono;
-use klamm_config::settings::MetadataSettings;
 use klamm_log::SnapshotId;
 use klamm_metadata::MetadataImage;
 use klamm_metadata::image::Provenance;
 use klamm_metadata::snapshot::SnapshotContent;
 use klamm_raft::ControlRecord;
+use klamm_settings::MetadataSettings;
 
 /// Time between two checks of the retention limits (Kafka: `RaftMetadataLogCleanerManager`).
 const CLEANING_INTERVAL_MS: i64 = 60_000;

@@ -10,7 +10,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use klamm_base::Uuid;
-use klamm_config::Settings;
 use klamm_log::directory::metadata_dir;
 use klamm_log::files::log_files::dir_exists;
 use klamm_log::{DirKind, Disk, LogDir, LogFault, PartitionDir, SnapshotId};
@@ -18,6 +17,7 @@ use klamm_metadata::durability::unsafe_for_kafka;
 use klamm_metadata::feature::KRAFT_VERSION;
 use klamm_metadata::recovery::{NewQuorum, Replica, rebuild};
 use klamm_raft::{KRAFT_VERSION_0, KRAFT_VERSION_1};
+use klamm_settings::Settings;
 
 pub use copies::MetadataCopy;
 pub use fault::RecoveryFault;

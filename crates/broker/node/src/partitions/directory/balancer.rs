@@ -10,7 +10,7 @@ use klamm_balance::directories::{self, DirectoryPlan, Replica, Role};
 use klamm_balance::{Deletions, Disk};
 use klamm_base::owned::Mutex;
 use klamm_base::{Mono, TopicIdPartition};
-use klamm_config::Settings;
+use klamm_settings::Settings;
 use klamm_wire::broker_heartbeat::{BalanceRequest, DiskUsage, TopicUsage, UsageReport};
 
 use super::moves::Moves;

@@ -73,7 +73,7 @@ impl Copy {
     pub fn begin(
         source: Arc<Partition>,
         target: Arc<Directory>,
-        settings: &klamm_config::Settings,
+        settings: &klamm_settings::Settings,
         unique: Uuid,
         now: Now,
     ) -> Result<Copy, LogFault> {
@@ -170,7 +170,7 @@ impl Copy {
     }
 
     /// Applies the settings that the source has now.
-    pub fn configure(&mut self, settings: &klamm_config::Settings) {
+    pub fn configure(&mut self, settings: &klamm_settings::Settings) {
         self.log.update_config(log_config(&self.source.config(), settings));
     }
 

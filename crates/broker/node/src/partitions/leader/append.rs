@@ -5,14 +5,14 @@ use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
 use klamm_base::{ErrorCode, Now};
-use klamm_config::TopicConfig;
-use klamm_config::topic::{CompressionType as TopicCompression, TimestampType as TopicTimestampType};
 use klamm_log::{AppendContext, AppendError, AppendOrigin, Appended, Progress};
 use klamm_records::{
     BatchHeader, BatchView, CodecFault, Compression, CompressionType, Limits, ProduceRules, RecordFault,
     Refusal, Scratch, TimestampType, Validated, patch, recompress,
 };
 use klamm_replica::{Acknowledge, Acks};
+use klamm_settings::TopicConfig;
+use klamm_settings::topic::{CompressionType as TopicCompression, TimestampType as TopicTimestampType};
 
 use super::schema_ids::{KnownSchemas, SchemaFailure};
 use crate::host::clock::WallClock;

@@ -6,8 +6,8 @@
 use std::collections::BTreeMap;
 
 use klamm_base::Mono;
-use klamm_config::topic::{SchemaValidation, SubjectNameStrategy};
 use klamm_records::{BatchView, CheckedIds, Field, IdVerdict, Limits, Refusal, Scratch, check_schema_ids};
+use klamm_settings::topic::{SchemaValidation, SubjectNameStrategy};
 
 use crate::waiting::schema_lookups::{Answer, SchemaLookups};
 

@@ -31,8 +31,8 @@ impl Partition {
 
 #[cfg(test)]
 mod tests {
-    use klamm_config::TopicConfig;
     use klamm_records::{BatchBuilder, BatchOptions, Scratch};
+    use klamm_settings::TopicConfig;
 
     use super::*;
     use crate::partitions::TransactionCheck;

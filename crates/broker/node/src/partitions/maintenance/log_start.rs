@@ -10,8 +10,8 @@
 use std::sync::Arc;
 
 use klamm_base::{ErrorCode, Now};
-use klamm_config::TopicConfig;
 use klamm_log::{Checkpoint, DeletedSegments, LocalExpiry, LogFault, ReadError};
+use klamm_settings::TopicConfig;
 
 use crate::host::events::EventLog;
 use crate::partitions::directory::checkpoints;

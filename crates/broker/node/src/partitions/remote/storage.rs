@@ -6,10 +6,10 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use klamm_base::owned::{Mutex, RwLock};
 use klamm_base::{Mono, TopicIdPartition};
-use klamm_config::settings::remote::RemoteSettings;
 use klamm_remote::Layout;
 use klamm_remote::cache::Cache;
 use klamm_replica::Throttle;
+use klamm_settings::remote::RemoteSettings;
 
 use super::catalogue_reader::CatalogueReader;
 use super::responses::ResponseMemory;

@@ -1,7 +1,8 @@
 //! A broker's settings in DescribeConfigs responses. Kafka: `ConfigHelper.createBrokerConfigEntry`.
 
+use klamm_config::definition::Dynamic;
+
 use super::ConfigEntry;
-use crate::definition::Dynamic;
 use crate::settings::Settings;
 use crate::settings::layers::ConfigSource;
 use crate::settings::synonyms;

@@ -8,7 +8,8 @@ mod broker;
 mod resource;
 mod topic;
 
-use crate::definition::{Definition, Kind};
+use klamm_config::definition::{Definition, Kind};
+
 use crate::settings::Settings;
 use crate::settings::layers::ConfigSource;
 use crate::table;

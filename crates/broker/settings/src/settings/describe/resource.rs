@@ -1,21 +1,22 @@
 //! The settings of groups and client metrics subscriptions in DescribeConfigs responses.
 //! Kafka: `ConfigHelper.createGroupConfigEntry`, `createClientMetricsConfigEntry`.
 
+use klamm_config::Properties;
+use klamm_config::definition::Definition;
+use klamm_config::value::Value;
+
 use super::{ConfigEntry, ConfigSynonym, entry_of};
-use crate::ConfigFault;
-use crate::definition::Definition;
-use crate::properties::Properties;
+use crate::SettingsFault;
 use crate::settings::Settings;
 use crate::settings::layers::ConfigSource;
 use crate::table;
-use crate::value::Value;
 
 impl Settings {
     /// A group's settings, with the broker's where it sets none, sorted by name. Internal ones are included if the group or the
     /// broker sets them.
     ///
     /// Fails if a stored value is invalid, which another version may have written.
-    pub fn describe_group(&self, own: &Properties) -> Result<Vec<ConfigEntry>, ConfigFault> {
+    pub fn describe_group(&self, own: &Properties) -> Result<Vec<ConfigEntry>, SettingsFault> {
         let mut entries = Vec::new();
         for (name, row) in table::group() {
             let own = own.get(*name);
@@ -43,7 +44,7 @@ impl Settings {
     /// A client metrics subscription's settings, sorted by name.
     ///
     /// Fails if a stored value is invalid.
-    pub fn describe_client_metrics(&self, own: &Properties) -> Result<Vec<ConfigEntry>, ConfigFault> {
+    pub fn describe_client_metrics(&self, own: &Properties) -> Result<Vec<ConfigEntry>, SettingsFault> {
         let mut entries = Vec::new();
         for (name, row) in table::client_metrics() {
             let own = own.get(*name);

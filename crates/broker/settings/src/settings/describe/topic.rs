@@ -1,12 +1,13 @@
 //! A topic's configs in responses to CreateTopics and DescribeConfigs.
 
+use klamm_config::Properties;
+use klamm_config::definition::{Definition, Synonym};
+use klamm_config::value::Value;
+
 use super::{ConfigEntry, ConfigSynonym, entry_of};
-use crate::definition::{Definition, Synonym};
-use crate::properties::Properties;
 use crate::settings::Settings;
 use crate::settings::layers::ConfigSource;
 use crate::table;
-use crate::value::Value;
 
 impl Settings {
     /// The configs of a new topic in the CreateTopics response, sorted by name: texts as set, in the topic's unit, without

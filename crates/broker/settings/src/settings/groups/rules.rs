@@ -3,13 +3,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::fault::{ConfigFault, Conflict, GroupFault, Relation, Rule};
-use crate::properties::Properties;
+use klamm_config::Properties;
+use klamm_config::value::Value;
+
+use crate::fault::{Conflict, GroupFault, Relation, Rule, SettingsFault};
 use crate::settings::Settings;
 use crate::settings::share_groups::QueueConfig;
 use crate::settings::values::Values;
 use crate::table;
-use crate::value::Value;
 
 /// Kinds of groups with the prefixes of their properties.
 const KINDS: [Kind; 3] = [
@@ -63,7 +64,7 @@ const OF_STREAMS: [(&str, Relation, &str); 3] = [
 ];
 
 /// Checks the broker's group settings as Kafka does at its start.
-pub(in crate::settings) fn check(values: &Values) -> Result<(), ConfigFault> {
+pub(in crate::settings) fn check(values: &Values) -> Result<(), SettingsFault> {
     check_codec(values, "offsets.topic.compression.codec")?;
     for kind in &KINDS {
         check_between(values, kind, "heartbeat.interval.ms")?;
@@ -86,7 +87,7 @@ pub(in crate::settings) fn check(values: &Values) -> Result<(), ConfigFault> {
 }
 
 /// Kafka: `CompressionType.forId`.
-fn check_codec(values: &Values, name: &str) -> Result<(), ConfigFault> {
+fn check_codec(values: &Values, name: &str) -> Result<(), SettingsFault> {
     match values.int(name) {
         0..=4 => Ok(()),
         id => Err(Conflict::UnknownCodec { id }.into()),
@@ -94,7 +95,7 @@ fn check_codec(values: &Values, name: &str) -> Result<(), ConfigFault> {
 }
 
 /// `max >= min`, `value >= min`, `value <= max`.
-fn check_between(values: &Values, kind: &Kind, rest: &str) -> Result<(), ConfigFault> {
+fn check_between(values: &Values, kind: &Kind, rest: &str) -> Result<(), SettingsFault> {
     let value = kind.broker(rest);
     let min = kind.broker(&format!("min.{rest}"));
     let max = kind.broker(&format!("max.{rest}"));
@@ -106,7 +107,7 @@ fn check_between(values: &Values, kind: &Kind, rest: &str) -> Result<(), ConfigF
 fn check_orders(
     values: &Values,
     orders: &[(&'static str, Relation, &'static str)],
-) -> Result<(), ConfigFault> {
+) -> Result<(), SettingsFault> {
     orders.iter().try_for_each(|(name, relation, other)| check_order(values, name, *relation, other))
 }
 
@@ -115,7 +116,7 @@ fn check_order(
     name: &'static str,
     relation: Relation,
     other: &'static str,
-) -> Result<(), ConfigFault> {
+) -> Result<(), SettingsFault> {
     match relation.holds(values.long(name), values.long(other)) {
         true => Ok(()),
         false => Err(Conflict::Order { name, relation, other }.into()),
@@ -155,7 +156,7 @@ pub(in crate::settings) fn clamp(originals: &mut Properties) {
 }
 
 /// A delay or back-off above its maximum would not have the effect that its value says.
-fn check_queue(own: &Properties) -> Result<(), ConfigFault> {
+fn check_queue(own: &Properties) -> Result<(), SettingsFault> {
     let Some(queue) = QueueConfig::of_group(own) else { return Ok(()) };
     let pairs = [
         ("klamm.share.delay.ms", "klamm.share.delay.max.ms", queue.delay_ms, queue.delay_max_ms),
@@ -176,10 +177,10 @@ fn check_queue(own: &Properties) -> Result<(), ConfigFault> {
 struct GroupValues(BTreeMap<&'static str, Value>);
 
 impl GroupValues {
-    fn parse(own: &Properties) -> Result<GroupValues, ConfigFault> {
+    fn parse(own: &Properties) -> Result<GroupValues, SettingsFault> {
         let group = table::group();
         if let Some(name) = own.keys().find(|name| !group.contains_key(name.as_str())) {
-            return Err(ConfigFault::UnknownName { resource: "group", name: name.clone() });
+            return Err(SettingsFault::UnknownName { resource: "group", name: name.clone() });
         }
         if has_duplicates(own.get("streams.rack.aware.assignment.tags")) {
             return Err(GroupFault::TagTwice.into());
@@ -188,7 +189,7 @@ impl GroupValues {
             let row = group[name.as_str()];
             Value::parse(row, text).map(|value| (row.name, value))
         };
-        own.iter().map(parse).collect::<Result<_, _>>().map(GroupValues)
+        Ok(GroupValues(own.iter().map(parse).collect::<Result<_, _>>()?))
     }
 
     fn number(&self, name: &str) -> Option<i64> {
@@ -208,7 +209,7 @@ impl GroupValues {
 
 impl Settings {
     /// Checks all settings that a group would have; a fault is INVALID_CONFIG.
-    pub fn check_group_configs(&self, own: &Properties) -> Result<(), ConfigFault> {
+    pub fn check_group_configs(&self, own: &Properties) -> Result<(), SettingsFault> {
         let group = GroupValues::parse(own)?;
         for kind in &KINDS {
             for rest in ["heartbeat.interval.ms", "session.timeout.ms"] {
@@ -248,7 +249,7 @@ impl Settings {
         }
     }
 
-    fn check_in_range(&self, group: &GroupValues, kind: &Kind, rest: &str) -> Result<(), ConfigFault> {
+    fn check_in_range(&self, group: &GroupValues, kind: &Kind, rest: &str) -> Result<(), SettingsFault> {
         let name = kind.group(rest);
         let Some(value) = group.number(name) else { return Ok(()) };
         let min = self.values.long(kind.broker(&format!("min.{rest}")));
@@ -259,7 +260,12 @@ impl Settings {
         }
     }
 
-    fn check_at_most(&self, group: &GroupValues, name: &'static str, bound: &str) -> Result<(), ConfigFault> {
+    fn check_at_most(
+        &self,
+        group: &GroupValues,
+        name: &'static str,
+        bound: &str,
+    ) -> Result<(), SettingsFault> {
         let max = self.values.long(bound);
         match group.number(name) {
             Some(value) if value > max => Err(GroupFault::AtMost { name, max }.into()),
@@ -272,7 +278,7 @@ impl Settings {
         group: &GroupValues,
         name: &'static str,
         bound: &str,
-    ) -> Result<(), ConfigFault> {
+    ) -> Result<(), SettingsFault> {
         let min = self.values.long(bound);
         match group.number(name) {
             Some(value) if value < min => Err(GroupFault::AtLeast { name, min }.into()),
@@ -280,7 +286,7 @@ impl Settings {
         }
     }
 
-    fn check_assignor(&self, group: &GroupValues) -> Result<(), ConfigFault> {
+    fn check_assignor(&self, group: &GroupValues) -> Result<(), SettingsFault> {
         let known = self.values.list("group.streams.assignors");
         match group.text("streams.assignor.name") {
             Some(name) if !known.iter().any(|known| known == name) => {
@@ -291,7 +297,7 @@ impl Settings {
     }
 
     /// If the group sets the session timeout or the heartbeat interval, the timeout must be the longer one.
-    fn check_session(&self, group: &GroupValues, kind: &Kind) -> Result<(), ConfigFault> {
+    fn check_session(&self, group: &GroupValues, kind: &Kind) -> Result<(), SettingsFault> {
         let session = kind.group("session.timeout.ms");
         let heartbeat = kind.group("heartbeat.interval.ms");
         let own_session = group.number(session);

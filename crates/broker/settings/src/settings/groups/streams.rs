@@ -3,7 +3,8 @@
 
 use std::ops::RangeInclusive;
 
-use crate::properties::Properties;
+use klamm_config::Properties;
+
 use crate::settings::values::Values;
 
 /// `group.streams.*`

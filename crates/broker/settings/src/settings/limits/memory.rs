@@ -1,6 +1,7 @@
 //! Lowers the defaults of limits for a node with little memory.
 
-use crate::definition::{Bounds, Default};
+use klamm_config::definition::{Bounds, Default};
+
 use crate::settings::Settings;
 use crate::table;
 

@@ -4,10 +4,12 @@ mod names;
 
 use std::time::Duration;
 
-use crate::addresses::{HttpListener, is_host_char};
-use crate::definition::Refusal;
-use crate::fault::ConfigFault;
-use crate::properties::Properties;
+use klamm_config::Properties;
+use klamm_config::addresses::is_host_char;
+use klamm_config::definition::Refusal;
+
+use crate::fault::SettingsFault;
+use crate::http_listener::HttpListener;
 use crate::settings::listeners::{ListenerSettings, NO_SASL, SecurityProtocol};
 use crate::settings::security::tls::TlsSettings;
 use names::Source;
@@ -71,7 +73,7 @@ impl RegistrySettings {
     /// The name by which `listener.name.` gives the registry its own `ssl.*` settings.
     pub const LISTENER_NAME: &str = "SCHEMA_REGISTRY";
 
-    pub(in crate::settings) fn of_broker(properties: &Properties) -> Result<RegistrySettings, ConfigFault> {
+    pub(in crate::settings) fn of_broker(properties: &Properties) -> Result<RegistrySettings, SettingsFault> {
         RegistrySettings::read(Source { properties, is_broker: true })
     }
 
@@ -79,7 +81,7 @@ impl RegistrySettings {
     ///
     /// # Errors
     /// The first invalid value.
-    pub fn of_process(properties: &Properties) -> Result<RegistrySettings, ConfigFault> {
+    pub fn of_process(properties: &Properties) -> Result<RegistrySettings, SettingsFault> {
         RegistrySettings::read(Source { properties, is_broker: false })
     }
 
@@ -87,7 +89,7 @@ impl RegistrySettings {
         names::of_process()
     }
 
-    fn read(source: Source<'_>) -> Result<RegistrySettings, ConfigFault> {
+    fn read(source: Source<'_>) -> Result<RegistrySettings, SettingsFault> {
         let is_of_topic = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
         let level =
             |text: &str| Some(text.to_ascii_lowercase()).filter(|text| LEVELS.contains(&text.as_str()));
@@ -163,15 +165,15 @@ impl RegistrySettings {
         is_broker: bool,
         listeners: &ListenerSettings,
         tls: &TlsSettings,
-    ) -> Result<(), ConfigFault> {
+    ) -> Result<(), SettingsFault> {
         if !self.is_enabled() {
             Ok(())
         } else if !is_broker {
-            Err(ConfigFault::Refused { name: RegistrySettings::LISTENERS, refusal: NO_BROKER })
+            Err(SettingsFault::Refused { name: RegistrySettings::LISTENERS, refusal: NO_BROKER })
         } else if !self.sasl_listener.is_empty() && self.login_listener(listeners).is_none() {
-            Err(ConfigFault::Refused { name: "klamm.schema.registry.sasl.listener", refusal: NO_SASL })
+            Err(SettingsFault::Refused { name: "klamm.schema.registry.sasl.listener", refusal: NO_SASL })
         } else if self.evades_certificates(listeners, tls) {
-            Err(ConfigFault::Refused { name: RegistrySettings::LISTENERS, refusal: NO_CERTIFICATES })
+            Err(SettingsFault::Refused { name: RegistrySettings::LISTENERS, refusal: NO_CERTIFICATES })
         } else if self.uses_tls() {
             Ok(tls.check_bound(RegistrySettings::LISTENER_NAME, self.protocol(listeners))?)
         } else {
@@ -195,7 +197,7 @@ mod tests {
     use super::*;
 
     fn properties(text: &str) -> Properties {
-        crate::parse_properties(text.as_bytes()).expect("well-formed")
+        klamm_config::parse_properties(text.as_bytes()).expect("well-formed")
     }
 
     #[test]

@@ -1,8 +1,9 @@
 //! The names of the registry's settings in a broker and in `schema-registry.properties`, and their values.
 
-use crate::definition::Refusal;
-use crate::fault::ConfigFault;
-use crate::properties::Properties;
+use klamm_config::Properties;
+use klamm_config::definition::Refusal;
+
+use crate::fault::SettingsFault;
 use crate::table;
 
 const PREFIX: &str = "klamm.schema.registry.";
@@ -56,17 +57,17 @@ impl Source<'_> {
         key: &str,
         refusal: Refusal,
         parse: impl Fn(&str) -> Option<T>,
-    ) -> Result<T, ConfigFault> {
+    ) -> Result<T, SettingsFault> {
         let (name, text) = self.find(key);
-        parse(&text).ok_or(ConfigFault::Refused { name, refusal })
+        parse(&text).ok_or(SettingsFault::Refused { name, refusal })
     }
 
-    pub fn boolean(self, key: &str) -> Result<bool, ConfigFault> {
+    pub fn boolean(self, key: &str) -> Result<bool, SettingsFault> {
         let refusal = Refusal { reason: "it is not a boolean", advice: "set it to true or false" };
         self.read(key, refusal, |text| text.to_ascii_lowercase().parse().ok())
     }
 
-    pub fn positive<T: TryFrom<i32>>(self, key: &str) -> Result<T, ConfigFault> {
+    pub fn positive<T: TryFrom<i32>>(self, key: &str) -> Result<T, SettingsFault> {
         let refusal = Refusal {
             reason: "it is not a positive number, or too large",
             advice: "write it with digits only",

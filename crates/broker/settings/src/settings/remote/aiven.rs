@@ -2,12 +2,14 @@
 
 use std::path::Path;
 
+use klamm_config::nearest;
+use klamm_config::store::Backend;
+
 use super::options::{METADATA_PREFIX, Options, setting};
 use super::s3::{self, BUCKET, S3_REGION};
-use super::store::{Backend, ChunkCompression, LayoutSettings, StoreSettings};
+use super::store::{ChunkCompression, LayoutSettings, StoreSettings};
 use super::url::{ENDPOINT, Place, REGION, URL, is_name};
 use crate::fault::RemoteFault;
-use crate::nearest::nearest;
 
 pub(super) const CLASS: &str = "io.aiven.kafka.tieredstorage.RemoteStorageManager";
 const S3_CLASS: &str = "io.aiven.kafka.tieredstorage.storage.s3.S3Storage";

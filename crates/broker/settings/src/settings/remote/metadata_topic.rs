@@ -1,7 +1,8 @@
 //! How `__remote_log_metadata` is created. Kafka: `TopicBasedRemoteLogMetadataManagerConfig`.
 
+use klamm_config::definition::Refusal;
+
 use super::options::{METADATA_PREFIX, Options, setting};
-use crate::definition::Refusal;
 use crate::fault::RemoteFault;
 
 const CLASS: &str = "remote.log.metadata.manager.class.name";

@@ -18,7 +18,7 @@ use super::values::Values;
 pub(super) use metadata_topic::MetadataTopic;
 pub(super) use selection::{Selection, enable_by_url, is_option};
 pub use selection::{store_of_properties, store_of_url};
-pub use store::{Backend, ChunkCompression, CredentialSource, LayoutSettings, S3Settings, StoreSettings};
+pub use store::{ChunkCompression, LayoutSettings, StoreSettings};
 
 /// The settings of a node for tiered storage.
 #[derive(Clone, Debug, PartialEq, Eq)]

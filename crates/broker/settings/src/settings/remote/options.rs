@@ -1,9 +1,10 @@
 //! Reads the properties that Kafka passes to a plug-in: those below a prefix. They are not in the table, so descriptions
 //! hide their values.
 
-use crate::definition::{Default, Refusal};
+use klamm_config::Properties;
+use klamm_config::definition::{Default, Refusal};
+
 use crate::fault::RemoteFault;
-use crate::properties::Properties;
 use crate::table;
 
 /// The setting with the prefix of the store's options.

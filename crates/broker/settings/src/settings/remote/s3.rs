@@ -1,7 +1,8 @@
 //! The options of a bucket and its credentials. Aiven's plug-in: `S3StorageConfig`.
 
+use klamm_config::store::{CredentialSource, S3Settings};
+
 use super::options::{Options, setting};
-use super::store::{CredentialSource, S3Settings};
 use super::url::{ENDPOINT, REGION, is_endpoint, is_name};
 use crate::fault::RemoteFault;
 

@@ -1,13 +1,15 @@
 //! Selects the store. Only the file counts: a client that may change dynamic settings must not redirect the records.
 
+use klamm_config::Properties;
+use klamm_config::definition::Refusal;
+use klamm_config::store::Backend;
+
 use super::aiven::{self, KEEP_KAFKA};
 use super::metadata_topic::MetadataTopic;
 use super::options::{METADATA_PREFIX, Options, STORE_PREFIX, setting};
-use super::store::{Backend, LayoutSettings, StoreSettings};
+use super::store::{LayoutSettings, StoreSettings};
 use super::url::{ENDPOINT, Place, REGION, URL};
-use crate::definition::Refusal;
-use crate::fault::{ConfigFault, RemoteFault};
-use crate::properties::Properties;
+use crate::fault::{RemoteFault, SettingsFault};
 use crate::settings::values::Values;
 use crate::table;
 
@@ -76,7 +78,7 @@ pub(crate) fn is_option(name: &str, file: &Properties) -> bool {
 ///
 /// # Errors
 /// The text has none of these forms.
-pub fn store_of_url(text: &str) -> Result<StoreSettings, ConfigFault> {
+pub fn store_of_url(text: &str) -> Result<StoreSettings, SettingsFault> {
     Place::parse(text.trim())?;
     store_of_properties(&Properties::from([(URL.to_owned(), text.to_owned())]))
 }
@@ -86,7 +88,7 @@ pub fn store_of_url(text: &str) -> Result<StoreSettings, ConfigFault> {
 ///
 /// # Errors
 /// The properties name no store, or one that a broker would refuse.
-pub fn store_of_properties(properties: &Properties) -> Result<StoreSettings, ConfigFault> {
+pub fn store_of_properties(properties: &Properties) -> Result<StoreSettings, SettingsFault> {
     let mut options = Options::new(properties, STORE_PREFIX);
     let store = select(&mut options);
     match options.faults.into_iter().next() {

@@ -1,7 +1,9 @@
 //! Settings of the authorizer (Kafka: `StandardAuthorizer.configure`).
 
-use crate::definition::Refusal;
-use crate::fault::ConfigFault;
+use klamm_config::authorization::AuthorizationSettings;
+use klamm_config::definition::Refusal;
+
+use crate::fault::SettingsFault;
 use crate::settings::RegistrySettings;
 use crate::settings::values::Values;
 
@@ -13,41 +15,23 @@ const SUPER_USERS: &str = "super.users";
 pub(super) const RESERVED: &str = "klamm.schema.registry.reserved";
 const ALLOW_EVERYONE: &str = "allow.everyone.if.no.acl.found";
 
-#[derive(Clone, Debug, PartialEq)]
-pub struct AuthorizationSettings {
-    /// Whether requests are checked against the ACLs.
-    pub is_enabled: bool,
-    /// Principals that may do everything, such as `User:admin`.
-    pub super_users: Vec<String>,
-    pub allow_everyone_if_no_acl_found: bool,
-    /// Listeners that serve super users before the node has loaded the ACLs.
-    pub early_start_listeners: Vec<String>,
-    /// The group and the topic of the Schema Registry, if they are reserved for it.
-    pub reserved: Option<(String, String)>,
-    /// `klamm.max.acls`
-    pub acls_max: usize,
-}
-
-impl AuthorizationSettings {
-    pub(super) fn from_values(values: &Values) -> Result<AuthorizationSettings, ConfigFault> {
-        let early = match values.is_null("early.start.listeners") {
-            true => "controller.listener.names",
-            false => "early.start.listeners",
-        };
-        let allow_everyone = values.originals().get(ALLOW_EVERYONE);
-        let registry = RegistrySettings::of_broker(values.originals())?;
-        let is_reserved =
-            if values.is_set(RESERVED) { values.boolean(RESERVED) } else { registry.is_enabled() };
-        Ok(AuthorizationSettings {
-            reserved: is_reserved.then_some((registry.group_id, registry.topic)),
-            is_enabled: !class(values).is_empty(),
-            super_users: super_users(values).map(str::to_owned).collect(),
-            allow_everyone_if_no_acl_found: allow_everyone
-                .is_some_and(|it| it.trim().eq_ignore_ascii_case("true")),
-            early_start_listeners: values.list(early).iter().map(|name| name.to_uppercase()).collect(),
-            acls_max: usize::try_from(values.int("klamm.max.acls")).unwrap_or(0),
-        })
-    }
+pub(super) fn read(values: &Values) -> Result<AuthorizationSettings, SettingsFault> {
+    let early = match values.is_null("early.start.listeners") {
+        true => "controller.listener.names",
+        false => "early.start.listeners",
+    };
+    let allow_everyone = values.originals().get(ALLOW_EVERYONE);
+    let registry = RegistrySettings::of_broker(values.originals())?;
+    let is_reserved = if values.is_set(RESERVED) { values.boolean(RESERVED) } else { registry.is_enabled() };
+    Ok(AuthorizationSettings {
+        reserved: is_reserved.then_some((registry.group_id, registry.topic)),
+        is_enabled: !class(values).is_empty(),
+        super_users: super_users(values).map(str::to_owned).collect(),
+        allow_everyone_if_no_acl_found: allow_everyone
+            .is_some_and(|it| it.trim().eq_ignore_ascii_case("true")),
+        early_start_listeners: values.list(early).iter().map(|name| name.to_uppercase()).collect(),
+        acls_max: usize::try_from(values.int("klamm.max.acls")).unwrap_or(0),
+    })
 }
 
 fn class(values: &Values) -> &str {
@@ -65,7 +49,7 @@ pub(in crate::settings) fn is_read(name: &str, values: &Values) -> bool {
 }
 
 /// Why a node cannot start with these settings of the authorizer.
-pub(in crate::settings) fn refused(values: &Values) -> Option<ConfigFault> {
+pub(in crate::settings) fn refused(values: &Values) -> Option<SettingsFault> {
     let (name, reason, advice) = match class(values) {
         "" => return None,
         STANDARD_AUTHORIZER if super_users(values).all(|user| user.contains(':')) => return None,
@@ -80,7 +64,7 @@ pub(in crate::settings) fn refused(values: &Values) -> Option<ConfigFault> {
             "set it to org.apache.kafka.metadata.authorizer.StandardAuthorizer, and create the rules with kafka-acls",
         ),
     };
-    Some(ConfigFault::Refused { name, refusal: Refusal { reason, advice } })
+    Some(SettingsFault::Refused { name, refusal: Refusal { reason, advice } })
 }
 
 #[cfg(test)]
@@ -90,7 +74,7 @@ mod tests {
     use super::*;
     use crate::Settings;
 
-    fn settings(pairs: &[(&str, &str)]) -> Result<Settings, ConfigFault> {
+    fn settings(pairs: &[(&str, &str)]) -> Result<Settings, SettingsFault> {
         let pairs: Vec<_> = pairs.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect();
         Settings::dev(Path::new("/data"), 0, 0, &pairs)
     }

@@ -1,23 +1,12 @@
-//! Settings of SASL: of a listener and its mechanisms, and of logins. JAAS entries stay text; the crate `security` parses
-//! them.
-//!
-//! A value is looked up as `listener.name.<listener>.<mechanism>.<name>`, `listener.name.<listener>.<name>` and `<name>`.
+//! Settings of SASL for all listeners of a node, and for its logins to other nodes.
 
-mod listener;
-mod login;
-mod scope;
-mod secret;
-
-use crate::fault::ConfigFault;
-use crate::properties::Properties;
-use crate::settings::values::Values;
-use scope::Scope;
 use std::fmt;
 
-pub use listener::{JwtSettings, ListenerSaslSettings, MechanismSettings};
-pub use login::{LoginSettings, RefreshSettings, TokenRequestSettings};
-pub use scope::JavaClass;
-pub use secret::Secret;
+use klamm_config::sasl::{JAAS, ListenerSaslSettings, LoginSettings, definition_of};
+use klamm_config::value::Value;
+use klamm_config::{ConfigFault, Properties};
+
+use crate::settings::values::Values;
 
 const LISTENER_PREFIX: &str = "listener.name.";
 
@@ -36,9 +25,9 @@ pub struct SaslSettings {
 impl SaslSettings {
     pub(super) fn from_values(values: &Values) -> Result<SaslSettings, ConfigFault> {
         let text = |name| values.text(name).unwrap_or_default().to_owned();
-        let texts = values.originals().iter().filter(|(name, _)| scope::definition_of(name).is_some());
+        let texts = values.originals().iter().filter(|(name, _)| definition_of(name).is_some());
         let texts: Properties = texts.map(|(name, text)| (name.clone(), text.clone())).collect();
-        scope::check_all(&texts)?;
+        check_all(&texts)?;
         Ok(SaslSettings {
             failure_delay_ms: values.long("connection.failed.authentication.delay.ms"),
             inter_broker_mechanism: text("sasl.mechanism.inter.broker.protocol"),
@@ -60,18 +49,24 @@ impl SaslSettings {
     /// # Errors
     /// A value is invalid.
     pub fn login(&self, listener: &str, mechanism: &str) -> Result<LoginSettings, ConfigFault> {
-        LoginSettings::read(&Scope::of_mechanism(&self.texts, listener, mechanism), mechanism)
+        LoginSettings::of_node(&self.texts, listener, mechanism)
     }
 
     /// Names of JAAS entries that a node ignores, as Kafka does, because they do not name a listener and a mechanism.
     pub fn ignored_jaas_names(&self) -> impl Iterator<Item = &str> {
         let is_ignored = |name: &&str| {
-            let prefix = name.strip_suffix(scope::JAAS);
+            let prefix = name.strip_suffix(JAAS);
             prefix
                 .is_some_and(|prefix| prefix.matches('.').count() < LISTENER_PREFIX.matches('.').count() + 2)
         };
         self.texts.keys().map(String::as_str).filter(is_ignored)
     }
+}
+
+/// Parses all values, also those of listeners and mechanisms that are not in use.
+fn check_all(texts: &Properties) -> Result<(), ConfigFault> {
+    let rows = texts.iter().filter_map(|(name, text)| Some((definition_of(name)?, text)));
+    rows.into_iter().try_for_each(|(row, text)| Value::parse(row, text).map(drop))
 }
 
 /// Omits the values, because some are passwords.
@@ -84,10 +79,11 @@ impl fmt::Debug for SaslSettings {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Settings;
+    use crate::{Settings, SettingsFault};
+    use klamm_config::sasl::Secret;
     use std::path::Path;
 
-    fn sasl(pairs: &[(&str, &str)]) -> Result<SaslSettings, ConfigFault> {
+    fn sasl(pairs: &[(&str, &str)]) -> Result<SaslSettings, SettingsFault> {
         let pairs: Vec<_> = pairs.iter().map(|(name, text)| (name.to_string(), text.to_string())).collect();
         Settings::dev(Path::new("/data"), 9092, 9093, &pairs).map(|settings| settings.security.sasl)
     }

@@ -1,21 +1,17 @@
-//! Settings of TLS: [`TlsOptions`] for one side of connections, [`TlsSettings`] for all listeners of a node.
+//! Settings of TLS for all listeners of a node.
 
-mod options;
-mod source;
-mod stores;
 #[cfg(test)]
 mod tests;
 
 use std::fmt;
 
-use crate::fault::{ConfigFault, SecurityFault};
-use crate::properties::Properties;
+use klamm_config::Properties;
+use klamm_config::fault::SecurityFault;
+use klamm_config::tls::{ClientAuth, Source, TlsOptions};
+
+use crate::fault::SettingsFault;
 use crate::settings::listeners::{ListenerSettings, SecurityProtocol};
 use crate::settings::values::Values;
-use source::Source;
-
-pub use options::{ClientAuth, TlsOptions, TlsVersion};
-pub use stores::{KeyStore, Password, StoreSource, TrustStore};
 
 const TRUST_STORES: [&str; 2] = ["ssl.truststore.location", "ssl.truststore.certificates"];
 
@@ -41,7 +37,7 @@ pub struct ListenerTls {
 }
 
 impl TlsSettings {
-    pub(super) fn from_values(values: &Values) -> Result<TlsSettings, ConfigFault> {
+    pub(super) fn from_values(values: &Values) -> Result<TlsSettings, SettingsFault> {
         Ok(TlsSettings::select(values.originals()))
     }
 
@@ -97,7 +93,7 @@ impl TlsSettings {
     }
 
     /// Why TLS cannot work on the listeners that the node binds or connects to. Files are not read.
-    pub(in crate::settings) fn faults(&self, listeners: &ListenerSettings) -> Vec<ConfigFault> {
+    pub(in crate::settings) fn faults(&self, listeners: &ListenerSettings) -> Vec<SettingsFault> {
         let bound = listeners.bound().filter(|endpoint| endpoint.protocol.uses_tls());
         let mut checks: Vec<_> = bound.map(|bound| self.check_bound(&bound.name, bound.protocol)).collect();
         let name = listeners.to_controllers();
@@ -105,7 +101,7 @@ impl TlsSettings {
         if let Some(protocol) = protocol.filter(|_| listeners.controller.is_empty()) {
             checks.push(self.of_listener(name, protocol).map(drop));
         }
-        checks.into_iter().filter_map(Result::err).map(ConfigFault::from).collect()
+        checks.into_iter().filter_map(Result::err).map(SettingsFault::from).collect()
     }
 
     pub(in crate::settings) fn check_bound(

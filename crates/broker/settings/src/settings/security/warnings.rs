@@ -1,11 +1,12 @@
 //! Settings that protect less than they seem to, and stored ones with which a node must not start.
 
+use klamm_config::Properties;
+use klamm_config::definition::Kind;
+use klamm_config::tls::ClientAuth;
+use klamm_config::value::Value;
+
 use super::authorization::RESERVED;
-use super::tls::ClientAuth;
-use crate::definition::Kind;
-use crate::properties::Properties;
 use crate::settings::{ConsoleSettings, RegistrySettings, SecurityProtocol, Settings, synonyms};
-use crate::value::Value;
 
 impl Settings {
     /// One line each. `has_java_trust_store` is whether `-Djavax.net.ssl.trustStore` replaces the public authorities.

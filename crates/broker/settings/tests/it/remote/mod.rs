@@ -7,9 +7,10 @@ mod topics;
 
 use std::path::Path;
 
-use klamm_config::settings::dev_properties;
-use klamm_config::settings::remote::{Backend, S3Settings, StoreSettings};
-use klamm_config::{Properties, Settings, SettingsFindings, parse_properties};
+use klamm_config::store::{Backend, S3Settings};
+use klamm_config::{Properties, parse_properties};
+use klamm_settings::remote::StoreSettings;
+use klamm_settings::{Settings, SettingsFindings, dev_properties};
 
 const URL: &str = "klamm.remote.storage.url=s3://archive/prod\n";
 const AIVEN: &str = "

@@ -1,7 +1,7 @@
 //! Limits, dynamic changes, memory and the metadata topic.
 
-use klamm_config::DynamicLevel;
-use klamm_config::settings::remote::RemoteSettings;
+use klamm_settings::DynamicLevel;
+use klamm_settings::remote::RemoteSettings;
 
 use super::*;
 

@@ -1,8 +1,7 @@
 //! Stores that are selected by the name of a class.
 
-use klamm_config::settings::remote::{
-    ChunkCompression, CredentialSource, LayoutSettings, store_of_properties,
-};
+use klamm_config::store::CredentialSource;
+use klamm_settings::remote::{ChunkCompression, LayoutSettings, store_of_properties};
 
 use super::*;
 

@@ -1,7 +1,8 @@
 //! `klamm.remote.storage.url` and its companions.
 
-use klamm_config::environment::properties_of_variables;
-use klamm_config::settings::remote::{ChunkCompression, CredentialSource, LayoutSettings, store_of_url};
+use klamm_config::store::CredentialSource;
+use klamm_settings::environment::properties_of_variables;
+use klamm_settings::remote::{ChunkCompression, LayoutSettings, store_of_url};
 
 use super::*;
 

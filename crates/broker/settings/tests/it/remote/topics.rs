@@ -1,6 +1,6 @@
 //! The configs of tiered topics. The messages are those in `LogConfig` of Kafka 4.4.
 
-use klamm_config::topic::TopicTiering;
+use klamm_settings::topic::TopicTiering;
 
 use super::*;
 

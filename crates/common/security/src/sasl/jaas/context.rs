@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use klamm_config::settings::security::sasl::LoginSettings;
+use klamm_config::sasl::LoginSettings;
 
 use super::parser::{JaasEntry, parse_entries, parse_sections};
 use crate::sasl::fault::SetupFault;

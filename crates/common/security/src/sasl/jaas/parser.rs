@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use klamm_config::settings::security::sasl::Secret;
+use klamm_config::sasl::Secret;
 
 use super::tokens::{SyntaxFault, Token, Tokens};
 

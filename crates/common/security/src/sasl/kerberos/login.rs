@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use klamm_config::settings::security::sasl::LoginSettings;
+use klamm_config::sasl::LoginSettings;
 
 use crate::sasl::fault::SetupFault;
 use crate::sasl::jaas::{Context, Module};

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use klamm_base::base64;
 use klamm_base::percent::encode_form;
 use klamm_config::Properties;
-use klamm_config::settings::security::sasl::{Secret, TokenRequestSettings};
+use klamm_config::sasl::{Secret, TokenRequestSettings};
 
 use crate::sasl::fault::SetupFault;
 use crate::sasl::jaas::JaasEntry;

@@ -8,7 +8,7 @@
 
 use std::sync::Arc;
 
-use klamm_config::settings::security::sasl::Secret;
+use klamm_config::sasl::Secret;
 
 use crate::sasl::client::{ClientExchange, ClientFault, ClientStep};
 use crate::sasl::gs2::{self, PLAIN_HEADER};

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use klamm_config::settings::security::sasl::{LoginSettings, RefreshSettings, Secret};
+use klamm_config::sasl::{LoginSettings, RefreshSettings, Secret};
 
 use super::endpoint::{Location, TokenEndpoint};
 use super::exchange::{OAuthClient, is_extension};

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use klamm_config::Properties;
-use klamm_config::settings::security::sasl::JwtSettings;
+use klamm_config::sasl::JwtSettings;
 use klamm_java::java_trim;
 
 use super::endpoint::{Location, TlsOptions};

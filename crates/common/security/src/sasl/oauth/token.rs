@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use klamm_config::settings::security::sasl::Secret;
+use klamm_config::sasl::Secret;
 use klamm_java::java_trim;
 
 use super::jwt::{self, Jwt, Object};

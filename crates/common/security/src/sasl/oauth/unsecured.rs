@@ -1,7 +1,7 @@
 //! Tokens without a signature, which any client can make. Kafka uses them unless it is configured otherwise:
 //! `OAuthBearerUnsecuredLoginCallbackHandler`, `OAuthBearerUnsecuredValidatorCallbackHandler`.
 
-use klamm_config::settings::security::sasl::Secret;
+use klamm_config::sasl::Secret;
 use serde_json::{Value, json};
 
 use super::exchange::{Invalid, Valid, Validator};

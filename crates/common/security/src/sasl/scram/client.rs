@@ -13,7 +13,7 @@ use std::sync::Arc;
 use klamm_base::base64;
 use klamm_base::lock::Mutex;
 use klamm_base::rng::Rng;
-use klamm_config::settings::security::sasl::Secret;
+use klamm_config::sasl::Secret;
 use subtle::ConstantTimeEq;
 
 use super::messages::{ServerFinal, ServerFirst, new_nonce, xor};

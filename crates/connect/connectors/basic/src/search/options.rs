@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm_base::base64;
-use klamm_config::settings::security::tls::TlsOptions;
+use klamm_config::tls::TlsOptions;
 use klamm_connect_api::{Problem, Setting, Settings};
 use klamm_http::client::Url;
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_config::settings::security::tls::TlsOptions;
+use klamm_config::tls::TlsOptions;
 use klamm_connect_api::{Failure, Problem, Settings};
 use klamm_http::client::{Fetch, Fetched, StreamedBody, Url};
 

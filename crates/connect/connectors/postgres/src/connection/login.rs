@@ -101,7 +101,7 @@ fn unproven() -> Error {
 
 #[cfg(test)]
 mod tests {
-    use klamm_config::settings::security::tls::Password;
+    use klamm_config::tls::Password;
 
     use super::*;
     use crate::connection::frames::parsed;

@@ -28,7 +28,7 @@ mod tls;
 
 pub use client::Connection;
 pub use error::{Error, ServerError};
-pub use klamm_config::settings::security::tls::Password;
+pub use klamm_config::tls::Password;
 pub use options::{Options, SslMode, SslOptions};
 pub use quote::{quote_identifier, quote_literal};
 pub use row::{Completion, Row};

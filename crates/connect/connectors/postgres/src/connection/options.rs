@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use klamm_config::settings::security::tls::Password;
+use klamm_config::tls::Password;
 
 /// The options of a connection. `Debug` hides the passwords.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -5,7 +5,7 @@ use std::io::Read;
 use std::path::Path;
 
 use klamm_base::base64;
-use klamm_config::settings::security::tls::{KeyStore, Password, StoreSource, TlsOptions, TrustStore};
+use klamm_config::tls::{KeyStore, Password, StoreSource, TlsOptions, TrustStore};
 use klamm_transport::{TlsConnector, TlsSetupFault};
 
 use super::error::Error;

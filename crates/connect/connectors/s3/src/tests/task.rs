@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::rc::Rc;
 
-use klamm_config::settings::remote::Backend;
+use klamm_config::store::Backend;
 use klamm_connect_api::plugin::MemoryHost;
 use klamm_connect_api::{Context, FailureKind, SchemaAndValue, Sink};
 use klamm_store::Environment;

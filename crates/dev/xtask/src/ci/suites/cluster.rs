@@ -70,6 +70,7 @@ pub const STEPS: &[Step] = &[
             "crates/broker/node",
             "crates/broker/coordinator",
             "crates/common/config",
+            "crates/broker/settings",
         ],
         run: Run::Suite { folder: "cluster/migration", arguments: &[], variables: &[] },
     },

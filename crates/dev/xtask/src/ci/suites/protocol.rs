@@ -33,6 +33,7 @@ pub const STEPS: &[Step] = &[
         seconds: 14,
         covers: &[
             "crates/common/config",
+            "crates/broker/settings",
             "crates/broker/node/src/api/config",
             "crates/common/java",
             "crates/broker/metadata",
@@ -53,6 +54,7 @@ pub const STEPS: &[Step] = &[
             "crates/broker/server",
             "crates/services/assembly",
             "crates/common/config",
+            "crates/broker/settings",
         ],
         run: Run::Suite { folder: "protocol/kafkatests", arguments: &["--ci"], variables: &[] },
     },
@@ -76,7 +78,7 @@ pub const STEPS: &[Step] = &[
         meaning: "a node that is given 256 MiB stays below that while others attack",
         needs: &[Need::Python, Need::Klamm],
         seconds: 97,
-        covers: &["crates/common/config/src/settings/limits"],
+        covers: &["crates/broker/settings/src/settings/limits"],
         run: Run::Suite {
             folder: "protocol/hostile",
             arguments: &["--ci", "--override", "klamm.memory.max.bytes=268435456"],

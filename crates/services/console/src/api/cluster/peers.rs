@@ -5,10 +5,10 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use klamm_client_core::Node;
-use klamm_config::settings::{ConsoleSettings, HttpListener};
 use klamm_operations::brokers::ask::{self, TIME_LIMIT};
 use klamm_operations::cluster::{nodes, settings};
 use klamm_operations::{Fault, FaultKind, Result};
+use klamm_settings::{ConsoleSettings, HttpListener};
 use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};

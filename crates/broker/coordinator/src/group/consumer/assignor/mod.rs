@@ -11,7 +11,7 @@ mod uniform;
 use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_base::Uuid;
-use klamm_config::ServerAssignor;
+use klamm_settings::ServerAssignor;
 
 /// Partitions by topic.
 pub type Partitions = BTreeMap<Uuid, BTreeSet<i32>>;

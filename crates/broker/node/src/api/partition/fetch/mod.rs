@@ -31,13 +31,12 @@ mod sender;
 use std::sync::Arc;
 
 use klamm_base::{ErrorCode, Mono};
-use klamm_config::ReplicaSelector;
-use klamm_config::settings::LimitSettings;
 use klamm_log::FileSlice;
 use klamm_replica::ReadBound;
 use klamm_replica::fetch_session::{
     FetchContext, FetchKey, FetchTopic, PartitionFetch, SessionPartitions, SessionRequest,
 };
+use klamm_settings::{LimitSettings, ReplicaSelector};
 use klamm_wire::fetch::ReplicaState;
 use klamm_wire::{ApiKey, FetchRequest, FetchResponse};
 

@@ -7,8 +7,8 @@
 use std::sync::Arc;
 
 use klamm_base::ErrorCode;
-use klamm_config::ShareGroupConfig;
 use klamm_coordinator::share::partition::{Acquired, Demand, LogBatch, SharePartition};
+use klamm_settings::ShareGroupConfig;
 
 use super::change_active;
 use super::reading::{self, Delivery, Found, Payload};

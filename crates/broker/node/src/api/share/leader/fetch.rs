@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use klamm_base::{ErrorCode, Mono, TopicIdPartition};
-use klamm_config::ShareGroupConfig;
 use klamm_coordinator::share::partition::{Acquired, Demand};
+use klamm_settings::ShareGroupConfig;
 
 use super::acquire::Acquiring;
 use super::member::Member;

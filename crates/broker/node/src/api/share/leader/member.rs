@@ -5,11 +5,11 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use klamm_base::{ErrorCode, TopicIdPartition};
-use klamm_config::ShareGroupConfig;
 use klamm_coordinator::share::SharePartitionKey;
 use klamm_coordinator::share::partition::Acknowledgement;
 use klamm_coordinator::share::session::SessionKey;
 use klamm_coordinator::share::shard::contract::StateRefusal;
+use klamm_settings::ShareGroupConfig;
 
 use super::storage::commit;
 use crate::api::share::{check_enabled, is_member_id};

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use klamm_base::{ErrorCode, Mono};
-use klamm_config::{OffsetReset, ShareGroupConfig};
 use klamm_coordinator::share::partition::SharePartition;
 use klamm_coordinator::share::shard::contract::{ShareState, StateRefusal, StateRequest};
 use klamm_replica::ReadBound;
+use klamm_settings::{OffsetReset, ShareGroupConfig};
 
 use super::{REMOTE_RETRY_MS, log_failure, on_reader_thread, partition_of};
 use crate::api::share::persister::ask_one;
