@@ -1,6 +1,6 @@
 //! What the commands need to know about the rest of the program.
 
-use klamm_config::Settings;
+use klamm_settings::Settings;
 
 #[derive(Clone, Copy)]
 pub struct Program {

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use klamm_balance::{BrokerState, Goal, Leaving, Obstacle};
 use klamm_client_core::Cluster;
-use klamm_config::settings::BalanceSettings;
-use klamm_config::settings::balance_state::DECOMMISSION;
+use klamm_settings::BalanceSettings;
+use klamm_settings::balance_state::DECOMMISSION;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

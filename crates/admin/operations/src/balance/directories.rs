@@ -2,7 +2,7 @@
 
 use klamm_client_core::admin::log_dirs::LogDirDescription;
 use klamm_client_core::{Cluster, ErrorCode};
-use klamm_config::settings::BalanceSettings;
+use klamm_settings::BalanceSettings;
 
 use super::preview::directory_moves;
 use super::survey::{CORDONED, Controller, alter, broker_resource, cannot_alter};

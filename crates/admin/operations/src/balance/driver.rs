@@ -14,7 +14,7 @@ use klamm_client_core::admin::configs::{self, ResourceType};
 use klamm_client_core::admin::elections::{ElectionType, elect_leaders};
 use klamm_client_core::admin::reassignments::alter_reassignments;
 use klamm_client_core::{ClientFault, Cluster, ErrorCode};
-use klamm_config::settings::{BalanceMode, BalanceSettings};
+use klamm_settings::{BalanceMode, BalanceSettings};
 
 use super::survey::{Controller, Survey, alter, broker_resource, replicas_of};
 use super::{BalanceStatus, Decommission, LeavingBroker, Overrides};

@@ -4,7 +4,7 @@ use klamm_balance::directories::{self, Directory, Replica, Role};
 use klamm_balance::{Broker, BrokerLoad, Disk, Goal, Load, Obstacle, plan};
 use klamm_client_core::admin::log_dirs::LogDirDescription;
 use klamm_client_core::{Cluster, ErrorCode, TopicPartition};
-use klamm_config::settings::BalanceSettings;
+use klamm_settings::BalanceSettings;
 use schemars::JsonSchema;
 use serde::Serialize;
 

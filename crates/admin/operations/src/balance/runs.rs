@@ -2,7 +2,7 @@
 
 use klamm_balance::{Run, State};
 use klamm_client_core::Cluster;
-use klamm_config::settings::BalanceMode;
+use klamm_settings::BalanceMode;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -2,7 +2,7 @@
 
 use klamm_balance::{Run, State};
 use klamm_client_core::Cluster;
-use klamm_config::settings::{BalanceMode, BalanceSettings};
+use klamm_settings::{BalanceMode, BalanceSettings};
 use schemars::JsonSchema;
 use serde::Serialize;
 

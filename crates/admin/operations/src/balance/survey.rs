@@ -7,8 +7,8 @@ use klamm_client_core::admin::configs::{Change, Operation, Resource, ResourceTyp
 use klamm_client_core::admin::log_dirs::LogDirDescription;
 use klamm_client_core::{ClientFault, Cluster, ErrorCode};
 use klamm_config::Properties;
-use klamm_config::settings::BalanceSettings;
-use klamm_config::settings::balance_state::DECOMMISSION;
+use klamm_settings::BalanceSettings;
+use klamm_settings::balance_state::DECOMMISSION;
 use klamm_wire::ListPartitionReassignmentsRequest;
 use klamm_wire::list_partition_reassignments::BalanceStatus;
 

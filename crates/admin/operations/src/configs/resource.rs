@@ -4,7 +4,8 @@ use std::fmt;
 
 use klamm_client_core::admin::configs::{Resource, ResourceType};
 use klamm_config::definition::Definition;
-use klamm_config::table::{self, Table};
+use klamm_config::table::Table;
+use klamm_settings::table;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

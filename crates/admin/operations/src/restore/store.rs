@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use klamm_base::Uuid;
-use klamm_config::settings::remote::StoreSettings;
 use klamm_remote::backup::{self, BackupFault, CLUSTER_OBJECT, SavedCluster, SavedOffsets};
 use klamm_remote::restore::{Inventory, Reading, Source, StoredLog, TopicKey};
 use klamm_remote::{Layout, StoreFault, StoreFaultKind, StoreRequest};
+use klamm_settings::remote::StoreSettings;
 use klamm_store::{Environment, Store};
 
 use super::workers::{self, Progress};

@@ -2,9 +2,9 @@
 
 use klamm_client_core::admin::acls::AclBinding;
 use klamm_client_core::{Cluster, TopicPartition};
-use klamm_config::settings::remote::StoreSettings;
 use klamm_remote::restore::{Action, Conflict, Inventory, Plan, Planner, Selection, Target, TopicKey};
 use klamm_remote::{Catalogue, METADATA_TOPIC};
+use klamm_settings::remote::StoreSettings;
 
 use super::groups::{self, Group};
 use super::leaders::{self, Ends};
@@ -225,9 +225,9 @@ impl Survey {
 mod tests {
     use klamm_base::Uuid;
     use klamm_config::Properties;
-    use klamm_config::settings::remote::store_of_properties;
     use klamm_remote::Retention;
     use klamm_remote::restore::PlannedTopic;
+    use klamm_settings::remote::store_of_properties;
 
     use super::*;
 

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::configs::{Resource, ResourceType, describe_configs};
-use klamm_config::settings::remote::store_of_url;
 use klamm_remote::{Layout, Retention, backup};
+use klamm_settings::remote::store_of_url;
 
 use crate::brokers::ask::only;
 use crate::brokers::permission::refusal;

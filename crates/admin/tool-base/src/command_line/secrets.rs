@@ -4,9 +4,9 @@
 //! that usage texts stay Kafka's and one script works with the tools of both.
 
 use bytes::Bytes;
-use klamm_config::settings::is_secret;
 use klamm_metadata::MetadataRecord;
 use klamm_metadata::image::ConfigResourceType;
+use klamm_settings::is_secret;
 
 /// Set to `true`, it lets the tools print what Kafka's print.
 const VARIABLE: &str = "KLAMM_SHOW_SECRETS";

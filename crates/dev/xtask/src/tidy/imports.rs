@@ -117,6 +117,7 @@ const CRATES: &[Entry] = &[
             "wire",
             "records",
             "config",
+            "settings",
             "security",
             "schema",
             "balance",
@@ -161,6 +162,7 @@ const CRATES: &[Entry] = &[
             "base",
             "wire",
             "config",
+            "settings",
             "security",
             "transport",
             "client-core",
@@ -197,7 +199,10 @@ const CRATES: &[Entry] = &[
             "console",
         ],
     ),
-    with_io("tool-base", &["time", "base", "java", "wire", "config", "log", "metadata", "client-core"]),
+    with_io(
+        "tool-base",
+        &["time", "base", "java", "wire", "config", "settings", "log", "metadata", "client-core"],
+    ),
     with_io(
         "record-tools",
         &[
@@ -224,6 +229,7 @@ const CRATES: &[Entry] = &[
             "java",
             "wire",
             "config",
+            "settings",
             "security",
             "records",
             "raft",

@@ -8,11 +8,11 @@ use std::cell::Cell;
 use std::num::NonZeroU64;
 
 use clap::{Args, Subcommand};
-use klamm_config::settings::BalanceSettings;
 use klamm_operations::balance::{
     self, BalancePlan, Control, ControlBalance, Controlled, Driver, Overrides, StartBalance,
 };
 use klamm_operations::{Fault, FaultKind};
+use klamm_settings::BalanceSettings;
 
 use super::reassignment::start::rate;
 use crate::change::ChangeFlags;

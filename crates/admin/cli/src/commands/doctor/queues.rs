@@ -9,7 +9,7 @@ use klamm_client_core::admin::share_groups::{offsets_in, offsets_request};
 use klamm_client_core::runtime::concurrent::join_all;
 use klamm_client_core::{ClientFault, Connection};
 use klamm_config::Properties;
-use klamm_config::table::{BACKOFF_MAX_MS, DELAY_MAX_MS};
+use klamm_settings::table::{BACKOFF_MAX_MS, DELAY_MAX_MS};
 use klamm_wire::describe_share_group_offsets::ShareRecordCounts;
 use klamm_wire::{ApiKey, ListGroupsRequest};
 

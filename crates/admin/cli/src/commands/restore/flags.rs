@@ -5,10 +5,10 @@ use std::path::{Path, PathBuf};
 use clap::{ArgGroup, Args, ValueHint};
 use klamm_base::Uuid;
 use klamm_client_core::properties::Resolved;
-use klamm_config::settings::remote::{LayoutSettings, StoreSettings, store_of_properties};
 use klamm_config::{Properties, parse_properties};
 use klamm_operations::restore::{BackupChoice, Restore, Selection};
 use klamm_operations::{CommandLine, Fault, Result};
+use klamm_settings::remote::{LayoutSettings, StoreSettings, store_of_properties};
 
 use crate::change::ChangeFlags;
 use crate::input;

@@ -1,10 +1,10 @@
 //! Findings about the log directories.
 
-use klamm_config::Settings;
-use klamm_config::settings::security::warnings::refused_stored;
 use klamm_coordinator::group::shard::memory_max;
 use klamm_log::disk::Disk;
 use klamm_metadata::{MetadataImage, not_applied};
+use klamm_settings::Settings;
+use klamm_settings::security::warnings::refused_stored;
 use klamm_tool_base::Environment;
 
 use super::groups::{self, GroupsFound};

@@ -100,10 +100,10 @@ fn records(content: SnapshotContent) -> impl Iterator<Item = klamm_metadata::Met
 
 #[cfg(test)]
 mod tests {
-    use klamm_config::Settings;
     use klamm_log::disk::sim::SimDisk;
     use klamm_log::files::log_files::write_file;
     use klamm_metadata::not_applied;
+    use klamm_settings::Settings;
 
     use super::*;
 

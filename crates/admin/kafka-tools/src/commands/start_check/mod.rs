@@ -20,7 +20,8 @@ use std::collections::BTreeMap;
 use std::io;
 
 use klamm_config::jvm::{ConnectionOptions, ignored_options};
-use klamm_config::{Properties, Settings, SettingsFindings, nearest, table};
+use klamm_config::{Properties, nearest};
+use klamm_settings::{Settings, SettingsFault, SettingsFindings, table};
 
 use klamm_tool_base::Environment;
 use report::{Report, Section};
@@ -49,9 +50,7 @@ pub fn run(configuration: &Configuration<'_>, env: &mut Environment<'_>) -> io::
     let mut report = Report::new(&configuration.name);
     let findings = SettingsFindings::of(configuration.properties, &[]);
     configuration.unresolved.into_iter().for_each(|why| report.add(Section::Refused, &why, None));
-    for fault in
-        findings.refused.iter().filter(|it| !matches!(it, klamm_config::ConfigFault::Unresolved { .. }))
-    {
+    for fault in findings.refused.iter().filter(|it| !matches!(it, SettingsFault::Unresolved { .. })) {
         report.add(Section::Refused, fault, fault.advice());
     }
     if let Ok(settings) = Settings::from_properties(configuration.properties, &[]) {

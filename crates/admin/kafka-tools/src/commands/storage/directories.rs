@@ -5,11 +5,11 @@ use std::path::{Path, PathBuf};
 
 use klamm_base::Uuid;
 use klamm_base::rng::{Rng, random_uuid};
-use klamm_config::Settings;
 use klamm_log::disk::Disk;
 use klamm_log::files::log_files::read_file;
 use klamm_log::format::meta_properties::{self, MetaProperties};
 use klamm_log::{LogFault, Malformed};
+use klamm_settings::Settings;
 
 use super::fault::IdentityFault;
 

@@ -4,11 +4,11 @@ use std::fmt;
 use std::io;
 
 use klamm_base::Uuid;
-use klamm_config::ConfigFault;
 use klamm_config::properties::MalformedEscape;
 use klamm_log::{DiskFault, LogFault};
 use klamm_metadata::MetadataVersion;
 use klamm_metadata::bootstrap::FormatFault;
+use klamm_settings::SettingsFault;
 use klamm_tool_base::command_line::files::unreadable;
 use klamm_tool_base::exception::{CONFIG, ILLEGAL_ARGUMENT};
 
@@ -22,7 +22,7 @@ pub enum StorageFault {
         path: String,
         source: io::Error,
     },
-    Settings(ConfigFault),
+    Settings(SettingsFault),
     Properties(MalformedEscape),
     /// The `meta.properties` of a directory contradicts the others.
     Identity(IdentityFault),
@@ -283,8 +283,8 @@ impl From<io::Error> for StorageFault {
     }
 }
 
-impl From<ConfigFault> for StorageFault {
-    fn from(fault: ConfigFault) -> StorageFault {
+impl From<SettingsFault> for StorageFault {
+    fn from(fault: SettingsFault) -> StorageFault {
         StorageFault::Settings(fault)
     }
 }

@@ -10,7 +10,6 @@ use std::path::Path;
 
 use klamm_base::Uuid;
 use klamm_base::rng::{Rng, random_uuid};
-use klamm_config::Settings;
 use klamm_log::disk::Disk;
 use klamm_log::fault::DiskOp;
 use klamm_log::files::log_files::{replace_file, write_file};
@@ -20,6 +19,7 @@ use klamm_metadata::MetadataVersion;
 use klamm_metadata::bootstrap::{BootstrapMetadata, Format, FormatQuorum, Formatted};
 use klamm_metadata::record::{MetadataRecord, VersionedRecord};
 use klamm_raft::{ReplicaKey, VoterEndpoint, VoterSet};
+use klamm_settings::Settings;
 use klamm_tool_base::Environment;
 use klamm_tool_base::command_line::argparse::{ArgOpt, ArgParser, ArgTakes, Matches};
 

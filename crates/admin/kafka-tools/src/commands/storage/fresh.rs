@@ -13,11 +13,11 @@
 use std::path::Path;
 
 use klamm_base::rng::random_uuid;
-use klamm_config::Settings;
 use klamm_log::disk::Disk;
 use klamm_log::files::log_files::replace_file;
 use klamm_metadata::bootstrap::{Format, FormatQuorum};
 use klamm_raft::VoterSet;
+use klamm_settings::Settings;
 use klamm_tool_base::Environment;
 
 use super::ambiguity::Ambiguity;
@@ -164,8 +164,8 @@ pub fn has_records(disk: &dyn Disk, dir: &Path) -> bool {
 #[cfg(test)]
 mod tests {
     use klamm_base::rng::SeededRng;
-    use klamm_config::settings::dev_properties;
     use klamm_log::disk::real::RealDisk;
+    use klamm_settings::dev_properties;
 
     use super::*;
     use crate::commands::storage::directories::{meta_properties_path, read_identity};

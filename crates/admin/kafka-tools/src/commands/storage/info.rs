@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::path::Path;
 
-use klamm_config::Settings;
 use klamm_log::MetaProperties;
 use klamm_log::disk::{Disk, EntryKind};
+use klamm_settings::Settings;
 use klamm_tool_base::Environment;
 
 use super::directories::{explain, meta_properties_path, names, read_identity};

@@ -17,7 +17,7 @@ mod voters;
 pub(crate) use fault::StorageFault;
 use klamm_base::rng::random_uuid;
 use klamm_config::parse_properties;
-use klamm_config::settings::Settings;
+use klamm_settings::Settings;
 use klamm_tool_base::Environment;
 use klamm_tool_base::command_line::argparse::{ArgOpt, ArgParser, ArgTakes, Matches};
 use klamm_tool_base::command_line::exit::Ending;

@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 use klamm_base::ErrorCode;
 use klamm_client_core::admin::topics::create_topics;
 use klamm_client_core::{ClientFault, Cluster};
+use klamm_config::Properties;
 use klamm_config::value::Value;
-use klamm_config::{ConfigFault, Properties, table};
 use klamm_java::java_list;
+use klamm_settings::table;
 use klamm_tool_base::Environment;
 use klamm_tool_base::command_line::exit::Exit;
 use klamm_tool_base::command_line::jopt::Options;
@@ -159,7 +160,7 @@ fn check_configs(configs: &Properties) -> Result<(), Exception> {
     for (name, definition) in rows {
         let value = match configs.get(*name) {
             Some(text) => Value::parse(definition, text)
-                .map_err(|fault: ConfigFault| Exception::new(exception::CONFIG, fault.java_message()))?,
+                .map_err(|fault| Exception::new(exception::CONFIG, fault.to_string()))?,
             None => Value::default_of(definition),
         };
         values.insert(*name, value);

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use klamm_client_core::properties::Resolved;
 use klamm_config::definition::Status as Support;
 use klamm_config::properties::MalformedEscape;
-use klamm_config::settings::is_secret;
-use klamm_config::{ConfigFault, Settings, SettingsFindings, nearest, parse_properties, table};
+use klamm_config::{ConfigFault, nearest, parse_properties};
+use klamm_settings::{Settings, SettingsFault, SettingsFindings, is_secret, table};
 use serde::Serialize;
 
 use super::lines::{Entry, entries};
@@ -61,7 +61,7 @@ impl Findings {
         let (resolved, unresolved) = Resolved::as_far_as_possible(&properties);
         let properties = resolved.properties.clone();
         let mut found = SettingsFindings::of(&properties, &[]);
-        found.refused.retain(|fault| !matches!(fault, ConfigFault::Unresolved { .. }));
+        found.refused.retain(|fault| !matches!(fault, SettingsFault::Unresolved { .. }));
         let mut problems: Vec<_> = found.refused.iter().map(|fault| problem(fault, &lines)).collect();
         let of_files =
             Settings::from_properties(&properties, &[]).iter().flat_map(check_files).collect::<Vec<_>>();
@@ -81,13 +81,15 @@ impl Findings {
     }
 }
 
-fn problem(fault: &ConfigFault, lines: &Lines) -> Problem {
+fn problem(fault: &SettingsFault, lines: &Lines) -> Problem {
     let message = fault.to_string();
     let line = match fault {
-        ConfigFault::Invalid { name, .. }
-        | ConfigFault::ListEmpty { name, .. }
-        | ConfigFault::ListElementEmpty { name }
-        | ConfigFault::Refused { name, .. } => lines.get(name).copied(),
+        SettingsFault::Value(
+            ConfigFault::Invalid { name, .. }
+            | ConfigFault::ListEmpty { name, .. }
+            | ConfigFault::ListElementEmpty { name },
+        )
+        | SettingsFault::Refused { name, .. } => lines.get(name).copied(),
         _ => only_line(&message, lines),
     };
     Problem { line, message, remedy: fault.advice() }
