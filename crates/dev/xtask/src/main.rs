@@ -20,9 +20,9 @@ mod modules;
 mod package;
 mod planted;
 mod repo;
-mod rust_text;
 mod schemas;
 mod shape;
+mod source;
 mod tidy;
 
 pub use repo::Findings;

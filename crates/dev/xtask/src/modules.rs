@@ -1,7 +1,7 @@
 //! Which files of a package are modules, found as the compiler finds them.
 
 use crate::repo::{Crate, Repo};
-use crate::rust_text::{RustText, is_test_only, is_word, words};
+use crate::source::{Scope, Source, attributes, line};
 use std::path::{Path, PathBuf};
 
 /// A file that the compiler reads.
@@ -12,18 +12,18 @@ pub struct Module {
     pub path: Vec<String>,
     /// Read in tests only.
     pub test: bool,
-    pub text: RustText,
+    pub source: Source,
 }
 
 /// Every module file of a package. Roots are `src/lib.rs`, `src/main.rs`, the files in `src/bin`, and the files and
 /// directories of `tests`, `benches` and `examples`.
-pub fn of_crate(repo: &Repo, package: &Crate) -> Vec<Module> {
+pub fn of_crate(repo: &Repo, package: &Crate, scope: Scope) -> Vec<Module> {
     let mut modules = Vec::new();
     for file in repo.rust_files(package) {
         let inside = file.strip_prefix(&package.folder).unwrap_or(&file);
         let test = !inside.starts_with("src");
         if is_root(inside) {
-            follow(repo, file, Vec::new(), test, &mut modules);
+            follow(repo, scope, file, Vec::new(), test, &mut modules);
         }
     }
     modules
@@ -41,12 +41,23 @@ fn is_root(inside: &Path) -> bool {
     )
 }
 
-fn follow(repo: &Repo, file: PathBuf, path: Vec<String>, test: bool, modules: &mut Vec<Module>) {
-    let source = repo.text(&file).unwrap_or_else(|| panic!("{} is not UTF-8", file.display()));
-    let text = RustText::new(source);
-    let declarations = declarations(&text);
+fn follow(
+    repo: &Repo,
+    scope: Scope,
+    file: PathBuf,
+    path: Vec<String>,
+    test: bool,
+    modules: &mut Vec<Module>,
+) {
+    if test && scope == Scope::Shipped {
+        return;
+    }
+    let text = repo.text(&file).unwrap_or_else(|| panic!("{} is not UTF-8", file.display()));
+    let source =
+        Source::parse(&text).unwrap_or_else(|e| panic!("{}:{}: {e}", file.display(), line(e.span())));
+    let declarations = declarations(&source);
     let folder = inner_folder(&file, path.is_empty());
-    modules.push(Module { file: file.clone(), path: path.clone(), test, text });
+    modules.push(Module { file: file.clone(), path: path.clone(), test, source });
     for declaration in declarations {
         let candidates = match &declaration.written_path {
             Some(written) => vec![file.with_file_name(written)],
@@ -58,8 +69,10 @@ fn follow(repo: &Repo, file: PathBuf, path: Vec<String>, test: bool, modules: &m
         let mut inner = path.clone();
         inner.push(declaration.name);
         // The compiler complains about a missing file; both forms of `json` may be declared.
-        if let Some(found) = candidates.into_iter().find(|candidate| repo.files.contains(candidate)) {
-            follow(repo, found, inner, test || declaration.test, modules);
+        if let Some(found) =
+            candidates.into_iter().find(|candidate| repo.files.binary_search(candidate).is_ok())
+        {
+            follow(repo, scope, found, inner, test || declaration.test, modules);
         }
     }
 }
@@ -77,29 +90,16 @@ struct Declaration {
 }
 
 /// The `mod name;` items of a file.
-fn declarations(text: &RustText) -> Vec<Declaration> {
-    let code = &text.code;
-    let mut found = Vec::new();
-    for at in words(code, "mod") {
-        let rest = code[at + 3..].trim_start();
-        let name: String = rest.bytes().take_while(|&byte| is_word(byte)).map(char::from).collect();
-        if name.is_empty() || !rest[name.len()..].trim_start().starts_with(';') {
-            continue;
-        }
-        let start = code[..at].rfind([';', '}', '{']).map_or(0, |end| end + 1);
-        found.push(Declaration {
-            name,
-            test: is_test_only(&code[start..at]),
-            written_path: written_path(&text.text[start..at]),
-        });
-    }
-    found
-}
-
-/// The value of `#[path = "..."]`.
-fn written_path(attributes: &str) -> Option<String> {
-    let (_, value) = attributes.split_once("#[path")?;
-    value.split('"').nth(1).map(str::to_owned)
+fn declarations(source: &Source) -> Vec<Declaration> {
+    let declarations = source.tree.items.iter().filter_map(|item| match item {
+        syn::Item::Mod(module) if module.content.is_none() => Some(Declaration {
+            name: module.ident.to_string(),
+            test: attributes::is_test_only(&module.attrs),
+            written_path: attributes::values(&module.attrs, "path").next(),
+        }),
+        _ => None,
+    });
+    declarations.collect()
 }
 
 #[cfg(test)]
@@ -109,7 +109,7 @@ mod tests {
     #[test]
     fn declarations_know_their_attributes() {
         let source = "//! mod a;\nmod b;\n#[cfg(test)]\npub mod c;\n#[path = \"e.rs\"]\nmod d;\nmod f { }\n";
-        let found = declarations(&RustText::new(source.to_owned()));
+        let found = declarations(&Source::parse(source).unwrap());
         let names: Vec<_> =
             found.iter().map(|d| (d.name.as_str(), d.test, d.written_path.as_deref())).collect();
         assert_eq!(names, [("b", false, None), ("c", true, None), ("d", false, Some("e.rs"))]);

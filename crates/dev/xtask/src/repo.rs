@@ -91,6 +91,11 @@ impl Repo {
     }
 }
 
+/// The line that a position in a text is in, counted from 1.
+pub fn line_of(text: &str, at: usize) -> usize {
+    1 + text[..at].matches('\n').count()
+}
+
 fn collect(root: &Path, folder: &Path, files: &mut Vec<PathBuf>) {
     let entries = fs::read_dir(root.join(folder)).unwrap_or_else(|e| panic!("{}: {e}", folder.display()));
     for entry in entries {

@@ -6,7 +6,7 @@
 
 use super::graph::Graph;
 use crate::modules::Module;
-use crate::rust_text::{is_word, re_exported_paths, use_items, use_paths, words};
+use crate::source::{Import, Nodes, Scope};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Maximum number of re-exports that a name is followed through.
@@ -27,25 +27,29 @@ pub fn graph(modules: &[Module]) -> Graph {
     for module in modules {
         files.names.entry(&module.path).or_insert_with(|| module.file.display().to_string());
     }
-    for module in modules {
-        for path in re_exported_paths(&module.text.shipped) {
-            if let (Some(name), Some(target)) = (path.last().cloned(), files.resolve(&module.path, &path)) {
+    let modules: Vec<(&Module, Nodes)> =
+        modules.iter().map(|module| (module, module.source.nodes(Scope::Shipped))).collect();
+    for (module, nodes) in &modules {
+        for Import { path, .. } in nodes.imports.iter().filter(|import| import.is_re_export) {
+            if let (Some(name), Some(target)) = (path.last().cloned(), files.resolve(&module.path, path)) {
                 files.re_exports.insert((&module.path, name), target);
             }
         }
     }
-    modules.iter().map(|module| (module.file.display().to_string(), files.imports(module))).collect()
+    modules
+        .iter()
+        .map(|(module, nodes)| (module.file.display().to_string(), files.imports(module, nodes)))
+        .collect()
 }
 
 impl Files<'_> {
-    fn imports(&self, module: &Module) -> BTreeSet<String> {
-        let code = &module.text.shipped;
-        let only_exported: BTreeSet<Path> = re_exported_paths(code)
-            .into_iter()
-            .filter(|path| path.last().is_none_or(|name| words(code, name).count() < 2))
-            .collect();
-        let imported = use_paths(code).into_iter().filter(|path| !only_exported.contains(path));
-        let named = imported.chain(written_paths(code));
+    fn imports(&self, module: &Module, nodes: &Nodes) -> BTreeSet<String> {
+        let is_used = |name: &String| nodes.paths.iter().any(|path| path.segments[0].ident == name);
+        let imports = nodes.imports.iter();
+        let imports =
+            imports.filter(|import| !import.is_re_export || import.path.last().is_some_and(is_used));
+        let written = nodes.qualified_paths().map(|(_, path)| path);
+        let named = imports.map(|import| import.path.clone()).chain(written);
         let files = named.filter_map(|path| self.file_of(self.resolve(&module.path, &path)?, RE_EXPORTS));
         let enclosing: Vec<_> =
             (0..=module.path.len()).filter_map(|len| self.names.get(&module.path[..len])).collect();
@@ -83,35 +87,17 @@ impl Files<'_> {
     }
 }
 
-/// Paths of at least two segments that are not in `use` items.
-fn written_paths(code: &str) -> Vec<Path> {
-    let uses: Vec<_> = use_items(code).collect();
-    let mut paths: Vec<Path> = Vec::new();
-    let mut end = 0;
-    for (at, _) in code.match_indices("::") {
-        if at < end || uses.iter().any(|item| item.contains(&at)) {
-            continue;
-        }
-        let start = code[..at].bytes().rposition(|byte| !is_word(byte)).map_or(0, |before| before + 1);
-        let len = code[start..].bytes().take_while(|&byte| is_word(byte) || byte == b':').count();
-        end = start + len;
-        let segments = code[start..end].split("::").filter(|segment| !segment.is_empty());
-        paths.push(segments.map(str::to_owned).collect());
-    }
-    paths
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::rust_text::RustText;
+    use crate::source::Source;
 
     fn imports(files: &[(&str, &str)], from: &str) -> Vec<String> {
         let module = |(path, source): &(&str, &str)| Module {
             file: (*path).into(),
             path: path.split('/').filter(|part| *part != "lib").map(str::to_owned).collect(),
             test: false,
-            text: RustText::new((*source).to_owned()),
+            source: Source::parse(source).unwrap(),
         };
         let modules: Vec<Module> = files.iter().map(module).collect();
         graph(&modules)[from].iter().cloned().collect()

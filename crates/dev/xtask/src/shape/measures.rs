@@ -4,7 +4,7 @@ use super::graph::{self, Graph};
 use super::{files, items, top_modules};
 use crate::modules::Module;
 use crate::repo::Repo;
-use crate::rust_text::words;
+use crate::source::{Nodes, Scope};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
@@ -80,18 +80,20 @@ impl Package {
 /// All measures of the repository.
 pub fn all(repo: &Repo, packages: &[Package]) -> Vec<Measure> {
     let modules: Vec<&Module> = packages.iter().flat_map(|package| &package.modules).collect();
+    let files: Vec<(&Module, Nodes)> =
+        modules.iter().map(|module| (*module, module.source.nodes(Scope::Shipped))).collect();
     let mut measures = sizes(&modules);
     measures.push(folders(repo));
-    measures.extend(functions(&modules));
-    measures.extend(types(packages));
+    measures.extend(functions(&files));
+    measures.extend(types(&files, packages));
     measures.extend(imports(packages));
-    measures.push(panics(&modules));
+    measures.push(panics(&files));
     measures
 }
 
 /// File sizes, tests inside files included.
 fn sizes(modules: &[&Module]) -> Vec<Measure> {
-    let lines = |module: &&Module| module.text.text.lines().count();
+    let lines = |module: &&Module| module.source.text.lines().count();
     let mut sizes: Vec<usize> = modules.iter().map(lines).collect();
     sizes.sort_unstable();
     let files = modules.iter().map(|module| (lines(module), module.file.display().to_string()));
@@ -115,10 +117,10 @@ fn folders(repo: &Repo) -> Measure {
     Measure::largest("folders.largest", folders, "entries")
 }
 
-fn functions(modules: &[&Module]) -> Vec<Measure> {
+fn functions(files: &[(&Module, Nodes)]) -> Vec<Measure> {
     let mut lengths: Vec<(usize, String)> = Vec::new();
-    for module in modules {
-        let own = module.text.function_lengths();
+    for (module, nodes) in files {
+        let own = items::function_lengths(nodes);
         lengths.extend(own.into_iter().map(|lines| (lines, module.file.display().to_string())));
     }
     let mut sorted: Vec<usize> = lengths.iter().map(|(lines, _)| *lines).collect();
@@ -132,13 +134,13 @@ fn functions(modules: &[&Module]) -> Vec<Measure> {
     ]
 }
 
-fn types(packages: &[Package]) -> [Measure; 2] {
-    let modules = packages.iter().flat_map(|package| &package.modules);
-    let structs = modules.flat_map(|module| {
-        let structs = items::structs(&module.text.shipped).into_iter();
+fn types(files: &[(&Module, Nodes)], packages: &[Package]) -> [Measure; 2] {
+    let structs = files.iter().flat_map(|(module, nodes)| {
+        let structs = items::structs(nodes).into_iter();
         structs.map(|(name, fields)| (fields, format!("{name} in {}", module.file.display())))
     });
-    let methods = modules_of(packages, "node").map(|module| items::methods(&module.text.shipped, "Node"));
+    let methods = modules_of(packages, "node")
+        .map(|module| items::methods(&module.source.nodes(Scope::Shipped), "Node"));
     [
         Measure::largest("structs.largest", structs, "named fields"),
         Measure::count("node.methods", methods.sum(), "methods of klamm_node::Node"),
@@ -170,12 +172,14 @@ fn imports(packages: &[Package]) -> [Measure; 3] {
     ]
 }
 
-fn panics(modules: &[&Module]) -> Measure {
-    let count = |needle: &str| -> usize {
-        modules.iter().map(|module| words(&module.text.shipped, needle).count()).sum()
-    };
-    let lines = modules.iter().map(|module| module.text.shipped_lines()).sum::<usize>().max(1);
-    let panics = (count(".unwrap()") + count(".expect(")) as f64 * 1000.0 / lines as f64;
+fn panics(files: &[(&Module, Nodes)]) -> Measure {
+    let mut calls = 0;
+    let mut lines = 0;
+    for (module, nodes) in files {
+        calls += nodes.method_calls("unwrap").count() + nodes.method_calls("expect").count();
+        lines += module.source.text.lines().count() - nodes.skipped.iter().cloned().flatten().count();
+    }
+    let panics = calls as f64 * 1000.0 / lines.max(1) as f64;
     Measure::rounded("panics.per_kloc", panics, 0.25, "unwrap and expect per 1000 lines outside tests")
 }
 
@@ -188,7 +192,7 @@ fn percentile(sorted: &[usize], percent: usize) -> f64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::rust_text::RustText;
+    use crate::source::Source;
 
     #[test]
     fn percentiles_are_nearest_ranks() {
@@ -199,9 +203,9 @@ mod tests {
     #[test]
     fn panics_are_counted_outside_tests() {
         let source = "//! A.\nfn a() {\n    b.unwrap();\n    assert!(c);\n}\n#[cfg(test)]\nmod t { fn d() { e.unwrap() } }\n";
-        let text = RustText::new(source.to_owned());
-        let module = Module { file: "a.rs".into(), path: vec![], test: false, text };
-        assert_eq!(panics(&[&module]).value, 200.0);
+        let source = Source::parse(source).unwrap();
+        let module = Module { file: "a.rs".into(), path: vec![], test: false, source };
+        assert_eq!(panics(&[(&module, module.source.nodes(Scope::Shipped))]).value, 200.0);
     }
 
     #[test]

@@ -10,6 +10,7 @@ mod top_modules;
 use crate::Findings;
 use crate::modules;
 use crate::repo::{self, Repo};
+use crate::source::Scope;
 use measures::{Measure, Package};
 
 /// Prints all measures and returns those that differ from their limits.
@@ -50,8 +51,7 @@ fn printed_measures(repo: &Repo) -> Vec<Measure> {
 
 fn packages(repo: &Repo) -> Vec<Package> {
     let package = |package: repo::Crate| {
-        let mut modules = modules::of_crate(repo, &package);
-        modules.retain(|module| !module.test);
+        let modules = modules::of_crate(repo, &package, Scope::Shipped);
         Package { name: package.name, modules }
     };
     repo.crates().into_iter().map(package).collect()

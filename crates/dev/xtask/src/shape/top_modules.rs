@@ -5,7 +5,7 @@
 
 use super::graph::Graph;
 use crate::modules::Module;
-use crate::rust_text::{is_word, use_paths, words};
+use crate::source::{Import, Scope};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The imports between the modules.
@@ -32,7 +32,7 @@ fn top(module: &Module) -> Option<String> {
 fn re_exports(modules: &[Module], graph: &Graph) -> BTreeMap<String, String> {
     let mut names = BTreeMap::new();
     for root in modules.iter().filter(|module| module.path.is_empty()) {
-        for mut path in use_paths(&root.text.shipped) {
+        for Import { mut path, .. } in root.source.nodes(Scope::Shipped).imports {
             path.retain(|segment| segment != "self" && segment != "crate");
             if let [first, .., last] = &path[..]
                 && graph.contains_key(first)
@@ -46,20 +46,11 @@ fn re_exports(modules: &[Module], graph: &Graph) -> BTreeMap<String, String> {
 
 /// The first name after each `crate::` and each chain of `super::` that reaches the root.
 fn names_from_root(module: &Module) -> BTreeSet<String> {
-    let code = &module.text.shipped;
-    let to_root = "super::".repeat(module.path.len());
-    let mut names: BTreeSet<String> = BTreeSet::new();
-    for prefix in ["crate::", to_root.as_str()] {
-        for at in words(code, prefix) {
-            let longer_chain = code[..at].ends_with("super::");
-            let behind = &code[at + prefix.len()..];
-            let name: String = behind.bytes().take_while(|&byte| is_word(byte)).map(char::from).collect();
-            if !longer_chain && name != "super" && !name.is_empty() {
-                names.insert(name);
-            }
-        }
-    }
-    for path in use_paths(code) {
+    let nodes = module.source.nodes(Scope::Shipped);
+    let imported = nodes.imports.iter().map(|import| import.path.clone());
+    let written = nodes.qualified_paths().map(|(_, path)| path);
+    let mut names = BTreeSet::new();
+    for path in imported.chain(written) {
         let supers = path.iter().take_while(|segment| *segment == "super").count();
         let from_root = match path.first().map(String::as_str) {
             Some("crate") => path.get(1),
@@ -74,15 +65,15 @@ fn names_from_root(module: &Module) -> BTreeSet<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::rust_text::RustText;
     use crate::shape::graph::cycles;
+    use crate::source::Source;
 
     fn cycle(files: &[(&str, &str)]) -> Vec<String> {
         let module = |(path, source): &(&str, &str)| Module {
             file: format!("{path}.rs").into(),
             path: path.split('/').filter(|part| !part.is_empty()).map(str::to_owned).collect(),
             test: false,
-            text: RustText::new((*source).to_owned()),
+            source: Source::parse(source).unwrap(),
         };
         cycles(&graph(&files.iter().map(module).collect::<Vec<_>>())).concat()
     }

@@ -3,12 +3,14 @@
 //! Such output names types and variants that only mean something in the code. It is allowed in tests, in implementations of
 //! `Debug`, in the messages of broken invariants, and in a line below a comment that gives the reason.
 
-use std::ops::Range;
+use proc_macro2::{Literal, TokenStream, TokenTree};
+use syn::Item;
 
 use crate::Findings;
 use crate::modules::Module;
-use crate::repo::Crate;
-use crate::rust_text::{RustText, closing_brace, line_of, words};
+use crate::repo::{Crate, line_of};
+use crate::source::macros::is_punct;
+use crate::source::{self, Scope, Source, ends_with, line};
 
 /// Begins the comment that allows the debug format in the next line.
 const EXCEPTION: &str = "// Debug format: ";
@@ -18,10 +20,10 @@ const OTHER_CRATES: [&str; 6] = ["bench", "connect", "sim", "streams", "testing"
 
 /// Macros whose arguments are formatted for people, or for strings that may be shown to them.
 const FORMATTING_MACROS: [&str; 8] =
-    ["format!", "format_args!", "write!", "writeln!", "print!", "println!", "eprint!", "eprintln!"];
+    ["format", "format_args", "write", "writeln", "print", "println", "eprint", "eprintln"];
 
 /// Macros of `tracing`, which also take fields in the debug format as `?value`.
-const LOGGING_MACROS: [&str; 6] = ["trace!", "debug!", "info!", "warn!", "error!", "event!"];
+const LOGGING_MACROS: [&str; 6] = ["trace", "debug", "info", "warn", "error", "event"];
 
 pub fn check(package: &Crate, modules: &[Module]) -> Findings {
     let mut findings = Findings::new();
@@ -29,7 +31,7 @@ pub fn check(package: &Crate, modules: &[Module]) -> Findings {
         return findings;
     }
     for module in modules.iter().filter(|module| !module.test) {
-        for line in offending_lines(&module.text) {
+        for line in offending_lines(&module.source) {
             let file = module.file.display();
             findings.push(format!(
                 "{file}:{line}: debug output in a message; use Display or klamm_base::text, or give the reason in a \
@@ -40,53 +42,51 @@ pub fn check(package: &Crate, modules: &[Module]) -> Findings {
     findings
 }
 
-fn offending_lines(source: &RustText) -> Vec<usize> {
-    let code = &source.shipped;
-    let mut positions = Vec::new();
-    for arguments in FORMATTING_MACROS.iter().chain(&LOGGING_MACROS).flat_map(|name| calls(code, name)) {
-        positions.extend(debug_placeholders(&source.text[arguments.clone()]).map(|at| arguments.start + at));
+fn offending_lines(source: &Source) -> Vec<usize> {
+    let nodes = source.nodes(Scope::Shipped);
+    let mut lines = Vec::new();
+    for call in nodes.macro_calls(&FORMATTING_MACROS).chain(nodes.macro_calls(&LOGGING_MACROS)) {
+        lines.extend(debug_formats(call.tokens.clone()));
     }
-    for arguments in LOGGING_MACROS.iter().flat_map(|name| calls(code, name)) {
-        positions.extend(debug_fields(&code[arguments.clone()]).map(|at| arguments.start + at));
+    for item in &nodes.items {
+        if let Item::Impl(block) = item
+            && block.trait_.as_ref().is_some_and(|(name, _)| ends_with(name, "Debug"))
+        {
+            let body = source::lines(block.brace_token.span.join());
+            lines.retain(|line| !body.contains(line));
+        }
     }
-    let implementations = debug_implementations(code);
-    positions.retain(|at| !implementations.iter().any(|body| body.contains(at)));
-    let mut lines: Vec<usize> = positions.into_iter().map(|at| line_of(code, at)).collect();
     lines.retain(|line| !has_exception(&source.text, *line));
     lines.sort_unstable();
     lines.dedup();
     lines
 }
 
-/// The arguments of each call of a macro, with their parentheses.
-fn calls<'a>(code: &'a str, name: &'a str) -> impl Iterator<Item = Range<usize>> + 'a {
-    words(code, name).filter_map(move |at| {
-        let open = at + name.len();
-        let mut depth = 0;
-        let length = code[open..].bytes().position(|byte| {
-            depth += i32::from(byte == b'(') - i32::from(byte == b')');
-            depth == 0
-        })?;
-        Some(open..open + length)
-    })
+/// The lines of debug placeholders, and of fields such as `?value` and `name = ?value`.
+fn debug_formats(arguments: TokenStream) -> Vec<usize> {
+    let mut lines = Vec::new();
+    // The operator `?` follows an expression instead.
+    let mut begins_value = true;
+    for token in arguments {
+        match &token {
+            TokenTree::Group(group) => lines.extend(debug_formats(group.stream())),
+            TokenTree::Literal(literal) => lines.extend(debug_placeholders(literal)),
+            _ if begins_value && is_punct(&token, &['?']) => lines.push(line(token.span())),
+            _ => {}
+        }
+        begins_value = is_punct(&token, &[',', '=']);
+    }
+    lines
 }
 
-/// The positions of placeholders such as `{:?}`, `{name:#?}` and `{0:02x?}`.
-fn debug_placeholders(text: &str) -> impl Iterator<Item = usize> + '_ {
-    text.match_indices("?}").map(|(at, _)| at).filter(|at| {
+/// The lines of placeholders such as `{:?}`, `{name:#?}` and `{0:02x?}`.
+fn debug_placeholders(literal: &Literal) -> Vec<usize> {
+    let text = literal.to_string();
+    let ends = text.match_indices("?}").map(|(at, _)| at).filter(|at| {
         let inside = text[..*at].rsplit('{').next().unwrap_or_default();
         inside.contains(':') && !inside.contains([' ', '"', '}'])
-    })
-}
-
-/// The positions of fields such as `?value` and `name = ?value`. The operator `?` follows an expression instead.
-fn debug_fields(code: &str) -> impl Iterator<Item = usize> + '_ {
-    code.match_indices('?').map(|(at, _)| at).filter(|at| code[..*at].trim_end().ends_with(['(', ',', '=']))
-}
-
-fn debug_implementations(code: &str) -> Vec<Range<usize>> {
-    let bodies = words(code, "Debug for").filter_map(|at| code[at..].find('{').map(|length| at + length));
-    bodies.map(|open| open..closing_brace(code, open)).collect()
+    });
+    ends.map(|at| line(literal.span()) + line_of(&text, at) - 1).collect()
 }
 
 fn has_exception(text: &str, line: usize) -> bool {
@@ -99,7 +99,7 @@ mod tests {
     use super::*;
 
     fn lines_of(lines: &[&str]) -> Vec<usize> {
-        offending_lines(&RustText::new(lines.join("\n")))
+        offending_lines(&Source::parse(&format!("fn f() {{ {} }}", lines.join("\n"))).unwrap())
     }
 
     #[test]

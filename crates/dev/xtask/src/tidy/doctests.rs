@@ -10,7 +10,7 @@ pub fn check(manifest: &str, modules: &[Module]) -> Findings {
     if !manifest.contains(OFF) {
         return Findings::new();
     }
-    let untested = modules.iter().filter(|module| has_code(&module.text.text));
+    let untested = modules.iter().filter(|module| has_code(&module.source.text));
     let finding = |module: &Module| {
         format!(
             "{}: code in documentation, but the manifest has `{OFF}`; otherwise write ```text",

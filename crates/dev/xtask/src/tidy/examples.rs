@@ -1,64 +1,68 @@
 //! Every public type and function of the libraries has an example, which `cargo test --doc` compiles.
 
 use crate::Findings;
-use crate::repo::Repo;
+use crate::modules::Module;
+use crate::repo::Crate;
+use crate::source::{Scope, Source, attributes, implemented_type, line};
+use syn::{Attribute, Ident, ImplItem, Item, Visibility};
 
-/// For each library: its sources, and the files in them whose `pub use` lines export its items.
-const LIBRARIES: [(&str, &[&str]); 2] = [
-    ("crates/client/src", &["lib.rs", "admin/mod.rs", "registry/mod.rs"]),
-    ("crates/streams/src", &["lib.rs"]),
-];
-const TYPES: [&str; 4] = ["pub struct ", "pub enum ", "pub trait ", "pub type "];
-const FUNCTIONS: [&str; 3] = ["pub fn ", "pub async fn ", "pub const fn "];
+/// For each library: its crate, and the files in `src` whose `pub use` items export its items.
+const LIBRARIES: [(&str, &[&str]); 2] =
+    [("client", &["lib.rs", "admin/mod.rs", "registry/mod.rs"]), ("streams", &["lib.rs"])];
 
-pub fn check(repo: &Repo) -> Findings {
+pub fn check(package: &Crate, modules: &[Module]) -> Findings {
     let mut findings = Findings::new();
-    for (folder, roots) in LIBRARIES {
-        let roots = roots.iter().filter_map(|root| repo.text(format!("{folder}/{root}").as_ref()));
-        let roots: String = roots.collect();
-        let exports = roots.split("\npub use ").skip(1).filter_map(|text| text.split(';').next());
-        let exported: Vec<&str> = exports.flat_map(names).collect();
-        if exported.is_empty() {
-            findings.push(format!("{folder}: no exports found; correct the table in tidy/examples.rs"));
-        }
-        for file in repo.files.iter().filter(|file| file.starts_with(folder)) {
-            for line in without_example(&repo.text(file).unwrap_or_default(), &exported) {
-                findings.push(format!("{}:{line}: a public item needs an example", file.display()));
-            }
+    let Some((_, roots)) = LIBRARIES.iter().find(|(name, _)| *name == package.name) else { return findings };
+    let folder = package.folder.join("src");
+    let roots = modules.iter().filter(|module| roots.iter().any(|root| module.file == folder.join(root)));
+    let imports = roots.flat_map(|root| root.source.nodes(Scope::Shipped).imports);
+    let exported: Vec<String> =
+        imports.filter(|import| import.is_re_export).filter_map(|mut import| import.path.pop()).collect();
+    if exported.is_empty() {
+        findings
+            .push(format!("{}: no exports found; correct the table in tidy/examples.rs", folder.display()));
+    }
+    for module in modules.iter().filter(|module| !module.test) {
+        for line in without_example(&module.source, &exported) {
+            findings.push(format!("{}:{line}: a public item needs an example", module.file.display()));
         }
     }
     findings
 }
 
-fn names(text: &str) -> impl Iterator<Item = &str> {
-    text.split(|char: char| !char.is_alphanumeric() && char != '_').filter(|name| !name.is_empty())
+/// The lines of exported types and of their methods that have no example and are not hidden.
+fn without_example(source: &Source, exported: &[String]) -> Vec<usize> {
+    let is_exported = |name: &Ident| exported.iter().any(|exported| name == exported);
+    let mut candidates = Vec::new();
+    for item in source.tree.items.iter().filter(|item| !is_excused(attributes::of_item(item))) {
+        match item {
+            Item::Struct(syn::ItemStruct { vis, ident, .. })
+            | Item::Enum(syn::ItemEnum { vis, ident, .. })
+            | Item::Trait(syn::ItemTrait { vis, ident, .. })
+            | Item::Type(syn::ItemType { vis, ident, .. })
+                if is_exported(ident) =>
+            {
+                candidates.push((vis, ident));
+            }
+            Item::Impl(block) if implemented_type(block).is_some_and(is_exported) => {
+                candidates.extend(block.items.iter().filter_map(|member| match member {
+                    ImplItem::Fn(method) if !is_excused(&method.attrs) => {
+                        Some((&method.vis, &method.sig.ident))
+                    }
+                    _ => None,
+                }));
+            }
+            _ => {}
+        }
+    }
+    candidates.retain(|(visibility, _)| matches!(visibility, Visibility::Public(_)));
+    candidates.iter().map(|(_, name)| line(name.span())).collect()
 }
 
-/// The lines of exported types and of their methods that have no example and are not hidden.
-fn without_example(source: &str, exported: &[&str]) -> Vec<usize> {
-    let mut lines = Vec::new();
-    let mut owner = None;
-    let mut is_excused = false;
-    for (line, number) in source.lines().zip(1..) {
-        if let Some(rest) = line.strip_prefix("impl") {
-            let rest =
-                if rest.starts_with('<') { rest.split_once("> ").map_or(rest, |it| it.1) } else { rest };
-            owner = names(rest).next().filter(|_| !is_excused);
-        }
-        let is_member = line.starts_with(' ');
-        let line = line.trim_start();
-        let item = match is_member {
-            true => owner.filter(|_| FUNCTIONS.iter().any(|prefix| line.starts_with(prefix))),
-            false => TYPES.iter().find_map(|prefix| names(line.strip_prefix(prefix)?).next()),
-        };
-        if !is_excused && item.is_some_and(|name| exported.contains(&name)) {
-            lines.push(number);
-        }
-        // Documentation and attributes lead to their item, whose line opens or ends it.
-        let continues = line.starts_with("///") || !(line.is_empty() || line.ends_with(['{', '}', ';']));
-        is_excused = (is_excused && continues) || line.starts_with("/// ```") || line == "#[doc(hidden)]";
-    }
-    lines
+/// Whether an item has an example or is hidden.
+fn is_excused(of_item: &[Attribute]) -> bool {
+    attributes::values(of_item, "doc").any(|line| line.starts_with(" ```"))
+        || attributes::arguments(of_item, "doc").any(|argument| argument.path().is_ident("hidden"))
 }
 
 #[cfg(test)]
@@ -70,13 +74,13 @@ mod tests {
         let source = "pub struct A;\npub struct Inner;\nimpl<T: Clone> A<T> {\n    pub fn bare() {}\n    /// ```\n    \
                       /// ```\n    #[must_use]\n    pub fn shown() {}\n    pub const fn next() {}\n}\n\
                       impl Inner {\n    pub fn inner() {}\n}";
-        assert_eq!(without_example(source, &["A"]), [1, 4, 9]);
+        assert_eq!(without_example(&Source::parse(source).unwrap(), &["A".to_owned()]), [1, 4, 9]);
     }
 
     #[test]
     fn hidden_methods_need_none() {
         let source = "#[doc(hidden)]\nimpl A {\n    pub fn a() {}\n}\nimpl A {\n    #[doc(hidden)]\n    pub fn b() {}\n    \
                       pub fn c() {}\n}";
-        assert_eq!(without_example(source, &["A"]), [8]);
+        assert_eq!(without_example(&Source::parse(source).unwrap(), &["A".to_owned()]), [8]);
     }
 }

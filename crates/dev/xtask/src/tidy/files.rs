@@ -2,8 +2,7 @@
 
 use crate::Findings;
 use crate::modules::Module;
-use crate::repo::{Crate, Repo};
-use crate::rust_text::line_of;
+use crate::repo::{Crate, Repo, line_of};
 
 /// Places outside the repository. Put together here so that this file does not say them.
 const FOREIGN_PLACES: [&str; 4] =
@@ -51,7 +50,7 @@ pub fn check_modules(repo: &Repo, package: &Crate, modules: &[Module]) -> Findin
         }
     }
     for module in modules {
-        if !has_header(&module.text.text) {
+        if !has_header(&module.source.text) {
             findings.push(format!("{}: no `//!` header", module.file.display()));
         }
     }
@@ -67,6 +66,7 @@ pub fn has_header(text: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::source::Scope;
     use std::path::PathBuf;
 
     /// A repository of one crate called `room`.
@@ -97,7 +97,8 @@ mod tests {
             ],
         );
         let package = repo.crates().remove(0);
-        let mut findings = check_modules(&repo, &package, &crate::modules::of_crate(&repo, &package));
+        let modules = crate::modules::of_crate(&repo, &package, Scope::WithTests);
+        let mut findings = check_modules(&repo, &package, &modules);
         findings.sort();
         let files: Vec<_> =
             findings.iter().map(|finding| finding.split(':').next().expect("a file")).collect();

@@ -14,6 +14,7 @@ use crate::Findings;
 use crate::docs;
 use crate::modules;
 use crate::repo::Repo;
+use crate::source::Scope;
 
 /// Checks every rule and returns the violations.
 pub fn run(repo: &Repo) -> Findings {
@@ -23,9 +24,9 @@ pub fn run(repo: &Repo) -> Findings {
     findings.extend(profiles::check(repo));
     findings.extend(docs::check(repo));
     findings.extend(features::check(repo));
-    findings.extend(examples::check(repo));
     for package in repo.crates() {
-        let modules = modules::of_crate(repo, &package);
+        let modules = modules::of_crate(repo, &package, Scope::WithTests);
+        findings.extend(examples::check(&package, &modules));
         findings.extend(words::check(&package, &modules));
         findings.extend(debug_output::check(&package, &modules));
         findings.extend(seeds::check(&modules));

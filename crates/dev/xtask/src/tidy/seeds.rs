@@ -2,14 +2,14 @@
 
 use crate::Findings;
 use crate::modules::Module;
-use crate::rust_text::line_of;
+use crate::source::{Scope, Source, line};
 
 const CONFIGURATION: &str = "#![proptest_config(klamm_testing::proptest_config!(";
 
 pub fn check(modules: &[Module]) -> Findings {
     let mut findings = Findings::new();
     for module in modules {
-        for line in unseeded_lines(&module.text.code) {
+        for line in unseeded_lines(&module.source) {
             let file = module.file.display();
             findings.push(format!("{file}:{line}: begin the block with {CONFIGURATION}CASES))]"));
         }
@@ -17,12 +17,12 @@ pub fn check(modules: &[Module]) -> Findings {
     findings
 }
 
-fn unseeded_lines(code: &str) -> Vec<usize> {
-    let blocks = code.match_indices("proptest!");
-    let unseeded = blocks.filter(|(at, name)| {
-        !code[at + name.len()..].trim_start_matches([' ', '{', '\n']).starts_with(CONFIGURATION)
-    });
-    unseeded.map(|(at, _)| line_of(code, at)).collect()
+fn unseeded_lines(source: &Source) -> Vec<usize> {
+    let nodes = source.nodes(Scope::WithTests);
+    let blocks = nodes.macro_calls(&["proptest"]);
+    let unseeded =
+        blocks.filter(|block| !block.tokens.to_string().replace(' ', "").starts_with(CONFIGURATION));
+    unseeded.map(|block| line(block.bang_token.span)).collect()
 }
 
 #[cfg(test)]
@@ -31,8 +31,8 @@ mod tests {
 
     #[test]
     fn blocks_without_the_shared_configuration_are_found() {
-        let code =
+        let text =
             format!("proptest! {{\n {CONFIGURATION}9))]\n}}\nproptest! {{\n}}\nproptest!(|(a: u8)| {{}});");
-        assert_eq!(unseeded_lines(&code), [4, 6]);
+        assert_eq!(unseeded_lines(&Source::parse(&text).unwrap()), [4, 6]);
     }
 }

@@ -3,8 +3,8 @@
 use super::imports::is_pure;
 use crate::Findings;
 use crate::modules::Module;
-use crate::repo::{Crate, Repo};
-use crate::rust_text::{line_of, use_paths, words};
+use crate::repo::{Crate, Repo, line_of};
+use crate::source::{Nodes, Scope, line};
 use std::path::Path;
 
 /// Paths that shipped code of a crate without I/O must not use.
@@ -17,7 +17,7 @@ const IO_WORDS: [&str; 9] = [
     "std::process",
     "Instant::now",
     "SystemTime::now",
-    "rand::",
+    "rand",
 ];
 
 /// Exceptions of `std::net`: addresses are plain values.
@@ -27,11 +27,8 @@ const ADDRESSES: [&str; 4] =
 /// The only module that uses the file system.
 const EXCEPTION: &str = "crates/broker/log/src/disk/real.rs";
 
-/// Paths that no shipped code uses.
-const UNFINISHED: [&str; 3] = ["todo!", "unimplemented!", "dbg!"];
-
-/// Shipped code gives the reason instead: `.expect("why it cannot fail")`.
-const UNEXPLAINED: [&str; 1] = [".unwrap()"];
+/// Macros that no code calls.
+const UNFINISHED: [&str; 3] = ["todo", "unimplemented", "dbg"];
 
 const ACTOR: &str = "the actor, such as the client, another thread, no member";
 const NUMBER: &str = "the number, such as N, this number of, at most N";
@@ -69,16 +66,20 @@ const DATA: [&str; 3] = [
 pub fn check(package: &Crate, modules: &[Module]) -> Findings {
     let mut findings = Findings::new();
     for module in modules {
-        findings.extend(find(module, &module.text.code, &UNFINISHED));
+        let mut found = unfinished(&module.source.nodes(Scope::WithTests));
         if !module.test {
-            findings.extend(find(module, &module.text.shipped, &UNEXPLAINED));
+            let shipped = module.source.nodes(Scope::Shipped);
+            // Shipped code gives the reason instead: `.expect("why it cannot fail")`.
+            found.extend(shipped.method_calls("unwrap").map(|line| (line, ".unwrap()".to_owned())));
+            let is_exception =
+                module.file.with_extension("").starts_with(Path::new(EXCEPTION).with_extension(""));
+            if is_pure(&package.name) && !is_exception {
+                found.extend(io_paths(&shipped));
+            }
         }
-        let is_exception =
-            module.file.with_extension("").starts_with(Path::new(EXCEPTION).with_extension(""));
-        if is_pure(&package.name) && !module.test && !is_exception {
-            findings.extend(find(module, &module.text.shipped, &IO_WORDS));
-            findings.extend(find_in_groups(module));
-        }
+        found.sort();
+        found.dedup();
+        findings.extend(found.iter().map(|(line, word)| format!("{}:{line}: {word}", module.file.display())));
     }
     findings
 }
@@ -103,39 +104,46 @@ fn translated(file: &Path, text: &str) -> Findings {
     hits.map(finding).collect()
 }
 
-fn find(module: &Module, code: &str, banned: &[&str]) -> Findings {
-    let hits = banned.iter().flat_map(|word| words(code, word).map(move |at| (at, word)));
-    // `find_in_groups` checks the names in `std::net::{...}`.
-    let hits =
-        hits.filter(|(at, word)| !is_address(&code[*at..]) && !code[at + word.len()..].starts_with("::{"));
-    hits.map(|(at, word)| format!("{}:{}: {word}", module.file.display(), line_of(code, at))).collect()
+/// The positions of a whole word.
+fn words(text: &str, word: &str) -> impl Iterator<Item = usize> {
+    text.match_indices(word).map(|(at, _)| at).filter(|&at| {
+        !text[..at].ends_with(char::is_alphanumeric)
+            && !text[at + word.len()..].starts_with(char::is_alphanumeric)
+    })
 }
 
-fn is_address(path: &str) -> bool {
-    ADDRESSES.iter().any(|address| words(path, address).next() == Some(0))
+/// The line and the name of each call of a macro in `UNFINISHED`.
+fn unfinished(nodes: &Nodes) -> Vec<(usize, String)> {
+    let mut found = Vec::new();
+    for name in UNFINISHED {
+        found.extend(nodes.macro_calls(&[name]).map(|call| (line(call.bang_token.span), format!("{name}!"))));
+    }
+    found
 }
 
-/// Finds `std::fs` in `use std::{fs, ...}`.
-fn find_in_groups(module: &Module) -> Findings {
-    let code = &module.text.shipped;
-    let paths = use_paths(code).into_iter().map(|path| path.join("::"));
-    let forbidden = paths.filter(|path| {
-        let named = |word: &str| path == word || path.starts_with(&format!("{word}::"));
-        let written_out = |word: &str| words(code, path).any(|at| code[at..].starts_with(word));
-        IO_WORDS.iter().any(|word| named(word) && !is_address(path) && !written_out(word))
-    });
-    forbidden.map(|path| format!("{}: {path}", module.file.display())).collect()
+/// The line of each path that contains an entry of `IO_WORDS`, and that entry.
+fn io_paths(nodes: &Nodes) -> Vec<(usize, String)> {
+    let imported = nodes.imports.iter().map(|import| (import.line, import.path.clone()));
+    let mut found = Vec::new();
+    for (line, path) in imported.chain(nodes.qualified_paths()) {
+        let path = format!("::{}::", path.join("::"));
+        let contains = |part: &&str| path.contains(&format!("::{part}::"));
+        if !ADDRESSES.iter().any(contains) {
+            found.extend(IO_WORDS.into_iter().filter(contains).map(|word| (line, word.to_owned())));
+        }
+    }
+    found
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::rust_text::RustText;
+    use crate::source::Source;
 
     fn findings(name: &str, file: &str, source: &str) -> Findings {
         let package = Crate { name: name.into(), folder: format!("crates/{name}").into() };
-        let text = RustText::new(source.to_owned());
-        check(&package, &[Module { file: file.into(), path: vec![], test: false, text }])
+        let source = Source::parse(source).unwrap();
+        check(&package, &[Module { file: file.into(), path: vec![], test: false, source }])
     }
 
     #[test]
