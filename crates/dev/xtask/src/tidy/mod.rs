@@ -8,6 +8,7 @@ mod files;
 mod imports;
 mod profiles;
 mod seeds;
+mod tuples;
 mod words;
 
 use crate::Findings;
@@ -30,6 +31,7 @@ pub fn run(repo: &Repo) -> Findings {
         findings.extend(words::check(&package, &modules));
         findings.extend(debug_output::check(&package, &modules));
         findings.extend(seeds::check(&modules));
+        findings.extend(tuples::check(&modules));
         findings.extend(files::check_modules(repo, &package, &modules));
         let manifest = repo.text(&package.folder.join("Cargo.toml")).unwrap_or_default();
         findings.extend(doctests::check(&manifest, &modules));
