@@ -3,6 +3,7 @@
 use crate::repo::{Crate, Repo};
 use crate::source::{Scope, Source, attributes, line};
 use std::path::{Path, PathBuf};
+use syn::{Item, ItemMod};
 
 /// A file that the compiler reads.
 pub struct Module {
@@ -23,7 +24,7 @@ pub fn of_crate(repo: &Repo, package: &Crate, scope: Scope) -> Vec<Module> {
         let inside = file.strip_prefix(&package.folder).unwrap_or(&file);
         let test = !inside.starts_with("src");
         if is_root(inside) {
-            follow(repo, scope, file, Vec::new(), test, &mut modules);
+            modules.extend(follow(repo, scope, file, Vec::new(), test));
         }
     }
     modules
@@ -41,65 +42,37 @@ fn is_root(inside: &Path) -> bool {
     )
 }
 
-fn follow(
-    repo: &Repo,
-    scope: Scope,
-    file: PathBuf,
-    path: Vec<String>,
-    test: bool,
-    modules: &mut Vec<Module>,
-) {
+/// A module, followed by the modules below it.
+fn follow(repo: &Repo, scope: Scope, file: PathBuf, path: Vec<String>, test: bool) -> Vec<Module> {
     if test && scope == Scope::Shipped {
-        return;
+        return Vec::new();
     }
     let text = repo.text(&file).unwrap_or_else(|| panic!("{} is not UTF-8", file.display()));
     let source =
         Source::parse(&text).unwrap_or_else(|e| panic!("{}:{}: {e}", file.display(), line(e.span())));
-    let declarations = declarations(&source);
     let folder = inner_folder(&file, path.is_empty());
-    modules.push(Module { file: file.clone(), path: path.clone(), test, source });
-    for declaration in declarations {
-        let candidates = match &declaration.written_path {
+    let mut modules = Vec::new();
+    for item in &source.tree.items {
+        let Item::Mod(ItemMod { attrs, ident, content: None, .. }) = item else { continue };
+        let name = ident.to_string();
+        let candidates = match attributes::values(attrs, "path").next() {
             Some(written) => vec![file.with_file_name(written)],
-            None => vec![
-                folder.join(format!("{}.rs", declaration.name)),
-                folder.join(&declaration.name).join("mod.rs"),
-            ],
+            None => vec![folder.join(format!("{name}.rs")), folder.join(&name).join("mod.rs")],
         };
-        let mut inner = path.clone();
-        inner.push(declaration.name);
         // The compiler complains about a missing file; both forms of `json` may be declared.
-        if let Some(found) =
-            candidates.into_iter().find(|candidate| repo.files.binary_search(candidate).is_ok())
-        {
-            follow(repo, scope, found, inner, test || declaration.test, modules);
+        if let Some(found) = candidates.into_iter().find(|file| repo.files.binary_search(file).is_ok()) {
+            let inner = [&path[..], &[name]].concat();
+            modules.extend(follow(repo, scope, found, inner, test || attributes::is_test_only(attrs)));
         }
     }
+    modules.insert(0, Module { file, path, test, source });
+    modules
 }
 
 /// Where the modules that a file declares lie.
 fn inner_folder(file: &Path, is_root: bool) -> PathBuf {
     let owns_folder = is_root || file.file_name().is_some_and(|name| name == "mod.rs");
     if owns_folder { file.with_file_name("") } else { file.with_extension("") }
-}
-
-struct Declaration {
-    name: String,
-    test: bool,
-    written_path: Option<String>,
-}
-
-/// The `mod name;` items of a file.
-fn declarations(source: &Source) -> Vec<Declaration> {
-    let declarations = source.tree.items.iter().filter_map(|item| match item {
-        syn::Item::Mod(module) if module.content.is_none() => Some(Declaration {
-            name: module.ident.to_string(),
-            test: attributes::is_test_only(&module.attrs),
-            written_path: attributes::values(&module.attrs, "path").next(),
-        }),
-        _ => None,
-    });
-    declarations.collect()
 }
 
 #[cfg(test)]
@@ -109,9 +82,17 @@ mod tests {
     #[test]
     fn declarations_know_their_attributes() {
         let source = "//! mod a;\nmod b;\n#[cfg(test)]\npub mod c;\n#[path = \"e.rs\"]\nmod d;\nmod f { }\n";
-        let found = declarations(&Source::parse(source).unwrap());
-        let names: Vec<_> =
-            found.iter().map(|d| (d.name.as_str(), d.test, d.written_path.as_deref())).collect();
-        assert_eq!(names, [("b", false, None), ("c", true, None), ("d", false, Some("e.rs"))]);
+        let root = tempfile::tempdir().unwrap();
+        std::fs::write(root.path().join("lib.rs"), source).unwrap();
+        for name in ["a.rs", "b.rs", "c.rs", "d.rs", "e.rs", "f.rs"] {
+            std::fs::write(root.path().join(name), "").unwrap();
+        }
+        let repo = Repo::at(root.path().to_owned());
+        let files = |scope| -> Vec<PathBuf> {
+            let modules = follow(&repo, scope, "lib.rs".into(), Vec::new(), false);
+            modules.into_iter().map(|module| module.file).collect()
+        };
+        assert_eq!(files(Scope::WithTests), ["lib.rs", "b.rs", "c.rs", "e.rs"].map(PathBuf::from));
+        assert_eq!(files(Scope::Shipped), ["lib.rs", "b.rs", "e.rs"].map(PathBuf::from));
     }
 }

@@ -6,7 +6,7 @@
 
 use super::graph::Graph;
 use crate::modules::Module;
-use crate::source::{Import, Nodes, Scope};
+use crate::source::{Import, Scope};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Maximum number of re-exports that a name is followed through.
@@ -27,29 +27,24 @@ pub fn graph(modules: &[Module]) -> Graph {
     for module in modules {
         files.names.entry(&module.path).or_insert_with(|| module.file.display().to_string());
     }
-    let modules: Vec<(&Module, Nodes)> =
-        modules.iter().map(|module| (module, module.source.nodes(Scope::Shipped))).collect();
-    for (module, nodes) in &modules {
-        for Import { path, .. } in nodes.imports.iter().filter(|import| import.is_re_export) {
+    for module in modules {
+        let imports = module.source.nodes(Scope::Shipped).uses();
+        for Import { path, .. } in imports.iter().filter(|import| import.is_re_export) {
             if let (Some(name), Some(target)) = (path.last().cloned(), files.resolve(&module.path, path)) {
                 files.re_exports.insert((&module.path, name), target);
             }
         }
     }
-    modules
-        .iter()
-        .map(|(module, nodes)| (module.file.display().to_string(), files.imports(module, nodes)))
-        .collect()
+    modules.iter().map(|module| (module.file.display().to_string(), files.imports(module))).collect()
 }
 
 impl Files<'_> {
-    fn imports(&self, module: &Module, nodes: &Nodes) -> BTreeSet<String> {
+    fn imports(&self, module: &Module) -> BTreeSet<String> {
+        let nodes = module.source.nodes(Scope::Shipped);
         let is_used = |name: &String| nodes.paths.iter().any(|path| path.segments[0].ident == name);
-        let imports = nodes.imports.iter();
-        let imports =
-            imports.filter(|import| !import.is_re_export || import.path.last().is_some_and(is_used));
-        let written = nodes.qualified_paths().map(|(_, path)| path);
-        let named = imports.map(|import| import.path.clone()).chain(written);
+        let mut imports = nodes.imports();
+        imports.retain(|import| !import.is_re_export || import.path.last().is_some_and(is_used));
+        let named = imports.into_iter().map(|import| import.path);
         let files = named.filter_map(|path| self.file_of(self.resolve(&module.path, &path)?, RE_EXPORTS));
         let enclosing: Vec<_> =
             (0..=module.path.len()).filter_map(|len| self.names.get(&module.path[..len])).collect();

@@ -28,11 +28,11 @@ fn top(module: &Module) -> Option<String> {
     module.path.first().cloned()
 }
 
-/// Names that the crate's root re-exports, with the module that each comes from.
+/// Names that the crate's root imports or re-exports, with the module that each comes from.
 fn re_exports(modules: &[Module], graph: &Graph) -> BTreeMap<String, String> {
     let mut names = BTreeMap::new();
     for root in modules.iter().filter(|module| module.path.is_empty()) {
-        for Import { mut path, .. } in root.source.nodes(Scope::Shipped).imports {
+        for Import { mut path, .. } in root.source.nodes(Scope::Shipped).uses() {
             path.retain(|segment| segment != "self" && segment != "crate");
             if let [first, .., last] = &path[..]
                 && graph.contains_key(first)
@@ -46,11 +46,8 @@ fn re_exports(modules: &[Module], graph: &Graph) -> BTreeMap<String, String> {
 
 /// The first name after each `crate::` and each chain of `super::` that reaches the root.
 fn names_from_root(module: &Module) -> BTreeSet<String> {
-    let nodes = module.source.nodes(Scope::Shipped);
-    let imported = nodes.imports.iter().map(|import| import.path.clone());
-    let written = nodes.qualified_paths().map(|(_, path)| path);
     let mut names = BTreeSet::new();
-    for path in imported.chain(written) {
+    for Import { path, .. } in module.source.nodes(Scope::Shipped).imports() {
         let supers = path.iter().take_while(|segment| *segment == "super").count();
         let from_root = match path.first().map(String::as_str) {
             Some("crate") => path.get(1),

@@ -1,7 +1,7 @@
 //! The attributes of items, including their documentation.
 
 use syn::punctuated::Punctuated;
-use syn::{Attribute, Expr, Item, Meta, Token};
+use syn::{Attribute, Expr, ExprLit, Item, Lit, Meta, Token};
 
 /// The arguments of the attributes with this name, such as `hidden` for `#[doc(hidden)]`.
 pub fn arguments(attributes: &[Attribute], name: &str) -> impl Iterator<Item = Meta> {
@@ -11,15 +11,10 @@ pub fn arguments(attributes: &[Attribute], name: &str) -> impl Iterator<Item = M
 
 /// The strings of the attributes with this name, such as `a.rs` for `#[path = "a.rs"]`.
 pub fn values(attributes: &[Attribute], name: &str) -> impl Iterator<Item = String> {
-    attributes.iter().filter_map(move |attribute| match &attribute.meta {
-        Meta::NameValue(syn::MetaNameValue { path, value: Expr::Lit(value), .. }) if path.is_ident(name) => {
-            if let syn::Lit::Str(text) = &value.lit {
-                Some(text.value())
-            } else {
-                None
-            }
-        }
-        _ => None,
+    attributes.iter().filter_map(move |attribute| {
+        let Meta::NameValue(pair) = &attribute.meta else { return None };
+        let Expr::Lit(ExprLit { lit: Lit::Str(text), .. }) = &pair.value else { return None };
+        pair.path.is_ident(name).then(|| text.value())
     })
 }
 

@@ -121,7 +121,7 @@ mod tests {
         ] {
             let source = Source::parse(text).unwrap();
             let nodes = source.nodes(Scope::Shipped);
-            let paths: Vec<String> = nodes.qualified_paths().map(|(_, path)| path.join("::")).collect();
+            let paths: Vec<String> = nodes.imports().iter().map(|import| import.path.join("::")).collect();
             assert_eq!(paths, ["a::b"], "{text}");
             assert_eq!(nodes.method_calls("c").count(), 1, "{text}");
         }

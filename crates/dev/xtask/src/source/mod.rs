@@ -9,7 +9,7 @@ use proc_macro2::Span;
 use std::ops::RangeInclusive;
 use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
-use syn::{Attribute, Block, Expr, ImplItem, Item, Local, Macro, Path, Signature, Stmt};
+use syn::{Attribute, Block, Expr, Item, Local, Macro, Path, Signature, Stmt};
 
 /// Whether the code under `#[cfg(test)]` is included.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
@@ -57,7 +57,6 @@ pub struct Nodes<'a> {
     pub macros: Vec<&'a Macro>,
     /// The paths outside of `use` items.
     pub paths: Vec<&'a Path>,
-    pub imports: Vec<Import>,
     /// The lines of the items that are outside the scope.
     pub skipped: Vec<RangeInclusive<usize>>,
     scope: Scope,
@@ -69,19 +68,6 @@ impl Nodes<'_> {
         self.expressions.iter().filter_map(move |expression| match expression {
             Expr::MethodCall(call) if call.method == name => Some(line(call.method.span())),
             _ => None,
-        })
-    }
-
-    /// The calls of the macros with these names.
-    pub fn macro_calls(&self, names: &[&str]) -> impl Iterator<Item = &Macro> {
-        self.macros.iter().copied().filter(|call| names.iter().any(|name| ends_with(&call.path, name)))
-    }
-
-    /// The line and the segments of each path such as `a::b` outside of `use` items.
-    pub fn qualified_paths(&self) -> impl Iterator<Item = (usize, Vec<String>)> {
-        self.paths.iter().filter(|path| path.segments.len() > 1).map(|path| {
-            let segments = path.segments.iter().map(|segment| segment.ident.to_string());
-            (line(path.segments[0].ident.span()), segments.collect())
         })
     }
 
@@ -97,27 +83,19 @@ impl<'a> Visit<'a> for Nodes<'a> {
             return;
         }
         self.items.push(item);
-        match item {
-            Item::Fn(function) => self.functions.push((&function.sig, &function.block)),
-            Item::Use(item) => self.imports.extend(imports::of_item(item)),
-            _ => {}
+        if let Item::Fn(function) = item {
+            self.functions.push((&function.sig, &function.block));
         }
         visit::visit_item(self, item);
     }
 
-    fn visit_impl_item(&mut self, item: &'a ImplItem) {
-        match item {
-            ImplItem::Fn(syn::ImplItemFn { attrs, .. })
-            | ImplItem::Const(syn::ImplItemConst { attrs, .. })
-                if self.skips(attrs) =>
-            {
-                self.skipped.push(lines(item.span()));
-                return;
-            }
-            ImplItem::Fn(method) => self.functions.push((&method.sig, &method.block)),
-            _ => {}
+    fn visit_impl_item_fn(&mut self, method: &'a syn::ImplItemFn) {
+        if self.skips(&method.attrs) {
+            self.skipped.push(lines(method.span()));
+            return;
         }
-        visit::visit_impl_item(self, item);
+        self.functions.push((&method.sig, &method.block));
+        visit::visit_impl_item_fn(self, method);
     }
 
     fn visit_trait_item_fn(&mut self, method: &'a syn::TraitItemFn) {

@@ -45,8 +45,9 @@ pub fn check(package: &Crate, modules: &[Module]) -> Findings {
 fn offending_lines(source: &Source) -> Vec<usize> {
     let nodes = source.nodes(Scope::Shipped);
     let mut lines = Vec::new();
-    for call in nodes.macro_calls(&FORMATTING_MACROS).chain(nodes.macro_calls(&LOGGING_MACROS)) {
-        lines.extend(debug_formats(call.tokens.clone()));
+    for name in FORMATTING_MACROS.iter().chain(&LOGGING_MACROS) {
+        let calls = nodes.macros.iter().filter(|call| ends_with(&call.path, name));
+        lines.extend(calls.flat_map(|call| debug_formats(call.tokens.clone())));
     }
     for item in &nodes.items {
         if let Item::Impl(block) = item

@@ -15,7 +15,7 @@ pub fn check(package: &Crate, modules: &[Module]) -> Findings {
     let Some((_, roots)) = LIBRARIES.iter().find(|(name, _)| *name == package.name) else { return findings };
     let folder = package.folder.join("src");
     let roots = modules.iter().filter(|module| roots.iter().any(|root| module.file == folder.join(root)));
-    let imports = roots.flat_map(|root| root.source.nodes(Scope::Shipped).imports);
+    let imports = roots.flat_map(|root| root.source.nodes(Scope::Shipped).uses());
     let exported: Vec<String> =
         imports.filter(|import| import.is_re_export).filter_map(|mut import| import.path.pop()).collect();
     if exported.is_empty() {
@@ -45,12 +45,10 @@ fn without_example(source: &Source, exported: &[String]) -> Vec<usize> {
                 candidates.push((vis, ident));
             }
             Item::Impl(block) if implemented_type(block).is_some_and(is_exported) => {
-                candidates.extend(block.items.iter().filter_map(|member| match member {
-                    ImplItem::Fn(method) if !is_excused(&method.attrs) => {
-                        Some((&method.vis, &method.sig.ident))
-                    }
-                    _ => None,
-                }));
+                for member in &block.items {
+                    let ImplItem::Fn(syn::ImplItemFn { attrs, vis, sig, .. }) = member else { continue };
+                    candidates.extend((!is_excused(attrs)).then_some((vis, &sig.ident)));
+                }
             }
             _ => {}
         }

@@ -2,7 +2,7 @@
 
 use crate::Findings;
 use crate::modules::Module;
-use crate::source::{Scope, Source, line};
+use crate::source::{Scope, Source, ends_with, line};
 
 const CONFIGURATION: &str = "#![proptest_config(klamm_testing::proptest_config!(";
 
@@ -19,7 +19,7 @@ pub fn check(modules: &[Module]) -> Findings {
 
 fn unseeded_lines(source: &Source) -> Vec<usize> {
     let nodes = source.nodes(Scope::WithTests);
-    let blocks = nodes.macro_calls(&["proptest"]);
+    let blocks = nodes.macros.iter().filter(|call| ends_with(&call.path, "proptest"));
     let unseeded =
         blocks.filter(|block| !block.tokens.to_string().replace(' ', "").starts_with(CONFIGURATION));
     unseeded.map(|block| line(block.bang_token.span)).collect()

@@ -4,7 +4,7 @@ use super::imports::is_pure;
 use crate::Findings;
 use crate::modules::Module;
 use crate::repo::{Crate, Repo, line_of};
-use crate::source::{Nodes, Scope, line};
+use crate::source::{Import, Nodes, Scope, ends_with, line};
 use std::path::Path;
 
 /// Paths that shipped code of a crate without I/O must not use.
@@ -66,7 +66,11 @@ const DATA: [&str; 3] = [
 pub fn check(package: &Crate, modules: &[Module]) -> Findings {
     let mut findings = Findings::new();
     for module in modules {
-        let mut found = unfinished(&module.source.nodes(Scope::WithTests));
+        let mut found = Vec::new();
+        for call in module.source.nodes(Scope::WithTests).macros {
+            let names = UNFINISHED.iter().filter(|name| ends_with(&call.path, name));
+            found.extend(names.map(|name| (line(call.bang_token.span), format!("{name}!"))));
+        }
         if !module.test {
             let shipped = module.source.nodes(Scope::Shipped);
             // Shipped code gives the reason instead: `.expect("why it cannot fail")`.
@@ -112,20 +116,10 @@ fn words(text: &str, word: &str) -> impl Iterator<Item = usize> {
     })
 }
 
-/// The line and the name of each call of a macro in `UNFINISHED`.
-fn unfinished(nodes: &Nodes) -> Vec<(usize, String)> {
-    let mut found = Vec::new();
-    for name in UNFINISHED {
-        found.extend(nodes.macro_calls(&[name]).map(|call| (line(call.bang_token.span), format!("{name}!"))));
-    }
-    found
-}
-
 /// The line of each path that contains an entry of `IO_WORDS`, and that entry.
 fn io_paths(nodes: &Nodes) -> Vec<(usize, String)> {
-    let imported = nodes.imports.iter().map(|import| (import.line, import.path.clone()));
     let mut found = Vec::new();
-    for (line, path) in imported.chain(nodes.qualified_paths()) {
+    for Import { line, path, .. } in nodes.imports() {
         let path = format!("::{}::", path.join("::"));
         let contains = |part: &&str| path.contains(&format!("::{part}::"));
         if !ADDRESSES.iter().any(contains) {
