@@ -34,7 +34,8 @@ pub fn translate(mut words: Vec<OsString>) -> Vec<OsString> {
                 words[index] = format!("--bootstrap-server{rest}").into()
             }
             None if is_offset && value.starts_with("e@") => {
-                (words[index], words[index + 1]) = ("--until".into(), value[1..].into())
+                words[index] = "--until".into();
+                words[index + 1] = value[1..].into();
             }
             None if is_offset && is_start => words[index] = "--from".into(),
             _ => {}

@@ -37,12 +37,13 @@
 //! to there are committed.
 //!
 //! * [`start`] – the first role; [`election`] – votes asked for, given and counted; [`membership`] – changes of the voters
-//! * [`log_end`] – log end and high watermark; [`followers`] – what the leader knows of the other voters
+//! * [`leadership`] – its beginning and end; [`log_end`] – log end and high watermark; [`followers`] – what the leader knows of the other voters
 //! * [`amnesia`] – further rules for a controller that may have lost its disk
 
 pub mod amnesia;
 pub mod election;
 mod followers;
+mod leadership;
 mod log_end;
 pub mod membership;
 mod start;
@@ -55,11 +56,7 @@ use self::election::Votes;
 use self::followers::Followers;
 pub use self::start::QuorumFault;
 use crate::partition_state::PartitionState;
-use crate::records::{KRaftVersionRecord, LeaderChangeMessage, leader_change_message};
-use crate::{
-    Action, ControlRecord, ElectionState, Event, KRAFT_VERSION_1, ReplicaKey, ToControllers, VoterNode,
-    VoterSet,
-};
+use crate::{Action, ElectionState, Event, ReplicaKey, VoterNode, VoterSet};
 
 /// Role of this replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -401,42 +398,6 @@ impl Quorum {
         }
     }
 
-    fn become_leader(&mut self, now: Mono) -> Vec<Action> {
-        let Role::Candidate { epoch } = self.role else { panic!("leader from {:?}", self.role) };
-        self.role = Role::Leader { epoch, epoch_start_offset: self.log_end, high_watermark: None };
-        self.voted = None;
-        self.resign_at = Mono::NEVER;
-        self.followers = Followers::new(self.timeouts.fetch_ms, now);
-        self.count_voters(now);
-        self.reported = self.voters().with(&self.local);
-        let records = self.start_of_epoch_records();
-        let mut actions = Vec::from_iter(self.persist());
-        actions.push(self.append_control(records, now));
-        actions.extend(self.announce(now));
-        actions
-    }
-
-    /// LeaderChange. At kraft.version 1 also version and voters, if the log does not contain them yet, or the address of
-    /// this voter has changed.
-    fn start_of_epoch_records(&self) -> Vec<ControlRecord> {
-        let voter = |voter_id: i32| leader_change_message::Voter { voter_id, ..Default::default() };
-        let mut records = vec![ControlRecord::LeaderChange(LeaderChangeMessage {
-            version: 0,
-            leader_id: self.local.key.id,
-            voters: self.voters().voter_ids().map(voter).collect(),
-            granting_voters: self.votes.granting().map(voter).collect(),
-        })];
-        let never_logged = self.partition.voters_offset() == Some(-1);
-        if self.kraft_version() == KRAFT_VERSION_1
-            && (never_logged || self.voters().needs_update(&self.local))
-        {
-            let version = KRaftVersionRecord { version: 0, k_raft_version: KRAFT_VERSION_1 };
-            records.push(ControlRecord::KRaftVersion(version));
-            records.push(ControlRecord::KRaftVoters(self.reported.to_record()));
-        }
-        records
-    }
-
     /// Enters the epoch that another node reports, unless this replica knows a later one.
     fn leader_seen(&mut self, epoch: i32, leader_id: Option<i32>, now: Mono) -> Vec<Action> {
         // Others may still name this node as the leader of an epoch that it has forgotten with its disk.
@@ -486,29 +447,6 @@ impl Quorum {
             voter_ids: self.voters().voter_ids().collect(),
         };
         Some(Action::PersistElection { election, version: self.kraft_version() })
-    }
-
-    /// Ends the leadership, if this replica is the leader.
-    fn leave_leadership(&mut self) -> Vec<Action> {
-        let Role::Leader { epoch, high_watermark, .. } = self.role else { return Vec::new() };
-        self.committed = high_watermark.or(self.committed);
-        self.role = Role::Resigned { epoch };
-        vec![Action::Resign { epoch }]
-    }
-
-    /// The same; the other voters are notified which of them should lead next.
-    fn resign(&mut self, now: Mono) -> Vec<Action> {
-        let mut actions = self.leave_leadership();
-        if let Role::Resigned { epoch } = self.role
-            && !actions.is_empty()
-        {
-            self.deadline = self.election_deadline(now);
-            let successors = self.followers.by_end();
-            if !successors.is_empty() {
-                actions.push(Action::Send(ToControllers::EndEpoch { epoch, successors }));
-            }
-        }
-        actions
     }
 }
 

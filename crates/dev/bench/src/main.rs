@@ -173,7 +173,10 @@ fn options(arguments: &[String]) -> Option<Options> {
             "--write" => options.write = Some(arguments.next()?.into()),
             "--chart" => options.chart = Some(arguments.next()?.into()),
             "--short" => options.short = true,
-            "--ci" => (options.ci, options.short) = (true, true),
+            "--ci" => {
+                options.ci = true;
+                options.short = true;
+            }
             "--cases" => {
                 let find = |name: &str| CASES.iter().find(|case| case.name == name);
                 options.cases = arguments.next()?.split(',').map(find).collect::<Option<_>>()?;

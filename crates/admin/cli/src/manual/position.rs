@@ -19,7 +19,10 @@ pub fn words(line: &str) -> Vec<String> {
     while let Some(c) = characters.next() {
         match (c, quote) {
             (c, None) if c.is_whitespace() => words.extend(word.take()),
-            ('\'' | '"', None) => (quote, word) = (Some(c), Some(word.unwrap_or_default())),
+            ('\'' | '"', None) => {
+                quote = Some(c);
+                word.get_or_insert_default();
+            }
             (c, Some(open)) if c == open => quote = None,
             ('\\', None | Some('"')) => word.get_or_insert_default().extend(characters.next()),
             ('~', None) if word.is_none() && characters.as_str().starts_with('/') => {

@@ -241,7 +241,12 @@ fn objects(text: &str) -> Result<Vec<std::ops::Range<usize>>> {
             b'\\' if is_in_string => is_escaped = true,
             b'"' if depth > 0 => is_in_string = !is_in_string,
             _ if is_in_string => {}
-            b'{' => (start, depth) = (if depth == 0 { at } else { start }, depth + 1),
+            b'{' => {
+                if depth == 0 {
+                    start = at;
+                }
+                depth += 1;
+            }
             b'}' if depth > 0 => {
                 depth -= 1;
                 objects.extend((depth == 0).then_some(start..at + 1));

@@ -93,7 +93,10 @@ impl OffsetIndex {
             let middle = (low + high).div_ceil(2);
             match self.stored(middle)?.map(|entry| entry.offset.cmp(&offset)) {
                 Some(Ordering::Less) => low = middle,
-                Some(Ordering::Equal) => (low, high) = (middle, middle),
+                Some(Ordering::Equal) => {
+                    low = middle;
+                    high = middle;
+                }
                 _ => high = middle - 1,
             }
         }

@@ -134,7 +134,8 @@ fn print_reports(
             Report::Interval { .. } => {}
             Report::Unacknowledged(failed) => log_failed_acknowledgements(&failed, CLASS, env.err)?,
             Report::Done { index, ended_ms, count: Ok(count) } => {
-                (counts[index], last_ms) = (count, last_ms.max(ended_ms))
+                counts[index] = count;
+                last_ms = last_ms.max(ended_ms);
             }
             Report::Done { count: Err(fault), .. } => failure = failure.or(Some(fault)),
         }

@@ -9,7 +9,11 @@ use std::collections::BTreeMap;
 use klamm_base::{ErrorCode, Uuid};
 
 use super::*;
-use crate::{KRAFT_VERSION_0, OffsetAndEpoch, VoteRequest, VoterChange, VoterChangeFault, VoterEndpoint};
+use crate::records::{KRaftVersionRecord, LeaderChangeMessage, leader_change_message};
+use crate::{
+    ControlRecord, KRAFT_VERSION_0, KRAFT_VERSION_1, OffsetAndEpoch, ToControllers, VoteRequest, VoterChange,
+    VoterChangeFault, VoterEndpoint,
+};
 
 const DIRECTORY: Uuid = Uuid([7; 16]);
 

@@ -24,7 +24,7 @@ const HEAD_BYTES_MAX: usize = 64 << 10;
 /// Maximum number of header fields.
 const FIELDS_MAX: usize = 128;
 
-/// hyper's state of a connection. It has no task of its own: whoever waits for the response also moves the bytes.
+/// hyper's state of a connection. It has no task of its own: the task that waits for the response also moves the bytes.
 struct Connection {
     inner: http1::Connection<TokioIo<Socket>, Full<Bytes>>,
     sender: http1::SendRequest<Full<Bytes>>,

@@ -141,7 +141,8 @@ pub(in crate::controller) fn delete(
             DeleteAclsFilterResult { error_code: 0, error_message: None, matching_acls: Vec::new() };
         match read_filter(filter) {
             Err(ApiError { error, message }) => {
-                (result.error_code, result.error_message) = (error.code(), message)
+                result.error_code = error.code();
+                result.error_message = message;
             }
             Ok(filter) => {
                 for (id, acl) in view.image.acls.index().select(&filter) {

@@ -11,7 +11,6 @@ use klamm_wire::fetch::PartitionData;
 
 use super::MetadataManager;
 use crate::host::events::MetadataEvent;
-use crate::host::events::MetadataEvent;
 use crate::host::fault::{Divergence, LoadFault};
 
 impl MetadataManager {

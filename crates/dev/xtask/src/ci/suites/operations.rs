@@ -74,6 +74,7 @@ pub const STEPS: &[Step] = &[
             "crates/admin/record-tools",
             "crates/services/assembly",
             "crates/common/java",
+            "crates/io/time",
             "crates/client/core/src/admin",
             "src",
         ],
