@@ -15,6 +15,9 @@
 mod config;
 mod errors;
 mod event;
+#[cfg(feature = "fuzzing")]
+#[doc(hidden)]
+pub mod fuzzing;
 mod instance;
 mod metrics;
 mod offsets;

@@ -10,6 +10,9 @@ mod brokers;
 mod changes;
 mod configs;
 mod fault;
+#[cfg(feature = "fuzzing")]
+#[doc(hidden)]
+pub mod fuzzing;
 mod group;
 mod herder;
 mod job;

@@ -14,6 +14,9 @@ mod credentials;
 mod directory;
 mod environment;
 mod fault;
+#[cfg(feature = "fuzzing")]
+#[doc(hidden)]
+pub mod fuzzing;
 mod object;
 mod s3;
 mod store;

@@ -16,6 +16,9 @@
 pub mod api;
 mod clock;
 mod election;
+#[cfg(feature = "fuzzing")]
+#[doc(hidden)]
+pub mod fuzzing;
 mod handle;
 mod launch;
 mod node;

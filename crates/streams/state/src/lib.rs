@@ -20,4 +20,7 @@ mod memory;
 mod name;
 mod state;
 
+#[cfg(feature = "fuzzing")]
+#[doc(hidden)]
+pub use disk::fuzzing;
 pub use state::{State, StateOptions};

@@ -11,6 +11,9 @@ pub mod browse;
 mod chunk;
 mod cursor;
 mod fetch;
+#[cfg(feature = "fuzzing")]
+#[doc(hidden)]
+pub mod fuzzing;
 pub(crate) mod matcher;
 pub mod pace;
 mod partition_reader;

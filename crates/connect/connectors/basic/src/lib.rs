@@ -8,6 +8,9 @@
 
 mod clock;
 mod file;
+#[cfg(feature = "fuzzing")]
+#[doc(hidden)]
+pub mod fuzzing;
 #[cfg(test)]
 mod mock;
 mod search;

@@ -9,6 +9,9 @@
 
 mod database;
 mod events;
+#[cfg(feature = "fuzzing")]
+#[doc(hidden)]
+pub mod fuzzing;
 mod offset;
 mod settings;
 mod start;

@@ -18,6 +18,9 @@ pub mod dedicated;
 mod described;
 mod filter;
 mod formats;
+#[cfg(feature = "fuzzing")]
+#[doc(hidden)]
+pub mod fuzzing;
 mod heartbeat;
 mod offsets;
 mod planning;

@@ -8,6 +8,9 @@
 mod container;
 mod existing;
 mod format;
+#[cfg(feature = "fuzzing")]
+#[doc(hidden)]
+pub mod fuzzing;
 mod layout;
 mod object;
 mod plan;

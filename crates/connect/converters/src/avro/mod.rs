@@ -14,6 +14,9 @@ mod decoder;
 mod defaults;
 mod encoder;
 mod from_avro;
+#[cfg(feature = "fuzzing")]
+#[doc(hidden)]
+pub mod fuzzing;
 mod layout;
 mod names;
 mod options;

@@ -11,7 +11,7 @@ mod connectors;
 mod internal;
 mod listeners;
 mod plugins;
-mod route;
+pub mod route;
 mod secrets;
 mod server;
 mod views;

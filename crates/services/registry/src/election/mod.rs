@@ -3,7 +3,7 @@
 //! - `member`: the decisions of this node; `protocol`: metadata and assignments
 
 mod member;
-mod protocol;
+pub mod protocol;
 
 use std::cell::RefCell;
 use std::convert::Infallible;

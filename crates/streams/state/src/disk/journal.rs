@@ -61,7 +61,7 @@ impl Changes {
     }
 }
 
-fn decode(mut bytes: &[u8]) -> impl Iterator<Item = Change<'_>> {
+pub fn decode(mut bytes: &[u8]) -> impl Iterator<Item = Change<'_>> {
     std::iter::from_fn(move || {
         let length = bytes.try_get_u32().ok()?;
         let key = bytes.split_off(..length as usize)?;
@@ -73,7 +73,7 @@ fn decode(mut bytes: &[u8]) -> impl Iterator<Item = Change<'_>> {
 }
 
 /// The changes of the first write, if it is intact.
-fn first_write(mut bytes: &[u8]) -> Option<&[u8]> {
+pub fn first_write(mut bytes: &[u8]) -> Option<&[u8]> {
     let length = bytes.try_get_u64().ok()?;
     let expected = bytes.try_get_u32().ok()?;
     let length = usize::try_from(length).ok()?;
@@ -82,7 +82,7 @@ fn first_write(mut bytes: &[u8]) -> Option<&[u8]> {
 }
 
 /// A part of XXH3. It is not 0 for no bytes, so zeros after a crash are not the end of a file.
-fn checksum(bytes: &[u8]) -> u32 {
+pub fn checksum(bytes: &[u8]) -> u32 {
     let mut hasher = ChecksummedWriter::new(io::sink());
     hasher.write_all(bytes).expect("a sink accepts all bytes");
     hasher.checksum().into_u128() as u32

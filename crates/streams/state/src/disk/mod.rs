@@ -15,6 +15,9 @@ mod engine;
 mod filter;
 mod flusher;
 mod format;
+#[cfg(feature = "fuzzing")]
+#[doc(hidden)]
+pub mod fuzzing;
 mod journal;
 mod storage;
 mod tree;

@@ -4,7 +4,7 @@
 //! - `lines`: divides bytes into lines; `followed`: a growing file; `standard_input`: the lines of the process's input
 
 mod followed;
-mod lines;
+pub mod lines;
 mod location;
 mod sink;
 mod source;

@@ -16,7 +16,7 @@ mod document;
 mod index;
 mod mapping;
 mod options;
-mod outcome;
+pub mod outcome;
 mod refusals;
 mod retries;
 mod settings;

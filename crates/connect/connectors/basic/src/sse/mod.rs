@@ -5,7 +5,7 @@
 
 #[cfg(test)]
 mod mutated;
-mod parser;
+pub mod parser;
 mod request;
 mod settings;
 mod source;

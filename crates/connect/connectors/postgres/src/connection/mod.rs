@@ -18,6 +18,9 @@ mod client;
 mod copy;
 mod error;
 mod frames;
+#[cfg(feature = "fuzzing")]
+#[doc(hidden)]
+pub mod fuzzing;
 mod login;
 mod options;
 mod quote;

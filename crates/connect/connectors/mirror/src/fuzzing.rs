@@ -1,0 +1,3 @@
+//! The private parsers that the targets in `fuzz/` call.
+
+pub use crate::formats::{Checkpoint, OffsetPair, OffsetSync};
