@@ -5,15 +5,6 @@
 pub mod csv;
 #[path = "../../crates/admin/kafka-tools/src/commands/consumer_groups/datetime.rs"]
 pub mod datetime;
-#[path = "../../crates/io/http/src/head.rs"]
-pub mod head;
-
-#[path = "../../crates/io/http/src/client"]
-pub mod http_client {
-    pub mod fault;
-    pub mod response;
-    pub mod url;
-}
 
 #[path = "../../crates/io/transport/src/stores"]
 pub mod stores {
@@ -46,6 +37,7 @@ pub mod x509 {
     mod name_constraints;
     mod path;
     mod policies;
+    pub mod revocation_list;
     mod signature;
     pub mod time;
     pub mod trust;

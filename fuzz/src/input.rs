@@ -24,6 +24,25 @@ impl<'a> Input<'a> {
         u16::from_be_bytes(self.array())
     }
 
+    /// A number of eight bytes, the high one first.
+    pub fn long(&mut self) -> i64 {
+        i64::from_be_bytes(self.array())
+    }
+
+    /// One of `choices`, by one byte.
+    pub fn pick<T: Copy>(&mut self, choices: &[T]) -> T {
+        choices[usize::from(self.byte()) % choices.len()]
+    }
+
+    /// Whether the next byte is odd.
+    pub fn flag(&mut self) -> bool {
+        self.byte() % 2 == 1
+    }
+
+    pub fn cuts(&mut self) -> Cuts {
+        Cuts(self.array())
+    }
+
     fn array<const N: usize>(&mut self) -> [u8; N] {
         let mut array = [0; N];
         let taken = self.up_to(N);
@@ -44,9 +63,52 @@ impl<'a> Input<'a> {
         self.up_to(len)
     }
 
+    /// A piece, if it is UTF-8.
+    pub fn text(&mut self) -> Option<&'a str> {
+        str::from_utf8(self.piece()).ok()
+    }
+
     pub fn rest(self) -> &'a [u8] {
         self.rest
     }
+
+    /// The rest, if it is UTF-8.
+    pub fn rest_text(self) -> Option<&'a str> {
+        str::from_utf8(self.rest).ok()
+    }
+}
+
+/// The lengths of the reads in which a stream arrives. They repeat, and 0 stands for all that is left.
+#[derive(Clone, Copy)]
+pub struct Cuts([u8; 4]);
+
+impl Cuts {
+    /// Everything arrives at once.
+    pub const NONE: Cuts = Cuts([0; 4]);
+
+    /// No read is empty.
+    pub fn split(self, bytes: &[u8]) -> impl Iterator<Item = &[u8]> {
+        let mut rest = Input::new(bytes);
+        self.0.into_iter().cycle().map_while(move |len| {
+            let read = rest.up_to(if len == 0 { usize::MAX } else { len.into() });
+            (!read.is_empty()).then_some(read)
+        })
+    }
+}
+
+/// An input with these choices, pieces and rest.
+pub fn seed(choices: &[u8], pieces: &[&[u8]], rest: &[u8]) -> Vec<u8> {
+    let mut bytes = choices.to_vec();
+    for piece in pieces {
+        put_piece(&mut bytes, piece);
+    }
+    bytes.extend_from_slice(rest);
+    bytes
+}
+
+/// An input for each text, which follows the same choices.
+pub fn seeds_of(choices: &[u8], texts: &[&str]) -> Vec<Vec<u8>> {
+    texts.iter().map(|text| seed(choices, &[], text.as_bytes())).collect()
 }
 
 /// A piece as [`Input::piece`] reads it; what does not fit is cut off.
@@ -69,5 +131,13 @@ mod tests {
         assert_eq!((input.byte(), input.piece(), input.short()), (7, &b"abc"[..], 256));
         assert!(input.is_empty());
         assert_eq!((input.byte(), input.piece()), (0, &b""[..]));
+    }
+
+    #[test]
+    fn cuts_repeat_and_zero_takes_the_rest() {
+        let reads = |cuts: Cuts| Vec::from_iter(cuts.split(b"abcdefgh").map(<[u8]>::len));
+        assert_eq!(reads(Cuts([1, 2, 1, 1])), [1, 2, 1, 1, 1, 2]);
+        assert_eq!(reads(Cuts([3, 0, 1, 1])), [3, 5]);
+        assert_eq!(reads(Cuts::NONE), [8]);
     }
 }

@@ -7,6 +7,7 @@
 //! - [`allocation`]: counts memory, and limits it
 //! - `engine`: a target as a program
 //! - [`input`]: how bytes become choices
+//! - [`parts`]: several parsers in one target; `runtime`: futures with a paused clock
 //! - [`foreign`]: files with parsers that are private, or whose crates are too large to be built
 //! - [`targets`]: one file per family
 //! - [`seeds`]: where a corpus begins
@@ -16,6 +17,8 @@ pub mod allocation;
 mod engine;
 pub mod foreign;
 pub mod input;
+pub mod parts;
+mod runtime;
 pub mod seeds;
 pub mod targets;
 

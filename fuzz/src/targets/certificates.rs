@@ -6,7 +6,7 @@ use std::time::Duration;
 use klamm_transport::tls::PrincipalRules;
 use rustls::pki_types::{CertificateDer, UnixTime};
 
-use super::stores;
+use super::{revocation_lists, stores};
 use crate::Target;
 use crate::allocation::bounded;
 use crate::foreign::stores::parse_pem;
@@ -41,10 +41,11 @@ fn memory_max(len: usize) -> usize {
     128 * len + (64 << 10)
 }
 
-/// An even kind and a chain of certificates, or an odd kind and a store.
+/// A kind, and then a chain of certificates, a store or a revocation list.
 fn run(input: &[u8]) {
     match input {
-        [kind, bytes @ ..] if kind % 2 == 1 => stores::run(bytes),
+        [kind, bytes @ ..] if kind % 3 == 1 => stores::run(bytes),
+        [kind, bytes @ ..] if kind % 3 == 2 => revocation_lists::run(bytes),
         [_, bytes @ ..] => chain(bytes),
         [] => {}
     }
@@ -98,7 +99,9 @@ fn sequence(parts: &[&[u8]]) -> Vec<u8> {
 fn seeds() -> Vec<Vec<u8>> {
     let signed = [2, 3].map(|own| [&KNOWN[own][..], &KNOWN[1], &KNOWN[0]].concat());
     let chains = unsigned().into_iter().chain(signed).map(|chain| [vec![0], chain].concat());
-    chains.chain(stores::seeds().into_iter().map(|store| [vec![1], store].concat())).collect()
+    let stores = stores::seeds().into_iter().map(|store| [vec![1], store].concat());
+    let lists = revocation_lists::seeds().into_iter().map(|list| [vec![2], list].concat());
+    chains.chain(stores).chain(lists).collect()
 }
 
 /// Versions 1 and 3, with names in UTF-8, Teletex and UTF-16.

@@ -7,19 +7,25 @@
 //! - [`logs`]: directories of partitions; [`files`]: the small files of a log directory
 //! - [`remote`]: records and objects of tiered storage
 //! - [`properties`]: settings of all kinds; [`patterns`]: regular expressions of clients
-//! - [`words`]: what tools read of command lines, HTTP, and networks of ACLs
+//! - [`words`]: what tools read of command lines and files, Java's texts, and networks of ACLs
+//! - [`http`]: the server, the client, and the responses of object stores
 //! - [`sasl`]: tokens of SASL, OAuth tokens and keys, JAAS, rules for principals
-//! - [`certificates`]: X.509 certificates of TLS, with `stores`
+//! - [`certificates`]: X.509 certificates of TLS, with `stores` and `revocation_lists`
 //! - [`protobuf`]: Protobuf schemas and their records
 //! - [`schemas`]: Avro and JSON Schema, with their records
+//! - [`registry`]: requests and records of the Schema Registry
+//! - [`connect`]: Kafka Connect with its converters and connectors; [`clients`]: the client and Streams
 //! - [`telemetry`]: metrics that clients push
 //! - [`node`]: a whole node, and frames to it
 
 pub mod certificates;
+pub mod clients;
 pub mod compression;
+pub mod connect;
 mod consumer_groups;
 pub mod files;
 pub mod groups;
+pub mod http;
 pub mod logs;
 pub mod messages;
 pub mod metadata;
@@ -28,12 +34,16 @@ pub mod patterns;
 pub mod properties;
 pub mod protobuf;
 pub mod records;
+pub mod registry;
 pub mod remote;
+mod revocation_lists;
 pub mod sasl;
 pub mod schemas;
 mod stores;
 mod streams_groups;
 pub mod telemetry;
+#[cfg(test)]
+mod tests;
 pub mod transactions;
 pub mod words;
 
@@ -57,12 +67,18 @@ pub const ALL: &[Target] = &[
     properties::TARGET,
     patterns::TARGET,
     words::TARGET,
+    http::TARGET,
     sasl::TARGET,
     sasl::JWT_TARGET,
     sasl::JAAS_TARGET,
     certificates::TARGET,
     protobuf::TARGET,
     schemas::TARGET,
+    registry::TARGET,
+    connect::TARGET,
+    connect::CONVERTERS_TARGET,
+    connect::POSTGRES_TARGET,
+    clients::TARGET,
     telemetry::TARGET,
     node::TARGET,
 ];

@@ -1,4 +1,4 @@
-//! Damaged copies of valid inputs, for tests of parsers that have no target in `fuzz/`.
+//! Damaged copies of valid inputs, for the tests of parsers that `cargo test` runs. `fuzz/` searches further.
 
 /// Limits of lengths and counts, in the forms of binary and text formats.
 const EXTREMES: [&[u8]; 12] = [
