@@ -4,6 +4,7 @@
 use std::borrow::Cow;
 use std::cell::OnceCell;
 use std::cmp::Ordering;
+use std::collections::HashSet;
 
 use bytes::Bytes;
 use klamm_operations::Result;
@@ -149,26 +150,39 @@ impl<'a> Field<'a> {
     }
 
     fn passes_at(&self, path: &[String], test: &Test) -> bool {
-        self.document().is_some_and(|json| self.find(json, path, test))
+        self.document().is_some_and(|json| self.find(json, path, test, &mut HashSet::new()))
     }
 
     /// An array matches if one of its items does. The object that names the branch of an Avro union may be left out.
-    fn find(&self, json: &Document, path: &[String], test: &Test) -> bool {
-        let is_inside = match json {
-            Document::Array(items) => items.iter().any(|item| self.find(item, path, test)),
-            Document::Object(members) if self.decoded.format == Format::Avro && members.len() == 1 => {
-                self.find(&members[0].1, path, test)
-            }
-            _ => false,
+    ///
+    /// So a step of the path can be used at a value or inside it. `searched` has the values and lengths of paths at which
+    /// both were possible, because the number of ways to them grows exponentially with their depth.
+    fn find(&self, json: &Document, path: &[String], test: &Test, searched: &mut Searched) -> bool {
+        let is_union = |members: &[_]| self.decoded.format == Format::Avro && members.len() == 1;
+        let inner = match json {
+            Document::Array(items) => &items[..],
+            Document::Object(members) if is_union(members) => std::slice::from_ref(&members[0].1),
+            _ => &[],
         };
-        let Some((name, rest)) = path.split_first() else {
-            return is_inside
-                || passes(&json.as_str().map_or_else(|| json.to_string().into(), Cow::from), test);
-        };
-        let child = json.get(name).or_else(|| json.items()?.get(name.parse::<usize>().ok()?));
-        is_inside || child.is_some_and(|child| self.find(child, rest, test))
+        let child = path
+            .first()
+            .and_then(|name| json.get(name).or_else(|| json.items()?.get(name.parse::<usize>().ok()?)));
+        let has_two_ways = child.is_some() && !inner.is_empty();
+        if has_two_ways && !searched.insert((std::ptr::from_ref(json), path.len())) {
+            return false;
+        }
+        if inner.iter().any(|value| self.find(value, path, test, searched)) {
+            return true;
+        }
+        if path.is_empty() {
+            return passes(&json.as_str().map_or_else(|| json.to_string().into(), Cow::from), test);
+        }
+        child.is_some_and(|child| self.find(child, &path[1..], test, searched))
     }
 }
+
+/// Addresses of values, each with the length of the remaining path.
+type Searched = HashSet<(*const Document, usize)>;
 
 fn is_null(test: &Test) -> bool {
     matches!(test, Test::Compares([Ordering::Equal], operand) if operand == "null")
@@ -336,6 +350,14 @@ mod tests {
         let filter =
             "value.ms>2026-01-01 value.ms<2027-01-01 value.at<1772000000 value.day=5000 value.time=7200000";
         assert!(matches(filter, None, Some(value)));
+    }
+
+    #[test]
+    fn a_long_path_into_nested_arrays_is_searched_quickly() {
+        let value = format!("{}1{}", "[".repeat(80), "]".repeat(80));
+        let filter = |expected: u8| format!("value{}={expected}", "[0]".repeat(40));
+        assert!(matches(&filter(1), None, Some(value.as_bytes())));
+        assert!(!matches(&filter(2), None, Some(value.as_bytes())));
     }
 
     #[test]

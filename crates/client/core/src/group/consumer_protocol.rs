@@ -1,6 +1,7 @@
 //! The metadata that members send when they join, and the assignments of the leader (Kafka: `ConsumerProtocol`).
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use klamm_base::TopicPartition;
@@ -75,7 +76,9 @@ pub fn decode_assignment(bytes: Bytes) -> Result<BTreeSet<TopicPartition>, Decod
 }
 
 fn partitions(topic: String, indexes: Vec<i32>) -> impl Iterator<Item = TopicPartition> {
-    indexes.into_iter().map(move |index| TopicPartition::new(topic.as_str(), index))
+    // The partitions share the name. Another member could otherwise make this one copy a long name very often.
+    let topic: Arc<str> = topic.into();
+    indexes.into_iter().map(move |index| TopicPartition::new(topic.clone(), index))
 }
 
 fn by_topic<'a>(partitions: impl IntoIterator<Item = &'a TopicPartition>) -> BTreeMap<String, Vec<i32>> {

@@ -4,6 +4,7 @@
 //! fewest; then partitions move from members with more to members with fewer, until they differ by at most one.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use bytes::{BufMut, Bytes, BytesMut};
 use klamm_base::TopicPartition;
@@ -135,9 +136,9 @@ pub fn decode_user_data(data: Bytes) -> Option<(BTreeSet<TopicPartition>, i32)> 
     for _ in 0..reader.i32().ok()? {
         let length = usize::try_from(reader.i16().ok()?).ok()?;
         let topic = reader.slice(length).ok()?;
-        let topic = std::str::from_utf8(&topic).ok()?;
+        let topic: Arc<str> = std::str::from_utf8(&topic).ok()?.into();
         for _ in 0..reader.i32().ok()? {
-            last.insert(TopicPartition::new(topic, reader.i32().ok()?));
+            last.insert(TopicPartition::new(topic.clone(), reader.i32().ok()?));
         }
     }
     Some((last, reader.i32().unwrap_or(-1)))

@@ -63,9 +63,8 @@ impl ServerError {
         // The error is a text, or an object with a reason and perhaps a cause.
         let candidates = [error, &error["reason"], &error["caused_by"]["reason"]];
         let reasons: Vec<&str> = candidates.iter().filter_map(|reason| reason.as_str()).collect();
-        let shortened: String = reasons.join(": ").chars().take(REASON_CHARS_MAX).collect();
-        let reason = shortened.replace(char::is_control, " ");
-        ServerError { status, kind: error["type"].as_str().unwrap_or_default().to_owned(), reason }
+        let kind = error["type"].as_str().unwrap_or_default();
+        ServerError { status, kind: for_log(kind), reason: for_log(&reasons.join(": ")) }
     }
 
     /// The error as a transient or a fatal failure. It is never a bad record.
@@ -137,6 +136,12 @@ impl ServerError {
         let concerns_document = MAPPING_ERRORS.contains(&kind) || SYNTAX_ERRORS.contains(&kind);
         self.status == 400 && (concerns_document || (kind == "illegal_argument_exception" && concerns_field))
     }
+}
+
+/// A text of the server, shortened and on one line.
+fn for_log(text: &str) -> String {
+    let shortened: String = text.chars().take(REASON_CHARS_MAX).collect();
+    shortened.replace(char::is_control, " ")
 }
 
 /// Reads the response to a successful bulk request of `count` items. Returns for each item its error, or

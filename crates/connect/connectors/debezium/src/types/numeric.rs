@@ -47,7 +47,7 @@ pub fn money(text: &str, mode: DecimalMode, scale: i32) -> Option<Value> {
             let excess_digits = i32::max(digits - scale, 0).unsigned_abs();
             let divisor = 10_i128.checked_pow(excess_digits)?;
             // Halves are rounded away from zero.
-            let rounded = (unscaled + unscaled.signum() * (divisor / 2)) / divisor;
+            let rounded = unscaled.checked_add(unscaled.signum() * (divisor / 2))? / divisor;
             Decimal::new(rounded, digits.min(scale)).with_scale(scale).map(Value::Decimal)
         }
     }
@@ -77,6 +77,7 @@ mod tests {
         assert_eq!(read("-$1,234.55", 1).as_deref(), Some("-1234.6"));
         assert_eq!(read("($0.04)", 3).as_deref(), Some("-0.040"));
         assert_eq!(read("€", 2), None);
+        assert_eq!(read("17014118346046923173168730371588410.5727", 2), None);
     }
 
     #[test]

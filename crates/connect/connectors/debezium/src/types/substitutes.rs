@@ -92,7 +92,11 @@ fn literal(expression: &str) -> Option<String> {
 fn padded(number: &str, scale: i32) -> String {
     let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
     match usize::try_from(scale) {
-        Ok(digits @ 1..) => format!("{whole}.{fraction:0<digits$.digits$}"),
+        Ok(digits @ 1..) => {
+            // The widths of `format!` end at 65,535.
+            let fraction: String = fraction.chars().chain(std::iter::repeat('0')).take(digits).collect();
+            format!("{whole}.{fraction}")
+        }
         _ => whole.to_owned(),
     }
 }
@@ -157,4 +161,15 @@ pub fn uuid_text(bits: u128, version: u128) -> String {
     let uuid = (bits & !RESERVED_BITS) | (version << VERSION_SHIFT) | RFC_VARIANT;
     let digits = format!("{uuid:032x}");
     [&digits[..8], &digits[8..12], &digits[12..16], &digits[16..20], &digits[20..]].join("-")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_number_is_padded_or_cut_to_any_scale() {
+        assert_eq!([padded("1.25", 0), padded("1.25", 1), padded("1", 2)], ["1", "1.2", "1.00"]);
+        assert_eq!(padded("1.5", 70_000).len(), 70_002);
+    }
 }
