@@ -129,7 +129,7 @@ struct Summed {
 
 impl Summed {
     fn add(&mut self, bytes: &[u8]) {
-        self.size = self.size + bytes.len();
+        self.size += bytes.len();
         self.crc = crc::crc32c_append(self.crc, bytes);
     }
 

@@ -31,7 +31,7 @@ pub(crate) fn crc32c_join(first: u32, second: u32, second_size: usize) -> u32 {
             shifted = multiply(shifted, power);
         }
         power = multiply(power, power);
-        size = size >> 1;
+        size >>= 1;
     }
     shifted ^ second
 }

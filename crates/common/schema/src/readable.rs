@@ -91,7 +91,7 @@ fn multiply_and_add(digits: &mut Vec<u8>, factor: u32, summand: u8) {
     for digit in digits.iter_mut() {
         carry += u32::from(*digit) * factor;
         *digit = (carry % 10) as u8;
-        carry = carry / 10;
+        carry /= 10;
     }
     while carry > 0 {
         digits.push((carry % 10) as u8);

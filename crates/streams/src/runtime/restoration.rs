@@ -26,7 +26,7 @@ use super::leases::{Lease, Storages};
 use super::process::{Process, sleep_until};
 use super::stall::{self, FaultSeries};
 use super::statistics::{TaskPhase, TaskStatistics};
-use super::survey::{Answer, Role, Surveyor, Surveys, TaskSurvey};
+use super::survey::{Role, SurveyOutcome, Surveyor, Surveys, TaskSurvey};
 use super::upkeep;
 
 /// Interval at which standby tasks learn the committed offsets and times.
@@ -176,7 +176,7 @@ impl Restoration {
     pub fn step(&mut self, now: Instant) -> Outcome<bool> {
         let answers = self.surveys.take_answers();
         let has_answers = !answers.is_empty();
-        for Answer { number, task, result } in answers {
+        for SurveyOutcome { number, task, result } in answers {
             let is_awaited =
                 self.tasks.get(&task).is_some_and(|pending| pending.awaited_survey == Some(number));
             if !is_awaited {

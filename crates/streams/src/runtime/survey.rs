@@ -79,7 +79,7 @@ pub struct Surveyor {
 pub struct Surveys {
     surveyor: Surveyor,
     running: JoinSet<Ended>,
-    answers: Vec<Answer>,
+    answers: Vec<SurveyOutcome>,
     /// The number of the last survey.
     last_number: u64,
 }
@@ -94,7 +94,7 @@ struct Question {
 type Ended = (Question, Outcome<Vec<(TaskId, TaskSurvey)>>);
 
 /// The result of a survey for one of its tasks.
-pub struct Answer {
+pub struct SurveyOutcome {
     /// The number that [`Surveys::start`] has returned.
     pub number: u64,
     pub task: TaskId,
@@ -139,11 +139,11 @@ impl Surveys {
         match result {
             Ok(surveys) => {
                 for (task, survey) in surveys {
-                    self.answers.push(Answer { number, task, result: Ok(survey) });
+                    self.answers.push(SurveyOutcome { number, task, result: Ok(survey) });
                 }
             }
             Err(fault) if tasks.len() == 1 => {
-                self.answers.push(Answer { number, task: tasks[0], result: Err(fault) });
+                self.answers.push(SurveyOutcome { number, task: tasks[0], result: Err(fault) });
             }
             // The cause may concern only one of the tasks, which must not delay the others.
             Err(_) => {
@@ -154,7 +154,7 @@ impl Surveys {
         }
     }
 
-    pub fn take_answers(&mut self) -> Vec<Answer> {
+    pub fn take_answers(&mut self) -> Vec<SurveyOutcome> {
         while let Some(ended) = self.running.try_join_next() {
             self.accept(ended);
         }

@@ -108,7 +108,7 @@ impl Status {
                 tasks.push(ConnectorTask { id, ..instance(&Value::Null, secrets) });
             }
         }
-        tasks.sort_by(|a, b| a.id.cmp(&b.id));
+        tasks.sort_by_key(|task| task.id);
         let with_state = |state| tasks.iter().filter(move |task| task.state == state);
         let last_error = std::iter::once(&own)
             .chain(with_state(ConnectorState::Failed))

@@ -152,7 +152,7 @@ impl Entries {
         let mut line = 1;
         let mut counted = 0;
         for object in objects(&text)? {
-            line = line + text[counted..object.start].matches('\n').count() as u64;
+            line += text[counted..object.start].matches('\n').count() as u64;
             counted = object.start;
             let position = object.end as u64;
             entries.push(Entry { line, position, content: record(&text[object]) });
@@ -169,8 +169,8 @@ impl Entries {
     fn next_line(&mut self) -> Result<Option<Vec<u8>>> {
         let mut line = Vec::new();
         let length = self.reader.read_until(b'\n', &mut line).map_err(unreadable)?;
-        self.line = self.line + 1;
-        self.position = self.position + length as u64;
+        self.line += 1;
+        self.position += length as u64;
         Ok((length > 0).then_some(line))
     }
 

@@ -5,6 +5,7 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::ops::Range;
 
 use super::placement::Placement;
@@ -106,8 +107,8 @@ impl Leaders<'_, '_> {
                     return true;
                 }
                 for (&next, &part) in edges.get(&host).into_iter().flatten() {
-                    if !reached.contains_key(&next) {
-                        reached.insert(next, Some(part));
+                    if let Entry::Vacant(entry) = reached.entry(next) {
+                        entry.insert(Some(part));
                         queue.push_back(next);
                     }
                 }

@@ -19,8 +19,8 @@ impl MemoryFile {
         let parts = self.0.iter().map(move |piece| {
             let start = position.min(piece.len() as u64) as usize;
             let end = piece.len().min(start + len);
-            position = position - start as u64;
-            len = len - (end - start);
+            position -= start as u64;
+            len -= (end - start);
             piece.slice(start..end)
         });
         parts.filter(|part| !part.is_empty())

@@ -5,6 +5,7 @@
 //! store has records after its end.
 
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::sync::Arc;
 
 use klamm_base::ErrorCode;
@@ -132,8 +133,8 @@ async fn for_follower(context: &Context, replica: &Tiered) -> Result<Option<LogB
         if !(0..=replica.leader_epoch).contains(&epoch) {
             continue;
         }
-        if !epoch_ends.contains_key(&epoch) {
-            epoch_ends.insert(epoch, leader.end_of(epoch).await?);
+        if let Entry::Vacant(entry) = epoch_ends.entry(epoch) {
+            entry.insert(leader.end_of(epoch).await?);
         }
         // Logs with the same epoch at an offset are equal up to it.
         if epoch_ends[&epoch] >= segment.end {

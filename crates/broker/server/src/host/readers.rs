@@ -51,7 +51,7 @@ impl Readers {
             let readers = self.clone();
             let name = format!("klamm-reader-{}", self.dir);
             if thread::Builder::new().name(name).spawn(move || readers.run()).is_ok() {
-                threads.started = threads.started + 1;
+                threads.started += 1;
                 threads.is_called = true;
             } else if threads.started == 0 {
                 // The system has no more threads.

@@ -93,7 +93,7 @@ impl<'a> Retries<'a> {
             }
             tracing::debug!(%fault, pause_ms = pause.as_millis() as u64, "retrying a request");
             self.retries += u32::from(!fault.is_unsent());
-            self.failures = self.failures + 1;
+            self.failures += 1;
             self.last_fault = fault;
             tokio::time::sleep(pause).await;
             Ok(())

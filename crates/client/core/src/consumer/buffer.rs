@@ -118,7 +118,7 @@ fn take_from(
         if read.next.is_some() {
             break;
         }
-        count = count + 1;
+        count += 1;
         last = Some(after);
         read.advance(scratch);
     }

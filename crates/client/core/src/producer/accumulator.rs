@@ -365,10 +365,10 @@ impl Accumulator {
             }
             let mut state = self.state();
             let counts = &mut state.queue(&results.partition).counts;
-            counts.records = counts.records + records;
-            counts.failed_records = counts.failed_records + failed;
-            counts.batches = counts.batches + u64::from(size.is_some());
-            counts.bytes = counts.bytes + size.unwrap_or(0) as u64;
+            counts.records += records;
+            counts.failed_records += failed;
+            counts.batches += u64::from(size.is_some());
+            counts.bytes += size.unwrap_or(0) as u64;
             if failed > 0 {
                 state.failures.add(results);
             }

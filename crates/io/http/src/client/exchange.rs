@@ -154,7 +154,11 @@ impl StreamedBody {
 
     /// The connection after the end of the body, unless the server closes it or has sent more.
     async fn into_reusable(mut self) -> Option<Box<dyn Duplex>> {
-        poll_fn(|cx| Poll::Ready(self.connection.advance(cx))).await;
+        poll_fn(|cx| {
+            self.connection.advance(cx);
+            Poll::Ready(())
+        })
+        .await;
         let is_idle = !self.connection.has_ended && self.connection.sender.is_ready();
         let parts = self.connection.inner.into_parts();
         (is_idle && parts.read_buf.is_empty()).then(|| parts.io.into_inner().stream)

@@ -295,8 +295,8 @@ mod tests {
             SEQUENCE,
             &[&version, &serial_number, &algorithm, &name, &validity, &name, &key, &extensions],
         );
-        let bytes = encode(SEQUENCE, &[&signed, &algorithm, &encode(BITS, &[&[0; 65]])]);
-        bytes
+
+        encode(SEQUENCE, &[&signed, &algorithm, &encode(BITS, &[&[0; 65]])])
     }
 
     /// Java 17 reads all of these, with the same results. Stricter parsers refuse or change them (ADR 0007).

@@ -98,7 +98,7 @@ impl Fence {
             Some(_) => Verdict::Lost,
             None if turn.is_in_doubt => Verdict::Pending,
             None => {
-                self.refusals = self.refusals + 1;
+                self.refusals += 1;
                 self.confirmed_until = Mono::ZERO;
                 Verdict::Lost
             }

@@ -324,7 +324,7 @@ async fn heartbeats(cluster: Cluster, shared: Arc<Shared>, rebalance_timeout: Du
             failures = 0;
         } else {
             next = Instant::now() + limits.backoff().pause(failures);
-            failures = failures + 1;
+            failures += 1;
         }
         take(&mut shared.member(), response);
         shared.changed.notify_one();

@@ -47,7 +47,7 @@ impl Encoding {
             let mut count = 0;
             for &character in &block[..=block.iter().rposition(|&character| character != b'=')?] {
                 bits = bits << width | u32::from(digits[usize::from(character)]?);
-                count = count + width;
+                count += width;
                 if count >= 8 {
                     count -= 8;
                     bytes.push((bits >> count) as u8);

@@ -60,8 +60,8 @@ fn from_punycode(encoded: &str) -> Option<String> {
         bias = 0;
         damping = 2;
         while scaled > 455 {
-            scaled = scaled / 35;
-            bias = bias + 36;
+            scaled /= 35;
+            bias += 36;
         }
         bias += 36 * scaled / (scaled + 38);
     }
@@ -82,6 +82,6 @@ fn read_distance(digits: &mut std::str::Chars<'_>, bias: u32) -> Option<u32> {
             return Some(sum);
         }
         weight = weight.checked_mul(36 - threshold)?;
-        place = place + 36;
+        place += 36;
     }
 }

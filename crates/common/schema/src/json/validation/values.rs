@@ -57,8 +57,8 @@ fn split(number: &Number, base: u128) -> (u128, i32) {
         }
     };
     while digits != 0 && digits % base == 0 {
-        digits = digits / base;
-        exponent = exponent + 1;
+        digits /= base;
+        exponent += 1;
     }
     (digits, exponent)
 }
