@@ -312,6 +312,7 @@ impl MetadataFetcher {
     /// A leader is known. Returns whether [`MetadataFetcher::new_fault`] has reported that there was none.
     pub fn end_fault(&mut self) -> bool {
         self.failing_since = None;
+        self.refusal = None;
         self.known_fault.take().is_some()
     }
 

@@ -104,7 +104,7 @@ fn no_spare_voter(quorum: &Quorum, nodes: usize) -> Option<Problem> {
         let silent = listed(silent);
         let evidence =
             format!("{running} of {voters} voters take part, and {majority} are needed. Absent: {silent}.");
-        let action = "Start the absent controllers before you stop or restart another one.";
+        let action = "Let the absent controllers vote again before you stop or restart another one.";
         Warning.problem("no_spare_voter", "The quorum cannot lose another voter".to_owned(), evidence, action)
     };
     Some(problem.with_command(CommandLine::new("cluster quorum")))

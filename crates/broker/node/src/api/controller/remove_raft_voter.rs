@@ -11,7 +11,7 @@ use crate::broker::MetadataManager;
 use crate::broker::authorizer::Operation;
 use crate::host::request::RequestContext;
 
-/// Maximum time to wait for the next fetches of the voters that remain. It is below the timeout of a controller's requests.
+/// Maximum time to wait for the next fetches of the voters that remain. It is half the default timeout of a request.
 const FETCH_WAIT_MS: i64 = 1_000;
 const CHECK_INTERVAL_MS: i64 = 5;
 

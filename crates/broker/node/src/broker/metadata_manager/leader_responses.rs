@@ -101,9 +101,14 @@ impl MetadataManager {
 
     /// Logs the active controller, if the log has said that there is none.
     pub fn note_leader_found(&self) {
+        let controller = self.raft.leader().id;
+        // A voter that asks for votes has no leader, although the old one may still answer its fetch.
+        if controller < 0 {
+            return;
+        }
         let was_reported = self.fetcher.lock().end_fault();
         if was_reported {
-            self.common.log(MetadataEvent::ControllerFound { controller: self.raft.leader().id });
+            self.common.log(MetadataEvent::ControllerFound { controller });
         }
     }
 }
