@@ -40,7 +40,9 @@ pub fn size(text: &str) -> Result<u64, String> {
 
 /// Milliseconds since 1970 in UTC, as commands read them.
 pub fn time_text(ms: i64) -> String {
-    klamm_time::iso::text(ms).replace(".000Z", "Z")
+    let text = klamm_time::iso::text(ms).replace(".000Z", "Z");
+    // Commands read only years of four digits.
+    if klamm_time::iso::parse_ms(&text) == Some(ms) { text } else { ms.to_string() }
 }
 
 /// Adds numbers with units. The sum fits into an `i64`.

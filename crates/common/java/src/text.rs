@@ -3,6 +3,7 @@
 use std::fmt;
 
 use crate::hash_map::hash_order;
+use std::sync::LazyLock;
 
 use crate::time::DatePattern;
 
@@ -93,7 +94,9 @@ pub fn scala_set<T: fmt::Display>(elements: &[T]) -> String {
 
 /// A date as `java.util.Date.toString` prints it, in UTC.
 pub fn java_date(now_ms: i64) -> String {
-    DatePattern::constant("EEE MMM dd HH:mm:ss zzz y").format(now_ms)
+    static PATTERN: LazyLock<DatePattern> =
+        LazyLock::new(|| DatePattern::constant("EEE MMM dd HH:mm:ss zzz y"));
+    PATTERN.format(now_ms)
 }
 
 /// `String.trim`, which keeps spaces outside ASCII.

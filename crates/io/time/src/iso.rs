@@ -1,5 +1,7 @@
 //! Dates and times in ISO 8601.
 
+use std::borrow::Cow;
+
 use jiff::SignedDuration;
 use jiff::civil::{Date, DateTime, Time};
 use jiff::fmt::temporal::Pieces;
@@ -10,7 +12,8 @@ const EPOCH: DateTime = DateTime::constant(1970, 1, 1, 0, 0, 0, 0);
 /// Nanoseconds since 1970 of a date and time with an offset, such as `2026-03-01T14:30:00+01:00`.
 pub fn parse_nanos(text: &str) -> Option<i128> {
     // jiff's own timestamps end a day before 9999-12-31, which databases use for "never".
-    let pieces = Pieces::parse(text).ok()?;
+    let text = with_short_fraction(text);
+    let pieces = Pieces::parse(&*text).ok()?;
     let offset = SignedDuration::from_secs(pieces.to_numeric_offset()?.seconds().into());
     Some(since_1970(pieces.date(), pieces.time()?) - offset.as_nanos())
 }
@@ -43,7 +46,14 @@ pub fn text(millis: i64) -> String {
 }
 
 fn time_of_day(text: &str) -> Option<Time> {
-    Time::strptime("%H:%M:%S%.f", text).or_else(|_| Time::strptime("%H:%M", text)).ok()
+    Time::strptime("%H:%M:%S%.f", &*with_short_fraction(text)).or_else(|_| Time::strptime("%H:%M", text)).ok()
+}
+
+/// Drops the digits of a fraction that are finer than nanoseconds, which jiff would refuse.
+fn with_short_fraction(text: &str) -> Cow<'_, str> {
+    let Some((whole, rest)) = text.split_once('.') else { return text.into() };
+    let digits = rest.bytes().take_while(u8::is_ascii_digit).count();
+    if digits <= 9 { text.into() } else { format!("{whole}.{}{}", &rest[..9], &rest[digits..]).into() }
 }
 
 fn since_1970(date: Date, time: Time) -> i128 {
@@ -61,7 +71,7 @@ mod tests {
             assert_eq!(parse_ms(given).map(text).as_deref(), Some("2013-05-24T01:02:03.000Z"), "{given}");
         }
         assert_eq!(parse_ms("9999-12-31T23:59:59.999Z"), Some(253_402_300_799_999));
-        assert_eq!(parse_ms("1969-12-31T23:59:59.9999Z"), Some(-1));
+        assert_eq!(parse_ms("1969-12-31T23:59:59.999999999999Z"), Some(-1));
         for given in
             ["", "2013-05-24", "2013-05-24T01:02:03", "2013-02-30T01:02:03Z", "2013-05-24T01:02Z\u{e9}"]
         {

@@ -1,9 +1,15 @@
 //! Time zones: that of the machine, a fixed offset, or a name from the system's database.
 
+use std::path::Path;
+use std::sync::LazyLock;
+
 use jiff::Timestamp;
 use jiff::tz::{AmbiguousOffset, Offset, TimeZone};
 use klamm_java::time::DatePattern;
 
+/// The files are read one by one. jiff's own database would list the whole folder at the start of each process, and not
+/// notice zones that are installed later.
+const DATABASE: &str = "/usr/share/zoneinfo";
 /// Number of seconds in 400 years, after which dates and weekdays repeat.
 const CYCLE_SECONDS: i64 = 146_097 * 86_400;
 
@@ -14,9 +20,13 @@ impl Zone {
     /// What [`Zone::parse`] accepts, for messages.
     pub const EXPECTED: &str = "an offset such as +01:00, or a zone in /usr/share/zoneinfo (package tzdata)";
 
-    /// The zone that the variable `TZ` or the machine has set; UTC without one.
-    pub fn system() -> Zone {
-        Zone(TimeZone::system())
+    /// The zone of the variable `TZ`, else that of the machine, else UTC. As in Java, it is read once.
+    pub fn system() -> &'static Zone {
+        static SYSTEM: LazyLock<Zone> = LazyLock::new(|| {
+            let chosen = std::env::var("TZ").ok().and_then(|text| of_variable(&text));
+            Zone(chosen.or_else(|| in_file(Path::new("/etc/localtime"))).unwrap_or(TimeZone::UTC))
+        });
+        &SYSTEM
     }
 
     /// Reads a name such as `Europe/Vienna`, or an offset such as `+1` or `GMT-03:30`.
@@ -25,7 +35,7 @@ impl Zone {
         match offset {
             "" | "Z" | "Etc/UTC" => Some(TimeZone::UTC),
             _ if offset.starts_with(['+', '-']) => fixed(offset),
-            _ => TimeZone::get(name).ok().filter(|zone| !zone.is_unknown()),
+            _ => named(name),
         }
         .map(Zone)
     }
@@ -78,6 +88,28 @@ pub fn local_text(pattern: &'static str, millis: i64) -> String {
     Zone::system().format(&DatePattern::constant(pattern), millis)
 }
 
+/// The variable has a name, the path of a file, or a rule such as `CET-1CEST,M3.5.0,M10.5.0/3`.
+fn of_variable(text: &str) -> Option<TimeZone> {
+    match text.strip_prefix(':').unwrap_or(text) {
+        "" | "UTC" => Some(TimeZone::UTC),
+        path if path.starts_with('/') => in_file(Path::new(path)),
+        name => named(name).or_else(|| TimeZone::posix(name).ok()),
+    }
+}
+
+/// A name has no dots and no slash at its beginning, so it cannot leave the database.
+fn named(name: &str) -> Option<TimeZone> {
+    let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"/_+-".contains(&byte);
+    if name.starts_with('/') || !name.bytes().all(is_allowed) {
+        return None;
+    }
+    in_file(&Path::new(DATABASE).join(name))
+}
+
+fn in_file(path: &Path) -> Option<TimeZone> {
+    TimeZone::tzif(&path.to_string_lossy(), &std::fs::read(path).ok()?).ok()
+}
+
 /// Reads `+1` or `-03:30`.
 fn fixed(text: &str) -> Option<TimeZone> {
     let (sign, digits) = text.split_at(1);
@@ -95,7 +127,7 @@ mod tests {
 
     /// Central Europe, without the system's database.
     fn with_summer_time() -> Zone {
-        Zone(TimeZone::posix("CET-1CEST,M3.5.0,M10.5.0/3").expect("valid"))
+        Zone(of_variable("CET-1CEST,M3.5.0,M10.5.0/3").expect("a rule"))
     }
 
     #[test]
@@ -104,7 +136,7 @@ mod tests {
             let zone = Zone::parse(name).expect(name);
             assert_eq!((zone.offset_seconds(0), zone.is_utc()), (seconds, seconds == 0), "{name}");
         }
-        for name in ["+24", "+1:60", "-", "Mars/Olympus", "../../../etc/localtime", "Etc/Unknown"] {
+        for name in ["+24", "+1:60", "-", "Mars/Olympus", "../../../etc/localtime", "/etc/localtime"] {
             assert!(Zone::parse(name).is_none(), "{name}");
         }
     }

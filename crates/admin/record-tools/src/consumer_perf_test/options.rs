@@ -195,6 +195,9 @@ pub fn given_properties(options: &Options, env: &mut Environment<'_>) -> Result<
 /// Java's exception for an invalid pattern.
 fn date_pattern(text: &str) -> Result<DatePattern, Exception> {
     DatePattern::new(text).map_err(|fault| match fault {
+        PatternFault::UnknownLetter { letter: 'X', count } => {
+            Exception::illegal_argument(format!("invalid ISO 8601 format: length={count}"))
+        }
         PatternFault::UnknownLetter { letter, .. } => {
             Exception::illegal_argument(format!("Illegal pattern character '{letter}'"))
         }

@@ -32,7 +32,7 @@ impl Table {
         let mut records = self.0.remove(&canonical).unwrap_or_default();
         records.retain(|other| other.key != key);
         // A tombstone is kept, because an older record with another spelling may still be read. With one
-        // field there is no other order, and the key's only comma is that after the connector's name.
+        // field there is no other order. A key with several fields has a second comma.
         let may_have_several_fields = canonical.iter().filter(|byte| **byte == b',').count() > 1;
         let has_other_spellings = !records.is_empty();
         if value.is_some() || may_have_several_fields || has_other_spellings {

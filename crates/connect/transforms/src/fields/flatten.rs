@@ -14,7 +14,7 @@ const DELIMITER: Setting =
     Setting::string("delimiter").default(".").doc("The text between the names of nested fields.");
 pub const SETTINGS: &[Setting] = &[DELIMITER];
 const PURPOSE: &str = "flattening";
-/// This transform has no setting `replace.null.with.default`: a null always gets the default of its field.
+/// This transform has no setting `replace.null.with.default`: a null that is no struct gets the default of its field.
 const USES_DEFAULTS: bool = true;
 
 struct Flatten {

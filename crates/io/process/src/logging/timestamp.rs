@@ -2,9 +2,10 @@
 
 use std::sync::LazyLock;
 
-use klamm_time::{DatePattern, Zone, local_text};
+use klamm_time::{DatePattern, Zone};
 
 static IN_TEXT: LazyLock<DatePattern> = LazyLock::new(|| DatePattern::constant("yyyy-MM-dd HH:mm:ss,SSS"));
+static HOUR: LazyLock<DatePattern> = LazyLock::new(|| DatePattern::constant("yyyy-MM-dd-HH"));
 
 /// `2026-11-21 11:22:33,123` in the local time zone, which the variable `TZ` can set (log4j: `%d`).
 pub fn push(out: &mut String, unix_ms: u64) {
@@ -13,7 +14,7 @@ pub fn push(out: &mut String, unix_ms: u64) {
 
 /// `2026-11-21-11` in the local time zone.
 pub fn hour(unix_ms: u64) -> String {
-    local_text("yyyy-MM-dd-HH", unix_ms as i64)
+    Zone::system().format(&HOUR, unix_ms as i64)
 }
 
 /// `2026-11-21T11:22:33.123Z`: ISO 8601, always UTC.

@@ -2,10 +2,12 @@
 
 use std::borrow::Cow;
 use std::io::{self, IsTerminal, Write};
+use std::sync::LazyLock;
 
 use klamm_client_core::consumer::ConsumedRecord;
 use klamm_record_operations::content::decode::{Decoded, Decoder, FormatChoice, Part};
 use klamm_record_operations::files::{csv, lines};
+use klamm_time::{DatePattern, Zone};
 
 use super::flags::Consume;
 use super::template::{Piece, Template};
@@ -202,7 +204,9 @@ fn time(record: &ConsumedRecord) -> String {
     if record.timestamp_ms < 0 {
         return "-".into();
     }
-    klamm_time::local_text("yyyy-MM-dd'T'HH:mm:ss.SSS", record.timestamp_ms)
+    static PATTERN: LazyLock<DatePattern> =
+        LazyLock::new(|| DatePattern::constant("yyyy-MM-dd'T'HH:mm:ss.SSS"));
+    Zone::system().format(&PATTERN, record.timestamp_ms)
 }
 
 fn headers(record: &ConsumedRecord) -> String {

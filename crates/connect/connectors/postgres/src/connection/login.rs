@@ -90,9 +90,13 @@ fn offers_scram(request: &AuthenticationSaslBody) -> bool {
 }
 
 fn unusable_challenge(cause: std::io::Error) -> Error {
-    Error::Invalid(format!(
-        "the login with SCRAM has failed: {cause}. The password must be stored with scram_iterations of at most 100000"
-    ))
+    let cause = cause.to_string();
+    let remedy = if cause.contains("iteration") {
+        "; store the password with scram_iterations of at most 100000"
+    } else {
+        ""
+    };
+    Error::Invalid(format!("the login with SCRAM has failed: {cause}{remedy}"))
 }
 
 fn unproven() -> Error {
