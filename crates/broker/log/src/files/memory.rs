@@ -20,7 +20,7 @@ impl MemoryFile {
             let start = position.min(piece.len() as u64) as usize;
             let end = piece.len().min(start + len);
             position -= start as u64;
-            len -= (end - start);
+            len -= end - start;
             piece.slice(start..end)
         });
         parts.filter(|part| !part.is_empty())
