@@ -5,6 +5,7 @@
 //! * [`head`] – method, target and header fields of a request
 //! * [`message`] – requests and responses; `status` – their codes
 //! * `host`, `origin` – protect listeners from the pages of other sites
+//! * `json_size` – bounds the memory that a parsed body needs
 //! * `lazy_listener` – waits for the first connection
 //! * [`client`] – a client, also over TLS and with persistent connections
 //!
@@ -15,6 +16,7 @@ mod duplex;
 mod fields;
 pub mod head;
 mod host;
+mod json_size;
 mod lazy_listener;
 pub mod message;
 pub mod options;
@@ -25,6 +27,7 @@ mod status;
 pub use duplex::Duplex;
 pub use fields::is_field_name;
 pub use head::{Head, Method};
+pub use json_size::count_json_values;
 pub use lazy_listener::LazyListener;
 pub use message::{Part, Peer, Reply, Request, Response, Status};
 pub use options::Options;

@@ -1,12 +1,15 @@
 //! Reads the JSON of requests. Messages quote no values, which may be secrets.
 
 use klamm_connect_api::Properties;
-use klamm_http::{Request, Status};
+use klamm_http::{Request, Status, count_json_values};
 use klamm_java::java_trim;
 use serde_json::Value;
 
 use crate::options::{NewConnector, TargetState};
 use crate::refusal::Refusal;
+
+/// Maximum number of values in a body. It is enough for the offsets of 100,000 partitions.
+const VALUES_MAX: usize = 4_000_000;
 
 /// The settings in a request.
 #[derive(Debug, Default, PartialEq)]
@@ -71,6 +74,9 @@ pub fn config(request: &Request) -> Result<Config, Refusal> {
 /// Skips a byte-order mark, with which editors on Windows begin files.
 pub fn parse(text: &[u8]) -> Result<Value, String> {
     let text = text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text);
+    if count_json_values(text) > VALUES_MAX {
+        return Err(format!("The JSON has more than {VALUES_MAX} values"));
+    }
     serde_json::from_slice(text).map_err(|fault| format!("Invalid JSON: {fault}"))
 }
 
@@ -129,6 +135,16 @@ mod tests {
             let NewConnector { name, config, initial_state } = new_connector(text.as_bytes()).unwrap();
             assert_eq!((&*name, config, initial_state), ("n", Properties::from(expected.clone()), state));
         }
+    }
+
+    #[test]
+    fn the_number_of_values_is_limited() {
+        let offset =
+            r#"{"partition": {"cluster": "a", "partition": 0, "topic": "t"}, "offset": {"offset": 1}},"#;
+        let count = count_json_values(offset.as_bytes());
+        assert!(100_000 * count < VALUES_MAX, "{count}");
+        let objects = format!("[{}0]", "{},".repeat(VALUES_MAX / 10));
+        assert_eq!(parse(objects.as_bytes()), Err("The JSON has more than 4000000 values".to_owned()));
     }
 
     #[test]

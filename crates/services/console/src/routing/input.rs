@@ -2,6 +2,7 @@
 //! numbers, flags and lists.
 
 use klamm_base::text::Quoted;
+use klamm_http::count_json_values;
 use klamm_operations::{Fault, Result};
 use schemars::generate::SchemaSettings;
 use schemars::{Schema, SchemaGenerator};
@@ -113,29 +114,11 @@ fn object(body: &[u8]) -> Result<Map<String, Value>> {
     if body.is_empty() {
         return Ok(Map::new());
     }
-    if count_values(body) > VALUES_MAX {
+    if count_json_values(body) > VALUES_MAX {
         return Err(Fault::invalid(format_args!("the body has more than {VALUES_MAX} values")));
     }
     serde_json::from_slice(body)
         .map_err(|error| Fault::invalid(error).context("the body is not a JSON object"))
-}
-
-/// An upper bound. An object counts as many, because even a small one takes hundreds of bytes.
-fn count_values(json: &[u8]) -> usize {
-    let mut count = 1;
-    let mut is_in_text = false;
-    let mut is_escaped = false;
-    for byte in json {
-        match byte {
-            _ if is_escaped => is_escaped = false,
-            b'\\' => is_escaped = true,
-            b'"' => is_in_text = !is_in_text,
-            b',' | b'[' if !is_in_text => count += 1,
-            b'{' if !is_in_text => count += 10,
-            _ => {}
-        }
-    }
-    count
 }
 
 #[cfg(test)]

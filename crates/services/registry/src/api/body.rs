@@ -1,6 +1,6 @@
 //! The bodies of requests.
 
-use klamm_http::Request;
+use klamm_http::{Request, count_json_values};
 use serde_json::Value;
 
 use super::media;
@@ -13,6 +13,9 @@ use crate::subjects::json::Fields;
 use crate::subjects::level::Level;
 use crate::subjects::mode::Mode;
 use crate::subjects::rule_set::RuleSet;
+
+/// Maximum number of values in a body. A schema is one value, because it is sent as a string.
+const VALUES_MAX: usize = 1_000_000;
 
 pub fn submission(request: &Request, query: &Query) -> Result<Submission, Fault> {
     let document = document(request)?;
@@ -80,13 +83,20 @@ fn fields(document: &Value) -> Result<Fields<'_>, Fault> {
 /// The body is UTF-8, or begins with a byte-order mark.
 fn document(request: &Request) -> Result<Value, Fault> {
     media::check_content_type(&request.head)?;
-    let parsed = match &request.body[..] {
+    match &request.body[..] {
         [] => Ok(Value::Null),
-        [0xff, 0xfe, rest @ ..] => serde_json::from_str(&utf16(rest, u16::from_le_bytes)?),
-        [0xfe, 0xff, rest @ ..] => serde_json::from_str(&utf16(rest, u16::from_be_bytes)?),
-        [0xef, 0xbb, 0xbf, rest @ ..] | rest => serde_json::from_slice(rest),
-    };
-    parsed.map_err(|error| fault::bad_request(format!("The body of the request is not JSON: {error}")))
+        [0xff, 0xfe, rest @ ..] => parse(utf16(rest, u16::from_le_bytes)?.as_bytes()),
+        [0xfe, 0xff, rest @ ..] => parse(utf16(rest, u16::from_be_bytes)?.as_bytes()),
+        [0xef, 0xbb, 0xbf, rest @ ..] | rest => parse(rest),
+    }
+}
+
+fn parse(json: &[u8]) -> Result<Value, Fault> {
+    if count_json_values(json) > VALUES_MAX {
+        return Err(fault::bad_request(format!("The body of the request has more than {VALUES_MAX} values")));
+    }
+    serde_json::from_slice(json)
+        .map_err(|error| fault::bad_request(format!("The body of the request is not JSON: {error}")))
 }
 
 fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, Fault> {

@@ -64,11 +64,13 @@ fn bodies_must_be_json_objects() {
     let mut registry = Registry::default();
     let marked = "\u{feff}{\"schema\":\"\\\"int\\\"\"}";
     let utf16: Vec<u8> = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let many_values = format!("{{\"schema\":\"\\\"int\\\"\",\"a\":[{}0]}}", "{},".repeat(100_000));
     for (body, status) in [
         (marked.as_bytes(), Status::Ok),
         (&utf16, Status::Ok),
         (b"{\"schema\":", Status::BadRequest),
         (&[b'['; 100_000], Status::BadRequest),
+        (many_values.as_bytes(), Status::BadRequest),
         (b"", Status::UnprocessableContent),
         (b"[]", Status::UnprocessableContent),
     ] {
