@@ -275,7 +275,7 @@ impl Quorum {
             Event::Unreachable { voter_id } => self.unreachable(voter_id, now),
             Event::NoLeaderFound => self.no_leader_found(now),
             Event::LeaderResigned { epoch, leader_id, rank, successors } => {
-                self.leader_resigned(epoch, leader_id, (rank, successors), now);
+                self.leader_resigned(epoch, leader_id, rank, successors, now);
                 Vec::new()
             }
             Event::Fetched { replica, end_offset } => self.fetched(&replica, end_offset, now),

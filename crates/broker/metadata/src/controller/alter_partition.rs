@@ -63,7 +63,7 @@ impl Altered<'_> {
         let topic = topic.map(|topic| (&**topic, leadership::election_of(self.view, topic)));
         let partitions = request.partitions.iter().map(|partition| {
             let altered = match topic {
-                Some(topic) => self.alter(topic, partition),
+                Some((topic, election)) => self.alter(topic, election, partition),
                 None => Err(ErrorCode::UnknownTopicId),
             };
             let partition_index = partition.partition_index;
@@ -90,7 +90,8 @@ impl Altered<'_> {
     /// Returns the partition after the change.
     fn alter(
         &mut self,
-        (topic, election): (&TopicImage, Election),
+        topic: &TopicImage,
+        election: Election,
         request: &PartitionData,
     ) -> Result<PartitionRegistration, ErrorCode> {
         let id = request.partition_index;
@@ -101,7 +102,7 @@ impl Altered<'_> {
         }
         let isr = requested_isr(request);
         let recovery_state = self.check(partition, request, &isr)?;
-        let record = leadership::change(self.view, topic, (id, partition), |change| {
+        let record = leadership::change(self.view, topic, id, partition, |change| {
             change.election = election;
             change.cause = Cause::AskedByLeader;
             change.target_isr = isr.iter().map(|member| member.broker_id).collect();

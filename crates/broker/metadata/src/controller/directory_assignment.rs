@@ -83,7 +83,7 @@ impl Assigned {
         if !partition.replicas.contains(&broker.id) {
             return Err(ErrorCode::NotLeaderOrFollower);
         }
-        let record = leadership::change(view, topic, (partition_id, partition), |change| {
+        let record = leadership::change(view, topic, partition_id, partition, |change| {
             change.assigned = Some((broker.id, directory));
         });
         self.records.extend(record);

@@ -145,7 +145,8 @@ pub(super) fn election_of(view: &View<'_>, topic: &TopicImage) -> Election {
 pub(super) fn change(
     view: &View<'_>,
     topic: &TopicImage,
-    (partition_id, partition): (i32, &PartitionRegistration),
+    partition_id: i32,
+    partition: &PartitionRegistration,
     adjust: impl FnOnce(&mut PartitionChange<'_>),
 ) -> Option<VersionedRecord> {
     let is_acceptable_leader = |id: i32| view.can_lead(id, partition);

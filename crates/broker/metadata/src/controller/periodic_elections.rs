@@ -96,7 +96,7 @@ fn elect(
     let records = needed.filter(|topic| is_allowed(topic)).flat_map(|topic| {
         let partitions = topic.partitions().filter(|(_, partition)| is_needed(partition));
         partitions.filter_map(|(id, partition)| {
-            leadership::change(view, topic, (id, partition), |change| change.election = election)
+            leadership::change(view, topic, id, partition, |change| change.election = election)
         })
     });
     records.take(ELECTIONS_MAX).collect()

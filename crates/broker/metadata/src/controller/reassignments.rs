@@ -110,15 +110,16 @@ fn alter_one(
         view.image.topics.by_name(name).ok_or_else(|| unknown(format!("a topic named {}", cited(name))))?;
     let partition = topic.partition(id).ok_or_else(|| unknown(format!("partition {name}:{id}")))?;
     match &target.replicas {
-        Some(replicas) => start(view, topic, (id, partition), replicas, allow_other_factor),
-        None => cancel(view, topic, (id, partition)),
+        Some(replicas) => start(view, topic, id, partition, replicas, allow_other_factor),
+        None => cancel(view, topic, id, partition),
     }
 }
 
 pub(super) fn start(
     view: &View<'_>,
     topic: &TopicImage,
-    (id, partition): (i32, &PartitionRegistration),
+    id: i32,
+    partition: &PartitionRegistration,
     asked: &[i32],
     allow_other_factor: bool,
 ) -> Result<Option<VersionedRecord>, ApiError> {
@@ -128,8 +129,8 @@ pub(super) fn start(
         let message = format!("The replication factor is changed from {factor} to {}", asked.len());
         return Err(ApiError::new(ErrorCode::InvalidReplicationFactor, message));
     }
-    if let Some(target) = instead_of_balancing(view, topic, (id, partition), asked)? {
-        return Ok(leadership::change(view, topic, (id, partition), |change| change.target = Some(target)));
+    if let Some(target) = instead_of_balancing(view, topic, id, partition, asked)? {
+        return Ok(leadership::change(view, topic, id, partition, |change| change.target = Some(target)));
     }
     let current = &partition.replicas;
     let without = |list: &[i32], others: &[i32]| -> Vec<i32> {
@@ -149,14 +150,15 @@ pub(super) fn start(
         removing: or_before(removing, &partition.removing_replicas, false),
         adding: or_before(adding, &partition.adding_replicas, true),
     };
-    Ok(leadership::change(view, topic, (id, partition), |change| change.target = Some(target)))
+    Ok(leadership::change(view, topic, id, partition, |change| change.target = Some(target)))
 }
 
 /// The lists of a reassignment that replaces a move of balancing; `None` if the partition has no such move.
 fn instead_of_balancing(
     view: &View<'_>,
     topic: &TopicImage,
-    (id, partition): (i32, &PartitionRegistration),
+    id: i32,
+    partition: &PartitionRegistration,
     asked: &[i32],
 ) -> Result<Option<Target>, ApiError> {
     if !is_in_progress(partition) {
@@ -195,7 +197,8 @@ pub(super) fn factor_in_the_end(partition: &PartitionRegistration) -> usize {
 pub(super) fn cancel(
     view: &View<'_>,
     topic: &TopicImage,
-    (id, partition): (i32, &PartitionRegistration),
+    id: i32,
+    partition: &PartitionRegistration,
 ) -> Result<Option<VersionedRecord>, ApiError> {
     if !is_in_progress(partition) {
         return Err(ApiError::bare(ErrorCode::NoReassignmentInProgress));
@@ -233,7 +236,7 @@ pub(super) fn cancel(
         }
     }
     let target = Target { replicas, removing: Vec::new(), adding: Vec::new() };
-    Ok(leadership::change(view, topic, (id, partition), |change| {
+    Ok(leadership::change(view, topic, id, partition, |change| {
         change.election = if unclean { Election::Unclean } else { Election::Online };
         change.target_isr = isr;
         change.target = Some(target);

@@ -341,7 +341,8 @@ impl Quorum {
         &mut self,
         epoch: i32,
         leader_id: i32,
-        (rank, successors): (usize, usize),
+        rank: usize,
+        successors: usize,
         now: Mono,
     ) {
         if self.role != (Role::Follower { epoch, leader_id }) || !self.is_voter() {

@@ -62,26 +62,26 @@ fn rack(image: &MetadataImage, broker: i32) -> Option<&str> {
 
 /// At most one record for each partition.
 fn of_partitions(view: &View<'_>, seen: &MetadataImage, step: &Step) -> Option<Vec<VersionedRecord>> {
-    let unchanged = |id: &TopicPartition| -> Option<(&TopicImage, (i32, &PartitionRegistration))> {
+    let unchanged = |id: &TopicPartition| -> Option<(&TopicImage, &PartitionRegistration)> {
         let topic = view.image.topics.by_name(&id.topic)?;
         let now = topic.partition(id.partition)?;
         let before = seen.topics.partition(topic.id, id.partition)?;
-        (now.partition_epoch == before.partition_epoch).then_some((topic, (id.partition, now)))
+        (now.partition_epoch == before.partition_epoch).then_some((topic, now))
     };
     let mut records = Vec::new();
     for id in &step.cancel {
         let (topic, partition) = unchanged(id)?;
-        records.extend(reassignments::cancel(view, topic, partition).ok()?);
+        records.extend(reassignments::cancel(view, topic, id.partition, partition).ok()?);
     }
-    for change @ Move { partition, to, .. } in &step.start {
-        let (topic, partition) = unchanged(partition)?;
+    for change @ Move { partition: id, to, .. } in &step.start {
+        let (topic, partition) = unchanged(id)?;
         let has_same_racks = change.from.iter().chain(to).all(|id| rack(view.image, *id) == rack(seen, *id));
         if !has_same_racks || !change.adding().all(|id| view.image.cluster.is_active(id)) {
             return None;
         }
         records.extend(match change.adding().next() {
-            Some(_) => reassignments::start(view, topic, partition, to, false).ok()?,
-            None => leadership::change(view, topic, partition, |change| {
+            Some(_) => reassignments::start(view, topic, id.partition, partition, to, false).ok()?,
+            None => leadership::change(view, topic, id.partition, partition, |change| {
                 change.target =
                     Some(Target { replicas: to.clone(), adding: Vec::new(), removing: Vec::new() });
                 change.election = Election::Preferred;
@@ -91,7 +91,7 @@ fn of_partitions(view: &View<'_>, seen: &MetadataImage, step: &Step) -> Option<V
     let started: BTreeSet<_> = step.start.iter().map(|change| &change.partition).collect();
     for id in step.elect.iter().filter(|id| !started.contains(id)) {
         let (topic, partition) = unchanged(id)?;
-        records.extend(leadership::change(view, topic, partition, |change| {
+        records.extend(leadership::change(view, topic, id.partition, partition, |change| {
             change.election = Election::Preferred
         }));
     }

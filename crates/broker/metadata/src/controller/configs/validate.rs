@@ -21,7 +21,7 @@ pub(super) fn check(view: &View<'_>, change: &Change, forwarded: bool) -> Check 
     let now = existing(view, resource);
     let mut then = now.clone();
     for (name, value) in &change.altered {
-        check_record(view, resource, &now, (name, value.as_deref()), forwarded)?;
+        check_record(view, resource, &now, name, value.as_deref(), forwarded)?;
         match value {
             None => drop(then.to_mut().remove(name)),
             Some(value) => {
@@ -31,7 +31,7 @@ pub(super) fn check(view: &View<'_>, change: &Change, forwarded: bool) -> Check 
         }
     }
     for name in &change.dropped {
-        check_record(view, resource, &now, (name, None), forwarded)?;
+        check_record(view, resource, &now, name, None, forwarded)?;
         then.to_mut().remove(name);
     }
     check_whole(view, resource, &now, &then)?;
@@ -52,7 +52,8 @@ fn check_record(
     view: &View<'_>,
     resource: &ConfigResource,
     now: &ConfigMap,
-    (name, value): (&str, Option<&str>),
+    name: &str,
+    value: Option<&str>,
     forwarded: bool,
 ) -> Check {
     if resource.resource_type != ConfigResourceType::Broker {

@@ -78,7 +78,7 @@ fn describe(
     partition: &PartitionRegistration,
 ) -> LeaderlessPartition {
     // The record is never appended. It comes from the code of the election itself, so the two cannot disagree.
-    let forced = leadership::change(view, topic, (index, partition), |change| {
+    let forced = leadership::change(view, topic, index, partition, |change| {
         change.election = Election::Forced;
     });
     let unclean_leader = match forced.map(|versioned| versioned.record) {

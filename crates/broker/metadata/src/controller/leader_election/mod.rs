@@ -93,7 +93,7 @@ fn elect(
         let message = "Leader election not needed for topic partition.";
         return ApiError::new(ErrorCode::ElectionNotNeeded, message);
     }
-    let record = leadership::change(view, image, (partition_id, partition), |change| {
+    let record = leadership::change(view, image, partition_id, partition, |change| {
         change.election = election;
     });
     // A record that only repairs the ELR elects no leader.

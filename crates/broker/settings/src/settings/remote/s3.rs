@@ -74,8 +74,8 @@ pub(super) fn read(options: &mut Options<'_>, bucket: &str) -> S3Settings {
     let url = "http://HOST[:PORT] or https://HOST[:PORT], without a login or parameters";
     S3Settings {
         bucket: bucket.to_owned(),
-        region: either(options, [REGION, S3_REGION], is_name, "the name of a region, such as eu-west-1"),
-        endpoint: either(options, [ENDPOINT, S3_ENDPOINT], is_endpoint, url),
+        region: either(options, REGION, S3_REGION, is_name, "the name of a region, such as eu-west-1"),
+        endpoint: either(options, ENDPOINT, S3_ENDPOINT, is_endpoint, url),
         is_path_style: options.boolean(PATH_STYLE),
         part_bytes: options.number(PART_SIZE, 5 << 20, i64::from(i32::MAX - 8)).map(|bytes| bytes as usize),
         storage_class: options.one_of(STORAGE_CLASS, &STORAGE_CLASSES).map(str::to_owned),
@@ -88,7 +88,8 @@ pub(super) fn read(options: &mut Options<'_>, bucket: &str) -> S3Settings {
 /// The value of Klamm's setting or of the plug-in's option with the same meaning.
 fn either(
     options: &mut Options<'_>,
-    [own, option]: [&str; 2],
+    own: &str,
+    option: &str,
     is_valid: fn(&str) -> bool,
     expected: &str,
 ) -> Option<String> {
