@@ -38,7 +38,7 @@
 //!
 //! * [`start`] – the first role; [`election`] – votes asked for, given and counted; [`membership`] – changes of the voters
 //! * [`leadership`] – its beginning and end; [`log_end`] – log end and high watermark; [`followers`] – what the leader knows of the other voters
-//! * [`amnesia`] – further rules for a controller that may have lost its disk
+//! * [`amnesia`] – further rules for a controller that may have lost its disk; [`promises`] – assertions around each step
 
 pub mod amnesia;
 pub mod election;
@@ -46,6 +46,7 @@ mod followers;
 mod leadership;
 mod log_end;
 pub mod membership;
+mod promises;
 mod start;
 
 use klamm_base::Mono;
@@ -229,6 +230,7 @@ impl Quorum {
 
     /// Applies one event, and returns the actions for the caller, in order.
     pub fn step(&mut self, event: Event, now: Mono) -> Result<Vec<Action>, QuorumFault> {
+        let promises = self.promises();
         let has_stood = self.stands_for_election();
         let mut actions = match event {
             Event::Loaded { offset, record } => {
@@ -292,6 +294,7 @@ impl Quorum {
         if self.stands_for_election() != has_stood && !self.is_leader() {
             self.deadline = self.role_deadline(now);
         }
+        self.assert_kept(promises);
         self.validate();
         Ok(actions)
     }

@@ -70,6 +70,7 @@ impl Quorum {
         if request.epoch < self.epoch() {
             return (Vec::new(), Err(ErrorCode::FencedLeaderEpoch));
         }
+        let promises = self.promises();
         let mut actions = self.leader_seen(request.epoch, None, now);
         let has_newer_log = request.end.is_as_new_as(end);
         let is_granted = self.may_vote(request) && self.would_vote(request, has_newer_log, now);
@@ -82,7 +83,14 @@ impl Quorum {
             self.end_amnesia_if_best(end);
             // Also when the candidate asks again: the disk may have failed to take the vote before.
             actions.extend(self.persist());
+            assert!(
+                self.voted.is_some_and(|voted| voted.is_same(&request.candidate)),
+                "invariant 54: {} gets a vote in epoch {} that is not noted as its own",
+                request.candidate,
+                request.epoch
+            );
         }
+        self.assert_kept(promises);
         self.validate();
         (actions, Ok(is_granted))
     }
@@ -276,7 +284,7 @@ impl Quorum {
         self.voters().voter_ids().filter(counts).count() as i64
     }
 
-    fn count(&self, is_granted: bool) -> usize {
+    pub(super) fn count(&self, is_granted: bool) -> usize {
         let counts = |id: &i32| self.votes.answers.get(id) == Some(&is_granted);
         self.voters().voter_ids().filter(counts).count()
     }

@@ -10,6 +10,12 @@ use crate::{Action, ControlRecord, KRAFT_VERSION_1, ToControllers};
 impl Quorum {
     pub(super) fn become_leader(&mut self, now: Mono) -> Vec<Action> {
         let Role::Candidate { epoch } = self.role else { panic!("leader from {:?}", self.role) };
+        debug_assert!(
+            self.count(true) > self.voters().len() / 2,
+            "invariant 54: {} of {} voters have elected the leader of epoch {epoch}",
+            self.count(true),
+            self.voters().len()
+        );
         self.role = Role::Leader { epoch, epoch_start_offset: self.log_end, high_watermark: None };
         self.voted = None;
         self.resign_at = Mono::NEVER;

@@ -23,11 +23,11 @@ impl Quorum {
     }
 
     pub(super) fn truncated(&mut self, end_offset: i64) {
-        assert!(!self.is_leader(), "the log of the leader is truncated to {end_offset}");
+        assert!(!self.is_leader(), "invariant 55: the log of the leader is truncated to {end_offset}");
         let committed = self.committed.unwrap_or(0);
         assert!(
             end_offset >= committed,
-            "log truncated to {end_offset}, below the high watermark {committed}"
+            "invariant 55: log truncated to {end_offset}, below the high watermark {committed}"
         );
         self.partition.truncate(end_offset);
         self.log_end = end_offset;
@@ -37,9 +37,15 @@ impl Quorum {
     /// A snapshot contains only committed records, and the voters and version after them. Records that the log had before
     /// may never have been committed.
     pub(super) fn installed(&mut self, end_offset: i64, control: &[ControlRecord]) -> Vec<Action> {
-        assert!(!self.is_leader(), "a snapshot up to {end_offset} replaces the log of the leader");
+        assert!(
+            !self.is_leader(),
+            "invariant 55: a snapshot up to {end_offset} replaces the log of the leader"
+        );
         let committed = self.committed.unwrap_or(0);
-        assert!(end_offset >= committed, "snapshot ends at {end_offset}, the high watermark is {committed}");
+        assert!(
+            end_offset >= committed,
+            "invariant 55: snapshot ends at {end_offset}, the high watermark is {committed}"
+        );
         self.partition.clear();
         for record in control {
             self.partition.replay(end_offset - 1, record);

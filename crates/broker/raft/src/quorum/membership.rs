@@ -95,7 +95,25 @@ impl Quorum {
             self.reported = voters;
             return Ok(Vec::new());
         }
+        self.assert_single_change(&voters);
         Ok(vec![self.append_control(vec![ControlRecord::KRaftVoters(voters.to_record())], now)])
+    }
+
+    /// Majorities overlap only if `next` differs in at most one voter from a set that is committed.
+    fn assert_single_change(&self, next: &VoterSet) {
+        let offset = self.partition.voters_offset().unwrap_or(-1);
+        let committed_end = self.high_watermark().unwrap_or(-1);
+        assert!(
+            offset < committed_end,
+            "invariant 56: the voters of offset {offset} change again at the high watermark {committed_end}"
+        );
+        let only_in = |a: &VoterSet, b: &VoterSet| a.voter_ids().filter(|id| b.get(*id).is_none()).count();
+        debug_assert!(
+            only_in(next, self.voters()) + only_in(self.voters(), next) <= 1,
+            "invariant 56: one change adds {} voters and removes {}",
+            only_in(next, self.voters()),
+            only_in(self.voters(), next)
+        );
     }
 
     /// Checks whether all voters support a higher `kraft.version`.
