@@ -109,6 +109,7 @@ impl Altered<'_> {
             change.target_recovery_state = recovery_state;
         });
         let Some(record) = record else { return Ok(PartitionRegistration::clone(partition)) };
+        assert_current(partition, request, self.leader);
         let after = merged(partition, &record);
         self.records.push(record);
         self.changed.insert((topic.id, id));
@@ -169,6 +170,20 @@ fn check_epochs(
     } else {
         Ok(())
     }
+}
+
+/// Only the leader changes the ISR, and only from the state that the controller has.
+fn assert_current(partition: &PartitionRegistration, request: &PartitionData, broker: i32) {
+    let PartitionRegistration { leader, leader_epoch, partition_epoch, .. } = *partition;
+    assert!(
+        broker == leader
+            && request.leader_epoch == leader_epoch
+            && request.partition_epoch == partition_epoch,
+        "invariant 60: broker {broker} changes an ISR in leader epoch {} and partition epoch {}, but broker {leader} \
+         leads in {leader_epoch} and {partition_epoch}",
+        request.leader_epoch,
+        request.partition_epoch
+    );
 }
 
 /// Whether all members are replicas of the partition, and none is there twice.

@@ -133,6 +133,10 @@ impl<'a> PartitionChange<'a> {
         builder.set_last_known_leader();
         builder.set_assignment();
         builder.set_recovery_state();
+        if cfg!(debug_assertions) {
+            builder.assert_isr();
+            builder.assert_elr();
+        }
         let topic_id = builder.record.topic_id;
         let partition_id = builder.record.partition_id;
         let unchanged = PartitionChangeRecord { topic_id, partition_id, ..Default::default() };
@@ -371,6 +375,54 @@ impl Builder<'_> {
         }
         if self.adding != partition.adding_replicas {
             self.record.adding_replicas = Some(self.adding.clone());
+        }
+    }
+
+    fn next_isr(&self) -> &[i32] {
+        self.record.isr.as_deref().unwrap_or(&self.input.partition.isr)
+    }
+
+    /// Checks only what this change decides, because the replayed ISR and leader may be anything.
+    fn assert_isr(&self) {
+        let PartitionChange { partition, topic_id, partition_id, is_acceptable_leader, .. } = self.input;
+        for id in self.next_isr().iter().filter(|id| !partition.isr.contains(id)) {
+            assert!(
+                self.replicas.contains(id),
+                "invariant 58: broker {id} joins the ISR of {topic_id}-{partition_id} and is no replica"
+            );
+        }
+        let leader = self.record.leader;
+        if leader >= 0 && leader != partition.leader {
+            assert!(
+                self.next_isr().contains(&leader),
+                "invariant 58: the new leader {leader} of {topic_id}-{partition_id} is not in the ISR"
+            );
+            assert!(
+                is_acceptable_leader(leader),
+                "invariant 58: the new leader {leader} of {topic_id}-{partition_id} is fenced, stops or is offline"
+            );
+        }
+    }
+
+    /// Each change builds the whole ELR again, so these rules hold whatever was replayed.
+    fn assert_elr(&self) {
+        let PartitionChange { topic_id, partition_id, min_isr, cause, awaits_elr, .. } = self.input;
+        let isr = self.next_isr();
+        for &id in &self.elr {
+            assert!(
+                self.replicas.contains(&id) && !isr.contains(&id),
+                "invariant 58: broker {id} in the ELR of {topic_id}-{partition_id} is in the ISR or no replica"
+            );
+            assert!(
+                isr.len() < min_isr || (cause != Cause::AskedByLeader && awaits_elr(id)),
+                "invariant 58: broker {id} stays in the ELR of {topic_id}-{partition_id} beside an ISR of {}, \
+                 with a minimum of {min_isr}",
+                isr.len()
+            );
+            assert!(
+                self.input.unclean_shutdown != Some(id),
+                "invariant 60: broker {id} stays in the ELR of {topic_id}-{partition_id} after an unclean stop"
+            );
         }
     }
 }
