@@ -11,7 +11,7 @@ use super::contract::{
 };
 use super::partitions::missing;
 use super::records::{PartitionsSchema, TransactionLogValue};
-use super::shard::{Transaction, TransactionShard, store};
+use super::shard::{Transaction, TransactionShard};
 use super::transitions::{WITH_EPOCH_BUMP, is_exhausted, status};
 use crate::shard::{CoordinatorShard, RequestId};
 
@@ -63,7 +63,7 @@ impl TransactionShard {
             let prepared = open.value.prepare_abort(settings.transaction_version, now.wall_ms);
             self.cancel_timeout(&transactional_id);
             self.wait(request, &transactional_id, Waiting::Init(init), settings, now);
-            return store(&transactional_id, Some(prepared));
+            return self.store(&transactional_id, Some(prepared));
         }
         let mut result = self.carry_out(request, &transactional_id, decision);
         let value = result.records.first().and_then(|record| record.value.as_ref());
@@ -138,12 +138,22 @@ impl TransactionShard {
 
     /// Commits or aborts a transaction. The response does not wait for the markers.
     pub fn end(&mut self, request: RequestId, end: &EndTransaction, now: Now) -> TransactionResult {
-        let decision = self.get(&end.transactional_id).ok_or(ErrorCode::InvalidProducerIdMapping);
-        let decision =
-            decision.and_then(|Transaction { value, .. }| match end.client_version >= WITH_EPOCH_BUMP {
-                true => end_with_epoch_bump(value, end, now),
-                false => end_without_epoch_bump(value, end, now),
-            });
+        let Some(Transaction { value, .. }) = self.get(&end.transactional_id) else {
+            return respond(request, TransactionResponse::Refused(ErrorCode::InvalidProducerIdMapping));
+        };
+        let decision = match end.client_version >= WITH_EPOCH_BUMP {
+            true => end_with_epoch_bump(value, end, now),
+            false => end_without_epoch_bump(value, end, now),
+        };
+        if matches!(&decision, Ok(Decision::Store(next, _)) if next.is_ending()) {
+            let Producer { id, epoch } = end.producer;
+            assert!(
+                end.producer == value.producer(),
+                "invariant 33: producer {id} with epoch {epoch} ends the transaction of producer {} with epoch {}",
+                value.producer_id,
+                value.producer_epoch
+            );
+        }
         self.carry_out(request, &end.transactional_id, decision)
     }
 
@@ -158,7 +168,7 @@ impl TransactionShard {
                 if value.is_ending() {
                     self.cancel_timeout(transactional_id);
                 }
-                let mut result = store(transactional_id, Some(value));
+                let mut result = self.store(transactional_id, Some(value));
                 result.after.insert(0, TransactionAfter::Respond(request, response));
                 result
             }

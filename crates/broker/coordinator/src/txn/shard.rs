@@ -30,7 +30,7 @@ use super::contract::{
 use super::record::TransactionRecord;
 use super::records::{PartitionsSchema, TransactionLogValue};
 use super::requests::Waiting;
-use super::transitions::{WITH_EPOCH_BUMP, status};
+use super::transitions::{WITH_EPOCH_BUMP, is_exhausted, status};
 use crate::group::contract::response_to_append_error;
 use crate::shard::{CoordinatorResult, CoordinatorShard, DecisionLimits, Memory, RequestId};
 use crate::timers::Timers;
@@ -104,6 +104,44 @@ impl Transaction {
         self.value.is_ending() && self.unmarked.is_empty()
     }
 
+    /// Checks the record that a decision lets follow; `None` deletes the id.
+    fn assert_next(&self, next: Option<&TransactionLogValue>) {
+        let Producer { id, epoch } = self.value.producer();
+        let from = self.value.transaction_status;
+        let to = next.map(|next| next.transaction_status);
+        let to_name = to.map_or("a deleted id", status::name);
+        if self.value.is_ending() {
+            let is_commit = from == status::PREPARE_COMMIT;
+            let complete = if is_commit { status::COMPLETE_COMMIT } else { status::COMPLETE_ABORT };
+            assert!(
+                to == Some(complete) && self.unmarked.is_empty(),
+                "invariant 32: producer {id} goes from {} to {to_name} while {} topics lack markers",
+                status::name(from),
+                self.unmarked.len()
+            );
+            return;
+        }
+        assert!(
+            !self.value.is_ongoing() || next.is_some_and(|next| next.is_ongoing() || next.is_ending()),
+            "invariant 35: the open transaction of producer {id} becomes {to_name} without markers"
+        );
+        let Some(next) = next else { return };
+        assert!(
+            !(self.value.must_change_id() && next.is_ongoing()),
+            "invariant 36: producer {id} begins a transaction in its last epoch {epoch}"
+        );
+        assert!(
+            is_exhausted(epoch) || (next.producer_id == id && next.producer_epoch >= epoch),
+            "invariant 37: producer {id} with epoch {epoch} becomes producer {} with epoch {}",
+            next.producer_id,
+            next.producer_epoch
+        );
+        assert!(
+            self.value.is_ongoing() || to != Some(status::PREPARE_COMMIT),
+            "invariant 37: producer {id} commits in epoch {epoch} without an open transaction"
+        );
+    }
+
     fn held_bytes(&self, transactional_id: &str) -> usize {
         let topics = self.value.partitions().iter().chain(&self.unmarked);
         let topics = topics.map(|topic| TOPIC_BYTES + topic.topic.len() + 4 * topic.partition_ids.len());
@@ -172,9 +210,12 @@ impl CoordinatorShard for TransactionShard {
                     timeout_ms: value.transaction_timeout_ms,
                 };
                 let prepared = value.prepare_abort(settings.transaction_version, now.wall_ms);
-                Some(TransactionResult { tasks: vec![timeout], ..store(&transactional_id, Some(prepared)) })
+                Some(TransactionResult {
+                    tasks: vec![timeout],
+                    ..self.store(&transactional_id, Some(prepared))
+                })
             }
-            Some(at_ms) if at_ms <= now.wall_ms => Some(store(&transactional_id, None)),
+            Some(at_ms) if at_ms <= now.wall_ms => Some(self.store(&transactional_id, None)),
             // It has changed since the timer was set, or the wall clock was set back.
             _ => {
                 let due = due(value, settings, now);
@@ -311,7 +352,25 @@ impl TransactionShard {
     /// All partitions have their markers.
     fn completed(&self, transactional_id: &str, now: Now) -> TransactionResult {
         let complete = self.transactions.get(transactional_id).map(|known| known.value.complete(now.wall_ms));
-        complete.map_or_else(TransactionResult::default, |complete| store(transactional_id, Some(complete)))
+        complete
+            .map_or_else(TransactionResult::default, |complete| self.store(transactional_id, Some(complete)))
+    }
+
+    /// Appends a record, and continues with the transaction when it is committed. Without a value, the id is deleted.
+    pub(super) fn store(
+        &self,
+        transactional_id: &str,
+        value: Option<TransactionLogValue>,
+    ) -> TransactionResult {
+        if let Some(known) = self.get(transactional_id) {
+            known.assert_next(value.as_ref());
+        }
+        CoordinatorResult {
+            records: vec![TransactionRecord { transactional_id: transactional_id.to_owned(), value }],
+            is_replayed: true,
+            after: vec![continues(transactional_id)],
+            ..TransactionResult::default()
+        }
     }
 
     /// The end of the transaction is decided, so it cannot time out any more.
@@ -371,16 +430,6 @@ impl TransactionShard {
 /// True for errors of partitions that have a marker or records of a newer producer or coordinator.
 fn is_fenced(error: ErrorCode) -> bool {
     matches!(error, ErrorCode::InvalidProducerEpoch | ErrorCode::TransactionCoordinatorFenced)
-}
-
-/// Appends a record, and continues with the transaction when it is committed. Without a value, the id is deleted.
-pub(super) fn store(transactional_id: &str, value: Option<TransactionLogValue>) -> TransactionResult {
-    CoordinatorResult {
-        records: vec![TransactionRecord { transactional_id: transactional_id.to_owned(), value }],
-        is_replayed: true,
-        after: vec![continues(transactional_id)],
-        ..TransactionResult::default()
-    }
 }
 
 fn continues(transactional_id: &str) -> TransactionAfter {

@@ -34,6 +34,27 @@ impl Reconciliation<'_> {
     /// # Errors
     /// FENCED_MEMBER_EPOCH for a member in an unknown state that still has partitions.
     pub fn step(&self, member: &Current) -> Result<Current, ErrorCode> {
+        let next = self.next(member)?;
+        // A damaged log may have a target assignment that is older than the member.
+        assert!(
+            next.epoch >= member.epoch.min(self.target_epoch),
+            "invariant 42: the member epoch went from {} back to {}",
+            member.epoch,
+            next.epoch
+        );
+        if cfg!(debug_assertions) {
+            for (topic, partition) in next.held() {
+                assert!(
+                    member.assigned_at(topic, partition).is_some() || (self.is_free)(topic, partition),
+                    "invariant 40: a member gets {topic}-{partition} in epoch {} while another one holds it",
+                    next.epoch
+                );
+            }
+        }
+        Ok(next)
+    }
+
+    fn next(&self, member: &Current) -> Result<Current, ErrorCode> {
         match member.state {
             MemberState::Stable if member.epoch != self.target_epoch => {
                 Ok(self.towards_target(member, member.epoch))

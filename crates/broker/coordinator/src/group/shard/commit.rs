@@ -88,6 +88,12 @@ impl GroupShard {
                 partitions,
             });
         }
+        assert!(
+            checked.is_ok() || result.records.is_empty(),
+            "invariant 43: a refused commit of group {} stores {} offsets",
+            commit.group_id,
+            result.records.len()
+        );
         Counts::add(&self.counts.offset_commits, result.records.len());
         let response = OffsetCommitResponse { topics, ..OffsetCommitResponse::default() };
         finish(result, request, GroupResponse::OffsetCommit(response))

@@ -47,7 +47,32 @@ impl Step<'_> {
                 return Err(Refusal::new(ErrorCode::FencedMemberEpoch, why));
             }
         };
-        Ok(Some(self.from(epoch)).filter(|next| next != current))
+        let next = self.from(epoch);
+        // A damaged log may have a target assignment that is older than the member.
+        assert!(
+            next.epoch >= current.epoch.min(self.target_epoch),
+            "invariant 42: the member epoch went from {} back to {}",
+            current.epoch,
+            next.epoch
+        );
+        if cfg!(debug_assertions) {
+            self.assert_new_tasks_are_free(&next);
+        }
+        Ok(Some(next).filter(|next| next != current))
+    }
+
+    fn assert_new_tasks_are_free(&self, next: &Current) {
+        let own = &self.member.current.assigned;
+        for task in next.assigned.iter().filter(|task| task.role == Role::Active && !own.has(task)) {
+            for (member_id, other) in self.group.members() {
+                assert!(
+                    !other.current.assigned.has(task) && !other.current.revoking.has(task),
+                    "invariant 40: a member gets the task {}_{} while {member_id} runs it",
+                    task.subtopology,
+                    task.partition
+                );
+            }
+        }
     }
 
     /// Whether the member has not reported that it has given up all of these tasks.

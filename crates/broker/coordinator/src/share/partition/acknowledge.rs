@@ -195,6 +195,12 @@ impl SharePartition {
 
     /// Adds the new state to the next write. The offsets stay in flight until that write is committed.
     pub(super) fn end_flight(&mut self, flight: Flight, state: i8, outcome: Outcome) {
+        assert!(
+            !matches!(flight.status, Status::Storing { .. }),
+            "invariant 47: the offsets {} to {} get a second outcome",
+            flight.first,
+            flight.last
+        );
         self.store(StateRange { first: flight.first, last: flight.last, state, count: flight.count });
         let status = Status::Storing { write: self.last_write(), outcome };
         self.flights.insert(Flight { status, ..flight });

@@ -258,9 +258,9 @@ impl SharePartition {
         self.end = self.end.max(range.last + 1);
     }
 
-    /// Moves the start past the finished offsets whose writes are committed. It never moves back (invariant
-    /// 47).
+    /// Moves the start past the finished offsets whose writes are committed.
     fn advance_start(&mut self) {
+        let old = self.start;
         // `stored` also has the changes that are not committed yet. Their offsets are still in flight.
         let first_in_flight = self.flights.at_or_after(self.start).map_or(i64::MAX, |flight| flight.first);
         while self.start < first_in_flight {
@@ -269,6 +269,7 @@ impl SharePartition {
             };
             self.start = first_in_flight.min(finished.last + 1);
         }
+        assert!(self.start >= old, "invariant 47: the start offset went from {old} back to {}", self.start);
         self.stored.prune(self.start);
         while self.batches.first_key_value().is_some_and(|(last, _)| *last < self.start) {
             self.batches.pop_first();
@@ -323,6 +324,12 @@ impl SharePartition {
     fn lock(&mut self, range: Acquired, demand: &Demand, now: Mono) -> Acquired {
         let first = range.first;
         let last = range.last;
+        let piece = self.piece(first, last);
+        assert!(
+            matches!(piece.kind, PieceKind::Available { .. }) && piece.last == last,
+            "invariant 47: {} acquires the offsets {first} to {last}, of which some are in flight or finished",
+            demand.member_id
+        );
         let count = (range.count + 1).min(HIGHEST_COUNT);
         let until = now.plus_ms(self.config.lock_duration_ms.into());
         let status = Status::Acquired { member_id: demand.member_id.clone(), until };

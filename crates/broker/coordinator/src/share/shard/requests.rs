@@ -164,6 +164,12 @@ impl<'a> Decision<'a> {
     /// The record for an update. After many updates it is a snapshot that contains the update, if that fits
     /// into a batch.
     fn record(&self, stored: &Stored, update: ShareUpdateValue) -> ShareStateRecord {
+        assert!(
+            update.start_offset >= stored.header.start_offset,
+            "invariant 47: the stored start offset went from {} back to {}",
+            stored.header.start_offset,
+            update.start_offset
+        );
         if stored.updates < self.limits.settings.updates_per_snapshot {
             return ShareStateRecord::Update(self.key.clone(), update);
         }

@@ -34,13 +34,36 @@ pub fn assign(
     members: &[Subscriber<'_>],
     topics: &BTreeMap<Uuid, i32>,
 ) -> Vec<Partitions> {
-    match assignor {
+    let assigned = match assignor {
         ServerAssignor::Range => range::assign(members, topics),
         ServerAssignor::Uniform => {
             let is_even = members.windows(2).all(|pair| pair[0].topics == pair[1].topics);
             if is_even { uniform::assign(members, topics) } else { uneven::assign(members, topics) }
         }
+    };
+    if cfg!(debug_assertions) {
+        assert_one_reader_each(members, topics, &assigned);
     }
+    assigned
+}
+
+fn assert_one_reader_each(members: &[Subscriber<'_>], topics: &BTreeMap<Uuid, i32>, assigned: &[Partitions]) {
+    let read = topics.iter().filter(|(topic, _)| members.iter().any(|member| member.topics.contains(topic)));
+    let mut open: BTreeSet<(Uuid, i32)> =
+        read.flat_map(|(topic, count)| (0..*count).map(|partition| (*topic, partition))).collect();
+    for (member, of_member) in members.iter().zip(assigned) {
+        for (topic, partitions) in of_member {
+            for partition in partitions {
+                let was_open = open.remove(&(*topic, *partition));
+                assert!(
+                    was_open && member.topics.contains(topic),
+                    "invariant 41: {} gets {topic}-{partition}, which another member has or it does not read",
+                    member.member_id
+                );
+            }
+        }
+    }
+    assert!(open.is_empty(), "invariant 41: {} partitions are assigned to no member", open.len());
 }
 
 #[cfg(test)]
