@@ -105,7 +105,7 @@ fn serve(
     let may_change = |given: Option<_>, port| given.is_none() && port != Some(0);
     loop {
         let settings =
-            settings(arguments, dir, secure, tiered, (controller.port, registry_port, console_port))?;
+            settings(arguments, dir, secure, tiered, controller.port, registry_port, console_port)?;
         format(&settings, None, None, secure)?;
         let faulted = settings.clone();
         let ready = |settings: &Settings| {
@@ -190,7 +190,9 @@ fn settings(
     dir: &Path,
     secure: Option<&Secure>,
     tiered: Option<&Tiered>,
-    (controller_port, registry_port, console_port): (u16, Option<u16>, Option<u16>),
+    controller_port: u16,
+    registry_port: Option<u16>,
+    console_port: Option<u16>,
 ) -> Result<Settings, CommandFault> {
     let mut properties = dev_properties(dir, arguments.port, controller_port);
     secure.inspect(|secure| secure.apply(&mut properties));

@@ -132,7 +132,7 @@ fn start(
     };
     let first_voters = (quorum.kind == Kind::New).then(|| quorum.initial_controllers());
     for (id, (port, registry_port, console_port)) in (1..).zip(ports) {
-        let mut properties = properties(arguments, dir, (id, port), &quorum, secure);
+        let mut properties = properties(arguments, dir, id, port, &quorum, secure);
         tiered.inspect(|tiered| tiered.apply(&mut properties));
         registry::apply(&mut properties, arguments, registry_port);
         let settings = console::settings(&properties, arguments, console_port)
@@ -140,7 +140,7 @@ fn start(
         let voters = first_voters.as_deref().filter(|_| settings.identity.is_controller);
         dev::format(&settings, cluster.as_deref(), voters, secure)?;
         cluster = cluster.or_else(|| cluster_id(RealDisk::shared().as_ref(), &settings));
-        nodes.push(start_node(dir, (id, port), &properties, settings)?);
+        nodes.push(start_node(dir, id, port, &properties, settings)?);
     }
     Ok(reserved)
 }
@@ -173,7 +173,8 @@ fn free_ports(arguments: &DevArguments, dir: &Path) -> Result<(Vec<Ports>, Vec<B
 fn properties(
     arguments: &DevArguments,
     dir: &Path,
-    (id, port): (u16, u16),
+    id: u16,
+    port: u16,
     quorum: &Quorum,
     secure: Option<&Secure>,
 ) -> Properties {
@@ -204,7 +205,8 @@ fn properties(
 
 fn start_node(
     dir: &Path,
-    (id, port): (u16, u16),
+    id: u16,
+    port: u16,
     properties: &Properties,
     settings: Settings,
 ) -> Result<Node, CommandFault> {
@@ -325,7 +327,7 @@ mod tests {
         for (nodes, replicas, in_sync) in [(2, "2", "1"), (3, "3", "2"), (9, "3", "2")] {
             let arguments = DevArguments { nodes, ..DevArguments::default() };
             let quorum = Quorum { ports: [(1, 9991)].into(), kind: Kind::New };
-            let properties = properties(&arguments, Path::new("/data"), (1, 9092), &quorum, None);
+            let properties = properties(&arguments, Path::new("/data"), 1, 9092, &quorum, None);
             for topics in
                 ["default", "offsets.topic", "transaction.state.log", "share.coordinator.state.topic"]
             {
@@ -350,7 +352,7 @@ mod tests {
         };
         let quorum = Quorum { ports: [(1, 9991), (2, 9992), (3, 9993)].into(), kind: Kind::New };
         let of_node = |id, port| {
-            let properties = properties(&arguments, Path::new("/data"), (id, port), &quorum, None);
+            let properties = properties(&arguments, Path::new("/data"), id, port, &quorum, None);
             let read = klamm_assembly::parse_properties(properties_text(&properties).as_bytes())
                 .expect("valid escapes");
             assert_eq!(read, properties);

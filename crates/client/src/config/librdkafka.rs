@@ -67,7 +67,7 @@ pub fn translate(properties: &mut Properties) -> Result<()> {
 }
 
 fn credentials(properties: &mut Properties) -> Result<()> {
-    let Some([user, password]) = both(properties, ["sasl.username", "sasl.password"])? else { return Ok(()) };
+    let Some([user, password]) = both(properties, "sasl.username", "sasl.password")? else { return Ok(()) };
     let module = match properties.get("sasl.mechanism").map(|mechanism| mechanism.trim()) {
         Some("PLAIN") => "plain.PlainLoginModule",
         Some("SCRAM-SHA-256" | "SCRAM-SHA-512") => "scram.ScramLoginModule",
@@ -94,7 +94,7 @@ fn certificates(properties: &mut Properties) -> Result<()> {
     if let Some(path) = properties.remove("ssl.ca.location") {
         translated.extend([("ssl.truststore.type", "PEM".to_owned()), ("ssl.truststore.location", path)]);
     }
-    if let Some(paths) = both(properties, ["ssl.certificate.location", "ssl.key.location"])? {
+    if let Some(paths) = both(properties, "ssl.certificate.location", "ssl.key.location")? {
         let [chain, key] = paths.map(|path| {
             let unreadable = |error: std::io::Error| {
                 Error::caused(ErrorKind::Config, format_args!("cannot read {path}"), error.into())
@@ -117,7 +117,7 @@ fn certificates(properties: &mut Properties) -> Result<()> {
 }
 
 /// Removes two settings that are only valid together.
-fn both(properties: &mut Properties, [one, other]: [&str; 2]) -> Result<Option<[String; 2]>> {
+fn both(properties: &mut Properties, one: &str, other: &str) -> Result<Option<[String; 2]>> {
     match (properties.remove(one), properties.remove(other)) {
         (Some(one), Some(other)) => Ok(Some([one, other])),
         (None, None) => Ok(None),

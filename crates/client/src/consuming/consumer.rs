@@ -172,7 +172,7 @@ impl<K: 'static, V: 'static> KafkaConsumer<K, V> {
             let converted = match interceptors.is_empty() {
                 true => convert(raw, &*self.keys, &*self.values),
                 false => {
-                    convert_intercepted(raw, (&*self.keys, &*self.values), interceptors, &mut self.waiting)
+                    convert_intercepted(raw, &*self.keys, &*self.values, interceptors, &mut self.waiting)
                 }
             };
             let (raw, error) = *converted.map(&mut accept).err()?;

@@ -61,7 +61,8 @@ fn failed(raw: ConsumedRecord, part: &str, cause: BoxError) -> Box<(ConsumedReco
 /// they see it once.
 pub fn convert_intercepted<K: 'static, V: 'static>(
     raw: ConsumedRecord,
-    (keys, values): (&dyn Deserializer<K>, &dyn Deserializer<V>),
+    keys: &dyn Deserializer<K>,
+    values: &dyn Deserializer<V>,
     interceptors: &[Arc<dyn Interceptor>],
     waiting: &mut Option<Box<[ConsumedRecord; 2]>>,
 ) -> Result<ConsumerRecord<K, V>, Box<(ConsumedRecord, Error)>> {

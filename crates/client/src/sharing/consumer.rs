@@ -175,7 +175,7 @@ impl<K: 'static, V: 'static> ShareConsumer<K, V> {
                     // Acknowledgements name a record by its position, so interceptors cannot change that.
                     let partition = record.partition.clone();
                     let offset = record.offset;
-                    convert_intercepted(record, (&*self.keys, &*self.values), interceptors, &mut self.waiting)
+                    convert_intercepted(record, &*self.keys, &*self.values, interceptors, &mut self.waiting)
                         .map(|converted| ConsumerRecord { partition, offset, ..converted })
                 }
             };

@@ -4,7 +4,7 @@
 use bytes::{Bytes, BytesMut};
 
 use crate::header::{Attributes, BatchHeader, position};
-use crate::record::{NewHeaders, RecordBody, put_record};
+use crate::record::{NewBody, NewHeaders, put_record};
 use crate::varint::VARINT_SIZE_MAX;
 use crate::{
     Compression, CompressionType, Header, NO_PARTITION_LEADER_EPOCH, NO_PRODUCER_EPOCH, NO_PRODUCER_ID,
@@ -196,8 +196,8 @@ impl BatchBuilder {
     ) -> Result<(), BuildFault> {
         let is_shared = value.len() >= SplicedBatch::VALUE_BYTES_MIN
             && self.options.compression.codec == CompressionType::None;
-        let value = (Some(&value[..]), Some(value).filter(|_| is_shared));
-        self.put(self.next_offset()?, timestamp, key, value, NewHeaders::List(headers))
+        let shared = is_shared.then_some(value);
+        self.put(self.next_offset()?, timestamp, key, Some(&value[..]), shared, NewHeaders::List(headers))
     }
 
     fn next_offset(&self) -> Result<i64, BuildFault> {
@@ -217,13 +217,13 @@ impl BatchBuilder {
         value: Option<&[u8]>,
         headers: &[Header<'_>],
     ) -> Result<(), BuildFault> {
-        self.put(offset, timestamp, key, (value, None), NewHeaders::List(headers))
+        self.put(offset, timestamp, key, value, None, NewHeaders::List(headers))
     }
 
     /// Appends a record of another batch, at its own offset.
     pub(crate) fn append_again(&mut self, record: &Record<'_>) -> Result<(), BuildFault> {
         let Record { offset, timestamp, key, value, headers, .. } = *record;
-        self.put(offset, timestamp, key, (value, None), NewHeaders::Copied(headers))
+        self.put(offset, timestamp, key, value, None, NewHeaders::Copied(headers))
     }
 
     /// `shared` is the value too, if it is not to be copied.
@@ -232,7 +232,8 @@ impl BatchBuilder {
         offset: i64,
         timestamp: i64,
         key: Option<&[u8]>,
-        (value, shared): (Option<&[u8]>, Option<&Bytes>),
+        value: Option<&[u8]>,
+        shared: Option<&Bytes>,
         headers: NewHeaders<'_>,
     ) -> Result<(), BuildFault> {
         let offset_delta = self.delta_of(offset)?;
@@ -241,14 +242,13 @@ impl BatchBuilder {
         }
         let base = self.base_of(timestamp);
         let timestamp_delta = timestamp.wrapping_sub(base);
-        let body_size = RecordBody::size(timestamp_delta, offset_delta, key, value, headers);
+        let body = NewBody { timestamp_delta, offset_delta, key, value, headers };
+        let body_size = body.size();
         if body_size > BATCH_BYTES_MAX.saturating_sub(self.uncompressed_size() + VARINT_SIZE_MAX) {
             return Err(BuildFault::TooLarge);
         }
 
-        let deltas = (timestamp_delta, offset_delta);
-        let value = (value, shared.is_none());
-        let position = put_record(&mut self.batch, body_size, deltas, key, value, headers);
+        let position = put_record(&mut self.batch, body, body_size, shared.is_none());
         if let Some(value) = shared {
             self.summed.add(&self.batch[self.summed.end()..position]);
             self.summed.add(value);

@@ -282,9 +282,17 @@ fn next_plain<'a>(
     if is_last && !rest.is_empty() { Err(RecordFault::Leftover) } else { Ok((body, size)) }
 }
 
-/// Reads a record's length field from the front of the window without consuming it: the length of
-/// the body and the bytes the field takes.
-fn peek_length(window: &mut Window<'_, '_>, index: i32) -> Result<(usize, usize), RecordFault> {
+/// The field before a record's body.
+#[derive(Clone, Copy)]
+struct LengthField {
+    /// Bytes of the body.
+    body_size: usize,
+    /// Bytes of the field itself.
+    size: usize,
+}
+
+/// Reads a record's length field from the front of the window without consuming it.
+fn peek_length(window: &mut Window<'_, '_>, index: i32) -> Result<LengthField, RecordFault> {
     window.ensure(VARINT_SIZE_MAX)?;
     let mut fields = Fields::new(window.available());
     let Some(len) = fields.varint() else {
@@ -293,19 +301,23 @@ fn peek_length(window: &mut Window<'_, '_>, index: i32) -> Result<(usize, usize)
     let size = fields.position();
     let len = usize::try_from(len).map_err(|_| RecordFault::Malformed { index })?;
     let max = window.limits().record_bytes_max;
-    if len > max { Err(RecordFault::RecordTooLarge { index, size: len, max }) } else { Ok((len, size)) }
+    if len > max {
+        return Err(RecordFault::RecordTooLarge { index, size: len, max });
+    }
+    Ok(LengthField { body_size: len, size })
 }
 
 /// Takes a record's body out of the window, which grows to hold it whole.
 fn split_compressed<'w>(
     window: &'w mut Window<'_, '_>,
     index: i32,
-    (len, len_size): (usize, usize),
+    length: LengthField,
 ) -> Result<&'w [u8], RecordFault> {
-    if !window.ensure(len_size + len)? {
+    let size = length.size + length.body_size;
+    if !window.ensure(size)? {
         return Err(RecordFault::Missing { index });
     }
-    Ok(&window.consume(len_size + len)[len_size..])
+    Ok(&window.consume(size)[length.size..])
 }
 
 fn next_compressed<'w>(
@@ -313,13 +325,13 @@ fn next_compressed<'w>(
     index: i32,
     is_last: bool,
 ) -> Result<(RecordBody<'w>, usize), RecordFault> {
-    let (len, len_size) = peek_length(window, index)?;
-    let size = len_size + len;
+    let length = peek_length(window, index)?;
+    let size = length.size + length.body_size;
     // Looked for first, because the record borrows the window.
     if is_last && window.ensure(size + 1)? {
         return Err(RecordFault::Leftover);
     }
-    let body = split_compressed(window, index, (len, len_size))?;
+    let body = split_compressed(window, index, length)?;
     let body = RecordBody::parse(body).ok_or(RecordFault::Malformed { index })?;
     Ok((body, size))
 }

@@ -143,21 +143,27 @@ impl<'a> RecordBody<'a> {
         let headers = Headers { bytes: &bytes[start..fields.position()], count };
         fields.is_at_end().then_some(RecordBody { timestamp_delta, offset_delta, key, value, headers })
     }
+}
 
-    /// Bytes of the body of a record with these parts.
-    pub fn size(
-        timestamp_delta: i64,
-        offset_delta: i32,
-        key: Option<&[u8]>,
-        value: Option<&[u8]>,
-        headers: NewHeaders<'_>,
-    ) -> usize {
-        1 + varlong_size(timestamp_delta)
-            + varint_size(offset_delta)
-            + nullable_size(key)
-            + nullable_size(value)
-            + varint_size(headers.count())
-            + headers.size()
+/// The parts of a record that is being written.
+#[derive(Clone, Copy)]
+pub(crate) struct NewBody<'a> {
+    pub timestamp_delta: i64,
+    pub offset_delta: i32,
+    pub key: Option<&'a [u8]>,
+    pub value: Option<&'a [u8]>,
+    pub headers: NewHeaders<'a>,
+}
+
+impl NewBody<'_> {
+    /// Bytes of the body.
+    pub fn size(&self) -> usize {
+        1 + varlong_size(self.timestamp_delta)
+            + varint_size(self.offset_delta)
+            + nullable_size(self.key)
+            + nullable_size(self.value)
+            + varint_size(self.headers.count())
+            + self.headers.size()
     }
 }
 
@@ -202,12 +208,11 @@ fn skip_headers(mut fields: Fields<'_>, count: i32) -> Option<Fields<'_>> {
 /// lengths fit an int32. Returns the position of the value's bytes, which are left out unless `copies_value`.
 pub(crate) fn put_record(
     out: &mut BytesMut,
+    body: NewBody<'_>,
     body_size: usize,
-    (timestamp_delta, offset_delta): (i64, i32),
-    key: Option<&[u8]>,
-    (value, copies_value): (Option<&[u8]>, bool),
-    headers: NewHeaders<'_>,
+    copies_value: bool,
 ) -> usize {
+    let NewBody { timestamp_delta, offset_delta, key, value, headers } = body;
     put_varint(out, body_size as i32);
     let start = out.len();
     out.put_u8(0);

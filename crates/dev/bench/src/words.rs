@@ -128,19 +128,25 @@ impl<'a> Take<'a> {
 
 /// The APIs of the benchmark, in the one version that it speaks.
 pub mod api {
-    pub const PRODUCE: (i16, i16) = (0, 7);
-    pub const FETCH: (i16, i16) = (1, 4);
-    pub const METADATA: (i16, i16) = (3, 1);
-    pub const OFFSET_COMMIT: (i16, i16) = (8, 2);
-    pub const FIND_COORDINATOR: (i16, i16) = (10, 1);
-    pub const API_VERSIONS: (i16, i16) = (18, 0);
-    pub const CREATE_TOPICS: (i16, i16) = (19, 2);
-    pub const DELETE_TOPICS: (i16, i16) = (20, 1);
-    pub const INIT_PRODUCER_ID: (i16, i16) = (22, 1);
-    pub const ADD_PARTITIONS_TO_TXN: (i16, i16) = (24, 2);
-    pub const END_TXN: (i16, i16) = (26, 2);
-    pub const DESCRIBE_QUORUM: (i16, i16) = (55, 0);
-    pub const CONSUMER_GROUP_HEARTBEAT: (i16, i16) = (68, 1);
+    #[derive(Clone, Copy, PartialEq, Eq)]
+    pub struct Api {
+        pub key: i16,
+        pub version: i16,
+    }
+
+    pub const PRODUCE: Api = Api { key: 0, version: 7 };
+    pub const FETCH: Api = Api { key: 1, version: 4 };
+    pub const METADATA: Api = Api { key: 3, version: 1 };
+    pub const OFFSET_COMMIT: Api = Api { key: 8, version: 2 };
+    pub const FIND_COORDINATOR: Api = Api { key: 10, version: 1 };
+    pub const API_VERSIONS: Api = Api { key: 18, version: 0 };
+    pub const CREATE_TOPICS: Api = Api { key: 19, version: 2 };
+    pub const DELETE_TOPICS: Api = Api { key: 20, version: 1 };
+    pub const INIT_PRODUCER_ID: Api = Api { key: 22, version: 1 };
+    pub const ADD_PARTITIONS_TO_TXN: Api = Api { key: 24, version: 2 };
+    pub const END_TXN: Api = Api { key: 26, version: 2 };
+    pub const DESCRIBE_QUORUM: Api = Api { key: 55, version: 0 };
+    pub const CONSUMER_GROUP_HEARTBEAT: Api = Api { key: 68, version: 1 };
 }
 
 #[cfg(test)]

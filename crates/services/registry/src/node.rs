@@ -33,7 +33,8 @@ impl Node {
     pub fn new(
         settings: RegistrySettings,
         identity: Identity,
-        (cluster, access): (ClusterAccess, AccessOptions),
+        cluster: ClusterAccess,
+        access: AccessOptions,
         forwarder: Forwarder,
     ) -> Node {
         let settings = Rc::new(settings);

@@ -101,7 +101,7 @@ fn node(Options { settings, host_name, tls, access, cluster, .. }: Options) -> N
     let tls = tls.map(|(_, connector)| connector);
     let timeout = settings.timeout * 2;
     let forwarder = Forwarder { tls, body_bytes_max: body_bytes_max(&settings), timeout };
-    Node::new(settings, identity, (cluster, access), forwarder)
+    Node::new(settings, identity, cluster, access, forwarder)
 }
 
 async fn answer(node: Rc<Node>, (first, mut questions): Questions) {

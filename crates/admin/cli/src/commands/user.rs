@@ -64,12 +64,10 @@ pub async fn run(verb: Verb, context: &Context) -> Done {
             context.show(&found, |page| list(page, &found.items))
         }
         Verb::Create(flags) => {
-            flags.run(CredentialFlags::create, ["Created user", "Would create user"], context).await
+            flags.run(CredentialFlags::create, "Created user", "Would create user", context).await
         }
         Verb::SetPassword(flags) => {
-            flags
-                .run(CredentialFlags::set, ["Set the password of", "Would set the password of"], context)
-                .await
+            flags.run(CredentialFlags::set, "Set the password of", "Would set the password of", context).await
         }
         Verb::Delete { name, flags } => {
             context.destructive_change(&DeleteUser { name }, flags, "Delete this user?", deleted).await
@@ -100,7 +98,8 @@ impl CredentialFlags {
     async fn run<C: Change<Outcome = UserCredentials>>(
         &self,
         change: fn(&Self, Password) -> C,
-        [done, planned]: [&str; 2],
+        done: &str,
+        planned: &str,
         context: &Context,
     ) -> Done {
         let mut password = Password::default();

@@ -70,7 +70,7 @@ impl Change for Decommission {
             match (&self.brokers[..], &self.log_dir) {
                 ([], _) => Err(Fault::invalid("name a broker")),
                 ([broker], Some(path)) => {
-                    directories::empty(cluster, &controller, (*broker, path), &self.settings, mode).await
+                    directories::empty(cluster, &controller, *broker, path, &self.settings, mode).await
                 }
                 (_, Some(_)) => Err(Fault::invalid("a log directory belongs to one broker")),
                 (_, None) => self.empty_brokers(cluster, &controller, mode).await,

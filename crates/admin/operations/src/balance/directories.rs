@@ -25,7 +25,8 @@ pub struct DirectoryProgress {
 pub(super) async fn empty(
     cluster: &Cluster,
     controller: &Controller,
-    (broker, path): (i32, &str),
+    broker: i32,
+    path: &str,
     overrides: &Overrides,
     mode: Mode,
 ) -> Result<BalancePlan> {

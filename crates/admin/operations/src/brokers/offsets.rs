@@ -47,7 +47,7 @@ pub fn find<'a>(
     spec: OffsetSpec,
     isolation: IsolationLevel,
 ) -> LocalBoxFuture<'a, ByPartition<i64>> {
-    find_within(cluster, layout, partitions, (spec, isolation), ask::TIME_LIMIT)
+    find_within(cluster, layout, partitions, spec, isolation, ask::TIME_LIMIT)
 }
 
 /// [`find`] with another time limit, for searches by time that may read remote storage.
@@ -55,7 +55,8 @@ pub fn find_within<'a>(
     cluster: &'a Cluster,
     layout: &'a Layout,
     partitions: &'a [TopicPartition],
-    (spec, isolation): (OffsetSpec, IsolationLevel),
+    spec: OffsetSpec,
+    isolation: IsolationLevel,
     limit: Duration,
 ) -> LocalBoxFuture<'a, ByPartition<i64>> {
     Box::pin(async move {

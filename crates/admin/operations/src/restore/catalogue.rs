@@ -32,7 +32,7 @@ pub async fn read(cluster: &Cluster, topic: &TopicLayout, progress: Progress<'_>
     let ends = topic.partitions.iter().map(|partition| (topic.id_of(partition), 0)).collect();
     let ranges = Vec::from_iter(leaders::wait(cluster, ends, &|_, _, _| ()).await?);
     let catalogue = RefCell::new(Catalogue::default());
-    let read = workers::map(&ranges, (progress, "reading the catalogue"), async |(id, range)| {
+    let read = workers::map(&ranges, progress, "reading the catalogue", async |(id, range)| {
         let range = range.clone().map_err(failed)?;
         let mut offset = range.start;
         while offset < range.end {
@@ -100,7 +100,7 @@ pub async fn write(
     batches.extend(open.into_iter().map(|(index, batch)| (index, batch.build(&mut scratch))));
     let timeout_ms =
         i32::try_from(cluster.options().connection.request_timeout.as_millis()).unwrap_or(i32::MAX);
-    let written = workers::map(&batches, (progress, "writing the catalogue"), async |(index, batch)| {
+    let written = workers::map(&batches, progress, "writing the catalogue", async |(index, batch)| {
         let request = produce_request(*index, batch.clone(), timeout_ms);
         on_leader(cluster, &TopicPartition::new(METADATA_TOPIC, *index), async |leader| {
             produce(leader, &request).await

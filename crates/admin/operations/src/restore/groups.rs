@@ -50,7 +50,7 @@ pub async fn restore(
     progress: Progress<'_>,
 ) -> Result<()> {
     let end_of = |id: &TopicPartition| outcome.partition(id).map_or(0, |partition| partition.end_offset);
-    let results = workers::map(groups, (progress, "committing group offsets"), async |group| {
+    let results = workers::map(groups, progress, "committing group offsets", async |group| {
         let mut offsets = group.offsets.clone();
         offsets.iter_mut().for_each(|(id, committed)| committed.offset = committed.offset.min(end_of(id)));
         Ok(if mode.is_dry_run() { Ok((offsets, None)) } else { commit(cluster, &group.name, offsets).await })

@@ -70,7 +70,7 @@ pub async fn abort_transactions(
             producers.iter().filter(|producer| (0..ends[&id]).contains(&producer.current_txn_start_offset));
         open.extend(old.map(|producer| open_transaction(id.clone(), producer)));
     }
-    let aborted = workers::map(&open, (progress, "aborting transactions"), async |open| {
+    let aborted = workers::map(&open, progress, "aborting transactions", async |open| {
         let failure = format!("cannot abort a transaction in {}", open.partition);
         abort_transaction(cluster, open)
             .await

@@ -87,7 +87,7 @@ impl Reader {
         let segments =
             partitions.iter().flat_map(|(_, name, all)| all.iter().map(move |objects| (name, objects)));
         let segments = Vec::from_iter(segments);
-        let described = workers::map(&segments, (progress, "reading segments"), async |(name, objects)| {
+        let described = workers::map(&segments, progress, "reading segments", async |(name, objects)| {
             Ok((*objects, source.describe(name, objects).await.map_err(unreadable)?))
         });
         let mut described = described.await?.into_iter();
@@ -95,7 +95,7 @@ impl Reader {
             partitions.iter().map(|(_, name, all)| (name, described.by_ref().take(all.len()).collect()));
         let of_partitions: Vec<(_, Vec<_>)> = of_partitions.collect();
         let found =
-            workers::map(&of_partitions, (progress, "reading partitions"), async |(name, described)| {
+            workers::map(&of_partitions, progress, "reading partitions", async |(name, described)| {
                 source.log((*name).clone(), described.clone()).await.map_err(unreadable)
             });
         let mut logs = BTreeMap::<TopicKey, Vec<StoredLog>>::new();
@@ -139,7 +139,7 @@ impl Reader {
     pub async fn offsets(&self, id: Uuid, progress: Progress<'_>) -> Result<(SavedOffsets, Option<i64>)> {
         let objects = self.inventory.backups.get(&id).into_iter().flatten();
         let objects = Vec::from_iter(objects.filter(|name| backup::is_offsets_object(name)));
-        let parts = workers::map(&objects, (progress, "reading group offsets"), async |name| {
+        let parts = workers::map(&objects, progress, "reading group offsets", async |name| {
             self.read(id, name, SavedOffsets::decode).await
         });
         let mut all = SavedOffsets::default();

@@ -15,7 +15,8 @@ pub type Progress<'a> = &'a dyn Fn(&str, usize, Option<usize>);
 /// The results in the order of the items. No work begins after a fault.
 pub async fn map<'a, I, T>(
     items: &'a [I],
-    (progress, step): (Progress<'_>, &str),
+    progress: Progress<'_>,
+    step: &str,
     work: impl AsyncFn(&'a I) -> Result<T>,
 ) -> Result<Vec<T>> {
     let next = Cell::new(0);

@@ -44,7 +44,8 @@ impl PartitionReader {
     pub fn new(
         partition: i32,
         order: Order,
-        (range, mark): (Range<i64>, Mark),
+        range: Range<i64>,
+        mark: Mark,
         step: FirstStep,
     ) -> PartitionReader {
         let matches = VecDeque::new();
@@ -203,7 +204,7 @@ mod tests {
         let mut offsets = Vec::new();
         loop {
             let mut lane =
-                PartitionReader::new(0, order, (7..5_000_742, mark), FirstStep { offsets: page, bytes: 500 });
+                PartitionReader::new(0, order, 7..5_000_742, mark, FirstStep { offsets: page, bytes: 500 });
             while !lane.has_match() {
                 if lane.is_done() {
                     return offsets;

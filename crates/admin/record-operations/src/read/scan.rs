@@ -83,8 +83,8 @@ impl Scan {
         let mut failed = BTreeMap::new();
         for (partition, start) in source.starts(&selected, &given).await {
             match start {
-                Ok(start) => {
-                    drop(lanes.insert(partition, PartitionReader::new(partition, given.order, start, first)))
+                Ok((range, mark)) => {
+                    lanes.insert(partition, PartitionReader::new(partition, given.order, range, mark, first));
                 }
                 Err(fault) => drop(failed.insert(partition, fault)),
             }

@@ -119,7 +119,7 @@ impl Source {
         // A search by time may have to read remote storage.
         let limit = if matches!(spec, OffsetSpec::Timestamp(_)) { self.patience } else { TIME_LIMIT };
         let ids = Vec::from_iter(ids);
-        let found = offsets::find_within(&self.cluster, &self.layout, &ids, (spec, isolation), limit).await;
+        let found = offsets::find_within(&self.cluster, &self.layout, &ids, spec, isolation, limit).await;
         found.into_iter().map(|(id, offset)| (id.partition, offset)).collect()
     }
 

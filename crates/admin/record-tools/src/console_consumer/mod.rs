@@ -64,7 +64,7 @@ pub fn run_for(format: Option<Format>, arguments: &[String], env: &mut Environme
     };
     let code = match output::run(env, |output, env| connect::block_on(consume(&command, output, env))?) {
         Ok(code) => code,
-        Err(exit) => report(exit, (&ENDING, CLASS), env)?,
+        Err(exit) => report(exit, &ENDING, CLASS, env)?,
     };
     if command.says_events() {
         writeln!(env.out, "shutdown_complete")?;
@@ -75,7 +75,8 @@ pub fn run_for(format: Option<Format>, arguments: &[String], env: &mut Environme
 /// Logs the fault that ended the run, as Kafka does.
 pub(crate) fn report(
     exit: Exit,
-    (ending, class): (&Ending<'_>, &str),
+    ending: &Ending<'_>,
+    class: &str,
     env: &mut Environment<'_>,
 ) -> io::Result<u8> {
     let thrown = match exit {

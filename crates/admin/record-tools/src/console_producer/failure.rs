@@ -62,11 +62,18 @@ pub fn of_transaction(fault: TransactionFault, topic: &str, max_block_ms: u128) 
     }
 }
 
+/// The sizes of a record's key and value; `None` for null.
+#[derive(Clone, Copy, Default)]
+pub struct Sizes {
+    pub key: Option<usize>,
+    pub value: Option<usize>,
+}
+
 /// The text that Kafka logs before the exception (Kafka: `ErrorLoggingCallback`).
-pub fn headline(topic: &str, (key_len, value_len): (Option<usize>, Option<usize>)) -> String {
+pub fn headline(topic: &str, sizes: Sizes) -> String {
     let bytes = |len: Option<usize>| len.map_or("null".to_owned(), |len| format!("{len} bytes"));
-    let key = bytes(key_len);
-    let value = bytes(value_len);
+    let key = bytes(sizes.key);
+    let value = bytes(sizes.value);
     format!("Error when sending message to topic {topic} with key: {key}, value: {value} with error:")
 }
 
@@ -104,7 +111,7 @@ mod tests {
             "org.apache.kafka.common.errors.RecordTooLargeException: The request included a message"
         ));
         assert_eq!(
-            headline("t", (None, Some(1))),
+            headline("t", Sizes { key: None, value: Some(1) }),
             "Error when sending message to topic t with key: null, value: 1 bytes with error:"
         );
     }

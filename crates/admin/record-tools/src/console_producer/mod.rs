@@ -57,7 +57,7 @@ fn perform(format: Option<Format>, arguments: &[String], env: &mut Environment<'
     let reader_properties = command.reader_properties()?;
     let reader = LineMessageReader::new(&reader_properties).map_err(Exception::from)?;
     let properties = command.producer_properties()?;
-    let settings = connect::producer_settings(&properties, env)?;
+    let (settings, security) = connect::producer_settings(&properties, env)?;
     let topic = command.topic()?;
     connect::block_on(async {
         let encoder = match format {
@@ -66,6 +66,6 @@ fn perform(format: Option<Format>, arguments: &[String], env: &mut Environment<'
             }
             None => None,
         };
-        ProducerSession::new(settings, (reader, encoder), topic, command.is_sync())?.run(env).await
+        ProducerSession::new(settings, security, reader, encoder, topic, command.is_sync())?.run(env).await
     })?
 }

@@ -14,7 +14,7 @@ use klamm_tool_base::command_line::interrupt::Interrupts;
 use klamm_tool_base::command_line::log;
 use tokio::sync::mpsc;
 
-use super::failure;
+use super::failure::{self, Sizes};
 use super::input::{self, Piece};
 use super::lines::lines;
 use super::reader::{LineMessageReader, ReadRecord};
@@ -38,12 +38,9 @@ pub struct ProducerSession {
 
 /// A record that could not be sent.
 struct Failed {
-    lens: Lens,
+    sizes: Sizes,
     fault: ProduceFault,
 }
-
-/// Sizes of key and value; `None` for null.
-type Lens = (Option<usize>, Option<usize>);
 
 impl ProducerSession {
     /// Must be called on a runtime.
@@ -51,8 +48,10 @@ impl ProducerSession {
     /// # Errors
     /// A signal handler cannot be installed.
     pub fn new(
-        (settings, security): (ProducerSettings, Security),
-        (reader, encoder): (LineMessageReader, Option<SchemaEncoder>),
+        settings: ProducerSettings,
+        security: Security,
+        reader: LineMessageReader,
+        encoder: Option<SchemaEncoder>,
         topic: String,
         is_sync: bool,
     ) -> io::Result<ProducerSession> {
@@ -164,13 +163,13 @@ impl ProducerSession {
             sent = self.producer.send_all(&self.topic, records) => sent,
             code = self.interrupts.next() => return Err(Exit::Code(code)),
         };
-        let lens: Vec<Lens> = records.iter().map(lens).collect();
+        let sizes: Vec<Sizes> = records.iter().map(sizes).collect();
         let failed = self.failed.clone();
         // The receiver is gone when the command has ended.
-        let tell = move |lens: Lens, fault| drop(failed.send(Failed { lens, fault }));
+        let tell = move |sizes: Sizes, fault| drop(failed.send(Failed { sizes, fault }));
         match sent {
-            Ok(deliveries) => drop(tokio::spawn(tell_failed(deliveries, lens, tell))),
-            Err(fault) => lens.into_iter().for_each(|lens| tell(lens, fault.clone())),
+            Ok(deliveries) => drop(tokio::spawn(tell_failed(deliveries, sizes, tell))),
+            Err(fault) => sizes.into_iter().for_each(|sizes| tell(sizes, fault.clone())),
         }
         Ok(())
     }
@@ -191,9 +190,9 @@ impl ProducerSession {
     }
 }
 
-async fn tell_failed(deliveries: Deliveries, lens: Vec<Lens>, tell: impl Fn(Lens, ProduceFault)) {
+async fn tell_failed(deliveries: Deliveries, sizes: Vec<Sizes>, tell: impl Fn(Sizes, ProduceFault)) {
     for (place, fault) in deliveries.failed().await {
-        tell(lens.get(place).copied().unwrap_or_default(), fault);
+        tell(sizes.get(place).copied().unwrap_or_default(), fault);
     }
 }
 
@@ -201,8 +200,8 @@ fn to_send<'a>(record: &'a ReadRecord<'a>) -> RecordRef<'a> {
     RecordRef { key: record.key, value: record.value, headers: &record.headers, ..RecordRef::default() }
 }
 
-fn lens(record: &RecordRef<'_>) -> Lens {
-    (record.key.map(<[u8]>::len), record.value.map(<[u8]>::len))
+fn sizes(record: &RecordRef<'_>) -> Sizes {
+    Sizes { key: record.key.map(<[u8]>::len), value: record.value.map(<[u8]>::len) }
 }
 
 /// Prints the prompt if the input is a terminal.
@@ -215,8 +214,8 @@ fn prompt(env: &mut Environment<'_>) -> io::Result<()> {
 }
 
 fn tell(topic: &str, max_block_ms: u128, failed: Failed, env: &mut Environment<'_>) -> io::Result<()> {
-    let Failed { lens, fault } = failed;
+    let Failed { sizes, fault } = failed;
     let class = "org.apache.kafka.clients.producer.internals.ErrorLoggingCallback";
-    log::error(env, class, failure::headline(topic, lens))?;
+    log::error(env, class, failure::headline(topic, sizes))?;
     writeln!(env.err, "{}", failure::exception(fault, topic, max_block_ms))
 }

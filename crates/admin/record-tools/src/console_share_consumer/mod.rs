@@ -32,7 +32,7 @@ pub fn run(arguments: &[String], env: &mut Environment<'_>) -> io::Result<u8> {
     };
     let code = match output::run(env, |output, env| connect::block_on(consume(&command, output, env))?) {
         Ok(code) => code,
-        Err(exit) => report(exit, (&ENDING, CLASS), env)?,
+        Err(exit) => report(exit, &ENDING, CLASS, env)?,
     };
     if command.says_events {
         writeln!(env.out, "shutdown_complete")?;

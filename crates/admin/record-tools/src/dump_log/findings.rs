@@ -36,7 +36,7 @@ impl Finding {
         }
     }
 
-    fn line(self, (first, second): (i64, i64)) -> String {
+    fn line(self, first: i64, second: i64) -> String {
         match self {
             Finding::IndexOffset => format!("  Index offset: {first}, log offset: {second}"),
             Finding::Timestamp => format!("  Index timestamp: {first}, log timestamp: {second}"),
@@ -77,8 +77,8 @@ impl Findings {
         for (finding, files) in Finding::ALL.into_iter().zip(&self.0) {
             for (path, pairs) in files.iter() {
                 writeln!(err, "{}{path}", finding.title())?;
-                for pair in finding.order(pairs) {
-                    writeln!(err, "{}", finding.line(pair))?;
+                for (first, second) in finding.order(pairs) {
+                    writeln!(err, "{}", finding.line(first, second))?;
                 }
             }
         }

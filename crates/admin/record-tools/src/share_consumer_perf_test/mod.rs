@@ -26,7 +26,7 @@ use klamm_tool_base::exception::Exception;
 use crate::consumer_perf_test::options::Measurement;
 use crate::consumer_perf_test::progress::{Count, Fixed, per_second};
 use options::{PARSER, ShareTest};
-use reader::{Goal, Report};
+use reader::{Goal, Report, Sample};
 
 const CLASS: &str = "org.apache.kafka.tools.ShareConsumerPerformance";
 /// What the tool prints when it ends early.
@@ -63,9 +63,9 @@ fn perform(arguments: &[String], env: &mut Environment<'_>) -> Result<(), Exit> 
         consumer
     });
     let consumers = consumers.collect();
-    let started_ms = wall_clock_ms();
+    let start = Sample { at_ms: wall_clock_ms(), count: Count::default() };
     let (counts, ended_ms) = measure(consumers, &test, env)?;
-    let line = |count| line(&test.measurement, (started_ms, Count::default()), (ended_ms, count));
+    let line = |count| line(&test.measurement, start, Sample { at_ms: ended_ms, count });
     for (index, count) in counts.iter().enumerate().filter(|_| test.has_consumer_stats) {
         let number = index + 1;
         let client_id = client_id(index);
@@ -147,11 +147,11 @@ fn print_reports(
 }
 
 /// The totals at the end of a period, and the rates in it.
-fn line(measurement: &Measurement, (from_ms, from): (i64, Count), (to_ms, to): (i64, Count)) -> String {
+fn line(measurement: &Measurement, from: Sample, to: Sample) -> String {
     let format = |millis| klamm_time::Zone::system().format(&measurement.date_format, millis);
-    let ms = to_ms - from_ms;
-    let mib_rate = per_second(to.mib() - from.mib(), ms);
-    let rate = per_second((to.records - from.records) as f64, ms);
-    let times = format!("{}, {}", format(from_ms), format(to_ms));
-    format!("{times}, {}, {mib_rate}, {rate}, {}, {ms}", Fixed(to.mib()), to.records)
+    let ms = to.at_ms - from.at_ms;
+    let mib_rate = per_second(to.count.mib() - from.count.mib(), ms);
+    let rate = per_second((to.count.records - from.count.records) as f64, ms);
+    let times = format!("{}, {}", format(from.at_ms), format(to.at_ms));
+    format!("{times}, {}, {mib_rate}, {rate}, {}, {ms}", Fixed(to.count.mib()), to.count.records)
 }

@@ -23,13 +23,20 @@ pub struct Goal {
     pub has_failed: AtomicBool,
 }
 
+/// How much was read up to a time.
+#[derive(Clone, Copy)]
+pub struct Sample {
+    pub at_ms: i64,
+    pub count: Count,
+}
+
 /// What a consumer tells the thread that prints.
 pub enum Report {
     /// The counts at both ends of a reporting interval.
     Interval {
         index: usize,
-        from: (i64, Count),
-        to: (i64, Count),
+        from: Sample,
+        to: Sample,
     },
     Unacknowledged(Vec<Acknowledged>),
     /// The consumer has stopped reading.
@@ -61,7 +68,7 @@ async fn read(
 ) -> Result<Count, ClientFault> {
     let mut count = Count::default();
     let mut last_record_ms = wall_clock_ms();
-    let mut reported = (last_record_ms, count);
+    let mut reported = Sample { at_ms: last_record_ms, count };
     while goal.read.load(Ordering::Relaxed) < goal.records && !goal.has_failed.load(Ordering::Relaxed) {
         let has_records = consumer.wait(POLL).await?;
         let failed = consumer.take_results();
@@ -84,9 +91,10 @@ async fn read(
         });
         goal.read.fetch_add(count.records - before, Ordering::Relaxed);
         last_record_ms = now_ms;
-        if now_ms - reported.0 >= goal.interval_ms {
-            tell(Report::Interval { index, from: reported, to: (now_ms, count) });
-            reported = (now_ms, count);
+        if now_ms - reported.at_ms >= goal.interval_ms {
+            let sample = Sample { at_ms: now_ms, count };
+            tell(Report::Interval { index, from: reported, to: sample });
+            reported = sample;
         }
     }
     Ok(count)

@@ -217,7 +217,7 @@ impl Shared {
         batches: Vec<SplicedBatch>,
     ) -> Result<(Frame, i32), ClientFault> {
         let correlation_id = self.next_correlation_id.fetch_add(1, Ordering::Relaxed) & frame::CALL_ID_MASK;
-        let frame = frame::request((key, version), correlation_id, &self.options.client_id, encode, batches)?;
+        let frame = frame::request(key, version, correlation_id, &self.options.client_id, encode, batches)?;
         tracing::trace!(address = %self.address, api = %key, version, correlation_id, size = frame.size(), "request");
         Ok((frame, correlation_id))
     }
@@ -263,7 +263,7 @@ impl Shared {
                 }
             }
         };
-        let (responded_id, body) = frame::response((key, version), frame)?;
+        let (responded_id, body) = frame::response(key, version, frame)?;
         if responded_id != correlation_id {
             self.close();
             return Err(self.disconnected());

@@ -42,7 +42,8 @@ impl Frame {
 
 /// `batches` fill the gaps that `encode` leaves, in their order.
 pub fn request(
-    (key, version): (ApiKey, i16),
+    key: ApiKey,
+    version: i16,
     correlation_id: i32,
     client_id: &str,
     encode: &Encode<'_>,
@@ -77,7 +78,7 @@ pub fn request(
 }
 
 /// The correlation id and the body of a response.
-pub fn response((key, version): (ApiKey, i16), frame: Bytes) -> Result<(i32, Bytes), ClientFault> {
+pub fn response(key: ApiKey, version: i16, frame: Bytes) -> Result<(i32, Bytes), ClientFault> {
     let mut reader = Reader::new(frame);
     let header = ResponseHeader::decode(&mut reader, key.response_header_version(version))
         .map_err(|error| ClientFault::Malformed { api: key, error })?;

@@ -99,7 +99,7 @@ mod tests {
         };
         let batches =
             sizes.iter().enumerate().map(|(index, size)| Bytes::from(vec![index as u8; *size]).into());
-        frame::request((ApiKey::Produce, 9), 1, "client", &encode, batches.collect()).expect("a frame")
+        frame::request(ApiKey::Produce, 9, 1, "client", &encode, batches.collect()).expect("a frame")
     }
 
     #[tokio::test]

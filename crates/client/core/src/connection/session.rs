@@ -139,12 +139,11 @@ impl Session {
         request: &Q,
         version: i16,
     ) -> Result<Q::Response, ClientFault> {
-        let api = (Q::KEY, version);
         let encode = |writer: &mut Writer, version| request.encode(writer, version);
-        let frame = frame::request(api, frame::SASL_ID, &self.client_id, &encode, Vec::new())?;
+        let frame = frame::request(Q::KEY, version, frame::SASL_ID, &self.client_id, &encode, Vec::new())?;
         line.send(&[frame]).await.map_err(|_| self.disconnected())?;
-        let (_, body) =
-            frame::response(api, line.responses.recv().await.ok_or_else(|| self.disconnected())?)?;
+        let response = line.responses.recv().await.ok_or_else(|| self.disconnected())?;
+        let (_, body) = frame::response(Q::KEY, version, response)?;
         Q::Response::from_bytes(body, version).map_err(|error| ClientFault::Malformed { api: Q::KEY, error })
     }
 

@@ -163,7 +163,7 @@ impl Accumulator {
         while let Some((index, record)) = records.peek() {
             let partition = of_topic.partition_for(record, topic, &self.options, rng.as_mut());
             let (batch, is_new) =
-                self.batch_for(of_topic, (&topic.name, partition), record.size(), &mut memory)?;
+                self.batch_for(of_topic, &topic.name, partition, record.size(), &mut memory)?;
             if is_new {
                 batch.flushes = *flushes;
                 *open.entry(*flushes).or_default() += 1;
@@ -188,7 +188,8 @@ impl Accumulator {
     fn batch_for<'a>(
         &self,
         TopicQueues { queues, ratio, .. }: &'a mut TopicQueues,
-        (topic, partition): (&str, i32),
+        topic: &str,
+        partition: i32,
         size: usize,
         memory: &mut Option<OwnedSemaphorePermit>,
     ) -> Result<(&'a mut Batch, bool), NeedsMemory> {
@@ -207,10 +208,12 @@ impl Accumulator {
                 memory.take().or_else(|| self.memory.clone().try_acquire_many_owned(self.permits(size)).ok());
             let partition = TopicPartition::new(topic, partition);
             let memory = memory.ok_or(NeedsMemory { size })?;
+            let buffer = self.buffer_for(&memory);
             queue.push(Batch::new(
                 partition,
                 &self.options,
-                self.with_buffer(memory),
+                memory,
+                buffer,
                 ratio.expected(),
                 Instant::now(),
             ));
@@ -226,12 +229,12 @@ impl Accumulator {
         *self.spare() = Vec::new();
     }
 
-    fn with_buffer(&self, memory: OwnedSemaphorePermit) -> (OwnedSemaphorePermit, BytesMut) {
+    fn buffer_for(&self, memory: &OwnedSemaphorePermit) -> BytesMut {
         let mut spare = self.spare();
         let size = memory.num_permits();
         let buffer = spare.pop_if(|buffer| buffer.capacity() == size);
         spare.truncate(self.memory.available_permits() / self.options.batch_size.max(1));
-        (memory, buffer.unwrap_or_else(|| BytesMut::with_capacity(size)))
+        buffer.unwrap_or_else(|| BytesMut::with_capacity(size))
     }
 
     /// Partitions whose first batch may be sent now. Ends batches that are older than `delivery.timeout.ms`.

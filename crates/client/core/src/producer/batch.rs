@@ -59,7 +59,8 @@ impl Batch {
     pub fn new(
         partition: TopicPartition,
         options: &ProducerOptions,
-        (memory, buffer): (OwnedSemaphorePermit, BytesMut),
+        memory: OwnedSemaphorePermit,
+        buffer: BytesMut,
         ratio: f32,
         now: Instant,
     ) -> Batch {

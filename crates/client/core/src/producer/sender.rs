@@ -264,7 +264,7 @@ impl Sender {
             topic_data: topics,
         };
         *self.in_flight.entry(node).or_default() += 1;
-        self.begin(node, connection, (&request, sealed), sent);
+        self.begin(node, connection, &request, sealed, sent);
         true
     }
 
@@ -272,7 +272,8 @@ impl Sender {
         &mut self,
         node: i32,
         connection: &Connection,
-        (request, sealed): (&ProduceRequest, Vec<SplicedBatch>),
+        request: &ProduceRequest,
+        sealed: Vec<SplicedBatch>,
         sent: Vec<Sent>,
     ) {
         let has_ids = sent.iter().all(|sent| sent.topic_id != Uuid::ZERO);

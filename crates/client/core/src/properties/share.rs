@@ -40,8 +40,8 @@ pub fn share_consumer(properties: &Properties) -> Result<ShareSettings, Properti
     }
     let mut notes = Vec::new();
     let values = read(table::CONSUMER, properties, &mut notes)?;
-    let is_explicit = is_second(&values, "share.acknowledgement.mode", ["implicit", "explicit"])?;
-    let has_limit = is_second(&values, "share.acquire.mode", ["batch_optimized", "record_limit"])?;
+    let is_explicit = is_second(&values, "share.acknowledgement.mode", "implicit", "explicit")?;
+    let has_limit = is_second(&values, "share.acquire.mode", "batch_optimized", "record_limit")?;
     let mut cluster = cluster(&values, values.list("bootstrap.servers"), &mut notes)?;
     let group_id = values.text("group.id").unwrap_or_default();
     if cluster.connection.client_id.is_empty() {
@@ -68,7 +68,8 @@ pub fn share_consumer(properties: &Properties) -> Result<ShareSettings, Properti
 fn is_second(
     values: &Values,
     name: &'static str,
-    [first, second]: [&str; 2],
+    first: &str,
+    second: &str,
 ) -> Result<bool, PropertiesFault> {
     let value = values.text(name).unwrap_or(first);
     // Kafka ignores the case only in the acquire mode.

@@ -3,7 +3,7 @@
 //! One that fits a window is read like an uncompressed one, a larger one field by field, its key and value skipped.
 
 use super::starts::{FieldStart, FieldStarts};
-use super::{RecordFault, peek_length, split_compressed};
+use super::{LengthField, RecordFault, peek_length, split_compressed};
 use crate::codec::Window;
 use crate::record::RecordShape;
 use crate::varint::{Fields, VARINT_SIZE_MAX, VARLONG_SIZE_MAX};
@@ -14,31 +14,31 @@ const HELD_RECORD_BYTES_MAX: usize = 64 * 1024;
 /// What the next record is like; however large it is, little of it is held.
 #[inline]
 pub(crate) fn next_shape(window: &mut Window<'_, '_>, index: i32) -> Result<RecordShape, RecordFault> {
-    let lengths = peek_length(window, index)?;
-    if lengths.0 > HELD_RECORD_BYTES_MAX {
-        return skim(window, index, lengths).map(|(shape, _)| shape);
+    let length = peek_length(window, index)?;
+    if length.body_size > HELD_RECORD_BYTES_MAX {
+        return skim(window, index, length).map(|(shape, _)| shape);
     }
-    let body = split_compressed(window, index, lengths)?;
+    let body = split_compressed(window, index, length)?;
     RecordShape::parse(body).ok_or(RecordFault::Malformed { index })
 }
 
 /// Like [`next_shape`], for the first bytes of key and value.
 pub(super) fn next_starts(window: &mut Window<'_, '_>, index: i32) -> Result<FieldStarts, RecordFault> {
-    let lengths = peek_length(window, index)?;
-    if lengths.0 > HELD_RECORD_BYTES_MAX {
-        return skim(window, index, lengths).map(|(_, starts)| starts);
+    let length = peek_length(window, index)?;
+    if length.body_size > HELD_RECORD_BYTES_MAX {
+        return skim(window, index, length).map(|(_, starts)| starts);
     }
-    FieldStarts::parse(split_compressed(window, index, lengths)?).ok_or(RecordFault::Malformed { index })
+    FieldStarts::parse(split_compressed(window, index, length)?).ok_or(RecordFault::Malformed { index })
 }
 
 /// Reads a record too large to hold, field by field.
 fn skim(
     window: &mut Window<'_, '_>,
     index: i32,
-    (len, len_size): (usize, usize),
+    length: LengthField,
 ) -> Result<(RecordShape, FieldStarts), RecordFault> {
-    window.consume(len_size);
-    let mut skim = Skim { window, left: len, index };
+    window.consume(length.size);
+    let mut skim = Skim { window, left: length.body_size, index };
     let (timestamp_delta, offset_delta, key_len) = skim.fields(1 + VARLONG_SIZE_MAX + 10, |fields| {
         fields.byte()?;
         Some((fields.varlong()?, fields.varint()?, fields.varint()?))

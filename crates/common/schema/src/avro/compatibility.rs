@@ -6,9 +6,14 @@ use crate::budget::Exhausted;
 use crate::comparison::Comparison;
 use crate::fault::{Incompatibility, shortened};
 
-pub(super) fn incompatibilities(reader: (&Types, Id), writer: (&Types, Id)) -> Vec<Incompatibility> {
-    let mut check = Check { readers: reader.0, writers: writer.0, state: Comparison::new(""), field: None };
-    let outcome = check.pair(reader.1, writer.1);
+pub(super) fn incompatibilities(
+    readers: &Types,
+    reader: Id,
+    writers: &Types,
+    writer: Id,
+) -> Vec<Incompatibility> {
+    let mut check = Check { readers, writers, state: Comparison::new(""), field: None };
+    let outcome = check.pair(reader, writer);
     check.state.finish(outcome)
 }
 

@@ -105,7 +105,7 @@ impl Parsed for AvroSchema {
 
     fn incompatibilities(&self, writer: &dyn Any, _: Rules) -> Vec<Incompatibility> {
         let compare = |writer: &AvroSchema| {
-            compatibility::incompatibilities((&self.types, self.root), (&writer.types, writer.root))
+            compatibility::incompatibilities(&self.types, self.root, &writer.types, writer.root)
         };
         writer.downcast_ref().map(compare).unwrap_or_default()
     }

@@ -21,13 +21,13 @@ pub(super) fn replace(graph: &mut Graph) {
                     .iter()
                     .map(|&part| 1 + graph[part].children.values().map(Vec::len).sum::<usize>())
                     .sum::<usize>();
-                replace_one(graph, id, &scope, (keyword, plain));
+                replace_one(graph, id, &scope, keyword, plain);
             }
         }
     }
 }
 
-fn replace_one(graph: &mut Graph, id: Id, scope: &[Id], (keyword, plain): (&str, &'static str)) {
+fn replace_one(graph: &mut Graph, id: Id, scope: &[Id], keyword: &str, plain: &'static str) {
     let uses = |keyword: &str| scope.iter().any(|&part| graph[part].child(keyword).is_some());
     if uses(plain) || scope.iter().any(|&part| part != id && graph[part].child(keyword).is_some()) {
         // Everything is evaluated.

@@ -8,7 +8,8 @@ use std::sync::{Arc, Mutex, PoisonError, RwLock};
 use std::time::Duration;
 
 use super::partition::Partition;
-use crate::words::{Put, Take, api, malformed};
+use crate::words::api::{self, Api};
+use crate::words::{Put, Take, malformed};
 
 type Topic = Arc<Vec<Partition>>;
 
@@ -59,7 +60,7 @@ pub fn answer(
     socket: &mut TcpStream,
 ) -> io::Result<Reply> {
     let mut take = Take(frame);
-    let api = (take.i16()?, take.i16()?);
+    let api = Api { key: take.i16()?, version: take.i16()? };
     let correlation_id = take.i32()?;
     take.text()?;
     let body = frame.len() - take.0.len();
@@ -152,7 +153,7 @@ fn versions(put: &mut Put) {
     let all =
         [api::PRODUCE, api::FETCH, api::METADATA, api::API_VERSIONS, api::CREATE_TOPICS, api::DELETE_TOPICS];
     put.i16(0).i32(all.len() as i32);
-    for (key, version) in all {
+    for Api { key, version } in all {
         put.i16(key).i16(version).i16(version);
     }
 }

@@ -2,19 +2,20 @@
 
 use std::time::Duration;
 
-use crate::words::{Put, api};
+use crate::words::Put;
+use crate::words::api::{self, Api};
 
 const CLIENT: &str = "bench";
 
 /// A request up to its body.
-pub fn request((key, version): (i16, i16)) -> Put {
+pub fn request(Api { key, version }: Api) -> Put {
     let mut put = Put::default();
     put.i32(0).i16(key).i16(version).i32(0).text(CLIENT);
     put
 }
 
 /// The same for versions with compact fields.
-pub fn compact_request(api: (i16, i16)) -> Put {
+pub fn compact_request(api: Api) -> Put {
     let mut put = request(api);
     put.i8(0);
     put

@@ -158,7 +158,7 @@ impl SimClient {
         }
         match self.goal.as_ref().expect("a goal") {
             Goal::Produce { topic, partition, value } => {
-                promises.sent((topic, *partition), *value);
+                promises.sent(topic, *partition, *value);
                 let records = requests::batch(BatchOptions::default(), [*value].into_iter());
                 send(leader, 9, requests::produce(topic, *partition, records))
             }
@@ -175,7 +175,7 @@ impl SimClient {
         self.is_in_flight = false;
         let step = match response {
             Ok((body, version)) if self.is_looking_for_leader => self.found_leader(read(body, version)),
-            Ok(response) => self.apply(response, offset, promises),
+            Ok((body, version)) => self.apply(body, version, offset, promises),
             Err(_) => Step::Retry(ErrorCode::NetworkException),
         };
         self.next = now;
@@ -212,7 +212,7 @@ impl SimClient {
         }
     }
 
-    fn apply(&mut self, (body, version): (Bytes, i16), offset: i64, promises: &mut Promises) -> Step {
+    fn apply(&mut self, body: Bytes, version: i16, offset: i64, promises: &mut Promises) -> Step {
         let goal = self.goal.clone().expect("a response without a goal");
         let error = match &goal {
             Goal::Create { name, partitions, syncs } => {
@@ -265,18 +265,18 @@ impl SimClient {
                 let response: ProduceResponse = read(body, version);
                 let response = &response.responses[0].partition_responses[0];
                 if response.error_code == 0 {
-                    promises.acknowledged((topic, *partition), response.base_offset, *value, self.since);
+                    promises.acknowledged(topic, *partition, response.base_offset, *value, self.since);
                 }
                 ErrorCode::from_code(response.error_code)
             }
             Goal::Read { topic, partition } => {
-                return self.apply_fetch((topic, *partition), read(body, version), promises);
+                return self.apply_fetch(topic, *partition, read(body, version), promises);
             }
         };
         if error.is_none() { Step::Reached } else { Step::Retry(error) }
     }
 
-    fn apply_fetch(&mut self, place: (&str, i32), response: FetchResponse, promises: &Promises) -> Step {
+    fn apply_fetch(&mut self, topic: &str, index: i32, response: FetchResponse, promises: &Promises) -> Step {
         let partition = &response.responses[0].partitions[0];
         if partition.error_code != 0 {
             return Step::Retry(ErrorCode::from_code(partition.error_code));
@@ -286,7 +286,7 @@ impl SimClient {
         if end < partition.high_watermark {
             return Step::Continue;
         }
-        promises.read(place, &self.read, self.since);
+        promises.read(topic, index, &self.read, self.since);
         Step::Reached
     }
 }

@@ -220,7 +220,7 @@ fn a_fetch_response_names_no_epoch_without_a_leader() {
     let mut cluster = Cluster::of_three(1);
     let (active, standby) = cluster.active_and_standby();
     let created =
-        cluster.call_until(("", 7), requests::create("t", 3, 1, None), |it| it.topics[0].error_code == 0);
+        cluster.call_until("", 7, requests::create("t", 3, 1, None), |it| it.topics[0].error_code == 0);
     cluster.kill_until(standby, Mono::NEVER);
     cluster.ms_until_fenced(standby);
     cluster.run_for(600);

@@ -24,6 +24,13 @@ pub const CONTROLLER: i32 = 1;
 /// Log directories of the brokers in runs with several of them. The first one has the metadata log too.
 pub const DIRECTORIES: [&str; 3] = [DIR, "/two", "/three"];
 
+/// The value of `process.roles`.
+#[derive(Clone, Copy)]
+struct Roles {
+    is_broker: bool,
+    is_controller: bool,
+}
+
 impl Machine {
     /// A machine with a formatted disk. The first `controllers` nodes have the controller role, all others have the broker
     /// role; combined nodes have both.
@@ -34,9 +41,8 @@ impl Machine {
         cluster_id: &str,
         rng: &mut SeededRng,
     ) -> Machine {
-        let is_broker = is_combined || id > controllers;
-        let is_controller = id <= controllers;
-        let settings = settings(id, (is_broker, is_controller), controllers, false, &[]);
+        let roles = Roles { is_broker: is_combined || id > controllers, is_controller: id <= controllers };
+        let settings = settings(id, roles, controllers, false, &[]);
         let directory_id = random_uuid(rng);
         let mut machine = Machine::new(id, SimDisk::new(), cluster_id, settings, Clocks::random(rng));
         machine.format(directory_id, FormatQuorum::Static);
@@ -51,16 +57,19 @@ impl Machine {
         self.settings.identity.is_controller
     }
 
+    fn roles(&self) -> Roles {
+        Roles { is_broker: self.is_broker(), is_controller: self.is_controller() }
+    }
+
     /// Sets `controller.quorum.bootstrap.servers` instead of `controller.quorum.voters`: the voters are in the log.
     pub fn use_bootstrap_servers(&mut self, controllers: i32) {
-        let roles = (self.is_broker(), self.is_controller());
-        self.settings = settings(self.id, roles, controllers, true, &[]);
+        self.settings = settings(self.id, self.roles(), controllers, true, &[]);
     }
 
     /// The settings of this node with further ones.
     pub fn settings_with(&self, further: &[(&str, &str)]) -> Settings {
         let controllers = self.settings.quorum.voters.len() as i32;
-        settings(self.id, (self.is_broker(), self.is_controller()), controllers, false, further)
+        settings(self.id, self.roles(), controllers, false, further)
     }
 
     /// Gives a broker all of [`DIRECTORIES`].
@@ -119,14 +128,14 @@ pub fn node_at(host: &str) -> i32 {
 
 fn settings(
     id: i32,
-    (is_broker, is_controller): (bool, bool),
+    roles: Roles,
     controllers: i32,
     has_bootstrap_servers: bool,
     further: &[(&str, &str)],
 ) -> Settings {
     let roles = [
-        (is_broker, "broker", "PLAINTEXT", BROKER_PORT),
-        (is_controller, "controller", CONTROLLER_LISTENER, CONTROLLER_PORT),
+        (roles.is_broker, "broker", "PLAINTEXT", BROKER_PORT),
+        (roles.is_controller, "controller", CONTROLLER_LISTENER, CONTROLLER_PORT),
     ];
     let roles = roles.into_iter().filter(|(has_role, ..)| *has_role);
     let (roles, listeners): (Vec<_>, Vec<_>) =

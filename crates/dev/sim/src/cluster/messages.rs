@@ -84,7 +84,8 @@ impl Cluster {
     /// Repeats a request to the leader of a topic until its response is good.
     pub(super) fn call_until<Q: Request + Clone>(
         &mut self,
-        (topic, version): (&str, i16),
+        topic: &str,
+        version: i16,
         request: Q,
         is_good: impl Fn(&Q::Response) -> bool,
     ) -> Q::Response {

@@ -94,14 +94,14 @@ impl Promises {
         assert!(self.producer_ids.insert(id), "producer id {id} is given out twice");
     }
 
-    pub fn sent(&mut self, (topic, partition): (&str, i32), value: u64) {
+    pub fn sent(&mut self, topic: &str, partition: i32, value: u64) {
         if let Some(partition) = self.partition(topic, partition) {
             partition.sent.insert(value);
         }
     }
 
     /// A record was acknowledged. Its request was sent at `since`.
-    pub fn acknowledged(&mut self, (topic, partition): (&str, i32), offset: i64, value: u64, since: Moment) {
+    pub fn acknowledged(&mut self, topic: &str, partition: i32, offset: i64, value: u64, since: Moment) {
         let syncs = self.topics.get(topic).is_some_and(|topic| topic.syncs);
         // A power cut may have taken the record before the acknowledgement has arrived.
         if !syncs && since.power_cuts != self.now.power_cuts {
@@ -117,7 +117,7 @@ impl Promises {
     }
 
     /// A client has read a partition from its start to the high watermark. Its request was sent at `since`.
-    pub fn read(&self, (topic, index): (&str, i32), records: &BTreeMap<i64, u64>, since: Moment) {
+    pub fn read(&self, topic: &str, index: i32, records: &BTreeMap<i64, u64>, since: Moment) {
         let partition = self.topics.get(topic).and_then(|topic| topic.partitions.get(&index));
         let Some(partition) = partition else { return };
         for (offset, value) in records {

@@ -89,7 +89,7 @@ impl Run {
                     value: Some(value.to_owned()),
                 });
             }
-            cluster.call_until(("", 7), create, |response| response.topics[0].error_code == 0);
+            cluster.call_until("", 7, create, |response| response.topics[0].error_code == 0);
         }
         let topic_id =
             cluster.images.newest().and_then(|image| image.topics.by_name(QUEUE)).expect("created").id;
@@ -100,7 +100,7 @@ impl Run {
         let partitions = vec![AlterShareGroupOffsetsRequestPartition { partition_index: 0, start_offset: 0 }];
         let topics = vec![AlterShareGroupOffsetsRequestTopic { topic_name: QUEUE.to_owned(), partitions }];
         let alter = AlterShareGroupOffsetsRequest { group_id: "g".to_owned(), topics };
-        run.cluster.call_until((GROUPS, 0), alter, |it| {
+        run.cluster.call_until(GROUPS, 0, alter, |it| {
             it.responses.first().is_some_and(|it| it.partitions[0].error_code == 0)
         });
         run
@@ -132,7 +132,7 @@ impl Run {
             configs: configs.into_iter().map(config).collect(),
         };
         let request = IncrementalAlterConfigsRequest { resources: vec![resource], validate_only: false };
-        self.cluster.call_until(("", 1), request, |response| response.responses[0].error_code == 0);
+        self.cluster.call_until("", 1, request, |response| response.responses[0].error_code == 0);
     }
 
     /// The value of a job is its offset.
@@ -152,7 +152,7 @@ impl Run {
         let request = requests::produce(QUEUE, 0, Records::Bytes(builder.build(&mut Scratch::new())));
         let response = self
             .cluster
-            .call_until((QUEUE, 9), request, |it| it.responses[0].partition_responses[0].error_code == 0);
+            .call_until(QUEUE, 9, request, |it| it.responses[0].partition_responses[0].error_code == 0);
         assert_eq!(
             response.responses[0].partition_responses[0].base_offset as usize,
             self.jobs.len() - count
@@ -221,10 +221,10 @@ impl Run {
                 _ => job.ended_in = Some(newest),
             }
         }
-        self.check_delivery(&data, worker, (&before, epoch));
+        self.check_delivery(&data, worker, &before, epoch);
     }
 
-    fn check_delivery(&mut self, data: &PartitionData, worker: &mut Worker, (before, epoch): (&[Job], i32)) {
+    fn check_delivery(&mut self, data: &PartitionData, worker: &mut Worker, before: &[Job], epoch: i32) {
         let values = requests::values(&data.records);
         let clock_ms = self.cluster.machines[&worker.broker].read_clocks(self.cluster.now).wall_ms;
         for range in &data.acquired_records {
@@ -266,7 +266,7 @@ impl Run {
             it.groups[0].topics.first().is_some_and(|it| it.partitions[0].error_code == 0)
         };
         self.cluster
-            .call_until((GROUPS, 1), DescribeShareGroupOffsetsRequest { groups, klamm_counts: 1 }, is_good)
+            .call_until(GROUPS, 1, DescribeShareGroupOffsetsRequest { groups, klamm_counts: 1 }, is_good)
             .groups[0]
             .topics[0]
             .partitions[0]
@@ -290,7 +290,7 @@ impl Run {
             let fetch = requests::fetch(DEAD_LETTERS, 0, end, -1);
             let response = self
                 .cluster
-                .call_until((DEAD_LETTERS, 11), fetch, |it| it.responses[0].partitions[0].error_code == 0);
+                .call_until(DEAD_LETTERS, 11, fetch, |it| it.responses[0].partitions[0].error_code == 0);
             let values = crate::requests::values(&response.responses[0].partitions[0].records);
             let Some((last, _)) = values.last() else { break };
             end = last + 1;

@@ -129,7 +129,7 @@ async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<St
     };
     let started = started.and_then(|()| security.adopt(&work.node).map_err(Some));
     let started =
-        started.and_then(|()| registry.start(&settings, &security, (&work.node, clock)).map_err(Some));
+        started.and_then(|()| registry.start(&settings, &security, &work.node, clock).map_err(Some));
     let mut started = started.and_then(|()| console.start(&settings, &security, observed).map_err(Some));
     if let Ok(console) = &mut started {
         lookups.serve(registry.handle(), &mut serving.tasks, &work.node, clock);

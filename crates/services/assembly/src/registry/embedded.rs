@@ -45,7 +45,8 @@ impl Embedded {
         &mut self,
         settings: &Settings,
         security: &NodeSecurity,
-        (node, clock): (&Arc<Node>, Clock),
+        node: &Arc<Node>,
+        clock: Clock,
     ) -> Result<(), ServerFault> {
         if self.sockets.is_empty() {
             return Ok(());
@@ -58,7 +59,7 @@ impl Embedded {
             sockets: std::mem::take(&mut self.sockets),
             host_name: settings.registry.advertised_host().unwrap_or(&broker.host).to_owned(),
             tls: security.tls_of(NAME).map(|tls| tls.acceptor()).zip(security.connector_of(NAME)),
-            access: access(settings, security, (node.clone(), clock)),
+            access: access(settings, security, node.clone(), clock),
             cluster: ClusterAccess {
                 options: sockets::for_registry(ClusterOptions::new(vec![broker]), client_id),
                 security: security.caller().to_brokers.clone(),
@@ -103,7 +104,7 @@ fn own_address(settings: &Settings) -> Address {
     )
 }
 
-fn access(settings: &Settings, security: &NodeSecurity, (node, clock): (Arc<Node>, Clock)) -> AccessOptions {
+fn access(settings: &Settings, security: &NodeSecurity, node: Arc<Node>, clock: Clock) -> AccessOptions {
     let sasl =
         settings.registry.login_listener(&settings.listeners).and_then(|name| security.sasl().listener(name));
     let names = sasl.iter().flat_map(|sasl| sasl.mechanism_names());

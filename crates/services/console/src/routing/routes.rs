@@ -48,7 +48,7 @@ impl Routes {
         let handle: Handle<Call> = Box::new(move |call, input, _| {
             Box::pin(async move { reply(handler(call, parse(input)?).await) })
         });
-        self.add((Method::Get, path, summary), Kind::Question, types::<I, O>(), Handler::OfUser(handle));
+        self.add(Method::Get, path, summary, Kind::Question, types::<I, O>(), Handler::OfUser(handle));
     }
 
     /// Adds a change, which `?dry_run=true` only tries.
@@ -60,7 +60,9 @@ impl Routes {
             Box::pin(async move { reply(perform(&parse::<C>(input)?, call.cluster(), mode).await) })
         });
         self.add(
-            (method, path, summary),
+            method,
+            path,
+            summary,
             Kind::Change,
             types::<C, Changed<C::Outcome>>(),
             Handler::OfUser(handle),
@@ -78,7 +80,7 @@ impl Routes {
         let handle: Handle<Call> = Box::new(move |call, input, mode| {
             Box::pin(async move { reply(handler(call, parse(input)?, mode).await) })
         });
-        self.add((method, path, summary), Kind::Change, types::<I, O>(), Handler::OfUser(handle));
+        self.add(method, path, summary, Kind::Change, types::<I, O>(), Handler::OfUser(handle));
     }
 
     /// Adds server-sent events. The handler is dropped when the client leaves.
@@ -97,7 +99,7 @@ impl Routes {
                 streams::events(call, produce).await
             })
         });
-        self.add((Method::Get, path, summary), Kind::Events, types::<I, T>(), Handler::OfUser(handle));
+        self.add(Method::Get, path, summary, Kind::Events, types::<I, T>(), Handler::OfUser(handle));
     }
 
     /// Adds a file that is sent while it is produced. The handler is dropped when the client leaves.
@@ -116,7 +118,7 @@ impl Routes {
                 streams::download(call, produce).await
             })
         });
-        self.add((Method::Get, path, summary), Kind::Download, types::<I, ()>(), Handler::OfUser(handle));
+        self.add(Method::Get, path, summary, Kind::Download, types::<I, ()>(), Handler::OfUser(handle));
     }
 
     /// Adds a route that needs no login.
@@ -133,12 +135,14 @@ impl Routes {
                 json_reply(text(&output), cookie)
             })
         });
-        self.add((method, path, summary), Kind::Public, types::<I, O>(), Handler::Public(handle));
+        self.add(method, path, summary, Kind::Public, types::<I, O>(), Handler::Public(handle));
     }
 
     fn add(
         &mut self,
-        (method, path, summary): (Method, &'static str, &'static str),
+        method: Method,
+        path: &'static str,
+        summary: &'static str,
         kind: Kind,
         [input, output]: [SchemaOf; 2],
         handler: Handler,

@@ -45,10 +45,12 @@ impl Forwarder {
     pub async fn send(
         &self,
         request: &Request,
-        writer: (&Identity, bool),
+        writer: &Identity,
+        is_trusted: bool,
         replaced: impl Future<Output = ()>,
     ) -> Result<Response, Failure> {
-        let fetch = self.fetch(request, writer).map_err(|cause| Failure { cause, may_repeat: false })?;
+        let fetch =
+            self.fetch(request, writer, is_trusted).map_err(|cause| Failure { cause, may_repeat: false })?;
         let connected = fetch.connect().await;
         let stream = connected
             .map_err(|fault| Failure { cause: fault.to_string(), may_repeat: fault.is_retriable() })?;
@@ -59,7 +61,7 @@ impl Forwarder {
         response_of(fetched.map_err(|cause| Failure::after_sending(request, cause))?)
     }
 
-    fn fetch(&self, request: &Request, (writer, is_trusted): (&Identity, bool)) -> Result<Fetch, String> {
+    fn fetch(&self, request: &Request, writer: &Identity, is_trusted: bool) -> Result<Fetch, String> {
         let head = &request.head;
         if is_trusted
             && request.peer.is_encrypted
@@ -135,13 +137,13 @@ mod tests {
         let mut request = Request::new(head, "{}");
         let forwarder = Forwarder { tls: None, body_bytes_max: 1, timeout: Duration::ZERO };
         let writer = Identity { is_https: false, host: "w".into(), port: 1, is_eligible: true };
-        let fetch = forwarder.fetch(&request, (&writer, true)).expect("valid");
+        let fetch = forwarder.fetch(&request, &writer, true).expect("valid");
         assert_eq!(fetch.url().to_string(), "http://w:1/config/%C3%A4b");
         let names: Vec<_> = fetch.fields.iter().map(|(name, _)| *name).collect();
         assert_eq!(names, ["Content-Type", "Authorization", FORWARDED]);
-        assert_eq!(forwarder.fetch(&request, (&writer, false)).expect("valid").fields.len(), 2);
+        assert_eq!(forwarder.fetch(&request, &writer, false).expect("valid").fields.len(), 2);
         request.peer.is_encrypted = true;
-        assert!(forwarder.fetch(&request, (&writer, true)).is_err());
+        assert!(forwarder.fetch(&request, &writer, true).is_err());
     }
 
     #[test]

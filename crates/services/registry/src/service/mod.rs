@@ -196,7 +196,7 @@ impl Service {
         let mut writers = self.election.writer();
         let is_replaced = |writer: &Writer| writer.other() != Some(identity) && *writer != Writer::Unknown;
         let replaced = async { drop(writers.wait_for(is_replaced).await) };
-        match self.forwarder.send(request, (identity, is_trusted), replaced).await {
+        match self.forwarder.send(request, identity, is_trusted, replaced).await {
             Ok(response) => {
                 // The change is stored even if this node cannot read it now.
                 self.catch_up_quickly().await;

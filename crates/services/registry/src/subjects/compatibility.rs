@@ -48,30 +48,30 @@ fn differences(candidate: &Candidate<'_>, entry: &Entry, level: Level) -> Vec<St
             return vec![reason("OLD_SCHEMA_INVALID", &description, "/")];
         }
     };
+    let old = Named { schema: &old, name: "old schema" };
+    let new = Named { schema: &candidate.schema, name: "new schema" };
     let mut reasons = Vec::new();
     if level.is_forward() {
-        reasons.extend(unreadable(
-            (&old, "old schema"),
-            (&candidate.schema, "new schema"),
-            candidate.config.rules(),
-        ));
+        reasons.extend(unreadable(old, new, candidate.config.rules()));
     }
     if level.is_backward() {
-        reasons.extend(unreadable(
-            (&candidate.schema, "new schema"),
-            (&old, "old schema"),
-            candidate.config.rules(),
-        ));
+        reasons.extend(unreadable(new, old, candidate.config.rules()));
     }
     reasons
 }
 
-/// Each schema comes with the words by which users know it.
-fn unreadable(reader: (&Schema, &str), writer: (&Schema, &str), rules: Rules) -> Vec<String> {
-    let found = reader.0.incompatibilities_by(writer.0, rules);
+/// A schema with the words by which users know it.
+#[derive(Clone, Copy)]
+struct Named<'a> {
+    schema: &'a Schema,
+    name: &'static str,
+}
+
+fn unreadable(reader: Named<'_>, writer: Named<'_>, rules: Rules) -> Vec<String> {
+    let found = reader.schema.incompatibilities_by(writer.schema, rules);
     let reasons = found.iter().take(REASONS_MAX).map(|found| {
         let description =
-            found.description.replace("reader's schema", reader.1).replace("writer's schema", writer.1);
+            found.description.replace("reader's schema", reader.name).replace("writer's schema", writer.name);
         reason(found.kind, &description, &found.path)
     });
     reasons.collect()

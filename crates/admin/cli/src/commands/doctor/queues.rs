@@ -176,13 +176,13 @@ async fn of_settings(brokers: &[Broker], first: &Broker, groups: &Groups) -> Vec
         if !having.is_empty() && !lacking.is_empty() {
             checks.push(mixed(id, settings, lacking.iter().map(|(broker, _)| broker.to_string()).collect()));
         }
-        let Some(wait) = longest_wait(settings) else { continue };
+        let Some((setting, wait_ms)) = longest_wait(settings) else { continue };
         for topic in BTreeSet::from_iter(partitions.iter().map(|(partition, _)| &*partition.topic)) {
             let keys = ["retention.ms", "cleanup.policy"];
             checks.extend(
                 match requests::configs(&first.connection, ResourceType::Topic, topic.to_owned(), &keys).await
                 {
-                    Ok(of_topic) => retention(id, wait, topic, &of_topic),
+                    Ok(of_topic) => retention(id, setting, wait_ms, topic, &of_topic),
                     Err(fault) => {
                         Some(Check::unknown(NAME, format_args!("the retention of {topic}: {fault}")))
                     }
@@ -249,7 +249,7 @@ fn longest_wait(settings: &Properties) -> Option<(&'static str, u64)> {
     waits.into_iter().flatten().filter(|(_, ms)| *ms > 0).max_by_key(|(_, ms)| *ms)
 }
 
-fn retention(id: &str, (setting, wait_ms): (&str, u64), topic: &str, of_topic: &Properties) -> Option<Check> {
+fn retention(id: &str, setting: &str, wait_ms: u64, topic: &str, of_topic: &Properties) -> Option<Check> {
     let deletes = of_topic.get("cleanup.policy").is_none_or(|policy| policy.contains("delete"));
     let retention_ms: u64 =
         of_topic.get("retention.ms")?.parse().ok().filter(|ms| deletes && *ms < wait_ms)?;
@@ -273,8 +273,8 @@ mod tests {
     #[test]
     fn the_longest_wait_is_compared_with_the_retention() {
         let found = |group: &str, topic: &str| {
-            let wait = longest_wait(&properties(&group.replace("K.", PREFIX)))?;
-            retention("g", wait, "t", &properties(topic)).map(|check| check.evidence)
+            let (setting, wait_ms) = longest_wait(&properties(&group.replace("K.", PREFIX)))?;
+            retention("g", setting, wait_ms, "t", &properties(topic)).map(|check| check.evidence)
         };
         let expected = "records of g can wait 7d (klamm.share.delay.max.ms), but t keeps them for 1h";
         assert_eq!(

@@ -55,7 +55,7 @@ pub fn run(arguments: &[String], env: &mut Environment<'_>) -> io::Result<u8> {
     };
     match perform(&options, env) {
         Ok(()) => Ok(0),
-        Err(exit) => report_failure(exit, &ENDING, ("consumer", 0), env),
+        Err(exit) => report_failure(exit, &ENDING, "consumer", 0, env),
     }
 }
 
@@ -63,7 +63,8 @@ pub fn run(arguments: &[String], env: &mut Environment<'_>) -> io::Result<u8> {
 pub(super) fn report_failure(
     exit: Exit,
     ending: &Ending<'_>,
-    (kind, code): (&str, u8),
+    kind: &str,
+    code: u8,
     env: &mut Environment<'_>,
 ) -> io::Result<u8> {
     let failed = match exit {

@@ -72,7 +72,7 @@ impl Request {
             },
         };
         let positions =
-            positions(cluster, group_id, partitions, (target, IsolationLevel::ReadUncommitted), current)
+            positions(cluster, group_id, partitions, target, IsolationLevel::ReadUncommitted, current)
                 .await?;
         if let Target::TimeMs(_) = target {
             warn_about_empty(&positions, env)?;
@@ -200,7 +200,8 @@ pub async fn positions(
     cluster: &Cluster,
     group_id: &str,
     partitions: &[TopicPartition],
-    (target, isolation): (Target, IsolationLevel),
+    target: Target,
+    isolation: IsolationLevel,
     current: Current,
 ) -> Result<Positions, Exception> {
     let mut all = BTreeSet::new();
@@ -288,7 +289,8 @@ async fn from_file(
                     cluster,
                     group_id,
                     &partitions,
-                    (Target::Offset(0), IsolationLevel::ReadUncommitted),
+                    Target::Offset(0),
+                    IsolationLevel::ReadUncommitted,
                     Current::Committed,
                 )
                 .await?,

@@ -240,7 +240,7 @@ async fn execute(
         "Current partition replica assignment\n\n{assignment}\n\nSave this to use as the --reassignment-json-file \
          option during rollback"
     )?;
-    throttles::set(cluster, (&moving, &proposed, &current), &targets, options, env).await?;
+    throttles::set(cluster, &moving, &proposed, &current, &targets, options, env).await?;
     let wanted = proposed.iter().map(|(partition, replicas)| (partition.clone(), Some(replicas.clone())));
     let allow_other_factor = !options.has(&options::SAME_FACTOR);
     alter(cluster, wanted.collect(), allow_other_factor, "Error reassigning partition(s):").await?;

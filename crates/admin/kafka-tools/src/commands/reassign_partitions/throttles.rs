@@ -26,7 +26,9 @@ async fn alter(cluster: &Cluster, changes: Changes) -> Result<(), Exit> {
 /// Sets the limits that the command line names.
 pub async fn set(
     cluster: &Cluster,
-    (moving, proposed, current): (&BTreeMap<TopicPartition, Reassignment>, &Replicas, &Replicas),
+    moving: &BTreeMap<TopicPartition, Reassignment>,
+    proposed: &Replicas,
+    current: &Replicas,
     directories: &BTreeMap<Replica, String>,
     options: &Options,
     env: &mut Environment<'_>,

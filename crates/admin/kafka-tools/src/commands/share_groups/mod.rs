@@ -42,7 +42,7 @@ pub fn run(arguments: &[String], env: &mut Environment<'_>) -> io::Result<u8> {
     }
     match cluster(&options, env).and_then(|cluster| connect::block_on(act(&cluster, &options, env))?) {
         Ok(()) => Ok(0),
-        Err(exit) => report_failure(exit, &ENDING, ("share", 0), env),
+        Err(exit) => report_failure(exit, &ENDING, "share", 0, env),
     }
 }
 

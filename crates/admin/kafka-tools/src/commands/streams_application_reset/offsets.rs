@@ -105,8 +105,9 @@ async fn positions(
 ) -> Result<Vec<(TopicPartition, Position)>, Exit> {
     let Group { cluster, id, consumer } = *group;
     let partitions = resetter::named_partitions(cluster, topics).await?;
-    let target = (target, consumer.isolation_level);
-    let positions = resetter::positions(cluster, id, &partitions, target, Current::Committed).await?;
+    let isolation = consumer.isolation_level;
+    let positions =
+        resetter::positions(cluster, id, &partitions, target, isolation, Current::Committed).await?;
     Ok(positions.into_iter().collect::<klamm_java::JavaHashMap<_, _>>().into_iter().collect())
 }
 

@@ -32,7 +32,7 @@ const ENDING: Ending<'_> = Ending::jopt(&PARSER).catching_options(Thrown::Usage)
 /// One run of the tool: 0 or 1.
 pub fn run(arguments: &[String], env: &mut Environment<'_>) -> io::Result<u8> {
     match perform(arguments, env) {
-        Err(exit @ Exit::Exception(_)) => report_failure(exit, &ENDING, ("streams", 1), env),
+        Err(exit @ Exit::Exception(_)) => report_failure(exit, &ENDING, "streams", 1, env),
         ended => ENDING.report(ended, env),
     }
 }

@@ -35,7 +35,7 @@ impl Partition {
         for letter in letters.chars() {
             let memory = Arc::new(Semaphore::new(1)).try_acquire_owned().expect("a permit");
             let partition = TopicPartition::new("t", 0);
-            let mut batch = Batch::new(partition, &self.options, (memory, Default::default()), 1.0, self.now);
+            let mut batch = Batch::new(partition, &self.options, memory, Default::default(), 1.0, self.now);
             batch
                 .append(&RecordRef { value: Some(letter.to_string().as_bytes()), ..RecordRef::default() }, 5);
             self.queue.push(batch);

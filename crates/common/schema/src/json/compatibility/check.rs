@@ -82,7 +82,7 @@ impl<'a> Check<'a> {
     pub fn is_among(&mut self, reader: Id, writers: &[Id]) -> Verdict {
         for &writer in writers {
             let sameness = &mut self.sameness[usize::from(self.is_swapped)];
-            if sameness.holds((self.readers, self.writers), (reader, writer), &mut self.state.budget)? {
+            if sameness.holds(self.readers, self.writers, (reader, writer), &mut self.state.budget)? {
                 return Ok(true);
             }
         }

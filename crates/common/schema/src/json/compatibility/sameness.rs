@@ -13,15 +13,16 @@ pub(super) struct Sameness(HashMap<(Id, Id), bool>);
 impl Sameness {
     pub fn holds(
         &mut self,
-        graphs: (&Graph, &Graph),
+        readers: &Graph,
+        writers: &Graph,
         first: (Id, Id),
         budget: &mut Budget,
     ) -> Result<bool, Exhausted> {
         let mut parents = HashMap::from([(first, None)]);
         let mut pending = vec![first];
         while let Some(pair) = pending.pop() {
-            let left = &graphs.0[pair.0];
-            let right = &graphs.1[pair.1];
+            let left = &readers[pair.0];
+            let right = &writers[pair.1];
             let known = self.0.get(&pair).copied();
             budget.spend(1)?;
             if !known.unwrap_or_else(|| is_alike(left, right)) {

@@ -77,7 +77,7 @@ impl<'a> Check<'a> {
         };
         reached.iter().any(|bound| is_within(bound, keyword == closed))
             || self.numbers(open, written).iter().any(|bound| is_within(bound, true))
-            || self.differs(keyword, read, self.numbers(keyword, written).first(), (added, tightened))
+            || self.differs(keyword, read, self.numbers(keyword, written).first(), added, tightened)
     }
 
     fn multiple(&mut self, node: &Node, written: &Written<'a>) -> bool {
@@ -89,12 +89,7 @@ impl<'a> Check<'a> {
         };
         !written.types.meets(TypeSet::NUMBER)
             || declared.iter().chain(&implied).any(|number| is_multiple(number, read))
-            || self.differs(
-                "multipleOf",
-                read,
-                declared.first(),
-                ("MULTIPLE_OF_ADDED", "MULTIPLE_OF_CHANGED"),
-            )
+            || self.differs("multipleOf", read, declared.first(), "MULTIPLE_OF_ADDED", "MULTIPLE_OF_CHANGED")
     }
 
     fn pattern(&mut self, node: &'a Node, written: &Written<'a>) -> Verdict {
@@ -105,7 +100,7 @@ impl<'a> Check<'a> {
         Ok(!written.types.meets(TypeSet::STRING)
             || declared.contains(&read)
             || value.map_or(Ok(false), |text| self.matcher.matches(read, text, &mut self.state.budget))?
-            || self.differs("pattern", &read, declared.first(), ("PATTERN_ADDED", "PATTERN_CHANGED")))
+            || self.differs("pattern", &read, declared.first(), "PATTERN_ADDED", "PATTERN_CHANGED"))
     }
 
     /// Reports a keyword that is new or has changed.
@@ -114,7 +109,8 @@ impl<'a> Check<'a> {
         keyword: &str,
         read: &T,
         written: Option<&T>,
-        (added, changed): (&'static str, &'static str),
+        added: &'static str,
+        changed: &'static str,
     ) -> bool {
         self.at(&[keyword], |check| {
             check.report(if written.is_some() { changed } else { added }, || {

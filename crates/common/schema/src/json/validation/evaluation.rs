@@ -1,6 +1,7 @@
 //! Applies the rules of a validator to one document.
 
 use std::collections::HashMap;
+use std::ops::RangeInclusive;
 use std::{mem, ptr};
 
 use serde_json::{Map, Value};
@@ -222,8 +223,8 @@ impl<'a> Evaluation<'a> {
             }
             (Rule::PropertyNames(id), Value::Object(members)) => self.names(*id, value, members),
             (Rule::Contains { subschema, min, max, .. }, Value::Array(items)) => {
-                let allowed = (min.unwrap_or(1), max.unwrap_or(u64::MAX));
-                self.contains(rule, *subschema, allowed, (value, items))
+                let allowed = min.unwrap_or(1)..=max.unwrap_or(u64::MAX);
+                self.contains(rule, *subschema, allowed, value, items)
             }
             (Rule::Dependent { property, subschema, evaluates }, Value::Object(members))
                 if members.contains_key(property) =>
@@ -245,10 +246,10 @@ impl<'a> Evaluation<'a> {
                 if holds { then } else { otherwise }.map_or(Ok(true), |id| self.visit(id, value))
             }
             (Rule::UnevaluatedProperties(id), Value::Object(members)) => {
-                self.unevaluated(rule, *id, (value, &mut members.values()))
+                self.unevaluated(rule, *id, value, &mut members.values())
             }
             (Rule::UnevaluatedItems(id), Value::Array(items)) => {
-                self.unevaluated(rule, *id, (value, &mut items.iter()))
+                self.unevaluated(rule, *id, value, &mut items.iter())
             }
             _ => Ok(true),
         }
@@ -374,13 +375,14 @@ impl<'a> Evaluation<'a> {
         &mut self,
         rule: &'a Rule,
         id: Id,
-        (min, max): (u64, u64),
-        array: (&Value, &[Value]),
+        allowed: RangeInclusive<u64>,
+        array: &Value,
+        items: &[Value],
     ) -> Verdict {
         let is_marking = self.is_collecting && matches!(rule, Rule::Contains { evaluates: true, .. });
         let mut matching = Vec::new();
-        for (position, item) in array.1.iter().enumerate() {
-            if matching.len() as u64 >= min && max == u64::MAX && !is_marking {
+        for (position, item) in items.iter().enumerate() {
+            if matching.len() as u64 >= *allowed.start() && *allowed.end() == u64::MAX && !is_marking {
                 break;
             }
             if self.test(id, item, Self::visit_apart)? {
@@ -390,7 +392,7 @@ impl<'a> Evaluation<'a> {
                 }
             }
         }
-        Ok((min..=max).contains(&(matching.len() as u64)) || self.fail(rule, array.0, &matching))
+        Ok(allowed.contains(&(matching.len() as u64)) || self.fail(rule, array, &matching))
     }
 
     /// If no branch is valid, the cause is the failure that lies deepest in the value.
@@ -429,7 +431,8 @@ impl<'a> Evaluation<'a> {
         &mut self,
         rule: &'a Rule,
         id: Id,
-        (whole, parts): (&Value, &mut dyn Iterator<Item = &Value>),
+        whole: &Value,
+        parts: &mut dyn Iterator<Item = &Value>,
     ) -> Verdict {
         let mut unexpected = Vec::new();
         for (position, part) in parts.enumerate() {

@@ -100,7 +100,7 @@ impl Cluster {
             name: (*name).to_owned(),
             value: Some((*value).to_owned()),
         }));
-        cluster.call_until(("", 7), create, |response| response.topics[0].error_code == 0);
+        cluster.call_until("", 7, create, |response| response.topics[0].error_code == 0);
         cluster
     }
 

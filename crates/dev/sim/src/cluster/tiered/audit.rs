@@ -118,11 +118,11 @@ impl Audit {
         }
         let uncommitted = (log.log_end - log.high_watermark).unsigned_abs() * RECORD_BYTES_MAX;
         known.uncommitted_bytes_max = known.uncommitted_bytes_max.max(uncommitted);
-        self.check_log_start(machine, index, (before, log));
+        self.check_log_start(machine, index, before, log);
         has_shrunk
     }
 
-    fn check_log_start(&mut self, machine: &Machine, index: i32, (before, log): (LogMetrics, LogMetrics)) {
+    fn check_log_start(&mut self, machine: &Machine, index: i32, before: LogMetrics, log: LogMetrics) {
         let known = &mut self.partitions[index as usize];
         let start = log.log_start;
         let id = machine.id;

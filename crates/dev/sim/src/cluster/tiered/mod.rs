@@ -137,7 +137,7 @@ impl Cluster {
         create.topics[0].configs.extend(common.iter().chain(configs).map(|(name, value)| {
             CreatableTopicConfig { name: (*name).to_owned(), value: Some((*value).to_owned()) }
         }));
-        self.call_until(("", 7), create, |response| response.topics[0].error_code == 0);
+        self.call_until("", 7, create, |response| response.topics[0].error_code == 0);
     }
 
     fn configure_tiered(&mut self, broker: i32, configs: Configs<'_>) {

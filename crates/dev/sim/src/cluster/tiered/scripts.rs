@@ -25,7 +25,7 @@ impl Cluster {
             partition_index: 0,
             broker_ids: vec![5],
         }];
-        cluster.call_until(("", 7), create, |response| response.topics[0].error_code == 0);
+        cluster.call_until("", 7, create, |response| response.topics[0].error_code == 0);
         cluster.create_tiered(1, &[&[("local.retention.bytes", "0")], configs].concat());
         cluster.reassign(0, vec![2, 3, 4]);
         cluster.run_until(|it| it.the_partition().replicas == [2, 3, 4] && it.the_partition().isr.len() == 3);
@@ -41,7 +41,7 @@ impl Cluster {
     fn append(&mut self, keys: std::ops::Range<u64>) {
         for key in keys {
             let request = requests::produce(TOPIC, 0, requests::batch(BatchOptions::default(), key..=key));
-            self.call_until((TOPIC, 9), request, |it| it.responses[0].partition_responses[0].error_code == 0);
+            self.call_until(TOPIC, 9, request, |it| it.responses[0].partition_responses[0].error_code == 0);
         }
     }
 
@@ -61,7 +61,7 @@ impl Cluster {
         loop {
             let request = requests::fetch(TOPIC, 0, keys.len() as i64, -1);
             let response =
-                self.call_until((TOPIC, 11), request, |it| it.responses[0].partitions[0].error_code == 0);
+                self.call_until(TOPIC, 11, request, |it| it.responses[0].partitions[0].error_code == 0);
             let data = &response.responses[0].partitions[0];
             keys.extend(requests::values(&data.records).into_values());
             if keys.len() as i64 >= data.high_watermark {
@@ -182,7 +182,7 @@ fn a_follower_that_begins_after_remote_segments_keeps_its_log_start_in_a_crash()
     cluster.switch_off(follower);
     cluster.tier(0..20);
     let request = requests::delete_records(TOPIC, 0, 7);
-    cluster.call_until((TOPIC, 2), request, |it| it.topics[0].partitions[0].error_code == 0);
+    cluster.call_until(TOPIC, 2, request, |it| it.topics[0].partitions[0].error_code == 0);
     let log = |cluster: &Cluster| {
         let topics = cluster.machines[&follower].node()?.metrics(0).topics;
         topics.into_iter().find(|topic| &*topic.name == TOPIC)?.partitions[0].log
