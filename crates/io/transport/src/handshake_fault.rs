@@ -60,6 +60,18 @@ impl HandshakeFault {
     pub fn is_retriable(&self) -> bool {
         matches!(self, HandshakeFault::Io(_) | HandshakeFault::Closed { .. })
     }
+
+    /// Whether the other side has ended the handshake, or has not followed the protocol.
+    pub fn is_from_other_side(&self) -> bool {
+        matches!(
+            self,
+            HandshakeFault::Closed { .. }
+                | HandshakeFault::NotTls
+                | HandshakeFault::Protocol(
+                    Error::AlertReceived(_) | Error::InvalidMessage(_) | Error::PeerMisbehaved(_)
+                )
+        )
+    }
 }
 
 impl fmt::Display for HandshakeFault {

@@ -37,3 +37,32 @@ impl fmt::Display for AuthenticationFault {
 }
 
 impl std::error::Error for AuthenticationFault {}
+
+/// The causes of a failed TLS handshake that have a remedy of their own.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TlsRefusal {
+    /// The node has refused the client, or has not followed the protocol.
+    ByNode,
+    /// The node's certificate is not from an authority in the trust store.
+    UnknownAuthority,
+    /// The node's certificate is for other hosts.
+    WrongHost,
+    /// The node's certificate has expired, or is not valid yet.
+    OutsideValidity,
+}
+
+/// The source of a fault with a [`TlsRefusal`]. [`AuthenticationFault::Tls`] is part of the stable API of klamm-client, so it
+/// cannot get another field.
+#[derive(Debug)]
+pub(crate) struct RefusedHandshake {
+    pub fault: AuthenticationFault,
+    pub refusal: TlsRefusal,
+}
+
+impl fmt::Display for RefusedHandshake {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.fault.fmt(f)
+    }
+}
+
+impl std::error::Error for RefusedHandshake {}

@@ -11,7 +11,8 @@ use klamm_base::{ErrorCode, TopicPartition};
 use klamm_wire::ApiKey;
 
 use crate::Address;
-use crate::fault::authentication::AuthenticationFault;
+pub use crate::fault::authentication::TlsRefusal;
+use crate::fault::authentication::{AuthenticationFault, RefusedHandshake};
 
 /// Why a request has no response, or the response is an error.
 #[derive(Clone, Debug)]
@@ -72,7 +73,11 @@ impl ClientFault {
     /// Why TLS or SASL has failed. Such a fault is not retriable, so an operation returns it at once.
     pub fn authentication(&self) -> Option<&AuthenticationFault> {
         let ClientFault::Unreachable { source, .. } = self else { return None };
-        source.get_ref()?.downcast_ref()
+        let inner = source.get_ref()?;
+        match inner.downcast_ref::<RefusedHandshake>() {
+            Some(refused) => Some(&refused.fault),
+            None => inner.downcast_ref(),
+        }
     }
 
     /// Names the node that has advertised the address.
@@ -182,6 +187,12 @@ impl ClientFault {
 /// Whether a later attempt may succeed (Kafka: subclasses of `RetriableException`).
 pub fn is_retriable(error: ErrorCode) -> bool {
     error.is_retriable()
+}
+
+/// Why the TLS handshake has failed, if the cause has a remedy of its own.
+pub fn tls_refusal(fault: &ClientFault) -> Option<TlsRefusal> {
+    let ClientFault::Unreachable { source, .. } = fault else { return None };
+    source.get_ref()?.downcast_ref().map(|refused: &RefusedHandshake| refused.refusal)
 }
 
 impl fmt::Display for ClientFault {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use klamm_config::Properties;
 use klamm_config::tls::TlsOptions;
 pub use klamm_transport::TlsConnector;
-use klamm_transport::tls::Layered;
+use klamm_transport::tls::{CertificateFault, Layered};
 use klamm_transport::{HandshakeFault, Stream};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
@@ -14,7 +14,7 @@ use tokio::net::TcpStream;
 use super::fault::SecurityFault;
 use crate::address::Address;
 use crate::fault::ClientFault;
-use crate::fault::authentication::AuthenticationFault;
+use crate::fault::authentication::{AuthenticationFault, RefusedHandshake, TlsRefusal};
 
 /// Reads the stores that `ssl.*` name.
 pub fn connector(properties: &Properties) -> Result<TlsConnector, SecurityFault> {
@@ -42,7 +42,7 @@ pub fn refusal(address: &Address, error: &io::Error) -> Option<ClientFault> {
 /// A listener without TLS only closes the connection, as a node does that stops. This fault is therefore retriable.
 fn handshake_fault(address: &Address, fault: &HandshakeFault) -> ClientFault {
     if !fault.is_retriable() {
-        return ClientFault::unauthenticated(address, AuthenticationFault::Tls { cause: fault.to_string() });
+        return refused(address, fault);
     }
     let cause = match fault {
         HandshakeFault::Io(_) => format!("{fault}; the listener may not use TLS (security.protocol)"),
@@ -50,4 +50,19 @@ fn handshake_fault(address: &Address, fault: &HandshakeFault) -> ClientFault {
     };
     let source = Arc::new(io::Error::new(io::ErrorKind::ConnectionAborted, cause));
     ClientFault::Unreachable { address: address.clone(), source }
+}
+
+fn refused(address: &Address, handshake: &HandshakeFault) -> ClientFault {
+    let fault = AuthenticationFault::Tls { cause: handshake.to_string() };
+    let refusal = match handshake {
+        HandshakeFault::Certificate(CertificateFault::UnknownIssuer { .. }) => TlsRefusal::UnknownAuthority,
+        HandshakeFault::Certificate(CertificateFault::WrongHost { .. }) => TlsRefusal::WrongHost,
+        HandshakeFault::Certificate(
+            CertificateFault::Expired { .. } | CertificateFault::NotYetValid { .. },
+        ) => TlsRefusal::OutsideValidity,
+        _ if handshake.is_from_other_side() => TlsRefusal::ByNode,
+        _ => return ClientFault::unauthenticated(address, fault),
+    };
+    let source = io::Error::new(io::ErrorKind::PermissionDenied, RefusedHandshake { fault, refusal });
+    ClientFault::Unreachable { address: address.clone(), source: Arc::new(source) }
 }

@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use klamm_client_core::fault::{TlsRefusal, tls_refusal};
 use klamm_client_core::security::{TlsConnector, TlsOptions};
 use klamm_client_core::{
     Address, AuthenticationFault, ClientFault, Connection, ConnectionOptions, ErrorCode, Security,
@@ -135,7 +136,7 @@ impl Client {
             (Greeting::Tls, _) if !uses_tls => missing_tls(address),
             (Greeting::Http(kind), _) => not_kafka(address, kind),
             (Greeting::Other(line), _) => not_kafka(address, &format!("a program that sends \"{line}\"")),
-            (_, Some(cause)) if uses_tls => refused_tls(cause),
+            (_, Some(cause)) if uses_tls => refused_tls(cause, tls_refusal(fault)),
             _ => no_response(fault),
         }
     }
@@ -162,24 +163,23 @@ fn no_response(fault: &ClientFault) -> Check {
     Check::failed(PROTOCOL, fault, remedy)
 }
 
-/// The client has only the text of the handshake's fault.
-fn refused_tls(cause: &str) -> Check {
-    let remedy = match cause {
-        _ if cause.starts_with("the other side") => {
+fn refused_tls(cause: &str, refusal: Option<TlsRefusal>) -> Check {
+    let remedy = match refusal {
+        Some(TlsRefusal::ByNode) => {
             "Check the client's certificate (ssl.keystore.*), and that the broker trusts its authority. Both sides \
              also need a common TLS version and cipher suite."
         }
-        _ if cause.starts_with("unknown CA") => {
+        Some(TlsRefusal::UnknownAuthority) => {
             "Set ssl.truststore.location to a file with the certificate of this authority, and ssl.truststore.type \
              to its format (PEM, PKCS12 or JKS)."
         }
-        _ if cause.starts_with("wrong host name") => {
+        Some(TlsRefusal::WrongHost) => {
             "Connect with one of the names in the certificate, or issue a certificate that includes this name."
         }
-        _ if cause.contains("expired on") || cause.contains("not valid before") => {
+        Some(TlsRefusal::OutsideValidity) => {
             "Check the clock of this machine. If it is right, give the broker a certificate that is valid now."
         }
-        _ => "Check the ssl.* settings of client and broker.",
+        None => "Check the ssl.* settings of client and broker.",
     };
     Check::failed(TLS, cause, remedy)
 }
