@@ -224,5 +224,5 @@ impl<'a> ConsumerSession<'a> {
 
 /// Kafka throws this exception without a message.
 pub fn timed_out() -> Exception {
-    Exception { class: TIMEOUT.into(), message: None, cause: None }
+    Exception { class: TIMEOUT.into(), message: None, cause: None, wrapped: None }
 }

@@ -114,8 +114,12 @@ impl Decoder {
     }
 
     fn read(self, bytes: &[u8]) -> Result<String, Exception> {
-        let short =
-            || Exception { class: "java.nio.BufferUnderflowException".into(), message: None, cause: None };
+        let short = || Exception {
+            class: "java.nio.BufferUnderflowException".into(),
+            message: None,
+            cause: None,
+            wrapped: None,
+        };
         Ok(match self {
             Decoder::Text => String::from_utf8_lossy(bytes).into_owned(),
             Decoder::Integer => i32::from_be_bytes(*bytes.first_chunk().ok_or_else(short)?).to_string(),

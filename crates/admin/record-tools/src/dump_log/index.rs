@@ -174,5 +174,5 @@ pub fn dump(
 
 /// An entry points to no whole batch, or to one above `--max-message-size`.
 fn no_batch() -> Exception {
-    Exception { class: "java.util.NoSuchElementException".into(), message: None, cause: None }
+    Exception { class: "java.util.NoSuchElementException".into(), message: None, cause: None, wrapped: None }
 }

@@ -25,11 +25,13 @@ pub struct Exception {
     pub message: Option<String>,
     /// `class: message` of another one.
     pub cause: Option<String>,
+    /// The exception because of which a future throws this one.
+    pub wrapped: Option<Box<Exception>>,
 }
 
 impl Exception {
     pub fn new(class: &'static str, message: impl Into<String>) -> Exception {
-        Exception { class: Cow::Borrowed(class), message: Some(message.into()), cause: None }
+        Exception { class: Cow::Borrowed(class), message: Some(message.into()), cause: None, wrapped: None }
     }
 
     pub fn illegal_argument(message: impl Into<String>) -> Exception {
@@ -132,7 +134,13 @@ impl Exception {
 
     /// The exception that a future throws because of this one.
     pub fn in_future(&self) -> Exception {
-        Exception::new("java.util.concurrent.ExecutionException", self.to_string())
+        let thrown = Exception::new("java.util.concurrent.ExecutionException", self.to_string());
+        Exception { wrapped: Some(Box::new(self.clone())), ..thrown }
+    }
+
+    /// Whether a future throws this exception because of that error code.
+    pub fn wraps(&self, error: ErrorCode) -> bool {
+        self.wrapped.as_ref().is_some_and(|wrapped| wrapped.class == class(error))
     }
 }
 

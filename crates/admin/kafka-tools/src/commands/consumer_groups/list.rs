@@ -79,5 +79,10 @@ fn refusal(node: &Node, fault: ClientFault) -> Exception {
     let rack = rack.as_deref().unwrap_or("null");
     let node = format!("{host}:{port} (id: {id} rack: {rack} isFenced: {is_fenced})");
     let message = message.map_or_else(String::new, |message| format!(": {message}"));
-    Exception { class, message: Some(format!("Error listing groups on {node}{message}")), cause: None }
+    Exception {
+        class,
+        message: Some(format!("Error listing groups on {node}{message}")),
+        cause: None,
+        wrapped: None,
+    }
 }

@@ -102,7 +102,7 @@ impl Request {
 }
 
 pub fn is_not_found(thrown: &Exception) -> bool {
-    thrown.message().starts_with(exception::class(ErrorCode::GroupIdNotFound))
+    thrown.wraps(ErrorCode::GroupIdNotFound)
 }
 
 pub fn say_active(group_id: &str, state: GroupState, env: &mut Environment<'_>) -> std::io::Result<()> {
@@ -162,7 +162,12 @@ async fn isolated_offsets_of(
 fn unpacked(thrown: &Exception) -> Exception {
     let text = thrown.message();
     let (class, message) = text.split_once(": ").unwrap_or((exception::KAFKA, text));
-    Exception { class: class.to_owned().into(), message: Some(message.to_owned()), cause: None }
+    Exception {
+        class: class.to_owned().into(),
+        message: Some(message.to_owned()),
+        cause: None,
+        wrapped: None,
+    }
 }
 
 pub async fn committed_places(
