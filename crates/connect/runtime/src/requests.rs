@@ -19,7 +19,7 @@ use crate::offsets::connector::ConnectorOffsets;
 use crate::offsets::fault::OffsetsFault;
 use crate::offsets::rest;
 use crate::setup::Environment;
-use crate::validation::{self, Validation};
+use crate::validation::{self, Validation, ValidationFault};
 
 /// Maximum time for checking a configuration against the connector's system.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(20);
@@ -32,7 +32,7 @@ pub fn validate(
     environment: Arc<Environment>,
     raw: Properties,
     should_probe: bool,
-) -> BoxFuture<'static, Result<Validation, String>> {
+) -> BoxFuture<'static, Result<Validation, ValidationFault>> {
     let work: Work<Result<Validation, Failure>> = Box::new(move || {
         Box::pin(async move {
             let config = environment.resolve(&raw)?;
@@ -48,7 +48,10 @@ pub fn validate(
         })
     });
     let result = run_request("the validation", PROBE_TIMEOUT * 2, work);
-    Box::pin(async { result.await.flatten().map_err(|failure| failure.message) })
+    Box::pin(async {
+        let validated = result.await.map_err(|failure| ValidationFault::Failed(failure.message))?;
+        validated.map_err(|failure| ValidationFault::NoClass(failure.message))
+    })
 }
 
 async fn probe(environment: &Environment, config: &ConnectorConfig<'_>) -> Vec<Problem> {

@@ -29,7 +29,7 @@ use crate::setup::{Environment, Setup};
 use crate::stages::find_converter;
 use crate::task::{TaskJob, TaskStart};
 use crate::topics::access::{Access, InternalTopic};
-use crate::validation::Validation;
+use crate::validation::{Validation, ValidationFault};
 use crate::{metrics, requests};
 
 /// The name of a connector, and the number of a task. The connector itself has no number.
@@ -105,7 +105,7 @@ impl Worker {
         &self,
         connector_config: Properties,
         probe: bool,
-    ) -> BoxFuture<'static, Result<Validation, String>> {
+    ) -> BoxFuture<'static, Result<Validation, ValidationFault>> {
         requests::validate(self.0.environment.clone(), connector_config, probe)
     }
 

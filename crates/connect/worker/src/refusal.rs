@@ -1,7 +1,7 @@
 //! Why a worker does not do what a request asks for.
 
 use klamm_connect_api::Failure;
-use klamm_connect_runtime::OffsetsFault;
+use klamm_connect_runtime::{OffsetsFault, ValidationFault};
 use klamm_http::{Response, Status};
 use serde_json::json;
 
@@ -71,6 +71,15 @@ impl Refusal {
 impl From<Failure> for Refusal {
     fn from(failure: Failure) -> Refusal {
         Refusal::failed(failure.message)
+    }
+}
+
+impl From<ValidationFault> for Refusal {
+    fn from(fault: ValidationFault) -> Refusal {
+        match fault {
+            ValidationFault::NoClass(message) => Refusal::bad_request(message),
+            ValidationFault::Failed(message) => Refusal::failed(message),
+        }
     }
 }
 

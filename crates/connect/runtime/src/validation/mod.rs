@@ -19,6 +19,15 @@ use crate::config::refused;
 use crate::config::worker::WorkerConfig;
 use checker::Checker;
 
+/// Why a worker has no result of a validation.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ValidationFault {
+    /// `connector.class` is missing or unknown. The REST API answers with status 400.
+    NoClass(String),
+    /// A plug-in has panicked or blocks, or its thread cannot be started. The REST API answers with status 500.
+    Failed(String),
+}
+
 /// Validates a configuration without I/O. Values with placeholders are not checked.
 ///
 /// # Errors

@@ -44,8 +44,7 @@ impl Herder {
         nulls: &[String],
         probe: Probe,
     ) -> Result<Validation, Refusal> {
-        let validated = self.worker.validate(config.clone(), probe == Probe::ExternalSystem).await;
-        let mut validation = validated.map_err(Refusal::bad_request)?;
+        let mut validation = self.worker.validate(config.clone(), probe == Probe::ExternalSystem).await?;
         for name in nulls {
             validation
                 .add_error(name, "Null value can not be supplied as the configuration value.".to_owned());
