@@ -311,8 +311,36 @@ impl Leader {
         let gains_place = lowest.offset == self.high_watermark.offset && self.high_watermark.is_offset_only();
         let has_moved = lowest.offset > self.high_watermark.offset;
         if has_moved || gains_place {
-            self.high_watermark = lowest;
+            self.set_high_watermark(lowest);
         }
         has_moved
+    }
+
+    fn set_high_watermark(&mut self, high_watermark: LogOffsetMetadata) {
+        let old = self.high_watermark.offset;
+        let new = high_watermark.offset;
+        assert!(new >= old, "invariant 10: the high watermark went from {old} back to {new}");
+        let local_end = self.local_end.offset;
+        assert!(
+            new <= local_end,
+            "invariant 11: the high watermark {new} is beyond the leader's end {local_end}"
+        );
+        let members = self.isr.committed().len();
+        let needed = self.effective_min_isr();
+        assert!(
+            members >= needed,
+            "invariant 11: the high watermark moved to {new} with {members} of {needed} members in the ISR"
+        );
+        assert!(
+            !self.isr.has_elr(),
+            "invariant 11: the high watermark moved to {new} while the ELR has members"
+        );
+        debug_assert!(
+            self.followers
+                .iter()
+                .all(|(id, follower)| new <= follower.end.offset || !self.isr.is_in_maximal(*id)),
+            "invariant 11: the high watermark {new} is beyond the end of a member of the ISR"
+        );
+        self.high_watermark = high_watermark;
     }
 }

@@ -334,6 +334,10 @@ impl<T> PartitionState<T> {
     }
 
     fn end_role(&mut self, role: Role, error: ErrorCode, mut released: impl FnMut(Released<'_, T>)) {
+        assert!(
+            error != ErrorCode::None,
+            "invariant 16: waiting appends were acknowledged when the role ended"
+        );
         self.high_watermark = self.high_watermark();
         self.role = role;
         self.local_appends.release_all(|token| released(Released::Append(&token, error)));

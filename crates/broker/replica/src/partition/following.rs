@@ -54,6 +54,12 @@ impl<T> PartitionState<T> {
         }
         let Role::Follower(follower) = &mut self.role else { return FollowerAction::Nothing };
         let action = follower.answered(response, log, self.log_start, now, backoff_ms);
+        if let FollowerAction::Append { leader_epoch, .. } = action {
+            assert!(
+                matches!(step, Step::Fetch { current_leader_epoch, .. } if current_leader_epoch == leader_epoch),
+                "invariant 15: leader epoch {leader_epoch} appends records that no fetch of this epoch has asked for"
+            );
+        }
         self.follow_high_watermark();
         action
     }
@@ -65,6 +71,11 @@ impl<T> PartitionState<T> {
         end: LogOffsetMetadata,
         mut released: impl FnMut(Released<'_, T>),
     ) {
+        assert!(
+            !matches!(self.role, Role::Leader(_)),
+            "invariant 14: the log of a leader was truncated to {}",
+            end.offset
+        );
         self.log_start = log_start;
         self.local_end = end;
         let high_watermark = self.high_watermark.offset.max(log_start).min(end.offset);

@@ -20,6 +20,7 @@ impl<T> PartitionState<T> {
         now: Mono,
         mut released: impl FnMut(Released<'_, T>),
     ) -> bool {
+        let old = self.high_watermark().offset;
         let new_epoch = match &mut self.role {
             Role::Offline => return false,
             Role::Leader(leader) => leader.update(term, log_end.offset, now),
@@ -36,6 +37,8 @@ impl<T> PartitionState<T> {
                 true
             }
         };
+        let new = self.high_watermark().offset;
+        assert!(new >= old, "invariant 10: a leader's term took the high watermark from {old} back to {new}");
         self.release_appends(&mut released);
         // A replica that held the low watermark back may have been removed.
         self.release_deletions(&mut released);
