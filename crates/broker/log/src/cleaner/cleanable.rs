@@ -79,6 +79,10 @@ impl LogView {
         let is_due = dirty_ratio > rules.min_cleanable_dirty_ratio
             || is_overdue(&closed[from..], rules.max_compaction_lag_ms, now_ms)?;
         let first_uncleanable = self.segments()[to].base_offset();
+        assert!(
+            first_uncleanable <= last_stable,
+            "invariant 50: compaction reaches {first_uncleanable}, beyond the last stable offset {last_stable}"
+        );
         Ok(is_due.then_some(Cleanable { first_dirty, first_uncleanable, dirty_ratio }))
     }
 

@@ -128,6 +128,7 @@ impl Rewrite<'_> {
                     left.get_or_insert_with(|| epoch_placeholder(batch.header()));
                 }
                 if let Some(left) = left {
+                    assert_same_place(batch.header(), &left);
                     if !target.has_room(left.len(), head, self.size_max) {
                         let next = self.target(target.next_base_offset(head))?;
                         finished.push(std::mem::replace(&mut target, next).finish(modified_ms)?);
@@ -226,6 +227,17 @@ impl Rewrite<'_> {
             });
         (header.has_producer_id() && is_last_of_producer) || header.last_offset() + 1 == self.high_watermark
     }
+}
+
+/// Asserts that the bytes which are `left` of a batch have its offsets and its leader epoch.
+fn assert_same_place(old: &BatchHeader, left: &[u8]) {
+    let place =
+        |header: &BatchHeader| (header.base_offset, header.last_offset_delta, header.partition_leader_epoch);
+    assert!(
+        BatchHeader::parse(left).is_ok_and(|new| place(&new) == place(old)),
+        "invariant 49: compaction changed the offsets or the epoch of the batch at {}",
+        old.base_offset
+    );
 }
 
 /// Why a batch could not be rewritten.

@@ -13,6 +13,7 @@ use crate::offset::LogOffset;
 use crate::producer::check::Strictness;
 use crate::producer::marker::{NoMarker, read_marker};
 use crate::producer::{Checked, ProducerError, Update};
+use crate::segment::Segment;
 use crate::segment::index::EntryCounts;
 use crate::segment::scan::BatchHead;
 use crate::writer::{Append, AppendSync, OpKind, Roll, STAMPED_BYTES, WriteOp};
@@ -38,6 +39,16 @@ pub enum AppendOrigin {
 impl AppendOrigin {
     fn is_copy(self) -> bool {
         matches!(self, AppendOrigin::Replication | AppendOrigin::CatchUp)
+    }
+
+    fn strictness(self) -> Strictness {
+        match self {
+            AppendOrigin::Client => Strictness::Client,
+            AppendOrigin::Coordinator => Strictness::Coordinator,
+            AppendOrigin::Replication | AppendOrigin::CatchUp | AppendOrigin::RaftLeader => {
+                Strictness::Replication
+            }
+        }
     }
 }
 
@@ -251,7 +262,10 @@ impl Log {
                     timestamp_ms: original.timestamp,
                 });
             }
-            Some(Checked::New(update)) => Some(update),
+            Some(Checked::New(update)) => {
+                self.producers.assert_follows(header, context.origin.strictness());
+                Some(update)
+            }
             None => None,
         };
         // There are no errors after this point.
@@ -329,13 +343,7 @@ impl Log {
         if !header.has_producer_id() {
             return Ok(None);
         }
-        let strictness = match context.origin {
-            AppendOrigin::Client => Strictness::Client,
-            AppendOrigin::Coordinator => Strictness::Coordinator,
-            AppendOrigin::Replication | AppendOrigin::CatchUp | AppendOrigin::RaftLeader => {
-                Strictness::Replication
-            }
-        };
+        let strictness = context.origin.strictness();
         if !header.attributes.is_control() {
             let checked = self.producers.check_data(header, place, strictness);
             let repeated = match checked {
@@ -368,6 +376,14 @@ impl Log {
         rolled: Option<Box<Roll>>,
         origin: AppendOrigin,
     ) -> WriteOp {
+        let base_offset = head.base_offset;
+        let end = self.ends.assigned.offset;
+        // Only a copy may follow a gap, which compaction has left in its source.
+        assert!(
+            base_offset == end || (base_offset > end && origin.is_copy()),
+            "invariant 8: {} ends at {end}, and its next batch begins at {base_offset}",
+            self.topic_partition
+        );
         let segment = self.split_segments().0.clone();
         self.active.counts = segment.index_append(head);
         self.active.size += head.size;
@@ -380,11 +396,7 @@ impl Log {
         };
         self.note_epoch(head);
         if let Some(update) = update {
-            if let Some(aborted) = self.producers.apply(update) {
-                segment.add_aborted(aborted);
-            }
-            self.producers.keep(self.config.producers_max);
-            self.update_first_unstable();
+            self.update_producer(update, &segment, base_offset);
         }
         self.producers.set_end_offset(head.last_offset + 1);
         let append = Append {
@@ -400,6 +412,24 @@ impl Log {
         WriteOp { log_queue: self.log_queue.clone(), kind: OpKind::Append(append) }
     }
 
+    /// Takes note of a producer's batch that begins at `base_offset` in `segment`.
+    fn update_producer(&mut self, update: Update, segment: &Segment, base_offset: i64) {
+        let stable_end =
+            |log: &Log| log.first_unstable.map_or(base_offset, |first| first.offset.min(base_offset));
+        let old = stable_end(self);
+        if let Some(aborted) = self.producers.apply(update) {
+            segment.add_aborted(aborted);
+        }
+        self.producers.keep(self.config.producers_max);
+        self.update_first_unstable();
+        let new = stable_end(self);
+        assert!(
+            new >= old,
+            "invariant 30: the first unstable offset of {} went from {old} back to {new}",
+            self.topic_partition
+        );
+    }
+
     /// An epoch is stored with its first batch; one without batches is forgotten when the log is loaded. Batches of
     /// magic 0 and 1 have no epoch, so the earlier epochs would be wrong for them.
     fn note_epoch(&mut self, head: &BatchHead) {
@@ -410,6 +440,13 @@ impl Log {
         if head.leader_epoch >= 0 {
             self.epochs.assign(head.leader_epoch, head.base_offset);
             let latest = self.epochs.latest();
+            assert!(
+                latest.is_some_and(|it| it.epoch == head.leader_epoch && it.start_offset <= head.base_offset),
+                "invariant 13: the epochs of {} lack epoch {} at offset {}",
+                self.topic_partition,
+                head.leader_epoch,
+                head.base_offset
+            );
             self.epochs_changed |= latest.is_some_and(|latest| latest.start_offset == head.base_offset);
         }
     }

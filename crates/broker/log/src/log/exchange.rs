@@ -34,6 +34,16 @@ impl Log {
             .get(range.clone())
             .is_some_and(|there| there.iter().zip(old).all(|(there, old)| Arc::ptr_eq(there, old)));
         assert!(are_there, "segments behind {} have changed while they were compacted", old[0].base_offset());
+        let start = old[0].base_offset();
+        assert!(
+            range.end < segments.len(),
+            "invariant 50: the group from {start} on includes the active segment"
+        );
+        let new_start = new[0].base_offset();
+        assert!(
+            new_start == start,
+            "invariant 49: compaction moved the start of a segment from {start} to {new_start}"
+        );
         segments.splice(range, new.iter().cloned());
         let is_base = |segments: &[Arc<Segment>], offset| {
             segments.binary_search_by_key(&offset, |segment| segment.base_offset()).is_ok()

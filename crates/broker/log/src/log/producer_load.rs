@@ -59,6 +59,10 @@ impl ProducerLoad<'_> {
             };
             match snapshot {
                 Ok(entries) => {
+                    assert!(
+                        offset <= end,
+                        "invariant 24: a log that ends at {end} loads the producers at {offset}"
+                    );
                     self.producers.load(offset, &entries, self.now_ms, self.expiration_ms);
                     from = offset;
                     break;

@@ -130,6 +130,11 @@ impl Log {
         }
         let removed: Vec<Arc<Segment>> = Arc::make_mut(&mut self.segments).drain(..ends_below).collect();
         let new_start = self.segments[0].base_offset();
+        assert!(
+            new_start <= offset,
+            "invariant 51: the deletion of {} below {offset} takes segments up to {new_start}",
+            self.topic_partition
+        );
         self.log_queue.home().pending_deletions.fetch_add(1, Ordering::AcqRel);
         removed.iter().for_each(|segment| segment.outdate());
         self.log_queue.forget(&removed, Some(new_start));

@@ -79,6 +79,11 @@ impl Log {
         }
         self.with_lane_taken(|log| {
             let cut = log.find_cut(offset)?;
+            assert!(
+                cut.end <= offset,
+                "invariant 14: a truncation to {offset} keeps records up to {}",
+                cut.end
+            );
             let removed = log.segments[cut.index + 1..].to_vec();
             log.log_queue.give_up_segments(&log.segments[cut.index..])?;
             remove_from_end(log.log_queue.home(), &removed, kept.is_some())?;

@@ -156,6 +156,35 @@ impl ProducerState {
         let kind = UpdateKind::Marker { coordinator_epoch, timestamp, offset, commit };
         Ok(Update { producer_id, epoch: header.producer_epoch, kind })
     }
+
+    /// Asserts that a batch which all checks have accepted as new continues what is remembered of its producer.
+    pub(crate) fn assert_follows(&self, header: &BatchHeader, strictness: Strictness) {
+        if strictness == Strictness::Replication {
+            return;
+        }
+        let id = header.producer_id;
+        let Some(entry) = self.get(id) else { return };
+        let epoch = header.producer_epoch;
+        assert!(
+            epoch >= entry.epoch,
+            "invariant 26: producer {id} went from epoch {} back to {epoch}",
+            entry.epoch
+        );
+        let has_sequences = strictness == Strictness::Client && !header.attributes.is_control();
+        if !has_sequences || epoch != entry.epoch || epoch == NO_PRODUCER_EPOCH {
+            return;
+        }
+        let first = header.base_sequence;
+        debug_assert!(
+            entry.find_duplicate(epoch, first, header.last_sequence()).is_none(),
+            "invariant 22: sequence {first} of producer {id} was accepted twice in epoch {epoch}"
+        );
+        let last = entry.last_sequence();
+        assert!(
+            first == last.wrapping_add(1) || (first == 0 && last == i32::MAX),
+            "invariant 23: sequence {first} of producer {id} was accepted after {last}"
+        );
+    }
 }
 
 fn check_epoch(

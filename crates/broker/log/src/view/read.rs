@@ -12,6 +12,7 @@ use crate::files::memory::MemoryFile;
 use crate::format::transaction_index::AbortedTxn;
 use crate::offset::LogOffset;
 use crate::segment::Segment;
+use crate::segment::scan::BatchHead;
 
 /// Bytes of a file, ready for sendfile or pread. Holds no descriptor: a client that does not read would keep one for each
 /// partition of each of its responses.
@@ -117,6 +118,7 @@ impl LogView {
             }
             let len = max_bytes.max(head.size).min(limit - head.position);
             let len = segment.verified_len(&head, len, limit, self.offset_after(index))?;
+            assert_within(offset, &head, start, len, upper);
             let slice = slice(segment, head.position, len)?;
             // The newest bytes are cached if older ones are, such as the header that was just read.
             if no_wait::is_active() && (head.position + len < limit || limit != upper.position) {
@@ -226,6 +228,20 @@ impl LogView {
             Ok(upper)
         }
     }
+}
+
+/// Asserts that the `len` bytes from `start` on, which begin with the batch `head`, answer a read from `offset` to `upper`.
+/// The upper bound is compared by position, because the offsets in a file may be damaged.
+fn assert_within(offset: i64, head: &BatchHead, start: LogOffset, len: u32, upper: LogOffset) {
+    let last = head.last_offset;
+    assert!(last >= offset, "invariant 3: a read at {offset} begins with a batch that ends at {last}");
+    let segment = start.segment_base_offset;
+    let end = start.position + len;
+    assert!(
+        (segment, end) <= (upper.segment_base_offset, upper.position),
+        "invariant 9: a read below offset {} reaches byte {end} of segment {segment}",
+        upper.offset
+    );
 }
 
 fn slice(segment: &Arc<Segment>, position: u32, len: u32) -> Result<FileSlice, ReadError> {

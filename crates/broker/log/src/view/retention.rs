@@ -102,6 +102,12 @@ impl LogView {
             excess = excess.saturating_sub(size);
             point = Some(end);
         }
+        if let Some(end) = point {
+            assert!(
+                end <= high_watermark,
+                "invariant 51: retention reaches {end}, beyond the high watermark {high_watermark}"
+            );
+        }
         Ok(point)
     }
 }

@@ -40,7 +40,14 @@ impl LogView {
                 |head| head.max_timestamp >= timestamp,
                 |record| record.timestamp >= timestamp && record.offset >= self.log_start,
             )?;
-            if found.is_some() {
+            if let Some(record) = found {
+                assert!(
+                    record.timestamp >= timestamp && record.offset >= self.log_start,
+                    "invariant 20: a search for {timestamp} from offset {} on found {} at offset {}",
+                    self.log_start,
+                    record.timestamp,
+                    record.offset
+                );
                 return Ok(found);
             }
         }
