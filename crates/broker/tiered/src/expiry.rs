@@ -101,7 +101,27 @@ impl<'a> Expiry<'a> {
 
     /// The segments to delete, oldest first.
     pub fn deletable(self) -> impl Iterator<Item = &'a RemoteSegment> {
-        self.segments.iter().filter(move |segment| self.is_deletable(segment))
+        let deletable = self.segments.iter().filter(move |segment| self.is_deletable(segment));
+        deletable.inspect(move |segment| self.assert_unneeded(segment))
+    }
+
+    fn assert_unneeded(&self, segment: &RemoteSegment) {
+        if segment.state == SegmentState::Deleting {
+            return;
+        }
+        let RemoteSegment { start, end, .. } = *segment;
+        let Expiry { leader_epoch, log_start, .. } = *self;
+        assert!(
+            segment.last_epoch() <= leader_epoch,
+            "invariant 74: the leader of epoch {leader_epoch} deletes the segment at {start} of epoch {}",
+            segment.last_epoch()
+        );
+        debug_assert!(
+            segment.state == SegmentState::Copying
+                || end <= log_start
+                || self.history.valid_end(segment).is_none_or(|valid_end| valid_end <= log_start),
+            "invariant 70: the segment from {start} to {end} is deleted from a log that begins at {log_start}"
+        );
     }
 
     fn is_deletable(&self, segment: &RemoteSegment) -> bool {

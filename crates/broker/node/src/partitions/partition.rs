@@ -455,10 +455,10 @@ impl State {
         // found.
         self.log.on_high_watermark(high_watermark);
         let ends = self.visible_ends();
-        // Readers may only get records, and offsets of records, that the file system has (invariant 9).
+        // Readers may only get records, and offsets of records, that the file system has.
         assert!(
             high_watermark <= ends.log_end.offset && ends.last_stable.offset <= high_watermark,
-            "{}: last stable {} <= high watermark {high_watermark} <= written {} does not hold",
+            "invariant 9: {}: last stable {} <= high watermark {high_watermark} <= written {} does not hold",
             self.log.topic_partition(),
             ends.last_stable.offset,
             ends.log_end.offset

@@ -94,6 +94,11 @@ impl InFlight {
             self.unanswered -= usize::from(slot.is_answered());
             self.throttled += usize::from(slot.is_throttled());
         }
+        debug_assert_eq!(
+            self.unanswered,
+            self.slots.iter().filter(|slot| !slot.is_answered()).count(),
+            "invariant 63: the count of unanswered requests is wrong"
+        );
         Ok(())
     }
 

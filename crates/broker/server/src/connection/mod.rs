@@ -174,6 +174,12 @@ impl<S: Service> Connection<S> {
     }
 
     pub fn leave(self) -> Moving {
+        assert!(
+            self.in_flight.is_empty() && self.outgoing.is_empty(),
+            "invariant 63: a connection moves with {} requests in flight and {} unsent pieces of responses",
+            self.in_flight.len(),
+            self.outgoing.pieces()
+        );
         Moving { socket: self.socket, receive: self.receive }
     }
 

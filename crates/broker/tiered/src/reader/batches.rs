@@ -101,6 +101,8 @@ impl Reader<'_> {
         while offset < self.local_start.min(limits.upper) {
             let extent =
                 self.history.extent_at(self.segments, offset).ok_or(ReadFault::NoSegment { offset })?;
+            let start = extent.offsets.start;
+            assert!(start == offset, "invariant 71: a remote read at {offset} continues at {start}");
             let upper = limits.upper.min(extent.offsets.end);
             match self.batches_of(&extent, ReadLimits { upper, ..limits }, &mut share)? {
                 Some(batches) => return Ok(batches),
@@ -141,6 +143,8 @@ impl Reader<'_> {
             self.read_ahead(extent, &walk.manifest, first_block, window);
         }
         if found.bytes > 0 {
+            let end = found.batches.offsets.end;
+            assert!(end <= limits.upper, "invariant 9: a remote read below {} reaches {end}", limits.upper);
             return Ok(Some(Batches {
                 pieces: found.runs.into_iter().map(Run::into_piece).collect(),
                 block_bytes: walk.manifest.block_bytes(),
@@ -346,6 +350,12 @@ impl Collected {
     /// Adds the batch at the position of a walk.
     fn add(&mut self, walk: &Walk<'_>, header: &BatchHeader) {
         let range = walk.position..walk.position + header.size_in_bytes() as u32;
+        let end = self.batches.offsets.end;
+        assert!(
+            self.bytes == 0 || header.base_offset >= end,
+            "invariant 3: a remote batch at {} follows one that ends at {end}",
+            header.base_offset
+        );
         let first = if self.bytes == 0 { header.base_offset } else { self.batches.offsets.start };
         self.batches.offsets = first..header.next_offset();
         self.batches.has_transactions |= header.attributes.is_transactional();

@@ -16,7 +16,7 @@ use klamm_settings::topic::{CompressionType as TopicCompression, TimestampType a
 
 use super::schema_ids::{KnownSchemas, SchemaFailure};
 use crate::host::clock::WallClock;
-use crate::partitions::partition::{Counters, acknowledged_end};
+use crate::partitions::partition::{Counters, State, acknowledged_end};
 use crate::partitions::{Claim, LogOwner, Partition, RefusedSequences, TransactionCheck, WaitingRequest};
 use crate::waiting::gather::Wakes;
 use crate::waiting::slow_work::ThreadBudget;
@@ -219,6 +219,11 @@ impl Partition {
         append: &Append<'_>,
     ) -> Result<AppendResult, AppendFailure> {
         let Ready { header, batch, record_count, .. } = ready;
+        debug_assert!(
+            BatchView::parse(&batch).is_ok_and(|view| view.check_crc().is_ok()),
+            "invariant 17: a batch for {} has a wrong checksum after its validation",
+            self.name()
+        );
         let landed = self.append_prepared(header, batch, append)?;
         Counters::add(&self.counters.messages_in, record_count as u64);
         Counters::add(&self.counters.bytes_in, append.records.len() as u64);
@@ -314,12 +319,24 @@ impl Partition {
             }
         };
         let required_offset = last_offset + 1;
-        let outcome = state.replica.append_outcome(append.acks, required_offset);
-        if outcome.is_none() {
-            state.replica.wait_for_append(append.acks, required_offset, append.sleeper.clone());
-        }
+        let outcome = outcome_or_wait(&mut state, append, required_offset);
         Ok(AppendResult { base_offset, log_append_time, log_start_offset, required_offset, outcome })
     }
+}
+
+/// The outcome of an append that ends at `required_offset`; `None` if its request waits for that.
+fn outcome_or_wait(state: &mut State, append: &Append<'_>, required_offset: i64) -> Option<ErrorCode> {
+    let outcome = state.replica.append_outcome(append.acks, required_offset);
+    if outcome.is_none() {
+        state.replica.wait_for_append(append.acks, required_offset, append.sleeper.clone());
+    }
+    let written = state.log.ends().written.offset;
+    assert!(
+        outcome != Some(ErrorCode::None) || required_offset <= written,
+        "invariant 6: {} acknowledges records up to {required_offset}, and is written up to {written}",
+        state.log.topic_partition()
+    );
+    outcome
 }
 
 /// Sets the current time, if the leader stamps the batch. [`prepare`] has set one before, mostly of the same

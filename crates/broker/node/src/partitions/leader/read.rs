@@ -70,6 +70,31 @@ impl PartitionRead {
         }
     }
 
+    /// Asserts what holds for all records that answer `read`, from the disk or from remote storage.
+    fn assert_answers(&self, read: &Read) {
+        if self.slice.is_none() {
+            return;
+        }
+        let offset = read.fetch_offset;
+        let log_start = self.log_start_offset;
+        assert!(
+            offset >= log_start,
+            "invariant 18: offset {offset} was read below the log start {log_start}"
+        );
+        assert!(
+            self.diverging_epoch.is_none(),
+            "invariant 12: a reader whose log has diverged gets records at offset {offset}"
+        );
+        assert!(
+            read.bound != ReadBound::LastStableOffset || self.aborted.is_some(),
+            "invariant 29: a read_committed fetch at offset {offset} gets no list of aborted transactions"
+        );
+        debug_assert!(
+            self.aborted.iter().flatten().is_sorted_by_key(|transaction| transaction.first_offset),
+            "invariant 31: the aborted transactions of a fetch at offset {offset} are not sorted"
+        );
+    }
+
     /// Whether the records come from remote storage.
     pub fn is_remote(&self) -> bool {
         self.slice.as_ref().is_some_and(|slice| slice.source.in_memory(0, 0).is_some())
@@ -137,7 +162,7 @@ impl Partition {
         loop {
             let look = self.look(read).inspect_err(|_| self.count_fetch())?;
             let found = self.read_anywhere(read, look, place(read, before));
-            if let Some(found) = self.outcome(found) {
+            if let Some(found) = self.outcome(read, found) {
                 return found;
             }
         }
@@ -151,7 +176,7 @@ impl Partition {
     ) -> Option<Result<PartitionRead, ErrorCode>> {
         match self.look(read) {
             Ok(look) => {
-                self.outcome(without_waiting(|| self.read_anywhere(read, look, place(read, before)))?)
+                self.outcome(read, without_waiting(|| self.read_anywhere(read, look, place(read, before)))?)
             }
             Err(error) => {
                 self.count_fetch();
@@ -178,7 +203,15 @@ impl Partition {
         let Some(history) = &look.history else { return read_view(read, look, place).map(Ok) };
         let found = match self.read_remote(read, history, (look.view.log_start(), look.upper.offset)) {
             Ok(found) => found,
-            Err(error) => return Ok(Err(error)),
+            Err(error) => {
+                assert!(
+                    error != ErrorCode::OffsetOutOfRange,
+                    "invariant 71: the remote offset {} of {} is reported as out of range",
+                    read.fetch_offset,
+                    self.name()
+                );
+                return Ok(Err(error));
+            }
         };
         let RemoteRead { batches, mut aborted, local_markers_from } = found;
         if batches.pieces.is_empty() && batches.offsets.end >= look.view.log_start() {
@@ -234,6 +267,7 @@ impl Partition {
     /// `None` if the segment went away between the look and the read.
     fn outcome(
         &self,
+        read: &Read,
         found: Result<Result<PartitionRead, ErrorCode>, ReadError>,
     ) -> Option<Result<PartitionRead, ErrorCode>> {
         let outcome = match found {
@@ -251,7 +285,7 @@ impl Partition {
             Ok(Err(ErrorCode::OffsetMovedToTieredStorage)) => {
                 return Some(Err(ErrorCode::OffsetMovedToTieredStorage));
             }
-            Ok(found) => found,
+            Ok(found) => found.inspect(|found| found.assert_answers(read)),
         };
         self.count_fetch();
         Some(outcome)
@@ -330,6 +364,13 @@ impl Partition {
             ReadBound::HighWatermark => high_watermark,
             ReadBound::LastStableOffset => ends.last_stable,
         };
+        assert!(
+            read.bound == ReadBound::LogEnd || upper.offset <= high_watermark.offset,
+            "invariant 9: a consumer of {} may read up to {}, beyond the high watermark {}",
+            self.name(),
+            upper.offset,
+            high_watermark.offset
+        );
         let diverging_epoch = diverging_epoch(&state, read)?;
         let compaction = match read.bound {
             ReadBound::LogEnd => state.compaction_for_followers(),

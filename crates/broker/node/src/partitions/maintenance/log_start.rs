@@ -144,8 +144,24 @@ impl Partition {
         if let Some(roll) = roll_at.and_then(|end| state.log.roll(end, now.wall_ms)) {
             self.directory.writer.submit(roll, LogOwner::Partition(self.clone()));
         }
-        let point = point?.min(state.tiering.copied_end.max(state.log.ends().local_log_start));
-        state.log.delete_local_below(point, now.wall_ms)
+        let old = state.log.ends();
+        let copied_end = state.tiering.copied_end.max(old.local_log_start);
+        let deleted = state.log.delete_local_below(point?.min(copied_end), now.wall_ms);
+        let new = state.log.ends();
+        assert!(
+            new.local_log_start <= copied_end,
+            "invariant 70: the local log of {} begins at {}, and the store ends at {copied_end}",
+            self.name(),
+            new.local_log_start
+        );
+        assert!(
+            new.log_start == old.log_start,
+            "invariant 72: local retention moved the log start of {} from {} to {}",
+            self.name(),
+            old.log_start,
+            new.log_start
+        );
+        deleted
     }
 
     /// Removes all segments below `point` from the log; the caller removes their files. The checkpoint has `point`
