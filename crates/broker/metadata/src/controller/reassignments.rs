@@ -8,7 +8,7 @@
 //! called off before that     ─► replicas [3, 1]
 //! ```
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_balance::State;
 use klamm_base::{ErrorCode, TopicPartition};
@@ -66,11 +66,17 @@ fn alter(
 ) -> Result<Decision<AlterPartitionReassignmentsResponse>, ApiError> {
     view.check_named(request.topics.iter().map(|topic| topic.partitions.len()).sum())?;
     let allow_other_factor = request.allow_replication_factor_change;
+    let contradicted = contradicted_partitions(request);
     let mut records = Vec::new();
     let mut responses = Vec::with_capacity(request.topics.len());
     for topic in &request.topics {
         let partitions = topic.partitions.iter().map(|target| {
-            let altered = alter_one(view, &topic.name, target, allow_other_factor);
+            let altered = if contradicted.contains(&(topic.name.as_str(), target.partition_index)) {
+                let message = "The request names the partition twice, with different replicas.";
+                Err(ApiError::new(ErrorCode::InvalidRequest, message))
+            } else {
+                alter_one(view, &topic.name, target, allow_other_factor)
+            };
             let error = match altered {
                 Ok(record) => {
                     records.extend(record);
@@ -95,6 +101,22 @@ fn alter(
         ..AlterPartitionReassignmentsResponse::default()
     };
     Ok(Decision::atomic(records, response))
+}
+
+/// The partitions for which a request has different targets. All records of a decision are computed from the same state,
+/// so two of them for one partition could leave its leader outside the ISR.
+fn contradicted_partitions(request: &AlterPartitionReassignmentsRequest) -> BTreeSet<(&str, i32)> {
+    let mut targets = BTreeMap::new();
+    let mut contradicted = BTreeSet::new();
+    for topic in &request.topics {
+        for target in &topic.partitions {
+            let partition = (topic.name.as_str(), target.partition_index);
+            if targets.insert(partition, &target.replicas).is_some_and(|other| *other != target.replicas) {
+                contradicted.insert(partition);
+            }
+        }
+    }
+    contradicted
 }
 
 fn alter_one(

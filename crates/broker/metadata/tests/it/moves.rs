@@ -230,3 +230,22 @@ fn a_reassignment_to_the_former_replicas_does_not_wait_for_the_new_one() {
     assert_eq!(reassign(&mut cluster, Some(&[1, 2]), false).0, ErrorCode::None);
     assert_eq!(under_way(&cluster), None);
 }
+
+#[test]
+fn a_partition_with_two_targets_in_one_request_stays_where_it_is() {
+    let mut cluster = cluster(&[1, 2, 3], &[]);
+    let topic = |replicas: &[i32]| ReassignableTopic {
+        name: "t".to_owned(),
+        partitions: vec![ReassignablePartition { partition_index: 0, replicas: Some(replicas.to_vec()) }],
+    };
+    let request = AlterPartitionReassignmentsRequest {
+        topics: vec![topic(&[2]), topic(&[1, 2])],
+        allow_replication_factor_change: true,
+        ..Default::default()
+    };
+    let decision = cluster.controller.alter_partition_reassignments(&request).expect("answered one by one");
+    let (response, lines) = cluster.apply(decision);
+    let errors: Vec<i16> = response.responses.iter().map(|topic| topic.partitions[0].error_code).collect();
+    assert_eq!(errors, [ErrorCode::InvalidRequest.code(); 2]);
+    assert_eq!(lines, [""; 0]);
+}
