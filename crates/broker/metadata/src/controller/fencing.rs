@@ -33,11 +33,18 @@ pub(super) fn unregister(view: &View<'_>, broker: &BrokerRegistration) -> Vec<Ve
     records
 }
 
-/// First the broker itself, then the partitions that waited for a leader.
-pub(super) fn unfence(view: &View<'_>, broker: &BrokerRegistration) -> Vec<VersionedRecord> {
+/// First the broker itself, then the partitions that waited for a leader. `offline` are the directories that have failed
+/// according to the same heartbeat, which the image does not show yet.
+pub(super) fn unfence(
+    view: &View<'_>,
+    broker: &BrokerRegistration,
+    offline: &[Uuid],
+) -> Vec<VersionedRecord> {
     let change = BrokerRegistrationChangeRecord { fenced: -1, ..of(broker) };
     let mut records = vec![VersionedRecord::new(change, 0)];
-    let leaderless = |partition: &crate::image::PartitionRegistration| !partition.has_leader();
+    let leaderless = |partition: &crate::image::PartitionRegistration| {
+        !partition.has_leader() && !partition.directory(broker.id).is_some_and(|id| offline.contains(&id))
+    };
     leadership::update(view, BrokerChange::Comes(broker.id), leaderless, &mut records);
     records
 }

@@ -180,7 +180,7 @@ pub(super) fn decide(
     let mut records = match next {
         _ if next == current => Vec::new(),
         ControlState::Fenced | ControlState::ShutdownNow => fencing::fence(view, broker),
-        ControlState::Unfenced => fencing::unfence(view, broker),
+        ControlState::Unfenced => fencing::unfence(view, broker, &request.offline_log_dirs),
         ControlState::ControlledShutdown => fencing::enter_controlled_shutdown(view, broker),
     };
     let metadata_version = view.metadata_version();

@@ -105,6 +105,23 @@ fn a_replica_waits_for_its_directory_and_a_failed_directory_takes_its_own_along(
 }
 
 #[test]
+fn a_broker_that_returns_with_a_failed_directory_leads_only_its_other_partitions() {
+    let (mut cluster, t) = cluster();
+    assign(&mut cluster, &[(A, t, &[0, 2]), (B, t, &[1])]);
+    let request = BrokerHeartbeatRequest {
+        broker_id: 1,
+        broker_epoch: epoch(&cluster),
+        want_fence: true,
+        ..Default::default()
+    };
+    let decision = cluster.controller.heartbeat(&request, cluster.now).expect("accepted");
+    cluster.apply(decision);
+    assert_eq!([0, 1, 2].map(|id| state(&cluster, id).1), [-1, -1, -1]);
+    beat(&mut cluster, &[A]);
+    assert_eq!([0, 1, 2].map(|id| state(&cluster, id).1), [-1, 1, -1]);
+}
+
+#[test]
 fn a_replica_put_into_a_directory_that_has_failed_is_offline_at_once() {
     let (mut cluster, t) = cluster();
     let (errors, lines) = assign(&mut cluster, &[(directory_id::LOST, t, &[0]), (GONE, t, &[1])]);
