@@ -229,11 +229,11 @@ impl<S: Service> State<S> {
             Arrival::Accepted(accepted) => self.accept(*accepted).await,
             Arrival::Moved(moved) => {
                 let (moving, client) = *moved;
-                let here = (self.service.clone(), self.kind);
-                Some((
-                    Connection::arrive(moving, client.peer.clone(), here, &self.shared, client.limits),
-                    client,
-                ))
+                let peer = client.peer.clone();
+                let service = self.service.clone();
+                let connection =
+                    Connection::arrive(moving, peer, service, self.kind, &self.shared, client.limits);
+                Some((connection, client))
             }
         }
     }
@@ -247,7 +247,7 @@ impl<S: Service> State<S> {
         if let Some(tls) = tls {
             let queue = &self.handshakes[usize::from(peer.connection.role == ListenerRole::Controller)];
             // Boxed, so that the task of a connection does not keep the size of a handshake.
-            socket = Box::pin(tls.accept(socket, (&peer, &client.ticket), queue, deadline)).await?;
+            socket = Box::pin(tls.accept(socket, &peer, &client.ticket, queue, deadline)).await?;
         }
         let connection = Connection::new(socket, peer, self.service.clone(), &self.shared, limits);
         Some((connection.authenticated_by(deadline), client))

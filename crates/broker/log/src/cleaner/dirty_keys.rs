@@ -57,7 +57,7 @@ impl DirtyKeys {
             }
             let bytes = read_batch(segment, head, limits)?;
             let mut upgraded = Bytes::new();
-            let batch = batch_in(&bytes, &mut upgraded, (segment, head), limits, &mut scratch)?;
+            let batch = batch_in(&bytes, &mut upgraded, segment, head, limits, &mut scratch)?;
             let is_aborted = transactions.on_batch(&batch, None)?;
             if !is_aborted && !batch.header().attributes.is_control() {
                 let added = self.add_batch(&batch, limits, &mut scratch);

@@ -153,7 +153,8 @@ fn read_batch(segment: &Segment, head: &BatchHead, limits: &Limits) -> Result<Ve
 fn batch_in<'a>(
     bytes: &'a [u8],
     upgraded: &'a mut Bytes,
-    (segment, head): (&Segment, &BatchHead),
+    segment: &Segment,
+    head: &BatchHead,
     limits: &Limits,
     scratch: &mut Scratch,
 ) -> Result<BatchView<'a>, LogFault> {

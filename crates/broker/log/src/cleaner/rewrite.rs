@@ -120,7 +120,7 @@ impl Rewrite<'_> {
                 let bytes = read_batch(old, head, self.limits)?;
                 let mut kept = Vec::new();
                 let mut upgraded = Bytes::new();
-                let batch = batch_in(&bytes, &mut upgraded, (old, head), self.limits, &mut scratch)?;
+                let batch = batch_in(&bytes, &mut upgraded, old, head, self.limits, &mut scratch)?;
                 let left = self.rewrite(&batch, transactions, &mut kept, expired, &mut scratch);
                 let mut left = left.map_err(|why| why.at(old, head))?;
                 if head.leader_epoch > *leader_epoch {

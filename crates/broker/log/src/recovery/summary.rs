@@ -21,11 +21,7 @@ impl Loading {
         }
         if let Some(last) = self.segments.last().filter(|_| size > 0) {
             let counts = EntryCounts { offset: offset_index.0, time: time_index.0 };
-            last.set_index(IndexState::from_files(
-                last.base_offset(),
-                counts,
-                (offset_index.1, time_index.1),
-            ));
+            last.set_index(IndexState::from_files(last.base_offset(), counts, offset_index.1, time_index.1));
             self.first_timestamp = Some((last.base_offset(), summary.first_timestamp));
         }
         self.epochs = EpochCache::new(summary.epochs);

@@ -147,13 +147,14 @@ impl IndexState {
     pub fn from_files(
         base_offset: i64,
         counts: EntryCounts,
-        last: (Option<OffsetEntry>, Option<TimeEntry>),
+        last_offset_entry: Option<OffsetEntry>,
+        last_time_entry: Option<TimeEntry>,
     ) -> Self {
         let mut state = IndexState::new(base_offset);
-        state.offset = Entries::from_file(counts.offset, last.0);
-        state.time = Entries::from_file(counts.time, last.1);
+        state.offset = Entries::from_file(counts.offset, last_offset_entry);
+        state.time = Entries::from_file(counts.time, last_time_entry);
         state.time_is_checked = false;
-        if let Some(entry) = last.1 {
+        if let Some(entry) = last_time_entry {
             let offset = base_offset + i64::from(entry.relative_offset);
             state.max = MaxTimestamp { timestamp: entry.timestamp, offset };
         }

@@ -192,7 +192,7 @@ impl Segment {
             return Ok(Err(IndexDamage::BadLastEntry));
         }
         let counts = EntryCounts { offset: offset_count, time: time_count };
-        Ok(Ok(IndexState::from_files(self.base_offset, counts, (offset, time))))
+        Ok(Ok(IndexState::from_files(self.base_offset, counts, offset, time)))
     }
 
     /// Number of entries of an index file, and the last one.

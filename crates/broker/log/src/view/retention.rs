@@ -51,7 +51,8 @@ impl LogView {
         &self,
         retention: Retention,
         now_ms: i64,
-        (high_watermark, copied_end): (i64, i64),
+        high_watermark: i64,
+        copied_end: i64,
     ) -> Result<LocalExpiry, ReadError> {
         let expired = self.explained(self.deletable_end(retention, now_ms, high_watermark))?.unwrap_or(0);
         let limit = expired.min(copied_end.max(self.log_start));

@@ -85,9 +85,8 @@ pub fn request(
     };
     let frame = forward::encode(context, version(), &request);
     let frame = frame.unwrap_or_else(|error| panic!("CreateTopics v{}: {error}", version()));
-    let to = (controller, Channel::Forwarding);
     let envelope = forward::envelope(context, frame);
-    metadata.common.host.peers.send(to, REQUEST_TIMEOUT_MS, envelope, recipient);
+    metadata.common.host.peers.send(controller, Channel::Forwarding, REQUEST_TIMEOUT_MS, envelope, recipient);
 }
 
 /// Applies the response to a request of [`create`].

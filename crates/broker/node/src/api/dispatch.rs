@@ -67,9 +67,9 @@ async fn handle(mut call: Call<'_>) -> Result<RequestOutcome, Undecoded> {
             })
         }
         Handler::Fetch => {
-            let owners = (&*broker.replicas, &broker.metadata);
             let request = call.decode_charged()?;
-            let (message, records) = partition::fetch::handle(owners, context, usage, request).await;
+            let (message, records) =
+                partition::fetch::handle(&broker.replicas, &broker.metadata, context, usage, request).await;
             Ok(call.answer(Response { message, records }))
         }
         Handler::Boxed(handle) => handle(call).await,

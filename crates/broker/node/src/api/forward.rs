@@ -108,8 +108,9 @@ async fn send_envelope(metadata: &MetadataManager, context: &RequestContext, fra
     // This node may be elected meanwhile.
     while !time.is_over() && !metadata.controller.is_active() {
         if let Some(controller) = metadata.controller_address() {
-            let to = (controller, Channel::Forwarding);
-            let sent = metadata.common.host.peers.call(to, REQUEST_TIMEOUT_MS, envelope.clone()).await;
+            let peers = &metadata.common.host.peers;
+            let sent =
+                peers.call(controller, Channel::Forwarding, REQUEST_TIMEOUT_MS, envelope.clone()).await;
             metadata
                 .common
                 .host

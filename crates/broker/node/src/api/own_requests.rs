@@ -65,7 +65,8 @@ pub async fn create_topic(common: &Common, topic: CreatableTopic) -> Result<(), 
 /// The partition's, or NETWORK_EXCEPTION without a response.
 pub async fn produce(
     replicas: &ReplicaManager,
-    (name, id): (&str, TopicIdPartition),
+    name: &str,
+    id: TopicIdPartition,
     batch: Bytes,
     channel: Channel,
 ) -> Result<(), ErrorCode> {
@@ -80,7 +81,7 @@ pub async fn produce(
     let response = match leader_of(&replicas.common, id) {
         Leader::Missing => return Err(ErrorCode::LeaderNotAvailable),
         Leader::Elsewhere(peer) => {
-            replicas.common.host.peers.call((peer, channel), REQUEST_TIMEOUT_MS, request).await.ok()
+            replicas.common.host.peers.call(peer, channel, REQUEST_TIMEOUT_MS, request).await.ok()
         }
         Leader::Here => {
             match Box::pin(produce::handle(replicas, &own_context(&replicas.common), request)).await {

@@ -29,7 +29,7 @@ impl Common {
             let topics =
                 topics.into_iter().map(|(name, partitions)| ListOffsetsTopic { name, partitions }).collect();
             let request = ListOffsetsRequest { replica_id: CONSUMER, topics, ..Default::default() };
-            peers.call((leader, Channel::Metrics), TIMEOUT_MS, request)
+            peers.call(leader, Channel::Metrics, TIMEOUT_MS, request)
         });
         // All are sent before the first response is awaited.
         let calls: Vec<_> = calls.collect();

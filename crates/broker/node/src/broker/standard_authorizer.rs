@@ -45,7 +45,8 @@ impl StandardAuthorizer {
     fn rule<'a>(
         &self,
         acls: Option<&'a AclIndex>,
-        (client, requester): (&Connection, Requester<'_>),
+        client: &Connection,
+        requester: Requester<'_>,
         operation: Operation,
         resource: Resource<'_>,
     ) -> Option<Rule<'a>> {
@@ -65,7 +66,7 @@ impl Authorizer for StandardAuthorizer {
     fn authorize(&self, client: &Connection, operation: Operation, resource: Resource<'_>) -> bool {
         with_requester(client, |requester| {
             let acls = self.acls.read();
-            self.rule(acls.as_deref(), (client, requester), operation, resource)
+            self.rule(acls.as_deref(), client, requester, operation, resource)
                 .is_some_and(|rule| rule.allows())
         })
     }
@@ -97,7 +98,7 @@ impl Authorizer for StandardAuthorizer {
     fn log_denial(&self, context: &RequestContext, operation: Operation, resource: Resource<'_>) {
         let acls = self.acls.read().clone();
         with_requester(&context.connection, |client| {
-            let rule = self.rule(acls.as_deref(), (&context.connection, client), operation, resource);
+            let rule = self.rule(acls.as_deref(), &context.connection, client, operation, resource);
             // The ACLs may have changed since the decision.
             let rule = rule.map(|rule| if rule.allows() { Rule::DefaultDeny } else { rule });
             let denial = Denial { client, request: context.api_key, operation, resource, rule };

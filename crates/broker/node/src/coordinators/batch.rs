@@ -5,9 +5,19 @@ use klamm_coordinator::shard::{CoordinatorShard, Producer};
 use klamm_records::{BatchBuilder, BatchOptions, Scratch};
 
 use super::shard::ShardContext;
+use crate::partitions::TransactionCheck;
 
 /// Maximum bytes of a record besides its key and value: attributes, deltas, lengths.
 const RECORD_OVERHEAD: usize = 40;
+
+/// The batch that ends a producer's transaction in a coordinator's partition.
+pub struct MarkerBatch {
+    pub batch: Bytes,
+    /// What the partition checks before it appends the batch.
+    pub check: TransactionCheck,
+    pub producer_id: i64,
+    pub is_commit: bool,
+}
 
 /// One batch of all records, in the transaction of `producer`; `None` when it would exceed 2 GiB.
 pub fn build<S: CoordinatorShard>(

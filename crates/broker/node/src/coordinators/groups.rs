@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use bytes::Bytes;
 use klamm_base::owned::{Mutex, RwLock};
 use klamm_base::{ErrorCode, Mono, Now, Uuid};
 use klamm_coordinator::group::contract::{GroupLimits, GroupResponse, GroupResult};
@@ -17,6 +16,7 @@ use klamm_metadata::delta::Published;
 use klamm_records::{BatchOptions, Compression, CompressionType};
 use klamm_settings::Settings;
 
+use super::batch::MarkerBatch;
 use super::group_metadata::PublishedTopics;
 use super::load::LoadProgress;
 use super::runtime::{CoordinatorRuntime, LoadTurn};
@@ -199,16 +199,13 @@ impl GroupCoordinators {
     pub fn end_transaction(
         &self,
         partition: i32,
-        marker: (Bytes, TransactionCheck),
-        producer_id: i64,
-        is_commit: bool,
+        marker: MarkerBatch,
         settings: &Settings,
         now: Now,
     ) -> Result<i64, ErrorCode> {
         let mut wakes = Wakes::default();
         let hosted = self.runtime.shard(partition)?;
-        let end =
-            hosted.end_transaction(marker, producer_id, is_commit, &self.context(settings, now), &mut wakes);
+        let end = hosted.end_transaction(marker, &self.context(settings, now), &mut wakes);
         wakes.wake_all();
         end
     }

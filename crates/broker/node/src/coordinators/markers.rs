@@ -23,6 +23,7 @@ use klamm_settings::Settings;
 use klamm_wire::write_txn_markers::{WritableTxnMarker, WritableTxnMarkerTopic};
 use klamm_wire::{ApiKey, WriteTxnMarkersRequest};
 
+use super::batch::MarkerBatch;
 use super::groups::{GROUP_METADATA_TOPIC, GroupCoordinators};
 use super::shard::{HostedShard, ShardContext};
 use super::waiting::{ResponseFuture, WaitingRequest};
@@ -191,7 +192,7 @@ impl Owners<'_> {
             *last_request += 1;
             let request = WriteTxnMarkersRequest { markers: vec![request(marker, &partitions)] };
             let recipient = Recipient::Marker(*last_request);
-            self.peers.send((peer, Channel::Markers), REQUEST_TIMEOUT_MS, request, recipient);
+            self.peers.send(peer, Channel::Markers, REQUEST_TIMEOUT_MS, request, recipient);
             written.sent.insert(*last_request, partitions);
         }
         written
@@ -243,16 +244,9 @@ impl Owners<'_> {
             false => TransactionCheck::Nothing,
         };
         let end = if topic == GROUP_METADATA_TOPIC {
-            let producer_id = marker.producer.id;
-            let is_commit = marker.is_commit;
-            let ended = self.groups.end_transaction(
-                index,
-                (batch, check),
-                producer_id,
-                is_commit,
-                self.settings,
-                now,
-            );
+            let batch =
+                MarkerBatch { batch, check, producer_id: marker.producer.id, is_commit: marker.is_commit };
+            let ended = self.groups.end_transaction(index, batch, self.settings, now);
             ended.map_err(|error| match error {
                 ErrorCode::NotCoordinator | ErrorCode::CoordinatorLoadInProgress => {
                     ErrorCode::NotLeaderOrFollower

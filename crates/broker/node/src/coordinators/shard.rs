@@ -14,7 +14,6 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
-use bytes::Bytes;
 use klamm_base::owned::Mutex;
 use klamm_base::{ErrorCode, Mono, Now};
 use klamm_coordinator::shard::{
@@ -22,7 +21,7 @@ use klamm_coordinator::shard::{
 };
 use klamm_records::{BatchOptions, CompressionType, Scratch};
 
-use super::batch;
+use super::batch::{self, MarkerBatch};
 use super::load::Loading;
 use super::memory::SharedMemory;
 use super::waiting::{ResponseFuture, WaitingRequest};
@@ -213,15 +212,14 @@ impl<S: CoordinatorShard> HostedShard<S> {
     /// As [`HostedShard::ask`], and those of an append.
     pub fn end_transaction(
         &self,
-        (marker, check): (Bytes, TransactionCheck),
-        producer_id: i64,
-        is_commit: bool,
+        marker: MarkerBatch,
         context: &ShardContext<S>,
         wakes: &mut Wakes,
     ) -> Result<i64, ErrorCode> {
         let mut state = self.state.lock();
         let active = state.active()?;
-        let offset = self.partition.append_as_coordinator(marker, check, self.led_since, context.now)?;
+        let MarkerBatch { batch, check, producer_id, is_commit } = marker;
+        let offset = self.partition.append_as_coordinator(batch, check, self.led_since, context.now)?;
         active.shard.replay_end_transaction_marker(offset, producer_id, is_commit);
         active.end = offset + 1;
         self.carry_out(active, CoordinatorResult::default(), context, wakes);

@@ -274,7 +274,8 @@ impl Peers {
     /// Adds a request for the host to send.
     pub fn send<Q: Request + Send + 'static>(
         &self,
-        (to, channel): (Peer, Channel),
+        to: Peer,
+        channel: Channel,
         timeout_ms: u32,
         request: Q,
         recipient: Recipient,
@@ -291,12 +292,13 @@ impl Peers {
     /// [`PeerFault`]. The caller checks the error codes in the response.
     pub fn call<Q: Request + Send + 'static>(
         &self,
-        to: (Peer, Channel),
+        to: Peer,
+        channel: Channel,
         timeout_ms: u32,
         request: Q,
     ) -> impl Future<Output = Result<Q::Response, PeerFault>> + Send + use<Q> {
         let shared = Arc::new(Mutex::default());
-        self.send(to, timeout_ms, request, Recipient::Caller(ResponseSlot(shared.clone())));
+        self.send(to, channel, timeout_ms, request, Recipient::Caller(ResponseSlot(shared.clone())));
         let response = poll_fn(move |context| {
             let mut slot = shared.lock();
             match slot.0.take() {

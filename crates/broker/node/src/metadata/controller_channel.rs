@@ -96,7 +96,7 @@ impl ControllerChannel {
         now: Now,
     ) {
         let response: Pin<Box<dyn Future<Output = PeerResponse> + Send>> = match self.address() {
-            Some(peer) => return self.peers.send((peer, channel), timeout_ms, request, recipient),
+            Some(peer) => return self.peers.send(peer, channel, timeout_ms, request, recipient),
             None if self.controller.is_active() => {
                 let response = self.controller.answer(&request, now);
                 Box::pin(async move { Ok(encode::<Q>(&response.await)) })
@@ -119,7 +119,7 @@ impl ControllerChannel {
         now: Now,
     ) -> Result<Q::Response, PeerFault> {
         match self.address() {
-            Some(peer) => self.peers.call((peer, channel), REQUEST_TIMEOUT_MS, request).await,
+            Some(peer) => self.peers.call(peer, channel, REQUEST_TIMEOUT_MS, request).await,
             None => Ok(self.controller.answer(&request, now).await),
         }
     }

@@ -67,10 +67,10 @@ impl Node {
                 }
             }
             Recipient::Vote { voter_id, epoch, is_pre_vote } => {
-                self.broker.metadata.deliver_vote((voter_id, epoch, is_pre_vote), response);
+                self.broker.metadata.deliver_vote(voter_id, epoch, is_pre_vote, response);
             }
             Recipient::VoteElsewhere { voter_id, epoch, is_pre_vote } => {
-                self.broker.metadata.deliver_vote_from_elsewhere((voter_id, epoch, is_pre_vote), response);
+                self.broker.metadata.deliver_vote_from_elsewhere(voter_id, epoch, is_pre_vote, response);
             }
             Recipient::QuorumEpoch => self.broker.metadata.deliver_quorum_epoch(response),
             Recipient::ReportedVoter { epoch } => {
@@ -136,11 +136,12 @@ impl Node {
         let Some((to, request)) = fetcher.next_request(position, now.mono) else { return };
         let recipient = Recipient::Metadata(fetcher.number());
         let timeout_ms = self.broker.common.static_settings.quorum.request_timeout_ms.unsigned_abs();
-        let to = (to, Channel::Metadata);
         let peers = &self.broker.common.host.peers;
         match request {
-            LogRequest::Fetch(request) => peers.send(to, timeout_ms, request, recipient),
-            LogRequest::Snapshot(request) => peers.send(to, timeout_ms, request, recipient),
+            LogRequest::Fetch(request) => peers.send(to, Channel::Metadata, timeout_ms, request, recipient),
+            LogRequest::Snapshot(request) => {
+                peers.send(to, Channel::Metadata, timeout_ms, request, recipient)
+            }
         }
     }
 

@@ -326,7 +326,7 @@ fn replica_manager(
 ) -> ReplicaManager {
     let Host { store, tasks, clock, events, .. } = &common.host;
     ReplicaManager {
-        remote: RemoteStorage::new(&settings.remote, (store, tasks), (clock, events)),
+        remote: RemoteStorage::new(&settings.remote, store, tasks, clock, events),
         remote_logs: Mutex::default(),
         remote_counts_of_ended: Mutex::default(),
         remote_starts: Mutex::default(),

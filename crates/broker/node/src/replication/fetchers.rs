@@ -149,7 +149,7 @@ impl Fetchers {
         let mut table = self.table.lock();
         table.exchange();
         loop {
-            table.send(replica, (settings, &self.throttles), image, peers, now);
+            table.send(replica, settings, &self.throttles, image, peers, now);
             if !table.exchange() {
                 break;
             }
@@ -261,7 +261,8 @@ impl Table {
     fn send(
         &mut self,
         replica: Replica,
-        (settings, throttles): (&Settings, &Throttles),
+        settings: &Settings,
+        throttles: &Throttles,
         image: &ImageView,
         peers: &Peers,
         now: Now,
@@ -282,17 +283,16 @@ impl Table {
                 continue;
             };
             let peer = Peer { host: endpoint.host.clone(), port: endpoint.port };
-            let to = (peer, id.channel());
             match request {
                 FetcherRequest::Fetch(next) => {
                     let limits =
                         limits(replication, catch_up.contains(&id.companion()), fetcher.has_misplaced());
                     let request = requests::fetch(replica, next, limits, replication.fetch_min_bytes);
-                    peers.send(to, timeout_ms, request, Recipient::Fetched(*id));
+                    peers.send(peer, id.channel(), timeout_ms, request, Recipient::Fetched(*id));
                 }
                 FetcherRequest::Offsets(steps) => {
                     let request = requests::list_offsets(replica, &steps);
-                    peers.send(to, timeout_ms, request, Recipient::ListedOffsets(*id));
+                    peers.send(peer, id.channel(), timeout_ms, request, Recipient::ListedOffsets(*id));
                 }
             }
         }

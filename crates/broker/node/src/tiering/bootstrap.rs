@@ -214,7 +214,7 @@ impl PartitionLeader<'_> {
         let topics = vec![OffsetForLeaderTopic { topic: name.topic.to_string(), partitions: vec![query] }];
         let request = OffsetForLeaderEpochRequest { replica_id: common.node_id, topics };
         let response =
-            common.host.peers.call((self.peer.clone(), Channel::RemoteCatalogue), TIMEOUT_MS, request).await;
+            common.host.peers.call(self.peer.clone(), Channel::RemoteCatalogue, TIMEOUT_MS, request).await;
         let found = response.ok().and_then(|mut response| response.topics.pop()?.partitions.pop());
         let found = found.ok_or(RemoteFault::Leader(ErrorCode::NetworkException))?;
         match ErrorCode::from_code(found.error_code) {

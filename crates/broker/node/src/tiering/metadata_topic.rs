@@ -88,7 +88,7 @@ pub async fn append(
         return Ok(());
     }
     let batch = batch.build(&mut Scratch::default());
-    Box::pin(own_requests::produce(replicas, (METADATA_TOPIC, id), batch, Channel::RemoteEvents)).await
+    Box::pin(own_requests::produce(replicas, METADATA_TOPIC, id, batch, Channel::RemoteEvents)).await
 }
 
 /// Applies all records that were committed before this call.
@@ -347,8 +347,7 @@ async fn fetch_from(
     let topics =
         vec![FetchTopic { topic: METADATA_TOPIC.to_owned(), topic_id: id.topic_id, partitions: vec![query] }];
     let request = FetchRequest { max_bytes: READ_BYTES, topics, ..FetchRequest::default() };
-    let response =
-        common.host.peers.call((peer.clone(), Channel::RemoteCatalogue), TIMEOUT_MS, request).await;
+    let response = common.host.peers.call(peer.clone(), Channel::RemoteCatalogue, TIMEOUT_MS, request).await;
     let data = response
         .ok()
         .and_then(|mut response| response.responses.pop()?.partitions.pop())
@@ -373,8 +372,7 @@ pub async fn list_offset(
 ) -> Result<i64, ErrorCode> {
     let topics = vec![ListOffsetsTopic { name: topic.to_owned(), partitions: vec![query] }];
     let request = ListOffsetsRequest { replica_id, topics, ..Default::default() };
-    let response =
-        common.host.peers.call((peer.clone(), Channel::RemoteCatalogue), TIMEOUT_MS, request).await;
+    let response = common.host.peers.call(peer.clone(), Channel::RemoteCatalogue, TIMEOUT_MS, request).await;
     let found = response
         .ok()
         .and_then(|mut response| response.topics.pop()?.partitions.pop())

@@ -56,7 +56,8 @@ impl TlsListener {
     pub(crate) async fn accept(
         &self,
         socket: Stream,
-        (peer, ticket): (&Peer, &Ticket),
+        peer: &Peer,
+        ticket: &Ticket,
         queue: &HandshakeQueue,
         deadline: Instant,
     ) -> Option<Stream> {

@@ -162,7 +162,8 @@ impl<S: Service> Connection<S> {
     pub fn arrive(
         Moving { mut socket, receive }: Moving,
         peer: Peer,
-        (service, here): (Rc<S>, ThreadKind),
+        service: Rc<S>,
+        here: ThreadKind,
         shared: &BySender<Rc<Shared>>,
         limits: ConnectionLimits,
     ) -> Self {

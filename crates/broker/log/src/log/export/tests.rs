@@ -181,11 +181,11 @@ fn local_retention_takes_only_what_is_copied_and_committed() {
         (Retention { ms: -1, bytes: last_two + 1 }, (20, 16), (Some(8), None)),
     ] {
         let LocalExpiry { point, roll_at } =
-            subject.log.view().local_expiry(retention, NOW_MS + 20_000, ends).unwrap();
+            subject.log.view().local_expiry(retention, NOW_MS + 20_000, ends.0, ends.1).unwrap();
         assert_eq!((point, roll_at), expected, "{retention:?} {ends:?}");
     }
     subject.log.advance_log_start(9);
-    let expiry = subject.log.view().local_expiry(Retention::UNLIMITED, NOW_MS, (20, 0)).unwrap();
+    let expiry = subject.log.view().local_expiry(Retention::UNLIMITED, NOW_MS, 20, 0).unwrap();
     assert_eq!(expiry.point, Some(8), "segments below the log start need no copy");
 }
 

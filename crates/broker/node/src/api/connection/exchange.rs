@@ -22,7 +22,8 @@ pub struct Accepted {
 /// The caller must [`fail`].
 pub fn take_token(
     metadata: &MetadataManager,
-    (connection, sasl): (&Connection, &SaslState),
+    connection: &Connection,
+    sasl: &SaslState,
     token: &[u8],
     now: Now,
 ) -> Result<Accepted, AuthenticationFailure> {

@@ -30,7 +30,7 @@ pub async fn stop(
     let key = frame.first_chunk().and_then(|key| ApiKey::from_key(i16::from_be_bytes(*key)));
     let expectation = sasl.expectation();
     match (expectation, key) {
-        (Expectation::RawToken, _) => Some(match take_token(metadata, (connection, sasl), frame, now) {
+        (Expectation::RawToken, _) => Some(match take_token(metadata, connection, sasl, frame, now) {
             Ok(Accepted { token, .. }) => token.map_or(RequestOutcome::NoReply, |token| raw_reply(&token)),
             Err(failure) => fail(&metadata.common, RequestOutcome::NoReply, failure, now).await,
         }),

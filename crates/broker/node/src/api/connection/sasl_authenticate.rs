@@ -29,7 +29,7 @@ async fn handle(mut call: Call<'_>) -> Result<RequestOutcome, Undecoded> {
         let message = "SaslAuthenticate request received after successful authentication";
         return Ok(call.answer(refusal(ErrorCode::IllegalSaslState, message)));
     };
-    Ok(match take_token(metadata, (connection, sasl), &request.auth_bytes, now) {
+    Ok(match take_token(metadata, connection, sasl, &request.auth_bytes, now) {
         Ok(Accepted { token, lifetime_ms }) => call.answer(SaslAuthenticateResponse {
             auth_bytes: token.unwrap_or_default().into(),
             session_lifetime_ms: lifetime_ms,

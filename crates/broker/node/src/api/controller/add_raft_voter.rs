@@ -96,7 +96,7 @@ async fn supported(common: &Common, to: Peer, timeout_ms: u32) -> Result<(i16, i
         client_software_version: env!("CARGO_PKG_VERSION").to_owned(),
         ..ApiVersionsRequest::default()
     };
-    let response = common.host.peers.call((to, Channel::Quorum), timeout_ms, request).await;
+    let response = common.host.peers.call(to, Channel::Quorum, timeout_ms, request).await;
     let error =
         response.as_ref().map_or(ErrorCode::BrokerNotAvailable, |it| ErrorCode::from_code(it.error_code));
     let Some(response) = response.ok().filter(|_| error.is_none()) else {

@@ -54,9 +54,8 @@ pub fn handle(
     let id = klamm_log::SnapshotId { end_offset, epoch };
     let max_bytes = request.max_bytes.max(0) as u32;
     let replica = ReplicaKey::new(request.replica_id, asked.replica_directory_id);
-    let replica = (replica, asked.current_leader_epoch);
-    let place = (asked.position, max_bytes);
-    let piece = metadata.raft.snapshot_piece(replica, id, place, context.now);
+    let epoch = asked.current_leader_epoch;
+    let piece = metadata.raft.snapshot_piece(replica, epoch, id, asked.position, max_bytes, context.now);
     let leader = metadata.raft.leader_for_responses();
     let mut partition = PartitionSnapshot {
         current_leader: LeaderIdAndEpoch { leader_id: leader.id, leader_epoch: leader.epoch },

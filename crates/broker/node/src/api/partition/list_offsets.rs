@@ -94,7 +94,7 @@ async fn search_all(
         (find_all(&their_replicas, version, bound, &request, &mut remote), remote)
     };
     let (mut topics, remote) =
-        common.host.slow_work.run((API.key, version), context.connection.client_address, search).await;
+        common.host.slow_work.run(API.key, version, context.connection.client_address, search).await;
     let deadline = context.now.mono.plus_ms(timeout_ms);
     let mut ended = remote.into_iter().map(|search| {
         Box::pin(async move { (search.partition.name(), search.finish(replicas, context, deadline).await) })
@@ -133,7 +133,7 @@ impl RemoteSearch {
             (found, self) = partition
                 .directory
                 .reads
-                .run((API.key, context.api_version), context.connection.client_address, attempt)
+                .run(API.key, context.api_version, context.connection.client_address, attempt)
                 .await;
             if found != Err(ErrorCode::OffsetMovedToTieredStorage) {
                 return found;
@@ -166,7 +166,7 @@ fn find_all(
         response_of(
             version,
             asked.partition_index,
-            find(replicas, version, (bound, request.replica_id == DEBUGGING), topic, asked, remote),
+            find(replicas, version, bound, request.replica_id == DEBUGGING, topic, asked, remote),
         )
     })
 }
@@ -225,7 +225,8 @@ fn refuse(topics: &[ListOffsetsTopic], error: ErrorCode) -> Vec<ListOffsetsTopic
 fn find(
     replicas: &ReplicaManager,
     version: i16,
-    (bound, is_for_debugging): (ReadBound, bool),
+    bound: ReadBound,
+    is_for_debugging: bool,
     topic: &str,
     asked: &ListOffsetsPartition,
     remote: &mut Vec<RemoteSearch>,

@@ -186,7 +186,7 @@ impl<'a> Appending<'a> {
         );
         for topic in 0..self.records.len() {
             for partition in 0..self.records[topic].len() {
-                self.append_one(acks, (topic, partition), &mut budget, &mut scratch);
+                self.append_one(acks, topic, partition, &mut budget, &mut scratch);
             }
         }
         self.replicas.partitions.give_scratch(scratch);
@@ -222,7 +222,8 @@ impl<'a> Appending<'a> {
     fn append_one(
         &mut self,
         acks: Acks,
-        (topic, partition): (usize, usize),
+        topic: usize,
+        partition: usize,
         budget: &mut ThreadBudget,
         scratch: &mut Scratch,
     ) {

@@ -272,7 +272,7 @@ impl Describing<'_> {
         for (peer, topics) in elsewhere {
             let groups = vec![RequestGroup { group_id: self.group_id.to_string(), topics: Some(topics) }];
             let request = DescribeShareGroupOffsetsRequest { groups, klamm_counts: ONLY_OWN_COUNTS };
-            calls.push(common.host.peers.call((peer, Channel::Metrics), COUNTS_TIMEOUT_MS, request));
+            calls.push(common.host.peers.call(peer, Channel::Metrics, COUNTS_TIMEOUT_MS, request));
         }
         let mut found = BTreeMap::new();
         for call in calls {

@@ -184,7 +184,8 @@ fn call<Q: StateApi>(
 ) -> Boxed<'static, Result<Responses, PeerFault>> {
     let lane = requests[0].0.partition.unsigned_abs() % LANES;
     let response = common.host.peers.call(
-        (peer, Channel::ShareState(lane)),
+        peer,
+        Channel::ShareState(lane),
         ATTEMPT_MS,
         Q::from_requests(group_id, requests),
     );

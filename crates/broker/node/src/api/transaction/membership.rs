@@ -186,7 +186,7 @@ impl Membership {
         else {
             return MembershipErrors::Same(ErrorCode::CoordinatorNotAvailable);
         };
-        let to = (Peer { host, port }, Channel::Transactions);
+        let to = Peer { host, port };
         let transactions = &settings.transactions;
         let mut waited_ms = 0;
         loop {
@@ -194,7 +194,7 @@ impl Membership {
                 .common
                 .host
                 .peers
-                .call(to.clone(), REQUEST_TIMEOUT_MS, self.request(protocol))
+                .call(to.clone(), Channel::Transactions, REQUEST_TIMEOUT_MS, self.request(protocol))
                 .await;
             coordinators
                 .common

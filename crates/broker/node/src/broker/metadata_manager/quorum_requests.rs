@@ -49,10 +49,10 @@ impl MetadataManager {
     }
 
     /// Calls `send` for each of these voters that has an address.
-    fn each_of(&self, others: &[VoterNode], ids: &[i32], send: impl Fn(&VoterNode, (Peer, Channel))) {
+    fn each_of(&self, others: &[VoterNode], ids: &[i32], send: impl Fn(&VoterNode, Peer)) {
         for voter in ids.iter().filter_map(|id| others.iter().find(|voter| voter.key.id == *id)) {
             if let Some(address) = self.address_of(&voter.listeners) {
-                send(voter, (address, Channel::Quorum));
+                send(voter, address);
             }
         }
     }
@@ -60,12 +60,12 @@ impl MetadataManager {
     /// Calls `send` for each of these voters and each bootstrap server that is the address of no voter. The voter may have
     /// moved there, and its address in the log can change only when there is a leader. A request names its voter by id and
     /// directory id, so any other controller refuses it.
-    fn each_elsewhere(&self, others: &[VoterNode], ids: &[i32], send: impl Fn(&VoterNode, (Peer, Channel))) {
+    fn each_elsewhere(&self, others: &[VoterNode], ids: &[i32], send: impl Fn(&VoterNode, Peer)) {
         for server in self.unknown_bootstrap_servers(others) {
             let is_wanted =
                 |voter: &&VoterNode| voter.key.directory_id.is_some() && ids.contains(&voter.key.id);
             for voter in others.iter().filter(is_wanted) {
-                send(voter, (server.clone(), Channel::Quorum));
+                send(voter, server.clone());
             }
         }
     }
@@ -80,14 +80,7 @@ impl MetadataManager {
         servers.filter(|server| !known.contains(server)).collect()
     }
 
-    fn ask_for_vote(
-        &self,
-        epoch: i32,
-        is_pre_vote: bool,
-        voter: &VoterNode,
-        to: (Peer, Channel),
-        recipient: Recipient,
-    ) {
+    fn ask_for_vote(&self, epoch: i32, is_pre_vote: bool, voter: &VoterNode, to: Peer, recipient: Recipient) {
         let raft = &self.raft;
         let own = raft.replica();
         let end = raft.position().end;
@@ -104,10 +97,10 @@ impl MetadataManager {
         let topic_name = METADATA_TOPIC.to_owned();
         let topics = vec![vote::request::TopicData { topic_name, partitions: vec![partition] }];
         let request = VoteRequest { cluster_id: self.cluster_id(), voter_id: voter.key.id, topics };
-        self.common.host.peers.send(to, self.quorum_timeout_ms(), request, recipient);
+        self.common.host.peers.send(to, Channel::Quorum, self.quorum_timeout_ms(), request, recipient);
     }
 
-    fn begin_epoch(&self, epoch: i32, voter: ReplicaKey, to: (Peer, Channel), recipient: Recipient) {
+    fn begin_epoch(&self, epoch: i32, voter: ReplicaKey, to: Peer, recipient: Recipient) {
         let partition = begin_quorum_epoch::request::PartitionData {
             partition_index: 0,
             voter_directory_id: voter.directory_id_or_zero(),
@@ -123,10 +116,10 @@ impl MetadataManager {
             leader_endpoints: self.own_endpoints().map(endpoint).collect(),
         };
         let timeout_ms = self.quorum_timeout_ms();
-        self.common.host.peers.send(to, timeout_ms, request, recipient);
+        self.common.host.peers.send(to, Channel::Quorum, timeout_ms, request, recipient);
     }
 
-    fn end_epoch(&self, epoch: i32, successors: &[i32], others: &[VoterNode], to: (Peer, Channel)) {
+    fn end_epoch(&self, epoch: i32, successors: &[i32], others: &[VoterNode], to: Peer) {
         let directory_of = |id: i32| {
             let voter = others.iter().find(|voter| voter.key.id == id);
             voter.map_or(Uuid::ZERO, |voter| voter.key.directory_id_or_zero())
@@ -151,16 +144,16 @@ impl MetadataManager {
         };
         self.resignations.fetch_add(1, Ordering::AcqRel);
         let timeout_ms = self.quorum_timeout_ms();
-        self.common.host.peers.send(to, timeout_ms, request, Recipient::Resignation);
+        self.common.host.peers.send(to, Channel::Quorum, timeout_ms, request, Recipient::Resignation);
     }
 
     /// Asks the leader to change the voters, for this controller.
     fn ask_leader(&self, epoch: i32, change: VoterChange) {
-        let Some(leader) = self.controller_address() else { return };
+        let Some(to) = self.controller_address() else { return };
         let quorum = &self.common.static_settings.quorum;
-        let to = (leader, Channel::Quorum);
         let timeout_ms = quorum.request_timeout_ms.unsigned_abs();
         let cluster_id = self.cluster_id();
+        let peers = &self.common.host.peers;
         match change {
             VoterChange::Add(node) => {
                 let listener = |(name, host, port)| add_raft_voter::Listener { name, host, port };
@@ -173,7 +166,7 @@ impl MetadataManager {
                     // This voter has to copy the record before it is committed.
                     ack_when_committed: false,
                 };
-                self.common.host.peers.send(to, timeout_ms, request, Recipient::VoterAdded);
+                peers.send(to, Channel::Quorum, timeout_ms, request, Recipient::VoterAdded);
             }
             VoterChange::Remove(old) => {
                 let request = RemoveRaftVoterRequest {
@@ -181,7 +174,7 @@ impl MetadataManager {
                     voter_id: old.id,
                     voter_directory_id: old.directory_id_or_zero(),
                 };
-                self.common.host.peers.send(to, timeout_ms, request, Recipient::VoterRemoved);
+                peers.send(to, Channel::Quorum, timeout_ms, request, Recipient::VoterRemoved);
             }
             VoterChange::Update(node) => {
                 let listener = |(name, host, port)| update_raft_voter::Listener { name, host, port };
@@ -197,7 +190,7 @@ impl MetadataManager {
                         max_supported_version,
                     },
                 };
-                self.common.host.peers.send(to, timeout_ms, request, Recipient::ReportedVoter { epoch });
+                peers.send(to, Channel::Quorum, timeout_ms, request, Recipient::ReportedVoter { epoch });
             }
         }
     }

@@ -34,7 +34,7 @@ impl MetadataManager {
         self.fetcher.lock().set_voters(addresses);
     }
 
-    pub fn deliver_vote(&self, (voter_id, epoch, is_pre_vote): (i32, i32, bool), response: PeerResponse) {
+    pub fn deliver_vote(&self, voter_id: i32, epoch: i32, is_pre_vote: bool, response: PeerResponse) {
         let voted = |is_granted| Event::Voted { voter_id, epoch, is_pre_vote, is_granted };
         let raft = &self.raft;
         match self.common.host.events.read::<VoteRequest>(response, |it| it.error_code) {
@@ -42,7 +42,7 @@ impl MetadataManager {
                 let partition = response.topics.into_iter().flat_map(|topic| topic.partitions).next();
                 let Some(partition) = partition else { return };
                 self.common.host.events.check(klamm_wire::ApiKey::Vote, Ok(partition.error_code));
-                raft.answered(vote_events((voter_id, epoch, is_pre_vote), &partition));
+                raft.answered(vote_events(voter_id, epoch, is_pre_vote, &partition));
             }
             Err(PeerFault::Unreachable) => raft.answered([Event::Unreachable { voter_id }]),
             // Nodes before Kafka 4.0 do not know the question whether they would vote: the election itself asks them.
@@ -53,12 +53,18 @@ impl MetadataManager {
     }
 
     /// Applies the response of a bootstrap server at which a voter was looked for, if the server is that voter.
-    pub fn deliver_vote_from_elsewhere(&self, asked: (i32, i32, bool), response: PeerResponse) {
+    pub fn deliver_vote_from_elsewhere(
+        &self,
+        voter_id: i32,
+        epoch: i32,
+        is_pre_vote: bool,
+        response: PeerResponse,
+    ) {
         let Ok(response) = peers::read::<VoteRequest>(response) else { return };
         let partitions = response.topics.into_iter().flat_map(|topic| topic.partitions);
         for partition in partitions {
             match ErrorCode::from_code(partition.error_code) {
-                ErrorCode::None => self.raft.answered(vote_events(asked, &partition)),
+                ErrorCode::None => self.raft.answered(vote_events(voter_id, epoch, is_pre_vote, &partition)),
                 // Any controller may answer so, before it compares the ids.
                 ErrorCode::FencedLeaderEpoch => self.raft.answered([leader_seen(&partition)]),
                 _ => {}
@@ -102,7 +108,7 @@ impl MetadataManager {
 }
 
 /// What a voter's response to a request for a vote tells the quorum.
-fn vote_events((voter_id, epoch, is_pre_vote): (i32, i32, bool), response: &VoteAnswer) -> Vec<Event> {
+fn vote_events(voter_id: i32, epoch: i32, is_pre_vote: bool, response: &VoteAnswer) -> Vec<Event> {
     let VoteAnswer { leader_epoch, leader_id, error_code, vote_granted, .. } = *response;
     let mut events = vec![leader_seen(response), Event::VoterAnswered { voter_id, epoch: leader_epoch }];
     if leader_id == voter_id {

@@ -189,7 +189,7 @@ impl Opening<'_> {
                 DirKind::Live | DirKind::Stray => {}
             }
         }
-        self.open_each(live, (&checkpoints, &summaries), workers)?;
+        self.open_each(live, &checkpoints, &summaries, workers)?;
         self.drop_old_names(&checkpoints)?;
         let synced = checkpoints.recovery_points.into_iter();
         Ok(synced.filter(|(name, end)| lacks_records(self.broker, self.image, name, *end)).collect())
@@ -199,7 +199,8 @@ impl Opening<'_> {
     fn open_each(
         &self,
         dirs: Vec<PartitionDir>,
-        stored: (&Checkpoints, &LogSummaries),
+        checkpoints: &Checkpoints,
+        summaries: &LogSummaries,
         workers: &dyn Workers,
     ) -> Result<(), Refused> {
         let threads = self.threads(dirs.len());
@@ -212,7 +213,7 @@ impl Opening<'_> {
             while refused.lock().is_none()
                 && let Some(dir) = next()
             {
-                match self.open_or_set_aside(dir, stored, &mut configs) {
+                match self.open_or_set_aside(dir, checkpoints, summaries, &mut configs) {
                     Ok(Some(opened)) if opened.lacks_sync() => unsynced.lock().push(opened),
                     Ok(Some(opened)) => self.take_in(opened),
                     Ok(None) => {}
@@ -294,7 +295,8 @@ impl Opening<'_> {
     fn open_or_set_aside(
         &self,
         mut dir: PartitionDir,
-        (checkpoints, summaries): (&Checkpoints, &LogSummaries),
+        checkpoints: &Checkpoints,
+        summaries: &LogSummaries,
         configs: &mut TopicConfigs<'_>,
     ) -> Result<Option<Opened>, Refused> {
         let summary = self.directory.log_dir.identify(&mut dir, summaries)?;

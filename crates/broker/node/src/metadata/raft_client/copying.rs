@@ -161,9 +161,11 @@ impl RaftClient {
     /// As for [`RaftClient::copy`]; SNAPSHOT_NOT_FOUND, POSITION_OUT_OF_RANGE.
     pub fn snapshot_piece(
         &self,
-        (replica, leader_epoch): (ReplicaKey, i32),
+        replica: ReplicaKey,
+        leader_epoch: i32,
         id: SnapshotId,
-        (position, max_bytes): (i64, u32),
+        position: i64,
+        max_bytes: u32,
         now: Now,
     ) -> Result<(FileSlice, u64), ErrorCode> {
         let files = {

@@ -190,13 +190,14 @@ impl Partition {
         if let Some(validation) = &config.schema_validation {
             let checked = schemas.check(
                 plain.as_ref().unwrap_or(records),
-                (&self.topic, validation),
+                &self.topic,
+                validation,
                 &rules.limits,
                 scratch,
             );
             checked.map_err(|failure| self.schema_failure(failure))?;
         }
-        let (header, batch) = prepare(&config, &validated, (records, plain), now, scratch)
+        let (header, batch) = prepare(&config, &validated, records, plain, now, scratch)
             .map_err(|error| AppendFailure::Code { error, log_start_offset: self.log_start() })?;
         let Validated { record_count, uncompressed_bytes, .. } = validated;
         Ok(Ready { header, batch, record_count, uncompressed_bytes })
@@ -364,7 +365,8 @@ fn with_append_time(
 fn prepare(
     config: &TopicConfig,
     validated: &Validated,
-    (records, plain): (&Bytes, Option<Bytes>),
+    records: &Bytes,
+    plain: Option<Bytes>,
     now: Now,
     scratch: &mut Scratch,
 ) -> Result<(BatchHeader, Bytes), ErrorCode> {

@@ -111,7 +111,7 @@ impl Partition {
             }
             if let (Some(history), OffsetSpec::Timestamp(timestamp)) = (history, ask.spec)
                 && let Some(found) =
-                    self.search_remote((&history, view.log_start()), timestamp, searched_end)?
+                    self.search_remote(&history, view.log_start(), timestamp, searched_end)?
             {
                 return bounded(Some(found), upper, settled);
             }
@@ -128,7 +128,8 @@ impl Partition {
     /// the records that are older.
     fn search_remote(
         &self,
-        (history, local_start): (&History, i64),
+        history: &History,
+        local_start: i64,
         timestamp: i64,
         offset: &mut i64,
     ) -> Result<Option<TimestampOffset>, ErrorCode> {
@@ -136,7 +137,7 @@ impl Partition {
         let mut scratch = Scratch::default();
         let limits = ReadLimits { upper: i64::MAX, max_bytes: SEARCH_BYTES, min_one_batch: true };
         while *offset < local_start {
-            let batches = remote.read((history, local_start), &self.directory.reads, |reader| {
+            let batches = remote.read(history, local_start, &self.directory.reads, |reader| {
                 *offset = reader.skip_older(*offset, timestamp)?;
                 reader.batches(*offset, limits)
             })?;

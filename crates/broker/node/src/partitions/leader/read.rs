@@ -201,7 +201,7 @@ impl Partition {
         place: Option<LogOffsetMetadata>,
     ) -> Result<Result<PartitionRead, ErrorCode>, ReadError> {
         let Some(history) = &look.history else { return read_view(read, look, place).map(Ok) };
-        let found = match self.read_remote(read, history, (look.view.log_start(), look.upper.offset)) {
+        let found = match self.read_remote(read, history, look.view.log_start(), look.upper.offset) {
             Ok(found) => found,
             Err(error) => {
                 assert!(
@@ -237,7 +237,8 @@ impl Partition {
         &self,
         read: &Read,
         history: &History,
-        (local_start, upper): (i64, i64),
+        local_start: i64,
+        upper: i64,
     ) -> Result<RemoteRead, ErrorCode> {
         if read.bound == ReadBound::LogEnd {
             return Err(ErrorCode::OffsetMovedToTieredStorage);
@@ -252,7 +253,7 @@ impl Partition {
             return Err(ErrorCode::OffsetMovedToTieredStorage);
         }
         let max_bytes = max_bytes.min(responses.response_bytes_max());
-        remote.read((history, local_start), &self.directory.reads, |reader| {
+        remote.read(history, local_start, &self.directory.reads, |reader| {
             let batches =
                 reader.batches(read.fetch_offset, ReadLimits { upper, max_bytes, min_one_batch })?;
             let mut found = RemoteRead { batches, ..RemoteRead::default() };

@@ -70,7 +70,8 @@ impl KnownSchemas<'_> {
     pub fn check(
         &self,
         batch: &[u8],
-        (topic, validation): (&str, &SchemaValidation),
+        topic: &str,
+        validation: &SchemaValidation,
         limits: &Limits,
         scratch: &mut Scratch,
     ) -> Result<(), SchemaFailure> {

@@ -127,13 +127,16 @@ impl Partition {
 
     /// Applies local retention to a log whose segments are copied to remote storage. The log start stays.
     fn expire_locally(self: &Arc<Self>, now: Now, events: &EventLog) -> Option<DeletedSegments> {
-        let (view, retention, ends, truncations) = {
-            let state = self.lock();
-            let ends = (state.replica.high_watermark().offset, state.tiering.copied_end);
-            (state.log.view(), state.log.config().local_retention?, ends, state.log.truncations())
-        };
+        let state = self.lock();
+        let retention = state.log.config().local_retention?;
+        let view = state.log.view();
+        let high_watermark = state.replica.high_watermark().offset;
+        let copied_end = state.tiering.copied_end;
+        let truncations = state.log.truncations();
+        drop(state);
         // If the age of the segments is unreadable, they stay until the next check.
-        let LocalExpiry { point, roll_at } = view.local_expiry(retention, now.wall_ms, ends).ok()?;
+        let LocalExpiry { point, roll_at } =
+            view.local_expiry(retention, now.wall_ms, high_watermark, copied_end).ok()?;
         if retention.ms >= 0 {
             self.warn_of_future_timestamps(&view, point.unwrap_or(view.log_start()), now, events);
         }

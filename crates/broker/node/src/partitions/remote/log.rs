@@ -109,7 +109,8 @@ impl RemoteLog {
     /// missing or damaged.
     pub fn read<T>(
         self: &Arc<Self>,
-        (history, local_start): (&History, i64),
+        history: &History,
+        local_start: i64,
         decompressing: &Arc<SlowWorkQueue>,
         attempt: impl FnOnce(&mut Reader<'_>) -> Result<T, ReadFault>,
     ) -> Result<T, ErrorCode> {

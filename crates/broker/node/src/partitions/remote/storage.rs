@@ -61,8 +61,10 @@ impl RemoteStorage {
     /// `None` without a store.
     pub fn new(
         settings: &RemoteSettings,
-        (store, tasks): (&Arc<StoreQueue>, &Arc<Tasks>),
-        (clock, events): (&Arc<dyn WallClock>, &Arc<EventLog>),
+        store: &Arc<StoreQueue>,
+        tasks: &Arc<Tasks>,
+        clock: &Arc<dyn WallClock>,
+        events: &Arc<EventLog>,
     ) -> Option<Arc<RemoteStorage>> {
         let storage = RemoteStorage {
             layout: Layout::new(settings.store.as_ref()?),

@@ -90,7 +90,7 @@ impl SlowWorkQueue {
     ///
     /// # Panics
     /// When the work has panicked, which has been logged.
-    pub async fn run<T, F>(&self, (api_key, api_version): (ApiKey, i16), address: IpAddr, work: F) -> T
+    pub async fn run<T, F>(&self, api_key: ApiKey, api_version: i16, address: IpAddr, work: F) -> T
     where
         T: Send + 'static,
         F: FnOnce(&mut Scratch) -> T + Send + 'static,
@@ -109,7 +109,7 @@ impl SlowWorkQueue {
 
     /// Like [`SlowWorkQueue::run`], for a read that no client has asked for.
     pub async fn run_own<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> T {
-        self.run((ApiKey::Fetch, 0), Ipv4Addr::UNSPECIFIED.into(), |_| work()).await
+        self.run(ApiKey::Fetch, 0, Ipv4Addr::UNSPECIFIED.into(), |_| work()).await
     }
 
     /// Whether work is queued. It takes one atomic read.
@@ -165,17 +165,17 @@ mod tests {
     #[test]
     fn work_is_done_in_order_and_dropped_with_its_request() {
         let queue = SlowWorkQueue::default();
-        let mut first = pin!(queue.run((ApiKey::Produce, 1), address(1), |_| 1));
+        let mut first = pin!(queue.run(ApiKey::Produce, 1, address(1), |_| 1));
         assert!(poll(first.as_mut()).is_pending());
         let held = Arc::new(());
         {
             let of_work = held.clone();
-            let mut dropped = pin!(queue.run((ApiKey::Produce, 2), address(1), move |_| drop(of_work)));
+            let mut dropped = pin!(queue.run(ApiKey::Produce, 2, address(1), move |_| drop(of_work)));
             assert!(poll(dropped.as_mut()).is_pending());
             assert_eq!(Arc::strong_count(&held), 2);
         }
         assert_eq!(Arc::strong_count(&held), 1, "the work is dropped with the request");
-        let mut last = pin!(queue.run((ApiKey::ListOffsets, 3), address(1), |_| 3));
+        let mut last = pin!(queue.run(ApiKey::ListOffsets, 3, address(1), |_| 3));
         assert!(poll(last.as_mut()).is_pending());
         assert!(queue.has_work());
         assert_eq!(run_next(&queue), Some(1));
@@ -190,7 +190,7 @@ mod tests {
         let queue = SlowWorkQueue::default();
         let requests = [(1, 1), (2, 1), (3, 2)];
         let mut requests = requests
-            .map(|(version, host)| Box::pin(queue.run((ApiKey::Produce, version), address(host), |_| ())));
+            .map(|(version, host)| Box::pin(queue.run(ApiKey::Produce, version, address(host), |_| ())));
         assert!(requests.iter_mut().all(|request| poll(request.as_mut()).is_pending()));
         let done: Vec<_> = std::iter::from_fn(|| run_next(&queue)).collect();
         assert_eq!(done, [1, 3, 2]);
@@ -199,8 +199,8 @@ mod tests {
     #[test]
     fn a_panic_fails_only_the_request_of_the_work() {
         let queue = SlowWorkQueue::default();
-        let mut request = pin!(queue.run((ApiKey::Produce, 1), address(1), |_| -> i32 { panic!("planted") }));
-        let mut next = pin!(queue.run((ApiKey::Produce, 2), address(1), |_| 2));
+        let mut request = pin!(queue.run(ApiKey::Produce, 1, address(1), |_| -> i32 { panic!("planted") }));
+        let mut next = pin!(queue.run(ApiKey::Produce, 2, address(1), |_| 2));
         assert!(poll(request.as_mut()).is_pending());
         assert!(poll(next.as_mut()).is_pending());
         assert!(catch_unwind(AssertUnwindSafe(|| run_next(&queue))).is_err());

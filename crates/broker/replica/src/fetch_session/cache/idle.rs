@@ -18,7 +18,7 @@ const ALWAYS_READ: usize = 500;
 impl FetchSessionCache {
     /// Called before [`FetchSessionCache::begin`], with the session id and epoch of the request. Returns whether the session
     /// skips idle partitions, and adds enough of them to this fetch so that each is read once in `period_ms`.
-    pub fn refresh_idle(&mut self, (id, epoch): (i32, i32), now_ms: u64, period_ms: u64) -> bool {
+    pub fn refresh_idle(&mut self, id: i32, epoch: i32, now_ms: u64, period_ms: u64) -> bool {
         let Some(session) = self.sessions.get_mut(&id).filter(|session| session.epoch == epoch) else {
             return false;
         };
@@ -31,7 +31,7 @@ impl FetchSessionCache {
 
     /// Makes a partition idle that the request with this session id and epoch has read; false when the response must
     /// contain it. The caller must report the partition's next change to [`FetchSessionCache::wake`].
-    pub fn set_idle(&mut self, (id, epoch): (i32, i32), key: &FetchKey, news: &PartitionNews) -> bool {
+    pub fn set_idle(&mut self, id: i32, epoch: i32, key: &FetchKey, news: &PartitionNews) -> bool {
         let session = self.sessions.get_mut(&id).filter(|session| session.epoch == next_epoch(epoch));
         session.is_some_and(|session| session.partitions.set_idle(key, news))
     }

@@ -236,7 +236,7 @@ mod tests {
         let (peers, (sender, requests)) = (Peers::default(), mpsc::unbounded_channel());
         for _ in 0..3 {
             let request = AllocateProducerIdsRequest::default();
-            peers.send((to.clone(), Channel::Forwarding), 200, request, Recipient::Discard);
+            peers.send(to.clone(), Channel::Forwarding, 200, request, Recipient::Discard);
         }
         let begin = Instant::now();
         peers.take(Traffic::Control).into_iter().for_each(|outgoing| drop(sender.send((begin, outgoing))));

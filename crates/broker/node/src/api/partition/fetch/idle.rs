@@ -22,8 +22,9 @@ const READS_PER_LAG_TIME: u64 = 3;
 pub(super) struct Skipping<'a> {
     replicas: &'a ReplicaManager,
     follower: i32,
-    /// Session id and epoch of the request.
-    session: (i32, i32),
+    session_id: i32,
+    /// The epoch in the request.
+    session_epoch: i32,
     /// Number of changes of idle partitions that the session knows.
     changes: u64,
 }
@@ -39,13 +40,14 @@ impl<'a> Skipping<'a> {
         if follower < 0 {
             return None;
         }
-        let session = (request.session_id, request.session_epoch);
+        let FetchRequest { session_id, session_epoch, .. } = *request;
         let lag_ms = replicas.common.settings().replication.lag_time_max_ms.unsigned_abs();
+        let period_ms = lag_ms / READS_PER_LAG_TIME;
         let mut sessions = replicas.fetch_sessions.lock();
-        sessions.refresh_idle(session, now.0 / 1000, lag_ms / READS_PER_LAG_TIME).then(|| {
+        sessions.refresh_idle(session_id, session_epoch, now.0 / 1000, period_ms).then(|| {
             let (changed, changes) = replicas.idle_changes.take();
             sessions.wake(&changed);
-            Skipping { replicas, follower, session, changes }
+            Skipping { replicas, follower, session_id, session_epoch, changes }
         })
     }
 
@@ -63,7 +65,8 @@ impl<'a> Skipping<'a> {
             must_tell: false,
         };
         // The session first, because it ignores the change of a partition that is not idle.
-        let is_idle = self.replicas.fetch_sessions.lock().set_idle(self.session, key, &news);
+        let is_idle =
+            self.replicas.fetch_sessions.lock().set_idle(self.session_id, self.session_epoch, key, &news);
         if is_idle {
             let mut wakes = Wakes::default();
             partition.watch(

@@ -102,7 +102,8 @@ pub fn waiting_max(limits: &LimitSettings) -> u64 {
 
 /// Handles a fetch. The slices fill the gaps of the message, in order.
 pub async fn handle(
-    (replicas, metadata): (&ReplicaManager, &MetadataManager),
+    replicas: &ReplicaManager,
+    metadata: &MetadataManager,
     context: &RequestContext,
     usage: Option<&Usage<'_>>,
     mut request: Charged<'_, FetchRequest>,
@@ -124,13 +125,13 @@ pub async fn handle(
         Err(error) => return (FetchResponse { error_code: error.code(), ..Default::default() }, Vec::new()),
     };
     request.max_bytes = quota.as_ref().map_or(request.max_bytes, |quota| quota.limit(request.max_bytes));
-    let fetch = Fetch::new((replicas, metadata), context, &request, replica, asked);
+    let fetch = Fetch::new(replicas, metadata, context, &request, replica, asked);
     // Waiting fetches have their own memory limit.
     drop(request);
     let (mut responses, for_memory_ms) = fetch.answers(skipping).await;
     let for_quota_ms = quota.map_or(0, |quota| quota.apply(replicas, version, &mut session, &mut responses));
     let (session_id, error) = finish_session(replicas, context, session, &mut responses);
-    let (response, slices) = respond(replicas, context, session_id, error, (is_follower, responses));
+    let (response, slices) = respond(replicas, context, session_id, error, is_follower, responses);
     (FetchResponse { throttle_time_ms: for_memory_ms.max(for_quota_ms), ..response }, slices)
 }
 
@@ -211,7 +212,8 @@ struct Fetch<'a> {
 
 impl<'a> Fetch<'a> {
     fn new(
-        (replicas, metadata): (&'a ReplicaManager, &'a MetadataManager),
+        replicas: &'a ReplicaManager,
+        metadata: &'a MetadataManager,
         context: &'a RequestContext,
         request: &FetchRequest,
         replica: ReplicaState,

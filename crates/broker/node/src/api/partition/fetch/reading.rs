@@ -143,11 +143,11 @@ impl Fetch<'_> {
             return found;
         }
         let source = partition.clone();
-        let request = (ApiKey::Fetch, self.context.api_version);
+        let address = self.context.connection.client_address;
         let from_disk = move |_: &mut _| {
             source.read(&read, None).inspect(|found| found.slice.iter().for_each(FileSlice::load))
         };
-        Box::pin(partition.directory.reads.run(request, self.context.connection.client_address, from_disk))
+        Box::pin(partition.directory.reads.run(ApiKey::Fetch, self.context.api_version, address, from_disk))
             .await
     }
 

@@ -124,7 +124,8 @@ pub(super) fn respond(
     context: &RequestContext,
     session_id: i32,
     error: ErrorCode,
-    (is_follower, responses): (bool, Vec<FetchedPartition>),
+    is_follower: bool,
+    responses: Vec<FetchedPartition>,
 ) -> (FetchResponse, Vec<FileSlice>) {
     let mut response = FetchResponse { error_code: error.code(), session_id, ..FetchResponse::default() };
     let mut slices = Vec::new();

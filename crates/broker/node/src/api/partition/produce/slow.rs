@@ -75,8 +75,8 @@ impl<'a> SlowBatchValidator<'a> {
             let schemas = KnownSchemas { lookups: &lookups, answers: answers.as_deref(), arrived: now.mono };
             target.examine(&records, zstd_allowed, now, limits, schemas, scratch)
         };
-        let request = (ApiKey::Produce, self.context.api_version);
-        host.slow_work.run(request, self.context.connection.client_address, examine).await
+        let address = self.context.connection.client_address;
+        host.slow_work.run(ApiKey::Produce, self.context.api_version, address, examine).await
     }
 
     async fn ask(&mut self, id: i32) -> Result<Answer, AppendFailure> {

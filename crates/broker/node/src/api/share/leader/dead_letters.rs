@@ -171,7 +171,7 @@ async fn write(
     let partition = partition_of(replicas, share)?;
     let Batch { bytes, count, without_record } =
         on_reader_thread(&partition, move |partition, scratch| letters.build(partition, scratch)).await?;
-    own_requests::produce(replicas, (name, id), bytes, Channel::DeadLetters).await?;
+    own_requests::produce(replicas, name, id, bytes, Channel::DeadLetters).await?;
     let report_only_headers = |offset: i64, cause: &str| {
         let why = format!("the record {cause}, so its dead letter in {name} has only headers");
         report(common, share, offset, offset, why);

@@ -63,7 +63,7 @@ async fn on_reader_thread<T: Send + 'static>(
     partition
         .directory
         .reads
-        .run((ApiKey::ShareFetch, 1), Ipv4Addr::UNSPECIFIED.into(), move |scratch| work(&owned, scratch))
+        .run(ApiKey::ShareFetch, 1, Ipv4Addr::UNSPECIFIED.into(), move |scratch| work(&owned, scratch))
         .await
 }
 
