@@ -116,15 +116,19 @@ impl SettingsFault {
         matches!(self, SettingsFault::Value(ConfigFault::Missing { .. }))
     }
 
-    /// The message in a response. Where Kafka checks a rule with Scala's `require`, it begins with "requirement failed: ".
-    pub fn java_message(&self) -> String {
-        let is_scala_require = match self {
+    /// Whether Kafka checks the rule with Scala's `require`, which throws an `IllegalArgumentException`.
+    pub fn is_scala_require(&self) -> bool {
+        match self {
             SettingsFault::Rule(rule) => rule.is_scala_require(),
             SettingsFault::Conflict(conflict) => conflict.is_scala_require(),
             SettingsFault::Listener(fault) => fault.is_scala_require(),
             _ => false,
-        };
-        if is_scala_require { format!("requirement failed: {self}") } else { self.to_string() }
+        }
+    }
+
+    /// The message in a response. Where Kafka checks a rule with Scala's `require`, it begins with "requirement failed: ".
+    pub fn java_message(&self) -> String {
+        if self.is_scala_require() { format!("requirement failed: {self}") } else { self.to_string() }
     }
 }
 

@@ -47,9 +47,7 @@ impl StorageFault {
     pub fn thrown_as(&self) -> String {
         let class = match self {
             StorageFault::Config { path, source } => unreadable(path, source).class,
-            StorageFault::Settings(fault) if fault.to_string().starts_with("requirement failed") => {
-                ILLEGAL_ARGUMENT.into()
-            }
+            StorageFault::Settings(fault) if fault.is_scala_require() => ILLEGAL_ARGUMENT.into(),
             StorageFault::Settings(_) | StorageFault::Provider(_) => CONFIG.into(),
             StorageFault::Identity(_)
             | StorageFault::Flag(FlagFault::FeatureWithoutLevel { .. } | FlagFault::FeatureLevel { .. }) => {
@@ -141,7 +139,7 @@ impl fmt::Display for StorageFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             StorageFault::Config { path, source } => f.write_str(unreadable(path, source).message()),
-            StorageFault::Settings(fault) => fault.fmt(f),
+            StorageFault::Settings(fault) => f.write_str(&fault.java_message()),
             StorageFault::Properties(fault) => fault.fmt(f),
             StorageFault::Identity(fault) => fault.fmt(f),
             StorageFault::Flag(fault) => fault.fmt(f),
