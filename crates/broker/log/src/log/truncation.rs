@@ -44,7 +44,8 @@ impl Log {
     /// the log start (Kafka too), when `offset` lies below it. The high watermark is the caller's to lower.
     ///
     /// # Errors
-    /// The log is offline, and as it was in memory.
+    /// The log is offline. After a fault in the last steps it has its new [ends](Log::ends) already, so the caller must lower
+    /// the high watermark in this case too.
     pub fn truncate_to(&mut self, offset: i64, now_ms: i64) -> Result<Option<DeletedSegments>, LogFault> {
         self.truncate(offset, None, now_ms)
     }

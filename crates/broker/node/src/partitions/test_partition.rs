@@ -29,7 +29,12 @@ pub fn partition(topic: &str, config: TopicConfig) -> Arc<Partition> {
 
 /// The same with another number.
 pub fn numbered(topic: &str, number: i32, config: TopicConfig) -> Arc<Partition> {
-    let log_dir = LogDir::open(Arc::new(SimDisk::new()), "/data").expect("a new disk");
+    on_disk(&SimDisk::new(), topic, number, config)
+}
+
+/// The same on an empty disk of the caller, who can make it fail.
+pub fn on_disk(disk: &SimDisk, topic: &str, number: i32, config: TopicConfig) -> Arc<Partition> {
+    let log_dir = LogDir::open(Arc::new(disk.clone()), "/data").expect("a new disk");
     let directory = Arc::new(Directory::new(log_dir, Uuid([1; 16])));
     let open = OpenLog {
         config: log_config(&config, &settings()),

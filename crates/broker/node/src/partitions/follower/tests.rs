@@ -1,6 +1,7 @@
 //! A follower copies, and truncates its log.
 
 use klamm_log::Checkpoint;
+use klamm_log::disk::sim::{Faults, SimDisk};
 use klamm_records::{BatchBuilder, BatchOptions, Scratch};
 use klamm_replica::ReadBound;
 
@@ -80,6 +81,16 @@ fn copy(follower: &Arc<Partition>, response: FromLeader) -> Option<Truncation> {
 fn follower(leader_epoch: i32) -> Arc<Partition> {
     let follower = partition("t", test_partition::settings().topic_defaults);
     follow(&follower, leader_epoch);
+    follower
+}
+
+/// A follower in epoch 5 with three committed records of epoch 3.
+fn committed_on(disk: &SimDisk) -> Arc<Partition> {
+    let follower = test_partition::on_disk(disk, "t", 0, test_partition::settings().topic_defaults);
+    follow(&follower, 3);
+    copy(&follower, records(&leader(&[3, 3, 3]), 0));
+    write(&follower);
+    follow(&follower, 5);
     follower
 }
 
@@ -193,6 +204,39 @@ fn a_truncation_is_given_up_when_the_leader_has_changed() {
     lead(&follower, 6);
     truncation.carry_out(false, NOW, &mut Wakes::default()).expect("a good disk");
     assert_eq!(follower.log_ends().assigned.offset, 2);
+}
+
+#[test]
+fn a_truncation_that_fails_at_any_step_only_takes_the_partition_offline() {
+    let settings = test_partition::settings();
+    let diverging = FromLeader::Response(LeaderResponse::Diverging { epoch: 3, end_offset: 1 });
+    let compaction = LeaderCompaction { replicated_end: 3, removals_end: 4, removals_id: 5 };
+    let compacted =
+        FromLeader::Records { records: Bytes::new(), high_watermark: 3, log_start: 0, compaction };
+    let mut late_faults = 0;
+    for response in [diverging, compacted] {
+        for operation in 1_u64.. {
+            let disk = SimDisk::new();
+            let follower = committed_on(&disk);
+            let truncation = copy(&follower, response.clone()).expect("committed records must go");
+            let failing = disk.operations() + operation;
+            disk.set_faults(Faults { fail_at: [failing].into(), ..Faults::default() });
+            let truncated = truncation.carry_out(false, NOW, &mut Wakes::default());
+            if disk.operations() < failing {
+                break;
+            }
+            if truncated.is_ok() {
+                continue;
+            }
+            let end = follower.log_ends().written.offset;
+            late_faults += usize::from(end < 3);
+            let log_config = crate::partitions::log_config(&follower.config(), &settings);
+            follower.set_config(follower.config(), log_config, &mut Wakes::default());
+            assert_eq!(follower.checkpointed().expect("not deleted").high_watermark, end, "{operation}");
+            assert_eq!(follower.lock().check_log(), Err(ErrorCode::KafkaStorageError), "{operation}");
+        }
+    }
+    assert!(late_faults > 0, "no operation has failed after the log had lost its end");
 }
 
 #[test]
