@@ -213,6 +213,11 @@ impl Log {
         self.log_queue.home().fault().is_some()
     }
 
+    /// Takes the log offline, as a failed write does. For faults of other files that the log depends on.
+    pub fn take_offline(&self, fault: crate::LogFault) {
+        self.log_queue.home().fail(fault);
+    }
+
     /// Notes that this replica leads from now on with `epoch`, whose first offset is the assigned end.
     pub fn begin_leader_epoch(&mut self, epoch: i32) {
         self.epochs.assign(epoch, self.ends.assigned.offset);

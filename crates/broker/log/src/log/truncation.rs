@@ -40,8 +40,8 @@ impl Log {
     /// [removed](DeletedSegments::remove) after `file.delete.delay.ms`; `None` when the log ended before `offset`.
     ///
     /// Blocks on the disk. All appends have been written and [reported](Log::advance), and none may come meanwhile. The
-    /// recovery-point checkpoint must be written before the next append: the recovery point may have gone back. So may
-    /// the log start (Kafka too), when `offset` lies below it. The high watermark is the caller's to lower.
+    /// recovery-point checkpoint must be written before the next append: the recovery point may have gone back. The
+    /// same holds for the log start (Kafka too), when `offset` lies below it. The high watermark is the caller's to lower.
     ///
     /// # Errors
     /// The log is offline. After a fault in the last steps it has its new [ends](Log::ends) already, so the caller must lower

@@ -63,7 +63,7 @@ pub(super) struct State {
     pub log: Log,
     pub replica: PartitionState<WaitingRequest>,
     pub acknowledge: Acknowledge,
-    /// The log start that takes effect when the checkpoint has it.
+    /// The log start that takes effect when the checkpoint has it. The checkpoint never exceeds both it and the log start.
     pub claimed_start: i64,
     /// When the log was last flushed because of its age, wall clock in ms.
     pub flushed_ms: Option<i64>,

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use klamm_base::TopicPartition;
+use klamm_base::owned::MutexGuard;
 use klamm_log::{Checkpoint, LogFault, topic_id_entry};
 
 use super::CHECKPOINTS;
@@ -57,7 +58,17 @@ pub fn add(
     name: TopicPartition,
     offset: i64,
 ) -> Result<(), LogFault> {
-    let _alone = directory.write_checkpoints_alone();
+    set(directory, &directory.write_checkpoints_alone(), which, name, offset)
+}
+
+/// Sets the offset of one partition, and locks no partition. The guard is from [`Directory::write_checkpoints_alone`].
+pub fn set(
+    directory: &Directory,
+    _alone: &MutexGuard<'_, ()>,
+    which: Checkpoint,
+    name: TopicPartition,
+    offset: i64,
+) -> Result<(), LogFault> {
     let mut offsets = match directory.log_dir.read_checkpoint(which) {
         // The start has done without these recovery points too.
         Err(LogFault::Malformed { .. }) if which == Checkpoint::RecoveryPoint => Default::default(),

@@ -127,7 +127,7 @@ impl Directory {
     }
 
     /// Held while a checkpoint is read and replaced. Housekeeping and the deletion of topics both do this, and would
-    /// use the same temporary file.
+    /// use the same temporary file. It is taken before the lock of a partition.
     pub fn write_checkpoints_alone(&self) -> MutexGuard<'_, ()> {
         self.checkpoints.lock()
     }

@@ -240,6 +240,20 @@ fn a_truncation_that_fails_at_any_step_only_takes_the_partition_offline() {
 }
 
 #[test]
+fn no_record_is_removed_while_the_checkpoint_keeps_a_claimed_start() {
+    let disk = SimDisk::new();
+    let follower = committed_on(&disk);
+    follower.lock().claimed_start = 2;
+    let diverging = FromLeader::Response(LeaderResponse::Diverging { epoch: 3, end_offset: 1 });
+    let truncation = copy(&follower, diverging).expect("the log diverges");
+    let failing = [follower.directory.path().join(Checkpoint::LogStart.file_name())].into();
+    disk.set_faults(Faults { failing, ..Faults::default() });
+    assert!(truncation.carry_out(false, NOW, &mut Wakes::default()).is_err());
+    assert_eq!(follower.log_ends().written.offset, 3);
+    assert!(follower.lock().log.is_offline());
+}
+
+#[test]
 fn a_log_start_inside_the_fetched_records_is_followed_when_they_are_written() {
     let (leader, follower) = (leader(&[3, 5]), follower(5));
     let FromLeader::Records { records, .. } = records(&leader, 0) else { panic!("records") };

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use klamm_base::Now;
+use klamm_base::owned::MutexGuard;
 use klamm_log::{AppendOrigin, DeletedSegments, LogBeginning, LogFault};
 
 use super::{Batch, Cut, Truncated, Truncation};
@@ -38,6 +39,7 @@ impl Truncation {
     /// The disk; the log and the partition are offline then.
     pub fn carry_out(self, keeps_all: bool, now: Now, wakes: &mut Wakes) -> Result<Truncated, LogFault> {
         let Truncation { partition, leader_epoch, cut } = self;
+        let alone = partition.directory.write_checkpoints_alone();
         let mut guard = partition.lock();
         let state = &mut *guard;
         state.recovery_bound = None;
@@ -48,7 +50,7 @@ impl Truncation {
             return Ok(Truncated::default());
         }
         let is_remote = matches!(cut, Cut::Remote(_));
-        let made = cut.make(&partition, state, keeps_all, now);
+        let made = cut.make(&partition, state, &alone, keeps_all, now);
         let log_start = state.log.ends().log_start;
         let end = acknowledged_end(&state.log, state.acknowledge);
         let made = made.inspect_err(|_| {
@@ -71,7 +73,6 @@ impl Truncation {
             state.replica.set_bootstrapping(true);
             partition.wake_tiering(wakes);
         }
-        state.claimed_start = state.claimed_start.min(log_start);
         partition.give_up_remote(state);
         let refused =
             partition.append_copied(state, batches.into_iter(), AppendOrigin::Replication, now).err();
@@ -86,12 +87,22 @@ impl Cut {
         self,
         partition: &Partition,
         state: &mut State,
+        alone: &MutexGuard<'_, ()>,
         keeps_all: bool,
         now: Now,
     ) -> Result<Option<MadeCut>, LogFault> {
         let high_watermark = state.replica.high_watermark().offset;
         let end = state.log.ends().assigned.offset;
         let committed = if keeps_all { end } else { high_watermark };
+        let removes_records = match self {
+            Cut::End(offset) => offset < end,
+            Cut::All { .. } | Cut::Remote(_) | Cut::Again { .. } => true,
+            Cut::ChangeSource => false,
+        };
+        if removes_records {
+            // Recovery empties a log that ends before its start in the checkpoint.
+            partition.withdraw_claim(state, alone)?;
+        }
         let mut warning = None;
         let (deleted, batches) = match self {
             Cut::End(offset) if offset < committed && state.log.ends().log_start < end => {
@@ -122,6 +133,10 @@ impl Cut {
                 return Ok(None);
             }
         };
+        if removes_records {
+            // The cut may have lowered the log start, and a restart would drop the new records below the old one.
+            partition.withdraw_claim(state, alone)?;
+        }
         Ok(Some(MadeCut { deleted, batches, warning }))
     }
 }

@@ -6,9 +6,12 @@
 //! ```
 //! The checkpoint comes first, so that a log start that clients have seen never decreases (invariant 18). Kafka writes
 //! it within a minute.
+//!
+//! The lock is released between the steps. A truncation in between withdraws the claim, also from the checkpoint.
 
 use std::sync::Arc;
 
+use klamm_base::owned::MutexGuard;
 use klamm_base::{ErrorCode, Now};
 use klamm_log::{Checkpoint, DeletedSegments, LocalExpiry, LogFault, ReadError};
 use klamm_settings::TopicConfig;
@@ -32,6 +35,15 @@ pub enum Deletion {
     Waits {
         offset: i64,
     },
+}
+
+/// An offset at which a log is going to begin.
+#[derive(Clone, Copy)]
+struct NewStart {
+    offset: i64,
+    /// Those of the log when the offset was chosen. After a further one, the log may end before the offset, or have other
+    /// records below it.
+    truncations: u64,
 }
 
 impl Partition {
@@ -79,25 +91,54 @@ impl Partition {
     }
 
     /// The claimed log start, while the log begins before it.
-    fn claimed_start(&self) -> Option<i64> {
+    fn claimed_start(&self) -> Option<NewStart> {
         let state = self.lock();
         let is_open = state.claimed_start > state.log.ends().log_start && state.check_log().is_ok();
-        is_open.then_some(state.claimed_start)
+        is_open.then_some(NewStart { offset: state.claimed_start, truncations: state.log.truncations() })
     }
 
-    /// Moves the log start to `offset`, which the checkpoint has already.
-    fn move_log_start(&self, offset: i64, wakes: &mut Wakes) {
+    /// Claims the start that retention has chosen; false if it is outdated.
+    fn claim(&self, start: NewStart) -> bool {
         let mut state = self.lock();
-        if state.check_log().is_ok() {
-            state.log.advance_log_start(offset);
+        let is_valid = state.may_start_at(start);
+        if is_valid {
+            state.claimed_start = state.claimed_start.max(start.offset);
+        }
+        is_valid
+    }
+
+    /// Lowers the claim, and the offset in the checkpoint, to the log start. `alone` is from
+    /// [`Directory::write_checkpoints_alone`], so that no other thread is about to write the higher offset.
+    ///
+    /// # Errors
+    /// The disk; the log is offline then. The claim stays, because the checkpoint may still have it.
+    pub(in crate::partitions) fn withdraw_claim(
+        &self,
+        state: &mut State,
+        alone: &MutexGuard<'_, ()>,
+    ) -> Result<(), LogFault> {
+        let log_start = state.log.ends().log_start;
+        if state.claimed_start > log_start {
+            checkpoints::set(&self.directory, alone, Checkpoint::LogStart, self.name(), log_start)
+                .inspect_err(|fault| state.log.take_offline(fault.clone()))?;
+        }
+        state.claimed_start = log_start;
+        Ok(())
+    }
+
+    /// Moves the log start to `start`, which the checkpoint has already.
+    fn move_log_start(&self, start: NewStart, wakes: &mut Wakes) {
+        let mut state = self.lock();
+        if state.may_start_at(start) {
+            state.log.advance_log_start(start.offset);
             state.start_moved(wakes);
         }
     }
 
     /// The log start that retention by time, size and log start demands; `None` when all segments stay. Reads files
     /// without holding the lock.
-    fn retention_point(&self, now: Now, events: &EventLog) -> Option<i64> {
-        let (view, config, high_watermark) = {
+    fn retention_point(&self, now: Now, events: &EventLog) -> Option<NewStart> {
+        let (view, config, high_watermark, truncations) = {
             let state = self.lock();
             if state.keeps_segments
                 || state.check_log().is_err()
@@ -105,7 +146,8 @@ impl Partition {
             {
                 return None;
             }
-            (state.log.view(), state.log.config().clone(), state.replica.high_watermark().offset)
+            let high_watermark = state.replica.high_watermark().offset;
+            (state.log.view(), state.log.config().clone(), high_watermark, state.log.truncations())
         };
         let point = view.retention_point(&config, now.wall_ms, high_watermark);
         if config.delete
@@ -115,11 +157,7 @@ impl Partition {
             self.warn_of_future_timestamps(&view, point.unwrap_or(view.log_start()), now, events);
         }
         match point {
-            Ok(Some(point)) => {
-                let mut state = self.lock();
-                state.claimed_start = state.claimed_start.max(point);
-                Some(point)
-            }
+            Ok(Some(offset)) => Some(NewStart { offset, truncations }),
             // The log was given up, or the age of its segments is unreadable: they stay until the next check.
             Ok(None) | Err(ReadError::Outdated | ReadError::OutOfRange { .. } | ReadError::Fault(_)) => None,
         }
@@ -167,16 +205,21 @@ impl Partition {
         deleted
     }
 
-    /// Removes all segments below `point` from the log; the caller removes their files. The checkpoint has `point`
+    /// Removes all segments below `start` from the log; the caller removes their files. The checkpoint has `start`
     /// already.
-    fn delete_below(self: &Arc<Self>, point: i64, now: Now, wakes: &mut Wakes) -> Option<DeletedSegments> {
+    fn delete_below(
+        self: &Arc<Self>,
+        start: NewStart,
+        now: Now,
+        wakes: &mut Wakes,
+    ) -> Option<DeletedSegments> {
         let mut state = self.lock();
-        if state.check_log().is_err() {
+        if !state.may_start_at(start) {
             return None;
         }
         // When the policy has just changed, the cleaner may have begun: the segments go with the next round.
         let deletes = !state.keeps_segments;
-        let deleted = deletes.then(|| state.log.delete_below(point, now.wall_ms)).flatten();
+        let deleted = deletes.then(|| state.log.delete_below(start.offset, now.wall_ms)).flatten();
         let deleted = deleted.map(|(deleted, roll)| {
             if let Some(roll) = roll {
                 self.directory.writer.submit(roll, LogOwner::Partition(self.clone()));
@@ -184,13 +227,17 @@ impl Partition {
             deleted
         });
         // If a batch was appended since the decision, the last segment stays, but its old records do not.
-        state.log.advance_log_start(point);
+        state.log.advance_log_start(start.offset);
         state.start_moved(wakes);
         deleted
     }
 }
 
 impl State {
+    fn may_start_at(&self, start: NewStart) -> bool {
+        self.check_log().is_ok() && self.log.truncations() == start.truncations
+    }
+
     fn start_moved(&mut self, wakes: &mut Wakes) {
         let log_start = self.log.ends().log_start;
         self.replica.log_start_moved(log_start, |released| tell(released, wakes));
@@ -213,8 +260,8 @@ pub fn move_claimed_starts(
         return Ok(());
     }
     checkpoints::write(directory, Checkpoint::LogStart, partitions)?;
-    for (partition, offset) in claims {
-        partition.move_log_start(offset, wakes);
+    for (partition, start) in claims {
+        partition.move_log_start(start, wakes);
     }
     Ok(())
 }
@@ -234,7 +281,11 @@ pub fn retain(
     let mut waste = Vec::new();
     let here = in_directory(partitions, directory);
     for partition in here.filter(|partition| is_due(&partition.config())) {
-        points.extend(partition.retention_point(now, events).map(|point| (partition, point)));
+        if let Some(point) = partition.retention_point(now, events)
+            && partition.claim(point)
+        {
+            points.push((partition, point));
+        }
         if let Some(deleted) = partition.expire_locally(now, events)
             && let Err(fault) = rename(partition, deleted, &mut waste)
         {
@@ -270,10 +321,11 @@ fn rename(
 #[cfg(test)]
 mod tests {
     use klamm_records::{BatchBuilder, BatchOptions, Scratch};
+    use klamm_replica::LeaderResponse;
 
     use super::*;
-    use crate::partitions::TransactionCheck;
-    use crate::partitions::test_partition::{self, NOW};
+    use crate::partitions::test_partition::{self, COPYING, NOW};
+    use crate::partitions::{FromLeader, NextStep, TransactionCheck};
 
     /// A compacted partition with two old segments of one record.
     fn partition() -> Arc<Partition> {
@@ -304,13 +356,82 @@ mod tests {
         deleted.len()
     }
 
+    /// Follows a new leader whose epoch 0 ends at this offset.
+    fn diverge_at(partition: &Arc<Partition>, end_offset: i64) {
+        test_partition::follow(partition, 1);
+        let NextStep::Due { step, .. } = partition.next_step(NOW.mono) else { panic!("no fetch is due") };
+        let response = FromLeader::Response(LeaderResponse::Diverging { epoch: 0, end_offset });
+        let truncation = partition.copy(step, response, COPYING, &mut Wakes::default()).expect("no batches");
+        let truncation = truncation.expect("the log diverges");
+        truncation.carry_out(false, NOW, &mut Wakes::default()).expect("a good disk");
+        assert_eq!(partition.log_ends().written.offset, end_offset);
+    }
+
+    fn write_checkpoint(partition: &Arc<Partition>) {
+        checkpoints::write(&partition.directory, Checkpoint::LogStart, std::slice::from_ref(partition))
+            .expect("a good disk");
+    }
+
+    /// The log start in memory, and the one that a restart would read.
+    fn starts(partition: &Partition) -> [i64; 2] {
+        let stored = partition.directory.log_dir.read_checkpoint(Checkpoint::LogStart).expect("a good disk");
+        [partition.log_start(), stored.get(&partition.name()).copied().unwrap_or(0)]
+    }
+
+    /// A partition whose checkpoint has the claim for offset 2.
+    fn with_claim() -> (Arc<Partition>, NewStart) {
+        let partition = partition();
+        partition.claim_log_start(2, 0);
+        let start = partition.claimed_start().expect("the log begins before it");
+        write_checkpoint(&partition);
+        assert_eq!(starts(&partition), [0, 2]);
+        (partition, start)
+    }
+
+    #[test]
+    fn a_truncation_withdraws_a_claim_that_the_checkpoint_has() {
+        let (partition, start) = with_claim();
+        diverge_at(&partition, 1);
+        partition.move_log_start(start, &mut Wakes::default());
+        assert!(partition.delete_below(start, NOW, &mut Wakes::default()).is_none());
+        assert_eq!(starts(&partition), [0, 0]);
+    }
+
+    #[test]
+    fn a_truncation_that_removes_nothing_leaves_the_claim() {
+        let (partition, start) = with_claim();
+        diverge_at(&partition, 2);
+        write_checkpoint(&partition);
+        partition.move_log_start(start, &mut Wakes::default());
+        assert_eq!(starts(&partition), [2, 2]);
+    }
+
+    #[test]
+    fn a_truncation_below_the_log_start_lowers_the_checkpoint() {
+        let (partition, start) = with_claim();
+        partition.move_log_start(start, &mut Wakes::default());
+        diverge_at(&partition, 1);
+        assert_eq!(starts(&partition), [1, 1]);
+    }
+
+    #[test]
+    fn retention_claims_no_offset_that_it_has_chosen_before_a_truncation() {
+        let partition = partition();
+        let start = partition.retention_point(NOW, &EventLog::default()).expect("the segments are old");
+        diverge_at(&partition, 1);
+        assert!(!partition.claim(start));
+        write_checkpoint(&partition);
+        assert_eq!(starts(&partition), [0, 0]);
+    }
+
     #[test]
     fn no_segment_is_deleted_while_the_cleaner_works_on_the_log() {
         let partition = partition();
         let kept = partition.keep_segments();
         assert_eq!(retained(&partition), 0);
         // The decision was made before the cleaner began.
-        assert!(partition.delete_below(1, NOW, &mut Wakes::default()).is_none());
+        let start = NewStart { offset: 1, truncations: 0 };
+        assert!(partition.delete_below(start, NOW, &mut Wakes::default()).is_none());
         assert_eq!(partition.log_start(), 1);
         drop(kept);
         assert_eq!((retained(&partition), partition.log_start()), (1, 2));
