@@ -48,7 +48,7 @@ impl DirtyKeys {
     ) -> Result<bool, LogFault> {
         let mut scratch = Scratch::default();
         let mut is_full = false;
-        segment.walk(self.start_in(segment)?, segment.size(), |head| {
+        segment.walk_in_order(self.start_in(segment)?, next_base_offset, |head| {
             if abort.is_set() {
                 return Ok(false);
             }

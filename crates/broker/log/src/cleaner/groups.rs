@@ -90,6 +90,7 @@ impl<'a> Groups<'a> {
         let cleaning = &self.cleaning;
         let rewrite = Rewrite {
             home: cleaning.log_queue.home(),
+            segments: &cleaning.all,
             keys: &self.keys,
             first_dirty: cleaning.cleanable.first_dirty,
             limits: &limits(&self.rules),

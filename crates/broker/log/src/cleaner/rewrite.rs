@@ -72,6 +72,8 @@ pub fn groups(
 /// What decides which records stay.
 pub struct Rewrite<'a> {
     pub home: &'a Arc<LogFiles>,
+    /// All segments of the log when the round began.
+    pub segments: &'a [Arc<Segment>],
     pub keys: &'a DirtyKeys,
     pub first_dirty: i64,
     pub limits: &'a Limits,
@@ -116,7 +118,7 @@ impl Rewrite<'_> {
         let mut target = self.target(group[0].base_offset())?;
         let mut scratch = Scratch::default();
         for old in group {
-            old.walk(0, old.size(), |head| {
+            old.walk_in_order(0, self.offset_after(old), |head| {
                 let bytes = read_batch(old, head, self.limits)?;
                 let mut kept = Vec::new();
                 let mut upgraded = Bytes::new();
@@ -142,6 +144,12 @@ impl Rewrite<'_> {
         }
         finished.push(target.finish(modified_ms)?);
         Ok(finished)
+    }
+
+    /// The base offset of the segment after `old`.
+    fn offset_after(&self, old: &Segment) -> i64 {
+        let next = self.segments.partition_point(|segment| segment.base_offset() <= old.base_offset());
+        self.segments.get(next).map_or(i64::MAX, |segment| segment.base_offset())
     }
 
     fn target(&self, base_offset: i64) -> Result<Target<'_>, LogFault> {

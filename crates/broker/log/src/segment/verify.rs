@@ -126,13 +126,36 @@ impl Segment {
         (good, bad.or(walked.err().filter(|_| good < range.end)))
     }
 
-    fn check_batch(&self, head: &BatchHead, below: i64) -> Result<(), LogFault> {
+    /// Like [`Segment::walk`] up to the end, but fails at a batch that overlaps the one before it, lies outside the segment,
+    /// or reaches `below`. Gaps are valid, so an offset that is too high may only show at the next batch.
+    pub(crate) fn walk_in_order(
+        &self,
+        position: u32,
+        below: i64,
+        mut see: impl FnMut(&BatchHead) -> Result<bool, LogFault>,
+    ) -> Result<(), LogFault> {
+        let mut end = self.base_offset();
+        self.walk(position, self.size(), |head| {
+            check_order(self.base_offset(), head, end)
+                .map_err(|why| LogFault::malformed(self.path(FileKind::Log), why))?;
+            self.check_below(head, below)?;
+            end = head.last_offset + 1;
+            see(head)
+        })
+    }
+
+    fn check_below(&self, head: &BatchHead, below: i64) -> Result<(), LogFault> {
         if head.last_offset >= below {
             let position = head.position;
             let offset = head.last_offset;
             let why = Malformed::BadOffset { position, offset, expected: below };
             return Err(LogFault::malformed(self.path(FileKind::Log), why));
         }
+        Ok(())
+    }
+
+    fn check_batch(&self, head: &BatchHead, below: i64) -> Result<(), LogFault> {
+        self.check_below(head, below)?;
         let bytes = self.read_batch(head)?;
         let checked = AnyBatch::parse(&bytes).and_then(|batch| batch.check_crc());
         checked.map_err(|why| LogFault::corrupt(self.path(FileKind::Log), head.position, why))

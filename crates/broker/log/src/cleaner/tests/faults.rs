@@ -4,6 +4,9 @@ use klamm_records::crc::crc32c;
 use klamm_records::header::position;
 
 use super::*;
+use crate::fault::Malformed;
+use crate::format::file_name::FileKind;
+use crate::segment::scan::BatchHead;
 
 #[test]
 fn an_aborted_round_does_not_change_the_log() {
@@ -45,6 +48,48 @@ fn a_batch_that_cannot_be_rewritten_is_a_fault() {
     let cleaned = write_next(&mut cleaning.start(&rules(), NOW_MS, &is_over).unwrap()).map(|_| ());
     assert!(matches!(cleaned, Err(LogFault::Malformed { .. })), "{cleaned:?}");
     assert_eq!(read(&subject.log.view()), before);
+}
+
+/// Adds `shift` to the base offset of a segment's batch with this number. Its checksum stays valid.
+fn shift_base_offset(subject: &Subject, segment: &Segment, number: usize, shift: i64) {
+    let mut heads = Vec::new();
+    let note = |head: &BatchHead| {
+        heads.push(*head);
+        Ok(true)
+    };
+    segment.walk(0, segment.size(), note).unwrap();
+    assert_eq!(heads.len(), 3);
+    let at = heads[number].position as usize + position::BASE_OFFSET;
+    let damaged = (heads[number].base_offset + shift).to_be_bytes();
+    subject.disk.corrupt(&segment.path(FileKind::Log), |bytes| bytes[at..at + 8].copy_from_slice(&damaged));
+}
+
+#[test]
+fn a_damaged_base_offset_is_a_fault_in_the_dirty_and_in_the_clean_part() {
+    // The batch lies before its segment, in the batch before, in the next batch, in the next segment, or far behind.
+    for (number, shift) in [(0, -4), (1, -1), (1, 1), (2, 1), (1, 1 << 40)] {
+        for is_dirty in [true, false] {
+            let subject = filled();
+            let view = subject.log.view();
+            shift_base_offset(&subject, &view.segments()[1], number, shift);
+            let checkpoint = (!is_dirty).then(|| view.segments()[2].base_offset());
+            let end = view.written().offset;
+            let cleanable = view.cleanable(&rules(), checkpoint, end, NOW_MS).unwrap().unwrap();
+            let is_over = AtomicBool::new(false);
+            let started = subject.log.cleaning(cleanable, end).start(&rules(), NOW_MS, &is_over);
+            assert_eq!(started.is_err(), is_dirty, "batch {number} by {shift}");
+            let fault = match started {
+                Ok(mut groups) => {
+                    std::iter::from_fn(|| write_next(&mut groups).transpose()).find_map(Result::err)
+                }
+                Err(fault) => Some(fault),
+            };
+            let is_found =
+                matches!(fault, Some(LogFault::Malformed { why: Malformed::BadOffset { .. }, .. }));
+            assert!(is_found, "batch {number} by {shift}: {fault:?}");
+            assert!(!subject.log.is_offline());
+        }
+    }
 }
 
 #[test]
