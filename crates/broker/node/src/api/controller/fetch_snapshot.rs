@@ -54,8 +54,9 @@ pub fn handle(
     let id = klamm_log::SnapshotId { end_offset, epoch };
     let max_bytes = request.max_bytes.max(0) as u32;
     let replica = ReplicaKey::new(request.replica_id, asked.replica_directory_id);
-    let epoch = asked.current_leader_epoch;
-    let piece = metadata.raft.snapshot_piece(replica, epoch, id, asked.position, max_bytes, context.now);
+    let leader_epoch = asked.current_leader_epoch;
+    let piece =
+        metadata.raft.snapshot_piece(replica, leader_epoch, id, asked.position, max_bytes, context.now);
     let leader = metadata.raft.leader_for_responses();
     let mut partition = PartitionSnapshot {
         current_leader: LeaderIdAndEpoch { leader_id: leader.id, leader_epoch: leader.epoch },
