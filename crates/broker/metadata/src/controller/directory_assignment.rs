@@ -83,11 +83,16 @@ impl Assigned {
         if !partition.replicas.contains(&broker.id) {
             return Err(ErrorCode::NotLeaderOrFollower);
         }
+        let is_offline = !directory_id::is_online(directory, &broker.directories);
         let record = leadership::change(view, topic, partition_id, partition, |change| {
             change.assigned = Some((broker.id, directory));
+            if is_offline && !partition.has_leader() {
+                // This record could elect the replica that is lost. The record of the loss has the election instead.
+                change.is_acceptable_leader = &|_| false;
+            }
         });
         self.records.extend(record);
-        if !directory_id::is_online(directory, &broker.directories) {
+        if is_offline {
             self.offline.entry(topic.id).or_default().insert(partition_id);
         }
         Ok(())

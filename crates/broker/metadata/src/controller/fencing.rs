@@ -42,8 +42,10 @@ pub(super) fn unfence(
 ) -> Vec<VersionedRecord> {
     let change = BrokerRegistrationChangeRecord { fenced: -1, ..of(broker) };
     let mut records = vec![VersionedRecord::new(change, 0)];
+    let has_just_failed =
+        |directory: Uuid| offline.contains(&directory) && broker.directories.contains(&directory);
     let leaderless = |partition: &crate::image::PartitionRegistration| {
-        !partition.has_leader() && !partition.directory(broker.id).is_some_and(|id| offline.contains(&id))
+        !partition.has_leader() && !partition.directory(broker.id).is_some_and(has_just_failed)
     };
     leadership::update(view, BrokerChange::Comes(broker.id), leaderless, &mut records);
     records
