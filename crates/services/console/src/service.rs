@@ -1,5 +1,6 @@
 //! Answers a request: refuses those of other sites, and passes the others to a file or a route.
 
+use std::cell::OnceCell;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -27,11 +28,17 @@ const PROTECTION: [(&str, &str); 4] = [
 pub struct Service {
     context: Rc<Context>,
     routes: Routes,
+    /// The OpenAPI document is kept, because it is costly to make and needs no login.
+    description: OnceCell<Result<Response>>,
 }
 
 impl Service {
     pub fn new(options: Options) -> Service {
-        Service { context: Rc::new(Context::new(options)), routes: api::routes() }
+        Service {
+            context: Rc::new(Context::new(options)),
+            routes: api::routes(),
+            description: OnceCell::new(),
+        }
     }
 
     pub fn http_options(&self) -> klamm_http::Options {
@@ -68,7 +75,8 @@ impl Service {
         check_sender(&request.head)?;
         match (request.head.method, request.head.path.strip_prefix(PREFIX)) {
             (Method::Get | Method::Head, Some("/openapi.json")) => {
-                responses::json(&self.routes.document()).map(Reply::from)
+                let description = self.description.get_or_init(|| responses::json(&self.routes.document()));
+                description.clone().map(Reply::from)
             }
             _ => self.routes.respond(&self.context, request).await,
         }

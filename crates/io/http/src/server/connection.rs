@@ -14,6 +14,7 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
 use tokio::io::AsyncWriteExt;
+use tokio::task::yield_now;
 use tokio::time::{Sleep, sleep, timeout};
 
 use super::memory::{NO_MEMORY, Share};
@@ -138,6 +139,8 @@ async fn respond(
         // The rest of the body may be unread, so the connection cannot serve another request.
         Err(refusal) => return response::closing(response::whole(refusal, progress)),
     };
+    // Other connections get their turn between the requests that a client has sent in one piece.
+    yield_now().await;
     let method = head.method;
     let mut response = match server.handler.handle(Request { head, body, peer: peer.clone() }).await {
         Reply::Whole(response) => response,

@@ -344,3 +344,21 @@ fn a_quiet_stream_outlasts_other_connections_and_ends_with_its_client() {
         runtime.block_on(sender.closed());
     });
 }
+
+#[test]
+fn other_tasks_run_between_requests_that_arrive_together() {
+    let waiting_tasks = Rc::new(std::cell::Cell::new(0));
+    let handler = async move |_: Request| {
+        let response = Response::text(Status::Ok, format!("{} waiting", waiting_tasks.get()));
+        waiting_tasks.set(waiting_tasks.get() + 1);
+        let waiting_tasks = waiting_tasks.clone();
+        spawn_local(async move { waiting_tasks.set(waiting_tasks.get() - 1) });
+        response
+    };
+    with_handler(with_bodies(), handler, |address| {
+        let first = "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n".repeat(9);
+        let requests = first + "GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
+        let responses = exchange(address, requests.as_bytes());
+        assert_eq!(responses.matches("0 waiting").count(), 10, "{responses}");
+    });
+}
