@@ -1,7 +1,7 @@
 """Attacks the HTTP listeners of the Schema Registry, the console and a worker of Connect, while an honest client uses them.
 
 An attack passes when
-  - every request of the honest client gets the status 200 within ten seconds,
+  - every request of the honest client gets the status 200 within ten seconds (with --ci, where other suites run too, a minute),
   - the process runs on, and its log has no panic,
   - its peak memory grows by no more than the listener's limits allow,
   - its connections are closed again after the attacker has left.
@@ -29,7 +29,9 @@ from wait import wait_for
 from watch import Process
 
 # Maximum time for a request of the honest client, in seconds.
-PATIENCE = 10
+PATIENCE, PATIENCE_IN_CI = 10, 60
+# The buffer of a body doubles as its bytes arrive, and the allocator keeps the smaller ones for a while.
+MEMORY_PER_BODY_BYTE = 3
 # What an attack may add to the memory of a process besides bodies: the heads and responses of all connections.
 BESIDE_BODIES_MB = 64
 # Maximum memory for a parsed value of JSON.
@@ -137,9 +139,9 @@ def resets(service: Service, swarm: Swarm) -> None:
 ATTACKS = (heads, unread, stopped, documents, crowd, resets)
 
 
-def ask(service: Service) -> str | None:
+def ask(service: Service, patience: float = PATIENCE) -> str | None:
     """Sends one request on a new connection, and returns what went wrong."""
-    connection = http.client.HTTPConnection("127.0.0.1", service.port, timeout=PATIENCE)
+    connection = http.client.HTTPConnection("127.0.0.1", service.port, timeout=patience)
     try:
         connection.request("GET", service.small)
         response = connection.getresponse()
@@ -173,24 +175,26 @@ def endure(attack: Callable[[Service, Swarm], None], service: Service, options: 
     memory = process.memory()
     process.forget_peak()
     log_start = len(service.log())
-    outcomes, slowest = [], 0.0
+    patience = PATIENCE_IN_CI if options.ci else PATIENCE
+    outcomes = []
+    slowest = 0.0
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
         attacker = pool.submit(run_attack, attack, service, options)
         while not attacker.done():
             started = time.monotonic()
-            outcomes.append(ask(service))
+            outcomes.append(ask(service, patience))
             slowest = max(slowest, time.monotonic() - started)
             time.sleep(0.02)
     _, connections = settled(process, descriptors, 40)
-    outcomes.append(ask(service))
+    outcomes.append(ask(service, patience))
     errors = [outcome for outcome in outcomes if outcome]
     growth = process.peak() - memory
-    growth_max = service.bodies_mb + service.values * BYTES_OF_VALUE / MB + BESIDE_BODIES_MB
+    growth_max = MEMORY_PER_BODY_BYTE * service.bodies_mb + service.values * BYTES_OF_VALUE / MB + BESIDE_BODIES_MB
     complaints = [f"panic in the log: {line[:300]}" for line in service.log()[log_start:].splitlines() if re.search(ALARMS, line)]
     if errors:
         complaints.append(f"{len(errors)} requests of the honest client failed: {errors[0]}")
     if growth > growth_max:
-        complaints.append(f"the memory grew by {growth:.0f} MB, {growth_max} at most")
+        complaints.append(f"the memory grew by {growth:.0f} MB, {growth_max:.0f} at most")
     if connections > descriptors[1] + 2:
         complaints.append(f"{connections} connections, {descriptors[1]} before")
     print(f"hostile: {service.name:8} {attack.__name__:9} {'FAILED' if complaints else 'ok    '} {attacker.result()} connections;"

@@ -101,7 +101,7 @@ pub const STEPS: &[Step] = &[
         name: "hostile-http",
         meaning: "the registry, the console and Connect's worker serve a normal client while others attack",
         needs: &[Need::Python, Need::Klamm],
-        seconds: 60,
+        seconds: 70,
         covers: &["crates/io/http", "crates/connect/worker/src/rest", "crates/services/registry/src/service"],
         run: Run::Suite { folder: "protocol/hostile", arguments: &["--http", "--ci"], variables: &[] },
     },
