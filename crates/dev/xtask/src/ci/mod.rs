@@ -24,6 +24,7 @@ mod table;
 use crate::repo::Repo;
 use crate::{Findings, is_strict};
 use deadline::{Deadline, RUN_SECONDS_MAX};
+use needs::Need;
 use queue::{LANES, Queue};
 use std::fs::File;
 use std::io::{self, Read, Seek};
@@ -41,7 +42,7 @@ pub fn list() -> Findings {
 
 /// Runs the steps named.
 pub fn run_named(repo: &Repo, names: &[&str]) -> Findings {
-    let mut steps = table::all();
+    let steps = table::all();
     let unknown = names.iter().filter(|name| !steps.iter().any(|step| step.name == **name));
     let unknown: Findings = unknown
         .map(|name| format!("ci: unknown step {name}; cargo xtask ci --list prints all steps"))
@@ -49,8 +50,15 @@ pub fn run_named(repo: &Repo, names: &[&str]) -> Findings {
     if !unknown.is_empty() {
         return unknown;
     }
-    steps.retain(|step| names.contains(&step.name));
-    run(repo, without_limit(steps))
+    run(repo, without_limit(named_with_build(steps, names)))
+}
+
+/// Includes the release build if a step needs it. Otherwise that step would test the program of an earlier commit.
+fn named_with_build(mut steps: Vec<Step>, names: &[&str]) -> Vec<Step> {
+    let is_named = |step: &Step| names.contains(&step.name);
+    let needs_build = steps.iter().any(|step| is_named(step) && step.needs.contains(&Need::Klamm));
+    steps.retain(|step| is_named(step) || (needs_build && step.name == "build"));
+    steps
 }
 
 /// Runs every step.
@@ -281,4 +289,16 @@ fn summarize(results: &[StepResult], took: Duration) -> Findings {
     }
     println!("{:<20} {:>7.1} s", "in all", took.as_secs_f64());
     findings
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_named_suite_gets_a_fresh_build() {
+        let run = |names| Vec::from_iter(named_with_build(table::all(), names).iter().map(|step| step.name));
+        assert_eq!(run(&["kill9", "fmt"][..]), ["fmt", "build", "kill9"]);
+        assert_eq!(run(&["fmt"][..]), ["fmt"]);
+    }
 }
