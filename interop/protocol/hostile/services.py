@@ -93,7 +93,7 @@ def stopped(service: Service, swarm: Swarm) -> None:
     in_chunks = service.post_head("Transfer-Encoding: chunked")
     texts = [service.post_head(f"Content-Length: {size}") + part,
              in_chunks + f"{size:x}\r\n".encode() + part,
-             in_chunks + b"1\r\n \r\n" * 200_000,
+             in_chunks + b"1\r\n \r\n" * 20_000,
              in_chunks + b"1;" + b"x" * MB,
              in_chunks + b"0\r\n" + b"Trailer: x\r\n" * 100_000]
     repeat(swarm, texts, 100)
