@@ -122,7 +122,7 @@ const BEFORE_SUITES: &[Step] = &[
         name: "fuzz",
         meaning: "every parser on generated input",
         needs: &[Need::Cxx],
-        seconds: 480,
+        seconds: 1200,
         covers: &[
             "fuzz",
             "crates/common/base",
