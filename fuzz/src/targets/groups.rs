@@ -62,7 +62,7 @@ pub fn run(input: &[u8]) {
     });
 }
 
-/// What is read can be written and read, unless it is only read.
+/// Checks that classic groups, offsets and tombstones of share groups can be encoded and decoded again.
 fn written_and_read(record: &GroupRecord) {
     let is_written = match record {
         GroupRecord::GroupMetadata(..) | GroupRecord::OffsetCommit(..) => true,

@@ -64,7 +64,7 @@ pub fn run(input: &[u8]) {
     });
 }
 
-/// What is read can be written and read.
+/// A decoded value can be encoded and decoded again.
 fn written_and_read(record: &TransactionRecord) {
     let (key, value) = record.encode(2);
     let again = TransactionRecord::decode(&key, value.as_ref());

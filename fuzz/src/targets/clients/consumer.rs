@@ -27,7 +27,7 @@ const TOPICS: [(&str, i32); 2] = [("a", 3), ("b", 2)];
 /// Maximum number of members in one input.
 const MEMBERS_MAX: usize = 8;
 
-/// What is read can be written and is read the same.
+/// A decoded value stays the same when it is encoded and decoded again.
 fn protocol(input: Input<'_>) -> Accepted {
     let bytes = Bytes::copy_from_slice(input.rest());
     let subscription = Subscription::decode(bytes.clone()).ok();

@@ -100,7 +100,8 @@ fn topics(mut input: Input<'_>) -> Accepted {
     Some(())
 }
 
-/// What is read can be written and is read the same. The length is limited, because long names are replaced by hashes.
+/// A decoded value stays the same when it is encoded and decoded again.
+/// The length is limited, because long names are replaced by hashes.
 fn commit(mut input: Input<'_>) -> Accepted {
     let metadata = Metadata::decode(&base64::encode(input.up_to(1000)))?;
     assert_eq!(Metadata::decode(&metadata.encode()), Some(metadata));

@@ -105,7 +105,7 @@ fn encode_sync(sync: &OffsetSync) -> [Vec<u8>; 2] {
     [key, value]
 }
 
-/// What is read can be written and is read the same.
+/// A decoded value stays the same when it is encoded and decoded again.
 fn mirror(mut input: Input<'_>) -> Accepted {
     let key = input.piece();
     let value = input.rest();

@@ -20,7 +20,7 @@ const TEXTS: [&str; 4] = [
     r#"{"lsn":5,"snapshot":"INITIAL","snapshot_completed":false}"#,
 ];
 
-/// What is read can be written and is read the same, and a file that is cut short is refused.
+/// A decoded value stays the same when it is encoded and decoded again, and a file that is cut short is refused.
 fn offsets_file(input: Input<'_>) -> Accepted {
     let bytes = input.rest();
     let entries = file::decode(bytes)?;

@@ -16,7 +16,7 @@ pub const CONFIGS: Part = Part::new("config topic", configs, config_seeds);
 pub const STATUSES: Part = Part::new("status topic", status, || recorded("status "));
 pub const REQUESTS: Part = Part::new("requests to a worker", request, request_seeds);
 
-/// What is read can be written, in at most as many bytes, and is read the same.
+/// Encoding a decoded value needs no more bytes than the input, and decodes to the same value.
 fn group(input: Input<'_>) -> Accepted {
     let bytes = input.rest();
     let assignment = Assignment::decode(bytes);
@@ -60,7 +60,7 @@ fn configs(mut input: Input<'_>) -> Accepted {
     is_accepted.then_some(())
 }
 
-/// What is read can be written and is read the same.
+/// A decoded value stays the same when it is encoded and decoded again.
 fn status(mut input: Input<'_>) -> Accepted {
     let (key, value) = record(&mut input)?;
     let record = StatusRecord::decode(key, value)?;

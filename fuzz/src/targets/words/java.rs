@@ -31,7 +31,7 @@ fn duration(input: Input<'_>) -> Accepted {
     Some(())
 }
 
-/// What is read can be written and is read the same.
+/// A decoded value stays the same when it is encoded and decoded again.
 fn encodings(input: Input<'_>) -> Accepted {
     let text = input.rest_text()?;
     if let Ok(id) = kafka_uuid(text) {

@@ -53,7 +53,7 @@ const PATTERNS: [&str; 5] = [
 ];
 const NETWORKS: [&str; 3] = ["10.1.0.0/16", "2001:db8::1/32", "[fe80::001.2.3.4%eth0]/+64"];
 
-/// What is read can be written and is read the same.
+/// A decoded value stays the same when it is encoded and decoded again.
 fn plan(input: Input<'_>) -> Accepted {
     let text = input.rest_text()?;
     let _ = csv::read_plan(text, &[]);

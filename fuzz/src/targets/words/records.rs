@@ -114,7 +114,7 @@ fn filter(mut input: Input<'_>) -> Accepted {
     Some(())
 }
 
-/// What is read can be written and is read the same.
+/// A decoded value stays the same when it is encoded and decoded again.
 fn cursor(input: Input<'_>) -> Accepted {
     let cursor = Cursor::parse(input.rest_text()?).ok()?;
     assert_eq!(Cursor::parse(&cursor.to_text()).ok(), Some(cursor));
