@@ -1,8 +1,7 @@
 """Attacks the HTTP listeners of the Schema Registry, the console and a worker of Connect, while an honest client uses them.
 
 An attack passes when
-  - every request of the honest client gets the status 200 within ten seconds (with --ci, where other suites run too, a minute);
-    during `crowd`, the listener may close its connection instead,
+  - every request of the honest client gets the status 200 within ten seconds (with --ci, where other suites run too, a minute),
   - the process runs on, and its log has no panic,
   - its peak memory grows by no more than the listener's limits allow,
   - its connections are closed again after the attacker has left.
@@ -35,8 +34,6 @@ PATIENCE, PATIENCE_IN_CI = 10, 60
 MEMORY_PER_BODY_BYTE = 3
 # What an attack may add to the memory of a process besides bodies: the heads and responses of all connections.
 BESIDE_BODIES_MB = 64
-# The errors of a request whose connection the listener has closed.
-CLOSED = ("RemoteDisconnected", "ConnectionResetError", "BrokenPipeError")
 # Maximum memory for a parsed value of JSON.
 BYTES_OF_VALUE = 80
 
@@ -144,7 +141,8 @@ ATTACKS = (heads, unread, stopped, documents, crowd, resets)
 
 def ask(service: Service, patience: float = PATIENCE) -> str | None:
     """Sends one request on a new connection, and returns what went wrong."""
-    connection = http.client.HTTPConnection("127.0.0.1", service.port, timeout=patience)
+    # A full listener tells the honest client from the attacker by its address.
+    connection = http.client.HTTPConnection("127.0.0.1", service.port, timeout=patience, source_address=("127.0.0.2", 0))
     try:
         connection.request("GET", service.small)
         response = connection.getresponse()
@@ -188,9 +186,6 @@ def endure(attack: Callable[[Service, Swarm], None], service: Service, options: 
             outcomes.append(ask(service, patience))
             slowest = max(slowest, time.monotonic() - started)
             time.sleep(0.02)
-    if attack is crowd:
-        # A full listener closes its oldest connection, even during a request.
-        outcomes = [outcome for outcome in outcomes if not (outcome or "").startswith(CLOSED)]
     _, connections = settled(process, descriptors, 40)
     outcomes.append(ask(service, patience))
     errors = [outcome for outcome in outcomes if outcome]

@@ -21,7 +21,8 @@ pub struct Options {
     pub refusal: fn(Status, &str) -> Response,
     /// Supported methods. The response to others is 405.
     pub methods: &'static [Method],
-    /// Maximum number of connections. Another one closes the oldest: idle ones first, those with a stream last.
+    /// Maximum number of connections. Another one closes one of them: idle ones first, then those that wait for their
+    /// client, and those with a stream last.
     pub connections_max: usize,
     /// Maximum size of a request's head.
     pub head_bytes_max: usize,

@@ -3,29 +3,31 @@
 //!
 //! - `connection`: runs hyper on one connection; `progress`: its phases and their time limits; `socket`: reports them
 //! - `request`: checks a head and reads its body; `response`: passes a reply to hyper
-//! - `memory`: limits the bodies of all connections
+//! - `memory`: limits the bodies of all connections; `eviction`: chooses the connection that a full listener closes
 
 mod connection;
+mod eviction;
 mod memory;
 mod progress;
 mod request;
 mod response;
 mod socket;
 
-use std::collections::VecDeque;
 use std::io;
+use std::net::IpAddr;
 use std::pin::Pin;
 use std::rc::Rc;
 use std::time::Duration;
 
 use klamm_transport::Stream;
 use tokio::net::TcpListener;
-use tokio::task::{JoinHandle, spawn_local};
-use tokio::time::{sleep, timeout};
+use tokio::task::{JoinHandle, spawn_local, yield_now};
+use tokio::time::{Instant, sleep, timeout};
 
 use crate::duplex::Duplex;
 use crate::message::{Peer, Reply, Request};
 use crate::options::Options;
+use eviction::Candidate;
 use memory::Memory;
 use progress::Progress;
 pub use request::method_not_allowed;
@@ -54,6 +56,7 @@ struct Server {
 /// An open connection.
 struct Open {
     task: JoinHandle<()>,
+    client: IpAddr,
     progress: Rc<Progress>,
 }
 
@@ -91,15 +94,17 @@ impl Server {
 
     fn accept(self: Rc<Server>, listener: TcpListener) -> Pin<Box<dyn Future<Output = ()>>> {
         Box::pin(async move {
-            let mut open: VecDeque<Open> = VecDeque::new();
+            let mut open: Vec<Open> = Vec::new();
             loop {
-                let Ok((stream, _)) = listener.accept().await else {
+                let Ok((stream, address)) = listener.accept().await else {
                     sleep(PAUSE).await;
                     continue;
                 };
                 open.retain(|connection| !connection.task.is_finished());
                 if open.len() >= self.options.connections_max {
-                    close_least_active(&mut open);
+                    close_one(&mut open);
+                    // The newest connections read their requests before a burst of others can close them too.
+                    yield_now().await;
                 }
                 let progress = Rc::new(Progress::new());
                 let serving = self.clone().serve(stream.into(), progress.clone());
@@ -107,7 +112,7 @@ impl Server {
                     // An error only affects this client.
                     let _ = serving.await;
                 });
-                open.push_back(Open { task, progress });
+                open.push(Open { task, client: address.ip(), progress });
             }
         })
     }
@@ -127,11 +132,15 @@ impl Server {
     }
 }
 
-/// Closes the oldest of the connections with the least activity.
-fn close_least_active(open: &mut VecDeque<Open>) {
-    let least_active = (0..open.len()).min_by_key(|index| open[*index].progress.activity());
-    if let Some(connection) = least_active.and_then(|index| open.remove(index)) {
-        connection.task.abort();
+fn close_one(open: &mut Vec<Open>) {
+    let candidate = |connection: &Open| Candidate {
+        client: connection.client,
+        activity: connection.progress.activity(),
+        since: connection.progress.since(),
+    };
+    let candidates: Vec<Candidate> = open.iter().map(candidate).collect();
+    if let Some(index) = eviction::choose(&candidates, Instant::now()) {
+        open.remove(index).task.abort();
     }
 }
 

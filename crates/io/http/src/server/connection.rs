@@ -133,12 +133,13 @@ async fn respond(
     share: &Share<'_>,
 ) -> hyper::Response<ResponseBody> {
     let options = &*server.options;
-    progress.begin(Phase::Handling);
+    progress.begin(Phase::Body);
     let (head, body) = match request::receive(received, options, share).await {
         Ok(request) => request,
         // The rest of the body may be unread, so the connection cannot serve another request.
         Err(refusal) => return response::closing(response::whole(refusal, progress)),
     };
+    progress.begin(Phase::Handling);
     // Other connections get their turn between the requests that a client has sent in one piece.
     yield_now().await;
     let method = head.method;

@@ -2,7 +2,9 @@
 //!
 //! ```text
 //! phase          on                                    to
-//! Head           hyper has parsed the head             Handling
+//! Head           hyper has parsed the head             Body
+//! Body           the body is complete                  Handling
+//! Body           the request is refused                Sending
 //! Handling       the handler has a whole response      Sending
 //! Handling       the handler has a response in parts   SendingPart
 //! Sending        all bytes are sent                    Idle
@@ -24,7 +26,8 @@ use crate::options::Options;
 pub enum Phase {
     /// The head of a request is not complete yet.
     Head,
-    /// The body is being read, which has a limit of its own, or the handler runs.
+    /// The body is being read, which has a limit of its own.
+    Body,
     Handling,
     Sending,
     /// The head or one part of a streamed response is being sent.
@@ -34,11 +37,13 @@ pub enum Phase {
     Idle,
 }
 
-/// What a connection does, in the order in which connections are closed to make room.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+/// What would be interrupted if the connection were closed.
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Activity {
     Idle,
-    Busy,
+    /// The client has to send its request or read the response.
+    WaitingForClient,
+    Handling,
     Streaming,
 }
 
@@ -57,6 +62,10 @@ impl Progress {
         self.phase.get()
     }
 
+    pub fn since(&self) -> Instant {
+        self.since.get()
+    }
+
     pub fn begin(&self, phase: Phase) {
         self.phase.set(phase);
         self.since.set(Instant::now());
@@ -65,7 +74,8 @@ impl Progress {
     pub fn activity(&self) -> Activity {
         match self.phase() {
             Phase::Idle => Activity::Idle,
-            Phase::Head | Phase::Handling | Phase::Sending => Activity::Busy,
+            Phase::Head | Phase::Body | Phase::Sending => Activity::WaitingForClient,
+            Phase::Handling => Activity::Handling,
             Phase::SendingPart | Phase::AwaitingPart => Activity::Streaming,
         }
     }
@@ -76,7 +86,7 @@ impl Progress {
             Phase::Head => options.head_time_max,
             Phase::Sending | Phase::SendingPart => options.send_time_max,
             Phase::Idle => options.idle_time_max?,
-            Phase::Handling | Phase::AwaitingPart => return None,
+            Phase::Body | Phase::Handling | Phase::AwaitingPart => return None,
         };
         self.since.get().checked_add(limit)
     }

@@ -75,7 +75,7 @@ impl AsyncWrite for Socket<'_, '_> {
                 // The body waits for this before it takes the next part.
                 cx.waker().wake_by_ref();
             }
-            Phase::Head | Phase::Handling | Phase::AwaitingPart | Phase::Idle => {}
+            Phase::Head | Phase::Body | Phase::Handling | Phase::AwaitingPart | Phase::Idle => {}
         }
         Poll::Ready(Ok(()))
     }

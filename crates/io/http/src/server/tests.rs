@@ -291,6 +291,27 @@ fn idle_connections_are_closed_before_busy_ones() {
     });
 }
 
+#[test]
+fn a_request_that_is_being_handled_outlasts_silent_connections() {
+    let (give, releases) = std::sync::mpsc::channel();
+    let handler = async move |request| {
+        let (release, released) = tokio::sync::oneshot::channel();
+        give.send(release).expect("the clients run");
+        released.await.expect("the clients run");
+        echo(request).await
+    };
+    let options = Options { connections_max: 4, head_time_max: Duration::from_secs(3600), ..with_bodies() };
+    with_handler(options, handler, move |address| {
+        let mut handled = connect(address);
+        handled.write_all(b"DELETE /a HTTP/1.1\r\n\r\n").expect("sent");
+        let release = releases.recv().expect("a request");
+        let mut silent: Vec<_> = (0..20).map(|_| connect(address)).collect();
+        assert_eq!(silent[0].read(&mut [0]).expect("closed"), 0);
+        release.send(()).expect("the handler still runs");
+        response(&mut handled, "DELETE /a ");
+    });
+}
+
 /// Runs clients that also decide the parts of each response.
 fn with_streams(
     options: Options,
