@@ -2,11 +2,13 @@
 //! are refused.
 //!
 //! - `connection`: runs hyper on one connection; `progress`: its phases and their time limits; `socket`: reports them
+//! - `first_line`: accepts URLs as people type them
 //! - `request`: checks a head and reads its body; `response`: passes a reply to hyper
 //! - `memory`: limits the bodies of all connections; `eviction`: chooses the connection that a full listener closes
 
 mod connection;
 mod eviction;
+mod first_line;
 mod memory;
 mod progress;
 mod request;

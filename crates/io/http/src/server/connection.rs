@@ -55,7 +55,8 @@ pub async fn run(
     let options = &*server.options;
     let stream = RefCell::new(stream);
     let share = server.memory.share();
-    let mut socket = Socket { stream: &stream, progress, share: &share };
+    let first_line = RefCell::default();
+    let mut socket = Socket { stream: &stream, first_line: &first_line, progress, share: &share };
     progress.begin(Phase::Head);
     let end = {
         let service = service_fn(async |request: hyper::Request<Incoming>| {

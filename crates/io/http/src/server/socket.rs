@@ -8,6 +8,7 @@ use std::task::{Context, Poll, ready};
 
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
+use super::first_line::FirstLine;
 use super::memory::Share;
 use super::progress::{Phase, Progress};
 use crate::duplex::Duplex;
@@ -15,6 +16,7 @@ use crate::duplex::Duplex;
 #[derive(Clone, Copy)]
 pub struct Socket<'a, 'stream> {
     pub stream: &'a RefCell<&'stream mut dyn Duplex>,
+    pub first_line: &'a RefCell<FirstLine>,
     pub progress: &'a Progress,
     /// The memory of the present request, and later of its response.
     pub share: &'a Share<'a>,
@@ -41,7 +43,11 @@ impl AsyncRead for Socket<'_, '_> {
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
         let before = buffer.filled().len();
-        ready!(Pin::new(&mut **self.stream.borrow_mut()).poll_read(cx, buffer))?;
+        let mut first_line = self.first_line.borrow_mut();
+        if !first_line.take_pending(buffer) {
+            ready!(Pin::new(&mut **self.stream.borrow_mut()).poll_read(cx, buffer))?;
+            first_line.encode(buffer, before);
+        }
         if buffer.filled().len() > before && self.progress.phase() == Phase::Idle {
             self.progress.begin(Phase::Head);
         }

@@ -203,6 +203,16 @@ fn heads_that_a_proxy_could_read_differently_are_refused() {
 }
 
 #[test]
+fn a_target_may_be_sent_as_it_was_typed() {
+    with_server(with_bodies(), |address| {
+        // This body fills hyper's buffer, so that the encoded request no longer fits.
+        let body = "<\"a\">".repeat(10_000);
+        let request = format!("POST /<`?a>\"b\" HTTP/1.0\r\ncontent-length: 50000\r\n\r\n{body}");
+        assert!(exchange(address, request.as_bytes()).ends_with(&format!("POST /%3C%60 {body}")));
+    });
+}
+
+#[test]
 fn values_cannot_add_fields() {
     let handler = async |_| Response::text(Status::Ok, "a").with_field("location", "/x\r\nset-cookie: b");
     with_handler(Options::new("localhost"), handler, |address| {
