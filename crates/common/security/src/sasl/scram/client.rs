@@ -8,6 +8,7 @@
 
 use std::collections::VecDeque;
 use std::fmt;
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use klamm_base::base64;
@@ -30,6 +31,7 @@ pub struct ScramLogin {
     user: String,
     password: Secret,
     is_token: bool,
+    allowed_iterations: RangeInclusive<i32>,
     /// The newest ones, because hashing takes milliseconds. Until the first commit, each controller has a salt of its own.
     salted: Mutex<VecDeque<Salted>>,
 }
@@ -42,7 +44,19 @@ struct Salted {
 
 impl ScramLogin {
     pub fn new(hash: Hash, user: &str, password: Secret, is_token: bool) -> ScramLogin {
-        ScramLogin { hash, user: user.to_owned(), password, is_token, salted: Mutex::default() }
+        ScramLogin {
+            hash,
+            user: user.to_owned(),
+            password,
+            is_token,
+            allowed_iterations: ITERATIONS_MIN..=ITERATIONS_MAX,
+            salted: Mutex::default(),
+        }
+    }
+
+    /// Replaces Kafka's limits for the number of iterations that a server may ask for.
+    pub fn with_iterations(self, allowed_iterations: RangeInclusive<i32>) -> ScramLogin {
+        ScramLogin { allowed_iterations, ..self }
     }
 
     pub fn hash(&self) -> Hash {
@@ -50,7 +64,12 @@ impl ScramLogin {
     }
 
     pub fn begin(self: Arc<Self>, rng: &mut dyn Rng) -> Box<dyn ClientExchange> {
-        Box::new(ScramClient { login: self, nonce: new_nonce(rng), state: State::Start })
+        self.begin_with_nonce(new_nonce(rng))
+    }
+
+    /// The nonce must be unpredictable, and consist of printable ASCII without commas.
+    pub fn begin_with_nonce(self: Arc<Self>, nonce: String) -> Box<dyn ClientExchange> {
+        Box::new(ScramClient { login: self, nonce, state: State::Start })
     }
 
     fn salted_password(&self, salt: Vec<u8>, iterations: i32) -> Vec<u8> {
@@ -105,7 +124,7 @@ impl ScramClient {
         if nonce.strip_prefix(&self.nonce).is_none_or(str::is_empty) {
             return Err(ClientFault::Malformed { what: "nonce of SCRAM" });
         }
-        let iterations = i32::try_from(count).ok().filter(|n| (ITERATIONS_MIN..=ITERATIONS_MAX).contains(n));
+        let iterations = i32::try_from(count).ok().filter(|n| self.login.allowed_iterations.contains(n));
         let salted = self.login.salted_password(salt, iterations.ok_or(ClientFault::Iterations { count })?);
         let hash = self.login.hash;
         let without_proof = format!("c={},r={nonce}", base64::encode(PLAIN_HEADER.as_bytes()));

@@ -13,5 +13,5 @@ mod messages;
 mod server;
 
 pub use super::hash::{Hash, ITERATIONS_MAX, ITERATIONS_MIN};
-pub(super) use client::ScramLogin;
+pub use client::ScramLogin;
 pub(super) use server::ScramAcceptor;

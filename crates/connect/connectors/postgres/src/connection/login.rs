@@ -8,15 +8,25 @@
 //! | `FirstSent` | server-first | client-final | `ProofSent` |
 //! | `ProofSent` | server-final | | `Open` |
 
+use std::sync::Arc;
+
 use fallible_iterator::FallibleIterator;
+use klamm_base::base64;
+use klamm_config::sasl::Secret;
+use klamm_security::sasl::scram::{Hash, ScramLogin};
+use klamm_security::sasl::{ClientExchange, ClientFault, ClientStep};
 use postgres_protocol::authentication::md5_hash;
-use postgres_protocol::authentication::sasl::{ChannelBinding, SCRAM_SHA_256, ScramSha256};
+use postgres_protocol::authentication::sasl::SCRAM_SHA_256;
 use postgres_protocol::message::backend::{AuthenticationSaslBody, Message};
 use postgres_protocol::message::frontend;
+use ring::rand::{SecureRandom, SystemRandom};
 
 use super::error::Error;
 use super::frames::{Output, without_zero};
 use super::options::Options;
+
+/// Maximum number of iterations of SCRAM, which bounds the time that the hash blocks its thread.
+const ITERATIONS_MAX: i32 = 1_000_000;
 
 pub struct Login<'a> {
     options: &'a Options,
@@ -25,8 +35,8 @@ pub struct Login<'a> {
 
 enum State {
     Open,
-    FirstSent(ScramSha256),
-    ProofSent(ScramSha256),
+    FirstSent(Box<dyn ClientExchange>),
+    ProofSent(Box<dyn ClientExchange>),
     Done,
 }
 
@@ -45,15 +55,16 @@ impl<'a> Login<'a> {
             (State::Open, Message::AuthenticationOk) => self.state = State::Done,
             (State::Open, Message::AuthenticationCleartextPassword) => {
                 let password = self.password()?;
-                output.push(|out| frontend::password_message(password, out))?;
+                output.push(|out| frontend::password_message(password.as_bytes(), out))?;
             }
             (State::Open, Message::AuthenticationMd5Password(body)) => {
-                let digest = md5_hash(self.options.user.as_bytes(), self.password()?, body.salt());
+                let digest = md5_hash(self.options.user.as_bytes(), self.password()?.as_bytes(), body.salt());
                 output.push(|out| frontend::password_message(digest.as_bytes(), out))?;
             }
             (State::Open, Message::AuthenticationSasl(body)) if offers_scram(&body) => {
-                let scram = ScramSha256::new(self.password()?, ChannelBinding::unsupported());
-                output.push(|out| frontend::sasl_initial_response(SCRAM_SHA_256, scram.message(), out))?;
+                let mut scram = begin_scram(self.password()?)?;
+                let token = next_token(&mut *scram, b"")?;
+                output.push(|out| frontend::sasl_initial_response(SCRAM_SHA_256, &token, out))?;
                 self.state = State::FirstSent(scram);
             }
             (State::Open, _) => {
@@ -64,12 +75,12 @@ impl<'a> Login<'a> {
                 ));
             }
             (State::FirstSent(mut scram), Message::AuthenticationSaslContinue(body)) => {
-                scram.update(body.data()).map_err(unusable_challenge)?;
-                output.push(|out| frontend::sasl_response(scram.message(), out))?;
+                let token = next_token(&mut *scram, body.data())?;
+                output.push(|out| frontend::sasl_response(&token, out))?;
                 self.state = State::ProofSent(scram);
             }
             (State::ProofSent(mut scram), Message::AuthenticationSaslFinal(body)) => {
-                scram.finish(body.data()).map_err(|_| unproven())?;
+                scram.step(body.data()).map_err(|_| unproven())?;
             }
             // A server that has begun SCRAM must finish it. Otherwise anyone could pretend to be the server.
             _ => return Err(unproven()),
@@ -77,11 +88,11 @@ impl<'a> Login<'a> {
         Ok(())
     }
 
-    fn password(&self) -> Result<&'a [u8], Error> {
+    fn password(&self) -> Result<&'a str, Error> {
         let user = &self.options.user;
         let missing =
             || Error::Invalid(format!("PostgreSQL asks for the password of {user}, but none is set"));
-        without_zero(self.options.password.as_ref().ok_or_else(missing)?.expose()).map(str::as_bytes)
+        without_zero(self.options.password.as_ref().ok_or_else(missing)?.expose())
     }
 }
 
@@ -89,14 +100,29 @@ fn offers_scram(request: &AuthenticationSaslBody) -> bool {
     request.mechanisms().any(|name| Ok(name == SCRAM_SHA_256)).unwrap_or(false)
 }
 
-fn unusable_challenge(cause: std::io::Error) -> Error {
-    let cause = cause.to_string();
-    let remedy = if cause.contains("iteration") {
-        "; store the password with scram_iterations of at most 100000"
-    } else {
-        ""
+/// Uses the SCRAM client of Kafka's logins, because that of `postgres-protocol` refuses more than 100,000 iterations.
+fn begin_scram(password: &str) -> Result<Box<dyn ClientExchange>, Error> {
+    // If SASLprep refuses a password, PostgreSQL uses it unchanged.
+    let password = stringprep::saslprep(password).unwrap_or(password.into());
+    let mut nonce = [0; 18];
+    let no_nonce = |_| Error::Invalid("the system has no random numbers".to_owned());
+    SystemRandom::new().fill(&mut nonce).map_err(no_nonce)?;
+    // The user is empty, because the server takes it from the startup message.
+    let login = ScramLogin::new(Hash::Sha256, "", Secret::new(&*password), false);
+    Ok(Arc::new(login.with_iterations(1..=ITERATIONS_MAX)).begin_with_nonce(base64::encode(&nonce)))
+}
+
+fn next_token(scram: &mut dyn ClientExchange, challenge: &[u8]) -> Result<Vec<u8>, Error> {
+    let cause = match scram.step(challenge) {
+        Ok(ClientStep::Send(token)) => return Ok(token),
+        Ok(ClientStep::Done) => return Err(unproven()),
+        Err(ClientFault::Iterations { count }) => format!(
+            "the server asks for {count} iterations; set scram_iterations to at most {ITERATIONS_MAX}, and then \
+             set the password again"
+        ),
+        Err(fault) => fault.to_string(),
     };
-    Error::Invalid(format!("the login with SCRAM has failed: {cause}{remedy}"))
+    Err(Error::Invalid(format!("the login with SCRAM has failed: {cause}")))
 }
 
 fn unproven() -> Error {
@@ -129,9 +155,14 @@ mod tests {
         assert_eq!(run(&[offer, "\0\0\0\0"]), Err(unproven()));
         assert_eq!(run(&[offer, first, "\0\0\0\0"]), Err(unproven()));
         assert_eq!(run(&[offer, first, "\0\0\0\x0cv=c2FsdA=="]), Err(unproven()));
-        for challenge in ["\0\0\0\x0br=other,s=c2FsdA==,i=2", "\0\0\0\x0br=NONCEx,s=c2FsdA==,i=100001"] {
+        for challenge in ["\0\0\0\x0br=other,s=c2FsdA==,i=2", "\0\0\0\x0br=NONCEx,s=c2FsdA==,i=1000001"] {
             assert!(run(&[offer, challenge]).unwrap_err().to_string().contains("SCRAM has failed"));
         }
+    }
+
+    #[test]
+    fn a_password_may_have_more_than_100_000_iterations() {
+        assert_eq!(run(&["\0\0\0\x0aSCRAM-SHA-256\0\0", "\0\0\0\x0br=NONCEx,s=c2FsdA==,i=100001"]), Ok(()));
     }
 
     #[test]

@@ -54,6 +54,8 @@ fn write_object(out: &mut String, members: &mut dyn Iterator<Item = (&str, &Valu
     out.write_char('}')
 }
 
+/// `json_string` would write `\n` instead of `\u000a`. In a column of text, such as a key, that would no longer equal the
+/// rows that the sink has written before.
 fn write_string(out: &mut String, text: &str) -> Result {
     out.push('"');
     for character in text.chars() {
