@@ -28,4 +28,4 @@ pub mod value;
 
 pub use fault::ConfigFault;
 pub use nearest::nearest;
-pub use properties::{Properties, parse_properties, with_variables};
+pub use properties::{Properties, parse_properties, parse_unicode_properties, with_variables};

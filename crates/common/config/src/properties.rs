@@ -10,6 +10,11 @@ pub fn parse_properties(text: &[u8]) -> Result<Properties, MalformedEscape> {
     properties::parse(&without_mark(text))
 }
 
+/// Reads a text that is decoded already, and may therefore have any character.
+pub fn parse_unicode_properties(text: &str) -> Result<Properties, MalformedEscape> {
+    properties::parse(&latin1(text.encode_utf16()))
+}
+
 /// The text without a byte-order mark, which editors on Windows write. Java takes the mark for a part of the first name, and
 /// cannot read UTF-16; here, its characters outside of Latin-1 become escapes.
 fn without_mark(text: &[u8]) -> Cow<'_, [u8]> {
@@ -20,11 +25,25 @@ fn without_mark(text: &[u8]) -> Cow<'_, [u8]> {
         _ => return Cow::Borrowed(text),
     };
     let units = text[2..].chunks_exact(2).map(|unit| number([unit[0], unit[1]]));
-    let bytes = units.flat_map(|unit| match u8::try_from(unit) {
-        Ok(byte) => vec![byte],
-        Err(_) => format!("\\u{unit:04x}").into_bytes(),
-    });
-    Cow::Owned(bytes.collect())
+    Cow::Owned(latin1(units))
+}
+
+/// Encodes UTF-16 as Latin-1, with `\uXXXX` for the characters that Latin-1 does not have.
+fn latin1(units: impl Iterator<Item = u16>) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    for unit in units {
+        if let Ok(byte) = u8::try_from(unit) {
+            bytes.push(byte);
+            continue;
+        }
+        // A backslash before such a character has no effect, but it would escape the backslash that is added here.
+        let backslashes = bytes.iter().rev().take_while(|byte| **byte == b'\\').count();
+        if backslashes % 2 == 1 {
+            bytes.pop();
+        }
+        bytes.extend_from_slice(format!("\\u{unit:04x}").as_bytes());
+    }
+    bytes
 }
 
 /// The names of the properties whose values refer to one of `config.providers`.
@@ -40,6 +59,11 @@ pub fn with_variables(properties: &Properties) -> impl Iterator<Item = &String> 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_backslash_does_not_change_a_character_outside_of_latin_1() {
+        assert_eq!(parse_unicode_properties(r"a=é€ \€ \\€ \😀").unwrap()["a"], r"é€ € \€ 😀");
+    }
 
     #[test]
     fn byte_order_marks_are_skipped() {

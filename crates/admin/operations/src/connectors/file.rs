@@ -1,6 +1,6 @@
 //! Reads the configuration of a connector from the files in which people keep it.
 
-use klamm_config::{Properties, parse_properties};
+use klamm_config::{Properties, parse_unicode_properties};
 use serde_json::Value;
 
 use super::status::ConnectorState;
@@ -32,16 +32,8 @@ pub fn parse(text: &str) -> Result<Content> {
     Ok(content)
 }
 
-/// Java reads these files as Latin-1, so other characters become escapes first.
 fn of_properties(text: &str) -> Result<Properties> {
-    let mut bytes = Vec::new();
-    for unit in text.encode_utf16() {
-        match u8::try_from(unit) {
-            Ok(byte) => bytes.push(byte),
-            Err(_) => bytes.extend_from_slice(format!("\\u{unit:04x}").as_bytes()),
-        }
-    }
-    let config = parse_properties(&bytes);
+    let config = parse_unicode_properties(text);
     let config = config.map_err(|fault| Fault::invalid(format_args!("line {}: {fault}", fault.line)))?;
     // Almost any text is valid as properties, and Java's workers store settings that they do not know.
     let is_foreign = |(name, value): (&String, &String)| {

@@ -13,7 +13,7 @@
 use std::io;
 use std::path::{Component, Path, PathBuf};
 
-use klamm_config::{Properties, parse_properties};
+use klamm_config::{Properties, parse_unicode_properties};
 
 use super::{PropertiesFault, PropertiesNote};
 
@@ -232,7 +232,7 @@ impl Provider {
         if matches!(self, Provider::File { .. }) {
             let unreadable = |_| fault(format!("Could not read properties from file {path}"));
             let text = std::fs::read(&place).and_then(utf8).map_err(unreadable)?;
-            let properties = parse_properties(&latin1(&text)).map_err(|error| fault(error.to_string()))?;
+            let properties = parse_unicode_properties(&text).map_err(|error| fault(error.to_string()))?;
             return Ok(properties.get(key).cloned());
         }
         if !place.is_dir() {
@@ -271,27 +271,6 @@ fn allowed_place(path: &str, allowed: Option<&[PathBuf]>) -> Option<PathBuf> {
 
 fn utf8(bytes: Vec<u8>) -> io::Result<String> {
     String::from_utf8(bytes).map_err(|_| io::ErrorKind::InvalidData.into())
-}
-
-/// Encodes a text for [`parse_properties`], with `\uXXXX` for characters that Latin-1 does not have.
-fn latin1(text: &str) -> Vec<u8> {
-    let mut bytes = Vec::with_capacity(text.len());
-    for character in text.chars() {
-        match u8::try_from(character) {
-            Ok(byte) => bytes.push(byte),
-            Err(_) => {
-                // A backslash before such a character has no effect.
-                if bytes.iter().rev().take_while(|byte| **byte == b'\\').count() % 2 == 1 {
-                    bytes.pop();
-                }
-                let mut units = [0; 2];
-                for unit in character.encode_utf16(&mut units) {
-                    bytes.extend_from_slice(format!("\\u{unit:04x}").as_bytes());
-                }
-            }
-        }
-    }
-    bytes
 }
 
 #[cfg(test)]
