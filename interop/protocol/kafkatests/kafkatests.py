@@ -57,11 +57,11 @@ def part_of_commit() -> int:
     return day % PARTS + 1
 
 
-def run_adapter(options: argparse.Namespace, out: pathlib.Path, only: list[str] | None = None) -> Results:
+def run_adapter(options: argparse.Namespace, out: pathlib.Path, part: int | None, only: list[str] | None = None) -> Results:
     """Runs the selected tests in one JVM, or only the named ones, one at a time."""
     out.mkdir(parents=True)
-    settings = {"out": out, "excluded": HERE / "excluded.txt", "filter": options.filter, "part": options.part or 1,
-                "parts": PARTS if options.part else 1, "jobs": options.jobs, "timeout": options.timeout,
+    settings = {"out": out, "excluded": HERE / "excluded.txt", "filter": options.filter, "part": part or 1,
+                "parts": PARTS if part else 1, "jobs": options.jobs, "timeout": options.timeout,
                 "list": options.list, "gssapi": options.gssapi, "log.level": options.log_level}
     if not options.kafka:
         settings["klamm"] = os.path.abspath(os.environ["KLAMM_BIN"])
@@ -88,6 +88,16 @@ def run_adapter(options: argparse.Namespace, out: pathlib.Path, only: list[str] 
     return verdicts.read_results(out / "results.tsv")
 
 
+def run_once(options: argparse.Namespace, out: pathlib.Path) -> Results:
+    """Runs the selected tests. One JVM would run out of heap with all tests, so each part then gets its own."""
+    if options.part or options.filter:
+        return run_adapter(options, out / "1", options.part)
+    results: Results = {}
+    for part in range(1, PARTS + 1):
+        results |= run_adapter(options, out / f"1-part-{part}", part)
+    return results
+
+
 def show(title: str, lines: list[str]) -> None:
     for line in lines[:PRINTED_MAX]:
         print(f"kafkatests: {title}: {line}")
@@ -98,13 +108,13 @@ def show(title: str, lines: list[str]) -> None:
 def run_tests(options: argparse.Namespace, out: pathlib.Path) -> bool:
     """Runs the tests, repeats those with unexpected results, and prints the outcome. True if the suite passes."""
     expected = {} if options.kafka else verdicts.read_expected(HERE / "expected_failures.txt")
-    results = run_adapter(options, out / "1")
+    results = run_once(options, out)
     unexpected = verdicts.to_repeat(results, expected)
     for attempt in range(2, 2 + REPETITIONS):
         repeated = verdicts.to_repeat(results, expected)
         if not 0 < len(repeated) <= REPEATED_MAX:
             break
-        results = verdicts.merge(results, repeated, run_adapter(options, out / str(attempt), repeated))
+        results = verdicts.merge(results, repeated, run_adapter(options, out / str(attempt), options.part, repeated))
     problems = verdicts.problems(results, expected, is_complete=not (options.filter or options.part))
     show("had the expected result only when repeated", [name for name in unexpected if name not in problems])
     show("FAILED", [f"{name}: {reason[:300]}" for name, reason in problems.items()])
@@ -119,7 +129,7 @@ def run_tests(options: argparse.Namespace, out: pathlib.Path) -> bool:
 
 
 def list_tests(options: argparse.Namespace, out: pathlib.Path) -> bool:
-    for name, result in sorted(run_adapter(options, out / "1").items()):
+    for name, result in sorted(run_adapter(options, out / "1", options.part).items()):
         print(name, result.label if result.verdict == LISTED else result.detail, sep="\t")
     return True
 
