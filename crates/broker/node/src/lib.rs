@@ -58,8 +58,8 @@ pub use metadata::recovery::{MetadataCopy, RecoveryFault, RecoveryPlan, StoppedN
 pub use node::{
     Background, BrokerMetrics, ClusterMetrics, Condition, DirectoryMetrics, Failover, GroupOffset,
     GroupsMetrics, LoadTimes, Node, NodeMetrics, NodeOptions, PartitionMetrics, PartitionName,
-    RegistrationState, RemoteSums, ReplicaSync, RetentionUse, RuntimeMetrics, ScrubCounts, Services,
-    SessionMetrics, Standing, StopRisk, TieringMetrics, TopicMetrics, TransactionsMetrics,
+    RegistrationState, RemoteSums, ReplicaSync, RestartStatus, RetentionUse, RuntimeMetrics, ScrubCounts,
+    Services, SessionMetrics, StopRisk, TieringMetrics, TopicMetrics, TransactionsMetrics,
 };
 pub use partitions::remote::RemoteCounts;
 pub use partitions::shares::{ShareMetrics, SharesMetrics};

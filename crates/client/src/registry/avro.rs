@@ -6,7 +6,7 @@ use klamm_client_core::registry::Format;
 use serde_core::Serialize;
 use serde_core::de::DeserializeOwned;
 
-use super::parts::{Reading, Writing, implement};
+use super::parts::{SharedReader, SharedWriter, implement};
 use super::schema::Schema;
 use crate::config::Config;
 use crate::error::{BoxError, Result};
@@ -29,7 +29,7 @@ use crate::serialize::Origin;
 /// # Ok(()) }
 /// ```
 #[derive(Clone, Debug)]
-pub struct AvroSerializer(Writing);
+pub struct AvroSerializer(SharedWriter);
 
 /// Reads keys or values in Avro, with the schema whose id they contain. Needs the feature `avro`. Clones share their cache.
 ///
@@ -47,7 +47,7 @@ pub struct AvroSerializer(Writing);
 /// # Ok(()) }
 /// ```
 #[derive(Clone, Debug)]
-pub struct AvroDeserializer(Reading);
+pub struct AvroDeserializer(SharedReader);
 
 impl AvroSerializer {
     /// A serializer that registers the schema, or looks it up, with the first record for each topic.
@@ -63,7 +63,7 @@ impl AvroSerializer {
     /// # Ok(()) }
     /// ```
     pub fn new(config: &Config, schema: Schema) -> Result<AvroSerializer> {
-        Writing::new(config, Format::Avro, schema, None).map(AvroSerializer)
+        SharedWriter::new(config, Format::Avro, schema, None).map(AvroSerializer)
     }
 
     fn write<T: Serialize + ?Sized>(
@@ -90,7 +90,7 @@ impl AvroDeserializer {
     /// # Ok(()) }
     /// ```
     pub fn new(config: &Config) -> Result<AvroDeserializer> {
-        Reading::new(config, Format::Avro, None).map(AvroDeserializer)
+        SharedReader::new(config, Format::Avro, None).map(AvroDeserializer)
     }
 
     /// A deserializer that first converts data to this schema by Avro's rules: with its defaults, aliases and wider types.
@@ -106,7 +106,7 @@ impl AvroDeserializer {
     /// # Ok(()) }
     /// ```
     pub fn with_reader_schema(config: &Config, schema: Schema) -> Result<AvroDeserializer> {
-        Reading::new(config, Format::Avro, Some(schema)).map(AvroDeserializer)
+        SharedReader::new(config, Format::Avro, Some(schema)).map(AvroDeserializer)
     }
 
     fn read<T: DeserializeOwned>(&self, origin: Option<&Origin<'_>>, bytes: &[u8]) -> Result<T, BoxError> {

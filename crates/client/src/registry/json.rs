@@ -6,7 +6,7 @@ use klamm_client_core::registry::Format;
 use serde_core::Serialize;
 use serde_core::de::DeserializeOwned;
 
-use super::parts::{Reading, Writing, implement};
+use super::parts::{SharedReader, SharedWriter, implement};
 use super::schema::Schema;
 use crate::config::Config;
 use crate::error::{BoxError, Result};
@@ -25,7 +25,7 @@ use crate::serialize::Origin;
 /// # Ok(()) }
 /// ```
 #[derive(Clone, Debug)]
-pub struct JsonSchemaSerializer(Writing);
+pub struct JsonSchemaSerializer(SharedWriter);
 
 /// Reads keys or values that are JSON after the id of a JSON Schema. It does not validate them again. Needs the feature
 /// `json-schema`. Clones share their cache.
@@ -39,7 +39,7 @@ pub struct JsonSchemaSerializer(Writing);
 /// # Ok(()) }
 /// ```
 #[derive(Clone, Debug)]
-pub struct JsonSchemaDeserializer(Reading);
+pub struct JsonSchemaDeserializer(SharedReader);
 
 impl JsonSchemaSerializer {
     /// A serializer that registers the schema, or looks it up, with the first record for each topic.
@@ -55,7 +55,7 @@ impl JsonSchemaSerializer {
     /// # Ok(()) }
     /// ```
     pub fn new(config: &Config, schema: Schema) -> Result<JsonSchemaSerializer> {
-        Writing::new(config, Format::Json, schema, None).map(JsonSchemaSerializer)
+        SharedWriter::new(config, Format::Json, schema, None).map(JsonSchemaSerializer)
     }
 
     fn write<T: Serialize + ?Sized>(
@@ -82,7 +82,7 @@ impl JsonSchemaDeserializer {
     /// # Ok(()) }
     /// ```
     pub fn new(config: &Config) -> Result<JsonSchemaDeserializer> {
-        Reading::new(config, Format::Json, None).map(JsonSchemaDeserializer)
+        SharedReader::new(config, Format::Json, None).map(JsonSchemaDeserializer)
     }
 
     fn read<T: DeserializeOwned>(&self, origin: Option<&Origin<'_>>, bytes: &[u8]) -> Result<T, BoxError> {

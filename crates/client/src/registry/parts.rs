@@ -17,12 +17,17 @@ use crate::serialize::Origin;
 const INITIAL_BYTES: usize = 128;
 
 #[derive(Clone, Debug)]
-pub struct Writing(Arc<SchemaWriter>);
+pub struct SharedWriter(Arc<SchemaWriter>);
 
-impl Writing {
-    pub fn new(config: &Config, format: Format, schema: Schema, message: Option<String>) -> Result<Writing> {
+impl SharedWriter {
+    pub fn new(
+        config: &Config,
+        format: Format,
+        schema: Schema,
+        message: Option<String>,
+    ) -> Result<SharedWriter> {
         let writer = SchemaWriter::new(config.of_registry()?, format, Some(schema.0), message);
-        Ok(Writing(Arc::new(writer.map_err(|fault| Error::of_registry(fault, ErrorKind::Config))?)))
+        Ok(SharedWriter(Arc::new(writer.map_err(|fault| Error::of_registry(fault, ErrorKind::Config))?)))
     }
 
     /// `append` adds the data after the id.
@@ -42,12 +47,12 @@ impl Writing {
 }
 
 #[derive(Clone, Debug)]
-pub struct Reading(Arc<SchemaReader>);
+pub struct SharedReader(Arc<SchemaReader>);
 
-impl Reading {
-    pub fn new(config: &Config, format: Format, schema: Option<Schema>) -> Result<Reading> {
+impl SharedReader {
+    pub fn new(config: &Config, format: Format, schema: Option<Schema>) -> Result<SharedReader> {
         let reader = SchemaReader::new(config.of_registry()?, format, schema.map(|schema| schema.0));
-        Ok(Reading(Arc::new(reader.map_err(|fault| Error::of_registry(fault, ErrorKind::Config))?)))
+        Ok(SharedReader(Arc::new(reader.map_err(|fault| Error::of_registry(fault, ErrorKind::Config))?)))
     }
 
     /// `convert` gets the writer's schema, the reader's schema, and the data after the id.

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use klamm_client_core::registry::Format;
 use prost::Message;
 
-use super::parts::{Reading, Writing, implement};
+use super::parts::{SharedReader, SharedWriter, implement};
 use super::schema::Schema;
 use crate::config::Config;
 use crate::error::{BoxError, Result};
@@ -32,7 +32,7 @@ use crate::serialize::Origin;
 /// # Ok(()) }
 /// ```
 #[derive(Clone, Debug)]
-pub struct ProtobufSerializer(Writing);
+pub struct ProtobufSerializer(SharedWriter);
 
 /// Reads keys or values in Protobuf. Needs the feature `protobuf`. Clones share their cache.
 ///
@@ -46,7 +46,7 @@ pub struct ProtobufSerializer(Writing);
 /// ```
 #[derive(Clone, Debug)]
 pub struct ProtobufDeserializer {
-    reading: Reading,
+    reader: SharedReader,
     /// The only message that is accepted.
     message: Option<String>,
 }
@@ -65,7 +65,7 @@ impl ProtobufSerializer {
     /// # Ok(()) }
     /// ```
     pub fn new(config: &Config, schema: Schema, message: impl Into<String>) -> Result<ProtobufSerializer> {
-        Writing::new(config, Format::Protobuf, schema, Some(message.into())).map(ProtobufSerializer)
+        SharedWriter::new(config, Format::Protobuf, schema, Some(message.into())).map(ProtobufSerializer)
     }
 
     fn write<T: Message>(&self, topic: &str, is_key: bool, data: &T) -> Result<Cow<'static, [u8]>, BoxError> {
@@ -88,7 +88,7 @@ impl ProtobufDeserializer {
     /// # Ok(()) }
     /// ```
     pub fn new(config: &Config) -> Result<ProtobufDeserializer> {
-        Ok(ProtobufDeserializer { reading: Reading::new(config, Format::Protobuf, None)?, message: None })
+        Ok(ProtobufDeserializer { reader: SharedReader::new(config, Format::Protobuf, None)?, message: None })
     }
 
     /// A deserializer that refuses messages with another full name. Their fields would be misread without an error.
@@ -106,7 +106,7 @@ impl ProtobufDeserializer {
     }
 
     fn read<T: Message + Default>(&self, origin: Option<&Origin<'_>>, bytes: &[u8]) -> Result<T, BoxError> {
-        self.reading.read(origin, bytes, |written, _, payload| -> Result<T, BoxError> {
+        self.reader.read(origin, bytes, |written, _, payload| -> Result<T, BoxError> {
             let (message, data) =
                 written.protobuf().ok_or("the schema is not Protobuf")?.split_payload(payload)?;
             match &self.message {

@@ -23,17 +23,17 @@ use klamm_tool_base::command_line::log;
 use klamm_tool_base::command_line::single_command;
 use klamm_tool_base::exception::Exception;
 use klamm_tool_base::json::events::Object;
-use options::{PARSER, Reading};
+use options::{PARSER, ReadOptions};
 
 /// A rebalance shows after this time without records.
 const POLL: Duration = Duration::from_millis(100);
 
 /// One run of the tool: 0, 1, or 128 and the number of a signal.
 pub fn run(arguments: &[String], env: &mut Environment<'_>) -> io::Result<u8> {
-    single_command::run(&PARSER, arguments, env, |matches, env| perform(Reading::new(matches, env)?, env))
+    single_command::run(&PARSER, arguments, env, |matches, env| perform(ReadOptions::new(matches, env)?, env))
 }
 
-fn perform(reading: Reading, env: &mut Environment<'_>) -> Result<u8, Exit> {
+fn perform(reading: ReadOptions, env: &mut Environment<'_>) -> Result<u8, Exit> {
     let (settings, security) = connect::consumer_settings(&reading.properties, env)?;
     let group = settings.group.ok_or_else(|| Exception::illegal_argument("group.id is not set"))?;
     let (tell, rebalances) = mpsc::unbounded_channel();
@@ -68,7 +68,7 @@ impl RebalanceListener for Events {
 }
 
 struct Session {
-    reading: Reading,
+    reading: ReadOptions,
     consumer: GroupConsumer,
     rebalances: mpsc::UnboundedReceiver<String>,
     /// Number of records.

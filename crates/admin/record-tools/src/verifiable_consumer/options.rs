@@ -95,7 +95,7 @@ pub const PARSER: ArgParser = ArgParser {
 };
 
 /// What is read, and how.
-pub struct Reading {
+pub struct ReadOptions {
     pub topic: String,
     /// Maximum number of records; `None`: no limit.
     pub max: Option<usize>,
@@ -106,10 +106,10 @@ pub struct Reading {
     pub properties: Properties,
 }
 
-impl Reading {
+impl ReadOptions {
     /// # Errors
     /// The end of the command: options that are invalid together, a file that cannot be read.
-    pub fn new(matches: &Matches, env: &mut Environment<'_>) -> Result<Reading, Exit> {
+    pub fn new(matches: &Matches, env: &mut Environment<'_>) -> Result<ReadOptions, Exit> {
         let old_config = &CONSUMER_CONFIG;
         if matches.is_given(old_config.long) && matches.is_given(CONFIG.long) {
             let text = "Options --consumer.config and --command-config are mutually exclusive.";
@@ -155,7 +155,7 @@ impl Reading {
             }
         }
         let close_timeout_ms = integer(&CLOSE_TIMEOUT).unwrap_or(30_000);
-        Ok(Reading {
+        Ok(ReadOptions {
             topic: matches.value(TOPIC.long).unwrap_or_default().to_owned(),
             max: integer(&MAX_MESSAGES).and_then(|max| usize::try_from(max).ok()),
             is_verbose: matches.is_given(VERBOSE.long),

@@ -21,17 +21,17 @@ use klamm_tool_base::exception::Exception;
 use klamm_tool_base::json::events::Object;
 
 use crate::verifiable_consumer::{data_of, print};
-use options::{Mode, PARSER, Reading};
+use options::{Mode, PARSER, ReadOptions};
 
 const CLASS: &str = "org.apache.kafka.tools.VerifiableShareConsumer";
 const POLL: Duration = Duration::from_secs(5);
 
 /// One run of the tool: 0, 1, or 128 and the number of a signal.
 pub fn run(arguments: &[String], env: &mut Environment<'_>) -> io::Result<u8> {
-    single_command::run(&PARSER, arguments, env, |matches, env| perform(Reading::new(matches)?, env))
+    single_command::run(&PARSER, arguments, env, |matches, env| perform(ReadOptions::new(matches)?, env))
 }
 
-fn perform(reading: Reading, env: &mut Environment<'_>) -> Result<u8, Exit> {
+fn perform(reading: ReadOptions, env: &mut Environment<'_>) -> Result<u8, Exit> {
     let (settings, security) = connect::share_consumer_settings(&reading.properties, env)?;
     let cluster = Cluster::with_security(settings.cluster, security);
     let consumer =
@@ -41,7 +41,7 @@ fn perform(reading: Reading, env: &mut Environment<'_>) -> Result<u8, Exit> {
 }
 
 struct Session {
-    reading: Reading,
+    reading: ReadOptions,
     cluster: Cluster,
     consumer: ShareConsumer,
     /// Records whose locks are renewed, each with its next entry of the pattern. Kafka's consumer returns them again.

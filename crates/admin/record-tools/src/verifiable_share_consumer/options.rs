@@ -63,7 +63,7 @@ pub enum Mode {
 }
 
 /// What is read, and how.
-pub struct Reading {
+pub struct ReadOptions {
     pub topic: String,
     /// Maximum number of acknowledgements; `None`: no limit.
     pub max: Option<u64>,
@@ -75,10 +75,10 @@ pub struct Reading {
     pub properties: Properties,
 }
 
-impl Reading {
+impl ReadOptions {
     /// # Errors
     /// The end of the command: options that are invalid together, a file that cannot be read.
-    pub fn new(matches: &Matches) -> Result<Reading, Exit> {
+    pub fn new(matches: &Matches) -> Result<ReadOptions, Exit> {
         let modes = [("AUTO", Mode::Auto), ("ASYNC", Mode::Async), ("SYNC", Mode::Sync)];
         let class = "tools.VerifiableShareConsumer.AcknowledgementMode";
         let mode = constant(matches.value(MODE.long).unwrap_or("auto"), &modes, class)?;
@@ -93,7 +93,7 @@ impl Reading {
         ] {
             properties.extend(value.map(|value| (name.to_owned(), value.to_owned())));
         }
-        Ok(Reading {
+        Ok(ReadOptions {
             topic: matches.value(TOPIC.long).unwrap_or_default().to_owned(),
             max: matches.value(MAX_MESSAGES.long).and_then(|max| max.parse().ok()),
             is_verbose: matches.is_given(VERBOSE.long),

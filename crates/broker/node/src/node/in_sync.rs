@@ -45,7 +45,7 @@ pub enum StopRisk {
 
 /// What a program that starts and stops nodes has to know about one.
 #[derive(Clone, Debug)]
-pub struct Standing {
+pub struct RestartStatus {
     /// A risk that passes comes before one that does not.
     pub stop_risk: Option<StopRisk>,
     /// Whether the node has ever stored a record of the metadata log.
@@ -60,9 +60,9 @@ struct Voters {
     leaving: Vec<i32>,
 }
 
-impl Standing {
+impl RestartStatus {
     /// Costs as much as there are partitions in the cluster.
-    pub fn of(node: &Node, now: Now) -> Standing {
+    pub fn of(node: &Node, now: Now) -> RestartStatus {
         let common = &node.broker.common;
         let image = common.image.get();
         let quorum = node.broker.metadata.raft.quorum();
@@ -78,7 +78,7 @@ impl Standing {
             matches!(risk, StopRisk::TooFewReplicas(_) | StopRisk::VoterLeaving(_) | StopRisk::Quorum)
         };
         let stop_risk = risks.into_iter().flatten().min_by_key(is_lasting);
-        Standing { stop_risk, has_metadata_log: quorum.log_end.offset > 0 }
+        RestartStatus { stop_risk, has_metadata_log: quorum.log_end.offset > 0 }
     }
 }
 

@@ -35,7 +35,7 @@ mod timed;
 
 pub use background::Background;
 pub use failover::Failover;
-pub use in_sync::{ReplicaSync, Standing, StopRisk};
+pub use in_sync::{ReplicaSync, RestartStatus, StopRisk};
 pub use metrics::{
     BrokerMetrics, ClusterMetrics, Condition, DirectoryMetrics, GroupOffset, GroupsMetrics, LoadTimes,
     NodeMetrics, PartitionMetrics, RegistrationState, RuntimeMetrics, ScrubCounts, SessionMetrics,

@@ -5,15 +5,15 @@ use klamm_connect_api::{
     Bytes, ConvertFault, Converter, Failure, LocalFuture, Role, SchemaAndValue, Settings,
 };
 
-use super::reading::Reading;
+use super::reading::Deserializer;
 use super::settings::{of_client, options, registry_failure, strategy};
-use super::writing::Writing;
+use super::writing::Serializer;
 
 /// `encode` and `decode` do not wait for the registry. If they need an answer from it, they remember the
 /// request and return [`ConvertFault::MustLookUp`]. The caller then awaits `look_up`, and repeats the call.
 struct AvroConverter {
-    writing: Writing,
-    reading: Reading,
+    writing: Serializer,
+    reading: Deserializer,
 }
 
 pub(crate) fn make(settings: &Settings, role: Role) -> Result<Box<dyn Converter>, Failure> {
@@ -22,8 +22,8 @@ pub(crate) fn make(settings: &Settings, role: Role) -> Result<Box<dyn Converter>
     let is_key = role == Role::Key;
     let registry = Registry::new(&properties).map_err(Failure::fatal)?;
     Ok(Box::new(AvroConverter {
-        writing: Writing::new(properties, options, is_key),
-        reading: Reading::new(registry, strategy(settings, role), options, is_key),
+        writing: Serializer::new(properties, options, is_key),
+        reading: Deserializer::new(registry, strategy(settings, role), options, is_key),
     }))
 }
 

@@ -17,7 +17,7 @@ const SCHEMAS_MAX: usize = 10_000;
 const SUBJECT_NOT_FOUND: i32 = 40401;
 const VERSION_NOT_FOUND: i32 = 40402;
 
-pub(super) struct Reading {
+pub(super) struct Deserializer {
     registry: Registry,
     strategy: Strategy,
     options: Options,
@@ -34,9 +34,9 @@ pub(super) struct Reading {
     pub pending: Option<(String, SchemaId)>,
 }
 
-impl Reading {
-    pub fn new(registry: Registry, strategy: Strategy, options: Options, is_key: bool) -> Reading {
-        Reading {
+impl Deserializer {
+    pub fn new(registry: Registry, strategy: Strategy, options: Options, is_key: bool) -> Deserializer {
+        Deserializer {
             registry,
             strategy,
             options,

@@ -9,7 +9,7 @@ use super::encoder::Encoder;
 use super::options::Options;
 use super::settings::registry_failure;
 
-pub(super) struct Writing {
+pub(super) struct Serializer {
     config: WriterConfig,
     by_schema: SchemaCache<RecordWriter>,
     /// The writer for values without a schema. It is created for the first such value.
@@ -35,9 +35,9 @@ struct RecordWriter {
     last_target: Option<(Arc<Target>, bool)>,
 }
 
-impl Writing {
-    pub fn new(properties: Properties, options: Options, is_key: bool) -> Writing {
-        Writing {
+impl Serializer {
+    pub fn new(properties: Properties, options: Options, is_key: bool) -> Serializer {
+        Serializer {
             config: WriterConfig { properties, options, is_key },
             by_schema: SchemaCache::default(),
             schemaless: None,

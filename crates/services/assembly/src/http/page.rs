@@ -1,7 +1,7 @@
 //! What each path answers.
 
 use klamm_http::{Head, Response, Status};
-use klamm_node::{Condition, ReplicaSync, Standing, StopRisk};
+use klamm_node::{Condition, ReplicaSync, RestartStatus, StopRisk};
 use klamm_server::host::work::Work;
 use klamm_server::metrics::{Dialects, Format, Observed};
 
@@ -60,8 +60,8 @@ pub fn status(observed: Option<&Observed>) -> String {
     };
     let reasons = ready(Some(&node.condition()));
     let ready = if reasons.is_empty() { "yes".to_owned() } else { format!("no ({})", reasons.join("; ")) };
-    let standing = Standing::of(node, clock.now());
-    let stop = match standing.stop_risk {
+    let restart = RestartStatus::of(node, clock.now());
+    let stop = match restart.stop_risk {
         None => "safe".to_owned(),
         Some(StopRisk::Lagging(id)) => format!("later (other replicas of {id} have to be in sync first)"),
         Some(StopRisk::NoController) => "later (no controller responds)".to_owned(),
@@ -78,7 +78,7 @@ pub fn status(observed: Option<&Observed>) -> String {
             "disruptive (the other controllers are too few, or not known to be up)".to_owned()
         }
     };
-    let metadata = if standing.has_metadata_log { "present" } else { "empty" };
+    let metadata = if restart.has_metadata_log { "present" } else { "empty" };
     format!("ready: {ready}\nstop: {stop}\nmetadata: {metadata}\n")
 }
 

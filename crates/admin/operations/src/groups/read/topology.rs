@@ -82,7 +82,6 @@ fn topology_of(group: &StreamsGroup) -> Topology {
     topology
 }
 
-// This file has loops because the crate is not optimised, and each chain of iterators is kilobytes of code.
 fn subtopology_of(subtopology: &wire::Subtopology, description: &wire::TopologyDescription) -> Subtopology {
     let mut nodes = Vec::new();
     for described in &description.subtopologies {

@@ -40,7 +40,8 @@ impl GroupShard {
     pub fn commit_transactional_offsets(
         &mut self,
         request: RequestId,
-        (caller, producer): (&Caller, Producer),
+        caller: &Caller,
+        producer: Producer,
         commit: &OffsetCommitRequest,
         limits: &GroupLimits,
         now: Now,

@@ -110,7 +110,7 @@ impl Transaction {
             check,
             context.now,
             |shard, id, limits, now| {
-                shard.commit_transactional_offsets(id, (&caller, producer), request, limits, now)
+                shard.commit_transactional_offsets(id, &caller, producer, request, limits, now)
             },
         );
         Ok(asked?.await)

@@ -21,10 +21,10 @@ const WINDOW_MIN_MS: i64 = 1_000;
 
 /// The older and the newer of the kept readings. At first both are the start, when all counters were 0.
 #[derive(Default)]
-pub struct Readings(Mutex<[Reading; 2]>);
+pub struct Readings(Mutex<[Sample; 2]>);
 
 #[derive(Clone, Default)]
-struct Reading {
+struct Sample {
     at: Mono,
     cpu_seconds: f64,
     /// Counts of responses by API key.
@@ -41,7 +41,7 @@ impl Readings {
     pub fn activity(&self, observed: &Observed) -> Activity {
         let at = observed.work.clock.mono();
         let process = Process::default().look(at);
-        let now = Reading { at, cpu_seconds: process.cpu_seconds.unwrap_or(0.0), apis: responses(observed) };
+        let now = Sample { at, cpu_seconds: process.cpu_seconds.unwrap_or(0.0), apis: responses(observed) };
         let before = self.before(&now);
         let pools = observed.pools.metrics();
         let sessions = Services(&observed.work.node).fetch_sessions();
@@ -67,7 +67,7 @@ impl Readings {
     }
 
     /// The reading at which the window begins.
-    fn before(&self, now: &Reading) -> Reading {
+    fn before(&self, now: &Sample) -> Sample {
         let [older, newer] = &mut *self.0.lock();
         if now.at.ms_since(newer.at) >= APART_MS {
             *older = std::mem::replace(newer, now.clone());
@@ -78,8 +78,8 @@ impl Readings {
     }
 }
 
-impl Reading {
-    fn seconds_since(&self, before: &Reading) -> f64 {
+impl Sample {
+    fn seconds_since(&self, before: &Sample) -> f64 {
         self.at.micros_since(before.at).max(1) as f64 / 1e6
     }
 }
@@ -99,7 +99,7 @@ fn responses(observed: &Observed) -> BTreeMap<i16, Responses> {
     apis
 }
 
-fn requests(observed: &Observed, before: &Reading, now: &Reading) -> Vec<ApiActivity> {
+fn requests(observed: &Observed, before: &Sample, now: &Sample) -> Vec<ApiActivity> {
     let waiting = waiting::by_kind(observed.requests.iter().map(|network_thread| &network_thread.waiting));
     let of_api = |api: &ApiKey| {
         let of_versions =
@@ -116,7 +116,7 @@ fn requests(observed: &Observed, before: &Reading, now: &Reading) -> Vec<ApiActi
     apis
 }
 
-fn answered(api: ApiKey, before: &Reading, now: &Reading) -> ApiActivity {
+fn answered(api: ApiKey, before: &Sample, now: &Sample) -> ApiActivity {
     let [earlier, later] = [before, now].map(|it| it.apis.get(&api.key()).cloned().unwrap_or_default());
     let micros = later.micros.since(&earlier.micros);
     let seconds = now.seconds_since(before);
@@ -151,7 +151,7 @@ mod tests {
     fn a_window_is_recent_from_the_second_request_on() {
         let readings = Readings::default();
         let begin = |seconds: u64| {
-            readings.before(&Reading { at: Mono(seconds * 1_000_000), ..Reading::default() }).at.0 / 1_000_000
+            readings.before(&Sample { at: Mono(seconds * 1_000_000), ..Sample::default() }).at.0 / 1_000_000
         };
         assert_eq!([5, 31, 60, 61, 90, 1_000, 1_010, 1_030].map(begin), [0, 0, 0, 31, 31, 61, 1_000, 1_000]);
     }

@@ -43,7 +43,7 @@ use klamm_wire::{ApiKey, FetchRequest, FetchResponse};
 use self::asked::{asked, forgotten, may_exist};
 use self::idle::Skipping;
 use self::quota::FetchQuota;
-use self::reading::Reading;
+use self::reading::FetchResults;
 use self::response::{FetchedPartition, refuse, respond};
 pub use self::sender::is_of_follower;
 use self::sender::{is_node, is_other_broker, replica_of};
@@ -302,7 +302,7 @@ impl<'a> Fetch<'a> {
         (self.into_responses(second), 0)
     }
 
-    fn skip_idle(&mut self, first: &Reading, skipping: &Skipping<'_>) {
+    fn skip_idle(&mut self, first: &FetchResults, skipping: &Skipping<'_>) {
         for (Part { key, target, .. }, found) in self.parts.iter_mut().zip(&first.found) {
             if let (Target::Here(partition), Ok(found)) = (&*target, found)
                 && skipping.skips(key, partition, found)
@@ -314,7 +314,7 @@ impl<'a> Fetch<'a> {
 
     fn wait_for_bytes(
         &self,
-        reading: &Reading,
+        reading: &FetchResults,
         gather: &Arc<Gather>,
         skipping: Option<&Skipping<'_>>,
     ) -> FetchPlaces {
@@ -338,7 +338,7 @@ impl<'a> Fetch<'a> {
         places
     }
 
-    fn into_responses(self, reading: Reading) -> Vec<FetchedPartition> {
+    fn into_responses(self, reading: FetchResults) -> Vec<FetchedPartition> {
         // Unknown partitions come last, as in Kafka.
         let mut responses = Vec::with_capacity(self.parts.len());
         let mut unknown = Vec::new();

@@ -12,7 +12,7 @@ use super::{Fetch, Part, Target};
 use crate::partitions::{Partition, PartitionRead, Read};
 
 /// Result of reading all partitions.
-pub(super) struct Reading {
+pub(super) struct FetchResults {
     /// The result of each part, in order; `Err` is the partition's error.
     pub found: Vec<Result<PartitionRead, ErrorCode>>,
     /// The read that was made for each part.
@@ -31,12 +31,12 @@ pub(super) struct Reading {
 
 impl Fetch<'_> {
     /// Reads all partitions in order until the response is full. The first batch is always complete.
-    pub(super) async fn read(&self, before: Option<&Reading>) -> Reading {
+    pub(super) async fn read(&self, before: Option<&FetchResults>) -> FetchResults {
         // The second read comes when the wait of the first is over.
         let is_limited = before.is_none() && self.follower.is_some();
         let throttled_until =
             is_limited.then(|| self.replicas.fetchers.throttles.send_at(self.context.now.mono)).flatten();
-        let mut reading = Reading {
+        let mut reading = FetchResults {
             found: Vec::new(),
             reads: Vec::new(),
             bytes: 0,

@@ -6,7 +6,7 @@
 use klamm_base::ErrorCode;
 use klamm_replica::ReadBound;
 
-use super::reading::Reading;
+use super::reading::FetchResults;
 use super::{Fetch, NO_ROOM_THROTTLE_MS, Target, WAITING_BYTES};
 use crate::partitions::Read;
 use crate::partitions::remote::{REMOTE_POLL_MS, is_store_error};
@@ -22,7 +22,7 @@ impl Fetch<'_> {
 
     /// Reads again until there are records. Partitions that still wait have none, and no error. Returns also the
     /// throttle time.
-    pub(super) async fn wait_for_store(&self, mut reading: Reading) -> (Reading, i32) {
+    pub(super) async fn wait_for_store(&self, mut reading: FetchResults) -> (FetchResults, i32) {
         let Some(storage) = self.replicas.remote.as_ref().filter(|_| !reading.remote.is_empty()) else {
             return (reading, 0);
         };
