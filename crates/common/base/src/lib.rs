@@ -1,5 +1,5 @@
 //! Types that several crates share: ids, error codes, time and randomness as plain values, the codec, locks, the order of names,
-//! values in messages, and the escaping of text for URLs and JSON.
+//! values in messages, the calendar, Base64, and the escaping of text for URLs and JSON.
 //!
 //! Not here: I/O, threads, clocks, anything that only one crate uses.
 

@@ -1,4 +1,4 @@
-//! The natural order of names.
+//! The natural order of names. It is here because `release` does not optimise its user, `klamm-operations`.
 
 use std::cmp::Ordering;
 

@@ -34,8 +34,15 @@ const FILES: [(&str, &str); 11] = [
 ];
 
 /// The manual, and the files that it refers to. They keep their places below `share/doc/klamm`.
-const MANUAL: [&str; 6] =
-    ["README.md", "ARCHITECTURE.md", "LICENSE", "docs", "packaging/compose", "packaging/helm"];
+const MANUAL: [&str; 7] = [
+    "README.md",
+    "ARCHITECTURE.md",
+    "crates/broker/README.md",
+    "LICENSE",
+    "docs",
+    "packaging/compose",
+    "packaging/helm",
+];
 
 /// Shells, with the folder and the name of their script.
 const COMPLETIONS: [(&str, &str, &str); 3] = [

@@ -32,6 +32,7 @@ impl Encoding {
     }
 
     /// Padding is required, and any block may have it. Unused bits must be zero.
+    /// The crate `base64` allows padding only at the end, and has neither Base32 nor Base16.
     pub fn decode(&self, text: &str) -> Option<Vec<u8>> {
         let width = self.alphabet.len().ilog2();
         let mut digits = [None; 256];
