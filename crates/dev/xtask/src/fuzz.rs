@@ -30,6 +30,7 @@ struct Asked {
     names: Vec<String>,
     until: Until,
     seed: Option<u32>,
+    is_optimised: bool,
 }
 
 /// How long each target runs.
@@ -44,12 +45,12 @@ enum Until {
 /// Runs the targets named, or all of them.
 pub fn run(repo: &Repo, arguments: &[&str]) -> Findings {
     let all = targets(repo);
-    let Asked { names, until, seed } = match parse(arguments, &all) {
+    let Asked { names, until, seed, is_optimised } = match parse(arguments, &all) {
         Ok(asked) => asked,
         Err(wrong) => return vec![wrong],
     };
     let home = home(repo);
-    let programs = match build(repo, &home) {
+    let programs = match build(repo, &home, is_optimised) {
         Ok(programs) => programs,
         Err(wrong) => return vec![wrong],
     };
@@ -87,6 +88,7 @@ fn parse(arguments: &[&str], all: &[String]) -> Result<Asked, String> {
     let mut names = Vec::new();
     let mut until = Until::Seconds(SECONDS);
     let mut seed = None;
+    let mut is_optimised = true;
     let mut rest = arguments.iter();
     while let Some(argument) = rest.next() {
         let mut number = || {
@@ -97,13 +99,14 @@ fn parse(arguments: &[&str], all: &[String]) -> Result<Asked, String> {
         match *argument {
             "--seconds" => until = Until::Seconds(number()?.into()),
             "--runs" => until = Until::Runs(number()?.into()),
+            "--debug" => is_optimised = false,
             "--seed" => seed = Some(number()?),
             name if all.iter().any(|target| target == name) => names.push(name.to_owned()),
             name => return Err(format!("fuzz: unknown target {name}; the targets are {}", all.join(", "))),
         }
     }
     let names = if names.is_empty() { all.to_vec() } else { names };
-    Ok(Asked { names, until, seed })
+    Ok(Asked { names, until, seed, is_optimised })
 }
 
 /// Where programs, corpora and findings lie.
@@ -114,15 +117,16 @@ fn home(repo: &Repo) -> PathBuf {
 }
 
 /// The folder with the programs.
-fn build(repo: &Repo, home: &Path) -> Result<PathBuf, String> {
+fn build(repo: &Repo, home: &Path, is_optimised: bool) -> Result<PathBuf, String> {
+    let (profile, folder) = if is_optimised { ("release", "release") } else { ("dev", "debug") };
     let host = host()?;
     let mut cargo = crate::child::cargo();
-    cargo.args(["build", "--release", "--quiet", "--manifest-path", "fuzz/Cargo.toml"]);
+    cargo.args(["build", "--profile", profile, "--quiet", "--manifest-path", "fuzz/Cargo.toml"]);
     // With a target named, what only helps to build is not counted.
     cargo.args(["--target", &host, "--target-dir"]).arg(home).env("RUSTFLAGS", COVERAGE);
     let status = cargo.current_dir(&repo.root).status();
     match status {
-        Ok(status) if status.success() => Ok(home.join(host).join("release")),
+        Ok(status) if status.success() => Ok(home.join(host).join(folder)),
         Ok(status) => Err(format!("fuzz: the build ended with {status}")),
         Err(error) => Err(format!("fuzz: cargo: {error}")),
     }
@@ -213,10 +217,13 @@ mod tests {
         let all = targets(&Repo::open());
         assert!(all.len() > 10 && all.contains(&"requests".to_owned()), "{all:?}");
         let nothing = parse(&[], &all).unwrap();
-        assert_eq!(nothing, Asked { names: all.clone(), until: Until::Seconds(SECONDS), seed: None });
-        let asked = parse(&["logs", "--runs", "7", "node", "--seed", "1"], &all).unwrap();
+        assert_eq!(
+            nothing,
+            Asked { names: all.clone(), until: Until::Seconds(SECONDS), seed: None, is_optimised: true }
+        );
+        let asked = parse(&["logs", "--runs", "7", "node", "--seed", "1", "--debug"], &all).unwrap();
         let names = vec!["logs".to_owned(), "node".to_owned()];
-        assert_eq!(asked, Asked { names, until: Until::Runs(7), seed: Some(1) });
+        assert_eq!(asked, Asked { names, until: Until::Runs(7), seed: Some(1), is_optimised: false });
         assert_eq!(parse(&["--seconds"], &all), Err("fuzz: --seconds needs a number".to_owned()));
         assert!(parse(&["nothing"], &all).is_err_and(|wrong| wrong.contains("unknown target nothing")));
     }

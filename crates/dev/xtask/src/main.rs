@@ -40,8 +40,9 @@ const USAGE: &str = "usage: cargo xtask COMMAND
   shape                    sizes, import cycles and panics; fails when one exceeds its limit
   shape --write            set the limits to the present values
   shape --cycles           print the imports inside each cycle of modules and files
-  fuzz [TARGET ...] [--seconds N | --runs N] [--seed N]
-                           run every parser on generated input, for a minute in all or as given
+  fuzz [TARGET ...] [--seconds N | --runs N] [--seed N] [--debug]
+                           run every parser on generated input, for a minute in all or as given;
+                           --debug builds faster, without optimisation
   planted [NAME ...]       put bugs into a copy; each must be found by the test that it names
   schemas [--self-test]    compare the message definitions with those of Kafka 4.4.0
   bench [OPTION ...]       compare Klamm with a minimal broker and with Kafka; --help lists the options
