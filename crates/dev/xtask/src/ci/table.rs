@@ -3,7 +3,7 @@
 use super::needs::Need;
 use super::steps::{Run, Step};
 use super::suites::GROUPS;
-use super::{day, properties, seeds};
+use super::{properties, seeds};
 use crate::{bench, fuzz, package, planted, schemas, shape, tidy};
 
 /// The steps that every run begins with.
@@ -112,11 +112,11 @@ const BEFORE_SUITES: &[Step] = &[
     },
     Step {
         name: "planted",
-        meaning: "planted bugs, a tenth of them, are found by the tests",
+        meaning: "planted bugs are found by the tests",
         needs: &[],
         seconds: 480,
         covers: &["crates/dev/xtask/src/planted"],
-        run: Run::Check(|repo| planted::run_some(repo, day::of_commit(&repo.root))),
+        run: Run::Check(|repo| planted::run(repo, &[])),
     },
     Step {
         name: "fuzz",
@@ -167,7 +167,7 @@ const BEFORE_SUITES: &[Step] = &[
             "crates/streams/task/src/metadata.rs",
             "crates/dev/xtask/src/fuzz.rs",
         ],
-        run: Run::Check(|repo| fuzz::run(repo, &["--seconds", "30", "--seed", "1"])),
+        run: Run::Check(|repo| fuzz::run(repo, &["--debug", "--seconds", "150", "--seed", "1"])),
     },
     Step {
         name: "build",

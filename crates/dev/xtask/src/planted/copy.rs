@@ -1,46 +1,76 @@
-//! A copy of the workspace for bugs to live in. It stays from one run to the next, so that only what has changed is
+//! A copy of the workspace that contains all bugs. It stays from one run to the next, so that only what has changed is
 //! compiled again.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
+use std::process::Stdio;
 
-use super::list::Plant;
+use serde_json::Value;
+
+use super::list::{Plant, Target};
+use super::program::Program;
+use super::switches;
 use crate::repo::Repo;
 
-/// The copy of the workspace into which bugs are planted.
 pub struct Copy {
-    pub root: PathBuf,
+    root: PathBuf,
     /// Its own target folder.
-    pub target: PathBuf,
+    target: PathBuf,
 }
 
 impl Copy {
     /// Brings the copy up to date. Files keep their times where nothing has changed.
-    pub fn make(repo: &Repo) -> io::Result<Copy> {
-        let target = std::env::var_os("CARGO_TARGET_DIR").map_or_else(|| "target".into(), PathBuf::from);
-        let folder = repo.root.join(target).join("planted");
+    pub fn make(repo: &Repo, plants: &[Plant]) -> io::Result<Copy> {
+        let folder = repo.target().join("planted");
         let root = folder.join("workspace");
-        let target = folder.join("target");
         for file in repo.files.iter().filter(|file| is_needed(file)) {
-            write(&root.join(file), &fs::read(repo.root.join(file))?)?;
+            let bugs: Vec<&Plant> = plants.iter().filter(|plant| plant.file == *file).collect();
+            let mut content = fs::read(repo.root.join(file))?;
+            if !bugs.is_empty() {
+                let faulty = switches::insert(&String::from_utf8_lossy(&content), &bugs);
+                content = faulty.map_err(io::Error::other)?.into_bytes();
+            }
+            write(&root.join(file), &content)?;
         }
-        fs::create_dir_all(&root)?;
         let copied = Repo::at(root.clone());
         for file in copied.files.iter().filter(|file| !repo.files.contains(file)) {
             fs::remove_file(root.join(file))?;
         }
-        Ok(Copy { root, target })
+        // Cargo reports paths without symbolic links.
+        Ok(Copy { root: root.canonicalize()?, target: folder.join("target") })
     }
 
-    /// Does something while a bug is in.
-    pub fn with<T>(&self, plant: &Plant, act: impl FnOnce() -> io::Result<T>) -> io::Result<T> {
-        let path = self.root.join(&plant.file);
-        let healthy = fs::read_to_string(&path)?;
-        write(&path, healthy.replacen(&plant.find, &plant.replace, 1).as_bytes())?;
-        let outcome = act();
-        write(&path, healthy.as_bytes())?;
-        outcome
+    /// Builds the test programs of the packages whose tests must find these bugs.
+    pub fn build(&self, repo: &Repo, plants: &[&Plant]) -> io::Result<BTreeMap<Target, Program>> {
+        let mut cargo = crate::child::cargo();
+        cargo.args(["build", "--tests", "--locked", "--quiet", "--keep-going"]);
+        cargo.args(["--message-format=json-render-diagnostics", "--target-dir"]).arg(&self.target);
+        let folders: BTreeSet<&PathBuf> = plants.iter().map(|plant| &plant.target.folder).collect();
+        for folder in folders {
+            cargo.args(["--package", &repo.package_name(folder)]);
+        }
+        // Bugs leave variables unused and code unreachable.
+        cargo.env("RUSTFLAGS", "--cap-lints=allow");
+        let output = cargo.current_dir(&self.root).stdin(Stdio::null()).stderr(Stdio::inherit()).output()?;
+        if !output.status.success() {
+            return Err(io::Error::other(format!("{} does not compile", self.root.display())));
+        }
+        Ok(String::from_utf8_lossy(&output.stdout).lines().filter_map(|line| self.program(line)).collect())
+    }
+
+    /// The test program that a message of cargo reports, if it is one that a bug can name.
+    fn program(&self, message: &str) -> Option<(Target, Program)> {
+        let message: Value = serde_json::from_str(message).ok()?;
+        let file = message["executable"].as_str()?.into();
+        let has_unit_tests = message["target"]["kind"][0] == "lib";
+        if !has_unit_tests && message["target"]["name"] != "it" {
+            return None;
+        }
+        let folder = Path::new(message["manifest_path"].as_str()?).parent()?;
+        let target = Target { folder: folder.strip_prefix(&self.root).ok()?.to_owned(), has_unit_tests };
+        Some((target, Program { file, folder: folder.to_owned() }))
     }
 }
 

@@ -17,7 +17,8 @@
 //! ```
 //! ````
 //!
-//! `- unit test:` instead of `- test:` names a test in the crate's source.
+//! `- unit test:` instead of `- test:` names a test in the crate's source. A bug changes the body of one function, and
+//! its name is unique among all lists.
 
 use std::path::{Path, PathBuf};
 
@@ -25,47 +26,42 @@ use crate::Findings;
 use crate::repo::Repo;
 
 /// A planted bug.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Plant {
     pub name: String,
-    package: String,
-    /// As in [`Test`].
-    program: &'static str,
-    test: String,
+    pub target: Target,
+    /// A part of the names of the tests that must find the bug.
+    pub filter: String,
     /// The file that is changed, relative to the root.
     pub file: PathBuf,
     pub find: String,
     pub replace: String,
 }
 
-/// The tests that must find a bug.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Test<'a> {
-    pub package: &'a str,
-    /// Cargo's option for the test program: `--lib` or `--test=it`.
-    pub program: &'static str,
-    pub filter: &'a str,
-}
-
-impl Plant {
-    pub fn test(&self) -> Test<'_> {
-        Test { package: &self.package, program: self.program, filter: &self.test }
-    }
+/// A test program.
+#[derive(Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Target {
+    /// The folder of its package, relative to the root.
+    pub folder: PathBuf,
+    /// Whether it has the tests in `src`, or those in `tests/it`.
+    pub has_unit_tests: bool,
 }
 
 /// The bugs of all crates, or the errors in their lists.
 pub fn all(repo: &Repo) -> Result<Vec<Plant>, Findings> {
-    let mut plants = Vec::new();
+    let mut plants: Vec<Plant> = Vec::new();
     let mut findings = Findings::new();
     for file in repo.files.iter().filter(|file| file.ends_with("tests/planted.md")) {
         let text = repo.text(file).unwrap_or_default();
         let folder = file.ancestors().nth(2).unwrap_or(file);
-        let package = repo.package_name(folder);
         let [unit_tests, tests] = ["src", "tests"].map(|part| source_of(repo, &folder.join(part)));
         for section in text.split("\n## ").skip(1) {
             let name = section.lines().next().unwrap_or_default();
-            let plant = parse(section, &package).and_then(|plant| placed(repo, plant));
+            let plant = parse(section, folder).and_then(|plant| placed(repo, plant));
             match plant.and_then(|plant| with_test(plant, &unit_tests, &tests)) {
+                Ok(_) if plants.iter().any(|other| other.name == name) => {
+                    findings.push(format!("{}: {name}: another bug has this name", file.display()));
+                }
                 Ok(plant) => plants.push(plant),
                 Err(why) => findings.push(format!("{}: {name}: {why}", file.display())),
             }
@@ -74,7 +70,7 @@ pub fn all(repo: &Repo) -> Result<Vec<Plant>, Findings> {
     if findings.is_empty() { Ok(plants) } else { Err(findings) }
 }
 
-fn parse(section: &str, package: &str) -> Result<Plant, String> {
+fn parse(section: &str, folder: &Path) -> Result<Plant, String> {
     let field = |name: &str| {
         let start = format!("- {name}: `");
         let line = section.lines().find_map(|line| line.strip_prefix(&start));
@@ -87,11 +83,9 @@ fn parse(section: &str, package: &str) -> Result<Plant, String> {
     let replace = block()?;
     let name = section.lines().next().unwrap_or_default().to_owned();
     let file = field("file")?.into();
-    let (program, test) = match field("unit test") {
-        Ok(test) => ("--lib", test),
-        Err(_) => ("--test=it", field("test")?),
-    };
-    Ok(Plant { name, package: package.to_owned(), program, test, file, find, replace })
+    let target = Target { folder: folder.to_owned(), has_unit_tests: field("unit test").is_ok() };
+    let filter = field("unit test").or_else(|_| field("test"))?;
+    Ok(Plant { name, target, filter, file, find, replace })
 }
 
 /// Checks that the code to change is in the file exactly once.
@@ -117,8 +111,8 @@ fn source_of(repo: &Repo, folder: &Path) -> String {
 
 /// Checks that the code of the test program has all names of the filter. Only a run shows that it matches a test.
 fn with_test(plant: Plant, unit_tests: &str, tests: &str) -> Result<Plant, String> {
-    let (folder, source) = if plant.program == "--lib" { ("src", unit_tests) } else { ("tests", tests) };
-    match plant.test.split("::").find(|name| !source.contains(name)) {
+    let (folder, source) = if plant.target.has_unit_tests { ("src", unit_tests) } else { ("tests", tests) };
+    match plant.filter.split("::").find(|name| !source.contains(name)) {
         Some(name) => Err(format!("the test's name has {name}, which is not in the folder {folder}")),
         None => Ok(plant),
     }
@@ -133,19 +127,21 @@ mod tests {
 
     #[test]
     fn a_section_is_a_bug() {
-        let plant = parse(SECTION, "klamm-log").expect("a whole section");
-        assert_eq!((&*plant.name, &*plant.test, &*plant.package), ("a-bug", "it", "klamm-log"));
-        assert_eq!(plant.program, "--test=it");
-        let unit = parse(&SECTION.replace("- test", "- unit test"), "klamm-log").expect("a whole section");
-        assert_eq!((unit.program, &*unit.test), ("--lib", "it"));
+        let plant = parse(SECTION, Path::new("log")).expect("a whole section");
+        assert_eq!((&*plant.name, &*plant.filter), ("a-bug", "it"));
+        assert_eq!(plant.target, Target { folder: "log".into(), has_unit_tests: false });
+        let unit =
+            parse(&SECTION.replace("- test", "- unit test"), Path::new("log")).expect("a whole section");
+        assert_eq!((unit.target.has_unit_tests, &*unit.filter), (true, "it"));
         assert_eq!((&*plant.find, &*plant.replace), ("fn placed(\n", "fn lost(\n"));
-        assert!(parse("a-bug\n- file: `x`\n```rust\none\n```\n", "klamm-log").is_err());
-        assert!(parse(&SECTION.replace("- test", "- tests"), "klamm-log").is_err());
+        assert!(parse("a-bug\n- file: `x`\n```rust\none\n```\n", Path::new("log")).is_err());
+        assert!(parse(&SECTION.replace("- test", "- tests"), Path::new("log")).is_err());
     }
 
     #[test]
     fn a_unit_test_that_is_listed_as_another_test_is_reported() {
-        let check = |section: &str| with_test(parse(section, "klamm-log")?, "fn it() {}", "fn other() {}");
+        let check =
+            |section: &str| with_test(parse(section, Path::new("log"))?, "fn it() {}", "fn other() {}");
         assert!(check(SECTION).is_err());
         assert!(check(&SECTION.replace("- test", "- unit test")).is_ok());
     }
@@ -154,11 +150,11 @@ mod tests {
     fn code_that_is_missing_or_there_twice_is_reported() {
         let repo = Repo::open();
         let plant = |find: &str| {
-            let mut plant = parse(SECTION, "klamm-log").expect("a whole section");
+            let mut plant = parse(SECTION, Path::new("log")).expect("a whole section");
             plant.find = find.to_owned();
             placed(&repo, plant)
         };
-        assert!(plant(concat!("//! The lists", " of bugs")).is_ok());
+        assert!(plant(concat!("the bug changes", " nothing")).is_ok());
         assert!(plant("not in the file\0").is_err());
         assert!(plant("plant").is_err());
     }
