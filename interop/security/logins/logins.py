@@ -19,7 +19,7 @@ from users import CLIENTS, User, output
 COUNT = 600
 # What a client's message must match.
 BAD_PASSWORD = "invalid (credentials|username or password)|SASL.?Authentication.?Failed"
-BAD_CERTIFICATE = "(bad|expired|unknown).certificate|certificate.?(expired|unknown|required)|unknown.ca"
+BAD_CERTIFICATE = "(bad|expired|unknown).certificate|certificate.?(expired|unknown|required)|unknown.ca|as expired"
 # Only Klamm's tools know the cause of a wrong protocol.
 BROKEN = "security.protocol|disconnect|terminated|closed|reset|EOF|memory|size|connection ?error|unable to bootstrap"
 # Kafka closes the connection at once, and kafka-python discards a response that arrives with the end.
