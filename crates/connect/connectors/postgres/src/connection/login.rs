@@ -24,6 +24,7 @@ use ring::rand::{SecureRandom, SystemRandom};
 use super::error::Error;
 use super::frames::{Output, without_zero};
 use super::options::Options;
+use super::saslprep;
 
 /// Maximum number of iterations of SCRAM, which bounds the time that the hash blocks its thread.
 const ITERATIONS_MAX: i32 = 1_000_000;
@@ -102,8 +103,7 @@ fn offers_scram(request: &AuthenticationSaslBody) -> bool {
 
 /// Uses the SCRAM client of Kafka's logins, because that of `postgres-protocol` refuses more than 100,000 iterations.
 fn begin_scram(password: &str) -> Result<Box<dyn ClientExchange>, Error> {
-    // If SASLprep refuses a password, PostgreSQL uses it unchanged.
-    let password = stringprep::saslprep(password).unwrap_or(password.into());
+    let password = saslprep::prepare(password);
     let mut nonce = [0; 18];
     let no_nonce = |_| Error::Invalid("the system has no random numbers".to_owned());
     SystemRandom::new().fill(&mut nonce).map_err(no_nonce)?;

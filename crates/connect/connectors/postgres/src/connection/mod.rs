@@ -10,7 +10,7 @@
 //! ```
 //!
 //! - `client`: [`Connection`] and its queries; `copy`: its COPY modes; `row`: results
-//! - `options`: where and how to connect; `startup`: the steps until the first query; `login`: passwords; `tls`: keys
+//! - `options`: where and how to connect; `startup`: the steps until the first query; `login`, `saslprep`: passwords; `tls`: keys
 //! - `socket`: buffers and deadlines; `frames`: the limits of messages
 //! - `error`: errors and their kinds; `quote`: names and texts in SQL
 
@@ -25,6 +25,7 @@ mod login;
 mod options;
 mod quote;
 mod row;
+mod saslprep;
 mod socket;
 mod startup;
 mod tls;

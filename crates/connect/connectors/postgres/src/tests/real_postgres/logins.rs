@@ -34,12 +34,15 @@ fn mode(mode: SslMode) -> SslOptions {
 #[tokio::test]
 #[ignore = "needs PostgreSQL"]
 async fn a_password_for_scram_is_normalised_as_the_server_has_stored_it() {
-    // SASLprep replaces the ligature and the no-break space.
-    let password = "\u{fb01}ne\u{a0}day";
-    let sql = format!("DROP ROLE IF EXISTS by_saslprep; CREATE ROLE by_saslprep LOGIN PASSWORD '{password}'");
-    let mut database = Database::new("saslprep", &sql).await;
-    database.options.password = Some(Password::new(password));
-    assert_eq!(log_in(&database, "by_saslprep", mode(SslMode::Disable)).await, Ok(false));
+    // SASLprep replaces the ligature and the no-break space. For the others, PostgreSQL differs from the RFC.
+    let passwords = ["\u{fb01}ne\u{a0}day", "pass\u{1d43}", "a\u{341}b", "\u{5e9}\u{2122}\u{5e9}", "\u{ad}"];
+    for (number, password) in passwords.into_iter().enumerate() {
+        let sql =
+            format!("DROP ROLE IF EXISTS by_saslprep; CREATE ROLE by_saslprep LOGIN PASSWORD '{password}'");
+        let mut database = Database::new(&format!("saslprep{number}"), &sql).await;
+        database.options.password = Some(Password::new(password));
+        assert_eq!(log_in(&database, "by_saslprep", mode(SslMode::Disable)).await, Ok(false), "{number}");
+    }
 }
 
 #[tokio::test]
