@@ -245,7 +245,7 @@ impl Cluster {
     }
 }
 
-fn remove(disk: &SimDisk, dir: &Path) {
+pub(super) fn remove(disk: &SimDisk, dir: &Path) {
     let files: Vec<PathBuf> = disk.image(dir).into_keys().collect();
     files.iter().for_each(|file| disk.remove_file(file).expect("it was listed"));
     let _may_be_missing = disk.remove_dir(dir);

@@ -1,6 +1,7 @@
 //! Scripts: the seed chooses the order of events, the script chooses faults and goals.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::pin::pin;
 use std::task::{Context, Poll, Waker};
 
@@ -18,8 +19,8 @@ use super::Cluster;
 use super::clients::Goal;
 use super::member::CONTROLLER;
 use super::network::{Caller, Delays, End, Send};
-use crate::machine::Turn;
-use crate::machine::WALL_MS;
+use super::outages::remove;
+use crate::machine::{DIR, Turn, WALL_MS};
 
 const BROKER: i32 = CONTROLLER + 1;
 
@@ -71,6 +72,21 @@ impl Cluster {
         self.clients[0].set_goal(goal);
         self.ask(0, BROKER);
         self.run_for(1_000);
+    }
+
+    /// Lets [`BROKER`] apply this response to its Fetch of the metadata log.
+    fn answer_metadata_fetch(&mut self, partition: PartitionData) {
+        let topic = FetchableTopicResponse { partitions: vec![partition], ..Default::default() };
+        let response = FetchResponse { responses: vec![topic], ..FetchResponse::default() };
+        let version = 17;
+        let body = response.to_bytes(version).expect("the response can be written");
+        let now = self.now;
+        let machine = self.machine(BROKER);
+        // One of these is the number of the request in flight.
+        (0..1_000).for_each(|number| {
+            machine.deliver(Recipient::Metadata(number), Ok((body.clone(), version)), now)
+        });
+        machine.turn(Turn::Background, now);
     }
 
     /// Cuts all links between a broker and the controller.
@@ -134,6 +150,8 @@ fn a_broker_that_has_lost_its_metadata_log_keeps_its_partitions() {
         cluster.reach(Goal::Produce { topic: "t".to_owned(), partition, value: 1 }, BROKER);
     }
     cluster.cut_power_losing(BROKER, Loss::Everything, 1);
+    // The power cut is not enough, because a broker syncs the records that create a durable topic.
+    remove(&cluster.machine(BROKER).disk, &Path::new(DIR).join("__cluster_metadata-0"));
     // Heartbeats arrive before the metadata log.
     cluster.network.delays.slow_channel = Some((Channel::Metadata, 50));
     cluster.recover();
@@ -255,22 +273,32 @@ fn a_broker_stops_at_a_metadata_record_of_an_unknown_type() {
     batch.append(WALL_MS, None, Some(&record), &[]).expect("a small record fits");
     let partition = PartitionData {
         current_leader: LeaderIdAndEpoch { leader_id: CONTROLLER, leader_epoch: 1 },
+        // With 0, the broker would stop for another reason: its leader has lost committed records.
+        high_watermark: -1,
         records: Records::Bytes(batch.build(&mut Scratch::new())),
         ..PartitionData::default()
     };
-    let topic = FetchableTopicResponse { partitions: vec![partition], ..Default::default() };
-    let response = FetchResponse { responses: vec![topic], ..FetchResponse::default() };
-    let version = 17;
-    let body = response.to_bytes(version).expect("the response can be written");
-    let now = cluster.now;
-    let machine = cluster.machine(BROKER);
-    // One of these is the number of the request in flight.
-    (0..1_000)
-        .for_each(|number| machine.deliver(Recipient::Metadata(number), Ok((body.clone(), version)), now));
-    machine.turn(Turn::Background, now);
-    assert!(machine.node().is_some_and(|node| node.fault().is_some()), "the broker continues");
+    cluster.answer_metadata_fetch(partition);
+    let fault = format!("{:?}", cluster.machine(BROKER).node().expect("it runs").fault());
+    assert!(fault.starts_with("Some(Metadata(Batch("), "{fault}");
     cluster.kill(BROKER);
     cluster.recover();
+}
+
+#[test]
+fn a_node_fetches_again_at_once_only_from_a_leader_whose_address_it_knows() {
+    for (leader_id, has_address) in [(CONTROLLER, true), (99, false)] {
+        let mut cluster = Cluster::started(1);
+        cluster.answer_metadata_fetch(PartitionData {
+            error_code: ErrorCode::FencedLeaderEpoch.code(),
+            current_leader: LeaderIdAndEpoch { leader_id, leader_epoch: 10 },
+            ..PartitionData::default()
+        });
+        let node = cluster.machine(BROKER).node().expect("it runs");
+        assert_eq!(node.quorum().leader_id, leader_id);
+        let requests = node.take_outgoing(Channel::Metadata.traffic());
+        assert_eq!(requests.iter().any(|request| request.channel == Channel::Metadata), has_address);
+    }
 }
 
 #[test]
@@ -320,6 +348,23 @@ fn a_controller_with_a_new_disk_finds_the_voters_in_a_snapshot() {
     assert!(cluster.outcome.snapshots > snapshots, "the controller has fetched records, no snapshot");
     let voters = cluster.machines[&lost].node().expect("it runs").quorum().voters;
     assert_eq!(voters.len(), 3);
+}
+
+#[test]
+fn a_broker_copies_a_snapshot_of_an_earlier_epoch() {
+    let mut cluster = Cluster::started(1);
+    // Until there is a snapshot. In its next epoch, the controller writes no other.
+    cluster.run_for(30_000);
+    cluster.machine(CONTROLLER).settings.metadata.max_record_bytes_between_snapshots = 1 << 30;
+    cluster.kill(CONTROLLER);
+    cluster.recover();
+    let snapshots = cluster.outcome.snapshots;
+    cluster.kill(BROKER);
+    remove(&cluster.machine(BROKER).disk, &Path::new(DIR).join("__cluster_metadata-0"));
+    cluster.run_until(|cluster| cluster.outcome.snapshots > snapshots);
+    cluster.run_for(1_000);
+    assert_eq!(cluster.outcome.snapshots, snapshots + 1, "one request is enough for a small snapshot");
+    cluster.recover();
 }
 
 #[test]
