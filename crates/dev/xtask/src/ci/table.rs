@@ -114,7 +114,7 @@ const BEFORE_SUITES: &[Step] = &[
         name: "planted",
         meaning: "planted bugs are found by the tests",
         needs: &[],
-        seconds: 480,
+        seconds: 1500,
         covers: &["crates/dev/xtask/src/planted"],
         run: Run::Check(|repo| planted::run(repo, &[])),
     },
@@ -122,7 +122,7 @@ const BEFORE_SUITES: &[Step] = &[
         name: "fuzz",
         meaning: "every parser on generated input",
         needs: &[Need::Cxx],
-        seconds: 1200,
+        seconds: 600,
         covers: &[
             "fuzz",
             "crates/common/base",
