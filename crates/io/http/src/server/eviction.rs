@@ -52,7 +52,7 @@ pub fn choose(open: &[Candidate], now: Instant) -> Option<usize> {
     for (_, connection) in candidates() {
         *counts.entry(connection.client).or_default() += 1;
     }
-    // A client that opens many connections loses its own, and not those of other clients.
+    // Within this rank, the client with the most connections loses one, so that a flood displaces itself.
     let (index, _) =
         candidates().min_by_key(|(_, connection)| (Reverse(counts[&connection.client]), connection.since))?;
     Some(index)
