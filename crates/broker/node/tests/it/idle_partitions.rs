@@ -1,8 +1,9 @@
 //! A follower whose fetch session is so large that its idle partitions are skipped.
 
 use klamm_base::Uuid;
+use klamm_base::codec::Records;
 use klamm_node::ListenerRole;
-use klamm_sim::calls::delete_topic;
+use klamm_sim::calls::{delete_topic, set_topic_config};
 use klamm_sim::client::Pending;
 use klamm_sim::requests::{batch, fetch, produce};
 use klamm_sim::{Client, SimNode};
@@ -32,7 +33,11 @@ struct Follower {
 impl Follower {
     /// Creates a follower with a session whose partitions are all idle.
     fn new() -> Follower {
-        let mut sim = SimNode::started(1, &[]);
+        Follower::of_leader_with(&[])
+    }
+
+    fn of_leader_with(settings: &[(&str, &str)]) -> Follower {
+        let mut sim = SimNode::started(1, settings);
         let mut controller = Client::on(sim.connect_to("CONTROLLER", ListenerRole::Controller));
         let (broker_epoch, client) = (register(&mut sim, &mut controller), Client::new(&sim));
         let mut follower =
@@ -172,4 +177,23 @@ fn a_follower_stays_in_the_isr_of_a_partition_that_has_been_idle_for_long() {
     assert!(follower.sim.is_waiting(produced.task), "the record is acknowledged without the follower");
     follower.fetch(&[(last, 1)]);
     assert!(!follower.sim.is_waiting(produced.task));
+}
+
+#[test]
+fn a_throttled_follower_gets_no_records_when_its_fetch_ends_before_the_pause() {
+    let mut follower = Follower::of_leader_with(&[("leader.replication.throttled.rate", "10")]);
+    let Follower { sim, client, .. } = &mut follower;
+    set_topic_config(sim, client, "t", "leader.replication.throttled.replicas", "*");
+    follower.produce(0);
+    // The follower leaves the ISR, whose members are not throttled.
+    (0..30).for_each(|_| follower.pass(WAIT_MS));
+    let has_records = |it: &PartitionData| matches!(&it.records, Records::Bytes(bytes) if !bytes.is_empty());
+    let copied = [(); 4].map(|()| {
+        let pending = follower.send(&[(0, 0)]);
+        follower.sim.run();
+        follower.pass(WAIT_MS);
+        follower.receive(pending).iter().any(has_records)
+    });
+    // The batch has about 70 bytes, so the pause takes seven seconds, and each fetch two.
+    assert_eq!(copied, [true, false, false, true]);
 }

@@ -30,12 +30,22 @@ pub(super) struct FetchResults {
 }
 
 impl Fetch<'_> {
+    /// Until when a follower gets no records of throttled partitions.
+    fn throttled_until(&self, before: Option<&FetchResults>) -> Option<Mono> {
+        match before {
+            // The request's own limit, or records of other partitions, may have ended the wait early. Bytes that other
+            // fetchers got meanwhile do not prolong it, because they could always be first.
+            Some(before) => before.throttled_until.filter(|at| *at > self.replicas.common.host.clock.mono()),
+            None if self.follower.is_some() => {
+                self.replicas.fetchers.throttles.send_at(self.context.now.mono)
+            }
+            None => None,
+        }
+    }
+
     /// Reads all partitions in order until the response is full. The first batch is always complete.
     pub(super) async fn read(&self, before: Option<&FetchResults>) -> FetchResults {
-        // The second read comes when the wait of the first is over.
-        let is_limited = before.is_none() && self.follower.is_some();
-        let throttled_until =
-            is_limited.then(|| self.replicas.fetchers.throttles.send_at(self.context.now.mono)).flatten();
+        let throttled_until = self.throttled_until(before);
         let mut reading = FetchResults {
             found: Vec::new(),
             reads: Vec::new(),
