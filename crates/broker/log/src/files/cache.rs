@@ -46,6 +46,11 @@ pub trait FileSource: Send + Sync {
     /// Reading the file has failed while a response was sent, which then has no room for an error.
     fn read_failed(&self) {}
 
+    /// Whether the file was deleted or replaced meanwhile, so that a failure to open it is no fault of the disk.
+    fn is_outdated(&self) -> bool {
+        false
+    }
+
     /// These bytes without a copy, if the source is in memory.
     fn in_memory(&self, _position: u64, _len: u32) -> Option<Vec<Bytes>> {
         None

@@ -255,6 +255,10 @@ impl FileSource for Segment {
         self.file(OpenMode::Read)
     }
 
+    fn is_outdated(&self) -> bool {
+        Segment::is_outdated(self)
+    }
+
     fn read_failed(&self) {
         self.distrust();
     }

@@ -273,7 +273,8 @@ impl Partition {
         };
         let Some(slice) = read.slice else { return Ok(None) };
         let mut records = BytesMut::zeroed(slice.len as usize);
-        let file = slice.source.open().map_err(|fault| Some(fault.into()))?;
+        let file =
+            slice.source.open().map_err(|fault| (!slice.source.is_outdated()).then(|| fault.into()))?;
         file.read_exact_at(&mut records, slice.position).map_err(|source| {
             // A file that is shorter than before was truncated.
             let is_fault = source.kind() != ErrorKind::UnexpectedEof;
