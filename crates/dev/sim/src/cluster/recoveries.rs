@@ -281,3 +281,65 @@ fn open(machine: &Machine) -> StoppedNode<'_> {
 fn own_copy(machine: &Machine) -> MetadataCopy {
     open(machine).own_copy().expect("the disk works")
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const FOUNDERS: [i32; 2] = [1, 2];
+    const STALE: i32 = 3;
+
+    fn start(cluster: &mut Cluster, ids: &[i32]) {
+        ids.iter().for_each(|id| cluster.machine(*id).start_at = cluster.now.mono);
+    }
+
+    /// A stopped cluster in which the log of the stale voter begins after a snapshot. Also returns that offset.
+    fn first_history() -> (Cluster, i64) {
+        let mut cluster = Cluster::with_nodes(3, 1, SeededRng::new(1), false);
+        cluster.clients.clear();
+        cluster.recover();
+        // The elections raise the epoch above that of the second history.
+        for _ in 0..8 {
+            CONTROLLERS.into_iter().for_each(|id| cluster.end_process(id));
+            start(&mut cluster, &CONTROLLERS);
+            cluster.run_until(Cluster::are_all_controllers_voters);
+        }
+        // The leader deletes the records that this voter lacks.
+        cluster.end_process(STALE);
+        cluster.run_for(70_000);
+        start(&mut cluster, &[STALE]);
+        cluster.run_for(5_000);
+        (1..=4).for_each(|id| cluster.end_process(id));
+        let files = cluster.machines[&STALE].replica("__cluster_metadata-0");
+        let segments =
+            files.keys().filter_map(|path| path.file_name()?.to_str()?.strip_suffix(".log")?.parse().ok());
+        let log_start: i64 = segments.min().expect("a segment");
+        assert!(log_start > 50, "the voter has not copied a snapshot: {:?}", files.keys());
+        (cluster, log_start)
+    }
+
+    #[test]
+    fn the_founders_of_a_second_history_refuse_the_snapshot_of_a_stale_voter() {
+        // Without a gap, the stale voter's log begins exactly where those of the founders end.
+        for gap in [10, 0] {
+            let (mut cluster, log_start) = first_history();
+            cluster.quorum_loss = QuorumLoss::SecondHistory;
+            FOUNDERS.into_iter().for_each(|id| cluster.empty_controller(id));
+            start(&mut cluster, &FOUNDERS);
+            let quorum = |cluster: &Cluster, id: i32| cluster.machines[&id].node().map(|node| node.quorum());
+            let has_grown = |cluster: &Cluster, id| {
+                quorum(cluster, id).and_then(|it| it.high_watermark) >= Some(log_start - gap)
+            };
+            cluster.run_until(|cluster| FOUNDERS.into_iter().all(|id| has_grown(cluster, id)));
+
+            // The other founder can only elect the stale voter, whose log is newer.
+            let leader = quorum(&cluster, FOUNDERS[0]).expect("it runs").leader_id;
+            let follower = FOUNDERS.into_iter().find(|id| *id != leader).expect("there are two");
+            cluster.end_process(leader);
+            start(&mut cluster, &[STALE]);
+            cluster.run_for(20_000);
+            assert_eq!(cluster.outcome.lost_quorum.refused_leaders, 1, "gap {gap}");
+            assert_eq!(own_copy(&cluster.machines[&follower]).replica.end.offset, log_start - gap);
+        }
+    }
+}
