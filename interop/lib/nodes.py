@@ -90,6 +90,12 @@ def variables() -> dict[str, str]:
     return {name: value for name, value in os.environ.items() if not name.startswith("KAFKA_")}
 
 
+def processors() -> list[str]:
+    """The arguments that give a node of Klamm the threads of a machine with `KLAMM_PROCESSORS` processors."""
+    count = os.environ.get("KLAMM_PROCESSORS")
+    return ["--override", f"klamm.processors={count}"] if count else []
+
+
 class Node:
     """A process with the properties file NAME.properties in `home`. The next start uses the current `program`."""
 
@@ -120,7 +126,7 @@ class Node:
 
     def line(self) -> list[str]:
         if not self.program.jars:
-            return [os.environ["KLAMM_BIN"], "serve", str(self.properties)]
+            return [os.environ["KLAMM_BIN"], "serve", str(self.properties), *processors()]
         return ["java", *self.program.options, *self.variables.get("KAFKA_OPTS", "").split(),
                 f"-Dlog4j2.configurationFile={INTEROP}/lib/kafka-broker/log4j2.xml", f"-Dbroker.log={self.log_file}",
                 "-cp", f"{os.environ[self.program.jars]}/*", "kafka.Kafka", str(self.properties)]
@@ -192,7 +198,8 @@ class Dev(Node):
 
     def line(self) -> list[str]:
         overrides = [word for override in self.overrides for word in ("--override", override)]
-        return [os.environ["KLAMM_BIN"], "dev", "--dir", str(self.data), "--port", str(self.port), *overrides]
+        return [os.environ["KLAMM_BIN"], "dev", "--dir", str(self.data), "--port", str(self.port), *processors(),
+                *overrides]
 
     def __enter__(self) -> Self:
         return self.start()

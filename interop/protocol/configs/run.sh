@@ -7,4 +7,6 @@
 #   run.sh --record FAMILY DIR PORT     replace data/FAMILY-4.4.0.json.gz by the answers of such a broker, freshly formatted
 source "$(dirname "$0")/../../lib/env.sh"
 [[ ${1:-} == --record || ${1:-} == --properties ]] || need_klamm
+# With more processors, Klamm accepts higher numbers of threads than Kafka.
+export KLAMM_PROCESSORS=2
 exec python3 "$interop/protocol/configs/configs.py" "$@"

@@ -51,13 +51,14 @@ class Process:
             numbers = os.listdir(self.proc / "fd")
         except OSError:
             return 0, 0
-        sockets = 0
+        # Each network thread that starts has another descriptor of one socket for signals.
+        targets = set()
         for number in numbers:
             try:
-                sockets += os.readlink(self.proc / "fd" / number).startswith("socket:")
+                targets.add(os.readlink(self.proc / "fd" / number))
             except OSError:
                 pass
-        return len(numbers), sockets
+        return len(numbers), sum(target.startswith("socket:") for target in targets)
 
     def seconds(self):
         """Processor time used so far."""

@@ -191,6 +191,7 @@ klamm.max.segments: {kind: INT, min: 1}
 klamm.memory.max.bytes: {kind: LONG, min: 134217728}
 klamm.metrics.dialects: {kind: LIST, listOf: ["a", "d", "e"]}
 klamm.metrics.max.partitions: {kind: INT, min: 0}
+klamm.processors: {kind: INT, min: 1}
 klamm.queued.max.decoded.bytes: {kind: LONG, min: 1048576}
 klamm.queued.max.response.bytes: {kind: LONG, min: 1048576}
 klamm.quorum.founding.wait.ms: {kind: INT, min: 0}

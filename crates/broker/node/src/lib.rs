@@ -56,11 +56,12 @@ pub use lifecycle::registration::Phase;
 pub use metadata::raft_client::quorum::QuorumView;
 pub use metadata::recovery::{MetadataCopy, RecoveryFault, RecoveryPlan, StoppedNode};
 pub use node::{
-    Background, BrokerMetrics, ClusterMetrics, Condition, DirectoryMetrics, Failover, GroupOffset,
+    Background, BrokerMetrics, Cleaner, ClusterMetrics, Condition, DirectoryMetrics, Failover, GroupOffset,
     GroupsMetrics, LoadTimes, Node, NodeMetrics, NodeOptions, PartitionMetrics, PartitionName,
     RegistrationState, RemoteSums, ReplicaSync, RestartStatus, RetentionUse, RuntimeMetrics, ScrubCounts,
     Services, SessionMetrics, StopRisk, TieringMetrics, TopicMetrics, TransactionsMetrics,
 };
+pub use partitions::maintenance::compaction_queue::Compaction;
 pub use partitions::remote::RemoteCounts;
 pub use partitions::shares::{ShareMetrics, SharesMetrics};
 pub use partitions::{FollowerMetrics, LogMetrics, TopicCounts};

@@ -5,7 +5,7 @@
 //!
 //! * [`serving`] – starts the threads and tasks below for a node
 //! * [`listener`] – binds addresses and accepts connections; [`admission`] – limits on connections
-//! * [`network_thread`] – a thread with its share of the connections
+//! * [`network_thread`] – the threads that serve connections
 //! * [`connection`] – receives frames of a client and sends responses in order
 //! * [`handler`] – the interface between a connection and the service that answers it; `service` – the node as that
 //!   service

@@ -1,14 +1,11 @@
 //! The threads and tasks that serve one node.
-//!
-//! Nothing here is generic or async for its callers: otherwise connections and requests would be compiled in their crate,
-//! which `release` does not optimise.
 
 use std::io;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::thread::JoinHandle;
 
-use klamm_node::{ListenerRole, Traffic};
+use klamm_node::ListenerRole;
 use klamm_settings::{Settings, SocketSettings};
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
@@ -20,8 +17,8 @@ use crate::host::peers::{self, Caller};
 use crate::host::work::Work;
 use crate::listener::{Acceptor, Listener, accept};
 use crate::metrics::Observed;
-use crate::metrics::requests::{Meter, RequestMetrics};
-use crate::network_thread::NetworkThread;
+use crate::metrics::requests::AllRequestMetrics;
+use crate::network_thread::NetworkThreads;
 use crate::scheduling::BySender;
 use crate::scheduling::pool::Pools;
 use crate::scheduling::request_threads::RequestThreads;
@@ -31,7 +28,7 @@ use crate::service::NodeService;
 pub struct Serving {
     /// Tasks on the caller's thread. They end only by a panic.
     pub tasks: JoinSet<()>,
-    network_threads: Rc<Vec<NetworkThread>>,
+    network_threads: Rc<NetworkThreads>,
     request_threads: [JoinHandle<()>; 2],
     /// The limits of the controller's listeners, then those of the broker's.
     admissions: [Arc<Admission>; 2],
@@ -40,7 +37,7 @@ pub struct Serving {
 
 /// The threads that remain when the listeners are closed.
 pub struct ServingThreads {
-    network_threads: Vec<NetworkThread>,
+    network_threads: NetworkThreads,
     request_threads: [JoinHandle<()>; 2],
 }
 
@@ -50,11 +47,11 @@ impl Serving {
     /// # Errors
     /// A thread cannot be started.
     pub fn start(work: &Arc<Work>, sockets: &SocketSettings) -> io::Result<(Serving, Observed)> {
-        let cores = std::thread::available_parallelism().map_or(1, |cores| cores.get());
-        let pools = pools(sockets, 2 * cores);
+        let pools = pools(sockets, 2 * work.node.settings().threads.network_max());
         let looked_after = work.clone();
         let (queues, request_threads) = RequestThreads::start(&pools, move || looked_after.look_after())?;
-        let (network_threads, requests) = start_network_threads(work, &pools, queues, cores)?;
+        let requests = AllRequestMetrics::default();
+        let network_threads = start_network_threads(work, &pools, queues, requests.clone())?;
         let admissions = [admission(&work.node), admission(&work.node)];
         let observed =
             Observed::new(work.clone(), requests, admissions.clone().into(), pools.clients.clone());
@@ -67,10 +64,7 @@ impl Serving {
     pub fn start_tasks(&mut self, work: &Arc<Work>, caller: &Caller) {
         let timed = work.clone();
         self.tasks.spawn_local(async move { timed.run_timers().await });
-        self.tasks.spawn_local(peers::send_requests(work.clone(), caller.clone(), Traffic::Control));
-        for traffic in [Traffic::Replication, Traffic::CatchUp] {
-            self.tasks.spawn_local(peers::copy_records(work.clone(), caller.clone(), traffic));
-        }
+        self.tasks.spawn_local(peers::send_requests(work.clone(), caller.clone()));
     }
 
     /// Accepts connections on the sockets of a listener.
@@ -113,8 +107,7 @@ impl Serving {
 impl ServingThreads {
     /// Completes the running requests, closes the connections, and waits for the threads.
     pub fn stop(self) {
-        let threads: Vec<_> = self.network_threads.into_iter().map(NetworkThread::stop).collect();
-        threads.into_iter().for_each(join);
+        self.network_threads.stop().into_iter().for_each(join);
         // They end with the last network thread.
         self.request_threads.into_iter().for_each(join);
     }
@@ -132,24 +125,19 @@ fn pools(sockets: &SocketSettings, network_threads: usize) -> BySender<Arc<Pools
     }
 }
 
-/// Starts a pair of network threads for each core. Also returns the metrics of each thread.
+/// Each thread adds its metrics to `metrics` when it starts.
 fn start_network_threads(
     work: &Arc<Work>,
     pools: &BySender<Arc<Pools>>,
     request_threads: RequestThreads,
-    cores: usize,
-) -> io::Result<(Vec<NetworkThread>, Vec<Arc<RequestMetrics>>)> {
-    let metrics: Vec<[Arc<RequestMetrics>; 2]> = (0..cores).map(|_| Default::default()).collect();
-    let start = |(number, metrics): (usize, &[Arc<RequestMetrics>; 2])| {
-        let work = work.clone();
-        let threads = request_threads.clone();
-        let meters = metrics.clone().map(Meter::new);
-        let service =
-            move |kind| NodeService::new(work.clone(), kind, meters[kind as usize].clone(), threads.clone());
-        NetworkThread::start(number, pools.clone(), service)
-    };
-    let network_threads = metrics.iter().enumerate().map(start).collect::<io::Result<_>>()?;
-    Ok((network_threads, metrics.into_flattened()))
+    metrics: AllRequestMetrics,
+) -> io::Result<NetworkThreads> {
+    let node = work.node.clone();
+    let pairs_max = Box::new(move |listener: &str| node.settings().threads.network_of(listener));
+    let work = work.clone();
+    let service =
+        move |kind| NodeService::new(work.clone(), kind, metrics.add_thread(), request_threads.clone());
+    NetworkThreads::start(pools.clone(), pairs_max, service)
 }
 
 /// Waits for a thread. The log has its panic, if there was one.

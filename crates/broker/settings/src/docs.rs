@@ -93,7 +93,7 @@ mod tests {
     fn every_public_property_is_named_once_per_resource() {
         let text = settings_by_status();
         assert!(text.contains("| `create.topic.policy.class.name` | "), "{text}");
-        assert!(text.contains("`log.cleaner.threads`"), "{text}");
+        assert!(text.contains("`num.io.threads`"), "{text}");
         assert!(!text.contains("`num.partitions`"), "works, so is in no list: {text}");
         assert!(working_settings().contains("| `num.partitions` | `1` | Number of partitions"));
     }

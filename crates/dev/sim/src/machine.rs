@@ -15,8 +15,8 @@ use klamm_log::disk::sim::{Faults, SimDisk};
 use klamm_log::{Disk, LogDir, MetaProperties, MetadataDir, SnapshotId, Writes};
 use klamm_metadata::bootstrap::{Format, FormatQuorum};
 use klamm_node::{
-    Connection, Node, NodeFault, NodeOptions, OneWorker, PeerResponse, Phase, Recipient, RequestOutcome,
-    SlowWork, StartFault, WallClock,
+    Cleaner, Connection, Node, NodeFault, NodeOptions, OneWorker, PeerResponse, Phase, Recipient,
+    RequestOutcome, SlowWork, StartFault, WallClock,
 };
 use klamm_settings::Settings;
 
@@ -234,7 +234,7 @@ impl Machine {
             (self.clocks.when(node.next_deadline()) <= now, Turn::Timers),
             (node.slow_work().has_work(), Turn::SlowWork),
             (node.background_work(), Turn::Background),
-            (node.cleaner_work(), Turn::Cleaner),
+            (Cleaner(node).has_work(), Turn::Cleaner),
             (must_stop, Turn::Stop),
         ];
         let others = others.into_iter().filter_map(|(is_ready, turn)| is_ready.then_some(turn));
@@ -272,7 +272,7 @@ impl Machine {
             Turn::SlowWork => return node.slow_work().take().map(SlowWork::run).is_some(),
             Turn::Read(dir) => return node.reads(dir).take().map(SlowWork::run).is_some(),
             Turn::Background => return node.background_turn(now),
-            Turn::Cleaner => return node.cleaner_turn(now),
+            Turn::Cleaner => return Cleaner(node).turn_and_compact(now),
             Turn::Stop => {
                 let stopped = self.stop(now);
                 assert!(

@@ -11,7 +11,7 @@ use klamm_base::rng::{Rng, SeededRng, random_uuid};
 use klamm_base::{Mono, Now};
 use klamm_log::disk::sim::SimDisk;
 use klamm_metadata::bootstrap::FormatQuorum;
-use klamm_node::{Connection, ListenerRole, Node, Phase, Principal, RequestOutcome, StartFault};
+use klamm_node::{Cleaner, Connection, ListenerRole, Node, Phase, Principal, RequestOutcome, StartFault};
 use klamm_settings::Settings;
 
 use crate::executor::TaskId;
@@ -198,7 +198,7 @@ impl SimNode {
     pub fn background(&mut self) {
         let node = self.node().clone();
         while node.background_work() && node.background_turn(self.now)
-            || node.cleaner_work() && node.cleaner_turn(self.now)
+            || Cleaner(&node).turn_and_compact(self.now)
         {}
     }
 

@@ -15,7 +15,7 @@ const BYTES_MAX: usize = i32::MAX as usize;
 /// Memory of an [`OffsetMap`].
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct MapSize {
-    /// One cleaner thread's part of `log.cleaner.dedupe.buffer.size`.
+    /// One log's part of `log.cleaner.dedupe.buffer.size`.
     pub bytes: usize,
     /// `log.cleaner.io.buffer.load.factor`: maximum part of the slots in use.
     pub load_factor: f64,
@@ -30,6 +30,14 @@ pub struct OffsetMap {
 }
 
 impl MapSize {
+    /// The part of this memory that holds the keys of `offsets` records, if that is less than all.
+    pub fn for_offsets(self, offsets: u64) -> MapSize {
+        let slots_per_key = self.load_factor.recip().max(2.0);
+        let slots = (offsets as f64 + 1.0) * slots_per_key;
+        let bytes = (slots as usize).saturating_mul(size_of::<Slot>());
+        MapSize { bytes: bytes.min(self.bytes), ..self }
+    }
+
     /// Number of slots, and maximum number of keys in them: at least one key, so that every round makes progress, and at
     /// least one empty slot, where lookups end.
     fn counts(self) -> (usize, usize) {

@@ -4,7 +4,7 @@
 //! |---|---|---|
 //! | small batches | eight | all except [`Writes::Large`] |
 //! | large batches | eight | all except [`Writes::Small`] |
-//! | old records that a replica copies | one | [`Writes::All`]; as for large batches if an urgent op follows them |
+//! | old records that a replica copies | eight | [`Writes::All`]; as for large batches if an urgent op follows them |
 //!
 //! So a small append waits neither for the lock of a large write, nor for its thread.
 
@@ -15,9 +15,9 @@ const LARGE_BYTES_MIN: usize = 128 * 1024;
 const QUEUES_OF_LANE: u8 = 8;
 
 /// Write queues of a log directory.
-pub const WRITE_QUEUES: usize = CATCH_UP + 1;
+pub const WRITE_QUEUES: usize = CATCH_UP + QUEUES_OF_LANE as usize;
 
-/// The write queue of logs that copy old records.
+/// The first write queue of logs that copy old records.
 pub const CATCH_UP: usize = 2 * QUEUES_OF_LANE as usize;
 
 /// What a turn writes.
@@ -48,7 +48,7 @@ impl Writes {
 pub fn write_queue_for(log: u64, batch_bytes: usize, catches_up: bool) -> u8 {
     let number = (log % u64::from(QUEUES_OF_LANE)) as u8;
     match catches_up {
-        true => CATCH_UP as u8,
+        true => CATCH_UP as u8 + number,
         false if batch_bytes >= LARGE_BYTES_MIN => QUEUES_OF_LANE + number,
         false => number,
     }

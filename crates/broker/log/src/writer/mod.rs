@@ -217,7 +217,7 @@ impl<T: Clone> Writer<T> {
                 assert!(write_queue.ops.is_empty(), "a turn has left {} ops behind", write_queue.ops.len());
                 let log = op.log_queue.key();
                 let is_taken = |op: &WriteOp| match number {
-                    CATCH_UP => op.log_queue.key() == log,
+                    CATCH_UP.. => op.log_queue.key() == log,
                     _ => write_queue_of(op) == number,
                 };
                 write_queue.ops.extend(submitted.ops.extract_if(.., |(op, _)| is_taken(op)));

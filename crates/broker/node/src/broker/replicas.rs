@@ -11,17 +11,19 @@ use klamm_wire::{AlterPartitionRequest, AlterPartitionResponse};
 
 use super::common::Common;
 use super::coordinators::Coordinators;
-use crate::host::peers::{Channel, PeerResponse, REQUEST_TIMEOUT_MS, Recipient};
+use crate::host::peers::{Channel, FetcherId, PeerResponse, REQUEST_TIMEOUT_MS, Recipient};
 use crate::metadata::image::ImageView;
 use crate::partitions::Truncation;
 use crate::partitions::directory::balancer::Balancer;
 use crate::partitions::directory::moves::Moves;
 use crate::partitions::directory::strays::Strays;
 use crate::partitions::log_states::LogStates;
+use crate::partitions::maintenance::compaction_queue::CompactionQueue;
 use crate::partitions::remote::{RemoteCounts, RemoteLog, RemoteStorage};
 use crate::partitions::shares::Shares;
 use crate::partitions::{BatchLimits, Directory, Partition, Partitions, PlannedReplicas};
 use crate::replication::doubt::Doubt;
+use crate::replication::fetcher_pair::FetchContext;
 use crate::replication::fetchers::Fetchers;
 use crate::replication::follower_waits::FollowerWaits;
 use crate::replication::isr_changes::IsrChanges;
@@ -49,6 +51,8 @@ pub struct ReplicaManager {
     /// Replicas that move between log directories.
     pub moves: Moves,
     pub balancer: Balancer,
+    /// The logs that are compacted, or wait for it.
+    pub compactions: Mutex<CompactionQueue>,
     /// Copy the logs of partitions that other brokers lead.
     pub fetchers: Fetchers,
     /// Waiting fetches of brokers that copy partitions of this one.
@@ -152,11 +156,16 @@ impl ReplicaManager {
         wakes.wake_all();
     }
 
-    /// Sends the next fetches after an event: new metadata, a response, written records.
+    /// Sends all fetches that are due, after new metadata or a pause.
     pub fn fetch_turn(&self, now: Now) {
         if self.fetchers.is_following() {
-            self.send_fetches(now);
+            self.with_fetch_context(now, |context| self.fetchers.send_all(context));
         }
+    }
+
+    /// Sends the next fetches of one pair, after a response or when its records are written.
+    pub fn fetch_turn_of(&self, id: FetcherId, now: Now) {
+        self.with_fetch_context(now, |context| self.fetchers.send(id, context));
     }
 
     /// Sends the changes of ISRs that are due to the active controller.
@@ -182,16 +191,14 @@ impl ReplicaManager {
         self.isr_turn(now);
     }
 
-    /// Sends the fetches that are due.
-    pub fn send_fetches(&self, now: Now) {
-        let replica = Replica { id: self.common.node_id, epoch: self.common.epoch() };
-        self.fetchers.send(
-            replica,
-            &self.common.settings(),
-            &self.common.image.get(),
-            &self.common.host.peers,
-            now,
-        );
+    fn with_fetch_context(&self, now: Now, send: impl FnOnce(FetchContext<'_>)) {
+        send(FetchContext {
+            replica: Replica { id: self.common.node_id, epoch: self.common.epoch() },
+            settings: &self.common.settings(),
+            image: &self.common.image.get(),
+            peers: &self.common.host.peers,
+            now: now.mono,
+        });
     }
 
     fn isr_context<'a>(&self, brokers: &'a ImageView, now: Mono) -> IsrContext<'a> {

@@ -3,9 +3,12 @@
 //! `KafkaNetworkChannel`).
 //!
 //! ```text
-//! Peers::send, Peers::call ─► Outgoing ─► Node::take_outgoing ─► host ─► Node::deliver ─► recipient
+//! Peers::send, Peers::call ─► Outgoing ─► Peers::take ─► host ─► Node::deliver ─► recipient
 //! ```
+//!
+//! A host that serves a channel on another thread registers a route for it, so that its requests bypass the queue.
 
+use std::collections::BTreeMap;
 use std::future::poll_fn;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -13,7 +16,7 @@ use std::task::{Poll, Waker};
 
 use bytes::Bytes;
 use klamm_base::codec::{DecodeError, EncodeError, Message, Writer};
-use klamm_base::owned::Mutex;
+use klamm_base::owned::{Mutex, RwLock};
 use klamm_metadata::Probe;
 use klamm_wire::{ApiKey, Request};
 
@@ -62,7 +65,7 @@ pub enum Channel {
     CatchUp(u32),
 }
 
-/// Channels whose requests the host sends on one thread.
+/// Kinds of channels, which must not share a thread of the host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Traffic {
     /// Copies of new records, for which producers wait.
@@ -71,10 +74,6 @@ pub enum Traffic {
     CatchUp,
     /// All other requests.
     Control,
-}
-
-impl Traffic {
-    pub const ALL: [Traffic; 3] = [Traffic::Replication, Traffic::CatchUp, Traffic::Control];
 }
 
 impl Channel {
@@ -108,7 +107,7 @@ impl Channel {
     }
 }
 
-/// One of the `num.replica.fetchers` fetchers of a leader, or its companion for replicas that are behind.
+/// One of the fetchers of a leader, or its companion for replicas that are behind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct FetcherId {
     pub leader: i32,
@@ -117,9 +116,9 @@ pub struct FetcherId {
 }
 
 impl FetcherId {
-    /// The other fetcher of the pair.
-    pub fn companion(self) -> FetcherId {
-        FetcherId { catches_up: !self.catches_up, ..self }
+    /// The id of the pair, which is that of its fetcher of new records.
+    pub fn pair(self) -> FetcherId {
+        FetcherId { catches_up: false, ..self }
     }
 
     pub fn channel(self) -> Channel {
@@ -255,19 +254,17 @@ impl Drop for ResponseSlot {
     }
 }
 
+/// Hands a request to the thread that sends it.
+type DirectRoute = Box<dyn Fn(Outgoing) + Send + Sync>;
+
 /// Requests that the host has not taken yet.
 #[derive(Default)]
 pub struct Peers {
-    /// One queue for each kind of [`Traffic`].
-    queues: [Queue; Traffic::ALL.len()],
-    /// They count as waiting requests of [`Traffic::Control`].
-    probes: Mutex<Vec<Probe>>,
-}
-
-#[derive(Default)]
-struct Queue {
     waiting: Mutex<Vec<Outgoing>>,
+    /// They count as waiting requests.
+    probes: Mutex<Vec<Probe>>,
     has_waiting: AtomicBool,
+    routes: RwLock<BTreeMap<Channel, BTreeMap<Peer, DirectRoute>>>,
 }
 
 impl Peers {
@@ -281,9 +278,18 @@ impl Peers {
         recipient: Recipient,
     ) {
         let encode = Box::new(move |writer: &mut Writer, version| request.encode(writer, version));
-        let queue = self.queue(channel.traffic());
-        queue.waiting.lock().push(Outgoing { to, channel, key: Q::KEY, timeout_ms, encode, recipient });
-        queue.has_waiting.store(true, Ordering::Release);
+        let outgoing = Outgoing { to, channel, key: Q::KEY, timeout_ms, encode, recipient };
+        if let Some(route) = self.routes.read().get(&channel).and_then(|routes| routes.get(&outgoing.to)) {
+            return route(outgoing);
+        }
+        self.waiting.lock().push(outgoing);
+        self.has_waiting.store(true, Ordering::Release);
+    }
+
+    /// Passes all further requests of a channel to `route`, which must neither block nor call the node. They may overtake
+    /// requests in the queue, so this is only for channels with one request at a time.
+    pub fn add_route(&self, to: Peer, channel: Channel, route: DirectRoute) {
+        self.routes.write().entry(channel).or_default().insert(to, route);
     }
 
     /// Adds a request at once. The future waits for the response.
@@ -313,30 +319,25 @@ impl Peers {
     }
 
     /// Whether the host has requests to send. One atomic read.
-    pub fn has_waiting(&self, traffic: Traffic) -> bool {
-        self.queue(traffic).has_waiting.load(Ordering::Acquire)
+    pub fn has_waiting(&self) -> bool {
+        self.has_waiting.load(Ordering::Acquire)
     }
 
     /// Removes and returns the waiting requests.
-    pub fn take(&self, traffic: Traffic) -> Vec<Outgoing> {
-        let queue = self.queue(traffic);
-        let mut waiting = queue.waiting.lock();
-        queue.has_waiting.store(false, Ordering::Release);
+    pub fn take(&self) -> Vec<Outgoing> {
+        let mut waiting = self.waiting.lock();
+        self.has_waiting.store(false, Ordering::Release);
         std::mem::take(&mut *waiting)
     }
 
     /// Adds a probe for the host to carry out.
     pub fn probe(&self, probe: Probe) {
         self.probes.lock().push(probe);
-        self.queue(Traffic::Control).has_waiting.store(true, Ordering::Release);
+        self.has_waiting.store(true, Ordering::Release);
     }
 
     /// Removes and returns the waiting probes. Call it after [`Peers::take`].
     pub fn take_probes(&self) -> Vec<Probe> {
         std::mem::take(&mut *self.probes.lock())
-    }
-
-    fn queue(&self, traffic: Traffic) -> &Queue {
-        &self.queues[traffic as usize]
     }
 }

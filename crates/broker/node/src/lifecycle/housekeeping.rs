@@ -29,7 +29,7 @@ pub enum Job {
     Flush,
     /// Deletes expired offsets of groups.
     ExpireOffsets,
-    /// Compacts the dirtiest log of each directory, then deletes old segments of compacted logs.
+    /// Deletes old segments of compacted logs, then chooses the dirtiest ones of each directory for compaction.
     Clean,
     /// Checks some batches of each directory.
     Scrub,
@@ -37,8 +37,8 @@ pub enum Job {
     RemoveDeleted,
 }
 
-/// The threads that run jobs. Compaction of one log may take minutes, so it has its own (Kafka: `LogCleaner`); jobs
-/// that write to the directories of partitions do not delay the others.
+/// The threads that run jobs. Jobs that read many logs, and those that write to the directories of partitions, do not delay
+/// the others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Worker {
     Background,

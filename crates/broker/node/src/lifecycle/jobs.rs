@@ -6,7 +6,6 @@ use std::sync::atomic::Ordering;
 
 use klamm_base::Now;
 use klamm_log::{Checkpoint, LogFault, MapSize};
-use klamm_settings::TopicConfig;
 
 use crate::broker::Broker;
 use crate::host::events::StorageEvent;
@@ -15,7 +14,7 @@ use crate::lifecycle::scrubber::Scrubber;
 use crate::partitions::directory::checkpoints;
 use crate::partitions::directory::deletion_queue::{AT_A_TIME, DeletionQueue};
 use crate::partitions::maintenance::{cleaning, log_start};
-use crate::partitions::{Directory, Partition};
+use crate::partitions::{Directory, Partition, in_directory};
 use crate::waiting::gather::Wakes;
 
 /// A directory that failed, and why.
@@ -64,7 +63,7 @@ pub fn work_off(
             // Compacted logs expire with the cleaner's rounds, which must not lose segments (Kafka:
             // `LogManager.cleanupLogs`).
             let by_cleaner = broker.common.settings().log.cleaner.is_enabled;
-            let is_due = |config: &TopicConfig| !(by_cleaner && config.cleanup_compact);
+            let is_due = |partition: &Partition| !(by_cleaner && partition.config().cleanup_compact);
             for directory in good() {
                 retain(directory, &partitions, is_due, broker, deletion_queue, now, wakes)?;
             }
@@ -73,13 +72,11 @@ pub fn work_off(
         Job::Flush => partitions.iter().for_each(|partition| partition.flush_if_due(now.wall_ms)),
         Job::Clean => {
             let is_enabled = broker.common.settings().log.cleaner.is_enabled;
-            let round = cleaning_round(broker, now);
+            let is_due = |partition: &Partition| is_left_to_cleaner(partition, broker);
             for directory in good().filter(|_| is_enabled) {
-                let discard = |delay_ms, old| deletion_queue.segments_after(delay_ms, directory.clone(), old);
-                let cleaned = cleaning::clean_dirtiest(directory, &partitions, round, &discard, wakes);
-                has_more |= cleaned.map_err(|fault| (directory.clone(), fault))?;
-                let is_due = |config: &TopicConfig| config.cleanup_compact;
                 retain(directory, &partitions, is_due, broker, deletion_queue, now, wakes)?;
+                claim_dirtiest(directory, &partitions, broker, now)
+                    .map_err(|fault| (directory.clone(), fault))?;
             }
         }
         Job::Scrub => has_more = scrubber.turn(broker, now),
@@ -88,7 +85,38 @@ pub fn work_off(
     Ok(has_more)
 }
 
-fn cleaning_round(broker: &Broker, now: Now) -> cleaning::Round<'_> {
+/// Whether a log is a compacted one that no round has claimed.
+fn is_left_to_cleaner(partition: &Partition, broker: &Broker) -> bool {
+    partition.config().cleanup_compact && !broker.replicas.compactions.lock().is_claimed(partition)
+}
+
+/// Adds as many logs of a directory to the queue of compactions as it takes.
+fn claim_dirtiest(
+    directory: &Arc<Directory>,
+    partitions: &[Arc<Partition>],
+    broker: &Broker,
+    now: Now,
+) -> Result<(), LogFault> {
+    let settings = broker.common.settings();
+    let queue = &broker.replicas.compactions;
+    if !queue.lock().has_room(directory, &settings) {
+        return Ok(());
+    }
+    let here = in_directory(partitions, directory);
+    let unclaimed = here.filter(|partition| is_left_to_cleaner(partition, broker));
+    let candidates: Vec<_> =
+        unclaimed.filter(|partition| !queue.lock().is_paused(partition, now.mono)).collect();
+    for compaction in cleaning::due_logs(directory, &candidates, cleaning_round(broker, now))? {
+        let segment_bytes = compaction.partition.config().segment_bytes.into();
+        if !queue.lock().claim(compaction, segment_bytes, &settings) {
+            break;
+        }
+    }
+    Ok(())
+}
+
+/// The settings of a round of compaction that begins now.
+pub fn cleaning_round(broker: &Broker, now: Now) -> cleaning::Round<'_> {
     let cleaner = broker.common.settings().log.cleaner;
     cleaning::Round {
         map_size: MapSize { bytes: cleaner.map_bytes, load_factor: cleaner.map_load_factor },
@@ -123,7 +151,7 @@ pub fn write_log_states(broker: &Broker) -> Result<(), Failed> {
 fn retain(
     directory: &Arc<Directory>,
     partitions: &[Arc<Partition>],
-    is_due: impl Fn(&TopicConfig) -> bool,
+    is_due: impl Fn(&Partition) -> bool,
     broker: &Broker,
     deletion_queue: &DeletionQueue,
     now: Now,

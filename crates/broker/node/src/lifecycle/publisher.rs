@@ -51,6 +51,7 @@ impl Publisher {
         if !self.is_serving.load(Ordering::Acquire) {
             return PendingActions::default();
         }
+        resize_fetchers(broker, image, now, wakes);
         let mut applier = ImageApplier::new(&self.deletion_queue, broker, image, Some(&step.before), now);
         let topics = &step.changes.topics;
         // First, because a new topic may have the name of a deleted one.
@@ -85,6 +86,7 @@ impl Publisher {
         if let Some(risk) = SettingsAtRisk::of(&image, broker.common.node_id) {
             broker.common.log(MetadataEvent::SettingsAtRisk(risk));
         }
+        resize_fetchers(broker, &image, now, wakes);
         let mut applier = ImageApplier::new(&self.deletion_queue, broker, &image, None, now);
         // The partitions were opened with an earlier image.
         let topic_ids = broker.replicas.partitions.all().into_iter().map(|partition| partition.topic_id());
@@ -115,6 +117,13 @@ impl Publisher {
     }
 }
 
+fn resize_fetchers(broker: &Broker, image: &MetadataImage, now: Now, wakes: &mut Wakes) {
+    if broker.replicas.fetchers.resize(&broker.common.settings(), image.cluster.brokers().count()) {
+        // Brokers with the same settings do the same now. For their fetchers, this broker leads new partitions then.
+        broker.replicas.follower_waits.leadership_began(now.mono, wakes);
+    }
+}
+
 /// Applies the settings of an image to the partitions of some topics, or to the whole broker.
 fn apply_configs(
     broker: &Broker,
@@ -129,7 +138,6 @@ fn apply_configs(
         None => {
             broker.replicas.fetchers.throttles.set_rates(&settings.replication, now.mono);
             broker.replicas.moves.set_rate(settings.log.move_bytes_per_second, now.mono);
-            broker.replicas.fetchers.resize(&settings);
             broker.replicas.partitions.all()
         }
     };

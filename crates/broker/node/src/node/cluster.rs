@@ -16,21 +16,16 @@ use crate::api::auto_topic_creation;
 use crate::broker::MetadataManager;
 use crate::host::events::MetadataEvent;
 use crate::host::fault::{LoadFault, NodeFault};
-use crate::host::peers::{Channel, Outgoing, Peer, PeerFault, PeerResponse, Recipient, Traffic};
+use crate::host::peers::{Channel, Peer, PeerFault, PeerResponse, Peers, Recipient};
 use crate::lifecycle::registration::Phase;
 use crate::metadata::fetcher::{LogRequest, Purpose};
 use crate::metadata::raft_client::replica::is_about_leader;
 
 impl Node {
-    /// Whether there are requests for other nodes. One atomic read.
-    pub fn has_outgoing(&self, traffic: Traffic) -> bool {
-        self.broker.common.host.peers.has_waiting(traffic)
-    }
-
-    /// Removes and returns the requests that the host has to send. The host passes each response, or the reason why
-    /// there is none, to [`Node::deliver`] with the request's recipient.
-    pub fn take_outgoing(&self, traffic: Traffic) -> Vec<Outgoing> {
-        self.broker.common.host.peers.take(traffic)
+    /// The requests that the host has to send. The host passes each response, or the reason why there is none, to
+    /// [`Node::deliver`] with the request's recipient.
+    pub fn peers(&self) -> &Peers {
+        &self.broker.common.host.peers
     }
 
     /// Passes a response to its recipient. Blocks only for replication, when logs have to be truncated.

@@ -72,17 +72,6 @@ impl Node {
         Background::Cluster.turn(self, now) | Background::Storage.turn(self, now)
     }
 
-    /// True while logs may need compaction or scrubbing. It becomes due in [`Node::advance`] only.
-    pub fn cleaner_work(&self) -> bool {
-        self.housekeeping.lock().has_job(Worker::Cleaner)
-    }
-
-    /// Compacts at most one log of each directory, or scrubs some batches; false when neither was due. May take minutes,
-    /// so it needs a thread of its own; [`Node::prepare_stop`] ends it early.
-    pub fn cleaner_turn(&self, now: Now) -> bool {
-        self.job_turn(Worker::Cleaner, now)
-    }
-
     /// Runs the next job of a thread; false when none is due.
     pub(super) fn job_turn(&self, worker: Worker, now: Now) -> bool {
         let Some(job) = self.housekeeping.lock().take(worker) else { return false };

@@ -17,8 +17,7 @@ impl Failover<'_> {
             | self.0.broker.metadata.controller.watch.connection_closed(connection, now.mono)
     }
 
-    /// Removes and returns the probes that the host has to carry out. Call it after each [`Node::take_outgoing`] of
-    /// `Traffic::Control`.
+    /// Removes and returns the probes that the host has to carry out. Call it after each [`Peers::take`](crate::Peers::take).
     pub fn take_probes(self) -> Vec<Probe> {
         self.0.broker.common.host.peers.take_probes()
     }

@@ -4,6 +4,7 @@
 //! * [`registrations`] – what this node tells the controller about itself
 //! * [`start`] – from directories to a broker that serves
 //! * [`disk_work`] – turns of the writers, slow work; [`background`] – its division between two threads
+//! * [`cleaner`] – compaction on several threads
 //! * [`progress`] – effects of a writer's turn: log ends, commits, images, failed directories
 //! * [`replication`] – copies of other brokers' partitions, changes of ISRs
 //! * [`moves`] – moves between log directories
@@ -15,6 +16,7 @@
 //! * [`services`] – what the Schema Registry uses
 
 mod background;
+mod cleaner;
 mod cluster;
 mod disk_work;
 mod elections;
@@ -34,6 +36,7 @@ mod tests;
 mod timed;
 
 pub use background::Background;
+pub use cleaner::Cleaner;
 pub use failover::Failover;
 pub use in_sync::{ReplicaSync, RestartStatus, StopRisk};
 pub use metrics::{

@@ -26,13 +26,19 @@ impl Node {
         // Partitions first, because publishing an image with thousands of new topics would delay producers.
         let (metadata, partitions): (Vec<_>, Vec<_>) =
             done.into_iter().partition(|done| matches!(done.owner, LogOwner::Metadata));
-        for done in [partitions, metadata] {
+        for done in [partitions, metadata].into_iter().filter(|done| !done.is_empty()) {
             let mut wakes = Wakes::default();
-            for Done { owner, progress } in done {
-                self.progressed(&owner, &progress, now, &mut wakes);
+            for Done { owner, progress } in &done {
+                self.progressed(owner, progress, now, &mut wakes);
             }
             wakes.wake_all();
-            self.broker.replicas.fetch_turn(now);
+            let written = done.iter().filter_map(|done| match &done.owner {
+                LogOwner::Partition(partition) => Some(partition.id),
+                LogOwner::Metadata => None,
+            });
+            for id in self.broker.replicas.fetchers.pairs_of(written) {
+                self.broker.replicas.fetch_turn_of(id, now);
+            }
         }
     }
 

@@ -61,7 +61,7 @@ impl Node {
         self.truncate(truncations, now, &mut wakes);
         wakes.wake_all();
         broker.replicas.fetchers.applied(id, ids);
-        self.broker.replicas.fetch_turn(now);
+        broker.replicas.fetch_turn_of(id, now);
     }
 
     pub(super) fn truncate(&self, truncations: Vec<Truncation>, now: Now, wakes: &mut Wakes) {
@@ -88,7 +88,8 @@ impl Node {
             let has_tiered = truncations.iter().any(|it| it.partition.config().tiering.is_enabled);
             for truncation in truncations {
                 if truncated.is_err() {
-                    break;
+                    truncation.cancel();
+                    continue;
                 }
                 let partition = truncation.partition.clone();
                 let keeps_all = self.broker.replicas.log_states.may_have_acknowledged_all(partition.id);

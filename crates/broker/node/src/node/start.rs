@@ -341,6 +341,7 @@ fn replica_manager(
         strays: Default::default(),
         moves: Moves::default(),
         balancer: Balancer::default(),
+        compactions: Mutex::default(),
         fetchers: Fetchers::default(),
         follower_waits: FollowerWaits::default(),
         isr_changes: IsrChanges::default(),

@@ -20,7 +20,7 @@ use klamm_wire::{AllocateProducerIdsRequest, AllocateProducerIdsResponse, ApiKey
 use super::{Node, NodeOptions};
 use crate::coordinators::TRANSACTION_STATE_TOPIC;
 use crate::host::clock::WallClock;
-use crate::host::peers::{Peer, Traffic};
+use crate::host::peers::Peer;
 use crate::host::workers::OneWorker;
 use crate::lifecycle::registration::requests::{broker_registration, heartbeat};
 use crate::lifecycle::registration::{Phase, RequestedState};
@@ -330,8 +330,7 @@ fn repeated_to_next_controller(node: &Node, mut now: Now) -> Vec<ApiKey> {
     for _ in 0..50 {
         now.mono = now.mono.plus_ms(100);
         node.advance(now);
-        let outgoing =
-            node.take_outgoing(Traffic::Control).into_iter().filter(|outgoing| outgoing.to == other);
+        let outgoing = node.peers().take().into_iter().filter(|outgoing| outgoing.to == other);
         sent.extend(outgoing.map(|outgoing| outgoing.key).filter(|key| *key != ApiKey::Fetch));
     }
     sent.sort_unstable();

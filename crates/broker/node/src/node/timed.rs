@@ -38,7 +38,7 @@ const PARTS: [Timed; 10] = [
     },
     Timed {
         next_due: |node| node.broker.replicas.fetchers.next_due(),
-        advance: |node, now| node.broker.replicas.send_fetches(now),
+        advance: |node, now| node.broker.replicas.fetch_turn(now),
     },
     Timed {
         next_due: |node| node.broker.replicas.isr_changes.next_due(),

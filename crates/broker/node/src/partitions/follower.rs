@@ -26,7 +26,7 @@ use super::{Claim, LogOwner, Partition};
 use crate::host::events::LogEvent;
 use crate::waiting::gather::Wakes;
 
-/// Pause while the cleaner or retention ends its work on a log that must be truncated.
+/// Pause while the cleaner, retention or another fetcher ends its work on a log that must be truncated.
 const CLEANER_PAUSE_MS: i64 = 20;
 /// Pause while the log directory is stalled, or a damaged replica leaves the ISR.
 const STALLED_PAUSE_MS: i64 = 500;
@@ -63,7 +63,7 @@ pub enum FromLeader {
 }
 
 /// A follower's log must be truncated: first the recovery-point checkpoint has to be written, then
-/// [`Truncation::carry_out`] called.
+/// [`Truncation::carry_out`] called. Nothing is copied until then, or until [`Truncation::cancel`].
 #[must_use]
 pub struct Truncation {
     pub partition: Arc<Partition>,
@@ -141,6 +141,7 @@ impl Partition {
             _ if self.directory.stalls(state.acknowledge) || state.repair != Repair::None => {
                 NextStep::At(now.plus_ms(STALLED_PAUSE_MS))
             }
+            _ if state.is_truncating() => NextStep::At(now.plus_ms(CLEANER_PAUSE_MS)),
             _ if now < state.space.fetches_from() => NextStep::At(state.space.fetches_from()),
             Some(step) => NextStep::Due { step, log_start, lag },
             None if state.has_unacknowledged() => NextStep::WhenWritten { lag },
@@ -163,7 +164,7 @@ impl Partition {
         let (response, batches, compaction) = examine(response);
         let mut guard = self.lock();
         let state = &mut *guard;
-        if state.check_log().is_err() {
+        if state.check_log().is_err() || state.is_truncating() {
             return Ok(None);
         }
         if let Some(cut) = state.check_copy(step, response, compaction, now.mono) {
@@ -245,6 +246,7 @@ impl Partition {
     ) -> Option<Truncation> {
         let mut state = self.lock();
         let is_due = state.restart_epoch() == Some(leader_epoch)
+            && !state.is_truncating()
             && state.log.ends().assigned.offset < beginning.offset;
         is_due.then(|| self.truncation(&mut state, Cut::Remote(beginning))).flatten()
     }
@@ -356,6 +358,12 @@ impl State {
     /// The cleaner or retention works on the files without the lock.
     fn must_not_truncate(&self) -> bool {
         self.keeps_segments || self.log.is_deleting()
+    }
+
+    /// Whether a [`Truncation`] exists. The partition may get a fetcher on another thread meanwhile, which must wait:
+    /// records that it copies and reports to the leader would be cut off.
+    fn is_truncating(&self) -> bool {
+        self.recovery_bound.is_some()
     }
 
     fn has_unacknowledged(&self) -> bool {

@@ -269,7 +269,7 @@ impl Partition {
         self.directory.log_dir.mark_log(given_up, kind, unique).map(Some)
     }
 
-    /// Called by the cleaner only, which has one thread.
+    /// Called only by the round of compaction that has claimed this log.
     pub fn keep_segments(&self) -> KeptSegments<'_> {
         let mut state = self.lock();
         state.keeps_segments = true;

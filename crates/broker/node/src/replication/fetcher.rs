@@ -79,6 +79,10 @@ impl Fetcher {
         self.followed.values()
     }
 
+    pub fn follows(&self, id: TopicIdPartition) -> bool {
+        self.followed.contains_key(&id)
+    }
+
     pub fn forget(&mut self, id: TopicIdPartition) {
         self.followed.remove(&id);
         self.session.forget(id);
@@ -232,13 +236,11 @@ impl Fetcher {
         self.changed.extend(ids);
     }
 
-    /// There is no valid response: the next request follows after a pause.
+    /// There is no valid response: the next request follows after a pause. This one ends with [`Fetcher::applied`].
     pub fn failed(&mut self, next: Mono) {
         self.session.failed();
         let offsets = self.take_offsets();
         self.changed.extend(offsets.iter().map(|(partition, _)| partition.id));
-        self.is_in_flight = false;
-        self.is_draining = false;
         self.next = next;
         self.last_failure = Some(next);
     }

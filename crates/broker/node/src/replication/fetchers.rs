@@ -1,30 +1,22 @@
-//! The fetchers of this broker, by leader (Kafka: `ReplicaFetcherManager`).
+//! The fetchers of this broker, and which partitions each one copies (Kafka: `ReplicaFetcherManager`).
 //!
-//! Fetchers come in pairs: one copies new records, the other serves replicas that lack committed ones. In Kafka both share
-//! one, and producers wait for the large responses.
-//!
-//! ```text
-//! a partition is behind   it moves at once
-//! it has caught up        it moves when the fetcher of new records makes its next request, so that one always fetches it
-//! ```
-//!
-//! A replica that has caught up joins the ISR at once, and acknowledgements wait for it. Until it has moved, the responses
-//! to both fetchers are therefore limited: see [`limits`].
+//! The partitions of a leader are given to its pairs of fetchers in turn, which spreads each new topic evenly. Every pair
+//! has its own lock, so the threads that copy records do not wait for each other.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
-use klamm_base::owned::Mutex;
-use klamm_base::{ErrorCode, Mono, Now, TopicIdPartition};
+use klamm_base::owned::{Mutex, MutexGuard, RwLock};
+use klamm_base::{ErrorCode, Mono, TopicIdPartition};
 use klamm_replica::{LeaderResponse, Step};
-use klamm_settings::{ReplicationSettings, Settings};
+use klamm_settings::Settings;
 
-use super::fetcher::{Fetcher, FetcherRequest};
-use super::requests::{self, FetchLimits, Replica};
+use super::fetcher::Fetcher;
+use super::fetcher_pair::{FetchContext, FetcherPair};
+use super::requests;
 use super::throttles::Throttles;
-use crate::host::peers::{FetcherId, Peer, PeerFault, Peers, Recipient};
-use crate::metadata::image::ImageView;
+use crate::host::peers::{FetcherId, PeerFault};
 use crate::partitions::{FromLeader, Partition};
 
 /// Part of a response, and the partition that it is for.
@@ -34,17 +26,12 @@ pub struct Part {
     pub answer: FromLeader,
 }
 
-/// Maximum time that a fetcher of new records waits for them while its companion has partitions, which may have to move.
-const WAIT_FOR_MOVES_MS: i32 = 20;
-
-/// Maximum bytes of a response to a fetcher that has a partition which must move.
-const BYTES_BEFORE_MOVES: i32 = 64 * 1024;
-
 /// All fetchers of this broker, by leader.
 #[derive(Default)]
 pub struct Fetchers {
-    table: Mutex<Table>,
-    /// When the next request is due without an event, in microseconds.
+    /// Locked for writing only when partitions come and go.
+    table: RwLock<Table>,
+    /// No request is due without an event before this time, in microseconds.
     next_due: AtomicU64,
     /// Limits of partitions that move.
     pub throttles: Throttles,
@@ -52,84 +39,114 @@ pub struct Fetchers {
     is_following: AtomicBool,
 }
 
-#[derive(Default)]
 struct Table {
-    fetchers: BTreeMap<FetcherId, Fetcher>,
+    /// Pairs are never removed, so every response finds its fetcher.
+    pairs: BTreeMap<FetcherId, Mutex<FetcherPair>>,
     followed: HashMap<TopicIdPartition, FetcherId>,
+    /// The number of pairs for each leader and log directory.
+    count: u32,
+    /// Which of these pairs gets the next partition, by leader and log directory.
+    turns: BTreeMap<(i32, u32), u32>,
+}
+
+impl Default for Table {
+    fn default() -> Table {
+        Table { pairs: BTreeMap::new(), followed: HashMap::new(), count: 1, turns: BTreeMap::new() }
+    }
 }
 
 impl Fetchers {
     /// `leader` is `None` when the partition has no leader, or this broker leads it. Also called when the leader is the same
-    /// in a new epoch. [`Fetchers::send`] is due afterwards.
+    /// in a new epoch.
     pub fn follow(&self, partition: &Arc<Partition>, leader: Option<i32>, settings: &Settings) {
-        let count = settings.replication.num_fetchers.max(1).unsigned_abs();
-        let number =
-            |id: TopicIdPartition| (u32::from(id.topic_id.0[15]) + id.partition.unsigned_abs()) % count;
-        // Each log directory has its own fetchers, because a fetcher waits until all its records are written.
-        let dir = settings.log.dirs.iter().skip(1).position(|dir| dir == partition.directory.path());
-        let number = number(partition.id) + dir.map_or(0, |at| at as u32 + 1) * count;
-        let of = |leader| FetcherId { leader, number, catches_up: false };
-        let first = leader.map(of);
-        let mut table = self.table.lock();
+        let Some(leader) = leader else { return self.forget(partition.id) };
+        let dir = directory_number(partition, settings);
+        let mut table = self.table.write();
         let current = table.followed.get(&partition.id).copied();
-        // With the same leader, the partition stays where it is.
-        let stays = |current: &FetcherId| first.is_some_and(|it| [it, it.companion()].contains(current));
-        let fetcher = current.filter(stays).or(first);
-        if current != fetcher {
-            table.forget(partition.id);
-        }
-        if let Some(fetcher) = fetcher {
-            table.follow(fetcher, partition);
-        }
-        self.note(&table);
+        let unchanged = current.filter(|id| id.leader == leader && id.number / table.count == dir);
+        let id = unchanged.unwrap_or_else(|| table.next_pair(leader, dir));
+        table.assign(partition, id);
+        self.is_following.store(true, Ordering::Release);
+        self.make_due();
     }
 
-    /// `num.replica.fetchers` may have changed.
-    pub fn resize(&self, settings: &Settings) {
-        let table = self.table.lock();
-        let followed = table
-            .fetchers
-            .iter()
-            .flat_map(|(id, fetcher)| fetcher.followed().map(|it| (it.clone(), id.leader)));
-        let followed: Vec<(Arc<Partition>, i32)> = followed.collect();
-        drop(table);
-        followed.iter().for_each(|(partition, leader)| self.follow(partition, Some(*leader), settings));
+    /// Distributes all partitions again if the settings or the number of brokers ask for another number of fetchers.
+    /// Returns whether they do.
+    pub fn resize(&self, settings: &Settings, brokers: usize) -> bool {
+        // With this limit the numbers of all directories fit. A leader has no more ports for one follower anyway.
+        let count =
+            u32::from(u16::try_from(settings.threads.fetchers_per_leader(brokers)).unwrap_or(u16::MAX));
+        if self.table.read().count == count {
+            return false;
+        }
+        let mut table = self.table.write();
+        table.count = count;
+        table.turns.clear();
+        let mut partitions = Vec::new();
+        table.visit(|_| true, |fetcher| partitions.extend(fetcher.followed().cloned()));
+        partitions.sort_by_key(|partition| partition.id);
+        for partition in partitions {
+            let leader = table.followed[&partition.id].leader;
+            let id = table.next_pair(leader, directory_number(&partition, settings));
+            table.assign(&partition, id);
+        }
+        self.make_due();
+        true
     }
 
-    /// The partition is deleted.
-    pub fn forget(&self, id: TopicIdPartition) {
-        let mut table = self.table.lock();
-        table.forget(id);
-        self.note(&table);
+    /// Stops copying a partition.
+    pub fn forget(&self, partition: TopicIdPartition) {
+        let mut table = self.table.write();
+        let Some(id) = table.followed.remove(&partition) else { return };
+        table.pair(id).forget(partition);
+        self.is_following.store(!table.followed.is_empty(), Ordering::Release);
+        // Its fetcher may have waited until the records of this partition are written.
+        self.make_due();
     }
 
     /// The fetcher that copies a partition.
-    pub fn of(&self, id: TopicIdPartition) -> Option<FetcherId> {
-        self.table.lock().followed.get(&id).copied()
+    pub fn of(&self, partition: TopicIdPartition) -> Option<FetcherId> {
+        let table = self.table.read();
+        table.followed.get(&partition).map(|id| table.pair(*id).id_of(partition))
+    }
+
+    /// The pairs that copy any of these partitions.
+    pub fn pairs_of(&self, partitions: impl Iterator<Item = TopicIdPartition>) -> BTreeSet<FetcherId> {
+        if !self.is_following() {
+            return BTreeSet::new();
+        }
+        let table = self.table.read();
+        partitions.filter_map(|partition| table.followed.get(&partition).copied()).collect()
     }
 
     /// Log starts of followed partitions may have moved, which the leaders have to know.
     pub fn all_changed(&self) {
-        self.table.lock().fetchers.values_mut().for_each(Fetcher::all_changed);
+        self.table.read().visit(|_| true, Fetcher::all_changed);
+        self.make_due();
     }
 
-    /// The next step of a partition may have changed. [`Fetchers::send`] is due afterwards.
-    pub fn changed(&self, id: TopicIdPartition) {
-        self.table.lock().with_leader_of(id).for_each(|fetcher| fetcher.changed(id));
+    /// The next step of a partition may have changed. [`Fetchers::send_all`] is due afterwards.
+    pub fn changed(&self, partition: TopicIdPartition) {
+        self.visit_leader_of(partition, |fetcher| fetcher.changed(partition));
     }
 
     /// A partition has paused. [`Fetchers::is_drained`] tells when the requests that may contain it have ended.
-    pub fn begin_draining(&self, id: TopicIdPartition) {
-        self.table.lock().with_leader_of(id).for_each(|fetcher| fetcher.begin_draining(id));
+    pub fn begin_draining(&self, partition: TopicIdPartition) {
+        self.visit_leader_of(partition, |fetcher| fetcher.begin_draining(partition));
+        self.make_due();
     }
 
-    pub fn is_drained(&self, id: TopicIdPartition) -> bool {
-        self.table.lock().with_leader_of(id).all(|fetcher| !fetcher.is_draining())
+    pub fn is_drained(&self, partition: TopicIdPartition) -> bool {
+        let mut is_draining = false;
+        self.visit_leader_of(partition, |fetcher| is_draining |= fetcher.is_draining());
+        !is_draining
     }
 
     /// The latest [`Fetcher::last_failure`] of the fetchers for the leader of a partition.
-    pub fn last_failure(&self, id: TopicIdPartition) -> Option<Mono> {
-        self.table.lock().with_leader_of(id).filter_map(|fetcher| fetcher.last_failure()).max()
+    pub fn last_failure(&self, partition: TopicIdPartition) -> Option<Mono> {
+        let mut last = None;
+        self.visit_leader_of(partition, |fetcher| last = last.max(fetcher.last_failure()));
+        last
     }
 
     /// Whether this broker follows any partition. One atomic read.
@@ -144,17 +161,16 @@ impl Fetchers {
         }
     }
 
-    /// Sends the requests that are due.
-    pub fn send(&self, replica: Replica, settings: &Settings, image: &ImageView, peers: &Peers, now: Now) {
-        let mut table = self.table.lock();
-        table.exchange();
-        loop {
-            table.send(replica, settings, &self.throttles, image, peers, now);
-            if !table.exchange() {
-                break;
-            }
-        }
-        self.note(&table);
+    /// Sends the requests of all fetchers that are due.
+    pub fn send_all(&self, context: FetchContext<'_>) {
+        // Reset first, so that a time is kept which another thread notes during the loop.
+        self.next_due.swap(Mono::NEVER.0, Ordering::AcqRel);
+        self.table.read().pairs.values().for_each(|pair| self.send_of(&mut pair.lock(), context));
+    }
+
+    /// The same for the pair of one fetcher.
+    pub fn send(&self, id: FetcherId, context: FetchContext<'_>) {
+        self.send_of(&mut self.table.read().pair(id), context);
     }
 
     /// Splits the response to a Fetch into its parts. The caller applies them, then calls [`Fetchers::applied`].
@@ -164,8 +180,9 @@ impl Fetchers {
         response: Result<klamm_wire::FetchResponse, PeerFault>,
         retry_at: Mono,
     ) -> Vec<Part> {
-        let mut table = self.table.lock();
-        let Some(fetcher) = table.fetchers.get_mut(&id) else { return Vec::new() };
+        let table = self.table.read();
+        let mut pair = table.pair(id);
+        let fetcher = pair.fetcher(id);
         let Ok(response) = response else {
             fetcher.failed(retry_at);
             return Vec::new();
@@ -194,8 +211,9 @@ impl Fetchers {
         response: Result<klamm_wire::ListOffsetsResponse, PeerFault>,
         retry_at: Mono,
     ) -> Vec<Part> {
-        let mut table = self.table.lock();
-        let Some(fetcher) = table.fetchers.get_mut(&id) else { return Vec::new() };
+        let table = self.table.read();
+        let mut pair = table.pair(id);
+        let fetcher = pair.fetcher(id);
         let Ok(response) = response else {
             fetcher.failed(retry_at);
             return Vec::new();
@@ -211,169 +229,95 @@ impl Fetchers {
 
     /// All parts of a response are applied. [`Fetchers::send`] is due afterwards.
     pub fn applied(&self, id: FetcherId, partitions: impl IntoIterator<Item = TopicIdPartition>) {
-        if let Some(fetcher) = self.table.lock().fetchers.get_mut(&id) {
-            fetcher.applied(partitions);
+        self.table.read().pair(id).fetcher(id).applied(partitions);
+    }
+
+    fn send_of(&self, pair: &mut FetcherPair, context: FetchContext<'_>) {
+        let next_due = pair.send(context, &self.throttles);
+        // Usually requests are in flight. Then the value, which all threads read, is not written.
+        if next_due != Mono::NEVER {
+            self.next_due.fetch_min(next_due.0, Ordering::AcqRel);
         }
     }
 
-    fn note(&self, table: &Table) {
-        let next_due = table.fetchers.values().map(Fetcher::next_due).min().unwrap_or(Mono::NEVER);
-        self.next_due.store(next_due.0, Ordering::Release);
-        self.is_following.store(!table.followed.is_empty(), Ordering::Release);
+    /// Lets the node's timers call [`Fetchers::send_all`] at once.
+    fn make_due(&self) {
+        self.next_due.fetch_min(Mono::ZERO.0, Ordering::AcqRel);
+    }
+
+    /// Visits all fetchers for the leader of a partition, which may have moved between them.
+    fn visit_leader_of(&self, partition: TopicIdPartition, visit: impl FnMut(&mut Fetcher)) {
+        let table = self.table.read();
+        if let Some(own) = table.followed.get(&partition) {
+            table.visit(|leader| leader == own.leader, visit);
+        }
     }
 }
 
 impl Table {
-    fn follow(&mut self, fetcher: FetcherId, partition: &Arc<Partition>) {
-        self.followed.insert(partition.id, fetcher);
-        self.fetchers.entry(fetcher).or_insert_with(|| Fetcher::new(fetcher.catches_up)).follow(partition);
+    fn pair(&self, id: FetcherId) -> MutexGuard<'_, FetcherPair> {
+        self.pairs[&id.pair()].lock()
     }
 
-    fn forget(&mut self, id: TopicIdPartition) {
-        let fetcher = self.followed.remove(&id).and_then(|fetcher| self.fetchers.get_mut(&fetcher));
-        fetcher.into_iter().for_each(|fetcher| fetcher.forget(id));
-    }
-
-    /// All fetchers for the leader of a partition, which may have moved between them.
-    fn with_leader_of(&mut self, id: TopicIdPartition) -> impl Iterator<Item = &mut Fetcher> {
-        let leader = self.followed.get(&id).map(|fetcher| fetcher.leader);
-        self.fetchers.iter_mut().filter(move |(id, _)| Some(id.leader) == leader).map(|(_, fetcher)| fetcher)
-    }
-
-    /// Moves partitions between the fetchers of a pair. False when there were none.
-    fn exchange(&mut self) -> bool {
-        let has_misplaced = |(id, fetcher): (&FetcherId, &Fetcher)| fetcher.has_misplaced().then_some(*id);
-        let misplaced: Vec<FetcherId> = self.fetchers.iter().filter_map(has_misplaced).collect();
-        let mut has_moved = false;
-        for id in misplaced {
-            let companion = id.companion();
-            let must_wait = id.catches_up && self.fetchers.get(&companion).is_some_and(Fetcher::is_in_flight);
-            let fetcher = self.fetchers.get_mut(&id).filter(|_| !must_wait);
-            for partition in fetcher.map(Fetcher::take_misplaced).unwrap_or_default() {
-                self.follow(companion, &partition);
-                has_moved = true;
-            }
+    /// Visits the fetchers of the leaders that `is_selected` accepts.
+    fn visit(&self, is_selected: impl Fn(i32) -> bool, mut visit: impl FnMut(&mut Fetcher)) {
+        for (_, pair) in self.pairs.iter().filter(|(id, _)| is_selected(id.leader)) {
+            pair.lock().both().into_iter().for_each(&mut visit);
         }
-        has_moved
     }
 
-    /// Sends the requests that are due.
-    fn send(
-        &mut self,
-        replica: Replica,
-        settings: &Settings,
-        throttles: &Throttles,
-        image: &ImageView,
-        peers: &Peers,
-        now: Now,
-    ) {
-        let throttled = |partition: &Partition| throttles.copy_at(partition, replica.id, now.mono);
-        let replication = &settings.replication;
-        let timeout_ms = replication.socket_timeout_ms.unsigned_abs();
-        let catch_up =
-            self.fetchers.iter().filter(|(id, fetcher)| id.catches_up && fetcher.followed().next().is_some());
-        let catch_up: BTreeSet<FetcherId> = catch_up.map(|(id, _)| *id).collect();
-        for (id, fetcher) in &mut self.fetchers {
-            let request = fetcher.next_request(replication.fetch_max_bytes, throttled, now.mono);
-            let Some(request) = request else { continue };
-            let listener = &settings.listeners.inter_broker;
-            let leader = image.cluster.broker(id.leader);
-            let Some(endpoint) = leader.and_then(|broker| broker.listeners.get(listener)) else {
-                fetcher.failed(now.mono.plus_ms(replication.fetch_backoff_ms.into()));
-                continue;
-            };
-            let peer = Peer { host: endpoint.host.clone(), port: endpoint.port };
-            match request {
-                FetcherRequest::Fetch(next) => {
-                    let limits =
-                        limits(replication, catch_up.contains(&id.companion()), fetcher.has_misplaced());
-                    let request = requests::fetch(replica, next, limits, replication.fetch_min_bytes);
-                    peers.send(peer, id.channel(), timeout_ms, request, Recipient::Fetched(*id));
-                }
-                FetcherRequest::Offsets(steps) => {
-                    let request = requests::list_offsets(replica, &steps);
-                    peers.send(peer, id.channel(), timeout_ms, request, Recipient::ListedOffsets(*id));
-                }
-            }
+    /// Each log directory has its own fetchers, because a fetcher waits until all its records are written.
+    fn next_pair(&mut self, leader: i32, dir: u32) -> FetcherId {
+        let turn = self.turns.entry((leader, dir)).or_default();
+        let number = dir * self.count + *turn;
+        *turn = (*turn + 1) % self.count;
+        FetcherId { leader, number, catches_up: false }
+    }
+
+    fn assign(&mut self, partition: &Arc<Partition>, id: FetcherId) {
+        let before = self.followed.insert(partition.id, id);
+        if let Some(other) = before.filter(|before| *before != id) {
+            self.pair(other).forget(partition.id);
         }
+        let pair = self.pairs.entry(id).or_insert_with(|| Mutex::new(FetcherPair::new(id)));
+        pair.lock().follow(partition);
     }
 }
 
-/// Limits of the next response to a fetcher. `may_get` – its companion may hand over a partition, for which it must not wait
-/// long; `must_hand_over` – it has one for its companion.
-fn limits(settings: &ReplicationSettings, may_get: bool, must_hand_over: bool) -> FetchLimits {
-    let FetchLimits { max_wait_ms, max_bytes } = FetchLimits::of(settings);
-    FetchLimits {
-        max_wait_ms: if may_get { max_wait_ms.min(WAIT_FOR_MOVES_MS) } else { max_wait_ms },
-        max_bytes: if must_hand_over { max_bytes.min(BYTES_BEFORE_MOVES) } else { max_bytes },
-    }
+/// The position of a partition's directory in `log.dirs`.
+fn directory_number(partition: &Partition, settings: &Settings) -> u32 {
+    settings.log.dirs.iter().position(|dir| dir == partition.directory.path()).unwrap_or(0) as u32
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::partitions::test_partition::{COPYING, NOW, follow, numbered, settings};
-    use crate::waiting::gather::Wakes;
+    use crate::partitions::test_partition::{numbered, settings};
 
-    const NEW: FetcherId = FetcherId { leader: 2, number: 0, catches_up: false };
-
-    fn followed(number: i32) -> Arc<Partition> {
-        let partition = numbered("t", number, settings().topic_defaults);
-        follow(&partition, 3);
-        partition
-    }
-
-    impl Table {
-        /// The partitions of the next Fetch of a fetcher, which has no session.
-        fn ask(&mut self, id: FetcherId) -> Vec<i32> {
-            let request =
-                self.fetchers.get_mut(&id).and_then(|it| it.next_request(1_000, |_| None, NOW.mono));
-            let Some(FetcherRequest::Fetch(next)) = request else { return Vec::new() };
-            next.partitions.iter().map(|(id, _)| id.partition).collect()
-        }
-
-        /// The leader has no records for the partition; those below `committed` are committed.
-        fn answer(&mut self, id: FetcherId, partition: &Arc<Partition>, committed: i64) {
-            let fetcher = self.fetchers.get_mut(&id).expect("a fetcher that has asked");
-            let (_, step) = fetcher.fetched(partition.id).expect("a partition that was asked for");
-            let answer = FromLeader::Records {
-                records: Default::default(),
-                high_watermark: committed,
-                log_start: 0,
-                compaction: Default::default(),
-            };
-            let copied = partition.copy(step, answer, COPYING, &mut Wakes::default());
-            assert!(copied.expect("no batches").is_none());
-            fetcher.applied([partition.id]);
-        }
+    fn numbers(fetchers: &Fetchers, partitions: &[Arc<Partition>]) -> Vec<u32> {
+        partitions.iter().map(|partition| fetchers.of(partition.id).expect("followed").number).collect()
     }
 
     #[test]
-    fn a_partition_moves_to_another_fetcher_without_a_long_wait() {
-        let settings = settings().replication;
-        let usual = FetchLimits::of(&settings);
-        assert_eq!(limits(&settings, false, false), usual);
-        let shorter = FetchLimits { max_wait_ms: WAIT_FOR_MOVES_MS, ..usual };
-        assert_eq!(limits(&settings, true, false), shorter);
-        assert_eq!(limits(&settings, false, true), FetchLimits { max_bytes: BYTES_BEFORE_MOVES, ..usual });
-    }
+    fn the_partitions_of_a_leader_are_spread_evenly_whatever_their_numbers() {
+        let settings = settings().with_processors(12);
+        let partitions =
+            [0, 3, 6, 9, 12].map(|number| numbered("t", number, settings.topic_defaults.clone()));
+        let fetchers = Fetchers::default();
+        fetchers.resize(&settings, 3);
+        partitions.iter().for_each(|partition| fetchers.follow(partition, Some(2), &settings));
+        assert_eq!(numbers(&fetchers, &partitions), [0, 1, 2, 0, 1]);
 
-    #[test]
-    fn a_replica_that_is_behind_has_another_fetcher_until_it_has_caught_up() {
-        let (current, behind, mut table) = (followed(0), followed(1), Table::default());
-        [&current, &behind].into_iter().for_each(|partition| table.follow(NEW, partition));
-        assert_eq!(table.ask(NEW), [0, 1]);
-        table.answer(NEW, &current, 0);
-        table.answer(NEW, &behind, 5);
-        assert_eq!(table.ask(NEW), [0]);
-        assert!(table.exchange());
-        assert_eq!(table.ask(NEW.companion()), [1]);
-        table.answer(NEW.companion(), &behind, 0);
-        assert_eq!(table.ask(NEW.companion()), [1]);
-        assert!(!table.exchange(), "the other fetcher has a request in flight");
-        table.answer(NEW, &current, 0);
-        assert!(table.exchange());
-        assert_eq!(table.ask(NEW), [0, 1]);
-        assert_eq!(table.followed[&behind.id], NEW);
+        fetchers.follow(&partitions[0], Some(2), &settings);
+        assert_eq!(numbers(&fetchers, &partitions), [0, 1, 2, 0, 1], "a new epoch moves nothing");
+
+        fetchers.resize(&settings, 4);
+        assert_eq!(numbers(&fetchers, &partitions), [0, 1, 0, 1, 0]);
+        let mut followed = 0;
+        fetchers.table.read().visit(|_| true, |fetcher| followed += fetcher.followed().count());
+        assert_eq!(followed, partitions.len(), "no partition has two fetchers");
+
+        partitions.iter().for_each(|partition| fetchers.follow(partition, None, &settings));
+        assert!(!fetchers.is_following());
     }
 }

@@ -1,7 +1,7 @@
 //! Ends the waiting of followers' fetches when this broker begins to lead partitions.
 //!
-//! A follower has one fetch in flight to each leader. While that waits for new records, up to `replica.fetch.wait.max.ms`,
-//! the follower cannot fetch a partition that this broker leads only now, and no record of it is acknowledged. The
+//! Each fetcher of a follower has one fetch in flight. While that waits for new records, up to `replica.fetch.wait.max.ms`,
+//! the fetcher cannot fetch a partition that this broker leads only now, and no record of it is acknowledged. The
 //! follower may learn of its new leader later than the leader does, so fetches wait only briefly for some time afterwards.
 
 use std::sync::Arc;

@@ -9,13 +9,15 @@
 //! Partition::follower_fetched, check_isr ─► IsrChanges ─► AlterPartition ─► controller ─► Partition::isr_answered
 //! ```
 //!
-//! * [`fetcher`] – requests to one leader; [`fetchers`] – all of them; [`requests`] – their messages
+//! * [`fetcher`] – requests to one leader; [`requests`] – their messages
+//! * [`fetcher_pair`] – fetchers for new and for old records; [`fetchers`] – all pairs
 //! * [`throttles`] – limits for moving partitions; [`isr_changes`] – requests to the controller
 //! * [`follower_waits`] – other brokers' fetches that wait when this broker begins to lead
 //! * [`doubt`] – whether another broker may lead by now
 
 pub mod doubt;
 mod fetcher;
+pub mod fetcher_pair;
 pub mod fetchers;
 pub mod follower_waits;
 pub mod isr_changes;

@@ -3,10 +3,12 @@
 use std::path::Path;
 
 use bytes::Bytes;
+use klamm_log::disk::sim::Faults;
+use klamm_node::{Cleaner, Compaction};
 use klamm_records::{BatchBuilder, BatchOptions, Scratch};
 use klamm_sim::Script;
 use klamm_sim::SimNode;
-use klamm_sim::calls::read_all;
+use klamm_sim::calls::{create_topic, read_all};
 use klamm_sim::machine::DIR;
 use klamm_sim::requests::{fetch, produce};
 use klamm_wire::FetchRequest;
@@ -137,4 +139,65 @@ fn a_log_that_has_lost_its_end_is_dirty_from_its_start() {
     script.sim.machine.disk.corrupt(&path, |bytes| *bytes = b"0\n2\nt 0 11\ngone 0 5\n".into());
     script.sim.start().expect("a start");
     assert_eq!(checkpoint(&script.sim), Some("0\n0\n".to_owned()));
+}
+
+/// Three logs that are due for compaction, on a node with these settings.
+fn three_dirty_logs(settings: &[(&str, &str)]) -> Script {
+    let mut sim = SimNode::started(1, settings);
+    let mut client = klamm_sim::Client::new(&sim);
+    let configs = [("segment.bytes", "1048576"), ("cleanup.policy", "compact")];
+    let topic_id = create_topic(&mut sim, &mut client, "t", 3, &configs);
+    let mut script = Script { sim, client, topic_id };
+    for n in 0..12 {
+        script.produce(&produce("t", &[(n % 3, keyed("a", Some(&format!("v{n}"))))]));
+    }
+    script.sim.background();
+    script.sim.advance(BACKOFF_MS);
+    script
+}
+
+/// The rounds that begin now.
+fn begun(sim: &SimNode) -> Vec<Compaction> {
+    let cleaner = Cleaner(sim.node());
+    while cleaner.turn(sim.now) {}
+    std::iter::from_fn(|| cleaner.next_compaction()).collect()
+}
+
+#[test]
+fn other_logs_are_compacted_during_a_long_round() {
+    let mut script = three_dirty_logs(&[("log.cleaner.threads", "2")]);
+    let sim = &script.sim;
+    let rounds = begun(sim);
+    assert_eq!(rounds.len(), 2);
+    Cleaner(sim.node()).compact(&rounds[1], sim.now);
+    let third = begun(sim);
+    assert_eq!(third.len(), 1);
+    Cleaner(sim.node()).compact(&third[0], sim.now);
+    assert!(begun(sim).is_empty(), "the first log is still dirty, but claimed");
+    Cleaner(sim.node()).compact(&rounds[0], sim.now);
+    assert_eq!(checkpoint(sim).as_deref(), Some("0\n3\nt 0 3\nt 1 3\nt 2 3\n"));
+    assert_eq!(values(&mut script), [(2, "v6".to_owned()), (3, "v9".to_owned())]);
+}
+
+#[test]
+fn a_log_whose_round_has_failed_pauses_while_others_succeed() {
+    let Script { mut sim, .. } = three_dirty_logs(&[("klamm.processors", "32")]);
+    let rounds = begun(&sim);
+    assert_eq!(rounds.len(), 3);
+    sim.machine.disk.set_out_of_descriptors(true);
+    Cleaner(sim.node()).compact(&rounds[0], sim.now);
+    sim.machine.disk.set_out_of_descriptors(false);
+    rounds[1..].iter().for_each(|round| Cleaner(sim.node()).compact(round, sim.now));
+    assert!(begun(&sim).is_empty());
+    sim.advance(BACKOFF_MS);
+    assert_eq!(begun(&sim).len(), 1);
+}
+
+#[test]
+fn a_disk_with_little_space_has_one_round_at_a_time() {
+    let Script { mut sim, .. } = three_dirty_logs(&[("klamm.processors", "32")]);
+    sim.machine.disk.set_faults(Faults { space_left: Some(3 << 20), ..Faults::default() });
+    sim.advance(BACKOFF_MS);
+    sim.run();
+    assert_eq!(begun(&sim).len(), 1);
 }

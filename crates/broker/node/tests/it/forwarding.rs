@@ -13,7 +13,7 @@ use klamm_metadata::bootstrap::FormatQuorum;
 use klamm_node::api::find;
 use klamm_node::{
     Connection, ListenerRole, Node, Operation, PeerFault, Phase, Principal, Recipient, Reply, RequestOutcome,
-    ResourceType, Traffic,
+    ResourceType,
 };
 use klamm_sim::client::{frame, whole};
 use klamm_sim::machine::DIR;
@@ -84,7 +84,7 @@ impl Broker {
     /// Carries the broker's requests to the controller, and the responses back.
     fn exchange(&mut self, controller: &mut SimNode) {
         let connection = controller.connect_to("CONTROLLER", ListenerRole::Controller);
-        for outgoing in self.node().take_outgoing(Traffic::Control) {
+        for outgoing in self.node().peers().take() {
             let row = find(outgoing.key, ListenerRole::Controller).expect("an API of the controller");
             let version = *row.versions.end();
             let mut writer = Writer::new();
@@ -131,8 +131,7 @@ impl Broker {
 
     /// Removes the requests that wait to be sent. Returns the recipient of the one for `key`.
     fn take_recipient(&self, key: ApiKey) -> Recipient {
-        let outgoing =
-            self.node().take_outgoing(Traffic::Control).into_iter().find(|outgoing| outgoing.key == key);
+        let outgoing = self.node().peers().take().into_iter().find(|outgoing| outgoing.key == key);
         outgoing.unwrap_or_else(|| panic!("no {key} request")).recipient
     }
 
@@ -165,8 +164,7 @@ fn responses_of_an_earlier_epoch_are_ignored_and_the_next_request_has_a_delay() 
     broker.answer_fetch(PartitionData { error_code: UNKNOWN_LEADER_EPOCH, ..led_in(0) });
     assert!(broker.node().fault().is_none());
     broker.node().advance(broker.sim.now);
-    let has_fetch =
-        broker.node().take_outgoing(Traffic::Control).iter().any(|outgoing| outgoing.key == ApiKey::Fetch);
+    let has_fetch = broker.node().peers().take().iter().any(|outgoing| outgoing.key == ApiKey::Fetch);
     assert!(!has_fetch && broker.node().next_deadline() > broker.sim.now.mono);
 }
 
@@ -229,7 +227,7 @@ fn a_broker_without_its_metadata_log_copies_it_again() {
     assert!(broker.node().image().cluster.broker(BROKER_ID).is_none());
     broker.node().advance(broker.sim.now);
     while broker.node().image().cluster.broker(BROKER_ID).is_none() {
-        assert!(broker.node().has_outgoing(Traffic::Control));
+        assert!(broker.node().peers().has_waiting());
         broker.exchange(&mut controller);
     }
 }
@@ -237,13 +235,13 @@ fn a_broker_without_its_metadata_log_copies_it_again() {
 #[test]
 fn a_stopping_broker_without_a_controller_waits_between_heartbeats() {
     let (mut broker, _) = Broker::running();
-    broker.node().take_outgoing(Traffic::Control);
+    broker.node().peers().take();
     broker.node().begin_controlled_shutdown(broker.sim.now);
     broker.advance();
     let recipient = broker.take_recipient(ApiKey::BrokerHeartbeat);
     broker.node().deliver(recipient, Err(PeerFault::Disconnected), broker.sim.now);
     broker.node().advance(broker.sim.now);
-    assert!(!broker.node().has_outgoing(Traffic::Control));
+    assert!(!broker.node().peers().has_waiting());
     assert!(broker.node().next_deadline() > broker.sim.now.mono);
 }
 
@@ -252,7 +250,7 @@ fn missing_topics_are_created_with_the_rights_of_the_client() {
     let (mut broker, mut controller) = Broker::running();
     let authorizer = Recorder::default();
     assert!(controller.node().set_authorizer(Box::new(authorizer.clone())));
-    broker.node().take_outgoing(Traffic::Control);
+    broker.node().peers().take();
     let client = connection("alice", "PLAINTEXT", ListenerRole::Broker);
     let topic = MetadataRequestTopic { name: Some("new".to_owned()), ..MetadataRequestTopic::default() };
     let request = MetadataRequest { topics: Some(vec![topic]), ..MetadataRequest::default() };
@@ -264,11 +262,9 @@ fn missing_topics_are_created_with_the_rights_of_the_client() {
     assert!(authorizer.take_questions().contains(&("alice".to_owned(), create)));
     assert!(controller.node().image().topics.by_name("new").is_some());
     // The broker has requested the topic once, and would request it again.
-    assert!(!broker.node().has_outgoing(Traffic::Control));
+    assert!(!broker.node().peers().has_waiting());
     assert!(poll(&mut broker.send(&client, 12, &request)).is_ready());
-    assert!(
-        broker.node().take_outgoing(Traffic::Control).iter().any(|outgoing| outgoing.key == ApiKey::Envelope)
-    );
+    assert!(broker.node().peers().take().iter().any(|outgoing| outgoing.key == ApiKey::Envelope));
 }
 
 fn header(key: ApiKey, version: i16) -> RequestHeader {

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use klamm_base::rng::{Rng, SeededRng};
+use klamm_node::Cleaner;
 use klamm_node::Severity;
 use klamm_records::{BatchBuilder, BatchOptions, Scratch};
 use klamm_sim::Script;
@@ -170,9 +171,9 @@ fn other_jobs_do_not_wait_for_compaction() {
     script.sim.advance(30_000);
     let pending = send_delete(&mut script, "t", &[(0, 1)]);
     let node = script.sim.node().clone();
-    assert!(node.cleaner_work(), "compaction is due, and has a thread of its own");
+    assert!(Cleaner(&node).has_work(), "compaction is due, and has a thread of its own");
     while node.background_work() && node.background_turn(script.sim.now) {}
-    assert!(node.cleaner_work());
+    assert!(Cleaner(&node).has_work());
     script.sim.run();
     assert_eq!(deleted(&mut script, pending), Some(vec![(0, 4, 0)]), "retention has gone further");
 }

@@ -31,7 +31,7 @@ const IDLE_PART: usize = 64;
 /// Runs until the network thread stops.
 pub async fn evict(shared: Rc<Shared>) {
     let mut seen = 0;
-    // A bulk thread starts later than the others. Earlier reports are not about its connections.
+    // A thread may start at any time. Earlier reports are not about its connections.
     shared.pools.full_scope_after(&mut seen);
     loop {
         shared.short.notified().await;

@@ -93,7 +93,7 @@ pub enum End {
     Io(io::Error),
     /// The server stops, and all responses are sent.
     Stopped,
-    /// The connection belongs on the other thread of the pair, and all responses are sent. Continue with
+    /// The connection belongs on another thread, and all responses are sent. Continue with
     /// [`Connection::leave`] or [`Connection::stay`].
     Misplaced,
 }
@@ -123,6 +123,8 @@ pub struct Connection<S> {
     closing: Option<End>,
     times: Times,
     placement: Placement,
+    /// See [`Connection::take_turn`].
+    last_turn: Option<(Instant, Duration)>,
 }
 
 impl<S: Service> Connection<S> {
@@ -155,10 +157,11 @@ impl<S: Service> Connection<S> {
             closing: None,
             times: Times::new(&limits, now),
             placement: Placement::on(ThreadKind::Small),
+            last_turn: None,
         }
     }
 
-    /// Continues a connection of the other thread on this one, which is of the kind `here`.
+    /// Continues a connection of another thread on this one, which is of the kind `here`.
     pub fn arrive(
         Moving { mut socket, receive }: Moving,
         peer: Peer,
@@ -182,6 +185,16 @@ impl<S: Service> Connection<S> {
             self.outgoing.pieces()
         );
         Moving { socket: self.socket, receive: self.receive }
+    }
+
+    /// When the last poll began its turn, and how long that took; `None` if it had to wait for other connections.
+    pub fn take_turn(&mut self) -> Option<(Instant, Duration)> {
+        self.last_turn.take()
+    }
+
+    /// Sets whether the connection ends with [`End::Misplaced`] as soon as it can, to continue on another pair of threads.
+    pub fn set_leaves_pair(&mut self, leaves_pair: bool) {
+        self.placement.leaves_pair = leaves_pair;
     }
 
     /// The connection does not move any more.
@@ -261,6 +274,7 @@ impl<S: Service> Future for Connection<S> {
         let took =
             cpu.map_or_else(|| begin.elapsed().min(TURN_MAX), |before| cpu_time().saturating_sub(before));
         this.shared.run_queue.end_turn(&this.memory_use.entry, begin, took);
+        this.last_turn = Some((begin, took));
         if is_bulk {
             this.memory_use.entry.limit_bulk_usage();
         }

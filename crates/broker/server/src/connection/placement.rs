@@ -5,7 +5,7 @@
 //! | the size field of a large request, or a large response | the bulk thread |
 //! | [`SMALL_IN_A_ROW`] responses without either | the thread for small requests |
 //!
-//! A connection on the wrong thread begins no requests, and moves when the earlier ones are answered.
+//! A connection on the wrong thread, or on the wrong pair, begins no requests, and moves when the earlier ones are answered.
 
 use crate::scheduling::partner::ThreadKind;
 
@@ -21,12 +21,15 @@ pub struct Placement {
     here: Option<ThreadKind>,
     /// Number of small responses until the connection belongs on the thread for small requests.
     small_left: u8,
+    /// The connection belongs on another pair (`scheduling/spread`).
+    pub leaves_pair: bool,
 }
 
 impl Placement {
     /// The placement of a connection that has just arrived on a thread of the kind `here`.
     pub fn on(here: ThreadKind) -> Placement {
-        Placement { here: Some(here), small_left: if here == ThreadKind::Bulk { SMALL_IN_A_ROW } else { 0 } }
+        let small_left = if here == ThreadKind::Bulk { SMALL_IN_A_ROW } else { 0 };
+        Placement { here: Some(here), small_left, leaves_pair: false }
     }
 
     pub fn is_bulk(self) -> bool {
@@ -34,7 +37,7 @@ impl Placement {
     }
 
     pub fn is_wrong(self) -> bool {
-        self.here.is_some() && self.is_bulk() != (self.small_left > 0)
+        self.here.is_some() && (self.leaves_pair || self.is_bulk() != (self.small_left > 0))
     }
 
     /// Notes the size of a request or response.

@@ -171,7 +171,7 @@ impl<S: Service> Connection<S> {
         self.closing.is_none() && !self.times.is_muted() && !self.shared.is_stopping() && !self.must_move()
     }
 
-    /// Whether the connection moves to the other thread now. It does not while responses are unsent, because the client
+    /// Whether the connection moves to another thread now. It does not while responses are unsent, because the client
     /// may read them only after it has sent its request, nor behind a request other than Produce, which may wait for
     /// minutes.
     fn must_move(&self) -> bool {

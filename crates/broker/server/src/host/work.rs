@@ -8,14 +8,16 @@
 //! | `klamm-reader-N` | reads of one log directory that the page cache cannot serve; up to eight, started when needed |
 //! | `klamm-background` | the quorum, new metadata, coordinators being loaded, transaction markers, share partitions |
 //! | `klamm-storage` | flushes of rolled segments, checkpoints, retention, removal, moves |
-//! | `klamm-cleaner` | compaction: one log may take minutes (Kafka: `log.cleaner.threads`) |
+//! | `klamm-cleaner` | chooses logs for compaction, and applies retention to compacted logs; scrubbing |
+//! | `klamm-compact` | the compaction of one log, which may take minutes; up to `log.cleaner.threads` at a time |
 //! | `klamm-slow-work` | parts of requests that would block a network thread for too long |
-//! | `klamm-replication` | copies new records from other brokers; starts with the first partition that this broker follows |
-//! | `klamm-catch-up` | copies old records and writes them, with a lower priority; starts with the first replica that is behind |
+//! | `klamm-copy-N` | copy new records from other brokers; each starts with its first fetcher |
+//! | `klamm-catch-N` | the same for replicas that are behind, with a lower priority; they also write the old records |
 //! | the main thread | timers, all other requests to other nodes; it never writes, so heartbeats wait for no disk |
 //!
 //! Each of them sleeps until it has something to do.
 
+use std::cell::Cell;
 use std::io;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -25,10 +27,11 @@ use std::time::{Duration, Instant};
 
 use klamm_base::lock::Mutex;
 use klamm_log::Writes;
-use klamm_node::{Background, Node, PeerResponse, Phase, Recipient, Services, StartFault, Traffic};
+use klamm_node::{Background, Cleaner, Node, PeerResponse, Phase, Recipient, Services, StartFault, Traffic};
 use tokio::sync::Notify;
 
 use crate::clock::Clock;
+use crate::host::compactions::CompactionThreads;
 use crate::host::events;
 use crate::host::readers::{Readers, run_part};
 use crate::observing::counting::Histogram;
@@ -59,8 +62,10 @@ pub struct Work {
     fault: Notify,
     /// Whether [`Work::served`] was called since the last copy of old records.
     has_served: AtomicBool,
-    /// Notified when the node may have requests for other nodes, by [`Traffic`].
-    requests: [Notify; Traffic::ALL.len()],
+    /// How often one of the threads that copy old records has found `has_served` set.
+    served_count: AtomicU64,
+    /// Notified when the node may have requests for other nodes.
+    requests: Notify,
     /// Notified when the node's [`Phase`] may have changed.
     phase: Notify,
     /// Duration of syncs in microseconds, by log directory.
@@ -110,7 +115,8 @@ impl Work {
             nearer_deadline: Notify::new(),
             fault: Notify::new(),
             has_served: AtomicBool::new(false),
-            requests: Default::default(),
+            served_count: AtomicU64::new(0),
+            requests: Notify::new(),
             phase: Notify::new(),
             flushes,
             errands,
@@ -138,7 +144,8 @@ impl Work {
         for (name, kind) in ["background", "storage"].into_iter().zip(Background::ALL) {
             background.push(self.spawn(name, joins, move |work| kind.turn(&work.node, work.clock.now()))?);
         }
-        let cleaner = self.spawn("cleaner", joins, |work| work.node.cleaner_turn(work.clock.now()))?;
+        let mut compactions = CompactionThreads::default();
+        let cleaner = self.spawn("cleaner", joins, move |work| work.cleaner_turn(&mut compactions))?;
         let work = self.clone();
         let slow_work =
             thread::Builder::new().name("klamm-slow-work".to_owned()).spawn(move || work.run_slow_work())?;
@@ -183,10 +190,8 @@ impl Work {
     fn look_after_writes(&self, writes: Writes) {
         in_owned_state(|| self.write_pending(writes));
         events::write(&self.node);
-        for traffic in Traffic::ALL {
-            if self.node.has_outgoing(traffic) {
-                self.requests[traffic as usize].notify_one();
-            }
+        if self.node.peers().has_waiting() {
+            self.requests.notify_one();
         }
         if self.node.next_deadline().0 < self.armed.load(Ordering::SeqCst) {
             self.nearer_deadline.notify_one();
@@ -261,8 +266,8 @@ impl Work {
                 if writes != Writes::All {
                     break;
                 }
-                // The writer's thread begins a segment of another log that copies old records. It leaves these to the
-                // thread that copies.
+                // Another thread has the write queue. If that is the writer's thread, which begins a segment of another
+                // log, it leaves old records to the threads that copy.
                 thread::sleep(BUSY_PAUSE);
                 continue;
             }
@@ -279,7 +284,7 @@ impl Work {
         self.main.get_or_init(|| thread::current().id());
         loop {
             in_owned_state(|| self.node.advance(self.clock.now()));
-            if self.node.cleaner_work() {
+            if Cleaner(&self.node).has_work() {
                 self.wake(|threads| &threads.cleaner);
             }
             self.phase.notify_waiters();
@@ -295,9 +300,9 @@ impl Work {
     }
 
     /// Waits until the node may have requests for other nodes.
-    pub async fn outgoing(&self, traffic: Traffic) {
-        if !self.node.has_outgoing(traffic) {
-            self.requests[traffic as usize].notified().await;
+    pub async fn outgoing(&self) {
+        if !self.node.peers().has_waiting() {
+            self.requests.notified().await;
         }
     }
 
@@ -310,7 +315,7 @@ impl Work {
                 thread::yield_now();
                 self.look_after_writes(Writes::All);
                 // Leaves half of the time to requests, if there are any.
-                if self.has_served.swap(false, Ordering::Relaxed) {
+                if self.has_served_meanwhile() {
                     thread::sleep(began.elapsed());
                 }
             }
@@ -320,6 +325,15 @@ impl Work {
             }
             Traffic::Replication => self.served(ThreadKind::Bulk),
         }
+    }
+
+    /// Whether [`Work::served`] was called since this thread has asked last. Requests set a flag instead of counting, so that
+    /// they rarely write to memory which all threads share.
+    fn has_served_meanwhile(&self) -> bool {
+        thread_local!(static SEEN: Cell<u64> = const { Cell::new(0) });
+        let added = u64::from(self.has_served.swap(false, Ordering::Relaxed));
+        let count = self.served_count.fetch_add(added, Ordering::Relaxed) + added;
+        SEEN.replace(count) != count
     }
 
     /// Waits until the node has reached `phase`.
@@ -371,7 +385,7 @@ impl Work {
         self: &Arc<Work>,
         name: &str,
         joins: &mut Vec<JoinHandle<()>>,
-        turn: impl Fn(&Work) -> bool + Send + 'static,
+        mut turn: impl FnMut(&Arc<Work>) -> bool + Send + 'static,
     ) -> io::Result<Thread> {
         let work = self.clone();
         let join = thread::Builder::new().name(format!("klamm-{name}")).spawn(move || {
@@ -388,6 +402,21 @@ impl Work {
         let thread = join.thread().clone();
         joins.push(join);
         Ok(thread)
+    }
+
+    fn cleaner_turn(self: &Arc<Work>, compactions: &mut CompactionThreads) -> bool {
+        let was_due = Cleaner(&self.node).turn(self.clock.now());
+        while let Some(compaction) = Cleaner(&self.node).next_compaction() {
+            let work = self.clone();
+            compactions.run(move || {
+                in_owned_state(|| Cleaner(&work.node).compact(&compaction, work.clock.now()));
+                work.look_after();
+                work.notify_fault();
+                // Another log may have waited for this round to end.
+                work.wake(|threads| &threads.cleaner);
+            });
+        }
+        was_due
     }
 
     fn writer_turn(&self, dir: usize) -> bool {

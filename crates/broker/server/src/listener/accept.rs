@@ -18,7 +18,7 @@ use crate::connection::ConnectionLimits;
 use crate::handler::Peer;
 use crate::listener::descriptors::is_of_the_reserve;
 use crate::logging::RateLimit;
-use crate::network_thread::{Accepted, NetworkThread};
+use crate::network_thread::{Accepted, NetworkThreads};
 use crate::scheduling::pool::{LimitScope, Pools};
 
 const LOGGER: &str = "kafka.network.SocketServer";
@@ -38,7 +38,7 @@ pub struct Acceptor {
 }
 
 /// Accepts connections until dropped. No error ends the loop.
-pub async fn accept(socket: TcpListener, acceptor: Acceptor, network_threads: Rc<Vec<NetworkThread>>) {
+pub async fn accept(socket: TcpListener, acceptor: Acceptor, network_threads: Rc<NetworkThreads>) {
     let listener = &acceptor.listener;
     loop {
         acceptor.gate.room(|full| acceptor.close_idle(&socket, full)).await;
@@ -77,7 +77,7 @@ impl Acceptor {
         }
     }
 
-    fn let_in(&self, stream: Stream, address: SocketAddr, network_threads: &[NetworkThread]) {
+    fn let_in(&self, stream: Stream, address: SocketAddr, network_threads: &NetworkThreads) {
         let Some(stream) = self.gate.within_quota(stream, address.ip().to_canonical()) else { return };
         let Some(ticket) = self.gate.ticket(address.ip().to_canonical()) else {
             if let Some(suppressed) = LINES.admit() {
@@ -92,7 +92,7 @@ impl Acceptor {
         if let Ok(socket) = prepare(stream, &self.limits) {
             let peer = self.listener.peer(address);
             let tls = self.listener.tls.clone();
-            hand_over(Accepted { socket, peer, tls, ticket, limits: self.limits }, network_threads);
+            network_threads.give(Accepted { socket, peer, tls, ticket, limits: self.limits });
         }
     }
 }
@@ -128,15 +128,4 @@ fn prepare(stream: Stream, limits: &ConnectionLimits) -> io::Result<Detached> {
         receive: limits.receive_buffer_bytes,
     })?;
     stream.detach()
-}
-
-/// Gives the connection to the network thread with the fewest connections. A thread that has not taken earlier
-/// connections yet, because a long request blocks it, comes last.
-fn hand_over(accepted: Accepted, network_threads: &[NetworkThread]) {
-    if let Some(network_thread) = network_threads
-        .iter()
-        .min_by_key(|network_thread| (network_thread.given(), network_thread.connections()))
-    {
-        network_thread.give(accepted);
-    }
 }

@@ -40,7 +40,7 @@ use end_offsets::{Ends, LeaderEnds};
 use meters::Meters;
 use process::Process;
 use rates::Rates;
-use requests::RequestMetrics;
+use requests::AllRequestMetrics;
 use text::Text;
 use windows::Windows;
 
@@ -85,7 +85,7 @@ impl Dialects {
 pub struct Observed {
     pub work: Arc<Work>,
     /// The request metrics of each network thread.
-    pub requests: Vec<Arc<RequestMetrics>>,
+    pub requests: AllRequestMetrics,
     pub admissions: Vec<Arc<Admission>>,
     /// The memory pools for the connections of clients.
     pub pools: Arc<Pools>,
@@ -106,7 +106,7 @@ struct Memory {
 impl Observed {
     pub fn new(
         work: Arc<Work>,
-        requests: Vec<Arc<RequestMetrics>>,
+        requests: AllRequestMetrics,
         admissions: Vec<Arc<Admission>>,
         pools: Arc<Pools>,
     ) -> Observed {
@@ -142,12 +142,16 @@ impl Observed {
             transactions::write(&mut text, &metrics.transactions);
             shares::write(&mut text, &metrics);
             metrics.tiering.iter().for_each(|it| tiering::write_of_kafka(&mut text, it, max));
-            network::write_requests(&mut text, &self.requests, &mut memory.windows, now.mono);
+            network::write_requests(&mut text, &self.requests.by_thread(), &mut memory.windows, now.mono);
             network::write_flushes(&mut text, &self.work.flushes, &mut memory.windows, now.mono);
             network::write_listeners(&mut text, &self.admissions);
             quotas::write(&mut text, node.quota_usage());
             network::write_pools(&mut text, self.pools.metrics());
-            network::write_threads(&mut text, &process.network_threads_idle);
+            network::write_threads(
+                &mut text,
+                &process.network_threads_idle,
+                node.settings().threads.network_max(),
+            );
             process::write_of_kafka(&mut text, &process, metrics.node_id);
             memory.windows.end_look(now.mono);
             if let Some(beans) = text.end_two_names() {

@@ -288,7 +288,7 @@ pub fn write_pools(text: &mut Text, pools: PoolMetrics) {
 }
 
 /// The same threads are Kafka's network processors and its request handlers.
-pub fn write_threads(text: &mut Text, idle: &[f64]) {
+pub fn write_threads(text: &mut Text, idle: &[f64], pairs_max: usize) {
     if idle.is_empty() {
         return;
     }
@@ -297,7 +297,9 @@ pub fn write_threads(text: &mut Text, idle: &[f64]) {
     for (number, idle) in idle.iter().enumerate() {
         family.add(&[("networkProcessor", &number.to_string())], idle);
     }
-    let average = idle.iter().sum::<f64>() / idle.len() as f64;
+    // The average tells how much capacity is left, so pairs that have not started count as idle.
+    let busy: f64 = idle.iter().map(|idle| 1.0 - idle).sum();
+    let average = (1.0 - busy / pairs_max as f64).max(0.0);
     for name in [
         "kafka_network_socketserver_networkprocessoravgidlepercent",
         "kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent",

@@ -19,6 +19,7 @@ use std::pin::Pin;
 use std::sync::{Arc, OnceLock};
 
 use klamm_base::Mono;
+use klamm_base::lock::Mutex;
 use klamm_node::{CloseReason, RequestOutcome};
 use klamm_wire::ApiKey;
 
@@ -31,6 +32,22 @@ use crate::observing::counting::{Counter, Histogram};
 const KEYS: usize = 96;
 /// Number of versions that are counted; the last counter includes all later versions.
 pub const VERSIONS: usize = 24;
+
+/// The metrics of all network threads that have started.
+#[derive(Clone, Default)]
+pub struct AllRequestMetrics(Arc<Mutex<Vec<Arc<RequestMetrics>>>>);
+
+impl AllRequestMetrics {
+    pub fn add_thread(&self) -> Meter {
+        let metrics = Arc::new(RequestMetrics::default());
+        self.0.lock().push(metrics.clone());
+        Meter::new(metrics)
+    }
+
+    pub fn by_thread(&self) -> Vec<Arc<RequestMetrics>> {
+        self.0.lock().clone()
+    }
+}
 
 /// The metrics of one network thread. APIs without requests use no memory.
 #[derive(Debug)]

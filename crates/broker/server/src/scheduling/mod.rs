@@ -14,7 +14,8 @@
 //! validation of batches that decompress to many bytes or are recompressed, and searches for a timestamp
 //! (`node/waiting/slow_work`).
 //!
-//! Connections with requests or responses of 128 KiB or more have their own network threads ([`partner`]).
+//! Connections with requests or responses of 128 KiB or more have their own network threads ([`partner`]). Busy connections
+//! move away from each other ([`spread`]).
 //!
 //! A request waits at these places, in this order:
 //!
@@ -40,6 +41,8 @@ pub mod pool;
 pub mod priority;
 pub mod request_threads;
 pub mod run_queue;
+pub mod runtime_thread;
+pub mod spread;
 pub mod start_threads;
 
 /// What connections of clients share with each other, and the same for connections of other nodes.

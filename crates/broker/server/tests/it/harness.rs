@@ -18,7 +18,7 @@ use klamm_server::admission::{Admission, Bounds, BoundsNow};
 use klamm_server::connection::ConnectionLimits;
 use klamm_server::handler::{Answering, Peer, RequestKind, Service};
 use klamm_server::listener::{Acceptor, Listener, accept, bind};
-use klamm_server::network_thread::NetworkThread;
+use klamm_server::network_thread::NetworkThreads;
 use klamm_server::scheduling::BySender;
 use klamm_server::scheduling::pool::Pools;
 use klamm_server::scheduling::request_threads::RequestThreads;
@@ -44,6 +44,8 @@ pub const FILE: i16 = 7;
 
 /// Answered like `ECHO` when the gate opens; blocks the thread until then.
 pub const BUSY: i16 = 8;
+/// Answered with the name of the thread.
+pub const THREAD: i16 = 9;
 /// Added to any kind: answered on the thread for long requests of clients.
 pub const LONG: i16 = 0x100;
 /// Added to any kind: answered on the thread for long requests of nodes.
@@ -89,6 +91,8 @@ impl Service for TestService {
                 FILE => return file_answer(&frame, file.expect("the test has a file")),
                 _ => {}
             }
+            let name = || std::thread::current().name().expect("a name").to_owned().into();
+            let frame = if kind.api_key == THREAD { name() } else { frame };
             let throttle_ms = if kind.api_key == THROTTLED { kind.api_version as u32 } else { 0 };
             RequestOutcome::Reply(Reply {
                 bytes: framed(&frame),
@@ -138,15 +142,16 @@ fn file_answer(frame: &[u8], file: Arc<dyn DiskFile>) -> RequestOutcome {
     RequestOutcome::Reply(Reply { bytes: bytes.freeze(), gaps, throttle_ms: 0, errors: Vec::new() })
 }
 
-/// Maximum number of connections, in all and of one address.
+/// Maximum number of connections, in all and of one address, and of pairs of network threads.
 #[derive(Clone, Copy)]
 pub struct OpenTo {
     pub connections: usize,
     pub of_address: usize,
+    pub pairs: usize,
 }
 
 impl OpenTo {
-    pub const ALL: OpenTo = OpenTo { connections: usize::MAX, of_address: usize::MAX };
+    pub const ALL: OpenTo = OpenTo { connections: usize::MAX, of_address: usize::MAX, pairs: 1 };
 }
 
 impl BoundsNow for OpenTo {
@@ -163,7 +168,7 @@ impl BoundsNow for OpenTo {
     }
 }
 
-/// A running server with one network thread, a listener for clients and one for other nodes.
+/// A running server with a listener for clients and one for other nodes.
 pub struct Server {
     pub stage: Arc<Stage>,
     /// The memory pools for the connections of clients.
@@ -236,7 +241,8 @@ impl Server {
                 request_threads: request_threads.clone(),
             };
             let network_threads =
-                Rc::new(vec![NetworkThread::start(0, pools.clone(), service).expect("a thread")]);
+                NetworkThreads::start(pools.clone(), Box::new(move |_| bounds.pairs), service);
+            let network_threads = Rc::new(network_threads.expect("a thread"));
             let runtime =
                 tokio::runtime::Builder::new_current_thread().enable_all().build().expect("runtime");
             let acceptor = |role, bounds, pools| Acceptor {
@@ -252,7 +258,7 @@ impl Server {
                 let registered = |socket| tokio::net::TcpListener::from_std(socket).expect("registered");
                 let count = async {
                     loop {
-                        seen.store(accepted[0].connections(), Ordering::SeqCst);
+                        seen.store(accepted.connections(), Ordering::SeqCst);
                         tokio::time::sleep(Duration::from_millis(1)).await;
                     }
                 };
@@ -264,8 +270,8 @@ impl Server {
                 }
             });
             drop(accepted);
-            for network_thread in Rc::into_inner(network_threads).expect("no task is left") {
-                network_thread.stop().join().expect("the thread ends well");
+            for network_thread in Rc::into_inner(network_threads).expect("no task is left").stop() {
+                network_thread.join().expect("the thread ends well");
             }
             for thread in long_threads {
                 thread.join().expect("the threads for long requests end well");

@@ -11,4 +11,5 @@ mod order;
 mod panics;
 mod scheduling;
 mod slow;
+mod spread;
 mod stage;

@@ -38,6 +38,7 @@ use klamm_config::definition::{Default, Status};
 use klamm_config::value::Value;
 use klamm_config::{Properties, with_variables};
 use layers::Layers;
+use limits::threads;
 use remote::{RemoteSettings, Selection};
 use security::SecuritySettings;
 use std::path::Path;
@@ -59,6 +60,7 @@ pub use groups::{GroupSettings, StreamsGroupConfig, StreamsGroupSettings};
 pub use internal_topics::{InternalTopic, InternalTopicSettings};
 pub use layers::ConfigSource;
 pub use limits::LimitSettings;
+pub use limits::threads::ThreadSettings;
 pub use listeners::{Endpoint, ListenerSettings, SecurityProtocol};
 pub use observing::{HttpAddress, ObservingSettings, TelemetryReceiver, TelemetrySettings};
 pub use quorum::QuorumSettings;
@@ -92,6 +94,7 @@ pub struct Settings {
     pub remote: RemoteSettings,
     pub balance: BalanceSettings,
     pub limits: LimitSettings,
+    pub threads: ThreadSettings,
     pub observing: ObservingSettings,
     pub registry: RegistrySettings,
     pub console: ConsoleSettings,
@@ -150,6 +153,11 @@ impl Settings {
             ("max.connections.per.ip", most - most / 4),
         ];
         self.with_lower_defaults(&lowered)
+    }
+
+    /// These settings for a process that may use this number of processors, unless `klamm.processors` says otherwise.
+    pub fn with_processors(&self, processors: usize) -> Settings {
+        self.with_lower_defaults(&[(threads::PROCESSORS, i64::try_from(processors).unwrap_or(i64::MAX))])
     }
 
     /// These settings with defaults that are at most these values.
@@ -248,6 +256,7 @@ impl Settings {
             replication: ReplicationSettings::from_values(&values),
             balance: BalanceSettings::from_values(&values)?,
             limits: LimitSettings::from_values(&values),
+            threads: ThreadSettings::from_values(&values),
             observing: ObservingSettings::from_values(&values)?,
             registry: RegistrySettings::of_broker(values.originals())?,
             console: ConsoleSettings::from_values(&values)?,
@@ -382,6 +391,7 @@ fn names_without_effect(file: &Properties, values: &Values, used: &[String]) -> 
         _ if remote::is_option(name, values.originals()) => !used.iter().any(|used| used == name),
         Some(row) => row.status == Status::NoEffectYet && *values.get(name) != Value::default_of(row),
         None if name.starts_with("config.providers.") => false,
+        None if threads::is_invalid_thread_count(name, &file[name]) => true,
         None if sockets::is_limit_of_a_listener(name) || security::authorization::is_read(name, values) => {
             false
         }

@@ -13,6 +13,7 @@ use super::remote::retention::{BROKER_SIZE, BROKER_TIME, Retention, TOPIC_SIZE, 
 use super::topic::TopicValues;
 use super::values::Values;
 use crate::fault::{DynamicFault, Reconfiguration, RetentionFault, SettingsFault};
+use crate::settings::limits::threads::ThreadSettings;
 use crate::table;
 
 const THREAD_POOLS: [&str; 4] =
@@ -32,7 +33,7 @@ pub(super) fn check(now: &Settings, then: &Settings) -> Result<(), SettingsFault
     for endpoint in &now.listeners.broker {
         check_listener(now, then, &endpoint.name).map_err(DynamicFault::Reconfiguration)?;
     }
-    check_parts(&now.values, &then.values).map_err(DynamicFault::Reconfiguration)?;
+    check_parts(&now.values, &then.values, &now.threads).map_err(DynamicFault::Reconfiguration)?;
     check_listeners(&now.listeners, &then.listeners)
 }
 
@@ -59,10 +60,14 @@ fn check_listeners(now: &ListenerSettings, then: &ListenerSettings) -> Result<()
     }
 }
 
-fn check_parts(now: &Values, then: &Values) -> Check {
+fn check_parts(now: &Values, then: &Values, threads: &ThreadSettings) -> Check {
     check_reporters(now, then)?;
     for pool in THREAD_POOLS {
-        check_threads(now, then, pool)?;
+        let checked = check_threads(now, then, pool);
+        match pool {
+            "num.replica.fetchers" => or_if_unset(checked, [now, then], pool, threads.replication)?,
+            _ => checked?,
+        }
     }
     if is_topic_default_changed(now, then) {
         check_remote_retention(then).map_err(Reconfiguration::Retention)?;
@@ -70,7 +75,20 @@ fn check_parts(now: &Values, then: &Values) -> Check {
     for pool in REMOTE_THREAD_POOLS {
         check_threads(now, then, pool)?;
     }
-    check_cleaner(now, then)
+    or_if_unset(check_cleaner(now, then), [now, then], "log.cleaner.threads", threads.cleaner)
+}
+
+/// Kafka's rule compares with Kafka's default, but a number that is not set follows the processors. So a first value may be
+/// anything up to twice the threads `in_effect`, and a value may always be deleted.
+fn or_if_unset(kafkas_rule: Check, [now, then]: [&Values; 2], name: &str, in_effect: usize) -> Check {
+    let is_accepted = match (now.originals().get(name), then.originals().get(name)) {
+        (None, Some(text)) => {
+            text.trim().parse().is_ok_and(|count: usize| (1..=2 * in_effect).contains(&count))
+        }
+        (Some(_), None) => true,
+        _ => false,
+    };
+    if is_accepted { Ok(()) } else { kafkas_rule }
 }
 
 fn is_changed(now: &Values, then: &Values, name: &str) -> bool {
@@ -136,7 +154,12 @@ fn check_listener(now: &Settings, then: &Settings, listener: &str) -> Check {
         return Err(Reconfiguration::NoConnection { name, value: value(then, name) });
     }
     const THREADS: &str = "num.network.threads";
-    check_thread_count(THREADS, value(now, THREADS), value(then, THREADS))
+    let checked = check_thread_count(THREADS, value(now, THREADS), value(then, THREADS));
+    let own = format!("listener.name.{}.{THREADS}", listener.to_lowercase());
+    let values = [&*now.values, &*then.values];
+    // With a number for all listeners, Kafka's rule has compared the numbers in effect.
+    let has_common = values.iter().any(|values| values.is_set(THREADS));
+    or_if_unset(checked, values, if has_common { THREADS } else { &own }, now.threads.network_of(listener))
 }
 
 /// Accepts only the name of Kafka's own reporter, which has no effect here.

@@ -155,7 +155,9 @@ pub struct LogSettings {
 pub struct CleanerSettings {
     /// `log.cleaner.enable`.
     pub is_enabled: bool,
-    /// Memory for the keys of one log: the part of one thread of `log.cleaner.dedupe.buffer.size`.
+    /// `log.cleaner.dedupe.buffer.size`: memory for the keys of all logs that are compacted at the same time.
+    pub all_maps_bytes: usize,
+    /// The maximum for one log: all of that memory, or the part of one thread if `log.cleaner.threads` is set.
     pub map_bytes: usize,
     /// `log.cleaner.io.buffer.load.factor`: maximum part of that memory in use.
     pub map_load_factor: f64,
@@ -166,10 +168,11 @@ pub struct CleanerSettings {
 impl CleanerSettings {
     fn from_values(values: &Values) -> CleanerSettings {
         let threads = values.int("log.cleaner.threads");
-        let bytes = values.long("log.cleaner.dedupe.buffer.size") / i64::from(threads.max(1));
+        let all_maps_bytes = usize::try_from(values.long("log.cleaner.dedupe.buffer.size")).unwrap_or(0);
         CleanerSettings {
             is_enabled: values.boolean("log.cleaner.enable"),
-            map_bytes: usize::try_from(bytes).unwrap_or(0),
+            all_maps_bytes,
+            map_bytes: all_maps_bytes / threads.max(1) as usize,
             map_load_factor: values.double("log.cleaner.io.buffer.load.factor"),
             replica_wait_max_ms: values.long("klamm.log.cleaner.replica.wait.max.ms"),
         }
@@ -286,8 +289,6 @@ impl FetchSettings {
 pub struct ReplicationSettings {
     /// Time behind the leader after which a follower is removed from the ISR.
     pub lag_time_max_ms: i64,
-    /// Number of concurrent fetches from each other broker.
-    pub num_fetchers: i32,
     /// Pause of a partition after an error.
     pub fetch_backoff_ms: i32,
     pub fetch_wait_max_ms: i32,
@@ -306,7 +307,6 @@ impl ReplicationSettings {
     pub(super) fn from_values(values: &Values) -> ReplicationSettings {
         ReplicationSettings {
             lag_time_max_ms: values.long("replica.lag.time.max.ms"),
-            num_fetchers: values.int("num.replica.fetchers"),
             fetch_backoff_ms: values.int("replica.fetch.backoff.ms"),
             fetch_wait_max_ms: values.int("replica.fetch.wait.max.ms"),
             fetch_min_bytes: values.int("replica.fetch.min.bytes"),

@@ -46,6 +46,9 @@ pub(super) const ROWS: &[Definition] = &[
     null("klamm.memory.max.bytes", Kind::Long).at_least(128 << 20).works(
         "Memory of the node, by default that of its control group; below 2 GiB it lowers the defaults of other limits.",
     ),
+    null("klamm.processors", Kind::Int).at_least(1).works(
+        "Number of processors that the default numbers of threads follow; by default those that the process may use.",
+    ),
     long("klamm.queued.max.decoded.bytes", 33_554_432)
         .bounds(Bounds::Range { min: 1_048_576.0, max: f64::INFINITY })
         .works("Maximum memory of all decoded requests; when it is exceeded, connections are closed."),

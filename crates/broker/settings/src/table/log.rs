@@ -95,7 +95,7 @@ pub(super) const ROWS: &[Definition] = &[
     int("log.cleaner.threads", 1)
         .at_least(0)
         .cluster()
-        .partly("one thread compacts logs, for every value", "Number of threads that compact logs."),
+        .works("Maximum number of logs that are compacted at once. If it is not set, it follows klamm.processors."),
     list("log.cleanup.policy", "delete")
         .elements(&["compact", "delete"])
         .cluster()

@@ -19,7 +19,7 @@ pub(super) const ROWS: &[Definition] = &[
     int("num.replica.fetchers", 1)
         .at_least(1)
         .cluster()
-        .works("Number of parallel connections that copy records from each other broker."),
+        .works("Connections that copy records from each other broker. If it is not set, it follows klamm.processors."),
     int("producer.purgatory.purge.interval.requests", 1000)
         .doc("Number of completed Produce requests in the purgatory at which they are removed."),
     int("replica.fetch.backoff.ms", 1000)

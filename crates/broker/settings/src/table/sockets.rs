@@ -72,7 +72,7 @@ pub(super) const ROWS: &[Definition] = &[
     int("num.network.threads", 3)
         .at_least(1)
         .cluster()
-        .doc("Number of threads of a listener that read and write connections."),
+        .works("Number of pairs of threads that answer the requests of a listener. If it is not set, it is klamm.processors."),
     long("queued.max.request.bytes", 128 * 1024 * 1024)
         .works("Maximum memory of all requests in progress; close to it, large ones wait. -1 sets no limit."),
     int("queued.max.requests", 500)

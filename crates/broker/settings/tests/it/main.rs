@@ -5,4 +5,5 @@ mod dynamic;
 mod remote;
 mod rules;
 mod table;
+mod threads;
 mod values;

@@ -58,7 +58,7 @@ use std::collections::BTreeMap;
 
 use klamm_base::rng::{Rng, SeededRng, random_uuid};
 use klamm_base::{ErrorCode, Mono, Now};
-use klamm_node::{Channel, LogEvent, MetadataEvent, PeerResponse, RegistrationFault, Traffic};
+use klamm_node::{Channel, LogEvent, MetadataEvent, PeerResponse, RegistrationFault};
 
 use self::clients::SimClient;
 use self::compacted::checker::Checker;
@@ -74,6 +74,7 @@ use self::promises::Promises;
 use self::recoveries::QuorumLoss;
 pub use self::recoveries::run_recoveries;
 use self::replicas::Replicas;
+pub use self::replicated::run_on_large_machines;
 use self::streams::Streams;
 use self::tiered::audit::Audit;
 pub use self::tiered::run_tiered;
@@ -418,9 +419,7 @@ impl Cluster {
             let lost = self.network.close(closed);
             self.lost(lost);
         }
-        for traffic in Traffic::ALL {
-            node.take_outgoing(traffic).into_iter().for_each(|outgoing| self.send(id, outgoing));
-        }
+        node.peers().take().into_iter().for_each(|outgoing| self.send(id, outgoing));
         self.send_probes(id, &node);
         self.store.accept(id, &node, now.mono);
         if self.quorum_loss == QuorumLoss::SecondHistory {

@@ -11,11 +11,20 @@ use klamm_wire::FetchResponse;
 use super::clients::Goal;
 use super::network::Caller;
 use super::streams::{Ask, PARTITIONS, Streams, TOPIC};
-use super::{Cluster, UncleanEnd};
+use super::{Cluster, Outcome, UncleanEnd};
 
 /// Number of events between two checks of all replicas.
 const EVENTS_PER_CHECK: u64 = 16;
 const EVENTS_PER_FAULT_MIN: u64 = 200;
+
+/// Like [`run_replicated`](super::run_replicated), on machines with 32 processors, whose partitions have different fetchers.
+pub fn run_on_large_machines(seed: u64, steps: u32, is_shown: bool) -> Outcome {
+    let mut cluster = Cluster::with_brokers(3, SeededRng::new(seed), is_shown);
+    for machine in cluster.machines.values_mut() {
+        machine.settings = machine.settings.with_processors(32);
+    }
+    cluster.replicate().run_to_end(steps)
+}
 
 impl Cluster {
     /// A cluster with the topic and its clients.

@@ -296,7 +296,7 @@ fn a_node_fetches_again_at_once_only_from_a_leader_whose_address_it_knows() {
         });
         let node = cluster.machine(BROKER).node().expect("it runs");
         assert_eq!(node.quorum().leader_id, leader_id);
-        let requests = node.take_outgoing(Channel::Metadata.traffic());
+        let requests = node.peers().take();
         assert_eq!(requests.iter().any(|request| request.channel == Channel::Metadata), has_address);
     }
 }

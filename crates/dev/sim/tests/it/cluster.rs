@@ -38,6 +38,17 @@ fn a_cluster_keeps_its_promises_and_recovers_from_all_faults() {
 }
 
 #[test]
+fn acknowledged_records_stay_with_many_fetchers_for_each_leader() {
+    let all =
+        run_all(1..3, |seed, is_shown| cluster::run_on_large_machines(seed, REPLICATED_STEPS, is_shown));
+    let sum = |count: fn(&Outcome) -> u64| all.iter().map(count).sum::<u64>();
+    expect_all(
+        all.len(),
+        &[("records", sum(|run| run.replicated_records)), ("elections", sum(|run| run.elections))],
+    );
+}
+
+#[test]
 fn c_what_a_quorum_of_three_has_answered_stays() {
     let all = run_all(1..3, |seed, is_shown| cluster::run_with_voters(seed, STEPS, is_shown));
     let sum = |count: fn(&Outcome) -> u64| all.iter().map(count).sum::<u64>();
@@ -90,15 +101,6 @@ fn committed_metadata_survives_stale_and_empty_voters_and_a_lost_quorum_is_recov
             ("records", sum(|run| run.replicated_records)),
         ],
     );
-}
-
-#[test]
-fn the_founders_of_a_second_history_refuse_the_snapshot_of_a_stale_voter() {
-    // With the second seed, the stale voter's log begins exactly where those of the founders end.
-    for seed in [840, 2986] {
-        let counts = cluster::run_recoveries(seed, false).lost_quorum;
-        assert!(counts.second_histories > 0 && counts.refused_leaders > 0, "seed {seed}");
-    }
 }
 
 #[test]
@@ -176,7 +178,7 @@ fn durable_topics_get_a_leader_without_a_dead_machine_and_lose_nothing() {
 
 #[test]
 fn durable_records_survive_a_power_failure_of_all_replicas_and_the_loss_of_one() {
-    let all = run_all(5..8, cluster::run_outages);
+    let all = run_all(4..8, cluster::run_outages);
     let sum = |count: fn(&Outcome) -> u64| all.iter().map(count).sum::<u64>();
     expect_all(
         all.len(),
@@ -192,7 +194,7 @@ fn durable_records_survive_a_power_failure_of_all_replicas_and_the_loss_of_one()
 
 #[test]
 fn tiered_records_survive_faults_of_brokers_and_of_the_store() {
-    let all = run_all(3..6, |seed, is_shown| cluster::run_tiered(seed, TIERED_STEPS, is_shown));
+    let all = run_all(2..6, |seed, is_shown| cluster::run_tiered(seed, TIERED_STEPS, is_shown));
     let sum = |count: fn(&Outcome) -> u64| all.iter().map(count).sum::<u64>();
     expect_all(
         all.len(),

@@ -68,7 +68,8 @@ pub fn serve(settings: Settings, ready: impl FnOnce(&Settings)) -> Result<Stoppe
         Some(descriptors) => settings.with_descriptors(descriptors),
         None => settings,
     };
-    let settings = settings.with_memory(available_memory());
+    let processors = std::thread::available_parallelism().map_or(1, usize::from);
+    let settings = settings.with_memory(available_memory()).with_processors(processors);
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
@@ -377,6 +378,9 @@ fn name_ignored_settings(settings: &Settings) {
         Some((true, text)) => warn!(target: LOGGER, "{text}"),
         Some((false, text)) => info!(target: LOGGER, "{text}"),
         None => {}
+    }
+    if let Some(text) = settings.threads.warning() {
+        warn!(target: LOGGER, "{text}");
     }
     if !settings.unknown.is_empty() {
         let names: Vec<_> = settings.unknown.iter().map(|name| with_suggestion(name)).collect();

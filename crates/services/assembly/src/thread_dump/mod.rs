@@ -102,7 +102,8 @@ fn write_connections(text: &mut String, observed: &Observed) -> std::fmt::Result
 
 fn write_requests(text: &mut String, observed: &Observed) -> std::fmt::Result {
     let now = observed.work.clock.mono();
-    let kinds = waiting::by_kind(observed.requests.iter().map(|network_thread| &network_thread.waiting));
+    let kinds =
+        waiting::by_kind(observed.requests.by_thread().iter().map(|network_thread| &network_thread.waiting));
     writeln!(text, "Requests in flight: {}", kinds.values().map(|(count, _)| count).sum::<usize>())?;
     for (count, WaitingRequest { kind, begin, client }) in kinds.values() {
         let ms = now.ms_since(*begin);

@@ -171,6 +171,21 @@ fn a_log_that_diverges_is_truncated_after_the_checkpoint_allows_it() {
 }
 
 #[test]
+fn a_second_fetcher_waits_for_the_truncation_that_the_first_has_begun() {
+    let follower = committed_on(&SimDisk::new());
+    let asked = step(&follower);
+    let diverging = || FromLeader::Response(LeaderResponse::Diverging { epoch: 3, end_offset: 1 });
+    let first = copy(&follower, diverging()).expect("the log diverges");
+
+    let second = follower.copy(asked, diverging(), test_partition::COPYING, &mut Wakes::default());
+    assert!(second.expect("no batches").is_none());
+    assert_eq!(follower.next_step(NOW.mono), NextStep::At(NOW.mono.plus_ms(CLEANER_PAUSE_MS)));
+
+    first.carry_out(false, NOW, &mut Wakes::default()).expect("a good disk");
+    assert_eq!(step(&follower), Step::Fetch { offset: 1, current_leader_epoch: 5, last_fetched_epoch: 3 });
+}
+
+#[test]
 fn a_truncation_waits_until_the_files_of_deleted_segments_are_renamed() {
     let (old, mut config) = (leader(&[3, 3, 3]), test_partition::settings().topic_defaults);
     config.segment_bytes = 100;

@@ -1,4 +1,4 @@
-//! Compacts the logs of a directory one after the other, the dirtiest first (Kafka: `LogCleaner`, `LogCleanerManager`).
+//! Finds the logs that are due for compaction, and compacts one (Kafka: `LogCleaner`).
 //!
 //! `cleaner-offset-checkpoint` has the first dirty offset of each log; a log without an entry is dirty from its start.
 //! Retention deletes no segment of a log during its round (see `KeptSegments`).
@@ -14,12 +14,16 @@ use klamm_log::{
     RemovalBounds,
 };
 
+use super::compaction_queue::Compaction;
 use crate::host::events::{CompactionEvent, EventLog, StorageEvent, WaitsFor};
 use crate::host::random::SharedRng;
 use crate::partitions::directory::moves::Moves;
-use crate::partitions::partition::{in_directory, log_offset};
+use crate::partitions::partition::log_offset;
 use crate::partitions::{Directory, Partition};
 use crate::waiting::gather::Wakes;
+
+/// Memory is claimed for at least this number of keys, because a log may grow until its round begins.
+const KEYS_MIN: u64 = 20_000;
 
 /// Settings and context of a round.
 #[derive(Clone, Copy)]
@@ -207,31 +211,51 @@ fn rules(partition: &Partition, round: Round<'_>) -> CleanRules {
     }
 }
 
-/// Compacts the dirtiest log of a directory; false when none is due. `discard` takes old segments with the time that they
-/// must stay, `file.delete.delay.ms`: readers may still use them.
+/// Those of the `candidates` in a directory that are due, the dirtiest first.
 ///
 /// # Errors
 /// The disk failed.
-pub fn clean_dirtiest(
-    directory: &Arc<Directory>,
-    partitions: &[Arc<Partition>],
+pub fn due_logs(
+    directory: &Directory,
+    candidates: &[&Arc<Partition>],
+    round: Round<'_>,
+) -> Result<Vec<Compaction>, LogFault> {
+    if candidates.is_empty() {
+        return Ok(Vec::new());
+    }
+    let ends = checkpoint(directory)?;
+    let due = candidates.iter().filter_map(|partition| {
+        let end = ends.get(&partition.name()).copied();
+        Some((*partition, partition.cleanable(round, end)?))
+    });
+    let mut due: Vec<_> = due.collect();
+    due.sort_by(|(_, a), (_, b)| a.dirty_ratio.total_cmp(&b.dirty_ratio));
+    let compactions = due.into_iter().rev().map(|(partition, cleanable)| {
+        let offsets = cleanable.first_uncleanable.abs_diff(cleanable.first_dirty);
+        Compaction {
+            partition: partition.clone(),
+            map_size: round.map_size.for_offsets(offsets.max(KEYS_MIN)),
+        }
+    });
+    Ok(compactions.collect())
+}
+
+/// Compacts a log if it is still due; false if it is not, or if the round has ended early. `discard` takes old segments with
+/// the time that they must stay, `file.delete.delay.ms`: readers may still use them.
+///
+/// # Errors
+/// The disk failed.
+pub fn compact(
+    partition: &Partition,
     round: Round<'_>,
     discard: &dyn Fn(i64, DeletedSegments),
     wakes: &mut Wakes,
 ) -> Result<bool, LogFault> {
-    let here = in_directory(partitions, directory);
-    let compacted: Vec<_> = here.filter(|partition| partition.config().cleanup_compact).collect();
-    if compacted.is_empty() {
-        return Ok(false);
-    }
-    let ends = checkpoint(directory)?;
-    let dirty = compacted.into_iter().filter_map(|partition| {
-        let end = ends.get(&partition.name()).copied();
-        let truncations = partition.lock().log.truncations();
-        Some((partition, Due { cleanable: partition.cleanable(round, end)?, truncations }))
-    });
-    let dirtiest = dirty.max_by(|(_, a), (_, b)| a.cleanable.dirty_ratio.total_cmp(&b.cleanable.dirty_ratio));
-    let Some((partition, due)) = dirtiest else { return Ok(false) };
+    let directory = &partition.directory;
+    let truncations = partition.lock().log.truncations();
+    let first_dirty = checkpoint(directory)?.get(&partition.name()).copied();
+    let Some(cleanable) = partition.cleanable(round, first_dirty) else { return Ok(false) };
+    let due = Due { cleanable, truncations };
     let Some(end) = partition.clean(due, round, discard, wakes)? else { return Ok(false) };
     let _alone = directory.write_checkpoints_alone();
     // Other topics may have been deleted during the round, or this one.

@@ -14,7 +14,6 @@ use std::sync::Arc;
 use klamm_base::owned::MutexGuard;
 use klamm_base::{ErrorCode, Now};
 use klamm_log::{Checkpoint, DeletedSegments, LocalExpiry, LogFault, ReadError};
-use klamm_settings::TopicConfig;
 
 use crate::host::events::EventLog;
 use crate::partitions::directory::checkpoints;
@@ -272,7 +271,7 @@ pub fn move_claimed_starts(
 pub fn retain(
     directory: &Arc<Directory>,
     partitions: &[Arc<Partition>],
-    is_due: impl Fn(&TopicConfig) -> bool,
+    is_due: impl Fn(&Partition) -> bool,
     events: &EventLog,
     now: Now,
     wakes: &mut Wakes,
@@ -280,7 +279,7 @@ pub fn retain(
     let mut points = Vec::new();
     let mut waste = Vec::new();
     let here = in_directory(partitions, directory);
-    for partition in here.filter(|partition| is_due(&partition.config())) {
+    for partition in here.filter(|partition| is_due(partition)) {
         if let Some(point) = partition.retention_point(now, events)
             && partition.claim(point)
         {
@@ -322,6 +321,7 @@ fn rename(
 mod tests {
     use klamm_records::{BatchBuilder, BatchOptions, Scratch};
     use klamm_replica::LeaderResponse;
+    use klamm_settings::TopicConfig;
 
     use super::*;
     use crate::partitions::test_partition::{self, COPYING, NOW};

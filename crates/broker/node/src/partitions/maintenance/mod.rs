@@ -1,11 +1,13 @@
 //! Periodic work on the logs of partitions.
 //!
-//! * [`log_start`] – retention and DeleteRecords; [`cleaning`] – compaction
+//! * [`log_start`] – retention and DeleteRecords
+//! * [`cleaning`] – compaction; [`compaction_queue`] – which logs are compacted at the same time
 //! * [`other_copies`], `removal_bounds` – the tombstones and transaction markers that other copies of a log still need
 //! * `future_timestamps` – warns when timestamps prevent both
 //! * `flush` – syncs by age
 
 pub mod cleaning;
+pub mod compaction_queue;
 mod flush;
 mod future_timestamps;
 pub mod log_start;

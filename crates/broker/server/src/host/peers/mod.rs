@@ -1,27 +1,26 @@
 //! Sends the node's requests to other nodes. Each pair of peer and [`Channel`] has its own task and connection, so that
-//! a long poll delays no heartbeat. The task opens the connection for the first request. Copies of records have threads
-//! of their own.
+//! a long poll delays no heartbeat. The task opens the connection for the first request.
 //!
+//! * [`copying`] – the threads for the channels of fetchers
 //! * [`probe`] – connections that only find out whether a broker listens
 
+mod copying;
 mod probe;
 
 use std::collections::BTreeMap;
-use std::io;
 use std::sync::Arc;
-use std::thread::JoinHandle;
 use std::time::Duration;
 
 use klamm_client_core::{Address, ClientFault, Connection, ConnectionOptions, Security};
 use klamm_node::{Channel, Failover, Outgoing, Peer, PeerFault, PeerResponse, Recipient, Traffic};
-use tokio::sync::{mpsc, oneshot};
-use tokio::task::{JoinSet, LocalSet};
+use tokio::sync::mpsc;
+use tokio::task::JoinSet;
 use tokio::time::Instant;
 use tracing::warn;
 
 use crate::host::work::Work;
 use crate::logging::RateLimit;
-use crate::scheduling::priority::lower_priority;
+use copying::{CopyingThreads, StartTask};
 
 const LOGGER: &str = "org.apache.kafka.common.network.Selector";
 
@@ -66,83 +65,72 @@ impl Route {
     }
 }
 
-/// A thread that copies records. Dropping it ends the thread, after what it is doing now.
-struct CopyingThread {
-    stop: Option<oneshot::Sender<()>>,
-    thread: Option<JoinHandle<()>>,
-    /// Fails when the thread has ended.
-    ended: oneshot::Receiver<()>,
+/// The requests for the task of a channel, each with the time at which its timeout began.
+type Requests = mpsc::UnboundedSender<(Instant, Outgoing)>;
+
+/// Starts the tasks of channels. Dropping it ends them.
+struct ChannelTasks {
+    work: Arc<Work>,
+    caller: Caller,
+    on_this_thread: JoinSet<()>,
+    replication: CopyingThreads,
+    catch_up: CopyingThreads,
 }
 
-impl CopyingThread {
-    fn start(work: Arc<Work>, caller: Caller, traffic: Traffic) -> io::Result<CopyingThread> {
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-        let (stop, stopped) = oneshot::channel();
-        let (running, ended) = oneshot::channel();
-        let catches_up = traffic == Traffic::CatchUp;
-        let run = move || {
-            if catches_up {
-                lower_priority();
+impl ChannelTasks {
+    fn start(&mut self, to: &Peer, channel: Channel) -> Requests {
+        let (sender, requests) = mpsc::unbounded_channel();
+        let route = self.caller.route(to, channel);
+        let work = self.work.clone();
+        let deliver = move |recipient, response| work.deliver(channel.traffic(), recipient, response);
+        let start_task: StartTask = Box::new(move |tasks| {
+            tasks.spawn_local(run_channel(deliver, route, requests));
+        });
+        let threads = match channel.traffic() {
+            Traffic::Replication => &mut self.replication,
+            Traffic::CatchUp => &mut self.catch_up,
+            Traffic::Control => {
+                start_task(&mut self.on_this_thread);
+                return sender;
             }
-            let _running: oneshot::Sender<()> = running;
-            LocalSet::new().block_on(&runtime, async {
-                tokio::select! {
-                    _ = stopped => {}
-                    () = send_requests(work, caller, traffic) => {}
-                }
-            });
         };
-        let name = if catches_up { "klamm-catch-up" } else { "klamm-replication" };
-        let thread = std::thread::Builder::new().name(name.to_owned()).spawn(run)?;
-        Ok(CopyingThread { stop: Some(stop), thread: Some(thread), ended })
+        if let Err(start_task) = threads.give(start_task, self.work.node.settings().threads.replication) {
+            start_task(&mut self.on_this_thread);
+        }
+        let direct = sender.clone();
+        let direct_route = Box::new(move |outgoing| pass_on(&direct, outgoing));
+        self.work.node.peers().add_route(to.clone(), channel, direct_route);
+        sender
     }
 }
 
-impl Drop for CopyingThread {
-    fn drop(&mut self) {
-        drop(self.stop.take());
-        // A panic has been logged.
-        let _ = self.thread.take().map(JoinHandle::join);
-    }
+fn pass_on(channel: &Requests, outgoing: Outgoing) {
+    // The task of a channel ends only when the node stops.
+    let _ = channel.send((Instant::now(), outgoing));
 }
 
-/// Starts the thread that copies new or old records when there is the first such request. Returns only if the thread has
-/// panicked.
-pub async fn copy_records(work: Arc<Work>, caller: Caller, traffic: Traffic) {
-    work.outgoing(traffic).await;
-    match CopyingThread::start(work.clone(), caller.clone(), traffic) {
-        Ok(mut thread) => drop((&mut thread.ended).await),
-        // The system allows no further thread.
-        Err(_) => send_requests(work, caller, traffic).await,
-    }
-}
-
-/// Takes requests from the node and passes each to the task of its channel. Never returns.
-pub async fn send_requests(work: Arc<Work>, caller: Caller, traffic: Traffic) {
-    let mut channels = BTreeMap::<(Peer, Channel), mpsc::UnboundedSender<(Instant, Outgoing)>>::new();
-    // Dropping the sets ends the tasks together with this one.
-    let mut tasks = JoinSet::new();
+/// Takes requests from the node and passes each to the task of its channel. Of a fetcher, only the first request comes this
+/// way. Never returns.
+pub async fn send_requests(work: Arc<Work>, caller: Caller) {
+    let mut channels = BTreeMap::<(Peer, Channel), Requests>::new();
+    let mut tasks = ChannelTasks {
+        work: work.clone(),
+        caller,
+        on_this_thread: JoinSet::new(),
+        replication: CopyingThreads::new(Traffic::Replication),
+        catch_up: CopyingThreads::new(Traffic::CatchUp),
+    };
     let mut probes = JoinSet::new();
     loop {
-        for outgoing in work.node.take_outgoing(traffic) {
-            let channel = channels.entry((outgoing.to.clone(), outgoing.channel)).or_insert_with(|| {
-                let (sender, requests) = mpsc::unbounded_channel();
-                let route = caller.route(&outgoing.to, outgoing.channel);
-                let work = work.clone();
-                let deliver = move |recipient, response| work.deliver(traffic, recipient, response);
-                tasks.spawn_local(run_channel(deliver, route, requests));
-                sender
-            });
-            // Cannot fail: the channel's task ends only together with this one.
-            let _ = channel.send((Instant::now(), outgoing));
+        for outgoing in work.node.peers().take() {
+            let channel = channels.entry((outgoing.to.clone(), outgoing.channel));
+            pass_on(channel.or_insert_with(|| tasks.start(&outgoing.to, outgoing.channel)), outgoing);
         }
-        if traffic == Traffic::Control {
-            while probes.try_join_next().is_some() {}
-            for probe in Failover(&work.node).take_probes() {
-                probes.spawn_local(probe::run(work.clone(), probe));
-            }
+        while probes.try_join_next().is_some() {}
+        for probe in Failover(&work.node).take_probes() {
+            probes.spawn_local(probe::run(work.clone(), probe));
         }
-        work.outgoing(traffic).await;
+        work.outgoing().await;
     }
 }
 
@@ -239,7 +227,7 @@ mod tests {
             peers.send(to.clone(), Channel::Forwarding, 200, request, Recipient::Discard);
         }
         let begin = Instant::now();
-        peers.take(Traffic::Control).into_iter().for_each(|outgoing| drop(sender.send((begin, outgoing))));
+        peers.take().into_iter().for_each(|outgoing| drop(sender.send((begin, outgoing))));
         drop(sender);
         let faults = Rc::new(Cell::new(0));
         let counted = faults.clone();

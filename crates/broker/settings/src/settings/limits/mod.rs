@@ -1,6 +1,7 @@
 //! Limits on memory and state that clients can cause; Kafka does not have them.
 
 mod memory;
+pub(super) mod threads;
 
 use super::values::Values;
 

@@ -59,8 +59,7 @@ impl Readings {
             cpu_cores_used: process
                 .cpu_seconds
                 .map(|cpu| (cpu - before.cpu_seconds) / now.seconds_since(&before)),
-            // Each core has a pair of network threads.
-            cpu_cores: observed.requests.len() / 2,
+            cpu_cores: observed.work.node.settings().threads.processors,
             open_files: process.open_fds,
             open_files_max: process.max_fds,
         }
@@ -86,7 +85,7 @@ impl Sample {
 
 fn responses(observed: &Observed) -> BTreeMap<i16, Responses> {
     let mut apis = BTreeMap::<i16, Responses>::new();
-    for network_thread in &observed.requests {
+    for network_thread in observed.requests.by_thread() {
         let of_clients = ApiKey::ALL.iter().filter_map(|api| Some((*api, network_thread.of(*api)?)));
         for (api, metrics) in
             of_clients.chain(network_thread.node_fetches().map(|metrics| (ApiKey::Fetch, metrics)))
@@ -100,7 +99,8 @@ fn responses(observed: &Observed) -> BTreeMap<i16, Responses> {
 }
 
 fn requests(observed: &Observed, before: &Sample, now: &Sample) -> Vec<ApiActivity> {
-    let waiting = waiting::by_kind(observed.requests.iter().map(|network_thread| &network_thread.waiting));
+    let waiting =
+        waiting::by_kind(observed.requests.by_thread().iter().map(|network_thread| &network_thread.waiting));
     let of_api = |api: &ApiKey| {
         let of_versions =
             waiting.range((api.key(), i16::MIN)..=(api.key(), i16::MAX)).map(|(_, found)| found);
