@@ -185,7 +185,13 @@ fn a_throttled_follower_gets_no_records_when_its_fetch_ends_before_the_pause() {
     let Follower { sim, client, .. } = &mut follower;
     set_topic_config(sim, client, "t", "leader.replication.throttled.replicas", "*");
     follower.produce(0);
-    // The follower leaves the ISR, whose members are not throttled.
+    // While the follower is in the ISR, it gets far more than the rate. That must not count later.
+    for _ in 0..20 {
+        follower.sim.run();
+        let pending = follower.send(&[(0, 0)]);
+        assert_eq!(follower.receive(pending).len(), 1);
+    }
+    // The follower leaves the ISR.
     (0..30).for_each(|_| follower.pass(WAIT_MS));
     let has_records = |it: &PartitionData| matches!(&it.records, Records::Bytes(bytes) if !bytes.is_empty());
     let copied = [(); 4].map(|()| {

@@ -117,6 +117,7 @@ pub async fn handle(
     }
     let replica = replica_of(version, &request);
     let is_follower = replica.replica_id >= 0 && is_node(&replicas.common, context);
+    let follower = is_follower.then_some(replica.replica_id);
     let quota = usage.and_then(|usage| FetchQuota::of(usage, is_follower));
     let is_broker = is_follower && is_other_broker(&replicas.common, replica.replica_id);
     let skipping = Skipping::of(replicas, &request, replica.replica_id, context.now.mono);
@@ -131,7 +132,7 @@ pub async fn handle(
     let (mut responses, for_memory_ms) = fetch.answers(skipping).await;
     let for_quota_ms = quota.map_or(0, |quota| quota.apply(replicas, version, &mut session, &mut responses));
     let (session_id, error) = finish_session(replicas, context, session, &mut responses);
-    let (response, slices) = respond(replicas, context, session_id, error, is_follower, responses);
+    let (response, slices) = respond(replicas, context, session_id, error, follower, responses);
     (FetchResponse { throttle_time_ms: for_memory_ms.max(for_quota_ms), ..response }, slices)
 }
 

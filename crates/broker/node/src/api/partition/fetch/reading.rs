@@ -10,6 +10,7 @@ use klamm_wire::fetch::ReplicaState;
 
 use super::{Fetch, Part, Target};
 use crate::partitions::{Partition, PartitionRead, Read};
+use crate::replication::throttles::is_throttled;
 
 /// Result of reading all partitions.
 pub(super) struct FetchResults {
@@ -114,8 +115,7 @@ impl Fetch<'_> {
     /// Whether the copies of the follower that fetches are limited.
     fn is_throttled(&self, target: &Target) -> bool {
         let (Some(follower), Target::Here(partition)) = (&self.follower, target) else { return false };
-        partition.config().leader_throttled.contains(partition.id.partition, self.replicas.common.node_id)
-            && !partition.is_in_sync(follower.replica_id)
+        is_throttled(partition, self.replicas.common.node_id, follower.replica_id)
     }
 
     /// The first read of a request. It refers consumers to a follower near to them, and takes note of how far a follower has

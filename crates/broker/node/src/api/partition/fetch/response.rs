@@ -16,6 +16,7 @@ use crate::broker::{Common, ReplicaManager};
 use crate::host::request::RequestContext;
 use crate::metadata::image::CurrentLeader;
 use crate::partitions::{Partition, PartitionRead};
+use crate::replication::throttles::is_throttled;
 
 /// The same error for the whole request; in versions without topic ids, each partition has it too
 /// (Kafka: `FetchRequest.getErrorResponse`).
@@ -124,7 +125,7 @@ pub(super) fn respond(
     context: &RequestContext,
     session_id: i32,
     error: ErrorCode,
-    is_follower: bool,
+    follower: Option<i32>,
     responses: Vec<FetchedPartition>,
 ) -> (FetchResponse, Vec<FileSlice>) {
     let mut response = FetchResponse { error_code: error.code(), session_id, ..FetchResponse::default() };
@@ -135,12 +136,14 @@ pub(super) fn respond(
         }
         if let Some(slice) = answer.slice {
             if let Some(target) = &answer.target {
-                target.count_bytes_out(slice.len, is_follower);
-                if is_follower {
+                target.count_bytes_out(slice.len, follower.is_some());
+                // Members of the ISR are never held back. If their bytes counted, as in Kafka, they could use up the rate,
+                // and a replica that is behind would get nothing.
+                if follower.is_some_and(|id| is_throttled(target, replicas.common.node_id, id)) {
                     let settings = replicas.common.settings();
                     let now = context.now.mono;
                     let throttles = &replicas.fetchers.throttles;
-                    throttles.sent(target, replicas.common.node_id, slice.len, &settings.replication, now);
+                    throttles.sent(slice.len, &settings.replication, now);
                 }
             }
             slices.push(slice);
