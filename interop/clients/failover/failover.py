@@ -22,6 +22,8 @@ from tools import KAFKAS, LIBRARY, OURS, OWNERS, Consumer, Producer
 from wait import wait_for
 
 LINES_PER_SECOND = 50
+# Maximum number of lines in a batch of the topic that the consumers read.
+LINES_PER_BATCH = 4
 # Written before the numbered lines to see that every tool is connected. Its delay is not measured.
 FIRST = "first"
 # Seconds after which a record counts as late: producers linger for one second, and the machine may be busy.
@@ -52,10 +54,15 @@ def outcome(sent: dict[str, float], came: dict[str, float], counts: collections.
                    sum(delay > LATE_AFTER for delay in delays), max(delays, default=0.0))
 
 
-def is_worse(ours: Outcome, kafkas: Outcome) -> bool:
-    """Delays have a margin, since a busy machine may delay either tool."""
+def is_worse(ours: Outcome, kafkas: Outcome, outage: float) -> bool:
+    """Delays have a margin, since a busy machine may delay either tool.
+
+    When a leader dies, it is chance which consumers have just got its last batch. So one batch may be as late as `outage`,
+    the longest delay of any of Kafka's consumers.
+    """
+    slowest = max(kafkas.slowest, outage) if ours.late <= LINES_PER_BATCH else kafkas.slowest
     return (ours.lost > kafkas.lost or ours.duplicated > kafkas.duplicated
-            or ours.late > kafkas.late + ours.sent / 4 or ours.slowest > kafkas.slowest * 1.5 + LATE_AFTER)
+            or ours.late > kafkas.late + ours.sent / 4 or ours.slowest > slowest * 1.5 + LATE_AFTER)
 
 
 class Run:
@@ -277,11 +284,13 @@ def main() -> int:
                 print(f"{scenario.name}: left out, no time remains for it in the short form")
                 continue
             print(f"{scenario.name}: {scenario.summary}", flush=True)
-            for kind, outcomes in Run(scenario, cluster, logs).run().items():
+            by_kind = Run(scenario, cluster, logs).run()
+            outage = max(outcomes[KAFKAS].slowest for kind, outcomes in by_kind.items() if kind != "producer")
+            for kind, outcomes in by_kind.items():
                 for owner, found in outcomes.items():
                     print(f"  {kind:9} {owner:8} {found}", flush=True)
                 for owner in (OURS, LIBRARY):
-                    if is_worse(outcomes[owner], outcomes[KAFKAS]):
+                    if is_worse(outcomes[owner], outcomes[KAFKAS], 0.0 if kind == "producer" else outage):
                         worse.append(f"{scenario.name}: {kind}, {owner}")
                         print(f"  {kind}: {owner} is worse", flush=True)
             print(f"  {time.monotonic() - begun:.0f} s", flush=True)
