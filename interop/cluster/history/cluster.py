@@ -27,7 +27,7 @@ SETTINGS = (
     "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,BETWEEN:PLAINTEXT,CONTROLLER:PLAINTEXT", "min.insync.replicas=2",
     "replica.lag.time.max.ms=10000", "offsets.topic.num.partitions=3", "offsets.topic.replication.factor=3",
     "transaction.state.log.num.partitions=3", "transaction.state.log.replication.factor=3",
-    "transaction.state.log.min.isr=2", "auto.create.topics.enable=false", "num.network.threads=2", "num.io.threads=2",
+    "transaction.state.log.min.isr=2", "auto.create.topics.enable=false", "num.io.threads=2",
     "log.cleaner.dedupe.buffer.size=2097152")
 TOPIC, PARTITIONS = "history", 6
 # Of all clients in a secured cluster.
