@@ -265,7 +265,8 @@ try_git() {
   local clone=$target/package/klamm.git
   rm -rf "$clone"
   git clone --quiet --bare --depth 1 "file://$repo" "$clone"
-  CARGO_TARGET_DIR=$target cargo install --quiet --locked --debug --git "file://$clone" --root "$work/git" klamm
+  # In a used target directory, Cargo would take outdated crates of the workspace for those of the clone.
+  CARGO_TARGET_DIR=$work/target cargo install --quiet --locked --debug --git "file://$clone" --root "$work/git" klamm
   serves "$work/git/bin/klamm"
 }
 

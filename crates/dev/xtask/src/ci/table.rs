@@ -227,7 +227,7 @@ const BEFORE_SUITES: &[Step] = &[
         name: "install",
         meaning: "every way to install, each into an empty folder",
         needs: &[Need::Klamm],
-        seconds: 150,
+        seconds: 300,
         covers: &["packaging", "src", "Cargo.toml", "Cargo.lock", "crates/dev/xtask/src/package"],
         run: Run::Script("packaging/try.sh"),
     },
