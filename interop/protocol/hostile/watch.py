@@ -51,14 +51,16 @@ class Process:
             numbers = os.listdir(self.proc / "fd")
         except OSError:
             return 0, 0
-        # Each network thread that starts has another descriptor of one socket for signals.
-        targets = set()
+        targets = []
         for number in numbers:
             try:
-                targets.add(os.readlink(self.proc / "fd" / number))
+                targets.append(os.readlink(self.proc / "fd" / number))
             except OSError:
                 pass
-        return len(numbers), sum(target.startswith("socket:") for target in targets)
+        # A network thread may start at any time. It adds descriptors for its events, and another one of the socket for signals.
+        sockets = {target for target in targets if target.startswith("socket:")}
+        files = [target for target in targets if not target.startswith(("socket:", "anon_inode:[event"))]
+        return len(files) + len(sockets), len(sockets)
 
     def seconds(self):
         """Processor time used so far."""
