@@ -79,7 +79,7 @@ fn check_parts(now: &Values, then: &Values, threads: &ThreadSettings) -> Check {
 }
 
 /// Kafka's rule compares with Kafka's default, but a number that is not set follows the processors. So a first value may be
-/// anything up to twice the threads `in_effect`, and a value may always be deleted.
+/// anything up to twice the threads `in_effect`, and the last value may be deleted.
 fn or_if_unset(kafkas_rule: Check, [now, then]: [&Values; 2], name: &str, in_effect: usize) -> Check {
     let is_accepted = match (now.originals().get(name), then.originals().get(name)) {
         (None, Some(text)) => {
