@@ -32,7 +32,7 @@ impl Throttles {
         partition.config().follower_throttled.contains(partition.id.partition, broker).then_some(at)
     }
 
-    /// Counts bytes for a follower that [`is_throttled`].
+    /// Counts bytes for a follower that is throttled; see [`Partition::throttles`].
     pub fn sent(&self, bytes: u32, settings: &ReplicationSettings, now: Mono) {
         self.sent.lock().count(bytes.into(), settings.leader_throttled_rate, now);
     }
@@ -49,10 +49,4 @@ impl Throttles {
             self.copied.lock().count(bytes as u64, settings.follower_throttled_rate, now);
         }
     }
-}
-
-/// Whether the limit of a partition's leader applies to what it sends to a follower.
-pub fn is_throttled(partition: &Partition, leader: i32, follower: i32) -> bool {
-    partition.config().leader_throttled.contains(partition.id.partition, leader)
-        && !partition.is_in_sync(follower)
 }

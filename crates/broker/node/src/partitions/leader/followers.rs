@@ -50,6 +50,12 @@ impl Partition {
         self.lock().replica.leader(-1).is_ok_and(|leader| leader.isr().committed().contains(&broker))
     }
 
+    /// Whether `leader.replication.throttled.rate` applies to what this leader sends to a follower.
+    pub fn throttles(&self, follower: i32) -> bool {
+        let is_listed = self.config().leader_throttled.contains(self.id.partition, self.local_id);
+        is_listed && !self.is_in_sync(follower)
+    }
+
     /// Whether a broker is in the ISR of this leader, or is proposed to join it.
     pub fn is_in_maximal_isr(&self, broker: i32) -> bool {
         self.lock().replica.leader(-1).is_ok_and(|leader| leader.isr().is_in_maximal(broker))

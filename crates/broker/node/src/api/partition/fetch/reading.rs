@@ -10,7 +10,6 @@ use klamm_wire::fetch::ReplicaState;
 
 use super::{Fetch, Part, Target};
 use crate::partitions::{Partition, PartitionRead, Read};
-use crate::replication::throttles::is_throttled;
 
 /// Result of reading all partitions.
 pub(super) struct FetchResults {
@@ -115,7 +114,7 @@ impl Fetch<'_> {
     /// Whether the copies of the follower that fetches are limited.
     fn is_throttled(&self, target: &Target) -> bool {
         let (Some(follower), Target::Here(partition)) = (&self.follower, target) else { return false };
-        is_throttled(partition, self.replicas.common.node_id, follower.replica_id)
+        partition.throttles(follower.replica_id)
     }
 
     /// The first read of a request. It refers consumers to a follower near to them, and takes note of how far a follower has

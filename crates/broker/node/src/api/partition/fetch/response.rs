@@ -16,7 +16,6 @@ use crate::broker::{Common, ReplicaManager};
 use crate::host::request::RequestContext;
 use crate::metadata::image::CurrentLeader;
 use crate::partitions::{Partition, PartitionRead};
-use crate::replication::throttles::is_throttled;
 
 /// The same error for the whole request; in versions without topic ids, each partition has it too
 /// (Kafka: `FetchRequest.getErrorResponse`).
@@ -139,7 +138,7 @@ pub(super) fn respond(
                 target.count_bytes_out(slice.len, follower.is_some());
                 // Members of the ISR are never held back. If their bytes counted, as in Kafka, they could use up the rate,
                 // and a replica that is behind would get nothing.
-                if follower.is_some_and(|id| is_throttled(target, replicas.common.node_id, id)) {
+                if follower.is_some_and(|id| target.throttles(id)) {
                     let settings = replicas.common.settings();
                     let now = context.now.mono;
                     let throttles = &replicas.fetchers.throttles;
