@@ -320,7 +320,7 @@ mod tests {
 
     #[test]
     fn the_founders_of_a_second_history_refuse_the_snapshot_of_a_stale_voter() {
-        // Without a gap, the stale voter's log begins exactly where those of the founders end.
+        // The logs of the founders end this number of records before the stale voter's first segment.
         for gap in [10, 0] {
             let (mut cluster, log_start) = first_history();
             cluster.quorum_loss = QuorumLoss::SecondHistory;
