@@ -85,7 +85,7 @@ fn server(properties: &Properties) {
     let findings = SettingsFindings::of(&whole, &[]);
     assert_eq!(findings.refused.is_empty(), served.is_ok(), "{whole:?}");
     if let Ok(settings) = served {
-        let settings = settings.with_descriptors(1024);
+        let settings = settings.for_process(1, Some(1024));
         let _ = settings.topic_config(properties);
     }
 }

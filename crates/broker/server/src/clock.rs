@@ -41,3 +41,9 @@ impl WallClock for Clock {
         Clock::mono(self)
     }
 }
+
+/// The processor time that this thread has used.
+pub(crate) fn cpu_time() -> Duration {
+    let used = rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime);
+    Duration::try_from(used).unwrap_or_default()
+}

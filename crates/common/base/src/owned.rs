@@ -23,6 +23,7 @@ pub fn is_held() -> bool {
 struct Hold;
 
 impl Hold {
+    #[inline]
     fn new() -> Hold {
         HELD.set(HELD.get() + 1);
         Hold
@@ -30,6 +31,7 @@ impl Hold {
 }
 
 impl Drop for Hold {
+    #[inline]
     fn drop(&mut self) {
         HELD.set(HELD.get() - 1);
     }
@@ -45,11 +47,13 @@ impl<T> Mutex<T> {
     }
 
     /// Waits for its turn.
+    #[track_caller]
     pub fn lock(&self) -> MutexGuard<'_, T> {
         Guard { state: self.0.lock(), _hold: Hold::new() }
     }
 
     /// `None` while another has it.
+    #[track_caller]
     pub fn try_lock(&self) -> Option<MutexGuard<'_, T>> {
         Some(Guard { state: self.0.try_lock()?, _hold: Hold::new() })
     }
@@ -74,6 +78,7 @@ impl<T> RwLock<T> {
     }
 
     /// Waits until it is alone.
+    #[track_caller]
     pub fn write(&self) -> WriteGuard<'_, T> {
         Guard { state: self.0.write(), _hold: Hold::new() }
     }

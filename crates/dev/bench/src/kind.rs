@@ -20,6 +20,8 @@ pub const SECOND_DATA: &str = "data-2";
 /// Names of Valgrind's files in a node's directory.
 pub const PROFILE: &str = "profile";
 pub const SYSTEM_CALLS: &str = "system-calls";
+/// Name of the file with the samples of locks.
+pub const LOCK_PROFILE: &str = "locks";
 /// Maximum number of controllers.
 const VOTERS: usize = 3;
 
@@ -34,6 +36,12 @@ pub enum Kind {
     TwoDirectories(PathBuf),
     /// Path of a binary that runs under Valgrind.
     Counted(PathBuf),
+    /// A binary that plans for `cores` and samples its locks. `settings` are further lines of its `server.properties`.
+    Profiled {
+        binary: PathBuf,
+        cores: usize,
+        settings: &'static str,
+    },
     /// The directory with the jars of the broker.
     Kafka(PathBuf),
 }
@@ -55,7 +63,7 @@ impl Kind {
         match self {
             Kind::Floor => "floor",
             Kind::Before(_) => "before",
-            Kind::Klamm(_) | Kind::Counted(_) => "klamm",
+            Kind::Klamm(_) | Kind::Counted(_) | Kind::Profiled { .. } => "klamm",
             Kind::TwoDirectories(_) => "two-dirs",
             Kind::Kafka(_) => "kafka",
         }
@@ -65,7 +73,8 @@ impl Kind {
     pub fn prepare(&self, place: &Place<'_>) -> io::Result<()> {
         let file = place.file();
         let mut format = match self {
-            Kind::Before(binary) | Kind::Klamm(binary) if place.needs_file() => {
+            Kind::Before(_) | Kind::Klamm(_) if !place.needs_file() => return Ok(()),
+            Kind::Before(binary) | Kind::Klamm(binary) | Kind::Profiled { binary, .. } => {
                 let mut format = Command::new(binary);
                 format.arg("kafka-storage");
                 format
@@ -73,7 +82,16 @@ impl Kind {
             Kind::Kafka(jars) => kafka::tool(jars, place.dir, "kafka.tools.StorageTool"),
             _ => return Ok(()),
         };
-        fs::write(&file, place.properties())?;
+        let mut properties = place.properties();
+        if let Kind::Profiled { cores, settings, .. } = self {
+            // Some numbers of threads depend on the memory too.
+            let memory = (*cores).max(2) << 30;
+            let settings = settings.replace("{dir}", &place.dir.to_string_lossy());
+            properties += &format!(
+                "klamm.processors={cores}\nklamm.memory.max.bytes={memory}\nlog.retention.check.interval.ms=1000\n{settings}\n"
+            );
+        }
+        fs::write(&file, properties)?;
         let formatted =
             format.args(["format", "-t", CLUSTER_ID, "-c"]).arg(file).stdin(Stdio::null()).output()?;
         match formatted.status.success() {
@@ -109,6 +127,14 @@ impl Kind {
                 command
             }
             Kind::Counted(binary) => under_valgrind(&Kind::Klamm(binary.clone()).command(place)?, place.dir),
+            Kind::Profiled { binary, .. } => {
+                let mut command = Command::new(binary);
+                command
+                    .arg("serve")
+                    .arg(place.file())
+                    .env("KLAMM_LOCK_PROFILE", place.dir.join(LOCK_PROFILE));
+                command
+            }
             Kind::Kafka(jars) => kafka::command(jars, place.dir, &place.file()),
         })
     }

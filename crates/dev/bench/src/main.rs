@@ -7,6 +7,7 @@
 //! * [`server`] – a server of one or several nodes: start, processor time, memory, failures; [`kind`] – its commands
 //! * [`cases`] – the measurements; [`rounds`] – their order; [`report`] – tables, ratios, limits; [`chart`]
 //! * [`counts`] – instructions, system calls and allocations for each request
+//! * [`cores`] – how many cores a node can use
 //! * [`words`] – the protocol's primitive types
 //!
 //! The README.md of this crate explains the figures.
@@ -14,6 +15,7 @@
 mod cases;
 mod certificate;
 mod chart;
+mod cores;
 mod counts;
 mod floor;
 mod kafka;
@@ -27,10 +29,12 @@ mod words;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
+use std::time::Duration;
 
 use cases::effort::Effort;
-use cases::{BEYOND_FLOOR, CASES, Case, DIRECTORY_CASES, DURABLE_CASES, TLS_CASES};
+use cases::{BEYOND_FLOOR, CASES, Case, DIRECTORY_CASES, DURABLE_CASES, FOLLOWER_CASES, TLS_CASES};
 use certificate::Certificate;
+use cores::loads::{LOADS, Load};
 use kind::Kind;
 use report::Report;
 use rounds::Contest;
@@ -41,8 +45,8 @@ const USAGE: &str = "usage: cargo xtask bench [OPTION ...]
 
   --klamm FILE      binary to measure (default: this checkout's, built with the profile dist)
   --before FILE     another binary of Klamm, which takes the place of the minimal broker
-  --nodes N         number of nodes of each server; topics have a replica on each. The minimal broker has one node:
-                    give --kafka or --before too
+  --nodes N         number of nodes of each server; topics have a replica on each. The minimal broker has one node,
+                    so without --kafka or --before only the cases of followers run
   --kafka           also measure Kafka 4.4.0, and print the table of docs/reference/performance.md; needs Java and Maven
   --tls             clients use TLS 1.3. The minimal broker has no TLS: give --kafka or --before too. Not with
                     --nodes or --ci
@@ -60,8 +64,11 @@ const USAGE: &str = "usage: cargo xtask bench [OPTION ...]
   --ci              short rounds; fail when a ratio of CPU is above its limit in crates/dev/bench/limits.txt
   --counts          count instructions, system calls and allocations of single requests instead, with Valgrind; fail when
                     one is above its limit in crates/dev/bench/counts.txt. Only with --klamm and --dir
+  --cores N         configure the nodes as for N cores instead, and report the busiest threads, locks and cache lines; the
+                    latter need perf. Only with --klamm, --cases, --short, --dir and --write (<!-- table, cores -->)
   --dir DIR         directory for the servers' data (default: the directory for temporary files)";
 
+#[derive(Default)]
 struct Options {
     klamm: PathBuf,
     before: Option<PathBuf>,
@@ -72,6 +79,9 @@ struct Options {
     durable: bool,
     two_dirs: bool,
     counts: bool,
+    cores: Option<usize>,
+    /// The cases of `--cores`.
+    loads: Vec<&'static Load>,
     cases: Vec<&'static Case>,
     rounds: usize,
     write: Option<PathBuf>,
@@ -112,9 +122,10 @@ fn usage() -> String {
     let several = names(3);
     let tls = TLS_CASES.join(", ");
     let durable = DURABLE_CASES.join(", ");
+    let loads = Vec::from_iter(LOADS.iter().map(|load| load.name)).join(", ");
     format!(
         "{USAGE}\n\ncases with one node: {one}\nwith several: {several}\nwith --tls: {tls}\nwith --durable: {durable}\n\
-         with these two, --cases may name the others too\n\
+         with these two, --cases may name the others too\nwith --cores: {loads}\n\
          the minimal broker cannot run these, which need --kafka or --before: {}",
         BEYOND_FLOOR.join(", ")
     )
@@ -133,25 +144,16 @@ fn done(result: io::Result<bool>) -> ExitCode {
 fn options(arguments: &[String]) -> Option<Options> {
     let mut options = Options {
         klamm: PathBuf::from("target/dist/klamm"),
-        before: None,
         nodes: 1,
-        kafka: None,
-        tls: false,
-        durable: false,
-        two_dirs: false,
-        counts: false,
-        cases: Vec::new(),
-        rounds: 0,
-        write: None,
-        chart: None,
-        json: false,
-        short: false,
-        ci: false,
+        loads: LOADS.iter().collect(),
         dir: std::env::temp_dir(),
+        ..Options::default()
     };
-    let has = |wanted: &dyn Fn(&str) -> bool| arguments.iter().any(|argument| wanted(argument));
-    if has(&|it| it == "--counts")
-        && has(&|it| it.starts_with("--") && !["--counts", "--klamm", "--dir"].contains(&it))
+    let has = |option: &str| arguments.iter().any(|argument| argument == option);
+    let has_only =
+        |allowed: &[&str]| arguments.iter().all(|it| !it.starts_with("--") || allowed.contains(&it.as_str()));
+    if has("--counts") && !has_only(&["--counts", "--klamm", "--dir"])
+        || has("--cores") && !has_only(&["--cores", "--klamm", "--cases", "--short", "--dir", "--write"])
     {
         return None;
     }
@@ -177,6 +179,11 @@ fn options(arguments: &[String]) -> Option<Options> {
                 options.ci = true;
                 options.short = true;
             }
+            "--cores" => options.cores = Some(arguments.next()?.parse().ok().filter(|cores| *cores > 0)?),
+            "--cases" if has("--cores") => {
+                let find = |name: &str| LOADS.iter().find(|load| load.name == name);
+                options.loads = arguments.next()?.split(',').map(find).collect::<Option<_>>()?;
+            }
             "--cases" => {
                 let find = |name: &str| CASES.iter().find(|case| case.name == name);
                 options.cases = arguments.next()?.split(',').map(find).collect::<Option<_>>()?;
@@ -196,6 +203,7 @@ fn complete(mut options: Options) -> Option<Options> {
     let fits = |case: &&Case| {
         case.on.fits(nodes, tls)
             && !(has_only_floor && BEYOND_FLOOR.contains(&case.name))
+            && !(has_only_floor && nodes > 1 && !FOLLOWER_CASES.contains(&case.name))
             && (has_java || case.name != "java-lz4")
     };
     if options.cases.is_empty() {
@@ -204,6 +212,7 @@ fn complete(mut options: Options) -> Option<Options> {
             Options { durable: true, .. } if !DURABLE_CASES.contains(&case.name) => false,
             Options { two_dirs: true, .. } => DIRECTORY_CASES.contains(&case.name),
             Options { ci: true, .. } if !report::has_limit(case.name) => false,
+            Options { durable: false, .. } if case.name == "disk-1m" => false,
             _ => fits(case),
         };
         options.cases = CASES.iter().filter(is_default).collect();
@@ -211,7 +220,7 @@ fn complete(mut options: Options) -> Option<Options> {
     if options.rounds == 0 {
         options.rounds = if options.ci || options.tls { 3 } else { 5 };
     }
-    let fits = options.cases.iter().all(fits);
+    let fits = !options.cases.is_empty() && options.cases.iter().all(fits);
     let conflicts =
         options.tls && (options.nodes > 1 || options.ci) || options.durable && (options.tls || options.ci);
     let has_other = options.kafka.is_some() || options.before.is_some() || options.nodes > 1;
@@ -226,12 +235,20 @@ fn complete(mut options: Options) -> Option<Options> {
 fn run(options: &Options) -> io::Result<bool> {
     let home = options.dir.join(format!("klamm-bench-{}", std::process::id()));
     std::fs::create_dir_all(&home)?;
-    let passed = match options.counts {
-        true => counts::run(&options.klamm, &home),
-        false => measure(options, &home).and_then(|report| show(options, &report)),
+    let passed = match options {
+        Options { counts: true, .. } => counts::run(&options.klamm, &home),
+        Options { cores: Some(cores), .. } => project(options, *cores, &home).map(|()| true),
+        _ => measure(options, &home).and_then(|report| show(options, &report)),
     };
     std::fs::remove_dir_all(&home)?;
     passed
+}
+
+fn project(options: &Options, cores: usize, home: &Path) -> io::Result<()> {
+    let duration = Duration::from_secs(if options.short { 3 } else { 8 });
+    let table = cores::run(&options.klamm, home, cores, &options.loads, duration)?;
+    print!("\n{table}");
+    options.write.as_ref().map_or(Ok(()), |file| write_table(file, options, &table))
 }
 
 fn show(options: &Options, report: &Report) -> io::Result<bool> {
@@ -252,6 +269,7 @@ fn show(options: &Options, report: &Report) -> io::Result<bool> {
 fn write_table(file: &Path, options: &Options, table: &str) -> io::Result<()> {
     let page = std::fs::read_to_string(file)?;
     let name = match options {
+        Options { cores: Some(_), .. } => "cores".to_owned(),
         Options { tls: true, .. } => "TLS".to_owned(),
         Options { two_dirs: true, .. } => "two directories".to_owned(),
         Options { durable: true, nodes, .. } => format!("durable, nodes: {nodes}"),
@@ -276,7 +294,8 @@ fn kinds(options: &Options) -> io::Result<Vec<Kind>> {
         (None, Some(kafka)) if options.durable => (kafka, None),
         (None, kafka) if options.nodes == 1 && !options.tls => (Kind::Floor, kafka),
         (None, Some(kafka)) => (kafka, None),
-        (None, None) => return Err(io::Error::other("--nodes and --tls need --kafka or --before")),
+        (None, None) if !options.tls => (Kind::Floor, None),
+        (None, None) => return Err(io::Error::other("--tls needs --kafka or --before")),
     };
     Ok([first, klamm].into_iter().chain(last).collect())
 }
@@ -299,7 +318,10 @@ fn measure(options: &Options, home: &Path) -> io::Result<Report> {
     setrlimit(Resource::Nofile, Rlimit { current: files.maximum, ..files })?;
     let kinds = kinds(options)?;
     let certificate = options.tls.then(|| enable_tls(&options.klamm, home)).transpose()?;
-    let servers = kinds.into_iter().map(|kind| Server::start(kind, home, options.nodes, certificate.clone()));
+    let servers = kinds.into_iter().map(|kind| {
+        let nodes = if matches!(kind, Kind::Floor) { 1 } else { options.nodes };
+        Server::start(kind, home, nodes, certificate.clone())
+    });
     Contest::new(servers.collect::<io::Result<_>>()?, options.durable, effort)
         .run(&options.cases, options.rounds)
 }

@@ -225,6 +225,10 @@ impl Server {
         self.nodes.iter().map(|node| cpu_seconds(&node.process)).sum()
     }
 
+    pub fn cpu_seconds_of_first(&self) -> io::Result<f64> {
+        cpu_seconds(&self.nodes[0].process)
+    }
+
     /// Resident memory of all nodes.
     pub fn memory_mb(&self) -> io::Result<f64> {
         self.nodes.iter().map(|node| memory_mb(&node.process)).sum()

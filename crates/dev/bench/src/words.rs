@@ -1,7 +1,9 @@
-//! The primitive types of the protocol that the messages of the benchmark consist of. Only the heartbeats of groups and
-//! DescribeQuorum have compact fields.
+//! The primitive types of the protocol that the messages of the benchmark consist of. Only the heartbeats of groups,
+//! ShareFetch and DescribeQuorum have compact fields.
 
 use std::io;
+
+pub const UUID_LEN: usize = 16;
 
 /// A message being written.
 #[derive(Default)]
@@ -147,6 +149,8 @@ pub mod api {
     pub const END_TXN: Api = Api { key: 26, version: 2 };
     pub const DESCRIBE_QUORUM: Api = Api { key: 55, version: 0 };
     pub const CONSUMER_GROUP_HEARTBEAT: Api = Api { key: 68, version: 1 };
+    pub const SHARE_GROUP_HEARTBEAT: Api = Api { key: 76, version: 1 };
+    pub const SHARE_FETCH: Api = Api { key: 78, version: 1 };
 }
 
 #[cfg(test)]

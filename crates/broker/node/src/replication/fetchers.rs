@@ -300,7 +300,7 @@ mod tests {
 
     #[test]
     fn the_partitions_of_a_leader_are_spread_evenly_whatever_their_numbers() {
-        let settings = settings().with_processors(12);
+        let settings = settings().for_process(12, None);
         let partitions =
             [0, 3, 6, 9, 12].map(|number| numbered("t", number, settings.topic_defaults.clone()));
         let fetchers = Fetchers::default();

@@ -45,6 +45,7 @@ use tokio::time::Instant;
 
 use klamm_node::CloseReason;
 
+use crate::clock::cpu_time;
 use crate::handler::{Peer, Service};
 use crate::scheduling::BySender;
 use crate::scheduling::partner::ThreadKind;
@@ -280,12 +281,6 @@ impl<S: Service> Future for Connection<S> {
         }
         polled
     }
-}
-
-/// CPU time of this thread.
-fn cpu_time() -> Duration {
-    let used = rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime);
-    Duration::try_from(used).unwrap_or_default()
 }
 
 #[cfg(test)]

@@ -2,6 +2,8 @@
 //!
 //! * [`counting`] – counters and histograms
 //! * [`activity`] – requests in progress
+//! * [`lock_profile`] – the time under each lock, for the benchmark
 
 pub mod activity;
 pub mod counting;
+pub mod lock_profile;

@@ -142,22 +142,21 @@ impl Settings {
         Settings::from_properties(&dev_properties(dir, port, controller_port), overrides)
     }
 
-    /// These settings for a process that may open `descriptors` files and sockets: the defaults of `max.connections` and
-    /// `max.connections.per.ip` are lowered to three quarters of them, and that of `klamm.max.open.files` to an eighth.
-    pub fn with_descriptors(&self, descriptors: u64) -> Settings {
-        let most = i64::try_from(descriptors - descriptors / 4).unwrap_or(i64::MAX);
-        let files = i64::try_from(descriptors / 8).unwrap_or(i64::MAX);
-        let lowered = [
-            ("klamm.max.open.files", files.max(16)),
-            ("max.connections", most),
-            ("max.connections.per.ip", most - most / 4),
-        ];
+    /// These settings for a process that may use `processors`, unless `klamm.processors` says otherwise, and may open
+    /// `descriptors` files and sockets. The defaults of `max.connections` and `max.connections.per.ip` are lowered to three
+    /// quarters of the descriptors, and that of `klamm.max.open.files` to an eighth.
+    pub fn for_process(&self, processors: usize, descriptors: Option<u64>) -> Settings {
+        let mut lowered = vec![(threads::PROCESSORS, i64::try_from(processors).unwrap_or(i64::MAX))];
+        if let Some(descriptors) = descriptors {
+            let most = i64::try_from(descriptors - descriptors / 4).unwrap_or(i64::MAX);
+            let files = i64::try_from(descriptors / 8).unwrap_or(i64::MAX);
+            lowered.extend([
+                ("klamm.max.open.files", files.max(16)),
+                ("max.connections", most),
+                ("max.connections.per.ip", most - most / 4),
+            ]);
+        }
         self.with_lower_defaults(&lowered)
-    }
-
-    /// These settings for a process that may use this number of processors, unless `klamm.processors` says otherwise.
-    pub fn with_processors(&self, processors: usize) -> Settings {
-        self.with_lower_defaults(&[(threads::PROCESSORS, i64::try_from(processors).unwrap_or(i64::MAX))])
     }
 
     /// These settings with defaults that are at most these values.

@@ -11,7 +11,7 @@ fn on_machine(processors: usize, memory: u64, overrides: &[(&str, &str)]) -> Set
     let overrides: Vec<_> =
         overrides.iter().map(|(name, text)| (name.to_string(), text.to_string())).collect();
     let settings = Settings::dev(Path::new("/data"), 9092, 9093, &overrides).expect("valid settings");
-    settings.with_memory(Some(memory)).with_processors(processors)
+    settings.with_memory(Some(memory)).for_process(processors, None)
 }
 
 /// The threads for the network, for replication, and for compaction.

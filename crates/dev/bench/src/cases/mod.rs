@@ -1,6 +1,6 @@
 //! The table of measurements. Each case deletes the topics that it creates.
 //!
-//! * [`throughput`], [`latency`], [`crowds`], [`cold`], [`java`], [`housekeeping`], [`failures`] – the cases
+//! * [`throughput`], [`latency`], [`crowds`], [`cold`], [`java`], [`housekeeping`], [`failures`], [`limits`] – the cases
 //! * [`turn`] – what a case gets; [`effort`] – how much work it does
 
 mod cold;
@@ -10,6 +10,7 @@ mod failures;
 mod housekeeping;
 mod java;
 mod latency;
+mod limits;
 mod throughput;
 pub mod turn;
 
@@ -70,6 +71,9 @@ pub const CASES: &[Case] = &[
     case("produce-all", On::Cluster, Rounds::Warm, throughput::produce_to_all),
     case("produce-16k", On::OneNode, Rounds::Warm, WARM_UP),
     case("produce-1m", On::Any, Rounds::Warm, |turn| throughput::produce(turn, 1024, 1 << 20)),
+    case("disk-1m", On::OneNode, Rounds::Warm, limits::against_disk),
+    case("follower-16k", On::Cluster, Rounds::Warm, |turn| limits::follower(turn, 16 << 10)),
+    case("follower-1m", On::Cluster, Rounds::Warm, |turn| limits::follower(turn, 1 << 20)),
     case("small-records", On::OneNode, Rounds::Warm, |turn| throughput::produce(turn, 100, 16 << 10)),
     case("produce-lz4", On::OneNode, Rounds::Warm, |turn| throughput::produce_compressed(turn, Lz4)),
     case("produce-zstd", On::OneNode, Rounds::Warm, |turn| throughput::produce_compressed(turn, Zstd)),
@@ -106,8 +110,8 @@ pub const WARM_UP: Run = |turn| throughput::produce(turn, 1024, 16 << 10);
 /// The cases that run with TLS, and with durable topics, unless others are named.
 pub const TLS_CASES: [&str; 6] =
     ["produce-16k", "produce-1m", "consume-16k", "consume-1m", "e2e", "handshakes"];
-pub const DURABLE_CASES: [&str; 6] =
-    ["produce-16k", "produce-1m", "spread-1000", "e2e", "compaction", "deletion"];
+pub const DURABLE_CASES: [&str; 7] =
+    ["produce-16k", "produce-1m", "disk-1m", "spread-1000", "e2e", "compaction", "deletion"];
 /// The cases that the minimal broker cannot run.
 pub const BEYOND_FLOOR: [&str; 8] = [
     "none-to-lz4",
@@ -119,5 +123,7 @@ pub const BEYOND_FLOOR: [&str; 8] = [
     "compaction",
     "deletion",
 ];
+/// The cases in which several nodes can be compared with the one of the minimal broker.
+pub const FOLLOWER_CASES: [&str; 2] = ["follower-16k", "follower-1m"];
 /// The cases that run with two log directories, unless others are named.
 pub const DIRECTORY_CASES: [&str; 3] = ["produce-16k", "produce-1m", "e2e"];

@@ -12,7 +12,7 @@ use super::connection::Connection;
 use super::requests::{fetch, ping, produce};
 
 /// Maximum number of requests in flight, the default of Kafka's producer.
-const IN_FLIGHT: usize = 5;
+pub const IN_FLIGHT: usize = 5;
 /// Four times the default of Kafka's consumer for a partition, so that the server limits the rate.
 const FETCH_BYTES: i32 = 4 << 20;
 

@@ -10,13 +10,12 @@ use super::connection::{Connection, check};
 use super::coordinator::{self, PAUSE, RETRIABLE};
 use super::flow::on_each;
 use super::requests::{compact_request, framed};
-use crate::words::{Take, api, malformed};
+use crate::words::{Take, UUID_LEN, api, malformed};
 
 /// Number of connections, which share the members.
 const CONNECTIONS: usize = 10;
 /// Maximum time until the group is stable.
 const STABLE_MAX: Duration = Duration::from_secs(300);
-const UUID_LEN: usize = 16;
 
 #[derive(Clone, Default)]
 struct Member {

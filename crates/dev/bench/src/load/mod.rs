@@ -6,7 +6,7 @@
 //! * [`handshakes`] – one new connection after the other
 //! * [`failover`] – a producer that continues when a leader fails
 //! * [`coordinator`] – requests to coordinators
-//! * [`transactions`] – producers that commit; [`members`] – a consumer group
+//! * [`transactions`] – producers that commit; [`members`] – a consumer group; [`shares`] – a share group
 //! * [`paced`] – records at a fixed rate, and their latency
 
 pub mod batches;
@@ -18,9 +18,10 @@ pub mod handshakes;
 pub mod members;
 pub mod paced;
 pub mod requests;
+pub mod shares;
 pub mod socket;
 pub mod tls;
 pub mod transactions;
 
 /// `fetch.max.wait.ms` of Kafka's consumer.
-const FETCH_WAIT: std::time::Duration = std::time::Duration::from_millis(500);
+pub const FETCH_WAIT: std::time::Duration = std::time::Duration::from_millis(500);

@@ -12,11 +12,12 @@ use super::flow::on_each;
 use super::requests::{framed, produce_as, request};
 use crate::words::api;
 
-struct Producer {
+pub struct Producer {
     transactional_id: String,
     coordinator: Connection,
     id: i64,
     epoch: i16,
+    sequence: i32,
 }
 
 /// Runs one producer per partition; each commits `times` transactions with one record.
@@ -27,12 +28,12 @@ pub fn commit_each(leaders: &[u16], topic: &str, times: usize) -> io::Result<Dur
     let producers = leaders.iter().enumerate().map(begin).collect::<io::Result<Vec<_>>>()?;
     on_each(leaders, |partition, mut leader| {
         let mut producer = producers[partition].lock().expect("no load panics");
-        (0..times).try_for_each(|number| producer.commit(&mut leader, topic, partition, number as i32))
+        (0..times).try_for_each(|_| producer.commit(&mut leader, topic, partition))
     })
 }
 
 impl Producer {
-    fn new(port: u16, transactional_id: String) -> io::Result<Producer> {
+    pub fn new(port: u16, transactional_id: String) -> io::Result<Producer> {
         let mut coordinator = coordinator::find(port, coordinator::TRANSACTION, &transactional_id)?;
         let mut init = request(api::INIT_PRODUCER_ID);
         init.text(&transactional_id).i32(60_000);
@@ -40,16 +41,11 @@ impl Producer {
             take.skip("i")?;
             Ok((take.i16()?, (take.i64()?, take.i16()?)))
         })?;
-        Ok(Producer { transactional_id, coordinator, id, epoch })
+        Ok(Producer { transactional_id, coordinator, id, epoch, sequence: 0 })
     }
 
-    fn commit(
-        &mut self,
-        leader: &mut Connection,
-        topic: &str,
-        partition: usize,
-        number: i32,
-    ) -> io::Result<()> {
+    /// Commits a transaction with one record. All of a producer must go to the same partition.
+    pub fn commit(&mut self, leader: &mut Connection, topic: &str, partition: usize) -> io::Result<()> {
         let mut add = request(api::ADD_PARTITIONS_TO_TXN);
         add.text(&self.transactional_id).i64(self.id).i16(self.epoch);
         add.i32(1).text(topic).i32(1).i32(partition as i32);
@@ -57,7 +53,8 @@ impl Producer {
             take.skip("iitii")?;
             Ok((take.i16()?, ()))
         })?;
-        leader.send(&produce_as(Some(&self.transactional_id), topic, &[partition], &self.batch(number)))?;
+        leader.send(&produce_as(Some(&self.transactional_id), topic, &[partition], &self.batch()))?;
+        self.sequence += 1;
         leader.produced()?;
         let mut end = request(api::END_TXN);
         end.text(&self.transactional_id).i64(self.id).i16(self.epoch).i8(1);
@@ -67,11 +64,11 @@ impl Producer {
         })
     }
 
-    fn batch(&self, sequence: i32) -> Vec<u8> {
+    fn batch(&self) -> Vec<u8> {
         let mut builder = BatchBuilder::new(BatchOptions {
             producer_id: self.id,
             producer_epoch: self.epoch,
-            base_sequence: sequence,
+            base_sequence: self.sequence,
             transactional: true,
             ..BatchOptions::default()
         });

@@ -21,7 +21,7 @@ const EVENTS_PER_FAULT_MIN: u64 = 200;
 pub fn run_on_large_machines(seed: u64, steps: u32, is_shown: bool) -> Outcome {
     let mut cluster = Cluster::with_brokers(3, SeededRng::new(seed), is_shown);
     for machine in cluster.machines.values_mut() {
-        machine.settings = machine.settings.with_processors(32);
+        machine.settings = machine.settings.for_process(32, None);
     }
     cluster.replicate().run_to_end(steps)
 }

@@ -26,6 +26,7 @@ use klamm_server::host::events;
 use klamm_server::host::work::Work;
 use klamm_server::listener::descriptors::raise_limit;
 use klamm_server::listener::{Bound, Listener, bind, machine_name};
+use klamm_server::observing::lock_profile;
 use klamm_server::panics::in_owned_state;
 use klamm_server::scheduling::start_threads::StartThreads;
 use klamm_server::serving::{Serving, ServingThreads, join};
@@ -64,12 +65,9 @@ struct BoundListener {
 /// # Errors
 /// [`ServerFault`], one line each.
 pub fn serve(settings: Settings, ready: impl FnOnce(&Settings)) -> Result<StoppedBy, ServerFault> {
-    let settings = match raise_limit() {
-        Some(descriptors) => settings.with_descriptors(descriptors),
-        None => settings,
-    };
+    lock_profile::start().map_err(|source| ServerFault::System { what: lock_profile::VARIABLE, source })?;
     let processors = std::thread::available_parallelism().map_or(1, usize::from);
-    let settings = settings.with_memory(available_memory()).with_processors(processors);
+    let settings = settings.for_process(processors, raise_limit()).with_memory(available_memory());
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()

@@ -3,7 +3,7 @@
 use std::io;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
-use std::sync::{Arc, Condvar, OnceLock};
+use std::sync::{Arc, Condvar, MutexGuard, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
 use klamm_base::lock::Mutex;
@@ -35,7 +35,8 @@ pub struct Engine {
     /// Why no more writes are accepted.
     failure: OnceLock<io::Error>,
     /// Number of signals so far. A thread reads it before it checks its condition, so it misses none.
-    signals: Mutex<u64>,
+    /// The condition variable needs a lock of the standard library.
+    signals: std::sync::Mutex<u64>,
     signalled: Condvar,
     /// This field is dropped last, so that the directory stays locked until the tree is closed.
     directory: Arc<Directory>,
@@ -60,7 +61,7 @@ impl Engine {
             compacted_bytes: AtomicU64::new(0),
             sealed_since_read: AtomicU64::new(0),
             failure: OnceLock::new(),
-            signals: Mutex::new(0),
+            signals: std::sync::Mutex::new(0),
             signalled: Condvar::new(),
             directory: directory.clone(),
         })
@@ -95,18 +96,22 @@ impl Engine {
 
     /// Wakes all threads that wait.
     pub fn signal(&self) {
-        *self.signals.lock() += 1;
+        *self.lock_signals() += 1;
         self.signalled.notify_all();
     }
 
     /// Number of signals so far.
     pub fn signals(&self) -> u64 {
-        *self.signals.lock()
+        *self.lock_signals()
+    }
+
+    fn lock_signals(&self) -> MutexGuard<'_, u64> {
+        self.signals.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Waits for the next signal, at most for `limit`. Returns at once if there are more signals than `seen`.
     pub fn sleep(&self, seen: u64, limit: Duration) {
-        drop(self.signalled.wait_timeout_while(self.signals.lock(), limit, |signals| *signals == seen));
+        drop(self.signalled.wait_timeout_while(self.lock_signals(), limit, |signals| *signals == seen));
     }
 
     /// Waits for the background threads, at most for `limit`.

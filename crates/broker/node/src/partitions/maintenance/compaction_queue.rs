@@ -106,7 +106,7 @@ mod tests {
 
     #[test]
     fn rounds_wait_in_order_for_memory_and_for_threads() {
-        let settings = settings().with_processors(4);
+        let settings = settings().for_process(4, None);
         let mut queue = CompactionQueue::default();
         for (number, mebibytes) in (0..).zip([100, 100, 1, 1]) {
             // Each of these has a directory of its own.

@@ -133,7 +133,7 @@ mod tests {
             Vec::from_iter(overrides.iter().map(|(name, value)| (name.to_string(), value.to_string())));
         Settings::dev("d".as_ref(), 1, 2, &overrides)
             .unwrap()
-            .with_descriptors(4_000)
+            .for_process(1, Some(4_000))
             .with_memory(Some(memory << 20))
     }
 

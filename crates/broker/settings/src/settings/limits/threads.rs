@@ -21,6 +21,8 @@ pub struct ThreadSettings {
     pub replication: usize,
     /// Logs that are compacted at the same time.
     pub cleaner: usize,
+    /// Threads for each other kind of work that grows with the load, such as the commits of a write-ahead log.
+    pub workers: usize,
     /// Pairs of network threads, for listeners without a number of their own.
     network: usize,
     /// The same for single listeners, by their names in lower case.
@@ -46,6 +48,7 @@ impl ThreadSettings {
             processors,
             replication: default(MEMORY_PER_REPLICATION_THREAD).max(fetchers.unwrap_or(1)),
             cleaner: if_set("log.cleaner.threads").unwrap_or(default(MEMORY_PER_CLEANER_THREAD)),
+            workers: processors.div_ceil(2),
             network: if_set(NETWORK_THREADS).unwrap_or(processors),
             network_of_listeners: of_listeners.collect(),
             fetchers,
@@ -67,6 +70,12 @@ impl ThreadSettings {
     pub fn fetchers_per_leader(&self, brokers: usize) -> usize {
         let leaders = brokers.saturating_sub(1).max(1);
         self.fetchers.unwrap_or(self.replication.div_ceil(leaders))
+    }
+
+    /// The number of connections to each other broker of a cluster of `brokers`, for one kind of requests of coordinators.
+    /// A connection uses one thread at each end.
+    pub fn connections_per_broker(&self, brokers: usize) -> usize {
+        self.workers.div_ceil(brokers.saturating_sub(1).max(1))
     }
 
     /// A warning if clients cannot use most processors. Kafka's sample files set the number of network threads to 3.
