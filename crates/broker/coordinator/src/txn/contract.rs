@@ -75,8 +75,9 @@ pub enum TransactionAfter {
     Respond(RequestId, TransactionResponse),
     /// The producer may repeat the request that gave it `producer`, with its epoch before.
     Repeatable { transactional_id: String, producer: Producer, last_epoch: i16 },
-    /// Continues with the transaction: writes markers if its end is decided.
-    Continue { transactional_id: String },
+    /// Continues with the transaction: writes markers if its end is decided. `covers_end` tells whether that decision is
+    /// among the records that this step has waited for.
+    Continue { transactional_id: String, covers_end: bool },
 }
 
 /// What transactions need besides records in their log.

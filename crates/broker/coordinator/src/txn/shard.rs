@@ -175,7 +175,7 @@ impl CoordinatorShard for TransactionShard {
         let mut result = TransactionResult::default();
         for (transactional_id, Transaction { value, .. }) in &self.transactions {
             if value.is_ending() {
-                result.after.push(continues(transactional_id));
+                result.after.push(continues(transactional_id, true));
             } else if let Some(due) = due(value, settings, now) {
                 self.timers.set(TimerKey::Transaction(transactional_id.clone()), due);
             }
@@ -198,7 +198,7 @@ impl CoordinatorShard for TransactionShard {
         if value.is_ending() {
             // Its last record may not be committed yet.
             return Some(TransactionResult {
-                after: vec![continues(&transactional_id)],
+                after: vec![continues(&transactional_id, true)],
                 ..TransactionResult::default()
             });
         }
@@ -233,7 +233,7 @@ impl CoordinatorShard for TransactionShard {
         settings: &TransactionSettings,
         now: Now,
     ) -> TransactionResult {
-        let transactional_id = match after {
+        let (transactional_id, covers_end) = match after {
             TransactionAfter::Respond(request, response) => {
                 let refused = |error| TransactionResponse::Refused(response_to_append_error(error));
                 return TransactionResult::respond(request, outcome.map_or_else(refused, |()| response));
@@ -245,8 +245,12 @@ impl CoordinatorShard for TransactionShard {
                 }
                 return TransactionResult::default();
             }
-            TransactionAfter::Continue { transactional_id } => transactional_id,
+            TransactionAfter::Continue { transactional_id, covers_end } => (transactional_id, covers_end),
         };
+        // The end was decided later, and its record may still be lost. It has its own step, which writes the markers.
+        if !covers_end && self.get(&transactional_id).is_some_and(|known| !known.unmarked.is_empty()) {
+            return TransactionResult::default();
+        }
         if outcome.is_err() {
             self.timers.set(TimerKey::Transaction(transactional_id), now.mono.plus_ms(RETRY_MS));
             return TransactionResult::default();
@@ -365,10 +369,11 @@ impl TransactionShard {
         if let Some(known) = self.get(transactional_id) {
             known.assert_next(value.as_ref());
         }
+        let covers_end = value.as_ref().is_some_and(TransactionLogValue::is_ending);
         CoordinatorResult {
             records: vec![TransactionRecord { transactional_id: transactional_id.to_owned(), value }],
             is_replayed: true,
-            after: vec![continues(transactional_id)],
+            after: vec![continues(transactional_id, covers_end)],
             ..TransactionResult::default()
         }
     }
@@ -412,7 +417,7 @@ impl TransactionShard {
         let Some((request, waiting)) = first else { return TransactionResult::default() };
         let mut result = self.decide_waiting(request, waiting, settings, now);
         if result.records.is_empty() {
-            result.after.push(continues(transactional_id));
+            result.after.push(continues(transactional_id, false));
         }
         result
     }
@@ -432,8 +437,8 @@ fn is_fenced(error: ErrorCode) -> bool {
     matches!(error, ErrorCode::InvalidProducerEpoch | ErrorCode::TransactionCoordinatorFenced)
 }
 
-fn continues(transactional_id: &str) -> TransactionAfter {
-    TransactionAfter::Continue { transactional_id: transactional_id.to_owned() }
+fn continues(transactional_id: &str, covers_end: bool) -> TransactionAfter {
+    TransactionAfter::Continue { transactional_id: transactional_id.to_owned(), covers_end }
 }
 
 fn due(value: &TransactionLogValue, settings: &TransactionSettings, now: Now) -> Option<Mono> {
