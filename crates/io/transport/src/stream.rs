@@ -106,6 +106,17 @@ impl Stream {
         self.tcp().peer_addr()
     }
 
+    /// Whether the peer has closed the connection, also if bytes that it has sent are unread. Only Linux tells this before a
+    /// write has failed.
+    pub fn is_closed_by_peer(&self) -> bool {
+        use rustix::event::{PollFd, PollFlags, Timespec, poll};
+        #[cfg(target_os = "linux")]
+        const CLOSED: PollFlags = PollFlags::RDHUP;
+        #[cfg(not(target_os = "linux"))]
+        const CLOSED: PollFlags = PollFlags::HUP;
+        poll(&mut [PollFd::new(self.tcp(), CLOSED)], Some(&Timespec::default())) == Ok(1)
+    }
+
     /// Sends small writes without delay (`TCP_NODELAY`).
     ///
     /// # Errors

@@ -6,6 +6,8 @@
 //! | short (connections wait) | connections with a stalled request | clients that have stopped reading |
 //! | full | connections with requests that are not being answered | connections with unsent responses |
 //!
+//! Requests that wait for a disk or for replicas do not make the pool full: they only slow down the producers.
+//!
 //! Connections that hold the most bytes for the longest time are closed first, and only as many as necessary. Then
 //! waiting connections continue as far as there is memory, small requests first.
 
@@ -34,7 +36,9 @@ pub async fn evict(shared: Rc<Shared>) {
     // A thread may start at any time. Earlier reports are not about its connections.
     shared.pools.full_scope_after(&mut seen);
     loop {
-        shared.short.notified().await;
+        if !shared.pools.has_waiting() {
+            shared.short.notify.notified().await;
+        }
         loop {
             if let Some(scope) = shared.pools.full_scope_after(&mut seen) {
                 in_owned_state(|| close_idle(&shared, &scope, Instant::now()));
@@ -44,7 +48,7 @@ pub async fn evict(shared: Rc<Shared>) {
             }
             let now = Instant::now();
             in_owned_state(|| relieve(&shared, now));
-            let _ = tokio::time::timeout(LOOK_AGAIN, shared.short.notified()).await;
+            let _ = tokio::time::timeout(LOOK_AGAIN, shared.short.notify.notified()).await;
             discount_delay(&shared, now, Instant::now());
         }
     }
@@ -76,10 +80,10 @@ fn relieve(shared: &Shared, now: Instant) {
         let weight = one.weight_of_requests(is_full, pools.stall_max, now);
         weight.filter(|_| !is_full || !pools.has_turn(one.id))
     };
-    close_some(&memory_uses, pools, &pools.requests, |one| one.held.get(), weight);
+    close_some(&memory_uses, pools, &pools.requests, pools.storing(), |one| one.held.get(), weight);
     close_stalled_turn_holder(&memory_uses, pools, now);
     let weight = |one: &MemoryUse, is_full| one.weight_of_responses(is_full, pools.stall_max, now);
-    close_some(&memory_uses, pools, &pools.responses, |one| one.unsent.get(), weight);
+    close_some(&memory_uses, pools, &pools.responses, 0, |one| one.unsent.get(), weight);
     resume_waiting(&memory_uses, pools);
 }
 
@@ -99,11 +103,12 @@ fn close_some(
     memory_uses: &[Rc<MemoryUse>],
     pools: &Pools,
     pool: &Pool,
+    soon_free: usize,
     held: impl Fn(&MemoryUse) -> usize,
     weight: impl Fn(&MemoryUse, bool) -> Option<u128>,
 ) {
     let mut used = pool.used();
-    let is_full = used >= pool.limit();
+    let is_full = used.saturating_sub(soon_free) >= pool.limit();
     // Closes stalled connections down to 6/16 of the limit, others only down to 15/16.
     for (others_too, target) in [(false, pool.sixteenths(6)), (true, pool.sixteenths(15))] {
         if used <= target || (others_too && !is_full) {
@@ -142,7 +147,11 @@ fn resume_waiting(memory_uses: &[Rc<MemoryUse>], pools: &Pools) {
                 true
             }
             Some(Want::Read { .. }) if pools.has_turn(one.id) => used < pools.requests.limit(),
-            Some(Want::Read { .. }) => std::mem::take(&mut is_turn_free),
+            Some(Want::Read { below }) => {
+                // A connection that cannot use the turn would wake all these tasks again at once.
+                let may_use = below < pools.requests.limit() && pools.requests.allows_turn(one.held.get());
+                may_use && std::mem::take(&mut is_turn_free)
+            }
             Some(Want::Response) if responses < pools.responses.limit() => {
                 responses += STEP_BYTES.min(pools.responses.sixteenths(1));
                 true
@@ -214,6 +223,22 @@ mod tests {
         assert!(all.iter().all(|one| !one.is_closing.get()));
         world.relieve_after(5_950);
         assert!(all[0].is_closing.get(), "stalled for 5 s without the delay");
+    }
+
+    #[test]
+    fn producers_that_are_faster_than_the_disk_are_not_closed() {
+        let world = World::new();
+        for one in [world.unfinished(8 * MIB), world.unfinished(9 * MIB)] {
+            world.shared.note_storing(&one, 4 * MIB);
+            one.wants.set(Some(Want::Read { below: 1 }));
+        }
+        world.relieve_after(1_000);
+        assert_eq!(world.shared.pools.metrics().closed, 0);
+        world.relieve_after(10_000);
+        assert!(
+            world.shared.pools.metrics().closed > 0,
+            "their requests have blocked all others for too long"
+        );
     }
 
     #[test]

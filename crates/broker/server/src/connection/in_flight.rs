@@ -61,6 +61,11 @@ impl InFlight {
         self.frame_bytes
     }
 
+    /// Bytes of the frames that wait for a disk or for replicas, and not for a time that the client has chosen.
+    pub fn storing_bytes(&self) -> usize {
+        if self.overlapping { self.frame_bytes } else { 0 }
+    }
+
     /// Memory that is held for them. The first request of a connection does not count, since thousands of consumers may
     /// have one waiting.
     pub fn held_bytes(&self) -> usize {

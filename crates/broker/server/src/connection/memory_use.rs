@@ -20,7 +20,7 @@ const PROGRESS_BYTES: usize = 16 * 1024;
 const ANSWERING_MAX: Duration = Duration::from_secs(10);
 
 /// A connection whose requests are all being answered is closed only if they hold at least this much.
-const ANSWERED_BYTES_MIN: usize = 64 * 1024;
+pub const ANSWERED_BYTES_MIN: usize = 64 * 1024;
 
 /// Memory that a connection waits for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,6 +47,8 @@ pub struct MemoryUse {
     pub wakeup: Arc<Wakeup>,
     /// Number of bytes of its requests that are arriving or being answered.
     pub held: Cell<usize>,
+    /// Its part of [`Pools::storing`](crate::scheduling::pool::Pools::storing).
+    pub storing: Cell<usize>,
     /// Number of bytes of its unsent responses.
     pub unsent: Cell<usize>,
     pub arrived: Cell<Arrived>,
@@ -79,6 +81,7 @@ impl MemoryUse {
             id,
             wakeup,
             held: Cell::new(0),
+            storing: Cell::new(0),
             unsent: Cell::new(0),
             arrived: Cell::new(Arrived::Nothing),
             wants: Cell::new(None),
@@ -122,6 +125,7 @@ impl MemoryUse {
         let held = self.held.get();
         let age = now.saturating_duration_since(self.moved.get());
         let stalled = match self.arrived.get() {
+            Arrived::Unfinished if self.storing.get() > 0 && age >= ANSWERING_MAX => true,
             Arrived::Unfinished => is_full || (!self.is_kept_waiting() && age >= stall_max),
             Arrived::Queued => is_full || age >= ANSWERING_MAX,
             Arrived::Nothing => held >= ANSWERED_BYTES_MIN && age >= ANSWERING_MAX,

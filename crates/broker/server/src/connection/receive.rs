@@ -9,7 +9,7 @@ use std::io;
 use std::pin::pin;
 use std::task::{Context, Poll};
 
-use bytes::{Bytes, BytesMut};
+use bytes::{BufMut, Bytes, BytesMut};
 use klamm_transport::{BufferSizes, Stream};
 use tokio::io::AsyncReadExt;
 
@@ -36,6 +36,11 @@ const SPARE_BYTES_MIN: usize = ROOM_BYTES / 4;
 
 /// Maximum buffer size for bytes that have not arrived yet, on connections that have sent frames of that size.
 const TRUSTED_BYTES_MAX: usize = 4 * 1024 * 1024;
+
+/// The limits of a read while memory is short: for a frame that is known to be large, and for others, whose size may not
+/// have arrived yet. Otherwise the beginnings of large frames would fill the memory that is left for small ones.
+const LEAN_LARGE_READ_BYTES: usize = 128 * 1024;
+const LEAN_READ_BYTES: usize = 8 * 1024;
 
 /// Size class of a frame, which decides how much free memory it needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -100,6 +105,7 @@ pub struct Receive {
     buffer: Buffer,
     frame_bytes_max: usize,
     allows_empty: bool,
+    is_lean: bool,
     /// Size of the largest completed frame, up to [`TRUSTED_BYTES_MAX`]: the buffer may have this size at once.
     trusted_bytes: usize,
     /// Size of the kernel's receive buffer; `None` when the kernel chooses it.
@@ -112,6 +118,7 @@ impl Receive {
             buffer: Buffer::default(),
             frame_bytes_max,
             allows_empty: false,
+            is_lean: false,
             trusted_bytes: 0,
             socket_buffer_bytes,
         }
@@ -124,6 +131,11 @@ impl Receive {
     /// A SASL token without a header may be empty.
     pub fn set_allows_empty(&mut self, allows_empty: bool) {
         self.allows_empty = allows_empty;
+    }
+
+    /// Sets whether memory is short, so that reads end soon after the frame that is arriving.
+    pub fn set_lean(&mut self, is_lean: bool) {
+        self.is_lean = is_lean;
     }
 
     /// The size of the next frame; `None` until its four bytes have arrived.
@@ -214,7 +226,10 @@ impl Receive {
             socket.set_buffer_sizes(BufferSizes { send: None, receive: Some(WIDE_BUFFER_BYTES) })?;
             self.socket_buffer_bytes = Some(WIDE_BUFFER_BYTES);
         }
-        pin!(socket.read_buf(&mut self.buffer.bytes)).poll(cx)
+        let missing = || (SIZE_BYTES + self.announced_bytes()).saturating_sub(self.buffer.bytes.len());
+        let limit =
+            if self.is_lean { missing().clamp(LEAN_READ_BYTES, LEAN_LARGE_READ_BYTES) } else { usize::MAX };
+        pin!(socket.read_buf(&mut (&mut self.buffer.bytes).limit(limit))).poll(cx)
     }
 
     fn make_room(&mut self, buffers: &Buffers) {

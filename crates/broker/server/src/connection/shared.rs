@@ -5,15 +5,16 @@ use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use tokio::sync::Notify;
 use tokio::time::{Instant, timeout};
 
 use super::buffers::Buffers;
-use super::memory_use::{MemoryUse, Want};
+use super::memory_use::{ANSWERED_BYTES_MIN, MemoryUse, Want};
 use super::wakeup::Wakeup;
-use crate::scheduling::pool::{Account, Pools};
+use crate::scheduling::pool::{Account, EvictionTask, Pools};
 use crate::scheduling::run_queue::RunQueue;
 
 /// Time without connections after which [`Shared::free_when_unused`] frees the buffers.
@@ -25,7 +26,7 @@ pub struct Shared {
     pub pools: Arc<Pools>,
     pub run_queue: RunQueue,
     /// Notified when memory is short, and when it is released.
-    pub short: Arc<Notify>,
+    pub short: Arc<EvictionTask>,
     requests: Account,
     responses: Account,
     stopping: Cell<bool>,
@@ -78,6 +79,7 @@ impl Shared {
 
     pub fn leave(&self, memory_use: &MemoryUse) {
         self.hold(memory_use, 0, 0);
+        self.note_storing(memory_use, 0);
         self.end_wanting(memory_use);
         memory_use.entry.leave();
         self.pools.leave_turn(memory_use.id);
@@ -95,10 +97,21 @@ impl Shared {
         self.responses.change(memory_use.unsent.replace(responses), responses);
     }
 
+    /// Sets the size of the connection's requests that wait until their records are stored. Small ones count only while
+    /// much memory is in use, so they rarely change a number that threads share.
+    pub fn note_storing(&self, memory_use: &MemoryUse, bytes: usize) {
+        let pool = &self.pools.requests;
+        let bytes = if bytes >= ANSWERED_BYTES_MIN || pool.used() >= pool.sixteenths(4) { bytes } else { 0 };
+        self.pools.change_storing(memory_use.storing.replace(bytes), bytes);
+    }
+
     /// Registers that the connection waits for memory.
     pub fn want(&self, memory_use: &MemoryUse, want: Want) {
         if memory_use.wants.replace(Some(want)).is_none() {
+            self.short.waiting.fetch_add(1, Ordering::SeqCst);
             self.pools.begin_waiting();
+            // The memory may have come free just now.
+            self.short.notify.notify_one();
         }
     }
 
@@ -106,6 +119,7 @@ impl Shared {
     pub fn end_wanting(&self, memory_use: &MemoryUse) -> bool {
         let waited = memory_use.wants.take().is_some();
         if waited {
+            self.short.waiting.fetch_sub(1, Ordering::SeqCst);
             self.pools.end_waiting();
         }
         waited

@@ -7,6 +7,7 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use klamm_node::{CloseReason, RequestOutcome};
+use klamm_wire::ApiKey;
 use tokio::time::Instant;
 
 use super::in_flight::{Begun, InFlight};
@@ -101,16 +102,14 @@ impl<S: Service> Connection<S> {
             (false, Some(_)) => Arrived::Queued,
             (false, None) => Arrived::Unfinished,
         };
-        let held = self.receive.held_bytes() + self.in_flight.held_bytes();
-        let unsent = self.outgoing.memory_bytes();
-        self.shared.hold(&self.memory_use, held, unsent);
+        self.count_memory();
         self.memory_use.arrived.set(arrived);
         self.memory_use.is_answering.set(!self.in_flight.is_empty());
         if done.sent_bytes > 0 || done.reads > 0 {
             let now = Instant::now();
             self.times.note_active(now);
             self.memory_use.note_read(done.read_bytes, done.requests > 0, now);
-            if done.sent_bytes > 0 || unsent == 0 {
+            if done.sent_bytes > 0 || self.memory_use.unsent.get() == 0 {
                 self.memory_use.note_sent(now);
             }
         }
@@ -126,6 +125,12 @@ impl<S: Service> Connection<S> {
         self.times.note_unsent(!self.outgoing.is_empty(), done.sent_bytes > 0, &self.limits);
     }
 
+    fn count_memory(&self) {
+        let held = self.receive.held_bytes() + self.in_flight.held_bytes();
+        self.shared.hold(&self.memory_use, held, self.outgoing.memory_bytes());
+        self.shared.note_storing(&self.memory_use, self.in_flight.storing_bytes());
+    }
+
     /// The server did not read while memory was short, so that time does not count.
     fn restart_timeouts(&mut self) {
         let now = Instant::now();
@@ -139,6 +144,11 @@ impl<S: Service> Connection<S> {
         while let Some((kind, overlaps)) = self.next_request()
             && done.may_begin()
         {
+            // A coordinator that has given up its request has sent it again. The marker could end a later transaction now.
+            if kind.api_key == ApiKey::WriteTxnMarkers.key() && self.socket.is_closed_by_peer() {
+                self.closing = Some(End::Client);
+                break;
+            }
             let is_parked = !overlaps || self.is_memory_short();
             match self.receive.next_frame(if is_parked { PARKED_BYTES_MAX } else { COPIED_BYTES_MAX }) {
                 Ok(Some(frame)) => {
@@ -172,7 +182,7 @@ impl<S: Service> Connection<S> {
     }
 
     /// Whether the connection moves to another thread now. It does not while responses are unsent, because the client
-    /// may read them only after it has sent its request, nor behind a request other than Produce, which may wait for
+    /// may read them only after it has sent its request, nor behind a request that does not overlap, which may wait for
     /// minutes.
     fn must_move(&self) -> bool {
         self.placement.is_wrong()
@@ -293,12 +303,17 @@ impl<S: Service> Connection<S> {
             self.shared.want(&self.memory_use, Want::Read { below });
             return Ok(false);
         }
+        self.receive.set_lean(self.is_memory_short());
         match self.receive.poll_receive(&mut self.socket, &self.shared.buffers, cx) {
             Poll::Ready(Ok(0)) => Err(End::Client),
             Poll::Ready(Ok(bytes)) => {
                 done.reads += 1;
                 done.read_bytes += bytes;
                 self.placement.note_size(self.receive.announced_bytes() as u64);
+                // Many threads read at the same time, and each could add megabytes before the end of its turn.
+                if bytes >= PARKED_BYTES_MAX {
+                    self.count_memory();
+                }
                 Ok(true)
             }
             Poll::Ready(Err(error)) => Err(End::Io(error)),
@@ -321,15 +336,16 @@ impl<S: Service> Connection<S> {
         let arriving = self.receive.arriving();
         let below = match arriving {
             FrameSize::Small => pool.limit(),
+            // Frames that have begun to arrive come first, because only a complete one gives its memory back.
+            FrameSize::Proven if self.receive.unfinished() < Some(PARKED_BYTES_MAX) => pool.sixteenths(13),
             FrameSize::Proven => pool.sixteenths(15),
             FrameSize::Large => pool.sixteenths(12),
             // One at a time: several unfinished ones could fill the memory, and none would complete.
             FrameSize::Huge => pool.sixteenths(2),
         };
-        let others = used.saturating_sub(self.memory_use.held.get());
         let is_free = used < below
             || (arriving != FrameSize::Small
-                && (used < pool.limit() || others < pool.sixteenths(1))
+                && pool.allows_turn(self.memory_use.held.get())
                 && self.shared.pools.takes_turn(self.memory_use.id));
         (!is_free).then_some(below)
     }

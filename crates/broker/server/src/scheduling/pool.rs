@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::Duration;
 
-use klamm_base::lock::Mutex;
+use klamm_base::lock::{Mutex, RwLock};
 use klamm_node::ListenerRole;
 use tokio::sync::Notify;
 
@@ -50,6 +50,12 @@ impl Pool {
         self.limit
     }
 
+    /// Whether the connection with the turn may read, if it holds these bytes.
+    pub fn allows_turn(&self, held: usize) -> bool {
+        let used = self.used();
+        used < self.limit || used.saturating_sub(held) < self.sixteenths(1)
+    }
+
     /// `parts` sixteenths of the limit.
     pub fn sixteenths(&self, parts: usize) -> usize {
         self.limit / 16 * parts
@@ -77,11 +83,21 @@ pub struct PoolMetrics {
     pub closed: u64,
 }
 
+/// The task of a network thread that closes and resumes its connections.
+#[derive(Default)]
+pub struct EvictionTask {
+    pub notify: Notify,
+    /// The number of its connections that wait for memory.
+    pub waiting: AtomicUsize,
+}
+
 /// The pools of a server.
 pub struct Pools {
     pub requests: Pool,
     pub responses: Pool,
     pub(crate) stall_max: Duration,
+    /// The part of the request memory that comes free without more input, when its records are stored.
+    storing: AtomicUsize,
     waiting: AtomicUsize,
     closed: AtomicU64,
     /// ID of the connection that may use the rest of the request memory, so that at least one request completes.
@@ -90,7 +106,7 @@ pub struct Pools {
     /// The latest limit that was reached while clients waited, and the number of such reports.
     full_scope: Mutex<(u64, Option<LimitScope>)>,
     /// One for each network thread, notified when memory is short and when it is released.
-    eviction_tasks: Mutex<Vec<Arc<Notify>>>,
+    eviction_tasks: RwLock<Vec<Arc<EvictionTask>>>,
 }
 
 impl Pools {
@@ -110,12 +126,13 @@ impl Pools {
             stall_max,
             requests: Pool::new(request_bytes, network_threads),
             responses: Pool::new(response_bytes, network_threads),
+            storing: AtomicUsize::new(0),
             waiting: AtomicUsize::new(0),
             closed: AtomicU64::new(0),
             turn: AtomicU64::new(NO_CONNECTION),
             next_id: AtomicU64::new(NO_CONNECTION + 1),
             full_scope: Mutex::default(),
-            eviction_tasks: Mutex::default(),
+            eviction_tasks: RwLock::default(),
         })
     }
 
@@ -130,19 +147,39 @@ impl Pools {
         }
     }
 
+    pub(crate) fn storing(&self) -> usize {
+        self.storing.load(Ordering::Relaxed)
+    }
+
+    /// Counts the change of one connection from `before` to `now` bytes.
+    pub(crate) fn change_storing(&self, before: usize, now: usize) {
+        if before != now {
+            self.storing.fetch_add(now.wrapping_sub(before), Ordering::Relaxed);
+        }
+    }
+
     /// A new connection ID.
     pub(crate) fn next_id(&self) -> u64 {
         self.next_id.fetch_add(1, Ordering::Relaxed)
     }
 
-    pub(crate) fn add_eviction_task(&self) -> Arc<Notify> {
-        let task = Arc::new(Notify::new());
-        self.eviction_tasks.lock().push(task.clone());
+    pub(crate) fn add_eviction_task(&self) -> Arc<EvictionTask> {
+        let task = Arc::new(EvictionTask::default());
+        self.eviction_tasks.write().push(task.clone());
         task
     }
 
     pub(crate) fn wake_eviction_tasks(&self) {
-        self.eviction_tasks.lock().iter().for_each(|task| task.notify_one());
+        self.eviction_tasks.read().iter().for_each(|task| task.notify.notify_one());
+    }
+
+    /// Wakes only the tasks that have connections to resume.
+    fn wake_waiting(&self) {
+        let tasks = self.eviction_tasks.read();
+        tasks
+            .iter()
+            .filter(|task| task.waiting.load(Ordering::SeqCst) > 0)
+            .for_each(|task| task.notify.notify_one());
     }
 
     /// Makes each network thread close some idle connections of `scope`, whose limit is reached while clients wait.
@@ -165,8 +202,13 @@ impl Pools {
     }
 
     pub(crate) fn begin_waiting(&self) {
-        self.waiting.fetch_add(1, Ordering::Relaxed);
-        self.wake_eviction_tasks();
+        let is_first = self.waiting.fetch_add(1, Ordering::Relaxed) == 0;
+        // The tasks look for stalled connections at intervals while any wait. Only a full pool needs all of them at once.
+        let is_full = self.requests.used().saturating_sub(self.storing()) >= self.requests.limit
+            || self.responses.used() >= self.responses.limit;
+        if is_first || is_full {
+            self.wake_eviction_tasks();
+        }
     }
 
     pub(crate) fn end_waiting(&self) {
@@ -218,8 +260,8 @@ impl Pools {
     /// Frees the turn if `id` has it.
     pub(crate) fn leave_turn(&self, id: u64) {
         if self.has_turn(id) {
-            self.turn.store(NO_CONNECTION, Ordering::Relaxed);
-            self.wake_eviction_tasks();
+            self.turn.store(NO_CONNECTION, Ordering::SeqCst);
+            self.wake_waiting();
         }
     }
 }
@@ -275,7 +317,7 @@ impl Account {
             pool.taken.fetch_sub(less, Ordering::Relaxed);
             self.taken.set(taken - less);
             if self.pools.has_waiting() {
-                self.pools.wake_eviction_tasks();
+                self.pools.wake_waiting();
             }
         }
     }

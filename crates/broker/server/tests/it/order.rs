@@ -160,3 +160,16 @@ fn a_throttled_client_is_answered_at_once_and_then_left_alone() {
         first_response
     });
 }
+
+#[test]
+fn a_queued_transaction_marker_of_a_closed_connection_is_not_written() {
+    let server = Server::start();
+    let mut client = server.connect();
+    let marker = request(klamm_wire::ApiKey::WriteTxnMarkers.key(), 0, b"");
+    client.send(&[request(WAITING, 1, b""), marker].concat());
+    server.stage.until_begun(1);
+    drop(client);
+    server.stage.open(1);
+    server.until_connections(0);
+    assert_eq!(server.stage.asked.load(Ordering::SeqCst), 1);
+}
