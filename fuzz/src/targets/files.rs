@@ -108,7 +108,7 @@ fn entries(bytes: &[u8]) {
 /// The bytes are the entries of a group with a correct checksum.
 fn write_ahead_log(bytes: &[u8]) {
     let _ = write_ahead::decode(0, bytes);
-    let file = [&write_ahead::group_header(1, bytes)[..], bytes].concat();
+    let file = [&write_ahead::group_header(1, &[bytes])[..], bytes].concat();
     let Ok(entries) = write_ahead::decode(1, &file) else { return };
     let mut again = Vec::new();
     for entry in entries {

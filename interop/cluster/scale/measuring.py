@@ -30,6 +30,12 @@ def memory(node: nodes.Node) -> float:
     return int(rest.split()[0]) * 1024 / 1e6 if rest else 0
 
 
+def empty_page_cache() -> None:
+    """Affects the whole machine, and needs root."""
+    os.sync()
+    pathlib.Path("/proc/sys/vm/drop_caches").write_text("3")
+
+
 def is_whole(state: State) -> bool:
     return state.leader >= 0 and len(state.isr) == len(state.replicas)
 
@@ -41,6 +47,7 @@ class Cluster(nodes.Cluster):
         ids = range(1, size + 1)
         super().__init__(home, ids, ids, settings=options.override)
         self.topics = [f"scale-{number:04}" for number in range(options.topics)]
+        self.is_cold: bool = options.cold
         self.each = options.partitions // options.topics
         self.partitions = [(topic, number) for topic in self.topics for number in range(self.each)]
 
@@ -108,6 +115,8 @@ def measured_cluster(size: int, description: str | None) -> Iterator[Cluster]:
     parser.add_argument("--dir", help="where the log directories are created")
     parser.add_argument("--keep", action="store_true", help="leave the log directories; removing them takes minutes")
     parser.add_argument("--override", action="append", default=[], metavar="KEY=VALUE", help="a setting of all nodes")
+    parser.add_argument("--cold", action="store_true",
+                        help="single.py only: empty the machine's page cache before each start; needs root")
     options = parser.parse_args()
     with contextlib.ExitStack() as stack:
         home = (tempfile.mkdtemp(prefix="scale-", dir=options.dir) if options.keep

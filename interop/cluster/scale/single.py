@@ -6,7 +6,7 @@ A start lasts from exec until a response to Metadata has the leaders of all part
 """
 import time
 
-from measuring import Cluster, measured_cluster
+from measuring import Cluster, empty_page_cache, measured_cluster
 
 
 def measure(cluster: Cluster) -> None:
@@ -15,9 +15,13 @@ def measure(cluster: Cluster) -> None:
     cluster.step("write a record to each partition", lambda: cluster.write(leaders, 0))
     cluster.step("clean stop", lambda: cluster.terminate(1))
     node.process.wait()
+    if cluster.is_cold:
+        empty_page_cache()
     cluster.step("start after the clean stop", lambda: cluster.launch(1))
     cluster.step("write another record to each partition", lambda: cluster.write(leaders, 1))
     node.kill()
+    if cluster.is_cold:
+        empty_page_cache()
     cluster.step("start after `kill -9`", lambda: cluster.launch(1))
     cluster.step("write a third record to each partition", lambda: cluster.write(leaders, 2))
     cluster.step("no requests", lambda: time.sleep(10))

@@ -10,8 +10,9 @@ COLUMNS = ("seconds", "rss_kib", "anonymous_kib", "files", "sockets", "threads",
            "clients_cpu_seconds")
 TICKS = os.sysconf("SC_CLK_TCK")
 # Maximum growth of a figure's median from the second quarter to the last: a fraction, plus an absolute amount.
+# Threads start when work has to wait, which may first happen late in a run.
 ALLOWANCE = {"rss_kib": (0.05, 2048), "anonymous_kib": (0.05, 2048), "files": (0.1, 16), "sockets": (0.15, 12),
-             "threads": (0, 1), "disk_kib": (0.15, 8192)}
+             "threads": (0, 4), "disk_kib": (0.15, 8192)}
 
 
 def cpu_seconds(pid):

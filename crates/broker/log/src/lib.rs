@@ -47,6 +47,7 @@ pub use cleaner::{CleanRules, Cleanable, Cleaned, Cleaning, Groups, MapSize, Rem
 pub use config::{LogConfig, Retention};
 pub use directory::log_dir::{Checkpoint, LogDir, PartitionDir, Shutdown};
 pub use directory::metadata_dir::MetadataDir;
+pub use directory::side_by_side::{ON_THIS_THREAD, OnThreads};
 pub use directory::strays::{LastBatch, StrayFiles, StrayLog};
 pub use directory::topic_id::topic_id_entry;
 pub use disk::no_wait::without_waiting;

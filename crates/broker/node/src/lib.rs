@@ -57,7 +57,7 @@ pub use metadata::raft_client::quorum::QuorumView;
 pub use metadata::recovery::{MetadataCopy, RecoveryFault, RecoveryPlan, StoppedNode};
 pub use node::{
     Background, BrokerMetrics, Cleaner, ClusterMetrics, Condition, DirectoryMetrics, Failover, GroupOffset,
-    GroupsMetrics, LoadTimes, Node, NodeMetrics, NodeOptions, PartitionMetrics, PartitionName,
+    GroupsMetrics, LoadTimes, Node, NodeMetrics, NodeOptions, Parallel, PartitionMetrics, PartitionName,
     RegistrationState, RemoteSums, ReplicaSync, RestartStatus, RetentionUse, RuntimeMetrics, ScrubCounts,
     Services, SessionMetrics, StopRisk, TieringMetrics, TopicMetrics, TransactionsMetrics,
 };

@@ -44,10 +44,16 @@ impl Service for NodeService {
         Box::pin(meter.measure(begun, clock, Box::pin(answering)))
     }
 
-    /// These requests append in the order in which they begin and then wait, so several in flight share one write
-    /// and one sync. Any other request may depend on the effects of earlier ones.
+    /// These requests append and then wait, so several in flight share one write and one sync. Produce requests append in
+    /// the order in which they begin, and the others are independent of each other.
+    /// Any other request may depend on the effects of earlier ones.
     fn overlaps(&self, kind: RequestKind) -> bool {
-        kind.api_key == ApiKey::Produce.key() || kind.api_key == ApiKey::WriteShareGroupState.key()
+        /// Only brokers send this version of AddPartitionsToTxn, for many producers on one connection.
+        const OF_BROKERS: i16 = 4;
+        [ApiKey::Produce, ApiKey::WriteShareGroupState, ApiKey::WriteTxnMarkers]
+            .map(ApiKey::key)
+            .contains(&kind.api_key)
+            || (kind.api_key == ApiKey::AddPartitionsToTxn.key() && kind.api_version >= OF_BROKERS)
     }
 
     fn end_of_turn(&self) {

@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use klamm_base::{TopicPartition, Uuid};
 
+use super::side_by_side::{self, ON_THIS_THREAD, OnThreads};
 use crate::directory::metadata_dir;
 use crate::disk::{Disk, DiskLock, DiskSpace, EntryKind};
 use crate::fault::{DiskFault, DiskOp, LogFault, Malformed};
@@ -320,7 +321,7 @@ impl LogDir {
 
     /// Makes recovered logs durable, with few syncs for any number of logs. Their state is then that after a clean stop.
     pub fn sync_recovered<'a>(&self, logs: impl IntoIterator<Item = &'a mut Log>) -> Result<(), LogFault> {
-        self.close_logs(logs)
+        self.close_logs(logs, ON_THIS_THREAD)
     }
 
     /// Like [`LogDir::open_log`], for a log that must report lost batches: all offsets below `promised` were synced.
@@ -371,22 +372,26 @@ impl LogDir {
 
     /// Closes logs as [`Log::close`] does, with few syncs for any number of logs; a closed log can be used again. After a
     /// fault, the other logs are still closed; the first fault is returned.
-    pub fn close_logs<'a>(&self, logs: impl IntoIterator<Item = &'a mut Log>) -> Result<(), LogFault> {
-        let (mut unsynced, rest): (Vec<_>, Vec<_>) = logs.into_iter().partition(|log| log.has_unsynced());
+    pub fn close_logs<'a>(
+        &self,
+        logs: impl IntoIterator<Item = &'a mut Log>,
+        threads: OnThreads<'_>,
+    ) -> Result<(), LogFault> {
+        let (unsynced, rest): (Vec<_>, Vec<_>) = logs.into_iter().partition(|log| log.has_unsynced());
         let mut outcome = Outcome(Ok(()));
         for log in rest {
             outcome.note(log.close());
         }
         if unsynced.len() < MANY_LOGS || !self.wal.file_system().can_sync() {
-            for log in unsynced {
-                outcome.note(log.close());
-            }
+            side_by_side::map(unsynced, threads, Log::close)
+                .into_iter()
+                .for_each(|closed| outcome.note(closed));
             return outcome.0;
         }
         // First the content: after a power cut before the sync, recovery detects what is incomplete.
         let mut written = Vec::with_capacity(unsynced.len());
-        for log in unsynced.drain(..) {
-            match log.write_out() {
+        for (result, log) in side_by_side::map(unsynced, threads, |log| (log.write_out(), log)) {
+            match result {
                 Ok(renames) => written.push((log, renames)),
                 Err(fault) => outcome.note(Err(fault)),
             }

@@ -4,12 +4,14 @@
 //! * [`metadata_dir`] – the directory of the metadata partition; `metadata_replacement` – replaces it
 //! * [`segments`] – reads a log without opening it
 //! * `future_logs` – copies of partitions that move here; [`strays`] – directories that are set aside
+//! * [`side_by_side`] – work for many logs on several threads
 
 mod future_logs;
 pub mod log_dir;
 pub mod metadata_dir;
 mod metadata_replacement;
 pub mod segments;
+pub mod side_by_side;
 pub mod strays;
 pub mod summaries;
 pub mod topic_id;

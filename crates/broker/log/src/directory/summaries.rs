@@ -14,6 +14,7 @@
 use std::path::Path;
 
 use crate::directory::log_dir::{LogDir, PartitionDir};
+use crate::directory::side_by_side::{self, OnThreads};
 use crate::disk::EntryKind;
 use crate::fault::{DiskFault, DiskOp, LogFault};
 use crate::files::log_files::{names_of, read_file, write_file};
@@ -58,10 +59,11 @@ impl LogDir {
         &self,
         broker_epoch: i64,
         logs: impl Iterator<Item = &'a Log>,
+        threads: OnThreads<'_>,
     ) -> Result<(), LogFault> {
         let (_, before) = self.read_summaries().unwrap_or_default();
-        let summaries = logs.filter_map(|log| self.summarize(log, &before));
-        let bytes = log_summaries::encode(broker_epoch, summaries);
+        let summaries = side_by_side::map(logs.collect(), threads, |log| self.summarize(log, &before));
+        let bytes = log_summaries::encode(broker_epoch, summaries.into_iter().flatten());
         Ok(write_file(&**self.disk(), &self.path().join(FILE_NAME), &bytes, false)?)
     }
 

@@ -19,7 +19,7 @@
 //!
 //! The salt is random, so neither old groups nor the content of records can be taken for a group.
 
-use klamm_records::crc::crc32c;
+use klamm_records::crc::crc32c_append;
 
 use super::field;
 use super::partition_dir_name::{self, DirKind};
@@ -68,11 +68,14 @@ pub fn begin_entry(entries: &mut Vec<u8>, place: Place<'_>, len: usize) {
     entries.extend_from_slice(&(len as u32).to_be_bytes());
 }
 
-pub fn group_header(salt: u64, entries: &[u8]) -> [u8; GROUP_HEADER_BYTES] {
+/// The header of a group whose entries are `parts`, one after the other.
+pub fn group_header(salt: u64, parts: &[&[u8]]) -> [u8; GROUP_HEADER_BYTES] {
+    let len: usize = parts.iter().map(|part| part.len()).sum();
+    let crc = parts.iter().fold(0, |crc, part| crc32c_append(crc, part));
     let mut header = [0; GROUP_HEADER_BYTES];
     header[..8].copy_from_slice(&salt.to_be_bytes());
-    header[8..12].copy_from_slice(&(entries.len() as u32).to_be_bytes());
-    header[12..].copy_from_slice(&crc32c(entries).to_be_bytes());
+    header[8..12].copy_from_slice(&(len as u32).to_be_bytes());
+    header[12..].copy_from_slice(&crc.to_be_bytes());
     header
 }
 
@@ -109,7 +112,7 @@ fn group_at(salt: u64, bytes: &[u8]) -> Option<&[u8]> {
         return None;
     }
     let entries = rest.get(..u32::from_be_bytes(field(header, 8)) as usize)?;
-    (!entries.is_empty() && *header == group_header(salt, entries)).then_some(entries)
+    (!entries.is_empty() && *header == group_header(salt, &[entries])).then_some(entries)
 }
 
 fn take_entry<'a>(rest: &mut &'a [u8]) -> Option<Entry<'a>> {
@@ -134,7 +137,7 @@ mod tests {
         let mut entries = Vec::new();
         begin_entry(&mut entries, Place { dir, base_offset: 7, position: 258 }, bytes.len());
         entries.extend_from_slice(bytes);
-        [&group_header(salt, &entries)[..], &entries].concat()
+        [&group_header(salt, &[&entries])[..], &entries].concat()
     }
 
     fn contents(file: &[u8]) -> Result<Vec<&[u8]>, Malformed> {
@@ -145,8 +148,11 @@ mod tests {
     #[test]
     fn the_layout_is_fixed() {
         let entry = b"\x03t-0\0\0\0\0\0\0\0\x07\0\0\x01\x02\0\0\0\x02ab";
-        let header =
-            [&b"\x01\x02\x03\x04\x05\x06\x07\x08\0\0\0\x16"[..], &crc32c(entry).to_be_bytes()].concat();
+        let header = [
+            &b"\x01\x02\x03\x04\x05\x06\x07\x08\0\0\0\x16"[..],
+            &klamm_records::crc::crc32c(entry).to_be_bytes(),
+        ]
+        .concat();
         let file = [&header[..], entry].concat();
         assert_eq!(group(SALT, "t-0", b"ab"), file);
         let place = Place { dir: "t-0", base_offset: 7, position: 258 };

@@ -270,7 +270,7 @@ impl Log {
         };
         // There are no errors after this point.
         if self.ends.written == self.ends.assigned {
-            self.log_queue.choose_write_queue(size, context.origin == AppendOrigin::CatchUp);
+            self.log_queue.choose_lane(size, context.origin == AppendOrigin::CatchUp);
         }
         let rolled = rolls.then(|| Box::new(self.roll_at(base_offset, context.now_ms)));
         let head = BatchHead {

@@ -9,9 +9,6 @@ use crate::files::log_files::name_of;
 use crate::format::write_ahead::{self, Place};
 use crate::segment::Segment;
 
-/// Memory that an empty group keeps in any case.
-const KEPT_BYTES: usize = 256 << 10;
-
 /// Size of the parts in which segments are written back.
 const PART_BYTES: u32 = 256 << 10;
 
@@ -55,11 +52,10 @@ impl CommitGroup {
         self.entries.len()
     }
 
-    /// Keeps enough memory for another group of this size.
-    pub fn clear(&mut self) {
-        let needed = KEPT_BYTES.max(4 * self.entries.len());
+    /// Keeps up to `kept_bytes` of memory for the next entries.
+    pub fn clear(&mut self, kept_bytes: usize) {
         self.entries.clear();
-        self.entries.shrink_to(needed);
+        self.entries.shrink_to(kept_bytes);
         self.segments.clear();
         self.full_parts.clear();
     }

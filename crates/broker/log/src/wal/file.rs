@@ -36,18 +36,26 @@ impl WalFile {
         self.position
     }
 
-    /// Writes a group and syncs it. After a failed write, the next group takes its place.
-    pub fn append(&mut self, entries: &[u8]) -> Result<(), DiskFault> {
-        let end = self.position + GROUP_HEADER_BYTES + entries.len();
+    /// Writes the parts of `entries` as one group, and syncs it. After a failed write, the next group takes its place.
+    pub fn append(&mut self, entries: &[&[u8]]) -> Result<(), DiskFault> {
+        let end = self.position + GROUP_HEADER_BYTES + entries.iter().map(|part| part.len()).sum::<usize>();
         let zeros = vec![0; if end > self.len { end.min(STEP_MAX) } else { 0 }];
         let header = write_ahead::group_header(self.salt, entries);
-        let slices = [IoSlice::new(&header), IoSlice::new(entries), IoSlice::new(&zeros)];
+        let mut slices = vec![IoSlice::new(&header)];
+        slices.extend(entries.iter().map(|part| IoSlice::new(part)));
+        slices.push(IoSlice::new(&zeros));
         let written = self.file.write_vectored_at(&slices, self.position as u64);
         written.map_err(|source| DiskFault::new(DiskOp::Write, &*self.path, source))?;
         self.file.sync_data().map_err(|source| DiskFault::new(DiskOp::Sync, &*self.path, source))?;
         self.position = end;
         self.len = self.len.max(end + zeros.len());
         Ok(())
+    }
+
+    /// Removes an empty file. A crash may bring it back.
+    pub fn remove(self, disk: &dyn Disk) -> Result<(), DiskFault> {
+        drop(self.file);
+        disk.remove_file(&self.path).map_err(|source| DiskFault::new(DiskOp::Remove, self.path, source))
     }
 
     /// Empties the file by giving it another salt. The caller syncs the directory.

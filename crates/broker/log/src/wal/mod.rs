@@ -1,7 +1,8 @@
 //! The write-ahead log of a log directory: one sync makes small appends to any number of partitions durable.
 //!
 //! Batches are written to their segments as always, and copied into a [`CommitGroup`]. [`Wal::commit`] appends the group
-//! to the current file and syncs only this file. After a crash, [`replay`] writes the bytes to the segments again.
+//! to a current file and syncs only this file. Commits that run at the same time use different files, and all current files
+//! are sealed together. After a crash, [`replay`] writes the bytes to the segments again.
 //!
 //! ```text
 //! new or spare ── first group ──► current ── full, old ──► sealed ── checkpoint: its segments are synced ──► spare
@@ -20,11 +21,12 @@ pub mod replay;
 mod tests;
 mod unsynced_segments;
 
+use std::collections::VecDeque;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
-use klamm_base::owned::Mutex;
+use klamm_base::owned::{Mutex, RwLock};
 use klamm_base::rng::{Rng, SeededRng};
 
 use self::file::WalFile;
@@ -41,8 +43,11 @@ use unsynced_segments::UnsyncedSegments;
 /// Size at which a file is sealed. It limits the work of a checkpoint and of a replay.
 const FILE_BYTES: usize = 32 << 20;
 
-/// Maximum number of files. When all are sealed, appends sync their segments until the checkpoint has ended.
-const FILES_MAX: usize = 4;
+/// Current files are also sealed when they together have as much as this number of full ones.
+const FULL_FILES_MAX: usize = 4;
+
+/// After this many seals without a checkpoint, appends sync their segments until the checkpoint has ended.
+const SEALS_MAX: usize = 4;
 
 /// Minimum size of a write for which a sync of its segment is cheaper than a second copy.
 const LARGE_BYTES: usize = 256 << 10;
@@ -53,8 +58,8 @@ pub struct Wal {
     log_dir: PathBuf,
     file_system: FileSystem,
     file_bytes: AtomicUsize,
-    /// The file that commits append to. Its lock is held during a commit.
-    current: Mutex<Option<WalFile>>,
+    /// Each commit holds it for reading, so a thread that holds it for writing finds all current files in the state.
+    committing: RwLock<()>,
     /// Held during a checkpoint: the sealed files that it has taken.
     retiring: Mutex<Vec<WalFile>>,
     /// Taken last, and never held during disk operations.
@@ -68,6 +73,12 @@ struct State {
     salts: SeededRng,
     files: usize,
     spare: Vec<WalFile>,
+    /// The current files that no commit is using. They take turns, so that they fill evenly.
+    current: VecDeque<WalFile>,
+    /// The bytes in all current files.
+    current_bytes: usize,
+    /// The smallest number of spare files since the last periodic checkpoint.
+    unneeded: usize,
     sealed: Vec<WalFile>,
     in_current: UnsyncedSegments,
     /// Oldest first. A file's segments stay until its checkpoint has ended.
@@ -81,6 +92,9 @@ impl Wal {
             salts: SeededRng::new(0),
             files: 0,
             spare: Vec::new(),
+            current: VecDeque::new(),
+            current_bytes: 0,
+            unneeded: 0,
             sealed: Vec::new(),
             in_current: UnsyncedSegments::default(),
             in_sealed: Vec::new(),
@@ -90,7 +104,7 @@ impl Wal {
             log_dir,
             file_system,
             file_bytes: AtomicUsize::new(FILE_BYTES),
-            current: Mutex::default(),
+            committing: RwLock::default(),
             retiring: Mutex::default(),
             state: Mutex::new(state),
             is_checkpoint_due: AtomicBool::new(false),
@@ -113,59 +127,77 @@ impl Wal {
         self.file_bytes.store(bytes, Ordering::Relaxed);
     }
 
-    /// Whether a write of this size belongs into `commit_group`.
-    pub(crate) fn takes(&self, group: &CommitGroup, bytes: usize) -> bool {
+    /// Whether a write of this size belongs into a group, when the groups have `waiting_bytes` already.
+    pub(crate) fn takes(&self, waiting_bytes: usize, bytes: usize) -> bool {
         let file_bytes = self.file_bytes.load(Ordering::Relaxed);
-        bytes < LARGE_BYTES.min(file_bytes / 8) && group.size_in_bytes() < file_bytes / 4
+        bytes < LARGE_BYTES.min(file_bytes / 8) && waiting_bytes < file_bytes / 4
     }
 
-    /// Makes a group durable. Returns false if its segments must be synced instead: there is no free file, space or
-    /// descriptor, or a segment was given up meanwhile.
-    pub(crate) fn commit(&self, group: &CommitGroup) -> Result<bool, LogFault> {
-        let mut current = self.current.lock();
+    /// Makes groups durable. Returns false if their segments must be synced instead: there is no free file, space or
+    /// descriptor, or a segment was given up meanwhile. No two commits at a time may have entries of the same log.
+    pub(crate) fn commit(&self, groups: &[CommitGroup]) -> Result<bool, LogFault> {
+        let committing = self.committing.read();
         self.check()?;
-        match self.append(&mut current, group).map_err(LogFault::from) {
-            Ok(is_appended) => Ok(is_appended),
-            Err(fault) if fault.is_temporary() => Ok(false),
-            Err(fault) => Err(self.fail(fault)),
+        // The fault is noted under the lock, so that no checkpoint reuses a file whose sync has failed.
+        let appended = self.append(groups).map_err(|fault| self.fail(fault.into()));
+        drop(committing);
+        match appended {
+            Ok(true) => {}
+            Err(fault) if !fault.is_temporary() => return Err(fault),
+            Ok(false) | Err(_) => return Ok(false),
         }
-    }
-
-    fn append(&self, current: &mut Option<WalFile>, group: &CommitGroup) -> Result<bool, DiskFault> {
-        if current.is_none() {
-            *current = self.next_file()?;
-        }
-        let Some(file) = current.as_mut().filter(|_| self.note_segments(group)) else { return Ok(false) };
-        file.append(&group.entries)?;
-        group.begin_write_back();
-        if file.position() >= self.file_bytes.load(Ordering::Relaxed) {
-            self.seal(current);
+        groups.iter().for_each(CommitGroup::begin_write_back);
+        let is_full = self.is_full(&self.state.lock());
+        if is_full {
+            // Another commit may have sealed the files meanwhile.
+            self.seal_if(|state| self.is_full(state));
             self.is_checkpoint_due.store(true, Ordering::Release);
         }
         Ok(true)
     }
 
+    fn is_full(&self, state: &State) -> bool {
+        let file_bytes = self.file_bytes.load(Ordering::Relaxed);
+        state.current_bytes >= FULL_FILES_MAX * file_bytes
+            || state.current.iter().any(|file| file.position() >= file_bytes)
+    }
+
+    /// Returns whether the groups are durable.
+    fn append(&self, groups: &[CommitGroup]) -> Result<bool, DiskFault> {
+        let Some(mut file) = self.next_file()? else { return Ok(false) };
+        let entries: Vec<&[u8]> = groups.iter().map(|group| &group.entries[..]).collect();
+        let before = file.position();
+        let appended =
+            if self.note_segments(groups) { file.append(&entries).map(|()| true) } else { Ok(false) };
+        let mut state = self.state.lock();
+        state.current_bytes += file.position() - before;
+        state.current.push_back(file);
+        appended
+    }
+
     /// Returns false if a segment was given up: [`Wal::release`] may have looked for it already.
-    fn note_segments(&self, group: &CommitGroup) -> bool {
+    fn note_segments(&self, groups: &[CommitGroup]) -> bool {
+        let segments = || groups.iter().flat_map(|group| &group.segments);
         let mut state = self.state.lock();
         let is_in_use = |segment: &Segment| !segment.is_outdated() && segment.home().fault().is_none();
-        if !group.segments.iter().all(|(segment, _)| is_in_use(segment)) {
+        if !segments().all(|(segment, _)| is_in_use(segment)) {
             return false;
         }
-        group.segments.iter().for_each(|(segment, is_new)| state.in_current.add(segment, *is_new));
+        segments().for_each(|(segment, is_new)| state.in_current.add(segment, *is_new));
         true
     }
 
     fn next_file(&self) -> Result<Option<WalFile>, DiskFault> {
         let salt = {
             let mut state = self.state.lock();
-            if let Some(file) = state.spare.pop() {
-                return Ok(Some(file));
-            }
-            if state.files == FILES_MAX {
+            if state.in_sealed.len() >= SEALS_MAX {
                 // The last checkpoint may have lacked a descriptor.
                 self.is_checkpoint_due.store(true, Ordering::Release);
                 return Ok(None);
+            }
+            if let Some(file) = state.current.pop_front().or_else(|| state.spare.pop()) {
+                state.unneeded = state.unneeded.min(state.spare.len());
+                return Ok(Some(file));
             }
             state.salts.next_u64()
         };
@@ -179,12 +211,15 @@ impl Wal {
         Ok(Some(file))
     }
 
-    fn seal(&self, current: &mut Option<WalFile>) {
-        let Some(file) = current.take() else { return };
-        let mut state = self.state.lock();
-        let logged = std::mem::take(&mut state.in_current);
-        state.sealed.push(file);
-        state.in_sealed.push(Arc::new(logged));
+    /// Waits for the running commits. Then seals the current files if `is_due` says so.
+    fn seal_if(&self, is_due: impl FnOnce(&State) -> bool) {
+        let _alone = self.committing.write();
+        let state = &mut *self.state.lock();
+        if !state.current.is_empty() && is_due(state) {
+            state.current_bytes = 0;
+            state.sealed.extend(state.current.drain(..));
+            state.in_sealed.push(Arc::new(std::mem::take(&mut state.in_current)));
+        }
     }
 
     /// Whether the directory has had small durable appends since it was opened.
@@ -220,18 +255,26 @@ impl Wal {
         Ok(())
     }
 
-    /// Runs a checkpoint that includes the current file, if that has entries. Called periodically, so that a directory with
+    /// Runs a checkpoint that includes the current files, if they have entries. Called periodically, so that a directory with
     /// few writes does not depend on its log for long.
     ///
     /// # Errors
     /// As for [`Wal::checkpoint`].
     pub fn checkpoint_all(&self) -> Result<(), LogFault> {
-        let mut current = self.current.lock();
-        if !self.state.lock().in_current.is_empty() {
-            self.seal(&mut current);
-        }
-        drop(current);
-        self.checkpoint()
+        self.seal_if(|state| !state.in_current.is_empty());
+        self.checkpoint()?;
+        self.remove_unneeded()
+    }
+
+    /// Gives back the space of files that only a burst of concurrent commits has needed.
+    fn remove_unneeded(&self) -> Result<(), LogFault> {
+        let mut state = self.state.lock();
+        let count = state.unneeded.min(state.spare.len()).min(state.files.saturating_sub(SEALS_MAX));
+        let unneeded: Vec<WalFile> = state.spare.drain(..count).collect();
+        state.files -= count;
+        state.unneeded = state.spare.len();
+        drop(state);
+        Ok(unneeded.into_iter().try_for_each(|file| file.remove(&*self.disk))?)
     }
 
     fn retire(&self, files: &mut [WalFile], logged: &[Arc<UnsyncedSegments>]) -> Result<(), LogFault> {
@@ -254,14 +297,14 @@ impl Wal {
             (state.in_current.has(dir, &is_chosen), in_sealed)
         };
         if in_current {
-            self.seal(&mut self.current.lock());
+            self.seal_if(|_| true);
         }
         if in_current || in_sealed { self.checkpoint() } else { Ok(()) }
     }
 
     /// Syncs all segments that have entries, and removes the log's directory. No commit may be running.
     pub(crate) fn close(&self) -> Result<(), LogFault> {
-        self.seal(&mut self.current.lock());
+        self.seal_if(|_| true);
         self.checkpoint()?;
         let mut state = self.state.lock();
         let spare = std::mem::take(&mut state.spare);

@@ -315,3 +315,77 @@ fn records_survive_that_are_committed_after_a_failed_sync_and_a_restart() {
     commit(&mut subject, "after").unwrap();
     assert_eq!(surviving(&subject), ["first", &"large".repeat(60_000), "after"]);
 }
+
+/// Leaves as many current files as commits at the same time would.
+fn open_files(subject: &Subject, count: usize) {
+    let wal = subject.dir.wal();
+    let files: Vec<_> = (0..count).map(|_| wal.next_file().unwrap().unwrap()).collect();
+    wal.state.lock().current.extend(files);
+}
+
+#[test]
+fn the_entries_of_a_log_may_be_spread_over_many_files() {
+    let mut subject = begun(Subject::new());
+    open_files(&subject, 7);
+    let mut committed = vec!["first".to_owned()];
+    for n in 0..10 {
+        committed.push(format!("v{n}"));
+        commit(&mut subject, &format!("v{n}")).unwrap();
+        assert_eq!(surviving(&subject), committed);
+    }
+    subject.disk.record_crashes();
+    for files in [7, 4] {
+        subject.dir.wal().checkpoint_all().unwrap();
+        assert_eq!(wal_files(&subject.disk), files, "those that were not needed for a period are removed");
+    }
+    for disk in subject.disk.take_crashes() {
+        for loss in Loss::ALL {
+            assert_eq!(after_losing(loss, &disk, &subject.config).values(), committed, "{loss:?}");
+        }
+    }
+}
+
+#[test]
+fn threads_that_write_and_sync_at_once_report_only_durable_records() {
+    use klamm_base::lock::Mutex;
+
+    let subject = Subject::with(LogConfig::default());
+    subject.dir.wal().set_file_bytes(2 << 20);
+    let create = |partition| {
+        let name = TopicPartition::new("u", partition);
+        Mutex::new(subject.dir.create_log(name, Uuid([2; 16]), open(&subject.config, false)).unwrap().0)
+    };
+    let logs: Vec<_> = (0..8).map(create).collect();
+    let writer = Writer::for_workers(16);
+    // The large one bypasses the write-ahead log, and two of the next size begin a further commit.
+    let batches = [100, 140_000, 270_000].map(|size| subject.batch(&"x".repeat(size), None));
+    let context = AppendContext { origin: AppendOrigin::Client, leader_epoch: 0, now_ms: NOW_MS, sync: true };
+    let report = |done: Vec<crate::Done<usize>>| {
+        done.iter().for_each(|done| logs[done.owner].lock().advance(&done.progress));
+    };
+    let work = |thread: usize| {
+        for step in 0..16 {
+            let number = (thread + step) % logs.len();
+            let (header, batch) = &batches[step % 3];
+            let mut log = logs[number].lock();
+            let Ok(Appended::New { op, .. }) = log.append(header, batch.clone(), &context) else {
+                panic!("refused")
+            };
+            writer.submit(op, number);
+            drop(log);
+            std::iter::from_fn(|| writer.try_turn(crate::Writes::All)).for_each(report);
+            while step % 4 == 3 && writer.has_sync_work() {
+                report(writer.sync_turn());
+            }
+            subject.dir.wal().checkpoint().unwrap();
+        }
+    };
+    std::thread::scope(|scope| (0..4).for_each(|thread| drop(scope.spawn(move || work(thread)))));
+    assert!(logs.iter().all(|log| log.lock().durable_end().offset == 8), "no work is left behind");
+
+    let disk = subject.disk.fork();
+    disk.power_cut_losing(Loss::Everything, 0);
+    let dir = LogDir::open(std::sync::Arc::new(disk), "/data").unwrap();
+    let end = |found| dir.open_log(found, open(&subject.config, false)).unwrap().0.ends().written.offset;
+    assert_eq!(dir.partition_dirs().unwrap().iter().map(end).sum::<i64>(), 64);
+}

@@ -1,24 +1,22 @@
-//! Which write queue a log belongs to, and which turns write it.
+//! Which write queue of its stripe a log belongs to, and which turns write it.
 //!
-//! | Lane | Write queues | Turns |
-//! |---|---|---|
-//! | small batches | eight | all except [`Writes::Large`] |
-//! | large batches | eight | all except [`Writes::Small`] |
-//! | old records that a replica copies | eight | [`Writes::All`]; as for large batches if an urgent op follows them |
+//! | Lane | Turns |
+//! |---|---|
+//! | small batches | all except [`Writes::Large`] |
+//! | large batches | all except [`Writes::Small`] |
+//! | old records that a replica copies | [`Writes::All`]; as for large batches if an urgent op follows them |
 //!
 //! So a small append waits neither for the lock of a large write, nor for its thread.
+
+use std::ops::Range;
 
 /// Minimum size of large batches. Writing one takes about as long as answering a few small requests.
 const LARGE_BYTES_MIN: usize = 128 * 1024;
 
-/// Maximum number of concurrent writers of a lane.
-const QUEUES_OF_LANE: u8 = 8;
-
-/// Write queues of a log directory.
-pub const WRITE_QUEUES: usize = CATCH_UP + QUEUES_OF_LANE as usize;
-
-/// The first write queue of logs that copy old records.
-pub const CATCH_UP: usize = 2 * QUEUES_OF_LANE as usize;
+pub const SMALL: usize = 0;
+const LARGE: usize = 1;
+pub const CATCH_UP: usize = 2;
+pub const LANES: usize = 3;
 
 /// What a turn writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,24 +31,22 @@ pub enum Writes {
 }
 
 impl Writes {
-    pub(super) fn includes(self, is_urgent: bool, write_queue: usize) -> bool {
-        let is_small = write_queue < usize::from(QUEUES_OF_LANE);
+    #[inline]
+    pub(super) fn lanes(self) -> Range<usize> {
         match self {
-            Writes::All => true,
-            Writes::Urgent => is_urgent,
-            Writes::Small => is_urgent && is_small,
-            Writes::Large => is_urgent && !is_small,
+            Writes::All | Writes::Urgent => SMALL..LANES,
+            Writes::Small => SMALL..LARGE,
+            Writes::Large => LARGE..LANES,
         }
     }
 }
 
-/// The write queue of log number `log` for a batch of this size.
-pub fn write_queue_for(log: u64, batch_bytes: usize, catches_up: bool) -> u8 {
-    let number = (log % u64::from(QUEUES_OF_LANE)) as u8;
+/// The lane for a batch of this size.
+pub fn lane_for(batch_bytes: usize, catches_up: bool) -> usize {
     match catches_up {
-        true => CATCH_UP as u8 + number,
-        false if batch_bytes >= LARGE_BYTES_MIN => QUEUES_OF_LANE + number,
-        false => number,
+        true => CATCH_UP,
+        false if batch_bytes >= LARGE_BYTES_MIN => LARGE,
+        false => SMALL,
     }
 }
 
@@ -75,5 +71,16 @@ mod tests {
         let done = subject.writer.try_turn(Writes::Small).expect("the log has changed its lane");
         done.iter().for_each(|done| subject.log.advance(&done.progress));
         assert_eq!(subject.values(), [&*large, "behind it", "alone"]);
+    }
+
+    #[test]
+    fn an_append_does_not_pass_a_sync_in_another_lane() {
+        let mut subject = Subject::with(crate::LogConfig::default());
+        subject.submit(&"x".repeat(LARGE_BYTES_MIN), None, false);
+        subject.writer.turn().iter().for_each(|done| subject.log.advance(&done.progress));
+        subject.writer.submit(subject.log.flush().expect("a record is not synced"), ());
+        // The write-ahead log would make only this record durable.
+        subject.submit("relies on the sync", None, true);
+        assert!(subject.writer.try_turn(Writes::Small).is_none());
     }
 }

@@ -2,11 +2,11 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU32, Ordering};
 
 use klamm_base::owned::{Mutex, MutexGuard};
 
-use super::lane::write_queue_for;
+use super::lane::{SMALL, lane_for};
 use crate::disk::OpenMode;
 use crate::epochs::EpochEntry;
 use crate::fault::{DiskFault, DiskOp, LogFault};
@@ -29,7 +29,9 @@ pub type LogQueueKey = (u64, u32);
 pub struct LogQueue {
     key: LogQueueKey,
     is_replaced: AtomicBool,
-    write_queue: AtomicU8,
+    lane: AtomicU8,
+    /// The number of submitted syncs and rolls. An append in another lane could overtake them.
+    lane_pins: AtomicU32,
     home: Arc<LogFiles>,
     /// `None` for the metadata log, which Kafka reads before it notices a write-ahead log.
     wal: Option<Arc<Wal>>,
@@ -93,7 +95,8 @@ impl LogQueue {
         LogQueue {
             key,
             is_replaced: AtomicBool::new(false),
-            write_queue: AtomicU8::new(write_queue_for(key.0, 0, false)),
+            lane: AtomicU8::new(SMALL as u8),
+            lane_pins: AtomicU32::new(0),
             home,
             wal,
             unsynced: Mutex::new(unsynced),
@@ -115,13 +118,23 @@ impl LogQueue {
         self.key
     }
 
-    /// Chooses the write queue for the next batch. Call it only while all that was appended is written.
-    pub fn choose_write_queue(&self, batch_bytes: usize, catches_up: bool) {
-        self.write_queue.store(write_queue_for(self.key.0, batch_bytes, catches_up), Ordering::Release);
+    /// Chooses the lane for the next batch. Call it only while all that was appended is written.
+    pub fn choose_lane(&self, batch_bytes: usize, catches_up: bool) {
+        if self.lane_pins.load(Ordering::Acquire) == 0 {
+            self.lane.store(lane_for(batch_bytes, catches_up) as u8, Ordering::Release);
+        }
     }
 
-    pub fn write_queue(&self) -> usize {
-        self.write_queue.load(Ordering::Acquire).into()
+    pub fn lane(&self) -> usize {
+        self.lane.load(Ordering::Acquire).into()
+    }
+
+    pub fn pin_lane(&self) {
+        self.lane_pins.fetch_add(1, Ordering::AcqRel);
+    }
+
+    pub fn unpin_lane(&self) {
+        self.lane_pins.fetch_sub(1, Ordering::AcqRel);
     }
 
     /// What is queued has no meaning any more: the log was truncated, or its directory given up.
@@ -281,6 +294,10 @@ impl LogQueue {
     /// Finishes a rolled segment and all before it.
     pub fn finish_roll(&self, roll: &Roll) -> Result<(), LogFault> {
         let _io = self.io.lock();
+        // A truncation or a deletion may have had the lock first. The epochs and producers of the roll are outdated then.
+        if self.is_gone() {
+            return Ok(());
+        }
         self.remove_stale_snapshots(0)?;
         if roll.old.has_index_tail() && !roll.old.is_outdated() {
             // Maybe nothing was written to it in this life, but rolling gave its time index the last entry.

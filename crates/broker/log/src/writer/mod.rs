@@ -4,42 +4,45 @@
 //! under a partition's lock:   log.append(..) -> op;  writer.submit(op, owner)
 //! anywhere, no lock held:     for done in writer.turn() { lock the owner; log.advance(&done.progress) }
 //! ```
-//! Three kinds of turns run side by side:
+//! Three kinds of turns run side by side, each on any number of threads:
 //!
 //! | Turn | Does | Takes |
 //! |---|---|---|
 //! | [`Writer::try_turn`] | writes what was appended to some of the logs | a copy into the page cache: the thread that appended may do it |
-//! | [`Writer::sync_turn`] | one sync of the write-ahead log, of one log, or of logs that need one before their next segment | a sync: a thread for each directory |
-//! | [`Writer::flush_turn`] | what a rolled segment still needs: sync, index files, producer snapshot | some syncs: one thread |
+//! | [`Writer::sync_turn`] | one sync of the write-ahead log, of one log, or of logs that need one before their next segment | a sync |
+//! | [`Writer::flush_turn`] | what a rolled segment still needs: sync, index files, producer snapshot | some syncs |
 //!
-//! Each log belongs to one of a few write queues ([`WriteQueue`]). One thread at a time writes the logs of a queue, which
-//! keeps the order inside a log. Several queues are written at the same time, because the kernel may block a thread that
-//! writes (dirty pages, a block of the journal), and one core copies less than clients can send. Small batches, large ones
-//! and old records that a replica copies have separate queues (`lane`).
+//! Each log belongs to one *stripe*, by its number. One thread at a time writes the logs of a stripe, and one syncs them, which
+//! keeps the order inside a log. Several stripes are written at the same time, because the kernel may block a thread that
+//! writes (dirty pages, a block of the journal), and one core copies less than clients can send. A stripe has separate
+//! write queues for small batches, large ones and old records that a replica copies (`lane`).
 //!
 //! After a failed write or sync the log is offline: nothing is written to its files again, its queued ops fail, and
 //! its ends do not change.
 
+mod flushes;
 mod forgotten_file;
+mod held;
 mod lane;
 mod log_queue;
+mod stripes;
 mod sync;
+mod sync_schedule;
 mod turn;
 mod write_queue;
 
-use std::collections::VecDeque;
 use std::sync::Arc;
-use std::sync::atomic::AtomicUsize;
 
 use bytes::Bytes;
-use klamm_base::owned::Mutex;
 
+use self::flushes::Flushes;
 pub(crate) use self::forgotten_file::ForgottenChange;
+use self::held::HeldLogs;
 pub use self::lane::Writes;
-use self::lane::{CATCH_UP, WRITE_QUEUES};
 pub(crate) use self::log_queue::{LogQueue, Roll};
-use self::sync::{SyncTurns, Syncs};
-use self::write_queue::WriteQueue;
+use self::stripes::STRIPES_MAX;
+use self::sync::Syncs;
+use self::write_queue::WriteQueues;
 use crate::fault::LogFault;
 use crate::files::first_fault::FirstFault;
 use crate::offset::LogOffset;
@@ -117,53 +120,16 @@ pub struct Done<T> {
 
 /// The writer of one log directory; `T` names the owner of a log (an `Arc` of the partition, say).
 pub struct Writer<T> {
-    submitted: Mutex<Submitted<T>>,
-    /// The write queues, each of which is locked during its turn.
-    write_queues: [Mutex<WriteQueue<T>>; WRITE_QUEUES],
-    /// Number of logs that are held back, by write queue, and the bytes of their batches.
-    held: [AtomicUsize; WRITE_QUEUES],
-    held_bytes: AtomicUsize,
-    syncs: Mutex<Syncs<T>>,
-    /// Held during a sync turn.
-    syncing: Mutex<SyncTurns>,
-    flushes: Mutex<VecDeque<Flush<T>>>,
-    flushing: Mutex<()>,
+    write_queues: WriteQueues<T>,
+    held: HeldLogs,
+    syncs: Syncs<T>,
+    flushes: Flushes<T>,
     fault: FirstFault,
 }
 
-/// Ops that no turn has taken, in the order of submission.
-struct Submitted<T> {
-    ops: Vec<(WriteOp, T)>,
-    /// Number of those that are urgent.
-    urgent: usize,
-}
-
-impl<T> Default for Submitted<T> {
+impl<T: Clone> Default for Writer<T> {
     fn default() -> Self {
-        Submitted { ops: Vec::new(), urgent: 0 }
-    }
-}
-
-/// A rolled segment that waits to be finished.
-struct Flush<T> {
-    log_queue: Arc<LogQueue>,
-    roll: Box<Roll>,
-    owner: T,
-}
-
-impl<T> Default for Writer<T> {
-    fn default() -> Self {
-        Writer {
-            submitted: Mutex::default(),
-            write_queues: Default::default(),
-            held: Default::default(),
-            held_bytes: AtomicUsize::new(0),
-            syncs: Mutex::default(),
-            syncing: Mutex::default(),
-            flushes: Mutex::default(),
-            flushing: Mutex::default(),
-            fault: FirstFault::default(),
-        }
+        Writer::for_workers(1)
     }
 }
 
@@ -172,77 +138,63 @@ impl<T: Clone> Writer<T> {
         Writer::default()
     }
 
+    /// A writer with up to `workers` commits of the write-ahead log at a time, and enough stripes for twice as many
+    /// processors. More stripes would only make the turns smaller.
+    pub fn for_workers(workers: usize) -> Self {
+        let stripes = (4 * workers.min(STRIPES_MAX)).next_power_of_two().clamp(8, STRIPES_MAX);
+        Writer {
+            write_queues: WriteQueues::new(stripes),
+            held: HeldLogs::default(),
+            syncs: Syncs::new(stripes, workers),
+            flushes: Flushes::default(),
+            fault: FirstFault::default(),
+        }
+    }
+
     /// Queues an op; cheap, no disk. Ops of one log are carried out in the order of submission, so call it under the
     /// lock that ordered them. A thread must call [`Writer::turn`] or [`Writer::try_turn`] afterwards.
     pub fn submit(&self, op: WriteOp, owner: T) {
-        let mut submitted = self.submitted.lock();
-        submitted.urgent += usize::from(op.is_urgent());
-        submitted.ops.push((op, owner));
+        if !matches!(op.kind, OpKind::Append(_)) {
+            op.log_queue.pin_lane();
+        }
+        self.write_queues.submit(op, owner);
     }
 
-    /// Whether there are ops that no turn has taken.
+    /// Whether ops wait for a turn. Urgent ones do not count while another thread writes their queue. It takes no lock.
     pub fn has_work(&self, writes: Writes) -> bool {
-        let submitted = self.submitted.lock();
-        match writes {
-            Writes::All => !submitted.ops.is_empty(),
-            Writes::Urgent => submitted.urgent > 0,
-            Writes::Small | Writes::Large => {
-                let is_included =
-                    |(op, _): &(WriteOp, T)| writes.includes(op.is_urgent(), write_queue_of(op));
-                submitted.urgent > 0 && submitted.ops.iter().any(is_included)
-            }
-        }
+        self.write_queues.has_ready(writes)
     }
 
-    /// Runs turns, including syncs of directories, until all remaining ops are in turns of other threads.
+    /// The number of write turns that could begin now.
+    pub fn ready_turns(&self, writes: Writes) -> usize {
+        self.write_queues.count_ready(writes)
+    }
+
+    /// Writes all that was submitted before the call, with the syncs of directories that this needs. Waits for the write
+    /// turns of other threads.
     pub fn turn(&self) -> Vec<Done<T>> {
-        let next = || self.try_turn(Writes::All).or_else(|| self.has_held().then(|| self.release()));
-        std::iter::from_fn(next).flatten().collect()
+        let write_all = |number| {
+            self.write_queues.with_all_ops(number, |write_queue| {
+                self.take_back_held(write_queue);
+                self.run_turn(write_queue, u32::MAX)
+            })
+        };
+        self.write_queues.numbers().flat_map(write_all).collect()
     }
 
-    /// One turn: takes all submitted ops of one write queue, and makes one gathered write per segment. It is the queue of the
-    /// oldest op that no other thread is writing. Logs whose ops need a sync wait for
-    /// [`Writer::sync_turn`] afterwards. `None` when there is no such op. Ops may arrive while other threads are in
-    /// their turns, so check [`Writer::has_work`] again after each turn.
+    /// One turn: takes the submitted ops of one write queue, and makes one gathered write per segment. The queues that no
+    /// other thread is writing take turns. Logs whose ops need a sync wait for [`Writer::sync_turn`] afterwards. `None` when
+    /// there is no such queue. Ops may arrive during a turn, so check [`Writer::has_work`] again after it.
     pub fn try_turn(&self, writes: Writes) -> Option<Vec<Done<T>>> {
-        let mut submitted = self.submitted.lock();
-        let mut is_busy = [false; WRITE_QUEUES];
-        for at in 0..submitted.ops.len() {
-            let op = &submitted.ops[at].0;
-            let number = write_queue_of(op);
-            if is_busy[number] || !writes.includes(op.is_urgent(), number) {
-                continue;
-            }
-            if let Some(mut write_queue) = self.write_queues[number].try_lock() {
-                assert!(write_queue.ops.is_empty(), "a turn has left {} ops behind", write_queue.ops.len());
-                let log = op.log_queue.key();
-                let is_taken = |op: &WriteOp| match number {
-                    CATCH_UP.. => op.log_queue.key() == log,
-                    _ => write_queue_of(op) == number,
-                };
-                write_queue.ops.extend(submitted.ops.extract_if(.., |(op, _)| is_taken(op)));
-                submitted.urgent -= write_queue.ops.iter().filter(|(op, _)| op.is_urgent()).count();
-                drop(submitted);
-                let waits = self.sort_out(number, &mut write_queue);
-                return Some(self.run_turn(number, &mut write_queue, waits));
-            }
-            is_busy[number] = true;
-        }
-        None
+        self.write_queues.with_next(writes, |write_queue| {
+            let waits = self.sort_out(write_queue);
+            self.run_turn(write_queue, waits)
+        })
     }
 
-    /// True when rolled segments wait for their flush.
-    pub fn has_flush_work(&self) -> bool {
-        !self.flushes.lock().is_empty()
-    }
-
-    /// Finishes one rolled segment: sync, index files, producer snapshot, epochs. `None` when there is none. Waits while
-    /// another thread does so.
-    pub fn flush_turn(&self) -> Option<Done<T>> {
-        let _one_at_a_time = self.flushing.lock();
-        let flush = self.flushes.lock().pop_front()?;
-        let progress = self.run_flush(&flush);
-        Some(Done { owner: flush.owner, progress })
+    /// Bytes of batches that wait for a turn. Costs as much as there are batches.
+    pub fn waiting_bytes(&self) -> u64 {
+        (self.write_queues.submitted_bytes() + self.held.bytes()) as u64
     }
 
     /// Takes the whole directory offline: all queued and later ops fail with `fault`, without I/O. Returns false if it
@@ -266,15 +218,22 @@ impl WriteOp {
     }
 }
 
-fn write_queue_of(op: &WriteOp) -> usize {
-    op.log_queue.write_queue()
+fn as_append(op: &WriteOp) -> Option<&Append> {
+    match &op.kind {
+        OpKind::Append(append) => Some(append),
+        OpKind::Roll(_) | OpKind::Sync { .. } => None,
+    }
+}
+
+fn bytes_of<T>(ops: &[(WriteOp, T)]) -> usize {
+    ops.iter().filter_map(|(op, _)| as_append(op)).map(|append| append.batch.len()).sum()
 }
 
 #[cfg(test)]
 mod tests {
     use klamm_base::{TopicPartition, Uuid};
 
-    use super::{Writes, write_queue_of};
+    use super::Writes;
     use crate::AppendOrigin;
     use crate::testing::{Subject, open};
 
@@ -285,18 +244,19 @@ mod tests {
         let params = open(&subject.config, false);
         let (neighbour, _) = subject.dir.create_log(neighbour, Uuid([2; 16]), params).unwrap();
         subject.submit("held up", None, false);
+        let first = subject.writer.write_queues.first_ready();
         let mut held_up = std::mem::replace(&mut subject.log, neighbour);
         subject.submit("continues", None, false);
 
         let writer = &subject.writer;
-        let oldest = write_queue_of(&writer.submitted.lock().ops[0].0);
-        let turn_of_another_thread = writer.write_queues[oldest].lock();
-        let done = writer.try_turn(Writes::All).expect("one log can be written");
-        done.iter().for_each(|done| subject.log.advance(&done.progress));
-        assert_eq!(subject.log.ends().written.offset, 1);
-        assert!(writer.has_work(Writes::All) && writer.try_turn(Writes::All).is_none());
+        writer.write_queues.with(first, |_turn_of_another_thread| {
+            let done = writer.try_turn(Writes::All).expect("one log can be written");
+            done.iter().for_each(|done| subject.log.advance(&done.progress));
+            assert_eq!(subject.log.ends().written.offset, 1);
+            assert!(!writer.has_work(Writes::All) && writer.try_turn(Writes::All).is_none());
+        });
 
-        drop(turn_of_another_thread);
+        assert!(writer.has_work(Writes::All));
         let done = writer.try_turn(Writes::All).expect("the other one can be written now");
         done.iter().for_each(|done| held_up.advance(&done.progress));
         assert_eq!(held_up.ends().written.offset, 1);

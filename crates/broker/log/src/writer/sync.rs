@@ -1,19 +1,26 @@
 //! Syncs the logs that need it, concurrently with write turns. All writes that end during a sync share the next one.
 //!
-//! Small writes wait for the write-ahead log, others for a sync of their own log. Turns alternate between the two, so a small
-//! write waits for at most one large sync.
+//! Small writes wait for the write-ahead log, others for a sync of their own log. `sync_schedule` decides the order.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io::IoSlice;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+
+use klamm_base::owned::{Mutex, RwLock};
 
 use super::log_queue::LogQueueKey;
+use super::stripes::{in_turn, stripe_of};
+use super::sync_schedule::{Backlog, SyncSchedule, SyncTurn};
 use super::{Done, LogQueue, Writer};
 use crate::fault::LogFault;
 use crate::files::log_files::MANY_SYNCS;
 use crate::offset::LogOffset;
 use crate::segment::Segment;
 use crate::wal::CommitGroup;
+
+/// The maximum memory that the empty groups of all stripes keep, for each of their two sets.
+const SPARE_BYTES_MAX: usize = 4 << 20;
 
 /// A log that wants everything below `end` on the disk.
 pub(super) struct Sync<T> {
@@ -29,91 +36,165 @@ pub(super) struct Written<'a> {
     pub slices: &'a [IoSlice<'a>],
 }
 
-/// Logs that wait for a sync, by their queues: one that asks again while it waits moves its end.
+/// The logs that wait for a sync. The lock of a stripe is taken before that of the schedule.
 pub(super) struct Syncs<T> {
+    stripes: Vec<Mutex<Stripe<T>>>,
+    schedule: Mutex<SyncSchedule>,
+    /// Copies of the schedule's figures, which are read without its lock.
+    ready_turns: AtomicUsize,
+    group_bytes: AtomicUsize,
+    /// Logs that are held back get every other turn.
+    was_last_release: AtomicBool,
+    /// Each turn of the schedule holds it for reading.
+    running: RwLock<()>,
+}
+
+/// Those of one stripe, by their queues: one that asks again while it waits moves its end.
+struct Stripe<T> {
     /// Those whose unsynced writes are in `group`.
     grouped: BTreeMap<LogQueueKey, Sync<T>>,
     group: CommitGroup,
+    /// Takes the place of the group that is committed.
+    spare: CommitGroup,
     /// Those that sync their own files, and the order in which they began to wait.
     own: BTreeMap<LogQueueKey, Sync<T>>,
     order: VecDeque<LogQueueKey>,
 }
 
-impl<T> Default for Syncs<T> {
-    fn default() -> Self {
+impl<T> Syncs<T> {
+    pub fn new(stripes: usize, workers: usize) -> Syncs<T> {
+        let stripe = |_| {
+            let (grouped, group, spare, own, order) = Default::default();
+            Mutex::new(Stripe { grouped, group, spare, own, order })
+        };
         Syncs {
-            grouped: BTreeMap::new(),
-            group: CommitGroup::default(),
-            own: BTreeMap::new(),
-            order: VecDeque::new(),
+            stripes: (0..stripes).map(stripe).collect(),
+            schedule: Mutex::new(SyncSchedule::new(stripes, workers)),
+            ready_turns: AtomicUsize::new(0),
+            group_bytes: AtomicUsize::new(0),
+            was_last_release: AtomicBool::new(false),
+            running: RwLock::default(),
         }
     }
-}
 
-/// State between sync turns.
-#[derive(Default)]
-pub(super) struct SyncTurns {
-    /// Counts through the kinds of turns, so that none delays the others.
-    next: usize,
-    /// Takes the place of the group that is committed.
-    spare: CommitGroup,
+    fn change_schedule<R>(&self, change: impl FnOnce(&mut SyncSchedule) -> R) -> R {
+        let mut schedule = self.schedule.lock();
+        let changed = change(&mut schedule);
+        let ready_turns = schedule.ready_turns();
+        if self.ready_turns.load(Ordering::Relaxed) != ready_turns {
+            self.ready_turns.store(ready_turns, Ordering::SeqCst);
+        }
+        self.group_bytes.store(schedule.group_bytes(), Ordering::Relaxed);
+        changed
+    }
+
+    fn change_stripe(&self, number: usize, change: impl FnOnce(&mut Stripe<T>)) {
+        let mut stripe = self.stripes[number].lock();
+        change(&mut stripe);
+        let backlog = Backlog {
+            group_bytes: stripe.group.size_in_bytes(),
+            grouped_logs: stripe.grouped.len(),
+            own_logs: stripe.own.len(),
+        };
+        self.change_schedule(|schedule| schedule.set(number, backlog));
+    }
+
+    /// Removes up to `count` logs with own syncs from each of the stripes, those first that have waited longest.
+    fn take_own(&self, stripes: u64, count: usize) -> Vec<Sync<T>> {
+        let mut waiting = Vec::new();
+        for number in in_turn(stripes, 0) {
+            self.change_stripe(number, |Stripe { own, order, .. }| {
+                waiting.extend(order.drain(..count.min(order.len())).filter_map(|key| own.remove(&key)));
+            });
+        }
+        waiting
+    }
 }
 
 impl<T: Clone> Writer<T> {
-    /// True when logs wait for a sync.
+    /// Whether a sync turn could begin now. It takes no lock.
     pub fn has_sync_work(&self) -> bool {
-        self.has_held() || {
-            let syncs = self.syncs.lock();
-            !syncs.grouped.is_empty() || !syncs.own.is_empty()
-        }
+        self.ready_syncs() > 0
     }
 
-    /// Does the next sync; returns nothing when no log waits for one. Write turns run concurrently. Waits while another
-    /// thread is in its sync turn.
+    /// The number of sync turns that could begin now.
+    pub fn ready_syncs(&self) -> usize {
+        self.syncs.ready_turns.load(Ordering::SeqCst) + usize::from(self.held.has_waiting())
+    }
+
+    /// The maximum number of threads that sync turns can keep busy.
+    pub fn syncs_max(&self) -> usize {
+        self.syncs.schedule.lock().turns_max()
+    }
+
+    /// Does the next sync. Returns nothing when no log waits for one, or all wait for turns of other threads. So check
+    /// [`Writer::has_sync_work`] again after each turn.
     pub fn sync_turn(&self) -> Vec<Done<T>> {
-        const KINDS: usize = 3;
-        let mut turns = self.syncing.lock();
-        for _ in 0..KINDS {
-            let kind = turns.next;
-            turns.next = (kind + 1) % KINDS;
-            let done = match kind {
-                0 => self.release(),
-                1 => self.commit_group(&mut turns.spare),
-                _ => self.sync_logs(self.take_own()),
-            };
-            if !done.is_empty() {
-                return done;
+        if self.held.has_waiting() {
+            let was_last_release = self.syncs.was_last_release.fetch_not(Ordering::Relaxed);
+            if !was_last_release || self.syncs.ready_turns.load(Ordering::SeqCst) == 0 {
+                return self.release();
             }
         }
-        Vec::new()
+        let _running = self.syncs.running.read();
+        let Some(turn) = self.syncs.change_schedule(SyncSchedule::begin) else { return Vec::new() };
+        let done = match turn {
+            SyncTurn::Commit(stripes) => self.commit_groups(stripes),
+            SyncTurn::OneLog(stripes) => self.sync_logs(self.syncs.take_own(stripes, 1)),
+            SyncTurn::AllLogs(stripes) => self.sync_logs(self.syncs.take_own(stripes, usize::MAX)),
+        };
+        self.syncs.change_schedule(|schedule| schedule.end(turn));
+        done
+    }
+
+    /// Waits until the running sync turns have ended.
+    pub fn wait_for_syncs(&self) {
+        drop(self.syncs.running.write());
+    }
+
+    /// Does the syncs for all that was written before the call. Waits for the sync turns of other threads.
+    pub fn sync_all(&self) -> Vec<Done<T>> {
+        let _alone = self.syncs.running.write();
+        let all = u64::MAX >> (u64::BITS as usize - self.syncs.stripes.len());
+        let mut done = self.commit_groups(all);
+        done.extend(self.sync_logs(self.syncs.take_own(all, usize::MAX)));
+        done
     }
 
     /// Everything below the end of `sync` was written. `last` is given if earlier syncs cover all that precedes it.
     pub(super) fn queue_sync(&self, sync: Sync<T>, last: Option<Written<'_>>) {
         let key = sync.log_queue.key();
-        let mut syncs = self.syncs.lock();
-        // The next group may be committed before a sync that still waits.
-        if let (Some(wal), Some(Written { segment, position, slices })) = (sync.log_queue.wal(), last)
-            && !syncs.own.contains_key(&key)
-            && wal.takes(&syncs.group, (sync.end.position - position) as usize)
-        {
-            syncs.group.add(segment, position, slices);
-            syncs.grouped.insert(key, sync);
-        } else if syncs.own.insert(key, sync).is_none() {
-            syncs.order.push_back(key);
-        }
+        let waiting_bytes = self.syncs.group_bytes.load(Ordering::Relaxed);
+        self.syncs.change_stripe(stripe_of(key.0, self.syncs.stripes.len()), |syncs| {
+            // The next group may be committed before a sync that still waits.
+            if let (Some(wal), Some(Written { segment, position, slices })) = (sync.log_queue.wal(), last)
+                && !syncs.own.contains_key(&key)
+                && wal.takes(waiting_bytes, (sync.end.position - position) as usize)
+            {
+                syncs.group.add(segment, position, slices);
+                syncs.grouped.insert(key, sync);
+            } else if syncs.own.insert(key, sync).is_none() {
+                syncs.order.push_back(key);
+            }
+        });
     }
 
-    /// Commits the waiting group. `group` is empty before and afterwards.
-    fn commit_group(&self, group: &mut CommitGroup) -> Vec<Done<T>> {
-        let waiting: Vec<Sync<T>> = {
-            let mut syncs = self.syncs.lock();
-            std::mem::swap(&mut syncs.group, group);
-            std::mem::take(&mut syncs.grouped).into_values().collect()
-        };
+    /// Commits the waiting groups of some stripes together.
+    fn commit_groups(&self, stripes: u64) -> Vec<Done<T>> {
+        let mut groups = Vec::new();
+        let mut waiting = Vec::new();
+        for number in in_turn(stripes, 0) {
+            self.syncs.change_stripe(number, |stripe| {
+                groups.push(std::mem::replace(&mut stripe.group, std::mem::take(&mut stripe.spare)));
+                waiting.extend(std::mem::take(&mut stripe.grouped).into_values());
+            });
+        }
         let Some(wal) = waiting.first().and_then(|sync| sync.log_queue.wal()) else { return Vec::new() };
-        let committed = self.fault().cloned().map_or_else(|| wal.commit(group), Err);
-        group.clear();
+        let committed = self.fault().cloned().map_or_else(|| wal.commit(&groups), Err);
+        for (number, mut group) in in_turn(stripes, 0).zip(groups) {
+            group.clear(SPARE_BYTES_MAX / self.syncs.stripes.len());
+            self.syncs.stripes[number].lock().spare = group;
+        }
         match committed {
             // In this turn, because the next group may continue these writes.
             Ok(false) => self.sync_logs(waiting),
@@ -121,13 +202,6 @@ impl<T: Clone> Writer<T> {
                 waiting.into_iter().map(|sync| self.run(sync, |_| committed.clone().map(drop))).collect()
             }
         }
-    }
-
-    /// The log that has waited longest, or all if one sync of the file system is faster.
-    fn take_own(&self) -> Vec<Sync<T>> {
-        let Syncs { own, order, .. } = &mut *self.syncs.lock();
-        let count = if own.len() < MANY_SYNCS { own.len().min(1) } else { own.len() };
-        order.drain(..count).filter_map(|key| own.remove(&key)).collect()
     }
 
     fn sync_logs(&self, waiting: Vec<Sync<T>>) -> Vec<Done<T>> {

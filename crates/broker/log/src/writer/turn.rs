@@ -1,13 +1,11 @@
-//! One turn of writing, and the flush of a rolled segment.
+//! One turn of writing.
 
 use std::io::IoSlice;
 use std::sync::Arc;
 
 use super::sync::{Sync, Written};
-use super::{
-    Append, AppendSync, Done, Flush, LogQueue, OpKind, Progress, Roll, STAMPED_BYTES, WriteOp, WriteQueue,
-    Writer,
-};
+use super::write_queue::WriteQueue;
+use super::{AppendSync, Done, LogQueue, OpKind, Progress, Roll, STAMPED_BYTES, WriteOp, Writer, as_append};
 use crate::disk::OpenMode;
 use crate::fault::{DiskFault, DiskOp, LogFault};
 use crate::format::file_name::FileKind;
@@ -31,12 +29,7 @@ impl<T: Clone> Outcome<T> {
 impl<T: Clone> Writer<T> {
     /// Writes the ops of a write queue. `waits` is the number of segments that each log may begin although it must
     /// wait for the disk first.
-    pub(super) fn run_turn(
-        &self,
-        number: usize,
-        write_queue: &mut WriteQueue<T>,
-        waits: u32,
-    ) -> Vec<Done<T>> {
+    pub(super) fn run_turn(&self, write_queue: &mut WriteQueue<T>, waits: u32) -> Vec<Done<T>> {
         // A stable sort: the order inside a log does not change.
         write_queue.ops.sort_by_key(|(op, _)| op.log_queue.key());
         let mut done = Vec::new();
@@ -52,7 +45,7 @@ impl<T: Clone> Writer<T> {
         }
         for range in left.into_iter().rev() {
             let rest = write_queue.ops.drain(range).collect();
-            self.hold(number, write_queue, rest);
+            self.hold(write_queue, rest);
         }
         write_queue.ops.clear();
         done
@@ -126,10 +119,12 @@ impl<T: Clone> Writer<T> {
             OpKind::Append(first) => first,
             OpKind::Roll(roll) => {
                 self.queue_flush(outcome, roll);
+                outcome.log_queue.unpin_lane();
                 return Ok(());
             }
             OpKind::Sync { end } => {
                 self.queue_sync(outcome.sync_up_to(end), None);
+                outcome.log_queue.unpin_lane();
                 return Ok(());
             }
         };
@@ -171,26 +166,7 @@ impl<T: Clone> Writer<T> {
     }
 
     fn queue_flush(&self, outcome: &Outcome<T>, roll: Box<Roll>) {
-        let flush = Flush { log_queue: outcome.log_queue.clone(), roll, owner: outcome.owner.clone() };
-        self.flushes.lock().push_back(flush);
-    }
-
-    pub(super) fn run_flush(&self, flush: &Flush<T>) -> Progress {
-        if flush.log_queue.is_gone() {
-            return flush.log_queue.no_progress();
-        }
-        let fault = self.attempt(&flush.log_queue, |log_queue| log_queue.finish_roll(&flush.roll));
-        if fault.is_some() {
-            return Progress { fault, ..flush.log_queue.no_progress() };
-        }
-        // The turn that wrote the segment's end may not have been reported yet.
-        let end = flush.roll.end;
-        Progress {
-            written: Some(end),
-            durable: Some(end),
-            recovery_point: Some(end.offset),
-            ..flush.log_queue.no_progress()
-        }
+        self.flushes.add(outcome.log_queue.clone(), roll, outcome.owner.clone());
     }
 }
 
@@ -201,13 +177,6 @@ pub(super) fn give_up(log_queue: &LogQueue, fault: LogFault) -> Option<LogFault>
     }
     log_queue.home().fail(fault.clone());
     Some(fault)
-}
-
-pub(super) fn as_append(op: &WriteOp) -> Option<&Append> {
-    match &op.kind {
-        OpKind::Append(append) => Some(append),
-        OpKind::Roll(_) | OpKind::Sync { .. } => None,
-    }
 }
 
 /// The mark that must be written before the first batch of a new segment.

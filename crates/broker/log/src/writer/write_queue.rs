@@ -1,159 +1,217 @@
-//! Logs that wait for a sync of their directory before they begin another segment.
+//! The ops that wait to be written, in one queue for each lane and stripe. One thread at a time writes a queue.
 //!
-//! A thread that appends may write, but should not wait for the disk. So a write turn stops at such a segment and
-//! holds back the log's later writes, and the next sync turn continues with them. This takes one sync for each new
-//! segment, while all other logs are written as usual.
+//! The queues share no lock. Threads find those with ops by bits, which they change only under the lock of that queue.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::ops::Range;
+use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};
 
+use klamm_base::owned::{Mutex, MutexGuard};
+
+use super::lane::{CATCH_UP, LANES, Writes};
 use super::log_queue::LogQueueKey;
-use super::turn::{as_append, give_up};
-use super::{Done, LogQueue, WriteOp, Writer};
+use super::stripes::{in_turn, stripe_of};
+use super::{WriteOp, bytes_of};
 
-/// Maximum number of bytes that are held back. Beyond it, threads that append wait for the disk themselves, because
-/// no other limit covers this memory.
-const HELD_BYTES_MAX: usize = 16 << 20;
+pub(super) struct WriteQueues<T> {
+    /// The queues of one lane follow each other.
+    slots: Vec<Slot<T>>,
+    stripes: usize,
+    ready: Ready,
+}
 
-/// Ops of some logs, which one thread at a time writes: those that a turn has taken, and those held back by earlier turns.
+/// The stripes that wait for a turn, by lane. It has a cache line of its own, because all threads change it.
+#[derive(Default)]
+#[repr(align(64))]
+struct Ready {
+    /// They have urgent ops, and no thread writes them.
+    urgent: [AtomicU64; LANES],
+    /// They have old records. A thread that writes them now may leave these to others.
+    deferred: [AtomicU64; LANES],
+    /// Where the search for the next turn begins, so that each queue gets one.
+    next_stripe: [AtomicU8; LANES],
+    next_lane: AtomicU8,
+}
+
+#[repr(align(64))]
+struct Slot<T> {
+    lane: usize,
+    /// The bit of its stripe.
+    bit: u64,
+    submitted: Mutex<Submitted<T>>,
+    /// It is locked during a turn.
+    queue: Mutex<WriteQueue<T>>,
+}
+
+/// Ops that no turn has taken, in the order of submission.
+struct Submitted<T> {
+    ops: Vec<(WriteOp, T)>,
+    /// The number of those that are urgent.
+    urgent: usize,
+    /// The number of threads that have the lock of the queue, or wait for it.
+    writers: usize,
+    /// Whether its bits in [`Ready::urgent`] and [`Ready::deferred`] are set.
+    published: [bool; 2],
+}
+
+/// Ops of some logs: those that a turn has taken, and those held back by earlier turns.
 pub(super) struct WriteQueue<T> {
+    pub number: usize,
     pub ops: Vec<(WriteOp, T)>,
-    held: BTreeMap<LogQueueKey, Vec<(WriteOp, T)>>,
+    pub held: BTreeMap<LogQueueKey, Vec<(WriteOp, T)>>,
 }
 
-impl<T> Default for WriteQueue<T> {
-    fn default() -> Self {
-        WriteQueue { ops: Vec::new(), held: BTreeMap::new() }
+impl Ready {
+    #[inline]
+    fn stripes(&self, lane: usize, writes: Writes) -> u64 {
+        let deferred = if writes == Writes::All { self.deferred[lane].load(Ordering::SeqCst) } else { 0 };
+        self.urgent[lane].load(Ordering::SeqCst) | deferred
     }
 }
 
-impl<T: Clone> Writer<T> {
-    /// Holds back the rest of a log's ops.
-    pub(super) fn hold(&self, number: usize, queue: &mut WriteQueue<T>, rest: Vec<(WriteOp, T)>) {
-        self.held_bytes.fetch_add(bytes_of(&rest), Ordering::Relaxed);
-        let before = queue.held.insert(rest[0].0.log_queue.key(), rest);
-        assert!(before.is_none(), "a log that is held back was written to");
-        self.held[number].fetch_add(1, Ordering::Release);
+impl<T> WriteQueues<T> {
+    pub fn new(stripes: usize) -> WriteQueues<T> {
+        let slot = |number: usize| Slot {
+            lane: number / stripes,
+            bit: 1u64 << (number % stripes),
+            submitted: Mutex::new(Submitted {
+                ops: Vec::new(),
+                urgent: 0,
+                writers: 0,
+                published: [false; 2],
+            }),
+            queue: Mutex::new(WriteQueue { number, ops: Vec::new(), held: BTreeMap::new() }),
+        };
+        WriteQueues { slots: (0..LANES * stripes).map(slot).collect(), stripes, ready: Ready::default() }
     }
 
-    /// Bytes of batches that wait for a turn. Costs as much as there are batches.
-    pub fn waiting_bytes(&self) -> u64 {
-        (bytes_of(&self.submitted.lock().ops) + self.held_bytes.load(Ordering::Relaxed)) as u64
+    pub fn numbers(&self) -> Range<usize> {
+        0..self.slots.len()
     }
 
-    pub(super) fn has_held(&self) -> bool {
-        self.held.iter().any(|logs| logs.load(Ordering::Acquire) > 0)
+    pub fn submit(&self, op: WriteOp, owner: T) {
+        let slot =
+            &self.slots[op.log_queue.lane() * self.stripes + stripe_of(op.log_queue.key().0, self.stripes)];
+        let mut submitted = slot.submitted.lock();
+        submitted.urgent += usize::from(op.is_urgent());
+        submitted.ops.push((op, owner));
+        self.publish(slot, &mut submitted);
     }
 
-    /// Adds new ops of logs that are held back to their earlier ones. Returns the number of segments that each log may
-    /// begin although it must wait for the disk: 0, or any number when too many bytes were held back and are written now.
-    pub(super) fn sort_out(&self, number: usize, queue: &mut WriteQueue<T>) -> u32 {
-        if self.held_bytes.load(Ordering::Relaxed) > HELD_BYTES_MAX {
-            let newer = std::mem::take(&mut queue.ops);
-            queue.ops = std::mem::take(&mut queue.held).into_values().flatten().collect();
-            self.held[number].store(0, Ordering::Release);
-            self.held_bytes.fetch_sub(bytes_of(&queue.ops), Ordering::Relaxed);
-            queue.ops.extend(newer);
-            return u32::MAX;
-        }
-        if !queue.held.is_empty() {
-            let is_held = |(op, _): &mut (WriteOp, T)| queue.held.contains_key(&op.log_queue.key());
-            let newer: Vec<_> = queue.ops.extract_if(.., is_held).collect();
-            self.held_bytes.fetch_add(bytes_of(&newer), Ordering::Relaxed);
-            for (op, owner) in newer {
-                queue.held.entry(op.log_queue.key()).or_default().push((op, owner));
-            }
-        }
-        0
+    pub fn has_ready(&self, writes: Writes) -> bool {
+        writes.lanes().any(|lane| self.ready.stripes(lane, writes) != 0)
     }
 
-    /// Syncs the directories of logs that are held back, and writes what they have waiting.
-    pub(super) fn release(&self) -> Vec<Done<T>> {
-        let mut done = Vec::new();
-        for (number, queue) in self.write_queues.iter().enumerate() {
-            if self.held[number].load(Ordering::Acquire) == 0 {
-                continue;
-            }
-            let log_queues: Vec<Arc<LogQueue>> =
-                queue.lock().held.values().map(|ops| ops[0].0.log_queue.clone()).collect();
-            for log_queue in log_queues {
-                // No lock is held here, so other threads write the other logs of the queue meanwhile.
-                if !log_queue.is_gone()
-                    && self.fault_of(&log_queue).is_none()
-                    && let Err(fault) = log_queue.sync_file_names()
-                {
-                    give_up(&log_queue, fault);
+    pub fn count_ready(&self, writes: Writes) -> usize {
+        writes.lanes().map(|lane| self.ready.stripes(lane, writes).count_ones() as usize).sum()
+    }
+
+    pub fn submitted_bytes(&self) -> usize {
+        self.slots.iter().map(|slot| bytes_of(&slot.submitted.lock().ops)).sum()
+    }
+
+    /// Calls `write` with the next queue that has such ops and no writer, after moving its submitted ops into it.
+    pub fn with_next<R>(&self, writes: Writes, write: impl FnOnce(&mut WriteQueue<T>) -> R) -> Option<R> {
+        let (slot, mut queue) = self.take_next(writes)?;
+        let written = write(&mut queue);
+        self.leave(slot, queue);
+        Some(written)
+    }
+
+    /// Waits for a queue, and calls `write` with it. The submitted ops stay where they are.
+    pub fn with<R>(&self, number: usize, write: impl FnOnce(&mut WriteQueue<T>) -> R) -> R {
+        let slot = &self.slots[number];
+        let mut submitted = slot.submitted.lock();
+        submitted.writers += 1;
+        self.publish(slot, &mut submitted);
+        drop(submitted);
+        let mut queue = slot.queue.lock();
+        let written = write(&mut queue);
+        self.leave(slot, queue);
+        written
+    }
+
+    /// Like [`WriteQueues::with`], after moving all submitted ops into the queue.
+    pub fn with_all_ops<R>(&self, number: usize, write: impl FnOnce(&mut WriteQueue<T>) -> R) -> R {
+        self.with(number, |queue| {
+            self.slots[number].submitted.lock().move_all_to(queue);
+            write(queue)
+        })
+    }
+
+    fn take_next(&self, writes: Writes) -> Option<(&Slot<T>, MutexGuard<'_, WriteQueue<T>>)> {
+        let lanes = writes.lanes();
+        let first = usize::from(self.ready.next_lane.load(Ordering::Relaxed)).clamp(lanes.start, lanes.end);
+        for lane in (first..lanes.end).chain(lanes.start..first) {
+            let next_stripe = &self.ready.next_stripe[lane];
+            for stripe in
+                in_turn(self.ready.stripes(lane, writes), next_stripe.load(Ordering::Relaxed).into())
+            {
+                let slot = &self.slots[lane * self.stripes + stripe];
+                let Some(queue) = self.take(slot, writes) else { continue };
+                next_stripe.store(stripe as u8 + 1, Ordering::Relaxed);
+                if lanes.len() > 1 {
+                    self.ready.next_lane.store(lane as u8 + 1, Ordering::Relaxed);
                 }
-                let mut queue = queue.lock();
-                if let Some(ops) = queue.held.remove(&log_queue.key()) {
-                    self.held_bytes.fetch_sub(bytes_of(&ops), Ordering::Relaxed);
-                    self.held[number].fetch_sub(1, Ordering::Release);
-                    queue.ops = ops;
-                    done.extend(self.run_turn(number, &mut queue, 1));
-                }
+                return Some((slot, queue));
             }
         }
-        done
+        None
     }
-}
 
-fn bytes_of<T>(ops: &[(WriteOp, T)]) -> usize {
-    ops.iter().filter_map(|(op, _)| as_append(op)).map(|append| append.batch.len()).sum()
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::testing::Subject;
-    use crate::{Done, LogConfig, Writes};
-
-    #[test]
-    fn a_write_turn_waits_for_no_sync_and_a_sync_turn_for_one_a_segment() {
-        let mut subject = Subject::new();
-        let submit = |subject: &mut Subject, values: std::ops::Range<usize>| {
-            values.for_each(|n| subject.submit(&format!("v{n}"), None, false));
-        };
-        let report = |subject: &mut Subject, done: Vec<Done<()>>| {
-            done.iter().for_each(|done| subject.log.advance(&done.progress));
-            subject.log.ends().written.offset
-        };
-        submit(&mut subject, 0..14);
-        let bases: Vec<i64> = subject.log.segment_base_offsets().collect();
-        assert_eq!(bases.len(), 4);
-        let done = subject.writer.try_turn(Writes::All).expect("something can be written");
-        assert_eq!(report(&mut subject, done), bases[1]);
-        assert!(subject.writer.has_sync_work() && !subject.writer.has_work(Writes::All));
-        // Later ops wait behind it.
-        submit(&mut subject, 14..15);
-        let done = subject.writer.try_turn(Writes::All).expect("something was there");
-        assert_eq!(report(&mut subject, done), bases[1]);
-        for end in [bases[2], bases[3], 15] {
-            let done = subject.writer.sync_turn();
-            assert_eq!(report(&mut subject, done), end);
+    fn take<'a>(&self, slot: &'a Slot<T>, writes: Writes) -> Option<MutexGuard<'a, WriteQueue<T>>> {
+        let mut submitted = slot.submitted.lock();
+        if submitted.writers > 0 {
+            return None;
         }
-        assert!(!subject.writer.has_sync_work());
-        subject.work().unwrap();
-        assert_eq!(subject.values(), (0..15).map(|n| format!("v{n}")).collect::<Vec<_>>());
+        let (oldest, _) = submitted.ops.iter().find(|(op, _)| writes == Writes::All || op.is_urgent())?;
+        let log = oldest.log_queue.key();
+        // Without writers, this lock is free.
+        let mut queue = slot.queue.lock();
+        if slot.lane == CATCH_UP {
+            // One log at a time, because each may have megabytes.
+            queue.ops.extend(submitted.ops.extract_if(.., |(op, _)| op.log_queue.key() == log));
+            submitted.urgent -= queue.ops.iter().filter(|(op, _)| op.is_urgent()).count();
+        } else {
+            submitted.move_all_to(&mut queue);
+        }
+        submitted.writers = 1;
+        self.publish(slot, &mut submitted);
+        Some(queue)
     }
 
-    #[test]
-    fn with_too_many_bytes_held_back_appends_wait_for_the_disk() {
-        let mut subject = Subject::with(LogConfig { segment_ms: 0, ..LogConfig::default() });
-        let value = |n: usize| format!("v{n}").repeat(300_000);
-        let submit = |subject: &mut Subject, n: usize| {
-            subject.stamp += 1;
-            subject.submit(&value(n), None, false);
-        };
-        (0..24).for_each(|n| submit(&mut subject, n));
-        let written = |subject: &mut Subject| {
-            let done = subject.writer.try_turn(Writes::All).expect("something was submitted");
-            done.iter().for_each(|done| subject.log.advance(&done.progress));
-            subject.log.ends().written.offset
-        };
-        assert_eq!(written(&mut subject), 1);
-        submit(&mut subject, 24);
-        assert_eq!(written(&mut subject), 25);
-        assert!(!subject.writer.has_sync_work());
-        assert_eq!(subject.values(), (0..25).map(value).collect::<Vec<_>>());
+    fn leave(&self, slot: &Slot<T>, queue: MutexGuard<'_, WriteQueue<T>>) {
+        assert!(queue.ops.is_empty(), "a turn has left {} ops behind", queue.ops.len());
+        drop(queue);
+        let mut submitted = slot.submitted.lock();
+        submitted.writers -= 1;
+        self.publish(slot, &mut submitted);
+    }
+
+    /// Updates the bits of a queue.
+    fn publish(&self, slot: &Slot<T>, submitted: &mut Submitted<T>) {
+        let is_urgent = submitted.urgent > 0 && submitted.writers == 0;
+        let is_deferred = submitted.ops.len() > submitted.urgent;
+        let [was_urgent, was_deferred] =
+            std::mem::replace(&mut submitted.published, [is_urgent, is_deferred]);
+        if is_urgent != was_urgent {
+            self.ready.urgent[slot.lane].fetch_xor(slot.bit, Ordering::SeqCst);
+        }
+        if is_deferred != was_deferred {
+            self.ready.deferred[slot.lane].fetch_xor(slot.bit, Ordering::SeqCst);
+        }
+    }
+
+    /// The number of the first queue with ops.
+    #[cfg(test)]
+    pub fn first_ready(&self) -> usize {
+        self.slots.iter().position(|slot| slot.submitted.lock().urgent > 0).expect("an op is submitted")
+    }
+}
+
+impl<T> Submitted<T> {
+    fn move_all_to(&mut self, queue: &mut WriteQueue<T>) {
+        std::mem::swap(&mut self.ops, &mut queue.ops);
+        self.urgent = 0;
     }
 }

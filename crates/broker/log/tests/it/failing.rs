@@ -88,7 +88,7 @@ fn a_failed_flush_of_a_rolled_segment_takes_the_log_offline() {
     for _ in 0..20 {
         subject.append(Wanted { value_bytes: 200, ..Wanted::default() });
     }
-    assert!(subject.writer.has_flush_work());
+    assert!(subject.writer.ready_flushes() > 0);
     fail_next(&subject, 1);
     assert!(subject.flush_turns().is_err());
     assert_eq!(subject.log.ends().recovery_point, 0);

@@ -44,7 +44,9 @@ impl Stopped {
         while fs::write(&clock, "x").map(|()| changed(&clock)).expect("written") <= changed(&self.path("")) {
             std::thread::yield_now();
         }
-        self.dir.write_summaries(BROKER_EPOCH, [&log].into_iter()).expect("written");
+        self.dir
+            .write_summaries(BROKER_EPOCH, [&log].into_iter(), klamm_log::ON_THIS_THREAD)
+            .expect("written");
     }
 
     /// The log, and whether it has a summary.

@@ -3,7 +3,6 @@
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 use std::sync::{Arc, OnceLock};
 
-use klamm_base::owned::RwLock;
 use klamm_base::{ErrorCode, Now, Uuid};
 use klamm_metadata::MetadataImage;
 use klamm_metadata::feature::SHARE_VERSION;
@@ -13,6 +12,7 @@ use klamm_settings::{Settings, ShareGroupConfig, TopicConfig};
 use super::authorizer::{AuthorizationContext, Authorizer, Operation, Resource};
 use super::quotas::Quotas;
 use crate::host::clock::WallClock;
+use crate::host::current::{Current, Version};
 use crate::host::events::{EventLog, LogEvent};
 use crate::host::loggers::Loggers;
 use crate::host::peers::Peers;
@@ -39,7 +39,7 @@ pub struct Common {
     /// The node's own settings, without those of the cluster.
     pub static_settings: Arc<Settings>,
     /// The same with the dynamic layers of the image on top.
-    pub settings: RwLock<Arc<Settings>>,
+    pub settings: Current<Settings>,
     pub access: Access,
     /// Requests to the active controller, on another node or this one.
     pub controller_channel: Arc<ControllerChannel>,
@@ -68,12 +68,15 @@ pub struct Host {
     /// Sends requests to the object store.
     pub store: Arc<StoreQueue>,
     pub timers: Arc<Timers>,
+    /// Several threads poll these at the same time.
     pub tasks: Arc<Tasks>,
+    /// The background thread polls these one after the other. They decide about segments, and handle no records.
+    pub tiering_tasks: Arc<Tasks>,
     pub clock: Arc<dyn WallClock>,
     pub rng: SharedRng,
     pub events: Arc<EventLog>,
     pub loggers: Arc<Loggers>,
-    /// Has a thread of its own.
+    /// Has threads of its own.
     pub slow_work: SlowWorkQueue,
     pub schema_lookups: Arc<SchemaLookups>,
     pub settings_check: OnceLock<SettingsCheck>,
@@ -120,8 +123,15 @@ impl Common {
     }
 
     /// The current settings.
-    pub fn settings(&self) -> Arc<Settings> {
-        self.settings.read().clone()
+    pub fn settings(&self) -> Version<Settings> {
+        self.settings.get()
+    }
+
+    /// The number of connections to each other broker, for each kind of requests to or from coordinators.
+    pub fn connections_per_broker(&self) -> u32 {
+        let count =
+            self.static_settings.threads.connections_per_broker(self.image.get().cluster.brokers().count());
+        u32::try_from(count).unwrap_or(u32::MAX)
     }
 
     /// The settings of a topic as of an image.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::owned::Mutex;
+use klamm_base::owned::{Mutex, RwLock};
 use klamm_base::{ErrorCode, Mono, Now};
 use klamm_replica::fetch_session::FetchSessionCache;
 use klamm_replica::{FollowerFetch, IsrContext, LeaderChange};
@@ -11,6 +11,7 @@ use klamm_wire::{AlterPartitionRequest, AlterPartitionResponse};
 
 use super::common::Common;
 use super::coordinators::Coordinators;
+use crate::coordinators::MarkerWriter;
 use crate::host::peers::{Channel, FetcherId, PeerResponse, REQUEST_TIMEOUT_MS, Recipient};
 use crate::metadata::image::ImageView;
 use crate::partitions::Truncation;
@@ -59,7 +60,7 @@ pub struct ReplicaManager {
     pub follower_waits: FollowerWaits,
     /// Changes of ISRs for the controller.
     pub isr_changes: IsrChanges,
-    pub fetch_sessions: Mutex<FetchSessionCache>,
+    pub fetch_sessions: RwLock<FetchSessionCache>,
     /// Changes of the partitions that these sessions skip.
     pub idle_changes: Arc<IdleChanges>,
     pub batch_limits: BatchLimits,
@@ -125,7 +126,6 @@ impl ReplicaManager {
 
     /// Tells the coordinators and share partitions that the high watermark of a partition may have moved.
     pub fn high_watermark_moved(&self, partition: &Arc<Partition>, now: Now, wakes: &mut Wakes) {
-        self.coordinators.transactions.markers.high_watermark_moved();
         if partition.is_internal {
             self.coordinators.progressed(partition, now, wakes);
         }
@@ -134,10 +134,21 @@ impl ReplicaManager {
 
     /// Applies the newest image to the coordinators and share partitions. The partitions must have applied it.
     pub fn update_coordinators(&self, wakes: &mut Wakes) {
-        // A marker may wait for a partition that this broker no longer leads.
-        self.coordinators.transactions.markers.high_watermark_moved();
         self.coordinators.follow(&self.partitions, wakes);
         self.shares.follow(&self.partitions, &|| self.common.now(), wakes);
+    }
+
+    pub fn marker_writer(&self, now: Now) -> MarkerWriter<'_> {
+        MarkerWriter {
+            node_id: self.common.node_id,
+            image: &self.common.image,
+            partitions: &self.partitions,
+            groups: &self.coordinators.groups,
+            peers: &self.common.host.peers,
+            connections_per_broker: self.common.connections_per_broker(),
+            settings: self.common.settings(),
+            now,
+        }
     }
 
     /// Passes the controller's response, `None` when there is none, to the partitions.

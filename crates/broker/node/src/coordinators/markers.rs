@@ -9,40 +9,36 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
-use klamm_base::owned::Mutex;
 use klamm_base::{ErrorCode, Now};
-use klamm_coordinator::txn::contract::{Producer, RefusedMarker, TransactionMarkers};
+use klamm_coordinator::txn::contract::{Producer, RefusedMarker};
 use klamm_coordinator::txn::records::PartitionsSchema;
-use klamm_coordinator::txn::shard::TransactionShard;
 use klamm_coordinator::txn::transitions::WITH_EPOCH_BUMP;
 use klamm_records::{EndTxnMarker, end_txn_batch};
 use klamm_settings::Settings;
 use klamm_wire::write_txn_markers::{WritableTxnMarker, WritableTxnMarkerTopic};
-use klamm_wire::{ApiKey, WriteTxnMarkersRequest};
+use klamm_wire::{ApiKey, WriteTxnMarkersRequest, WriteTxnMarkersResponse};
 
 use super::batch::MarkerBatch;
 use super::groups::{GROUP_METADATA_TOPIC, GroupCoordinators};
-use super::shard::{HostedShard, ShardContext};
-use super::waiting::{ResponseFuture, WaitingRequest};
+use crate::host::current::Version;
 use crate::host::events::EventLog;
-use crate::host::peers::{Channel, Peer, PeerFault, PeerResponse, Peers, REQUEST_TIMEOUT_MS, Recipient};
+use crate::host::peers::{Channel, Peer, PeerFault, Peers, REQUEST_TIMEOUT_MS};
 use crate::metadata::image::ImageCell;
 use crate::partitions::{Partition, Partitions, TransactionCheck};
-use crate::waiting::gather::Wakes;
+use crate::waiting::tasks::Boxed;
 
 /// Parts of the broker that are needed to write markers.
-#[derive(Clone, Copy)]
-pub struct Owners<'a> {
+pub struct MarkerWriter<'a> {
     pub node_id: i32,
     pub image: &'a ImageCell,
     pub partitions: &'a Partitions,
     pub groups: &'a GroupCoordinators,
     pub peers: &'a Peers,
-    pub settings: &'a Settings,
-    pub events: &'a EventLog,
+    pub connections_per_broker: u32,
+    pub settings: Version<Settings>,
+    pub now: Now,
 }
 
 /// One marker for several partitions.
@@ -56,44 +52,15 @@ pub struct Marker {
     pub partitions: Vec<PartitionsSchema>,
 }
 
-/// A request that waits for the partitions that refuse its marker.
-type Waiting = Arc<WaitingRequest<Vec<RefusedMarker>>>;
-
-/// The markers that are being written. Used by the background thread, except where requests and responses arrive.
-#[derive(Default)]
-pub struct Markers {
-    asked: Mutex<Vec<(Marker, Waiting)>>,
-    /// Responses of other leaders, by the number of the request.
-    responses: Mutex<BTreeMap<u64, PeerResponse>>,
-    written: Mutex<Written>,
-    /// Some markers wait for their commit.
-    is_waiting: AtomicBool,
-    has_work: AtomicBool,
-}
-
-#[derive(Default)]
-struct Written {
-    last_request: u64,
-    all: Vec<WrittenMarker>,
-}
+type Response = Result<WriteTxnMarkersResponse, PeerFault>;
 
 /// A marker until each partition has committed or refused it.
-struct WrittenMarker {
-    asked_by: AskedBy,
+#[derive(Default)]
+pub struct WrittenMarker {
     appended: Vec<Appended>,
-    /// Partitions with other leaders, by the number of the request.
-    sent: BTreeMap<u64, Vec<PartitionsSchema>>,
+    /// The partitions of each other leader, and its response.
+    sent: Vec<(Vec<PartitionsSchema>, Boxed<'static, Response>)>,
     refused: Vec<RefusedMarker>,
-}
-
-/// The recipient of the outcome.
-enum AskedBy {
-    Coordinator {
-        coordinator: Arc<HostedShard<TransactionShard>>,
-        transactional_id: String,
-        producer: Producer,
-    },
-    Request(Waiting),
 }
 
 struct Appended {
@@ -103,109 +70,39 @@ struct Appended {
     end: i64,
 }
 
-impl Markers {
-    /// The high watermark of any partition may have moved. One atomic read when no marker waits.
-    pub fn high_watermark_moved(&self) {
-        if self.is_waiting.load(Ordering::Acquire) {
-            self.has_work.store(true, Ordering::Release);
-        }
-    }
-
-    /// Writes a marker of a coordinator on another broker into the partitions that this broker leads. Returns those
-    /// that have not committed it.
-    pub fn write(&self, marker: Marker) -> ResponseFuture<Vec<RefusedMarker>> {
-        let waiting = WaitingRequest::new();
-        self.asked.lock().push((marker, waiting.clone()));
-        self.has_work.store(true, Ordering::Release);
-        ResponseFuture(waiting)
-    }
-
-    /// Another leader has responded to a WriteTxnMarkers, or has not.
-    pub fn responded(&self, request: u64, response: PeerResponse) {
-        self.responses.lock().insert(request, response);
-        self.has_work.store(true, Ordering::Release);
-    }
-
-    pub fn has_work(&self) -> bool {
-        self.has_work.load(Ordering::Acquire)
-    }
-
-    /// Writes new markers, and reports those that are committed or refused.
-    pub fn turn(
-        &self,
-        new: Vec<(Arc<HostedShard<TransactionShard>>, TransactionMarkers)>,
-        owners: Owners<'_>,
-        context: &ShardContext<TransactionShard>,
-        wakes: &mut Wakes,
-    ) {
-        self.has_work.store(false, Ordering::Release);
-        // Set before the partitions are checked, so that a commit during this turn causes another turn.
-        self.is_waiting.store(true, Ordering::Release);
-        let mut written = self.written.lock();
-        for (coordinator, markers) in new {
-            // Without an epoch, another broker coordinates the transaction now.
-            let Ok(coordinator_epoch) = coordinator.partition.leader_epoch() else { continue };
-            let TransactionMarkers { transactional_id, producer, is_commit, version, partitions } = markers;
-            let marker = Marker { producer, is_commit, version, coordinator_epoch, partitions };
-            let asked_by = AskedBy::Coordinator { coordinator, transactional_id, producer };
-            let marker = owners.write_everywhere(&marker, asked_by, &mut written.last_request, context.now);
-            written.all.push(marker);
-        }
-        for (marker, waiting) in std::mem::take(&mut *self.asked.lock()) {
-            written.all.push(owners.write_here(&marker, waiting, context.now));
-        }
-        for (request, response) in std::mem::take(&mut *self.responses.lock()) {
-            let marker = written.all.iter_mut().find(|marker| marker.sent.contains_key(&request));
-            marker.into_iter().for_each(|marker| marker.responded(request, &response, owners.events));
-        }
-        let done = written.all.extract_if(.., |marker| !marker.is_waiting());
-        done.for_each(|marker| marker.report(context, wakes));
-        self.is_waiting.store(!written.all.is_empty(), Ordering::Release);
-    }
-}
-
-impl Owners<'_> {
+impl MarkerWriter<'_> {
     /// Writes a marker into all partitions of a transaction, also those that other brokers lead.
-    fn write_everywhere(
-        &self,
-        marker: &Marker,
-        asked_by: AskedBy,
-        last_request: &mut u64,
-        now: Now,
-    ) -> WrittenMarker {
-        let batch = batch(marker, now);
-        let mut written =
-            WrittenMarker { asked_by, appended: Vec::new(), sent: BTreeMap::new(), refused: Vec::new() };
+    pub(super) fn write_everywhere(&self, marker: &Marker) -> WrittenMarker {
+        let batch = batch(marker, self.now);
+        let mut written = WrittenMarker::default();
         let mut elsewhere: BTreeMap<Peer, Vec<PartitionsSchema>> = BTreeMap::new();
         for (topic, partition) in each(&marker.partitions) {
             match self.leader(topic, partition) {
                 Leader::Gone => {}
                 Leader::Here => {
-                    let appended = self.append(marker, batch.clone(), topic, partition, now);
+                    let appended = self.append(marker, batch.clone(), topic, partition);
                     written.take(topic, partition, appended);
                 }
                 Leader::Elsewhere(peer) => add(elsewhere.entry(peer).or_default(), topic, partition),
                 Leader::Missing => written.take(topic, partition, Err(ErrorCode::LeaderNotAvailable)),
             }
         }
+        let channel = Channel::Markers(marker.producer.id as u32 % self.connections_per_broker);
         for (peer, partitions) in elsewhere {
-            *last_request += 1;
             let request = WriteTxnMarkersRequest { markers: vec![request(marker, &partitions)] };
-            let recipient = Recipient::Marker(*last_request);
-            self.peers.send(peer, Channel::Markers, REQUEST_TIMEOUT_MS, request, recipient);
-            written.sent.insert(*last_request, partitions);
+            written
+                .sent
+                .push((partitions, Box::pin(self.peers.call(peer, channel, REQUEST_TIMEOUT_MS, request))));
         }
         written
     }
 
-    /// Writes a marker into partitions that this broker should lead.
-    fn write_here(&self, marker: &Marker, waiting: Waiting, now: Now) -> WrittenMarker {
-        let batch = batch(marker, now);
-        let asked_by = AskedBy::Request(waiting);
-        let mut written =
-            WrittenMarker { asked_by, appended: Vec::new(), sent: BTreeMap::new(), refused: Vec::new() };
+    /// Writes a marker of a coordinator on another broker into partitions that this broker should lead.
+    pub fn write_here(&self, marker: &Marker) -> WrittenMarker {
+        let batch = batch(marker, self.now);
+        let mut written = WrittenMarker::default();
         for (topic, partition) in each(&marker.partitions) {
-            let appended = self.append(marker, batch.clone(), topic, partition, now);
+            let appended = self.append(marker, batch.clone(), topic, partition);
             written.take(topic, partition, appended);
         }
         written
@@ -229,14 +126,7 @@ impl Owners<'_> {
         }
     }
 
-    fn append(
-        &self,
-        marker: &Marker,
-        batch: Bytes,
-        topic: &str,
-        index: i32,
-        now: Now,
-    ) -> Result<Appended, ErrorCode> {
+    fn append(&self, marker: &Marker, batch: Bytes, topic: &str, index: i32) -> Result<Appended, ErrorCode> {
         let partition = self.partitions.by_name(topic, index).ok_or(ErrorCode::UnknownTopicOrPartition)?;
         let led_since = partition.led_since().ok_or(ErrorCode::NotLeaderOrFollower)?;
         let check = match marker.version >= WITH_EPOCH_BUMP {
@@ -246,7 +136,7 @@ impl Owners<'_> {
         let end = if topic == GROUP_METADATA_TOPIC {
             let batch =
                 MarkerBatch { batch, check, producer_id: marker.producer.id, is_commit: marker.is_commit };
-            let ended = self.groups.end_transaction(index, batch, self.settings, now);
+            let ended = self.groups.end_transaction(index, batch, &self.settings, self.now);
             ended.map_err(|error| match error {
                 ErrorCode::NotCoordinator | ErrorCode::CoordinatorLoadInProgress => {
                     ErrorCode::NotLeaderOrFollower
@@ -254,7 +144,7 @@ impl Owners<'_> {
                 error => error,
             })?
         } else {
-            partition.append_as_coordinator(batch, check, led_since, now)? + 1
+            partition.append_as_coordinator(batch, check, led_since, self.now)? + 1
         };
         Ok(Appended { partition, led_since, end })
     }
@@ -270,6 +160,28 @@ enum Leader {
 }
 
 impl WrittenMarker {
+    pub(super) fn refused_by(partitions: &[PartitionsSchema], error: ErrorCode) -> WrittenMarker {
+        let mut written = WrittenMarker::default();
+        each(partitions).for_each(|(topic, partition)| written.take(topic, partition, Err(error)));
+        written
+    }
+
+    /// Waits until each partition has committed or refused the marker. Returns those that have not committed it.
+    pub async fn refusals(mut self, events: &EventLog) -> Vec<RefusedMarker> {
+        for Appended { partition, led_since, end } in std::mem::take(&mut self.appended) {
+            // Another leader may have replaced the marker, also if this replica is gone: it may have been reassigned. The
+            // next attempt skips a deleted topic.
+            if let Err(error) = partition.wait_for_commit(led_since, end).await {
+                self.take(&partition.topic, partition.id.partition, Err(error));
+            }
+        }
+        for (partitions, response) in std::mem::take(&mut self.sent) {
+            let response = response.await;
+            self.responded(&partitions, response, events);
+        }
+        self.refused
+    }
+
     fn take(&mut self, topic: &str, partition: i32, appended: Result<Appended, ErrorCode>) {
         match appended {
             Ok(appended) => self.appended.push(appended),
@@ -278,9 +190,9 @@ impl WrittenMarker {
     }
 
     /// Another leader has responded, or has not: then all its partitions may lack the marker.
-    fn responded(&mut self, request: u64, response: &PeerResponse, events: &EventLog) {
-        let Some(partitions) = self.sent.remove(&request) else { return };
-        match events.read::<WriteTxnMarkersRequest>(response.clone(), |_| 0) {
+    fn responded(&mut self, partitions: &[PartitionsSchema], response: Response, events: &EventLog) {
+        events.check(ApiKey::WriteTxnMarkers, response.as_ref().map(|_| 0));
+        match response {
             Ok(response) => {
                 let topics = response.markers.iter().flat_map(|marker| &marker.topics);
                 let results = topics
@@ -299,41 +211,8 @@ impl WrittenMarker {
                     | PeerFault::UnsupportedVersion
                     | PeerFault::Malformed(_) => ErrorCode::NetworkException,
                 };
-                each(&partitions).for_each(|(topic, partition)| self.take(topic, partition, Err(error)));
+                each(partitions).for_each(|(topic, partition)| self.take(topic, partition, Err(error)));
             }
-        }
-    }
-
-    /// Whether the result is still needed, and some partitions have neither committed nor refused the marker.
-    fn is_waiting(&mut self) -> bool {
-        let refused = &mut self.refused;
-        self.appended.retain(|marker| match marker.partition.committed_end(marker.led_since) {
-            Ok(committed) => committed < marker.end,
-            // Another leader may have replaced the marker, also if this replica is gone: it may have been reassigned. The
-            // next attempt skips a deleted topic.
-            Err(error) => {
-                let topic = marker.partition.topic.to_string();
-                let partition = marker.partition.id.partition;
-                refused.push(RefusedMarker { topic, partition, error });
-                false
-            }
-        });
-        let is_wanted = match &self.asked_by {
-            AskedBy::Coordinator { .. } => true,
-            AskedBy::Request(waiting) => Arc::strong_count(waiting) > 1,
-        };
-        is_wanted && !(self.appended.is_empty() && self.sent.is_empty())
-    }
-
-    fn report(self, context: &ShardContext<TransactionShard>, wakes: &mut Wakes) {
-        match self.asked_by {
-            AskedBy::Coordinator { coordinator, transactional_id, producer } => {
-                // Without effect if another broker has taken over the transaction.
-                let _ = coordinator.decide(context, wakes, |shard, _| {
-                    (shard.markers_written(&transactional_id, producer, self.refused, context.now), ())
-                });
-            }
-            AskedBy::Request(waiting) => waiting.respond(self.refused, wakes),
         }
     }
 }
@@ -371,32 +250,29 @@ fn request(marker: &Marker, partitions: &[PartitionsSchema]) -> WritableTxnMarke
 
 #[cfg(test)]
 mod tests {
+    use std::pin::pin;
+    use std::task::{Context, Poll, Waker};
+
     use super::*;
-    use crate::coordinators::transactions::TRANSACTION_STATE_TOPIC;
     use crate::partitions::test_partition::{self, NOW, follow, lead, write};
 
     #[test]
     fn a_marker_of_an_earlier_leadership_is_written_again() {
         let config = test_partition::settings().topic_defaults;
-        let log = test_partition::partition(TRANSACTION_STATE_TOPIC, config.clone());
-        let coordinator = Arc::new(HostedShard::new(log, 0, Arc::default()));
         let partition = test_partition::partition("t", config);
         let marker = end_txn_batch(7, 0, NOW.wall_ms, true, EndTxnMarker { coordinator_epoch: 0 });
         let check = TransactionCheck::Nothing;
         let end = partition.append_as_coordinator(marker, check, 0, NOW).expect("appended") + 1;
-        let producer = Producer { id: 7, epoch: 0 };
-        let mut written = WrittenMarker {
-            asked_by: AskedBy::Coordinator { coordinator, transactional_id: "id".to_owned(), producer },
-            appended: vec![Appended { partition: partition.clone(), led_since: 0, end }],
-            sent: BTreeMap::new(),
-            refused: Vec::new(),
-        };
-        assert!(written.is_waiting());
+        let appended = vec![Appended { partition: partition.clone(), led_since: 0, end }];
+        let events = EventLog::default();
+        let mut refusals = pin!(WrittenMarker { appended, ..WrittenMarker::default() }.refusals(&events));
+        let context = &mut Context::from_waker(Waker::noop());
+        assert!(refusals.as_mut().poll(context).is_pending());
         follow(&partition, 1);
         lead(&partition, 2);
         write(&partition);
-        assert!(!written.is_waiting());
-        let error = ErrorCode::NotLeaderOrFollower;
-        assert_eq!(written.refused, [RefusedMarker { topic: "t".to_owned(), partition: 0, error }]);
+        let refused =
+            RefusedMarker { topic: "t".to_owned(), partition: 0, error: ErrorCode::NotLeaderOrFollower };
+        assert_eq!(refusals.poll(context), Poll::Ready(vec![refused]));
     }
 }

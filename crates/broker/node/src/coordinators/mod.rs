@@ -20,7 +20,7 @@
 //! A further kind is a state that implements `CoordinatorShard`, and a file here with its settings and requests.
 //!
 //! * [`shard`] – one coordinator at its partition: appends, waits for commits, responds
-//! * [`runtime`] – all shards of a topic: follows the leadership, loads logs, runs timers
+//! * [`runtime`] – all shards of a topic: follows the leadership, loads logs, runs timers; [`shared`] – what they share
 //! * [`load`] – reads a log in slices; [`batch`] – builds batches for it
 //! * [`producer_ids`] – ids for new producers, from blocks of the controller
 //! * [`memory`] – the common memory limit; [`waiting`] – requests that wait for their response
@@ -40,11 +40,12 @@ pub mod producer_ids;
 mod runtime;
 mod shard;
 mod share_state;
+mod shared;
 mod transactions;
 mod waiting;
 
 pub use groups::{GROUP_METADATA_TOPIC, GroupCoordinators};
-pub use markers::{Marker, Owners as TransactionOwners};
+pub use markers::{Marker, MarkerWriter};
 pub use metrics::{GroupOffset, GroupsMetrics, LoadTimes, RuntimeMetrics, TransactionsMetrics};
 pub use share_state::{SHARE_STATE_TOPIC, ShareCoordinators, ShareStateContext};
 pub use transactions::{TRANSACTION_STATE_TOPIC, TransactionCoordinators};

@@ -12,7 +12,8 @@ use klamm_records::Scratch;
 
 use super::load::{LoadEnd, LoadProgress, Loading};
 use super::metrics::{LoadTimes, RuntimeMetrics};
-use super::shard::{HostedShard, ShardContext, Shared};
+use super::shard::{HostedShard, ShardContext};
+use super::shared::Shared;
 use crate::host::fault::CoordinatorLogFault;
 use crate::metadata::image::ImageCell;
 use crate::partitions::{Partition, Partitions};
@@ -177,18 +178,23 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
 
     /// True while [`CoordinatorRuntime::load_turn`] or [`CoordinatorRuntime::take_tasks`] has something to do.
     pub fn has_work(&self) -> bool {
-        self.has_load.load(Ordering::Acquire) || self.shared.has_tasks.load(Ordering::Acquire)
+        self.has_load() || self.shards_with_tasks() > 0
     }
 
-    /// Removes and returns the tasks of all shards.
+    pub fn has_load(&self) -> bool {
+        self.has_load.load(Ordering::Acquire)
+    }
+
+    pub fn shards_with_tasks(&self) -> usize {
+        self.shared.shards_with_tasks()
+    }
+
+    /// Removes and returns the tasks of one shard.
     pub fn take_tasks(&self) -> Vec<(Arc<HostedShard<S>>, S::Task)> {
-        if !self.shared.has_tasks.swap(false, Ordering::AcqRel) {
+        let Some(Ok(hosted)) = self.shared.next_with_tasks().map(|partition| self.shard(partition)) else {
             return Vec::new();
-        }
-        let tasks = |hosted: Arc<HostedShard<S>>| {
-            hosted.take_tasks().into_iter().map(move |task| (hosted.clone(), task))
         };
-        self.all().into_iter().flat_map(tasks).collect()
+        hosted.take_tasks().into_iter().map(|task| (hosted.clone(), task)).collect()
     }
 
     fn load_later(&self, hosted: Arc<HostedShard<S>>) {

@@ -12,7 +12,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use klamm_base::owned::Mutex;
 use klamm_base::{ErrorCode, Mono, Now};
@@ -23,7 +23,7 @@ use klamm_records::{BatchOptions, CompressionType, Scratch};
 
 use super::batch::{self, MarkerBatch};
 use super::load::Loading;
-use super::memory::SharedMemory;
+use super::shared::Shared;
 use super::waiting::{ResponseFuture, WaitingRequest};
 use crate::partitions::{Partition, TransactionCheck};
 use crate::waiting::gather::Wakes;
@@ -50,25 +50,6 @@ pub struct RuntimeSettings {
     pub load_buffer_bytes: u32,
     /// Maximum memory of all shards.
     pub memory_max: Memory,
-}
-
-/// What all shards of a runtime share.
-pub struct Shared {
-    pub memory: SharedMemory,
-    /// When the first shard has something to do, in microseconds. May be too early, but not too late.
-    pub next_due: AtomicU64,
-    /// Whether any shard has tasks.
-    pub has_tasks: AtomicBool,
-}
-
-impl Default for Shared {
-    fn default() -> Shared {
-        Shared {
-            memory: SharedMemory::default(),
-            next_due: AtomicU64::new(Mono::NEVER.0),
-            has_tasks: AtomicBool::new(false),
-        }
-    }
 }
 
 /// A shard with its partition, for one leadership of this broker.
@@ -345,8 +326,10 @@ impl<S: CoordinatorShard> HostedShard<S> {
             return after.into_iter().map(|after| active.after(after, appended, context)).collect();
         }
         if !tasks.is_empty() {
+            if active.tasks.is_empty() {
+                self.shared.note_tasks_of(self.partition.id.partition);
+            }
             active.tasks.extend(tasks);
-            self.shared.has_tasks.store(true, Ordering::Release);
         }
         if !after.is_empty() {
             let due = context.now.mono.plus_ms(context.runtime.commit_timeout_ms.into());
@@ -416,7 +399,10 @@ impl<S: CoordinatorShard> HostedShard<S> {
         let commits = active.pending.front().map_or(Mono::NEVER, |pending| pending.due);
         let next_due = timers.min(commits).0;
         self.next_due.store(next_due, Ordering::SeqCst);
-        self.shared.next_due.fetch_min(next_due, Ordering::SeqCst);
+        // Every request reads the shared time, so it is written only if it changes.
+        if next_due < self.shared.next_due.load(Ordering::SeqCst) {
+            self.shared.next_due.fetch_min(next_due, Ordering::SeqCst);
+        }
     }
 }
 

@@ -3,21 +3,24 @@
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
+use klamm_base::owned::RwLock;
 use klamm_base::{ErrorCode, Mono, Now};
 use klamm_coordinator::shard::{Memory, RequestId};
 use klamm_coordinator::txn::contract::{
-    TransactionResponse, TransactionResult, TransactionSettings, TransactionTask,
+    Producer, TransactionMarkers, TransactionResponse, TransactionResult, TransactionSettings,
+    TransactionTask,
 };
 use klamm_coordinator::txn::shard::TransactionShard;
 use klamm_metadata::feature::TRANSACTION_VERSION;
 use klamm_records::BatchOptions;
 use klamm_settings::Settings;
 
-use super::markers::{Markers, Owners};
+use super::markers::{Marker, MarkerWriter, WrittenMarker};
 use super::runtime::{CoordinatorRuntime, LoadTurn};
-use super::shard::{RuntimeSettings, ShardContext};
+use super::shard::{HostedShard, RuntimeSettings, ShardContext};
 use super::waiting::ResponseFuture;
-use crate::host::events::CoordinatorEvent;
+use crate::host::current::Current;
+use crate::host::events::{CoordinatorEvent, EventLog};
 use crate::metadata::image::ImageCell;
 use crate::partitions::{Partition, Partitions, TransactionCheck};
 use crate::waiting::gather::Wakes;
@@ -31,7 +34,9 @@ const COMMIT_TIMEOUT_MS: i32 = 30_000;
 /// All coordinators of transactions of this broker.
 pub struct TransactionCoordinators {
     pub(super) runtime: CoordinatorRuntime<TransactionShard>,
-    pub markers: Markers,
+    /// Threads that write markers hold it for reading, and a load waits for them. After a move between log directories, the
+    /// next coordinator has the same epoch, so it would not fence their markers.
+    writing: RwLock<()>,
     /// Partitions that a coordinator, here or elsewhere, has not confirmed or added when their leader asked.
     pub verification_failures: AtomicU64,
 }
@@ -40,7 +45,7 @@ impl Default for TransactionCoordinators {
     fn default() -> Self {
         TransactionCoordinators {
             runtime: CoordinatorRuntime::new(TRANSACTION_STATE_TOPIC),
-            markers: Markers::default(),
+            writing: RwLock::default(),
             verification_failures: AtomicU64::new(0),
         }
     }
@@ -117,38 +122,86 @@ impl TransactionCoordinators {
         self.runtime.advance(&context(settings, image, now));
     }
 
-    /// True while [`TransactionCoordinators::turn`] has something to do.
-    pub fn has_work(&self) -> bool {
-        self.runtime.has_work() || self.markers.has_work()
+    /// True while [`TransactionCoordinators::load_turn`] has something to do.
+    pub fn has_load(&self) -> bool {
+        self.runtime.has_load()
     }
 
-    /// Reads a slice of a log that is not loaded yet, writes markers, and continues with transactions whose markers are
-    /// committed. Blocks on the disk. Called by one thread.
-    pub fn turn(&self, owners: Owners<'_>, now: Now) {
-        let context = context(owners.settings, owners.image, now);
+    /// Reads a slice of a log that is not loaded yet. Blocks on the disk. Called by one thread.
+    pub fn load_turn(&self, settings: &Settings, image: &ImageCell, events: &EventLog, now: Now) {
         let mut wakes = Wakes::default();
-        if let LoadTurn::Unreadable { partition, offset, why } = self.runtime.load_turn(&context, &mut wakes)
-        {
-            owners.events.add(CoordinatorEvent::TransactionsUnreadable {
-                partition: partition.name(),
-                offset,
-                why,
-            });
+        drop(self.writing.write());
+        let turn = self.runtime.load_turn(&context(settings, image, now), &mut wakes);
+        if let LoadTurn::Unreadable { partition, offset, why } = turn {
+            events.add(CoordinatorEvent::TransactionsUnreadable { partition: partition.name(), offset, why });
         }
-        let mut markers = Vec::new();
+        wakes.wake_all();
+    }
+
+    /// The number of calls to [`TransactionCoordinators::write_markers`] that have something to do.
+    pub fn shards_with_tasks(&self) -> usize {
+        self.runtime.shards_with_tasks()
+    }
+
+    /// Appends and sends the markers that one coordinator has decided on. Several threads may call it.
+    pub fn write_markers(&self, writer: &MarkerWriter<'_>, events: &EventLog) -> Vec<EndingTransaction> {
+        let _writing = self.writing.read();
+        let mut ending = Vec::new();
         for (coordinator, task) in self.runtime.take_tasks() {
             match task {
                 TransactionTask::LogTimeout { transactional_id, producer_id, timeout_ms } => {
-                    owners.events.add(CoordinatorEvent::TransactionTimedOut {
+                    events.add(CoordinatorEvent::TransactionTimedOut {
                         transactional_id,
                         producer_id,
                         timeout_ms,
                     });
                 }
-                TransactionTask::WriteMarkers(task) => markers.push((coordinator, task)),
+                TransactionTask::WriteMarkers(markers) => {
+                    let TransactionMarkers { transactional_id, producer, is_commit, version, partitions } =
+                        markers;
+                    let marker = match coordinator.partition.leader_epoch_since(coordinator.led_since) {
+                        Ok(coordinator_epoch) => writer.write_everywhere(&Marker {
+                            producer,
+                            is_commit,
+                            version,
+                            coordinator_epoch,
+                            partitions,
+                        }),
+                        // The coordinator tries again if it still exists, as after a move between log directories that was given up.
+                        Err(_) => WrittenMarker::refused_by(&partitions, ErrorCode::NotLeaderOrFollower),
+                    };
+                    ending.push(EndingTransaction { coordinator, transactional_id, producer, marker });
+                }
             }
         }
-        self.markers.turn(markers, owners, &context, &mut wakes);
+        ending
+    }
+}
+
+/// A transaction whose markers are on their way.
+pub struct EndingTransaction {
+    coordinator: Arc<HostedShard<TransactionShard>>,
+    transactional_id: String,
+    producer: Producer,
+    marker: WrittenMarker,
+}
+
+impl EndingTransaction {
+    /// Waits for the markers, and tells the coordinator which ones it has to write again.
+    pub async fn complete(
+        self,
+        settings: &Current<Settings>,
+        image: &ImageCell,
+        events: &EventLog,
+        now: impl Fn() -> Now,
+    ) {
+        let refused = self.marker.refusals(events).await;
+        let context = context(&settings.get(), image, now());
+        let mut wakes = Wakes::default();
+        // Without effect if another broker has taken over the transaction.
+        let _ = self.coordinator.decide(&context, &mut wakes, |shard, _| {
+            (shard.markers_written(&self.transactional_id, self.producer, refused, context.now), ())
+        });
         wakes.wake_all();
     }
 }

@@ -5,8 +5,10 @@
 //! * [`peers`] – requests to other nodes, which the host sends; [`store`] – those to the object store
 //! * [`clock`], [`random`], [`workers`] – wall clock, randomness, threads of the host
 //! * [`loggers`] – levels of log lines
+//! * [`current`] – values that all threads of the host read
 
 pub mod clock;
+pub mod current;
 pub mod events;
 pub mod fault;
 pub mod loggers;

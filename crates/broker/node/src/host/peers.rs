@@ -30,7 +30,8 @@ pub struct Peer {
     pub port: u16,
 }
 
-/// Requests on one channel to one peer share a connection, and their responses arrive in order.
+/// Requests on one channel to one peer share a connection, and their responses arrive in order. Requests that
+/// grow with the load are spread over several numbered channels.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Channel {
     /// Fetch and FetchSnapshot of the metadata log. The leader delays its responses until there are new records.
@@ -44,10 +45,10 @@ pub enum Channel {
     /// AllocateProducerIds, so that producers do not wait behind forwarded requests.
     ProducerIds,
     /// AddPartitionsToTxn, for which producers wait. It waits for the end of the transaction before.
-    Transactions,
+    Transactions(u32),
     /// WriteTxnMarkers, for which ends of transactions wait.
-    Markers,
-    /// Requests to share coordinators, for which acknowledgements wait. They are spread over several connections.
+    Markers(u32),
+    /// Requests to share coordinators, for which acknowledgements wait.
     ShareState(u32),
     /// Produce of dead letters.
     DeadLetters,
@@ -72,6 +73,8 @@ pub enum Traffic {
     Replication,
     /// Copies of old records, which may take all of a thread's time.
     CatchUp,
+    /// Small requests to and from coordinators, which grow with the load.
+    Coordination,
     /// All other requests.
     Control,
 }
@@ -90,15 +93,15 @@ impl Channel {
         match self {
             Channel::Replication(_) => Traffic::Replication,
             Channel::CatchUp(_) => Traffic::CatchUp,
+            Channel::Transactions(_)
+            | Channel::Markers(_)
+            | Channel::ShareState(_)
+            | Channel::DeadLetters => Traffic::Coordination,
             Channel::Metadata
             | Channel::Lifecycle
             | Channel::Quorum
             | Channel::Forwarding
             | Channel::ProducerIds
-            | Channel::Transactions
-            | Channel::Markers
-            | Channel::ShareState(_)
-            | Channel::DeadLetters
             | Channel::RemoteEvents
             | Channel::RemoteCatalogue
             | Channel::IsrChanges
@@ -186,8 +189,6 @@ pub enum Recipient {
     ListedOffsets(FetcherId),
     /// AlterPartition
     IsrChanges,
-    /// The writer of transaction markers, with the number of its request.
-    Marker(u64),
     /// Logs errors of topics that the broker creates automatically.
     CreatedTopics(RequestedTopics),
     /// The caller of [`Peers::call`].
@@ -279,17 +280,21 @@ impl Peers {
     ) {
         let encode = Box::new(move |writer: &mut Writer, version| request.encode(writer, version));
         let outgoing = Outgoing { to, channel, key: Q::KEY, timeout_ms, encode, recipient };
-        if let Some(route) = self.routes.read().get(&channel).and_then(|routes| routes.get(&outgoing.to)) {
+        // The lock is held until the request is in the queue, where a new route looks for it.
+        let routes = self.routes.read();
+        if let Some(route) = routes.get(&channel).and_then(|routes| routes.get(&outgoing.to)) {
             return route(outgoing);
         }
         self.waiting.lock().push(outgoing);
         self.has_waiting.store(true, Ordering::Release);
     }
 
-    /// Passes all further requests of a channel to `route`, which must neither block nor call the node. They may overtake
-    /// requests in the queue, so this is only for channels with one request at a time.
+    /// Passes the waiting and all further requests of a channel to `route`, which must neither block nor call the node.
     pub fn add_route(&self, to: Peer, channel: Channel, route: DirectRoute) {
-        self.routes.write().entry(channel).or_default().insert(to, route);
+        let mut routes = self.routes.write();
+        let is_routed = |outgoing: &mut Outgoing| outgoing.channel == channel && outgoing.to == to;
+        self.waiting.lock().extract_if(.., is_routed).for_each(&route);
+        routes.entry(channel).or_default().insert(to, route);
     }
 
     /// Adds a request at once. The future waits for the response.

@@ -1,4 +1,4 @@
-//! Several threads at once for the start, which the node does not have itself.
+//! Several threads at once for the start and the stop, which the node does not have itself.
 
 /// Runs work on several threads.
 pub trait Workers: Send + Sync {

@@ -1,7 +1,10 @@
 //! Periodic tasks that need the disk: retention, checkpoints, flushes, removal, expiry, compaction (Kafka: `LogManager`,
 //! `ReplicaManager`, `LogCleaner`).
 
+use std::sync::atomic::{AtomicBool, Ordering};
+
 use klamm_base::Mono;
+use klamm_base::owned::Mutex;
 use klamm_log::Checkpoint;
 use klamm_settings::Settings;
 
@@ -53,6 +56,39 @@ impl Job {
             Job::Checkpoint(_) | Job::CheckpointWal | Job::Retain | Job::RemoveDeleted => Worker::Storage,
             Job::ExpireProducers | Job::CheckIsrs | Job::Flush | Job::ExpireOffsets => Worker::Background,
         }
+    }
+}
+
+/// The schedule behind its lock. Whether a job is due is asked after every request, so that needs no lock.
+pub struct SharedHousekeeping {
+    schedule: Mutex<Housekeeping>,
+    /// Indexed by [`Worker`].
+    has_job: [AtomicBool; 3],
+}
+
+impl SharedHousekeeping {
+    pub fn new(settings: &Settings, now: Mono) -> SharedHousekeeping {
+        SharedHousekeeping {
+            schedule: Mutex::new(Housekeeping::new(settings, now)),
+            has_job: Default::default(),
+        }
+    }
+
+    pub fn has_job(&self, worker: Worker) -> bool {
+        self.has_job[worker as usize].load(Ordering::Acquire)
+    }
+
+    pub fn next_due(&self, deletion_queue: Mono) -> Mono {
+        self.schedule.lock().next_due(deletion_queue)
+    }
+
+    pub fn change<T>(&self, change: impl FnOnce(&mut Housekeeping) -> T) -> T {
+        let mut schedule = self.schedule.lock();
+        let changed = change(&mut schedule);
+        for worker in [Worker::Background, Worker::Storage, Worker::Cleaner] {
+            self.has_job[worker as usize].store(schedule.has_job(worker), Ordering::Release);
+        }
+        changed
     }
 }
 

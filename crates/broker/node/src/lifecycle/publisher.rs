@@ -110,10 +110,10 @@ impl Publisher {
         broker
             .replicas
             .fetch_sessions
-            .lock()
+            .write()
             .set_max_slots(settings.fetch.session_cache_slots.max(0) as usize);
         broker.replicas.remote.iter().for_each(|storage| storage.configure(&settings.remote));
-        *broker.common.settings.write() = Arc::new(settings);
+        broker.common.settings.set(Arc::new(settings));
     }
 }
 

@@ -7,7 +7,6 @@ use klamm_balance::State;
 use klamm_base::Now;
 
 use super::Node;
-use crate::api::share;
 use crate::lifecycle::housekeeping::Worker;
 use crate::lifecycle::jobs;
 use crate::partitions::Directory;
@@ -17,10 +16,9 @@ use crate::waiting::gather::Wakes;
 /// A kind of slow work, with a thread of its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Background {
-    /// The start, the quorum, metadata and its snapshots, ISRs, coordinators, transaction markers, share partitions,
-    /// the tasks of tiered storage.
+    /// The start, the quorum, metadata and its snapshots, ISRs, the loading of coordinators, the tasks of tiered storage.
     Cluster,
-    /// Flushes of rolled segments, checkpoints of offsets and of the write-ahead log, log starts, retention, removal,
+    /// Checkpoints of offsets and of the write-ahead log, log starts, retention, removal,
     /// moves between directories, replicas that continue after remote segments, balancing.
     Storage,
 }
@@ -54,22 +52,21 @@ fn has_cluster_work(node: &Node) -> bool {
         || node.repeat_is_due.load(Ordering::Acquire)
         || broker.replicas.strays.has_work()
         || broker.coordinators.groups.has_work()
-        || broker.coordinators.transactions.has_work()
+        || broker.coordinators.transactions.has_load()
         || broker.coordinators.shares.has_work()
-        || broker.replicas.shares.has_work()
-        || broker.common.host.tasks.has_work()
+        || broker.common.host.tiering_tasks.ready() > 0
         || broker.replicas.partitions.has_too_many_producers()
-        || node.housekeeping.lock().has_job(Worker::Background)
+        || node.housekeeping.has_job(Worker::Background)
 }
 
 fn has_storage_work(node: &Node) -> bool {
-    node.directories.iter().any(|directory| directory.writer.has_flush_work() || is_checkpoint_due(directory))
+    node.directories.iter().any(|directory| is_checkpoint_due(directory))
         || node.broker.replicas.moves.has_work()
         || node.broker.replicas.balancer.has_work()
         || node.broker.metadata.controller.has_balance_work()
         || jobs::has_claimed_starts(&node.broker)
         || (node.broker.replicas.remote.is_some() && !node.broker.replicas.remote_starts.lock().is_empty())
-        || node.housekeeping.lock().has_job(Worker::Storage)
+        || node.housekeeping.has_job(Worker::Storage)
 }
 
 fn cluster_turn(node: &Node, now: Now) -> bool {
@@ -81,26 +78,21 @@ fn cluster_turn(node: &Node, now: Now) -> bool {
     node.groups_turn(now)
         | node.transactions_turn(now)
         | shares_turn(node, now)
-        | node.broker.common.host.tasks.turn()
+        | node.broker.common.host.tiering_tasks.turn()
         | node.repeat_turn(now)
         | producers_turn(node)
         | node.upkeep_turn(now)
         | node.job_turn(Worker::Background, now)
 }
 
-/// Does the work of share coordinators and share partitions; false when there is none.
+/// Does the work of share coordinators; false when there is none.
 fn shares_turn(node: &Node, now: Now) -> bool {
     let coordinators = &node.broker.coordinators;
-    let replicas = &node.broker.replicas;
     let has_logs = coordinators.shares.has_work();
-    let has_partitions = replicas.shares.has_work();
     if has_logs {
         coordinators.shares.turn(&coordinators.share_context(now), &node.broker.common.host.events);
     }
-    if has_partitions {
-        share::leader::upkeep::turn(replicas, now);
-    }
-    has_logs || has_partitions
+    has_logs
 }
 
 /// Removes producers from memory when there are too many; false when there are not.
@@ -119,7 +111,7 @@ fn storage_turn(node: &Node, now: Now) -> bool {
         return true;
     }
     let mut ready = node.directories.iter().filter(|directory| !directory.is_slow(now.mono));
-    ready.any(|directory| checkpoint_turn(node, directory) | node.flush_turn(directory, now))
+    ready.any(|directory| checkpoint_turn(node, directory))
         | node.moves_turn(now)
         | remote_starts_turn(node, now)
         | balance_turn(node, now)

@@ -16,7 +16,7 @@ pub struct Cleaner<'a>(pub &'a Node);
 impl Cleaner<'_> {
     /// Whether [`Cleaner::turn`] is due. It becomes due in [`Node::advance`] and [`Cleaner::compact`].
     pub fn has_work(self) -> bool {
-        self.0.housekeeping.lock().has_job(Worker::Cleaner)
+        self.0.housekeeping.has_job(Worker::Cleaner)
     }
 
     /// Applies retention to compacted logs and chooses some for compaction, or scrubs some batches; false when neither was
@@ -52,7 +52,7 @@ impl Cleaner<'_> {
         }
         queue.lock().release(compaction);
         match compacted {
-            Ok(true) => node.housekeeping.lock().again(Job::Clean, now.mono),
+            Ok(true) => node.housekeeping.change(|jobs| jobs.again(Job::Clean, now.mono)),
             Ok(false) => {}
             Err(fault) => node.directory_failed(directory, fault, &mut wakes),
         }

@@ -33,14 +33,12 @@ impl Node {
     pub fn deliver(&self, recipient: Recipient, response: PeerResponse, now: Now) {
         let events = &self.broker.common.host.events;
         match recipient {
-            Recipient::Caller(slot) => slot.fill(response),
+            // These two come with the load, so they skip the locks of the chores.
+            Recipient::Caller(slot) => return slot.fill(response),
+            Recipient::Fetched(fetcher) => return self.deliver_copied(fetcher, true, response, now),
             Recipient::Lifecycle => self.deliver_to_lifecycle(response, now),
-            Recipient::Fetched(fetcher) => self.deliver_copied(fetcher, true, response, now),
             Recipient::ListedOffsets(fetcher) => self.deliver_copied(fetcher, false, response, now),
             Recipient::IsrChanges => self.broker.replicas.deliver_isr_changes(response, now),
-            Recipient::Marker(request) => {
-                self.broker.coordinators.transactions.markers.responded(request, response);
-            }
             Recipient::VoterAdded => {
                 drop(events.read::<klamm_wire::AddRaftVoterRequest>(response, |it| it.error_code))
             }
@@ -190,7 +188,7 @@ impl Node {
             }
             Ok(false) => self.look_for_leader(now),
             Err(fault) => {
-                self.fault.lock().get_or_insert(fault);
+                self.fault.get_or_init(|| fault);
                 return true;
             }
         }
@@ -202,7 +200,7 @@ impl Node {
     fn leader_unreachable(&self, now: Now) {
         let raft = &self.broker.metadata.raft;
         if let Err(fault) = raft.step(Event::Unreachable { voter_id: raft.leader().id }, now) {
-            self.fault.lock().get_or_insert(NodeFault::Metadata(fault.into()));
+            self.fault.get_or_init(|| NodeFault::Metadata(fault.into()));
         }
     }
 
@@ -218,7 +216,7 @@ impl Node {
         let has_asked_all = fetcher.has_asked_all();
         drop(fetcher);
         if has_asked_all && let Err(fault) = self.broker.metadata.raft.step(Event::NoLeaderFound, now) {
-            self.fault.lock().get_or_insert(NodeFault::Metadata(fault.into()));
+            self.fault.get_or_init(|| NodeFault::Metadata(fault.into()));
         }
     }
 
@@ -264,7 +262,7 @@ impl Node {
         let PartitionData { diverging_epoch, snapshot_id, high_watermark, records, .. } = partition;
         let raft = &self.broker.metadata.raft;
         if diverging_epoch.epoch >= 0 {
-            self.settle_in(&self.broker.metadata.raft.directory(), now);
+            settle_metadata(self, now);
             let diverging =
                 OffsetAndEpoch { offset: diverging_epoch.end_offset, epoch: diverging_epoch.epoch };
             raft.truncate_copied(diverging, now)?;
@@ -298,7 +296,7 @@ impl Node {
         let bytes = bytes_of(piece.unaligned_records);
         let whole = self.broker.metadata.fetcher.lock().add_piece(id, piece.position, &bytes, piece.size);
         if let Some((id, bytes)) = whole {
-            self.settle_in(&self.broker.metadata.raft.directory(), now);
+            settle_metadata(self, now);
             let incarnation_id = self.lifecycle.lock().incarnation.id;
             self.broker.metadata.install_snapshot(id, &bytes, incarnation_id, now)?;
         }
@@ -366,8 +364,20 @@ impl Node {
         };
         while !raft.is_synced() && self.fault().is_none() {
             self.write_turn(dir, Writes::Urgent, now);
-            self.sync_turn(dir, now);
+            if !self.sync_turn(dir, now) {
+                directory.writer.wait_for_syncs();
+            }
         }
+    }
+}
+
+/// Writes all that was appended to the metadata log, before it is cut.
+fn settle_metadata(node: &Node, now: Now) {
+    let raft = &node.broker.metadata.raft;
+    node.settle_in(&raft.directory(), now);
+    // Another thread may have written records, and is about to report that.
+    while !raft.is_written() && node.fault().is_none() {
+        node.settle_in(&raft.directory(), now);
     }
 }
 

@@ -1,13 +1,10 @@
 //! Disk work, done by the threads of the caller.
 
-use std::sync::Arc;
-
 use klamm_base::Now;
 use klamm_log::Writes;
 
-use super::{Background, Node};
+use super::{Background, Node, Parallel};
 use crate::broker::Coordinators;
-use crate::coordinators::TransactionOwners;
 use crate::host::events::DiskEvent;
 use crate::lifecycle::housekeeping::{HOUR_MS, Worker};
 use crate::lifecycle::jobs;
@@ -30,7 +27,7 @@ impl Node {
     /// Whether written data of a directory waits for a sync: for [`Node::sync_turn`], on a thread that may wait for the
     /// disk. Check after each write turn. Cheap.
     pub fn sync_work(&self, dir: usize) -> bool {
-        self.directories[dir].writer.has_sync_work() || self.directories[dir].waits_for_measurement()
+        Parallel::Syncs(dir).ready(self) > 0
     }
 
     /// Writes some of the appended data, advances log ends, and wakes requests that wait for them. Returns false at
@@ -49,32 +46,38 @@ impl Node {
     }
 
     /// Syncs logs that need it, advances log ends, and wakes requests that wait for them; false when there was nothing
-    /// to sync. Write turns may run at the same time. The effects may include appends: check [`Node::write_work`]
+    /// to sync. Other turns may run at the same time. The effects may include appends: check [`Node::write_work`]
     /// afterwards.
     pub fn sync_turn(&self, dir: usize, now: Now) -> bool {
         let directory = &self.directories[dir];
         if directory.waits_for_measurement() {
             directory.measure();
         }
-        let done = directory.syncs.time(now.mono, || Some(directory.writer.sync_turn())).unwrap_or_default();
+        let done = directory.syncs.time_each(now.mono, || directory.writer.sync_turn());
         let worked = !done.is_empty();
         self.all_progressed(done, now);
         worked
     }
 
-    /// True while work of any [`Background`] kind waits.
+    /// True while work of any [`Background`] kind, a flush or a task waits.
     pub fn background_work(&self) -> bool {
         Background::ALL.iter().any(|kind| kind.has_work(self))
+            || Parallel::Tasks.ready(self) > 0
+            || (0..self.directories()).any(|dir| Parallel::Flushes(dir).ready(self) > 0)
     }
 
-    /// One turn of each [`Background`] kind, for hosts with one thread; false when there was no work.
+    /// One turn of each of these kinds, for hosts with one thread; false when there was no work.
     pub fn background_turn(&self, now: Now) -> bool {
-        Background::Cluster.turn(self, now) | Background::Storage.turn(self, now)
+        let mut ready = (0..self.directories()).filter(|dir| !self.directories[*dir].is_slow(now.mono));
+        Background::Cluster.turn(self, now)
+            | Parallel::Tasks.turn(self, now)
+            | ready.any(|dir| Parallel::Flushes(dir).turn(self, now))
+            | Background::Storage.turn(self, now)
     }
 
     /// Runs the next job of a thread; false when none is due.
     pub(super) fn job_turn(&self, worker: Worker, now: Now) -> bool {
-        let Some(job) = self.housekeeping.lock().take(worker) else { return false };
+        let Some(job) = self.housekeeping.change(|jobs| jobs.take(worker)) else { return false };
         let mut wakes = Wakes::default();
         match jobs::work_off(
             job,
@@ -85,7 +88,7 @@ impl Node {
             &mut wakes,
         ) {
             Ok(false) => {}
-            Ok(true) => self.housekeeping.lock().again(job, now.mono),
+            Ok(true) => self.housekeeping.change(|jobs| jobs.again(job, now.mono)),
             Err((directory, fault)) => self.directory_failed(&directory, fault, &mut wakes),
         }
         wakes.wake_all();
@@ -93,7 +96,7 @@ impl Node {
         true
     }
 
-    /// Parts of requests that would block a network thread for too long. They need a thread of their own, since they may read
+    /// Parts of requests that would block a network thread for too long. They need threads of their own, since they may read
     /// from the disk.
     pub fn slow_work(&self) -> &SlowWorkQueue {
         &self.broker.common.host.slow_work
@@ -124,24 +127,14 @@ impl Node {
             && coordinators.turn(&self.broker.common.settings(), &self.broker.common.host.events, now)
     }
 
-    /// Loads coordinators of transactions, and writes markers; false when there was nothing to do.
+    /// Loads coordinators of transactions; false when there was nothing to do.
     pub(super) fn transactions_turn(&self, now: Now) -> bool {
-        let Coordinators { common, groups, transactions, .. } = &*self.broker.coordinators;
-        if !transactions.has_work() {
-            return false;
+        let Coordinators { common, transactions, .. } = &*self.broker.coordinators;
+        let has_load = transactions.has_load();
+        if has_load {
+            transactions.load_turn(&common.settings(), &common.image, &common.host.events, now);
         }
-        let owners = TransactionOwners {
-            node_id: common.node_id,
-            image: &common.image,
-            partitions: &self.broker.replicas.partitions,
-            groups,
-            peers: &common.host.peers,
-            settings: &common.settings(),
-            events: &common.host.events,
-        };
-        transactions.turn(owners, now);
-        self.note_next_chore();
-        true
+        has_load
     }
 
     /// Writes a metadata snapshot and deletes old ones; false when neither is due.
@@ -155,13 +148,6 @@ impl Node {
         })
     }
 
-    /// Finishes one rolled segment; false when none waits.
-    pub(super) fn flush_turn(&self, directory: &Directory, now: Now) -> bool {
-        let Some(done) = directory.writer.flush_turn() else { return false };
-        self.all_progressed(vec![done], now);
-        true
-    }
-
     /// Writes, commits and publishes until nothing is left to do.
     pub(super) fn settle(&self, now: Now) {
         let has_work = |dir: &usize| self.write_work(*dir, Writes::All) || self.sync_work(*dir);
@@ -171,16 +157,20 @@ impl Node {
         }
     }
 
-    /// The same in one directory: another one may hang.
-    pub(super) fn settle_in(&self, directory: &Arc<Directory>, now: Now) {
-        let Some(dir) = self.directories.iter().position(|other| Arc::ptr_eq(other, directory)) else {
-            return;
-        };
-        while self.write_work(dir, Writes::All) || self.sync_work(dir) {
-            self.write_turn(dir, Writes::All, now);
-            self.sync_turn(dir, now);
+    /// Writes, syncs and flushes what was appended to one directory before the call. It ends also if appends continue.
+    pub(super) fn settle_in(&self, directory: &Directory, now: Now) {
+        let writer = &directory.writer;
+        let written = directory.writes.time(now.mono, || Some(writer.turn()));
+        if directory.space.is_measurement_due() {
+            directory.measure();
         }
-        while self.flush_turn(directory, now) {}
+        self.all_progressed(written.unwrap_or_default(), now);
+        // Threads that have appended to a queue while this one had it have left the writing to this one.
+        for _ in 0..writer.ready_turns(Writes::Urgent) {
+            self.all_progressed(writer.try_turn(Writes::Urgent).unwrap_or_default(), now);
+        }
+        self.all_progressed(directory.syncs.time_each(now.mono, || writer.sync_all()), now);
+        self.all_progressed(writer.flush_all(), now);
     }
 }
 
@@ -192,7 +182,7 @@ pub(super) fn postpone_retention(node: &Node, now: Now) {
     // A new node has no record with a time.
     let stopped_ms = if last_ms > 0 { now.wall_ms.saturating_sub(last_ms) } else { 0 };
     if settings.identity.is_broker
-        && node.housekeeping.lock().postpone_retention(&settings, stopped_ms, now.mono)
+        && node.housekeeping.change(|jobs| jobs.postpone_retention(&settings, stopped_ms, now.mono))
     {
         node.broker.common.log(DiskEvent::RetentionPostponed { hours: stopped_ms / HOUR_MS });
     }

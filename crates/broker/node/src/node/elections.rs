@@ -14,7 +14,7 @@ impl Node {
             Ok(None) => return false,
             Ok(Some(messages)) => messages,
             Err(fault) => {
-                self.fault.lock().get_or_insert(NodeFault::Metadata(fault.into()));
+                self.fault.get_or_init(|| NodeFault::Metadata(fault.into()));
                 return true;
             }
         };
@@ -23,7 +23,7 @@ impl Node {
             self.broker.common.log(MetadataEvent::VoterWaits(wait));
         }
         if let Err(fault) = self.follow_metadata_log(now) {
-            self.fault.lock().get_or_insert(fault);
+            self.fault.get_or_init(|| fault);
         }
         self.broker.metadata.update_controllers();
         self.follow_leader(now);
@@ -54,7 +54,7 @@ impl Node {
             return;
         }
         if let Err(fault) = self.broker.metadata.raft.step(Event::Shutdown, now) {
-            self.fault.lock().get_or_insert(NodeFault::Metadata(fault.into()));
+            self.fault.get_or_init(|| NodeFault::Metadata(fault.into()));
         }
         self.broker.metadata.raft.note_quorum_work();
         self.quorum_turn(now);

@@ -224,7 +224,7 @@ impl TopicMetrics {
 }
 
 pub(super) fn session_metrics(broker: &Broker) -> SessionMetrics {
-    let sessions = broker.replicas.fetch_sessions.lock();
+    let sessions = broker.replicas.fetch_sessions.read();
     let count = sessions.len();
     let evictions = sessions.evictions();
     SessionMetrics { sessions: count, partitions: sessions.partitions(), evictions }

@@ -4,6 +4,7 @@
 //! * [`registrations`] – what this node tells the controller about itself
 //! * [`start`] – from directories to a broker that serves
 //! * [`disk_work`] – turns of the writers, slow work; [`background`] – its division between two threads
+//! * [`parallel`] – work that grows with the load, for any number of threads
 //! * [`cleaner`] – compaction on several threads
 //! * [`progress`] – effects of a writer's turn: log ends, commits, images, failed directories
 //! * [`replication`] – copies of other brokers' partitions, changes of ISRs
@@ -24,6 +25,7 @@ mod failover;
 mod in_sync;
 mod metrics;
 mod moves;
+mod parallel;
 mod progress;
 mod registrations;
 mod remote_metrics;
@@ -44,12 +46,13 @@ pub use metrics::{
     NodeMetrics, PartitionMetrics, RegistrationState, RuntimeMetrics, ScrubCounts, SessionMetrics,
     TopicMetrics, TransactionsMetrics,
 };
+pub use parallel::Parallel;
 pub use remote_metrics::{RemoteSums, RetentionUse, TieringMetrics};
 
 use core::net::IpAddr;
 use std::future::Future;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64};
+use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 use klamm_base::Now;
@@ -73,7 +76,7 @@ use crate::host::peers::PeerResponse;
 use crate::host::request::Connection;
 use crate::host::workers::Workers;
 use crate::lifecycle::disk_watch::DiskWatch;
-use crate::lifecycle::housekeeping::Housekeeping;
+use crate::lifecycle::housekeeping::SharedHousekeeping;
 use crate::lifecycle::publisher::Publisher;
 use crate::lifecycle::registration::Lifecycle;
 use crate::lifecycle::registration::assignments::Assignments;
@@ -89,7 +92,7 @@ pub struct NodeOptions {
     /// Listeners must have the ports that they are bound to, because these are registered and sent to clients.
     pub settings: Settings,
     pub rng: Box<dyn Rng + Send>,
-    /// Threads that open logs at the start.
+    /// Threads that open logs at the start, and close them at the stop.
     pub workers: Box<dyn Workers>,
     /// For LogAppendTime.
     pub clock: Box<dyn WallClock>,
@@ -103,9 +106,10 @@ pub struct Node {
     /// The broker's directories, and the directory of the metadata log if it is another one.
     directories: Vec<Arc<Directory>>,
     lifecycle: Mutex<Lifecycle>,
-    housekeeping: Mutex<Housekeeping>,
+    housekeeping: SharedHousekeeping,
     disk_watch: Mutex<DiskWatch>,
     scrubber: Scrubber,
+    workers: Box<dyn Workers>,
     /// When [`Node::advance`] has something to do besides ending long polls, in microseconds.
     next_chore: AtomicU64,
     /// A heartbeat must be sent before the next one is due.
@@ -113,7 +117,7 @@ pub struct Node {
     /// A part of the image could not be applied. It is tried again with the next heartbeat.
     must_repeat: AtomicBool,
     repeat_is_due: AtomicBool,
-    fault: Mutex<Option<NodeFault>>,
+    fault: OnceLock<NodeFault>,
     /// A response with a part of the metadata log, until the background thread applies it.
     metadata_response: Mutex<Option<(u64, PeerResponse)>>,
     has_metadata_response: AtomicBool,
@@ -159,7 +163,7 @@ impl Node {
 
     /// Set when the node cannot continue: the process must end, without [`Node::stop`]. Check after each turn.
     pub fn fault(&self) -> Option<NodeFault> {
-        self.fault.lock().clone()
+        self.fault.get().cloned()
     }
 
     /// Sets the authorizer for the life of the node. Returns false if the node has one already.
@@ -174,7 +178,7 @@ impl Node {
 
     /// The current settings, including dynamic ones. They may change at any time, so get them for each use.
     pub fn settings(&self) -> Arc<Settings> {
-        self.broker.common.settings()
+        self.broker.common.settings().to_arc()
     }
 
     /// Counts a new connection against the `connection_creation_rate` of its address.
@@ -207,13 +211,14 @@ impl Drop for Node {
     /// Drops pending writes. They refer to their partitions, and these keep the directory locked.
     fn drop(&mut self) {
         self.broker.common.host.tasks.close();
+        self.broker.common.host.tiering_tasks.close();
         drop(self.broker.common.host.store.take());
         for directory in &self.directories {
             let path = directory.path().into();
             directory.writer.fail(LogFault::Offline { path });
             directory.writer.turn();
-            directory.writer.sync_turn();
-            while directory.writer.flush_turn().is_some() {}
+            directory.writer.sync_all();
+            directory.writer.flush_all();
         }
     }
 }

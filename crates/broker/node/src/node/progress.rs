@@ -22,13 +22,12 @@ use crate::partitions::{Directory, LogOwner};
 use crate::waiting::gather::Wakes;
 
 impl Node {
-    pub(super) fn all_progressed(&self, done: Vec<Done<LogOwner>>, now: Now) {
+    pub(super) fn all_progressed(&self, mut done: Vec<Done<LogOwner>>, now: Now) {
         // Partitions first, because publishing an image with thousands of new topics would delay producers.
-        let (metadata, partitions): (Vec<_>, Vec<_>) =
-            done.into_iter().partition(|done| matches!(done.owner, LogOwner::Metadata));
-        for done in [partitions, metadata].into_iter().filter(|done| !done.is_empty()) {
+        let metadata: Vec<_> = done.extract_if(.., |done| matches!(done.owner, LogOwner::Metadata)).collect();
+        for done in [&done, &metadata].into_iter().filter(|done| !done.is_empty()) {
             let mut wakes = Wakes::default();
-            for Done { owner, progress } in &done {
+            for Done { owner, progress } in done {
                 self.progressed(owner, progress, now, &mut wakes);
             }
             wakes.wake_all();
@@ -54,7 +53,7 @@ impl Node {
             LogOwner::Metadata => {
                 let progressed = self.broker.metadata.raft.on_progress(progress, now, wakes);
                 if let Err(fault) = progressed.and_then(|()| self.follow_metadata_log(now)) {
-                    self.fault.lock().get_or_insert(fault);
+                    self.fault.get_or_init(|| fault);
                 }
             }
         }
@@ -154,9 +153,9 @@ impl Node {
         }
         self.broker.replicas.update_coordinators(wakes);
         if Arc::ptr_eq(directory, &self.broker.metadata.raft.directory()) {
-            self.fault.lock().get_or_insert(NodeFault::MetadataLog(fault));
+            self.fault.get_or_init(|| NodeFault::MetadataLog(fault));
         } else if self.broker.replicas.directories.iter().all(|directory| directory.is_offline()) {
-            self.fault.lock().get_or_insert(NodeFault::AllDirectories(fault));
+            self.fault.get_or_init(|| NodeFault::AllDirectories(fault));
         }
         self.heartbeat_at_once();
     }

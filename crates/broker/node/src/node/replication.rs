@@ -58,7 +58,11 @@ impl Node {
                 Err(why) => broker.common.log(StorageEvent::NotCopied { partition: partition.name(), why }),
             }
         }
-        self.truncate(truncations, now, &mut wakes);
+        if !truncations.is_empty() {
+            self.truncate(truncations, now, &mut wakes);
+            // Their segments wait for the removal.
+            self.note_next_chore();
+        }
         wakes.wake_all();
         broker.replicas.fetchers.applied(id, ids);
         broker.replicas.fetch_turn_of(id, now);

@@ -36,9 +36,11 @@ impl<'a> Services<'a> {
         &self.0.broker.common.host.store
     }
 
-    /// Sets what wakes the thread for `Background::Cluster`. Only the first call has an effect.
-    pub fn set_background_waker(self, waker: Waker) {
-        self.0.broker.common.host.tasks.host.get_or_init(|| waker);
+    /// Sets what wakes the threads for `Background::Cluster` and `Parallel::Tasks`. Only the first call has an effect.
+    pub fn set_wakers(self, background: Waker, tasks: Waker) {
+        let host = &self.0.broker.common.host;
+        host.tiering_tasks.host.get_or_init(|| background);
+        host.tasks.host.get_or_init(|| tasks);
     }
 
     pub fn cluster_id(self) -> &'a str {

@@ -24,6 +24,7 @@ use crate::broker::{Broker, Common, Coordinators, MetadataManager, ReplicaManage
 use crate::coordinators::producer_ids::ProducerIds;
 use crate::coordinators::{GroupCoordinators, ShareCoordinators, TransactionCoordinators};
 use crate::host::clock::WallClock;
+use crate::host::current::Current;
 use crate::host::events::{DiskEvent, EventLog, MetadataEvent, StorageEvent};
 use crate::host::fault::{NodeFault, RegistrationFault, StartFault};
 use crate::host::peers::Peers;
@@ -33,7 +34,7 @@ use crate::lifecycle::boot::directories::{self, Directories, Unusable};
 use crate::lifecycle::boot::markers::Markers;
 use crate::lifecycle::boot::{self, markers, partitions};
 use crate::lifecycle::disk_watch::DiskWatch;
-use crate::lifecycle::housekeeping::Housekeeping;
+use crate::lifecycle::housekeeping::SharedHousekeeping;
 use crate::lifecycle::publisher::Publisher;
 use crate::lifecycle::registration::assignments::Assignments;
 use crate::lifecycle::registration::controller_registration::ControllerRegistration;
@@ -70,7 +71,6 @@ pub(super) struct Starting {
     pub(super) markers: Markers,
     /// For the registration after a crash.
     pub(super) durable_topics: Vec<Uuid>,
-    workers: Box<dyn Workers>,
 }
 
 impl Node {
@@ -89,7 +89,7 @@ impl Node {
         let cut = loaded.cut.take();
         let start = loaded.start.clone();
         let not_applied = not_applied(loaded.images.latest(), &settings);
-        let node = Node::assemble(&directories, settings.clone(), loaded, clock, rng, now);
+        let node = Node::assemble(&directories, settings.clone(), loaded, workers, clock, rng, now);
         for Unusable { dir, fault } in &directories.unusable {
             node.broker.common.log(DiskEvent::Offline { dir: dir.clone(), fault: fault.clone() });
         }
@@ -117,7 +117,7 @@ impl Node {
                 -1 => durable_topics(&node.broker),
                 _ => Vec::new(),
             };
-            *node.starting.lock() = Some(Starting { directories, markers, durable_topics, workers });
+            *node.starting.lock() = Some(Starting { directories, markers, durable_topics });
         }
         node.note_next_chore();
         Ok(Arc::new(node))
@@ -127,6 +127,7 @@ impl Node {
         directories: &Directories,
         settings: Arc<Settings>,
         loaded: Loaded,
+        workers: Box<dyn Workers>,
         clock: Box<dyn WallClock>,
         mut rng: SharedRng,
         now: Now,
@@ -154,7 +155,7 @@ impl Node {
             cluster_id: directories.cluster_id.clone(),
             epoch: AtomicI64::new(-1),
             image: ImageCell::new(Arc::default()),
-            settings: RwLock::new(settings.clone()),
+            settings: Current::new(settings.clone()),
             access: access(&settings, &events),
             host: host(peers, clock, rng, events),
             is_stopping: AtomicBool::new(false),
@@ -177,7 +178,7 @@ impl Node {
             broker: Arc::new(broker),
             directories: directories.all.clone(),
             lifecycle: Mutex::new(Lifecycle::new(&settings, incarnation_id)),
-            housekeeping: Mutex::new(Housekeeping::new(&settings, now.mono)),
+            housekeeping: SharedHousekeeping::new(&settings, now.mono),
             disk_watch: Mutex::new(DiskWatch::new(&directories.all, &settings, now.mono)),
             scrubber: Scrubber::default(),
             publisher: Publisher {
@@ -188,7 +189,8 @@ impl Node {
             must_heartbeat: AtomicBool::new(false),
             must_repeat: AtomicBool::new(false),
             repeat_is_due: AtomicBool::new(false),
-            fault: Mutex::new(None),
+            fault: OnceLock::new(),
+            workers,
             metadata_response: Mutex::new(None),
             has_metadata_response: AtomicBool::new(false),
             starting: Mutex::new(None),
@@ -222,11 +224,12 @@ impl Node {
             *self.start_fault.lock() = Some(StartFault::Tiered(topics));
             return;
         }
-        let Some(Starting { directories, markers, workers, .. }) = self.starting.lock().take() else {
+        let Some(Starting { directories, markers, .. }) = self.starting.lock().take() else {
             return;
         };
         let deletion_queue = &self.publisher.deletion_queue;
-        let opened = partitions::open(&directories, &markers, &self.broker, deletion_queue, &*workers, now);
+        let opened =
+            partitions::open(&directories, &markers, &self.broker, deletion_queue, &*self.workers, now);
         let partitions::Findings { failed, has_lost_records } = match opened {
             Ok(findings) => findings,
             Err(fault) => {
@@ -345,7 +348,7 @@ fn replica_manager(
         fetchers: Fetchers::default(),
         follower_waits: FollowerWaits::default(),
         isr_changes: IsrChanges::default(),
-        fetch_sessions: Mutex::new(FetchSessionCache::new(
+        fetch_sessions: RwLock::new(FetchSessionCache::new(
             settings.fetch.session_cache_slots.max(0) as usize,
             settings.limits.fetch_session_partitions,
         )),
@@ -372,6 +375,7 @@ fn host(peers: Arc<Peers>, clock: Box<dyn WallClock>, rng: SharedRng, events: Ar
         peers,
         timers: Timers::new(),
         tasks: Arc::default(),
+        tiering_tasks: Arc::default(),
         store: Arc::default(),
         clock: clock.into(),
         rng,

@@ -18,6 +18,9 @@ const REMOVALS_MAX: usize = 16;
 /// Number of files of a deleted log after which a stop begins no further segment.
 const REMOVED_FILES_MAX: usize = 16;
 
+/// A further thread closes logs for each of this number.
+const LOGS_PER_THREAD: usize = 500;
+
 impl Node {
     /// Begins the controlled shutdown: other brokers become leaders of the partitions while this node still serves
     /// clients. The host keeps calling [`Node::advance`] until the phase is [`Phase::Stopped`](crate::Phase::Stopped),
@@ -71,12 +74,20 @@ impl Node {
         let mut wakes = Wakes::default();
         self.remove_deleted(&mut wakes);
         let partitions = self.broker.replicas.partitions.all();
+        let threads = self
+            .broker
+            .common
+            .static_settings
+            .threads
+            .processors
+            .min(partitions.len().div_ceil(LOGS_PER_THREAD));
+        let on_threads = |work: &(dyn Fn() + Sync)| self.workers.run(threads.max(1), work);
         let mut closed = Vec::new();
         if self.has_open_logs.load(Ordering::Acquire) {
             for directory in
                 self.broker.replicas.directories.iter().filter(|directory| !directory.is_offline())
             {
-                match checkpoints::close_logs(directory, &partitions) {
+                match checkpoints::close_logs(directory, &partitions, &on_threads) {
                     Ok(()) => closed.push(directory),
                     Err(fault) => self.directory_failed(directory, fault, &mut wakes),
                 }
@@ -100,7 +111,7 @@ impl Node {
         let broker_epoch = self.broker.common.epoch();
         // A directory with only the metadata log gets no marker: Kafka neither reads nor removes one there.
         for directory in closed {
-            let left = checkpoints::leave_clean(directory, &partitions, broker_epoch);
+            let left = checkpoints::leave_clean(directory, &partitions, broker_epoch, &on_threads);
             if let Err(fault) = left {
                 self.directory_failed(directory, fault, &mut wakes);
             }

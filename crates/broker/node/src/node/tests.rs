@@ -375,3 +375,16 @@ fn the_directory_of_a_replica_that_is_lost_with_its_epoch_is_reported_again() {
     let sent = repeated_to_next_controller(&node, NOW);
     assert!(sent.contains(&ApiKey::AssignReplicasToDirs), "{sent:?}");
 }
+
+#[test]
+fn a_leader_whose_log_begins_where_this_one_ends_is_checked_by_its_snapshot() {
+    for (behind, copies_snapshot) in [(0, true), (1, false)] {
+        let (node, _) = leader();
+        let metadata = &node.broker.metadata;
+        let end = metadata.raft.position().end.offset;
+        let mut response = klamm_wire::fetch::PartitionData::default();
+        response.snapshot_id.end_offset = end - behind;
+        metadata.compare_log(end - 2, response).expect("no record differs");
+        assert_eq!(metadata.fetcher.lock().is_copying_snapshot(), copies_snapshot);
+    }
+}

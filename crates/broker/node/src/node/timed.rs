@@ -17,7 +17,14 @@ struct Timed {
 }
 
 /// Their next time is an atomic read.
-const PARTS: [Timed; 10] = [
+const PARTS: [Timed; 11] = [
+    Timed {
+        next_due: |node| node.broker.coordinators.transactions.next_due(),
+        advance: |node, now| {
+            let common = &node.broker.common;
+            node.broker.coordinators.transactions.advance(&common.settings(), &common.image, now);
+        },
+    },
     Timed {
         next_due: |node| node.broker.replicas.shares.next_due(),
         advance: |node, now| node.broker.replicas.shares.advance(now.mono),
@@ -62,7 +69,7 @@ const PARTS: [Timed; 10] = [
 ];
 
 /// Their next time is behind a lock.
-const CHORES: [Timed; 9] = [
+const CHORES: [Timed; 8] = [
     Timed {
         next_due: |node| node.broker.common.host.events.next_due(),
         advance: |node, now| node.broker.common.host.events.advance(now.mono),
@@ -95,14 +102,10 @@ const CHORES: [Timed; 9] = [
         advance: |node, now| node.broker.replicas.moves.advance(now.mono),
     },
     Timed {
-        next_due: |node| node.broker.coordinators.transactions.next_due(),
-        advance: |node, now| node.advance_transactions(now),
-    },
-    Timed {
-        next_due: |node| node.housekeeping.lock().next_due(node.publisher.deletion_queue.next_due()),
+        next_due: |node| node.housekeeping.next_due(node.publisher.deletion_queue.next_due()),
         advance: |node, now| {
             let deletion_queue = node.publisher.deletion_queue.next_due();
-            node.housekeeping.lock().advance(now.mono, deletion_queue);
+            node.housekeeping.change(|jobs| jobs.advance(now.mono, deletion_queue));
         },
     },
 ];
@@ -156,14 +159,6 @@ impl Node {
             }
         }
     }
-
-    fn advance_transactions(&self, now: Now) {
-        let transactions = &self.broker.coordinators.transactions;
-        let common = &self.broker.common;
-        if transactions.next_due() <= now.mono {
-            transactions.advance(&common.settings(), &common.image, now);
-        }
-    }
 }
 
 fn earliest_timer(node: &Node) -> Mono {
@@ -176,7 +171,7 @@ fn watch_disks(node: &Node, now: Now) {
     node.assignments.report(&reports);
     // Without retention, nothing frees the space of old segments, not even DeleteRecords.
     if node.broker.replicas.directories.iter().any(|it| !it.is_offline() && it.space.is_full()) {
-        node.housekeeping.lock().resume_retention();
+        node.housekeeping.change(|jobs| jobs.resume_retention());
     }
     wakes.wake_all();
 }

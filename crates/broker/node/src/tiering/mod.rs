@@ -33,7 +33,7 @@ use crate::partitions::Partition;
 /// Starts the work that belongs to no replica.
 pub fn start(replicas: &Arc<ReplicaManager>, coordinators: &Arc<Coordinators>) {
     if let Some(storage) = &replicas.remote {
-        let tasks = &replicas.common.host.tasks;
+        let tasks = &replicas.common.host.tiering_tasks;
         tasks.spawn(Box::pin(sweep::run(replicas.clone(), storage.clone())));
         if storage.settings().backup_interval_ms > 0 {
             tasks.spawn(Box::pin(backup::run(replicas.clone(), coordinators.clone(), storage.clone())));

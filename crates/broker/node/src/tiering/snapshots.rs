@@ -147,7 +147,7 @@ fn replace(replicas: &ReplicaManager, reader: &CatalogueReader, snapshot: Option
             _ => Ok(()),
         },
     };
-    replicas.common.host.tasks.spawn(Box::pin(async move {
+    replicas.common.host.tiering_tasks.spawn(Box::pin(async move {
         if let Err(fault) = directory.reads.run_own(work).await {
             common.log(RemoteEvent::NoSnapshot { cause: fault.to_string() });
         }

@@ -62,7 +62,7 @@ pub fn start(
             attempt: None,
             deletions: Deletions::default(),
         };
-        replicas.common.host.tasks.spawn(Box::pin(task.run()));
+        replicas.common.host.tiering_tasks.spawn(Box::pin(task.run()));
         log
     });
     log.clone()

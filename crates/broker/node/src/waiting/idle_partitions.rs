@@ -57,6 +57,12 @@ impl IdleChanges {
         (std::mem::take(&mut state.changed), state.count)
     }
 
+    /// The number of all changes, unless [`IdleChanges::take`] would return some. Called with the same lock, for reading.
+    pub fn count_if_taken(&self) -> Option<u64> {
+        let state = self.0.lock();
+        state.changed.is_empty().then_some(state.count)
+    }
+
     /// Ends the waiting of a fetch when there are more changes than `count`, which may be now.
     pub fn interrupt_after(&self, count: u64, fetch: &Arc<Gather>, wakes: &mut Wakes) {
         let mut state = self.0.lock();

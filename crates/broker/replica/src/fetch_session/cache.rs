@@ -3,12 +3,15 @@
 //! A new session may evict one that has been idle for two minutes; otherwise the smallest one, if it is
 //! older than two minutes and smaller than the new one. Followers may also evict any consumer's session,
 //! consumers never a follower's.
+//!
+//! Each session has a lock, so the methods with `&self` serve different sessions at the same time. Most fetches need no others.
 
 mod idle;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_base::ErrorCode;
+use klamm_base::owned::{Mutex, MutexGuard};
 use klamm_base::rng::Rng;
 
 use super::session::SessionPartitions;
@@ -21,21 +24,47 @@ use super::{
 /// (Kafka: `MIN_INCREMENTAL_FETCH_SESSION_EVICTION_MS`).
 const EVICTION_MS: u64 = 120_000;
 
+/// A session that is in use is moved in the orders of eviction at this interval, so it may be evicted this much earlier.
+const REORDERING_MS: u64 = 1_000;
+
 /// Order of eviction: consumers before followers, small before large.
 type EvictableKey = (bool, usize, i32);
 
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 struct Session {
     id: i32,
     is_follower: bool,
     uses_topic_ids: bool,
+    created_ms: u64,
+    /// The time and the number of partitions when the session was last put into the orders of eviction.
+    ordered_ms: u64,
+    ordered_size: usize,
+    state: Mutex<SessionState>,
+}
+
+/// What each fetch changes.
+#[derive(Debug)]
+struct SessionState {
     /// The epoch the next request must carry.
     epoch: i32,
-    created_ms: u64,
     last_used_ms: u64,
     partitions: SessionPartitions,
-    /// Partitions when the session was last put into the eviction order.
-    ordered_size: usize,
+}
+
+impl SessionState {
+    /// Counts a request, and replaces `asked` with all partitions that it reads.
+    fn advance(
+        &mut self,
+        session_id: i32,
+        asked: &mut Vec<(FetchKey, PartitionFetch)>,
+        now_ms: u64,
+    ) -> FetchContext {
+        self.epoch = next_epoch(self.epoch);
+        self.last_used_ms = now_ms;
+        asked.clear();
+        asked.extend(self.partitions.iter().map(|(key, fetch)| (key.clone(), *fetch)));
+        FetchContext::Incremental { session_id, epoch: self.epoch }
+    }
 }
 
 impl Session {
@@ -46,7 +75,7 @@ impl Session {
 
 /// All sessions, at most `max_slots` (`max.incremental.fetch.session.cache.slots`) with at most `max_partitions` in
 /// all. Times are monotonic milliseconds.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub struct FetchSessionCache {
     max_slots: usize,
     max_partitions: usize,
@@ -95,6 +124,30 @@ impl FetchSessionCache {
         self.partitions
     }
 
+    /// Does what [`FetchSessionCache::begin`] would do, if that concerns no other session. Otherwise it returns `None`, and
+    /// the caller must pass the request to that function.
+    pub fn try_begin(
+        &self,
+        request: SessionRequest,
+        asked: &mut Vec<(FetchKey, PartitionFetch)>,
+        forgotten: &Forgotten,
+        now_ms: u64,
+    ) -> Option<FetchContext> {
+        if request.session_id == NO_SESSION && request.epoch == FINAL_EPOCH {
+            return Some(FetchContext::Sessionless);
+        }
+        let session = self.sessions.get(&request.session_id)?;
+        let mut state = session.state.lock();
+        let keeps_its_place = state.epoch == request.epoch
+            && session.uses_topic_ids == request.uses_topic_ids
+            && now_ms < session.ordered_ms + REORDERING_MS
+            && (1..=request.partitions_max).contains(&session.ordered_size)
+            && forgotten.is_empty();
+        let is_applied =
+            keeps_its_place && asked.iter().all(|(key, fetch)| state.partitions.update(key, *fetch));
+        is_applied.then(|| state.advance(request.session_id, asked, now_ms))
+    }
+
     /// Takes a request's session part. `asked` is what the request names, each partition once; for an incremental
     /// request it is replaced by the partitions of the session that are not idle, in its order.
     ///
@@ -118,21 +171,23 @@ impl FetchSessionCache {
             let SessionRequest { uses_topic_ids, is_follower, .. } = request;
             return Ok(FetchContext::Full { uses_topic_ids, is_follower });
         }
-        let Some(session) = self.sessions.get_mut(&request.session_id) else {
+        let Some(session) = self.sessions.get(&request.session_id) else {
             return Err(ErrorCode::FetchSessionIdNotFound);
         };
-        if session.epoch != request.epoch {
+        let mut state = session.state.lock();
+        if state.epoch != request.epoch {
             return Err(ErrorCode::InvalidFetchSessionEpoch);
         }
         if session.uses_topic_ids != request.uses_topic_ids {
             return Err(ErrorCode::FetchSessionTopicIdError);
         }
-        let before = session.partitions.len();
+        let before = state.partitions.len();
         for (key, fetch) in asked.iter() {
-            session.partitions.ask(key.clone(), *fetch);
+            state.partitions.ask(key.clone(), *fetch);
         }
-        session.partitions.forget(forgotten);
-        let after = session.partitions.len();
+        state.partitions.forget(forgotten);
+        let after = state.partitions.len();
+        drop(state);
         self.partitions = self.partitions + after - before;
         if after == 0 {
             self.remove(request.session_id);
@@ -143,12 +198,8 @@ impl FetchSessionCache {
             self.evictions += 1;
             return Err(ErrorCode::FetchSessionIdNotFound);
         }
-        session.epoch = next_epoch(session.epoch);
-        let epoch = session.epoch;
-        asked.clear();
-        asked.extend(session.partitions.iter().map(|(key, fetch)| (key.clone(), *fetch)));
         self.touch(request.session_id, now_ms);
-        Ok(FetchContext::Incremental { session_id: request.session_id, epoch })
+        Ok(self.sessions[&request.session_id].state.lock().advance(request.session_id, asked, now_ms))
     }
 
     /// The responses that [`FetchSessionCache::finish`] would leave in the response.
@@ -156,7 +207,7 @@ impl FetchSessionCache {
         let FetchContext::Incremental { session_id, epoch } = context else {
             return responses.iter().collect();
         };
-        let Some(session) = self.sessions.get(&session_id).filter(|session| session.epoch == epoch) else {
+        let Some(session) = self.expecting(session_id, epoch) else {
             return Vec::new();
         };
         responses
@@ -165,38 +216,29 @@ impl FetchSessionCache {
             .collect()
     }
 
-    /// Completes the response: removes from `answers` what an incremental one leaves out, or opens the new session with
-    /// [what it begins with](SessionPartitions::opened_by).
-    /// Returns the session id of the response.
-    ///
-    /// # Errors
-    /// `INVALID_FETCH_SESSION_EPOCH` with the session's id when another request of the session came in between.
-    pub fn finish<A: Answered>(
-        &mut self,
-        context: FetchContext,
-        opened: SessionPartitions,
-        responses: &mut Vec<A>,
-        now_ms: u64,
-        rng: &mut dyn Rng,
-    ) -> (i32, ErrorCode) {
-        match context {
-            FetchContext::Sessionless => (NO_SESSION, ErrorCode::None),
-            FetchContext::Full { uses_topic_ids, is_follower } => {
-                (self.maybe_create(uses_topic_ids, is_follower, opened, now_ms, rng), ErrorCode::None)
-            }
-            FetchContext::Incremental { session_id, epoch } => {
-                let expected = self.sessions.get_mut(&session_id).filter(|session| session.epoch == epoch);
-                let Some(session) = expected else {
-                    responses.clear();
-                    return (session_id, ErrorCode::InvalidFetchSessionEpoch);
-                };
-                responses.retain(|response| session.partitions.tell(response.key(), response.news()));
-                (session_id, ErrorCode::None)
-            }
-        }
+    /// Removes from `responses` what an incremental response leaves out. Returns the session id of the response, and
+    /// `INVALID_FETCH_SESSION_EPOCH` when another request of the session came in between. A full response gets its id from
+    /// [`FetchSessionCache::open`].
+    pub fn finish<A: Answered>(&self, context: FetchContext, responses: &mut Vec<A>) -> (i32, ErrorCode) {
+        let FetchContext::Incremental { session_id, epoch } = context else {
+            return (NO_SESSION, ErrorCode::None);
+        };
+        let Some(mut session) = self.expecting(session_id, epoch) else {
+            responses.clear();
+            return (session_id, ErrorCode::InvalidFetchSessionEpoch);
+        };
+        responses.retain(|response| session.partitions.tell(response.key(), response.news()));
+        (session_id, ErrorCode::None)
     }
 
-    fn maybe_create(
+    /// Locks a session, if its next request must have this epoch.
+    fn expecting(&self, id: i32, epoch: i32) -> Option<MutexGuard<'_, SessionState>> {
+        Some(self.sessions.get(&id)?.state.lock()).filter(|state| state.epoch == epoch)
+    }
+
+    /// Opens the session of a full fetch with [what it begins with](SessionPartitions::opened_by). Returns its id, or
+    /// [`NO_SESSION`] if there is no room.
+    pub fn open(
         &mut self,
         uses_topic_ids: bool,
         is_follower: bool,
@@ -225,11 +267,14 @@ impl FetchSessionCache {
             id,
             is_follower,
             uses_topic_ids,
-            epoch: next_epoch(INITIAL_EPOCH),
             created_ms: now_ms,
-            last_used_ms: now_ms,
+            ordered_ms: now_ms,
             ordered_size: partitions.len(),
-            partitions,
+            state: Mutex::new(SessionState {
+                epoch: next_epoch(INITIAL_EPOCH),
+                last_used_ms: now_ms,
+                partitions,
+            }),
         };
         self.sessions.insert(id, session);
         self.touch(id, now_ms);
@@ -253,8 +298,8 @@ impl FetchSessionCache {
 
     fn remove(&mut self, id: i32) {
         if let Some(session) = self.sessions.remove(&id) {
-            self.partitions -= session.partitions.len();
-            self.last_used.remove(&(session.last_used_ms, id));
+            self.partitions -= session.state.lock().partitions.len();
+            self.last_used.remove(&(session.ordered_ms, id));
             self.evictable_by_all.remove(&session.evictable_key());
             self.evictable_by_followers.remove(&session.evictable_key());
         }
@@ -263,11 +308,11 @@ impl FetchSessionCache {
     /// Notes a use: moves the session in both orders.
     fn touch(&mut self, id: i32, now_ms: u64) {
         let session = self.sessions.get_mut(&id).expect("only sessions of the cache are touched");
-        self.last_used.remove(&(session.last_used_ms, id));
+        self.last_used.remove(&(session.ordered_ms, id));
         self.evictable_by_all.remove(&session.evictable_key());
         self.evictable_by_followers.remove(&session.evictable_key());
-        session.last_used_ms = now_ms;
-        session.ordered_size = session.partitions.len();
+        session.ordered_ms = now_ms;
+        session.ordered_size = session.state.lock().partitions.len();
         self.last_used.insert((now_ms, id));
         let is_old = now_ms.saturating_sub(session.created_ms) > EVICTION_MS;
         if is_old {

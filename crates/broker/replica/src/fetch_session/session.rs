@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashMap};
 
 use klamm_base::ErrorCode;
 
-use super::{Answered, FetchContext, FetchKey, Forgotten, PartitionFetch, PartitionNews};
+use super::{Answered, FetchKey, Forgotten, PartitionFetch, PartitionNews};
 
 /// What is remembered of one partition.
 #[derive(Clone, Debug)]
@@ -40,15 +40,13 @@ pub struct SessionPartitions {
 }
 
 impl SessionPartitions {
-    /// What a session that a response opens begins with; nothing when it opens none. Made before the cache is locked: there
+    /// What a session that a response opens begins with. Made before the cache is locked: there
     /// may be a hundred thousand.
-    pub fn opened_by<A: Answered>(context: FetchContext, responses: &[A]) -> SessionPartitions {
+    pub fn opened_by<A: Answered>(responses: &[A]) -> SessionPartitions {
         let mut opened = SessionPartitions::default();
-        if let FetchContext::Full { .. } = context {
-            opened.turns.reserve(responses.len());
-            for response in responses {
-                opened.remember(response.key().clone(), *response.fetch(), response.news());
-            }
+        opened.turns.reserve(responses.len());
+        for response in responses {
+            opened.remember(response.key().clone(), *response.fetch(), response.news());
         }
         opened
     }
@@ -63,17 +61,25 @@ impl SessionPartitions {
 
     /// Adds a partition or changes what is asked of it; its turn stays.
     pub(super) fn ask(&mut self, key: FetchKey, fetch: PartitionFetch) {
-        self.wake(&key);
-        match self.turns.get(&key).and_then(|turn| self.by_turn.get_mut(turn)) {
-            Some(known) => known.fetch = fetch,
-            None => self.push(CachedPartition {
+        if !self.update(&key, fetch) {
+            self.push(CachedPartition {
                 key,
                 fetch,
                 high_watermark: -1,
                 log_start_offset: -1,
                 replicated_end: -1,
-            }),
+            });
         }
+    }
+
+    /// Changes what is asked of a partition. Returns false if the session does not have it.
+    pub(super) fn update(&mut self, key: &FetchKey, fetch: PartitionFetch) -> bool {
+        self.wake(key);
+        let Some(known) = self.turns.get(key).and_then(|turn| self.by_turn.get_mut(turn)) else {
+            return false;
+        };
+        known.fetch = fetch;
+        true
     }
 
     /// Adds a partition whose first response goes out now.

@@ -83,17 +83,27 @@ impl Broker {
         let mut asked: Vec<_> =
             asked.iter().map(|(partition, offset)| (key(*partition), at(*offset))).collect();
         let forgotten = Forgotten::from_iter([(key(0).topic, forgotten.to_vec())]);
-        let context = match self.cache.begin(request, &mut asked, &forgotten, self.now_ms) {
-            Ok(context) => context,
-            Err(error) => return (0, error, Vec::new()),
-        };
+        let begun = self.cache.try_begin(request, &mut asked, &forgotten, self.now_ms);
+        let context =
+            match begun.map_or_else(|| self.cache.begin(request, &mut asked, &forgotten, self.now_ms), Ok) {
+                Ok(context) => context,
+                Err(error) => return (0, error, Vec::new()),
+            };
         let response = |(key, fetch): (FetchKey, PartitionFetch)| {
             let special = news.iter().find(|(partition, _)| *partition == key.partition);
             Response { news: special.map_or(QUIET, |(_, news)| *news), key, fetch }
         };
         let mut responses: Vec<_> = asked.into_iter().map(response).collect();
-        let opened = SessionPartitions::opened_by(context, &responses);
-        let (id, error) = self.cache.finish(context, opened, &mut responses, self.now_ms, &mut self.rng);
+        let (id, error) = match context {
+            FetchContext::Full { uses_topic_ids, is_follower } => {
+                let opened = SessionPartitions::opened_by(&responses);
+                (
+                    self.cache.open(uses_topic_ids, is_follower, opened, self.now_ms, &mut self.rng),
+                    ErrorCode::None,
+                )
+            }
+            _ => self.cache.finish(context, &mut responses),
+        };
         (
             id,
             error,
@@ -207,13 +217,7 @@ fn a_request_in_between_spoils_the_answer() {
     broker.fetch(0, 0, &[(0, 5)], &[]);
     let sleeping = broker.cache.begin(consumer(1, 1), &mut Vec::new(), &Forgotten::default(), 0).unwrap();
     assert_eq!(broker.fetch(1, 2, &[], &[]), ok(1, &[]));
-    let late = broker.cache.finish(
-        sleeping,
-        SessionPartitions::default(),
-        &mut Vec::<Response>::new(),
-        0,
-        &mut broker.rng,
-    );
+    let late = broker.cache.finish(sleeping, &mut Vec::<Response>::new());
     assert_eq!(late, (1, ErrorCode::InvalidFetchSessionEpoch));
 }
 

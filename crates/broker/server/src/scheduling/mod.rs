@@ -10,7 +10,7 @@
 //! | `Long` | to the controller; above 32 KiB, except Produce; fetches of thousands of partitions | `klamm-long`, of lower priority |
 //! | `Listing` | about everything, such as Metadata of all topics | `klamm-long`, one at a time |
 //!
-//! Two steps of `Short` requests may take long too, and are left to `klamm-slow-work`, a thread of lower priority: the
+//! Two steps of `Short` requests may take long too, and are left to the threads `klamm-slow-work`, of lower priority: the
 //! validation of batches that decompress to many bytes or are recompressed, and searches for a timestamp
 //! (`node/waiting/slow_work`).
 //!
@@ -22,12 +22,12 @@
 //! | Where | Behind | At most |
 //! |---|---|---|
 //! | in the socket, while memory is used up ([`pool`]) | all connections | 5 s, after which stalled connections are closed |
-//! | in the socket, while earlier requests are answered (`connection/in_flight`). Produce requests do not wait | its own connection | as long as these take. A waiting Fetch of the metadata log responds at once |
+//! | in the socket, while earlier requests are answered (`connection/in_flight`). Produce requests do not wait, nor do the writes of coordinators | its own connection | as long as these take. A waiting Fetch of the metadata log responds at once |
 //! | for a turn on the network thread ([`run_queue`]) | connections that have used less processor time | about 0.5 ms if its client sends few requests |
 //! | `Long`, `LongOfNode`: for the thread ([`request_threads`]) | one step of each other request | some milliseconds for each |
 //! | `Listing`: for its turn | one listing of each other client address | 0.1 s for each, with 20,000 partitions |
 //! | slow work: for its turn | one batch or search of each other client address | 1 s for each, with batches of 256 MiB |
-//! | Fetch of records that are not in the page cache: for a thread of their log directory (`host/readers`) | one read of each other client address | as long as the disk takes |
+//! | Fetch of records that are not in the page cache: for a thread of their log directory (`host/work`) | one read of each other client address | as long as the disk takes |
 //! | Produce with a schema id that is not cached: for the registry (`node/waiting/schema_lookups`) | one lookup of each other client address | 10 s |
 //! | Produce behind slow work or such a lookup (`node/waiting/slow_work/produce_order`) | its own connection | as long as that takes |
 //!
@@ -44,6 +44,7 @@ pub mod run_queue;
 pub mod runtime_thread;
 pub mod spread;
 pub mod start_threads;
+pub mod thread_group;
 
 /// What connections of clients share with each other, and the same for connections of other nodes.
 #[derive(Clone)]

@@ -1,4 +1,4 @@
-//! Threads for the start of a node: many logs are opened at once (`num.recovery.threads.per.data.dir`).
+//! Threads for the start and the stop of a node: many logs are opened or closed at once (`num.recovery.threads.per.data.dir`).
 
 use std::thread;
 

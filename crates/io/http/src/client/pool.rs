@@ -19,7 +19,8 @@ use crate::head::Method;
 /// Maximum number of idle connections.
 const IDLE_MAX: usize = 128;
 
-/// Keeps connections open between requests. Use it on one runtime, and with one [`Fetch::tls`] for each server.
+/// Keeps connections open between requests. Use it with one [`Fetch::tls`] for each server. A connection works only while
+/// the runtime that has opened it is running.
 pub struct Pool {
     idle_time_max: Duration,
     idle: Arc<Mutex<IdleConnections>>,

@@ -15,7 +15,6 @@ mod supervisor;
 
 use std::io;
 use std::sync::Arc;
-use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 use klamm_config::nearest;
@@ -29,7 +28,7 @@ use klamm_server::listener::{Bound, Listener, bind, machine_name};
 use klamm_server::observing::lock_profile;
 use klamm_server::panics::in_owned_state;
 use klamm_server::scheduling::start_threads::StartThreads;
-use klamm_server::serving::{Serving, ServingThreads, join};
+use klamm_server::serving::{Serving, ServingThreads};
 use klamm_server::{Clock, OsRng, logging};
 use klamm_settings::{Endpoint, Settings};
 use tokio::sync::oneshot;
@@ -108,7 +107,7 @@ async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<St
         return signals.or_exit_on_signal(stopped).await.map(|()| signals.stopped_by());
     }
     let store = store.map(|store| StoreThread::start(store, &node)).transpose().map_err(no_thread)?;
-    let (work, disk_threads) = Work::start(node, clock).map_err(no_thread)?;
+    let work = Work::start(node, clock).map_err(no_thread)?;
     let (mut serving, observed) = Serving::start(&work, &settings.sockets).map_err(no_thread)?;
     let (controller_listeners, broker_listeners): (Vec<_>, Vec<_>) =
         listeners.into_iter().partition(|bound| bound.role == ListenerRole::Controller);
@@ -145,7 +144,7 @@ async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<St
     drop(store);
     http_tasks.shutdown().await;
     let threads = serving.close().await;
-    let stopped = on_own_thread("klamm-stop", move || stop(threads, &work, disk_threads, node_id))?;
+    let stopped = on_own_thread("klamm-stop", move || stop(threads, &work, node_id))?;
     let stopped = signals.or_exit_on_signal(stopped).await;
     match started {
         Err(Some(fault)) => Err(fault),
@@ -398,15 +397,9 @@ fn with_suggestion(name: &str) -> String {
 }
 
 /// Stops the threads and the node. The listeners are closed, and timers do not run any more.
-fn stop(
-    threads: ServingThreads,
-    work: &Work,
-    disk_threads: Vec<JoinHandle<()>>,
-    node_id: i32,
-) -> Result<(), ServerFault> {
+fn stop(threads: ServingThreads, work: &Work, node_id: i32) -> Result<(), ServerFault> {
     threads.stop();
     work.stop_threads();
-    disk_threads.into_iter().for_each(join);
     stop_node(&work.node, work.clock, node_id)
 }
 

@@ -71,7 +71,7 @@ fn close_many(disk: &SimDisk, cut: u64) -> Option<Vec<Written>> {
     let before =
         logs.iter().map(|log| Written { bytes: read_all(log, 0), recovery_point: log.ends().recovery_point });
     let before = before.collect();
-    let closed = dir.close_logs(&mut logs);
+    let closed = dir.close_logs(&mut logs, klamm_log::ON_THIS_THREAD);
     assert_eq!(closed.is_ok(), cut == 0);
     Some(before)
 }

@@ -137,7 +137,7 @@ impl House {
 
     /// A stop in good order. The writer has nothing left to do.
     pub fn stop(&mut self) -> Result<(), LogFault> {
-        self.dir.close_logs(self.logs.values_mut())?;
+        self.dir.close_logs(self.logs.values_mut(), klamm_log::ON_THIS_THREAD)?;
         for which in [Checkpoint::RecoveryPoint, Checkpoint::LogStart, Checkpoint::HighWatermark] {
             self.write_checkpoint(which)?;
         }

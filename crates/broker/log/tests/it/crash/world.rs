@@ -312,7 +312,7 @@ impl World {
 
     fn finish_turns(&mut self) {
         self.finish_syncs();
-        while self.writer.has_flush_work() {
+        while self.writer.ready_flushes() > 0 {
             self.flush_turn();
         }
     }

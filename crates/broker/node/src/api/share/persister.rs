@@ -27,8 +27,8 @@ const ATTEMPT_MS: u32 = 10_000;
 /// The pause between attempts doubles from the first value to the second.
 const FIRST_PAUSE_MS: i64 = 5;
 const PAUSE_MAX_MS: i64 = 250;
-/// Number of connections to each other broker. Kafka handles only one request of a connection at a time.
-const LANES: u32 = 4;
+/// Minimum number of connections to each other broker. Kafka handles only one request of a connection at a time.
+const LANES_MIN: u32 = 4;
 
 /// Sends requests of one kind, and repeats those that may succeed later. Returns a response for each
 /// partition.
@@ -182,7 +182,7 @@ fn call<Q: StateApi>(
     group_id: &str,
     requests: Requests,
 ) -> Boxed<'static, Result<Responses, PeerFault>> {
-    let lane = requests[0].0.partition.unsigned_abs() % LANES;
+    let lane = requests[0].0.partition.unsigned_abs() % common.connections_per_broker().max(LANES_MIN);
     let response = common.host.peers.call(
         peer,
         Channel::ShareState(lane),

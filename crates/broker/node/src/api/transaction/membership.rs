@@ -188,13 +188,15 @@ impl Membership {
         };
         let to = Peer { host, port };
         let transactions = &settings.transactions;
+        let channel =
+            Channel::Transactions(self.producer.id as u32 % coordinators.common.connections_per_broker());
         let mut waited_ms = 0;
         loop {
             let response = coordinators
                 .common
                 .host
                 .peers
-                .call(to.clone(), Channel::Transactions, REQUEST_TIMEOUT_MS, self.request(protocol))
+                .call(to.clone(), channel, REQUEST_TIMEOUT_MS, self.request(protocol))
                 .await;
             coordinators
                 .common

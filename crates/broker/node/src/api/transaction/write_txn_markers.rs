@@ -15,7 +15,7 @@ use klamm_wire::write_txn_markers::{
 use klamm_wire::{ApiKey, WriteTxnMarkersRequest, WriteTxnMarkersResponse};
 
 use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
-use crate::broker::Coordinators;
+use crate::broker::ReplicaManager;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::coordinators::Marker;
 use crate::host::request::RequestContext;
@@ -30,32 +30,33 @@ pub const API: Api = Api {
         (Operation::ClusterAction, ResourceType::Cluster),
     ]),
     cost: Cost::Request,
-    handler: handler!(coordinators, |context, request| handle(coordinators, context, request).await),
+    handler: handler!(replicas, |context, request| handle(replicas, context, request).await),
 };
 
 pub async fn handle(
-    coordinators: &Coordinators,
+    replicas: &ReplicaManager,
     context: &RequestContext,
     request: WriteTxnMarkersRequest,
 ) -> WriteTxnMarkersResponse {
-    let rights = coordinators.common.rights(context);
+    let rights = replicas.common.rights(context);
     let denied = match rights.quiet().allow(Operation::Alter, Resource::Cluster) {
         true => None,
         false => rights.check(Operation::ClusterAction, Resource::Cluster).err().map(ErrorCode::from),
     };
+    let writer = replicas.marker_writer(context.now);
     // All are written before the first response is awaited.
     let written: Vec<_> = request
         .markers
         .into_iter()
         .map(|marker| {
-            let written = denied.is_none().then(|| coordinators.transactions.markers.write(read(&marker)));
+            let written = denied.is_none().then(|| writer.write_here(&read(&marker)));
             (marker, written)
         })
         .collect();
     let mut markers = Vec::with_capacity(written.len());
     for (marker, written) in written {
         let refused = match written {
-            Some(written) => written.await,
+            Some(written) => written.refusals(&replicas.common.host.events).await,
             None => Vec::new(),
         };
         let error = |topic: &str, partition: i32| {

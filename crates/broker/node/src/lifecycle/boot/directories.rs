@@ -148,7 +148,7 @@ impl Opening<'_> {
             None => self.name(&log_dir, found)?,
         };
         self.identity.take_id(dir, id)?;
-        Ok(Directory::new(log_dir, id))
+        Ok(Directory::new(log_dir, id).for_workers(self.settings.threads.workers))
     }
 
     /// Gives a directory an id; releases before KIP-858 wrote none.

@@ -60,7 +60,7 @@ pub fn cluster_at(metadata_version: MetadataVersion) -> ImageView {
     let batch = LogBatch { base_offset: 0, last_offset, epoch: 1, append_time_ms: 0, records: &records };
     history.append(&batch).expect("the records go together");
     let published = history.commit(last_offset + 1).expect("something was committed");
-    ImageView(published.image)
+    ImageView(published.image.into())
 }
 
 pub fn cluster() -> ImageView {

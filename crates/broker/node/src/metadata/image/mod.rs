@@ -6,19 +6,20 @@ pub mod example;
 use std::ops::Deref;
 use std::sync::Arc;
 
-use klamm_base::owned::RwLock;
 use klamm_base::rng::Rng;
 use klamm_base::{ErrorCode, Uuid};
 use klamm_metadata::MetadataImage;
 use klamm_metadata::image::{BrokerRegistration, PartitionRegistration, TopicImage};
 use klamm_replica::Brokers;
 
+use crate::host::current::{Current, Version};
+
 /// Holds the newest published image. Readers take a reference once per request.
-pub struct ImageCell(RwLock<Arc<MetadataImage>>);
+pub struct ImageCell(Current<MetadataImage>);
 
 /// One image with lookups for requests.
 #[derive(Clone)]
-pub struct ImageView(Arc<MetadataImage>);
+pub struct ImageView(Version<MetadataImage>);
 
 /// Leader of a partition and its address (KIP-951).
 pub struct CurrentLeader {
@@ -41,16 +42,16 @@ pub struct PartitionView {
 
 impl ImageCell {
     pub fn new(image: Arc<MetadataImage>) -> ImageCell {
-        ImageCell(RwLock::new(image))
+        ImageCell(Current::new(image))
     }
 
     pub fn get(&self) -> ImageView {
-        ImageView(self.0.read().clone())
+        ImageView(self.0.get())
     }
 
     /// Makes a newer image visible.
     pub fn publish(&self, image: Arc<MetadataImage>) {
-        *self.0.write() = image;
+        self.0.set(image);
     }
 }
 
@@ -64,7 +65,7 @@ impl Deref for ImageView {
 
 impl ImageView {
     pub fn into_inner(self) -> Arc<MetadataImage> {
-        self.0
+        self.0.to_arc()
     }
 
     /// The topic's id, zero if there is no such topic.
@@ -223,7 +224,7 @@ mod tests {
         told.sort_unstable();
         told.dedup();
         assert_eq!(told, [1, 2]);
-        assert_eq!(ImageView(Arc::default()).random_alive_broker(&mut rng), -1);
+        assert_eq!(ImageCell::new(Arc::default()).get().random_alive_broker(&mut rng), -1);
     }
 
     #[test]

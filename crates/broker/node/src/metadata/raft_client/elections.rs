@@ -99,6 +99,12 @@ impl RaftClient {
         self.state.lock().quorum.copies()
     }
 
+    /// Whether the files have all records of the log.
+    pub fn is_written(&self) -> bool {
+        let state = self.state.lock();
+        state.log.written_end() >= state.quorum.log_end()
+    }
+
     /// Whether the disk has all records of the log.
     pub fn is_synced(&self) -> bool {
         let state = self.state.lock();

@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering;
 
 use klamm_base::TopicPartition;
 use klamm_base::owned::MutexGuard;
-use klamm_log::{Checkpoint, LogFault, topic_id_entry};
+use klamm_log::{Checkpoint, LogFault, OnThreads, topic_id_entry};
 
 use super::CHECKPOINTS;
 use crate::partitions::partition::in_directory;
@@ -118,10 +118,14 @@ pub fn names_in(directory: &Arc<Directory>, partitions: &[Arc<Partition>]) -> Ha
 }
 
 /// Closes all logs of a directory together: nothing is appended any more, and the writer has nothing left to do.
-pub fn close_logs(directory: &Arc<Directory>, partitions: &[Arc<Partition>]) -> Result<(), LogFault> {
+pub fn close_logs(
+    directory: &Arc<Directory>,
+    partitions: &[Arc<Partition>],
+    threads: OnThreads<'_>,
+) -> Result<(), LogFault> {
     let here = in_directory(partitions, directory);
     let mut states: Vec<_> = here.map(|partition| partition.lock()).collect();
-    directory.log_dir.close_logs(states.iter_mut().map(|state| &mut state.log))
+    directory.log_dir.close_logs(states.iter_mut().map(|state| &mut state.log), threads)
 }
 
 /// Writes all checkpoints of a directory, the marker of a clean stop, and the summaries of many logs. All its logs must
@@ -130,6 +134,7 @@ pub fn leave_clean(
     directory: &Arc<Directory>,
     partitions: &[Arc<Partition>],
     broker_epoch: i64,
+    threads: OnThreads<'_>,
 ) -> Result<(), LogFault> {
     for which in CHECKPOINTS {
         write(directory, which, partitions)?;
@@ -138,7 +143,8 @@ pub fn leave_clean(
     let states: Vec<_> = in_directory(partitions, directory).map(|partition| partition.lock()).collect();
     if states.len() >= SUMMARIZED_LOGS {
         // The stop is clean also without the summaries: then the next start takes longer.
-        let _ = directory.log_dir.write_summaries(broker_epoch, states.iter().map(|state| &state.log));
+        let _ =
+            directory.log_dir.write_summaries(broker_epoch, states.iter().map(|state| &state.log), threads);
     }
     Ok(())
 }

@@ -64,10 +64,8 @@ pub struct Directory {
     logs: AtomicUsize,
     /// DeleteRecords wants log starts of its partitions to move.
     starts_claimed: AtomicBool,
-    /// Counts everything that moved an offset of a partition.
-    moves: AtomicU64,
-    /// The count when each checkpoint was last written.
-    written: [AtomicU64; CHECKPOINTS.len()],
+    /// Whether an offset of a partition has moved since each checkpoint was last written.
+    has_moved: [AtomicBool; CHECKPOINTS.len()],
     checkpoints: Mutex<()>,
 }
 
@@ -91,10 +89,14 @@ impl Directory {
             has_new_logs: AtomicBool::new(false),
             logs: AtomicUsize::new(0),
             starts_claimed: AtomicBool::new(false),
-            moves: AtomicU64::new(0),
-            written: Default::default(),
+            has_moved: Default::default(),
             checkpoints: Mutex::new(()),
         }
+    }
+
+    /// This new directory with a writer for the number of threads in the settings.
+    pub fn for_workers(self, workers: usize) -> Directory {
+        Directory { writer: Writer::for_workers(workers), ..self }
     }
 
     pub fn path(&self) -> &Path {
@@ -116,14 +118,16 @@ impl Directory {
 
     /// A partition's offsets differ from the checkpoints.
     pub fn offsets_moved(&self) {
-        self.moves.fetch_add(1, Ordering::Relaxed);
+        // Every append calls this, so it writes to the shared cache line only if it must.
+        for has_moved in self.has_moved.iter().filter(|has_moved| !has_moved.load(Ordering::SeqCst)) {
+            has_moved.store(true, Ordering::SeqCst);
+        }
     }
 
     /// Whether offsets have changed since the checkpoint was written. Called once before each write.
     pub fn take_moved(&self, which: Checkpoint) -> bool {
-        let moves = self.moves.load(Ordering::Relaxed);
         let at = CHECKPOINTS.iter().position(|other| *other == which);
-        at.is_some_and(|at| self.written[at].swap(moves, Ordering::Relaxed) != moves)
+        at.is_some_and(|at| self.has_moved[at].swap(false, Ordering::SeqCst))
     }
 
     /// Held while a checkpoint is read and replaced. Housekeeping and the deletion of topics both do this, and would

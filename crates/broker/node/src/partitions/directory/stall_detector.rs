@@ -5,12 +5,15 @@
 //! no turn ends for klamm.log.dir.stall.ms    stalled, if that is still so at the next check
 //! a turn ends                                neither, the latter from the next check on
 //! ```
+//! Syncs are judged by the oldest running turn, because others may pass one that hangs.
+//!
 //! The second check excludes a process that was paused. Flushes of full segments do not count: no request waits for them.
 
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64};
 
 use klamm_base::Mono;
+use klamm_base::owned::Mutex;
 
 const SLOW_MS: i64 = 500;
 /// Minimum time between two checks, and their interval while turns are overdue.
@@ -21,6 +24,8 @@ pub struct StallDetector {
     running: AtomicU32,
     /// Since when there has been work without the end of a turn.
     since: AtomicU64,
+    /// When the running turns of [`StallDetector::time_each`] began.
+    begun: Mutex<Vec<Mono>>,
     was_overdue: AtomicBool,
     is_stalled: AtomicBool,
 }
@@ -31,6 +36,7 @@ impl Default for StallDetector {
         StallDetector {
             running: AtomicU32::new(0),
             since: AtomicU64::new(Mono::NEVER.0),
+            begun: Mutex::default(),
             was_overdue,
             is_stalled,
         }
@@ -48,6 +54,25 @@ impl StallDetector {
             self.since.store(Mono::NEVER.0, Relaxed);
         }
         done
+    }
+
+    /// Runs a turn that must end in time, whatever other turns do.
+    pub fn time_each<T>(&self, now: Mono, turn: impl FnOnce() -> T) -> T {
+        self.change_begun(&|begun| begun.push(now));
+        let done = turn();
+        self.change_begun(&|begun| {
+            if let Some(index) = begun.iter().position(|at| *at == now) {
+                begun.swap_remove(index);
+            }
+        });
+        done
+    }
+
+    fn change_begun(&self, change: &dyn Fn(&mut Vec<Mono>)) {
+        let mut begun = self.begun.lock();
+        change(&mut begun);
+        self.running.store(begun.len() as u32, Relaxed);
+        self.since.store(begun.iter().min().unwrap_or(&Mono::NEVER).0, Relaxed);
     }
 
     pub fn is_slow(&self, now: Mono) -> bool {
@@ -78,6 +103,19 @@ mod tests {
 
     fn at(ms: i64) -> Mono {
         Mono::ZERO.plus_ms(ms)
+    }
+
+    #[test]
+    fn other_syncs_do_not_hide_one_that_hangs() {
+        let syncs = StallDetector::default();
+        syncs.time_each(at(0), || {
+            for ms in [10_000, 10_250] {
+                syncs.time_each(at(ms), || ());
+                syncs.check(true, 10_000, at(ms));
+            }
+            assert!(syncs.is_stalled());
+        });
+        assert!(!syncs.is_slow(at(10_500)));
     }
 
     #[test]

@@ -14,7 +14,8 @@ use klamm_records::BatchHeader;
 use klamm_replica::{Acknowledge, Acks, Leader};
 
 use crate::partitions::partition::State;
-use crate::partitions::{Claim, LogOwner, Partition, TransactionCheck};
+use crate::partitions::{Claim, LogOwner, Partition, TransactionCheck, WaitingRequest};
+use crate::waiting::gather::Gather;
 
 impl Partition {
     /// Leader epoch in which the current leadership of this broker began; `None` while it does not lead.
@@ -28,6 +29,16 @@ impl Partition {
     /// NOT_LEADER_OR_FOLLOWER, KAFKA_STORAGE_ERROR
     pub fn leader_epoch(&self) -> Result<i32, ErrorCode> {
         self.lock().replica.leader(-1).map(Leader::leader_epoch)
+    }
+
+    /// The same for one leadership.
+    ///
+    /// # Errors
+    /// As [`Partition::committed_end`].
+    pub fn leader_epoch_since(&self, led_since: i32) -> Result<i32, ErrorCode> {
+        let state = self.lock();
+        state.check_leadership(led_since)?;
+        state.replica.leader(-1).map(Leader::leader_epoch)
     }
 
     /// Appends a batch that a coordinator of this node has built; returns its first offset. The partition keeps no
@@ -79,6 +90,34 @@ impl Partition {
         let state = self.lock();
         state.check_leadership(led_since)?;
         Ok(state.replica.high_watermark().offset)
+    }
+
+    /// Waits until all records below `end` are committed.
+    ///
+    /// # Errors
+    /// As [`Partition::committed_end`], and REQUEST_TIMED_OUT when the disk has stalled.
+    pub async fn wait_for_commit(&self, led_since: i32, end: i64) -> Result<(), ErrorCode> {
+        // A move between log directories may end the wait without ending the leadership.
+        loop {
+            let gather = {
+                let mut state = self.lock();
+                state.check_leadership(led_since)?;
+                if end <= state.replica.high_watermark().offset {
+                    return Ok(());
+                }
+                let gather = Gather::new(1);
+                state.replica.wait_for_append(
+                    Acks::All,
+                    end,
+                    WaitingRequest { gather: gather.clone(), part: 0 },
+                );
+                gather
+            };
+            gather.wait().await;
+            if gather.take_failed() == [(0, ErrorCode::RequestTimedOut)] {
+                return Err(ErrorCode::RequestTimedOut);
+            }
+        }
     }
 
     /// The high watermark and the last stable offset.

@@ -59,9 +59,9 @@ pub struct LeaderState {
     pub is_scanning: bool,
     /// Whether a task writes dead letters.
     pub writes_dead_letters: bool,
-    /// When the background thread checks settings, log start and sessions.
+    /// When the upkeep checks settings, log start and sessions.
     pub check_at: Mono,
-    /// When the background thread visits the share partition next; `Mono::ZERO` means at once.
+    /// When the upkeep visits the share partition next; `Mono::ZERO` means at once.
     pub visit_at: Mono,
     /// Requests that wait for a write. One of them begins the next write.
     pub committers: Vec<Arc<Gather>>,
@@ -226,7 +226,7 @@ impl LeaderState {
     }
 
     /// Reacts to a change: wakes the fetches for which there are records, and plans the next visit of the
-    /// background thread. Returns the time of that visit if it is earlier than was planned.
+    /// upkeep. Returns the time of that visit if it is earlier than was planned.
     pub(super) fn settle(&mut self, has_memory: bool, now: Now, wakes: &mut Wakes) -> Option<Mono> {
         let has_fetch = !self.fetches.is_empty() || !self.min_bytes_fetches.is_empty();
         let ends = self.ends;

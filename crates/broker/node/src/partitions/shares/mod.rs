@@ -7,7 +7,7 @@
 
 mod leader_share;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 
@@ -35,8 +35,8 @@ pub struct Shares {
     agenda: Mutex<Agenda>,
     /// The first timer of the agenda, in microseconds.
     next_due: AtomicU64,
-    /// Whether the agenda has share partitions to visit, or closed connections.
-    has_work: AtomicBool,
+    /// The number of share partitions to visit and of closed connections in the agenda.
+    ready: AtomicUsize,
     /// The last number that [`Shares::connection_number`] has drawn.
     last_connection: AtomicU64,
     /// Memory of all indexes, and its limit.
@@ -44,14 +44,28 @@ pub struct Shares {
     index_bytes_max: usize,
 }
 
-/// What the background thread has to do.
+/// What the upkeep has to do.
 #[derive(Default)]
 struct Agenda {
     timers: Timers<SharePartitionKey>,
     /// The share partitions to visit now.
     due: BTreeSet<SharePartitionKey>,
+    /// The same in the order in which they became due.
+    order: VecDeque<SharePartitionKey>,
     /// The numbers of closed connections, whose sessions must be closed too.
     closed: Vec<u64>,
+}
+
+impl Agenda {
+    fn make_due(&mut self, key: SharePartitionKey) {
+        if self.due.insert(key.clone()) {
+            self.order.push_back(key);
+        }
+    }
+
+    fn take_due(&mut self) -> Option<SharePartitionKey> {
+        self.due.take(&self.order.pop_front()?)
+    }
 }
 
 /// A share partition in the metrics.
@@ -85,7 +99,7 @@ impl Shares {
             is_used: AtomicBool::new(false),
             agenda: Mutex::default(),
             next_due: AtomicU64::new(Mono::NEVER.0),
-            has_work: AtomicBool::new(false),
+            ready: AtomicUsize::new(0),
             last_connection: AtomicU64::new(0),
             index_bytes: AtomicUsize::new(0),
             index_bytes_max,
@@ -158,7 +172,7 @@ impl Shares {
     }
 
     /// Runs `change` under the lock of a share partition. Then wakes a fetch if there are records for it, and
-    /// has the background thread do what else is needed.
+    /// has the upkeep do what else is needed.
     pub fn change<T>(&self, share: &LeaderShare, now: Now, change: impl FnOnce(&mut LeaderState) -> T) -> T {
         let mut wakes = Wakes::default();
         let mut leader = share.state.lock();
@@ -215,14 +229,15 @@ impl Shares {
         }
     }
 
-    /// Has the background thread close the sessions of a connection. Returns false if it has opened none.
+    /// Has the upkeep close the sessions of a connection. Returns false if it has opened none.
     pub fn connection_closed(&self, connection: &Connection) -> bool {
         let number = connection.share_number.load(Ordering::Acquire);
         if number == 0 {
             return false;
         }
-        self.agenda.lock().closed.push(number);
-        self.has_work.store(true, Ordering::Release);
+        let mut agenda = self.agenda.lock();
+        agenda.closed.push(number);
+        self.note_ready(&agenda);
         true
     }
 
@@ -231,34 +246,37 @@ impl Shares {
         Mono(self.next_due.load(Ordering::Acquire))
     }
 
-    /// Passes the timers that are due to the background thread.
+    /// Passes the timers that are due to the upkeep.
     pub fn advance(&self, now: Mono) {
         let mut agenda = self.agenda.lock();
         while let Some(key) = agenda.timers.take_due(now) {
-            agenda.due.insert(key);
-            self.has_work.store(true, Ordering::Release);
+            agenda.make_due(key);
+            self.note_ready(&agenda);
         }
         self.next_due.store(agenda.timers.next().unwrap_or(Mono::NEVER).0, Ordering::Release);
     }
 
-    /// Whether [`Shares::take_work`] has something. One atomic read.
-    pub fn has_work(&self) -> bool {
-        self.has_work.load(Ordering::Acquire)
+    /// How much [`Shares::take_work`] has left. One atomic read.
+    pub fn ready(&self) -> usize {
+        self.ready.load(Ordering::SeqCst)
     }
 
-    /// Removes and returns the share partitions to visit, and the sessions whose connections are closed.
-    pub fn take_work(&self) -> (Vec<Arc<LeaderShare>>, Vec<(SessionKey, u64)>) {
+    /// Removes and returns the next share partition to visit, and the sessions whose connections are closed.
+    pub fn take_work(&self) -> (Option<Arc<LeaderShare>>, Vec<(SessionKey, u64)>) {
         let mut agenda = self.agenda.lock();
-        self.has_work.store(false, Ordering::Release);
-        let due = std::mem::take(&mut agenda.due);
+        let due = agenda.take_due();
         let closed = std::mem::take(&mut agenda.closed);
+        self.note_ready(&agenda);
         drop(agenda);
-        let shares = due.iter().filter_map(|key| self.get(key)).collect();
         let mut sessions = Vec::new();
         for number in closed {
             sessions.extend(self.sessions.lock().of_connection(number));
         }
-        (shares, sessions)
+        (due.and_then(|key| self.get(&key)), sessions)
+    }
+
+    fn note_ready(&self, agenda: &Agenda) {
+        self.ready.store(agenda.order.len() + agenda.closed.len(), Ordering::SeqCst);
     }
 
     /// The share partitions of all groups that read a partition.
@@ -314,8 +332,8 @@ impl Shares {
     fn visit_at(&self, key: &SharePartitionKey, at: Mono) {
         let mut agenda = self.agenda.lock();
         if at == Mono::ZERO {
-            agenda.due.insert(key.clone());
-            self.has_work.store(true, Ordering::Release);
+            agenda.make_due(key.clone());
+            self.note_ready(&agenda);
         } else {
             agenda.timers.set(key.clone(), at);
             self.next_due.fetch_min(at.0, Ordering::AcqRel);

@@ -1,5 +1,5 @@
-//! Parts of requests that would block a network thread for too long. The thread that takes them
-//! ([`Node::slow_work`](crate::Node::slow_work)) runs one at a time, and the requests wait for the results.
+//! Parts of requests that would block a network thread for too long. Threads of the host take them
+//! ([`Node::slow_work`](crate::Node::slow_work)), and the requests wait for the results.
 //! Client addresses take turns. Each log directory has such a queue too, for reads ([`Node::reads`](crate::Node::reads)).
 //!
 //! * `thread_budget` – which batches of a Produce request are slow work
@@ -12,7 +12,7 @@ mod thread_budget;
 
 use std::net::{IpAddr, Ipv4Addr};
 use std::panic::resume_unwind;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Weak};
 
 use klamm_base::AddressQueue;
@@ -29,9 +29,10 @@ pub use thread_budget::ThreadBudget;
 #[derive(Default)]
 pub struct SlowWorkQueue {
     queue: Mutex<AddressQueue<Queued>>,
-    has_work: AtomicBool,
-    /// Reused by all work.
-    scratch: Mutex<Scratch>,
+    /// The length of the queue. It changes only under its lock.
+    waiting: AtomicUsize,
+    /// There is one for each piece of work that has run at the same time.
+    scratches: Mutex<Vec<Scratch>>,
 }
 
 struct Queued {
@@ -99,9 +100,8 @@ impl SlowWorkQueue {
         let result = Mutex::new(None);
         let slot = Arc::new(Slot { work, result, done: Gather::new(1) });
         let task: Arc<dyn Task> = slot.clone();
-        self.queue.lock().push(address, Queued { api_key, api_version, task: Arc::downgrade(&task) });
+        self.push(address, Queued { api_key, api_version, task: Arc::downgrade(&task) });
         drop(task);
-        self.has_work.store(true, Ordering::Release);
         slot.done.wait().await;
         let result = slot.result.lock().take();
         result.unwrap_or_else(|| resume_unwind(Box::new("slow work has panicked")))
@@ -114,27 +114,37 @@ impl SlowWorkQueue {
 
     /// Whether work is queued. It takes one atomic read.
     pub fn has_work(&self) -> bool {
-        self.has_work.load(Ordering::Acquire)
+        self.waiting() > 0
+    }
+
+    /// The number of queued pieces of work.
+    pub fn waiting(&self) -> usize {
+        self.waiting.load(Ordering::Acquire)
+    }
+
+    fn push(&self, address: IpAddr, queued: Queued) {
+        let mut queue = self.queue.lock();
+        queue.push(address, queued);
+        self.waiting.fetch_add(1, Ordering::Release);
     }
 
     /// The next work whose request still exists.
     pub fn take(&self) -> Option<SlowWork<'_>> {
         let mut queue = self.queue.lock();
-        let work = std::iter::from_fn(|| queue.pop()).find_map(|queued| {
+        std::iter::from_fn(|| queue.pop()).find_map(|queued| {
+            self.waiting.fetch_sub(1, Ordering::Release);
             let Queued { api_key, api_version, task } = queued;
             task.upgrade().map(|task| SlowWork { api_key, api_version, queue: self, task })
-        });
-        self.has_work.store(!queue.is_empty(), Ordering::Release);
-        work
+        })
     }
 }
 
 impl SlowWork<'_> {
     pub fn run(self) {
         // Dropped if the work panics, because its state is unknown then.
-        let mut scratch = std::mem::take(&mut *self.queue.scratch.lock());
+        let mut scratch = self.queue.scratches.lock().pop().unwrap_or_default();
         self.task.run(&mut scratch);
-        *self.queue.scratch.lock() = scratch;
+        self.queue.scratches.lock().push(scratch);
     }
 }
 

@@ -1,11 +1,11 @@
 //! Sends the node's requests to other nodes. Each pair of peer and [`Channel`] has its own task and connection, so that
 //! a long poll delays no heartbeat. The task opens the connection for the first request.
 //!
-//! * [`copying`] – the threads for the channels of fetchers
+//! * [`threads`] – the threads for the channels of fetchers and coordinators
 //! * [`probe`] – connections that only find out whether a broker listens
 
-mod copying;
 mod probe;
+mod threads;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,7 +20,7 @@ use tracing::warn;
 
 use crate::host::work::Work;
 use crate::logging::RateLimit;
-use copying::{CopyingThreads, StartTask};
+use threads::{ChannelThreads, StartTask};
 
 const LOGGER: &str = "org.apache.kafka.common.network.Selector";
 
@@ -73,8 +73,9 @@ struct ChannelTasks {
     work: Arc<Work>,
     caller: Caller,
     on_this_thread: JoinSet<()>,
-    replication: CopyingThreads,
-    catch_up: CopyingThreads,
+    replication: ChannelThreads,
+    catch_up: ChannelThreads,
+    coordination: ChannelThreads,
 }
 
 impl ChannelTasks {
@@ -86,20 +87,19 @@ impl ChannelTasks {
         let start_task: StartTask = Box::new(move |tasks| {
             tasks.spawn_local(run_channel(deliver, route, requests));
         });
-        let threads = match channel.traffic() {
-            Traffic::Replication => &mut self.replication,
-            Traffic::CatchUp => &mut self.catch_up,
+        let limits = &self.work.node.settings().threads;
+        let (threads, threads_max) = match channel.traffic() {
+            Traffic::Replication => (&mut self.replication, limits.replication),
+            Traffic::CatchUp => (&mut self.catch_up, limits.replication),
+            Traffic::Coordination => (&mut self.coordination, limits.workers),
             Traffic::Control => {
                 start_task(&mut self.on_this_thread);
                 return sender;
             }
         };
-        if let Err(start_task) = threads.give(start_task, self.work.node.settings().threads.replication) {
+        if let Err(start_task) = threads.give(start_task, threads_max) {
             start_task(&mut self.on_this_thread);
         }
-        let direct = sender.clone();
-        let direct_route = Box::new(move |outgoing| pass_on(&direct, outgoing));
-        self.work.node.peers().add_route(to.clone(), channel, direct_route);
         sender
     }
 }
@@ -109,22 +109,36 @@ fn pass_on(channel: &Requests, outgoing: Outgoing) {
     let _ = channel.send((Instant::now(), outgoing));
 }
 
-/// Takes requests from the node and passes each to the task of its channel. Of a fetcher, only the first request comes this
-/// way. Never returns.
+/// Takes requests from the node and passes each to the task of its channel. Of a channel on another thread, only the first
+/// requests come this way. Never returns.
 pub async fn send_requests(work: Arc<Work>, caller: Caller) {
     let mut channels = BTreeMap::<(Peer, Channel), Requests>::new();
     let mut tasks = ChannelTasks {
         work: work.clone(),
         caller,
         on_this_thread: JoinSet::new(),
-        replication: CopyingThreads::new(Traffic::Replication),
-        catch_up: CopyingThreads::new(Traffic::CatchUp),
+        replication: ChannelThreads::new(Traffic::Replication),
+        catch_up: ChannelThreads::new(Traffic::CatchUp),
+        coordination: ChannelThreads::new(Traffic::Coordination),
     };
     let mut probes = JoinSet::new();
     loop {
+        let mut routes = Vec::new();
         for outgoing in work.node.peers().take() {
-            let channel = channels.entry((outgoing.to.clone(), outgoing.channel));
-            pass_on(channel.or_insert_with(|| tasks.start(&outgoing.to, outgoing.channel)), outgoing);
+            let requests = channels.entry((outgoing.to.clone(), outgoing.channel)).or_insert_with_key(
+                |(to, channel)| {
+                    let requests = tasks.start(to, *channel);
+                    if channel.traffic() != Traffic::Control {
+                        routes.push((to.clone(), *channel, requests.clone()));
+                    }
+                    requests
+                },
+            );
+            pass_on(requests, outgoing);
+        }
+        // Only now, so that no later request overtakes one that was taken above.
+        for (to, channel, requests) in routes {
+            work.node.peers().add_route(to, channel, Box::new(move |outgoing| pass_on(&requests, outgoing)));
         }
         while probes.try_join_next().is_some() {}
         for probe in Failover(&work.node).take_probes() {

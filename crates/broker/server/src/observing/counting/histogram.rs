@@ -25,6 +25,11 @@ impl Histogram {
     pub fn add(&self, value: u64) {
         self.buckets[bucket_of(value)].add(1);
     }
+
+    /// The same for a histogram that has no owner.
+    pub fn add_shared(&self, value: u64) {
+        self.buckets[bucket_of(value)].add_shared(1);
+    }
 }
 
 /// What several histograms have counted at one moment; cut behind the last bucket in use.

@@ -7,20 +7,24 @@ use crate::settings::values::Values;
 pub const PROCESSORS: &str = "klamm.processors";
 const NETWORK_THREADS: &str = "num.network.threads";
 
+/// The memory of the node for each processor that it uses. The threads of one keep up to 20 MiB of buffers.
+const MEMORY_PER_PROCESSOR: i64 = 64 << 20;
 /// The memory of the node for each thread that copies records. Its fetchers may have responses of 20 MiB.
 const MEMORY_PER_REPLICATION_THREAD: i64 = 256 << 20;
-/// The memory of the node for each thread that compacts. It may have a batch of 128 MiB twice.
+/// The memory of the node for each thread that compacts or recompresses. It may have a batch of 128 MiB twice.
 const MEMORY_PER_CLEANER_THREAD: i64 = 2 << 30;
 
 /// Maximum numbers of threads, each at least 1. They start one by one, with the connections or logs that they serve.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ThreadSettings {
-    /// `klamm.processors`; 1 until the host has found it.
+    /// `klamm.processors`, as far as the memory allows; 1 until the host has found it.
     pub processors: usize,
     /// Threads that copy new records from other brokers. Replicas that are behind get as many again.
     pub replication: usize,
     /// Logs that are compacted at the same time.
     pub cleaner: usize,
+    /// Threads for the parts of requests that take long.
+    pub slow_work: usize,
     /// Threads for each other kind of work that grows with the load, such as the commits of a write-ahead log.
     pub workers: usize,
     /// Pairs of network threads, for listeners without a number of their own.
@@ -35,6 +39,7 @@ impl ThreadSettings {
     pub(in crate::settings) fn from_values(values: &Values) -> ThreadSettings {
         let processors = values.optional_long(PROCESSORS).map_or(1, at_least_one);
         let memory = values.optional_long("klamm.memory.max.bytes").unwrap_or(i64::MAX);
+        let processors = processors.min(at_least_one(memory / MEMORY_PER_PROCESSOR));
         let if_set = |name: &str| values.is_set(name).then(|| at_least_one(values.long(name)));
         // With three replicas, copying takes about half of a node's time. The other half is left to requests.
         let default =
@@ -48,6 +53,7 @@ impl ThreadSettings {
             processors,
             replication: default(MEMORY_PER_REPLICATION_THREAD).max(fetchers.unwrap_or(1)),
             cleaner: if_set("log.cleaner.threads").unwrap_or(default(MEMORY_PER_CLEANER_THREAD)),
+            slow_work: default(MEMORY_PER_CLEANER_THREAD),
             workers: processors.div_ceil(2),
             network: if_set(NETWORK_THREADS).unwrap_or(processors),
             network_of_listeners: of_listeners.collect(),

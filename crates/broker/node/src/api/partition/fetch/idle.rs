@@ -43,12 +43,19 @@ impl<'a> Skipping<'a> {
         let FetchRequest { session_id, session_epoch, .. } = *request;
         let lag_ms = replicas.common.settings().replication.lag_time_max_ms.unsigned_abs();
         let period_ms = lag_ms / READS_PER_LAG_TIME;
-        let mut sessions = replicas.fetch_sessions.lock();
-        sessions.refresh_idle(session_id, session_epoch, now.0 / 1000, period_ms).then(|| {
+        let sessions = replicas.fetch_sessions.read();
+        if !sessions.refresh_idle(session_id, session_epoch, now.0 / 1000, period_ms) {
+            return None;
+        }
+        let known = replicas.idle_changes.count_if_taken();
+        drop(sessions);
+        let changes = known.unwrap_or_else(|| {
+            let mut sessions = replicas.fetch_sessions.write();
             let (changed, changes) = replicas.idle_changes.take();
             sessions.wake(&changed);
-            Skipping { replicas, follower, session_id, session_epoch, changes }
-        })
+            changes
+        });
+        Some(Skipping { replicas, follower, session_id, session_epoch, changes })
     }
 
     /// Makes a partition idle if it may be, after the first read; then this fetch skips it too.
@@ -66,7 +73,7 @@ impl<'a> Skipping<'a> {
         };
         // The session first, because it ignores the change of a partition that is not idle.
         let is_idle =
-            self.replicas.fetch_sessions.lock().set_idle(self.session_id, self.session_epoch, key, &news);
+            self.replicas.fetch_sessions.read().set_idle(self.session_id, self.session_epoch, key, &news);
         if is_idle {
             let mut wakes = Wakes::default();
             partition.watch(

@@ -155,10 +155,13 @@ fn begin_session(
     if asked.len() > FEW_PARTITIONS {
         context.connection.note_fetches_many();
     }
-    // Before the lock, because all other fetches wait for it.
+    // Before the lock, because all other fetches may wait for it.
     let forgotten = forgotten(version, std::mem::take(&mut request.forgotten_topics_data));
     let now_ms = context.now.mono.0 / 1000;
-    let session = replicas.fetch_sessions.lock().begin(session, &mut asked, &forgotten, now_ms)?;
+    let sessions = &replicas.fetch_sessions;
+    let begun = sessions.read().try_begin(session, &mut asked, &forgotten, now_ms);
+    let session =
+        begun.map_or_else(|| sessions.write().begin(session, &mut asked, &forgotten, now_ms), Ok)?;
     Ok((session, asked))
 }
 
@@ -169,10 +172,16 @@ fn finish_session(
     session: FetchContext,
     responses: &mut Vec<FetchedPartition>,
 ) -> (i32, ErrorCode) {
+    let FetchContext::Full { uses_topic_ids, is_follower } = session else {
+        return replicas.fetch_sessions.read().finish(session, responses);
+    };
     let now_ms = context.now.mono.0 / 1000;
     let mut rng = replicas.common.host.rng.clone();
-    let opened = SessionPartitions::opened_by(session, responses);
-    replicas.fetch_sessions.lock().finish(session, opened, responses, now_ms, &mut rng)
+    let opened = SessionPartitions::opened_by(responses);
+    (
+        replicas.fetch_sessions.write().open(uses_topic_ids, is_follower, opened, now_ms, &mut rng),
+        ErrorCode::None,
+    )
 }
 
 /// One partition of a fetch.

@@ -38,7 +38,7 @@ impl<'a> FetchQuota<'a> {
         responses: &mut Vec<FetchedPartition>,
     ) -> i32 {
         let bytes = self.bytes_max.map(|_| {
-            let told = replicas.fetch_sessions.lock().told(*session, responses);
+            let told = replicas.fetch_sessions.read().told(*session, responses);
             response_size(version, &told)
         });
         let admitted = self.usage.admit_fetch(bytes);

@@ -8,7 +8,7 @@
 //! * `scan` – reads the log ahead for an index
 //! * `storage` – reads and writes the state at the share coordinator
 //! * `dead_letters` – writes dead records to the dead-letter topic
-//! * [`upkeep`] – what the background thread does
+//! * [`upkeep`] – what happens without a request
 
 mod acquire;
 mod dead_letters;

@@ -1,4 +1,4 @@
-//! What the background thread does for share partitions: it ends locks and sessions, and starts tasks.
+//! The upkeep of share partitions, on the threads for tasks: it ends locks and sessions, and starts tasks.
 
 use std::sync::Arc;
 
@@ -21,14 +21,14 @@ struct Checked {
     has_counted_dead: bool,
 }
 
-/// Closes the sessions of closed connections, and visits the share partitions that are due. Commits that are
-/// dropped in this file continue as tasks.
+/// Closes the sessions of closed connections, and visits the next share partition that is due. Commits that
+/// are dropped in this file continue as tasks.
 pub fn turn(replicas: &Arc<ReplicaManager>, now: Now) {
     let (due, closed) = replicas.shares.take_work();
     for (key, session_id) in &closed {
         drop(close_session(replicas, key, Some(*session_id)));
     }
-    for share in due {
+    if let Some(share) = due {
         visit(replicas, share, now);
     }
 }
