@@ -38,7 +38,7 @@ impl Service for NodeService {
         let begun = Begun { kind, bytes: frame.len(), at: now.mono, client: peer.address, is_of_node };
         let answering = self.work.node.handle(&peer.connection, frame, now);
         if class == RequestClass::Short {
-            return Box::pin(meter.measure(begun, clock, Box::pin(answering)));
+            return Box::pin(meter.measure(begun, clock, answering));
         }
         let answering = self.request_threads.answer(class, peer.address.ip(), kind, answering);
         Box::pin(meter.measure(begun, clock, Box::pin(answering)))

@@ -1,5 +1,6 @@
 //! The path of every request: authentication, header, row of the API, forwarding, body, rights, handler, response.
 
+use std::ops::Deref;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -18,7 +19,12 @@ use crate::host::request::{Connection, RequestContext};
 const KEY_AND_VERSION: usize = 4;
 
 /// Serves one frame from the first byte behind its size.
-pub async fn serve(broker: &Broker, connection: Arc<Connection>, frame: Bytes, now: Now) -> RequestOutcome {
+pub async fn serve(
+    broker: impl Deref<Target = Broker>,
+    connection: Arc<Connection>,
+    frame: Bytes,
+    now: Now,
+) -> RequestOutcome {
     if let Some(sasl) = &connection.sasl
         && !sasl.is_open(now.mono)
         && let Some(outcome) =
@@ -31,7 +37,7 @@ pub async fn serve(broker: &Broker, connection: Arc<Connection>, frame: Bytes, n
     let frame_bytes = frame.len();
     match open(connection, frame, broker.common.access.request_memory.request_max, now) {
         Ok((api, context, reader)) => {
-            dispatch::answer(broker, api, &context, Body { reader, frame_bytes, forwardable }).await
+            dispatch::answer(&broker, api, &context, Body { reader, frame_bytes, forwardable }).await
         }
         Err(Refused::Close(reason)) => RequestOutcome::Close(reason),
         Err(Refused::UnknownApiVersions(correlation_id)) => {

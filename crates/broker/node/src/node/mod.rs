@@ -51,6 +51,7 @@ pub use remote_metrics::{RemoteSums, RetentionUse, TieringMetrics};
 
 use core::net::IpAddr;
 use std::future::Future;
+use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, OnceLock};
 
@@ -144,10 +145,9 @@ impl Node {
         connection: &Arc<Connection>,
         frame: Bytes,
         now: Now,
-    ) -> impl Future<Output = RequestOutcome> + Send + 'static {
-        let broker = self.broker.clone();
-        let connection = connection.clone();
-        async move { pipeline::serve(&broker, connection, frame, now).await }
+    ) -> Pin<Box<impl Future<Output = RequestOutcome> + Send + use<>>> {
+        // The future has several kilobytes, which each move would copy.
+        Box::pin(pipeline::serve(self.broker.clone(), connection.clone(), frame, now))
     }
 
     /// Which thread should answer a request. Call it before [`Node::handle`], once for each frame of a connection.

@@ -169,10 +169,11 @@ impl<S: Service> Connection<S> {
 
     /// The next request if it may begin now, and whether it overlaps. Includes frames with an invalid size.
     fn next_request(&self) -> Option<(RequestKind, bool)> {
+        let frame = self.receive.peek()?;
         if !self.may_read() || !self.has_room() {
             return None;
         }
-        let kind = RequestKind::on(&self.peer.connection, self.receive.peek()?);
+        let kind = RequestKind::on(&self.peer.connection, frame);
         let overlaps = self.service.overlaps(kind);
         self.in_flight.admits(overlaps).then_some((kind, overlaps))
     }
