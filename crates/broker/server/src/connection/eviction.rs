@@ -134,11 +134,11 @@ fn close_some(
 fn resume_waiting(memory_uses: &[Rc<MemoryUse>], pools: &Pools) {
     let mut used = pools.requests.used();
     let mut responses = pools.responses.used();
-    let mut is_turn_free = pools.is_turn_free();
+    let mut for_turn = Vec::new();
     let mut waiting: Vec<_> = memory_uses.iter().filter(|one| one.wants.get().is_some()).collect();
     waiting.sort_by_cached_key(|one| match one.wants.get() {
-        Some(Want::Read { below }) => (std::cmp::Reverse(below), one.id),
-        _ => (std::cmp::Reverse(usize::MAX), one.id),
+        Some(Want::Read { below }) => (std::cmp::Reverse(below), one.last_read.get()),
+        _ => (std::cmp::Reverse(usize::MAX), one.last_read.get()),
     });
     for one in waiting {
         let resumes = match one.wants.get() {
@@ -149,8 +149,10 @@ fn resume_waiting(memory_uses: &[Rc<MemoryUse>], pools: &Pools) {
             Some(Want::Read { .. }) if pools.has_turn(one.id) => used < pools.requests.limit(),
             Some(Want::Read { below }) => {
                 // A connection that cannot use the turn would wake all these tasks again at once.
-                let may_use = below < pools.requests.limit() && pools.requests.allows_turn(one.held.get());
-                may_use && std::mem::take(&mut is_turn_free)
+                if below < pools.requests.limit() && pools.requests.allows_turn(one.held.get()) {
+                    for_turn.push((below, one));
+                }
+                false
             }
             Some(Want::Response) if responses < pools.responses.limit() => {
                 responses += STEP_BYTES.min(pools.responses.sixteenths(1));
@@ -161,6 +163,14 @@ fn resume_waiting(memory_uses: &[Rc<MemoryUse>], pools: &Pools) {
         if resumes {
             one.wakeup.wake_connection();
         }
+    }
+    // Busy producers keep the pool too full for new ones, so the turn goes by the waiting time. Huge frames come last.
+    let next = for_turn
+        .into_iter()
+        .min_by_key(|(below, one)| (*below < pools.requests.sixteenths(8), one.last_read.get()));
+    if let Some((_, one)) = next.filter(|_| pools.is_turn_free()) {
+        one.is_offered_turn.set(true);
+        one.wakeup.wake_connection();
     }
 }
 
@@ -239,6 +249,17 @@ mod tests {
             world.shared.pools.metrics().closed > 0,
             "their requests have blocked all others for too long"
         );
+    }
+
+    #[test]
+    fn a_new_producer_gets_the_turn_before_one_that_has_just_read() {
+        let world = World::new();
+        let [busy, new] = [world.unfinished(14 * MIB), world.unfinished(1)];
+        busy.note_read(MIB, true, world.start + Duration::from_millis(5));
+        busy.wants.set(Some(Want::Read { below: 13 * MIB }));
+        new.wants.set(Some(Want::Read { below: 12 * MIB }));
+        world.relieve_after(10);
+        assert!(new.is_offered_turn.get() && !busy.is_offered_turn.get());
     }
 
     #[test]

@@ -53,6 +53,10 @@ pub struct MemoryUse {
     pub unsent: Cell<usize>,
     pub arrived: Cell<Arrived>,
     pub wants: Cell<Option<Want>>,
+    /// When it last received anything. Connections that wait for memory continue in this order.
+    pub last_read: Cell<Instant>,
+    /// It was woken to take the turn, which no other may take while connections wait.
+    pub is_offered_turn: Cell<bool>,
     /// The connection's entry in the run queue.
     pub entry: Rc<Entry>,
     /// Whether requests are being answered.
@@ -85,6 +89,8 @@ impl MemoryUse {
             unsent: Cell::new(0),
             arrived: Cell::new(Arrived::Nothing),
             wants: Cell::new(None),
+            last_read: Cell::new(now),
+            is_offered_turn: Cell::new(false),
             entry: Rc::new(Entry::new(now)),
             is_answering: Cell::new(false),
             is_closing: Cell::new(false),
@@ -98,6 +104,9 @@ impl MemoryUse {
 
     /// Counts received bytes. `is_progress`: a request was completed, or the server did not read meanwhile.
     pub fn note_read(&self, bytes: usize, is_progress: bool, now: Instant) {
+        if bytes > 0 {
+            self.last_read.set(now);
+        }
         let moved = self.moved_bytes.get() + bytes;
         if is_progress || moved >= PROGRESS_BYTES {
             self.moved_bytes.set(0);

@@ -344,10 +344,14 @@ impl<S: Service> Connection<S> {
             // One at a time: several unfinished ones could fill the memory, and none would complete.
             FrameSize::Huge => pool.sixteenths(2),
         };
+        let pools = &self.shared.pools;
+        let id = self.memory_use.id;
+        let is_next = || self.memory_use.is_offered_turn.take() || pools.has_turn(id) || !pools.has_waiting();
         let is_free = used < below
             || (arriving != FrameSize::Small
                 && pool.allows_turn(self.memory_use.held.get())
-                && self.shared.pools.takes_turn(self.memory_use.id));
+                && is_next()
+                && pools.takes_turn(id));
         (!is_free).then_some(below)
     }
 }
