@@ -1,5 +1,7 @@
 //! Disk work, done by the threads of the caller.
 
+use std::sync::atomic::Ordering;
+
 use klamm_base::Now;
 use klamm_log::Writes;
 
@@ -8,7 +10,7 @@ use crate::broker::Coordinators;
 use crate::host::events::DiskEvent;
 use crate::lifecycle::housekeeping::{HOUR_MS, Worker};
 use crate::lifecycle::jobs;
-use crate::partitions::Directory;
+use crate::partitions::{Directory, LogOwner};
 use crate::waiting::gather::Wakes;
 use crate::waiting::slow_work::SlowWorkQueue;
 
@@ -47,7 +49,7 @@ impl Node {
 
     /// Syncs logs that need it, advances log ends, and wakes requests that wait for them; false when there was nothing
     /// to sync. Other turns may run at the same time. The effects may include appends: check [`Node::write_work`]
-    /// afterwards.
+    /// and [`Node::sync_work`] afterwards.
     pub fn sync_turn(&self, dir: usize, now: Now) -> bool {
         let directory = &self.directories[dir];
         if directory.waits_for_measurement() {
@@ -55,7 +57,11 @@ impl Node {
         }
         let done = directory.syncs.time_each(now.mono, || directory.writer.sync_turn());
         let worked = !done.is_empty();
+        // If another thread began the next sync meanwhile, fewer appends would share it. Publishing metadata may take long.
+        let is_brief = worked && done.iter().all(|done| matches!(done.owner, LogOwner::Partition(_)));
+        directory.ending_syncs.fetch_add(is_brief.into(), Ordering::SeqCst);
         self.all_progressed(done, now);
+        directory.ending_syncs.fetch_sub(is_brief.into(), Ordering::SeqCst);
         worked
     }
 

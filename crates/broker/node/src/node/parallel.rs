@@ -1,5 +1,7 @@
 //! The kinds of work that grow with the load and belong to no request. Any number of threads may do their turns.
 
+use std::sync::atomic::Ordering;
+
 use klamm_base::Now;
 use klamm_log::Writes;
 
@@ -28,7 +30,11 @@ impl Parallel {
             Parallel::Writes(dir, writes) => node.directories[dir].writer.ready_turns(writes),
             Parallel::Syncs(dir) => {
                 let directory = &node.directories[dir];
-                directory.writer.ready_syncs().max(directory.waits_for_measurement().into())
+                let turns = directory
+                    .writer
+                    .ready_syncs()
+                    .saturating_sub(directory.ending_syncs.load(Ordering::SeqCst));
+                turns.max(directory.waits_for_measurement().into())
             }
             Parallel::Flushes(dir) => node.directories[dir].writer.ready_flushes(),
             Parallel::Tasks => {

@@ -50,6 +50,8 @@ pub struct Directory {
     pub space: Space,
     pub writes: StallDetector,
     pub syncs: StallDetector,
+    /// The number of threads that complete the requests of a sync, and will look for the next one in a moment.
+    pub ending_syncs: AtomicUsize,
     /// Maximum number of bytes that wait for slow writes.
     pub waiting_bytes_max: AtomicU64,
     /// Partitions in which a read has failed since the last check.
@@ -82,6 +84,7 @@ impl Directory {
             space: Space::default(),
             writes: StallDetector::default(),
             syncs: StallDetector::default(),
+            ending_syncs: AtomicUsize::new(0),
             waiting_bytes_max: AtomicU64::new(u64::MAX),
             failed_reads: Mutex::default(),
             reads: Arc::default(),
