@@ -19,7 +19,7 @@ use tokio::time::Instant;
 use super::memory_use::{MemoryUse, Want};
 use super::shared::Shared;
 use crate::panics::in_owned_state;
-use crate::scheduling::pool::{LimitScope, Pool, Pools};
+use crate::scheduling::pool::{LimitScope, Pool, Pools, TurnOrder};
 
 /// Interval of the checks for stalled connections while a connection waits for memory.
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
@@ -80,11 +80,11 @@ fn relieve(shared: &Shared, now: Instant) {
         let weight = one.weight_of_requests(is_full, pools.stall_max, now);
         weight.filter(|_| !is_full || !pools.has_turn(one.id))
     };
-    close_some(&memory_uses, pools, &pools.requests, pools.storing(), |one| one.held.get(), weight);
+    close_some(&memory_uses, pools, &pools.requests, pools.storing.get(), |one| one.held.get(), weight);
     close_stalled_turn_holder(&memory_uses, pools, now);
     let weight = |one: &MemoryUse, is_full| one.weight_of_responses(is_full, pools.stall_max, now);
     close_some(&memory_uses, pools, &pools.responses, 0, |one| one.unsent.get(), weight);
-    resume_waiting(&memory_uses, pools);
+    resume_waiting(&memory_uses, shared);
 }
 
 /// Closes the connection that has the turn if it has stalled. Others wait for the turn even when memory is free.
@@ -131,7 +131,8 @@ fn close_some(
     }
 }
 
-fn resume_waiting(memory_uses: &[Rc<MemoryUse>], pools: &Pools) {
+fn resume_waiting(memory_uses: &[Rc<MemoryUse>], shared: &Shared) {
+    let pools = &*shared.pools;
     let mut used = pools.requests.used();
     let mut responses = pools.responses.used();
     let mut for_turn = Vec::new();
@@ -150,7 +151,8 @@ fn resume_waiting(memory_uses: &[Rc<MemoryUse>], pools: &Pools) {
             Some(Want::Read { below }) => {
                 // A connection that cannot use the turn would wake all these tasks again at once.
                 if below < pools.requests.limit() && pools.requests.allows_turn(one.held.get()) {
-                    for_turn.push((below, one));
+                    let is_huge = below <= pools.requests.sixteenths(2);
+                    for_turn.push((TurnOrder { is_huge, last_read: one.last_read.get() }, &**one));
                 }
                 false
             }
@@ -164,11 +166,21 @@ fn resume_waiting(memory_uses: &[Rc<MemoryUse>], pools: &Pools) {
             one.wakeup.wake_connection();
         }
     }
-    // Busy producers keep the pool too full for new ones, so the turn goes by the waiting time. Huge frames come last.
-    let next = for_turn
-        .into_iter()
-        .min_by_key(|(below, one)| (*below < pools.requests.sixteenths(8), one.last_read.get()));
-    if let Some((_, one)) = next.filter(|_| pools.is_turn_free()) {
+    offer_turn(for_turn, shared);
+}
+
+/// Wakes the first of these connections if the turn is free, and no other thread has an earlier one.
+fn offer_turn(mut waiting: Vec<(TurnOrder, &MemoryUse)>, shared: &Shared) {
+    let pools = &shared.pools;
+    waiting.sort_by_key(|(order, one)| std::cmp::Reverse((*order, one.id)));
+    let publish = |next: Option<&(TurnOrder, &MemoryUse)>| {
+        *shared.short.next_for_turn.lock() = next.map(|(order, _)| *order)
+    };
+    publish(waiting.last());
+    if let Some((_, one)) =
+        waiting.pop_if(|(order, _)| pools.is_turn_free() && pools.is_next_for_turn(*order))
+    {
+        publish(waiting.last());
         one.is_offered_turn.set(true);
         one.wakeup.wake_connection();
     }
@@ -260,6 +272,26 @@ mod tests {
         new.wants.set(Some(Want::Read { below: 12 * MIB }));
         world.relieve_after(10);
         assert!(new.is_offered_turn.get() && !busy.is_offered_turn.get());
+    }
+
+    #[test]
+    fn the_turn_goes_to_the_thread_whose_connection_has_waited_longest() {
+        let early = World::new();
+        let late = World {
+            shared: Shared::new(early.shared.pools.clone()),
+            start: early.start + Duration::from_millis(1),
+        };
+        let waiting = [&early, &late].map(|world| {
+            let one = world.unfinished(7 * MIB);
+            world.shared.want(&one, Want::Read { below: 12 * MIB });
+            one
+        });
+        assert!(early.shared.pools.takes_turn(u64::MAX));
+        early.relieve_after(10);
+        early.shared.pools.leave_turn(u64::MAX);
+        late.relieve_after(10);
+        early.relieve_after(10);
+        assert_eq!(waiting.map(|one| one.is_offered_turn.get()), [true, false]);
     }
 
     #[test]

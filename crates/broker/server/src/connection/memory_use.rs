@@ -47,8 +47,9 @@ pub struct MemoryUse {
     pub wakeup: Arc<Wakeup>,
     /// Number of bytes of its requests that are arriving or being answered.
     pub held: Cell<usize>,
-    /// Its part of [`Pools::storing`](crate::scheduling::pool::Pools::storing).
+    /// Its parts of the subtotals of the pools with these names.
     pub storing: Cell<usize>,
+    pub proven: Cell<usize>,
     /// Number of bytes of its unsent responses.
     pub unsent: Cell<usize>,
     pub arrived: Cell<Arrived>,
@@ -86,6 +87,7 @@ impl MemoryUse {
             wakeup,
             held: Cell::new(0),
             storing: Cell::new(0),
+            proven: Cell::new(0),
             unsent: Cell::new(0),
             arrived: Cell::new(Arrived::Nothing),
             wants: Cell::new(None),

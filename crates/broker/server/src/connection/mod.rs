@@ -49,6 +49,7 @@ use crate::clock::cpu_time;
 use crate::handler::{Peer, Service};
 use crate::scheduling::BySender;
 use crate::scheduling::partner::ThreadKind;
+use crate::scheduling::pool::OnItsWay;
 use crate::scheduling::run_queue::{TURN_MAX, Wants};
 
 pub use eviction::evict;
@@ -103,6 +104,8 @@ pub enum End {
 pub struct Moving {
     socket: Stream,
     receive: Receive,
+    /// Without it, hundreds of new producers would together receive more than the limit.
+    counted: OnItsWay,
 }
 
 /// The task of one connection.
@@ -164,7 +167,7 @@ impl<S: Service> Connection<S> {
 
     /// Continues a connection of another thread on this one, which is of the kind `here`.
     pub fn arrive(
-        Moving { mut socket, receive }: Moving,
+        Moving { mut socket, receive, counted }: Moving,
         peer: Peer,
         service: Rc<S>,
         here: ThreadKind,
@@ -175,17 +178,24 @@ impl<S: Service> Connection<S> {
         let _ = socket.reattach();
         let mut connection = Connection::new(socket, peer, service, shared, limits);
         connection.times.note_request();
-        Connection { receive, placement: Placement::on(here), ..connection }
+        let connection = Connection { receive, placement: Placement::on(here), ..connection };
+        connection.count_memory();
+        drop(counted);
+        connection
     }
 
-    pub fn leave(self) -> Moving {
+    pub fn leave(mut self) -> Moving {
         assert!(
             self.in_flight.is_empty() && self.outgoing.is_empty(),
             "invariant 63: a connection moves with {} requests in flight and {} unsent pieces of responses",
             self.in_flight.len(),
             self.outgoing.pieces()
         );
-        Moving { socket: self.socket, receive: self.receive }
+        // The last turn has ended early, and may have left a few bytes in a large buffer.
+        self.receive.rest(&self.shared.buffers);
+        let counted = self.shared.pools.moving(self.receive.held_bytes());
+        self.shared.hold(&self.memory_use, 0, 0);
+        Moving { socket: self.socket, receive: self.receive, counted }
     }
 
     /// When the last poll began its turn, and how long that took; `None` if it had to wait for other connections.

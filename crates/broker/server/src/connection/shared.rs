@@ -80,6 +80,7 @@ impl Shared {
     pub fn leave(&self, memory_use: &MemoryUse) {
         self.hold(memory_use, 0, 0);
         self.note_storing(memory_use, 0);
+        self.pools.proven.set(&memory_use.proven, 0);
         self.end_wanting(memory_use);
         memory_use.entry.leave();
         self.pools.leave_turn(memory_use.id);
@@ -102,7 +103,7 @@ impl Shared {
     pub fn note_storing(&self, memory_use: &MemoryUse, bytes: usize) {
         let pool = &self.pools.requests;
         let bytes = if bytes >= ANSWERED_BYTES_MIN || pool.used() >= pool.sixteenths(4) { bytes } else { 0 };
-        self.pools.change_storing(memory_use.storing.replace(bytes), bytes);
+        self.pools.storing.set(&memory_use.storing, bytes);
     }
 
     /// Registers that the connection waits for memory.

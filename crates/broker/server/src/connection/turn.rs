@@ -118,17 +118,19 @@ impl<S: Service> Connection<S> {
         }
         // A complete request needs no more memory, also while it waits for earlier ones. A throttled connection reads
         // nothing.
-        if done.requests > 0 || arrived == Arrived::Queued || self.times.is_muted() {
+        if arrived == Arrived::Queued || self.times.is_muted() {
             self.shared.pools.leave_turn(self.memory_use.id);
         }
         self.times.note_unfinished(arrived == Arrived::Unfinished, &self.limits);
         self.times.note_unsent(!self.outgoing.is_empty(), done.sent_bytes > 0, &self.limits);
     }
 
-    fn count_memory(&self) {
+    pub(super) fn count_memory(&self) {
         let held = self.receive.held_bytes() + self.in_flight.held_bytes();
         self.shared.hold(&self.memory_use, held, self.outgoing.memory_bytes());
         self.shared.note_storing(&self.memory_use, self.in_flight.storing_bytes());
+        let proven = if self.receive.arriving() == FrameSize::Proven { self.receive.held_bytes() } else { 0 };
+        self.shared.pools.proven.set(&self.memory_use.proven, proven);
     }
 
     /// The server did not read while memory was short, so that time does not count.
@@ -152,6 +154,8 @@ impl<S: Service> Connection<S> {
             let is_parked = !overlaps || self.is_memory_short();
             match self.receive.next_frame(if is_parked { PARKED_BYTES_MAX } else { COPIED_BYTES_MAX }) {
                 Ok(Some(frame)) => {
+                    // The turn is for one frame. Otherwise each holder would leave a part of its next one in the pool.
+                    self.shared.pools.leave_turn(self.memory_use.id);
                     let frame_bytes = frame.len();
                     let answering = self.service.answer(&self.peer, frame);
                     let request = Begun { kind, frame_bytes, overlaps, answering };
@@ -335,16 +339,20 @@ impl<S: Service> Connection<S> {
             return None;
         }
         let arriving = self.receive.arriving();
+        let pools = &self.shared.pools;
+        // Frames that have begun to arrive come first, because only a complete one gives its memory back.
+        let has_begun = self.receive.unfinished() >= Some(PARKED_BYTES_MAX);
+        let for_proven = pool.sixteenths_for_large(if has_begun { 15 } else { 13 });
         let below = match arriving {
             FrameSize::Small => pool.limit(),
-            // Frames that have begun to arrive come first, because only a complete one gives its memory back.
-            FrameSize::Proven if self.receive.unfinished() < Some(PARKED_BYTES_MAX) => pool.sixteenths(13),
-            FrameSize::Proven => pool.sixteenths(15),
-            FrameSize::Large => pool.sixteenths(12),
+            FrameSize::Proven => for_proven,
+            // The lower limit is for first frames alone. Otherwise busy producers would keep new ones out.
+            FrameSize::Large => {
+                for_proven.min(pool.sixteenths_for_large(12) + pools.proven.get() + pools.storing.get())
+            }
             // One at a time: several unfinished ones could fill the memory, and none would complete.
             FrameSize::Huge => pool.sixteenths(2),
         };
-        let pools = &self.shared.pools;
         let id = self.memory_use.id;
         let is_next = || self.memory_use.is_offered_turn.take() || pools.has_turn(id) || !pools.has_waiting();
         let is_free = used < below

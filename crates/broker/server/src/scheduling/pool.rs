@@ -12,6 +12,7 @@ use std::time::Duration;
 use klamm_base::lock::{Mutex, RwLock};
 use klamm_node::ListenerRole;
 use tokio::sync::Notify;
+use tokio::time::Instant;
 
 /// Maximum size of the pieces in which network threads take memory and return it.
 const PIECE_BYTES_MAX: usize = 256 * 1024;
@@ -24,6 +25,9 @@ const LOOK_AGAIN: Duration = Duration::from_millis(5);
 
 /// Maximum time without progress of a connection while memory is short. TCP repeats a lost packet after 1, 2 and 4 s.
 const STALL_MAX: Duration = Duration::from_secs(5);
+
+/// Memory that large frames leave to the one with the turn, and to the first bytes of those that wait.
+const RESERVE_BYTES: usize = 6 << 20;
 
 /// No connection has the turn.
 const NO_CONNECTION: u64 = 0;
@@ -48,6 +52,11 @@ impl Pool {
 
     pub fn limit(&self) -> usize {
         self.limit
+    }
+
+    /// `parts` sixteenths of the memory that large frames may use without the turn.
+    pub fn sixteenths_for_large(&self, parts: usize) -> usize {
+        (self.limit - RESERVE_BYTES.min(self.sixteenths(6))) / 16 * parts
     }
 
     /// Whether the connection with the turn may read, if it holds these bytes.
@@ -89,6 +98,33 @@ pub struct EvictionTask {
     pub notify: Notify,
     /// The number of its connections that wait for memory.
     pub waiting: AtomicUsize,
+    /// The first of them that waits for the turn.
+    pub next_for_turn: Mutex<Option<TurnOrder>>,
+}
+
+/// The order in which connections get the turn.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct TurnOrder {
+    pub is_huge: bool,
+    pub last_read: Instant,
+}
+
+/// The bytes of a pool that all connections use for one purpose.
+#[derive(Default)]
+pub struct Subtotal(AtomicUsize);
+
+impl Subtotal {
+    pub fn get(&self) -> usize {
+        self.0.load(Ordering::Relaxed)
+    }
+
+    /// Changes the `part` of one connection to `bytes`.
+    pub fn set(&self, part: &Cell<usize>, bytes: usize) {
+        let before = part.replace(bytes);
+        if before != bytes {
+            self.0.fetch_add(bytes.wrapping_sub(before), Ordering::Relaxed);
+        }
+    }
 }
 
 /// The pools of a server.
@@ -97,7 +133,9 @@ pub struct Pools {
     pub responses: Pool,
     pub(crate) stall_max: Duration,
     /// The part of the request memory that comes free without more input, when its records are stored.
-    storing: AtomicUsize,
+    pub(crate) storing: Subtotal,
+    /// The part for unfinished large frames of connections that have completed such a frame before.
+    pub(crate) proven: Subtotal,
     waiting: AtomicUsize,
     closed: AtomicU64,
     /// ID of the connection that may use the rest of the request memory, so that at least one request completes.
@@ -126,7 +164,8 @@ impl Pools {
             stall_max,
             requests: Pool::new(request_bytes, network_threads),
             responses: Pool::new(response_bytes, network_threads),
-            storing: AtomicUsize::new(0),
+            storing: Subtotal::default(),
+            proven: Subtotal::default(),
             waiting: AtomicUsize::new(0),
             closed: AtomicU64::new(0),
             turn: AtomicU64::new(NO_CONNECTION),
@@ -144,17 +183,6 @@ impl Pools {
             response_bytes_max: self.responses.limit,
             waiting: self.waiting.load(Ordering::Relaxed),
             closed: self.closed.load(Ordering::Relaxed),
-        }
-    }
-
-    pub(crate) fn storing(&self) -> usize {
-        self.storing.load(Ordering::Relaxed)
-    }
-
-    /// Counts the change of one connection from `before` to `now` bytes.
-    pub(crate) fn change_storing(&self, before: usize, now: usize) {
-        if before != now {
-            self.storing.fetch_add(now.wrapping_sub(before), Ordering::Relaxed);
         }
     }
 
@@ -204,7 +232,7 @@ impl Pools {
     pub(crate) fn begin_waiting(&self) {
         let is_first = self.waiting.fetch_add(1, Ordering::Relaxed) == 0;
         // The tasks look for stalled connections at intervals while any wait. Only a full pool needs all of them at once.
-        let is_full = self.requests.used().saturating_sub(self.storing()) >= self.requests.limit
+        let is_full = self.requests.used().saturating_sub(self.storing.get()) >= self.requests.limit
             || self.responses.used() >= self.responses.limit;
         if is_first || is_full {
             self.wake_eviction_tasks();
@@ -239,8 +267,12 @@ impl Pools {
 
     /// Counts a response of another thread until its connection counts it.
     pub fn on_its_way(self: &Arc<Pools>, bytes: usize) -> OnItsWay {
-        self.responses.taken.fetch_add(bytes, Ordering::Relaxed);
-        OnItsWay { pools: self.clone(), bytes }
+        OnItsWay::new(self, |pools| &pools.responses, bytes)
+    }
+
+    /// Counts what a connection has received while it moves to another thread.
+    pub(crate) fn moving(self: &Arc<Pools>, bytes: usize) -> OnItsWay {
+        OnItsWay::new(self, |pools| &pools.requests, bytes)
     }
 
     /// Gives connection `id` the turn if it is free. Returns whether `id` has it.
@@ -251,6 +283,13 @@ impl Pools {
 
     pub(crate) fn has_turn(&self, id: u64) -> bool {
         self.turn.load(Ordering::Relaxed) == id
+    }
+
+    /// Whether no connection of any thread comes before this one.
+    pub(crate) fn is_next_for_turn(&self, order: TurnOrder) -> bool {
+        let tasks = self.eviction_tasks.read();
+        let mut with_waiting = tasks.iter().filter(|task| task.waiting.load(Ordering::SeqCst) > 0);
+        with_waiting.all(|task| task.next_for_turn.lock().is_none_or(|other| order <= other))
     }
 
     pub(crate) fn is_turn_free(&self) -> bool {
@@ -266,15 +305,23 @@ impl Pools {
     }
 }
 
-/// The bytes of a response until its connection counts them.
+/// Bytes that pass from one thread to another, until a connection counts them.
 pub struct OnItsWay {
     pools: Arc<Pools>,
+    of: fn(&Pools) -> &Pool,
     bytes: usize,
+}
+
+impl OnItsWay {
+    fn new(pools: &Arc<Pools>, of: fn(&Pools) -> &Pool, bytes: usize) -> OnItsWay {
+        of(pools).taken.fetch_add(bytes, Ordering::Relaxed);
+        OnItsWay { pools: pools.clone(), of, bytes }
+    }
 }
 
 impl Drop for OnItsWay {
     fn drop(&mut self) {
-        self.pools.responses.taken.fetch_sub(self.bytes, Ordering::Relaxed);
+        (self.of)(&self.pools).taken.fetch_sub(self.bytes, Ordering::Relaxed);
     }
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use klamm_testing::timing::with_growing_limit;
 
-use crate::harness::{Client, ECHO, LONG, PATIENCE, Server, WAITING, limits, request, until};
+use crate::harness::{Client, ECHO, LONG, PATIENCE, QUIET, Server, WAITING, limits, request, until};
 
 const KIB: usize = 1024;
 const MIB: usize = 1024 * KIB;
@@ -225,4 +225,20 @@ fn requests_queued_behind_a_waiting_one_are_closed_when_memory_is_full() {
         let metrics = server.pools.metrics();
         assert!(metrics.closed > 0 && metrics.request_bytes <= 16 * MIB + SLACK, "{metrics:?}");
     });
+}
+
+#[test]
+fn many_clients_that_keep_sending_large_requests_wait_and_are_not_closed() {
+    let server = server(16 * MIB, PATIENCE);
+    let frames = request(QUIET, 0, &vec![0; MIB]).repeat(3);
+    let mut clients: Vec<Client> = (0..100).map(|_| server.connect()).collect();
+    std::thread::scope(|scope| {
+        for client in &mut clients {
+            scope.spawn(|| {
+                client.send(&frames);
+                expect_echoes(client, 10, 1);
+            });
+        }
+    });
+    assert_eq!(server.pools.metrics().closed, 0);
 }
