@@ -137,9 +137,11 @@ fn resume_waiting(memory_uses: &[Rc<MemoryUse>], shared: &Shared) {
     let mut responses = pools.responses.used();
     let mut for_turn = Vec::new();
     let mut waiting: Vec<_> = memory_uses.iter().filter(|one| one.wants.get().is_some()).collect();
-    waiting.sort_by_cached_key(|one| match one.wants.get() {
-        Some(Want::Read { below }) => (std::cmp::Reverse(below), one.last_read.get()),
-        _ => (std::cmp::Reverse(usize::MAX), one.last_read.get()),
+    // Large frames go by their waiting time. Otherwise older connections come first, so a flood of new ones cannot delay them.
+    waiting.sort_by_cached_key(|one| {
+        let below = if let Some(Want::Read { below }) = one.wants.get() { below } else { usize::MAX };
+        let is_large = below < pools.requests.limit();
+        (std::cmp::Reverse(below), is_large.then(|| one.last_read.get()), one.id)
     });
     for one in waiting {
         let resumes = match one.wants.get() {

@@ -54,7 +54,7 @@ pub struct MemoryUse {
     pub unsent: Cell<usize>,
     pub arrived: Cell<Arrived>,
     pub wants: Cell<Option<Want>>,
-    /// When it last received anything. Connections that wait for memory continue in this order.
+    /// When it last received anything. Large frames that wait for memory continue in this order.
     pub last_read: Cell<Instant>,
     /// It was woken to take the turn, which no other may take while connections wait.
     pub is_offered_turn: Cell<bool>,
