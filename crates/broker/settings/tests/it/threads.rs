@@ -25,6 +25,7 @@ fn defaults_follow_the_processors_as_far_as_the_memory_allows() {
     assert_eq!(counts(&on_machine(2, 64 * GIB, &[])), [2, 1, 1]);
     assert_eq!(counts(&on_machine(32, 64 * GIB, &[])), [32, 16, 16]);
     assert_eq!(counts(&on_machine(32, GIB, &[])), [16, 4, 1]);
+    assert_eq!(counts(&on_machine(2, GIB, &[("klamm.processors", "32")])), [32, 4, 1]);
     assert_eq!(counts(&on_machine(2, 64 * GIB, &[("klamm.processors", "32")])), [32, 16, 16]);
 }
 

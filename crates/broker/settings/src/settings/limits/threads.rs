@@ -17,7 +17,7 @@ const MEMORY_PER_CLEANER_THREAD: i64 = 2 << 30;
 /// Maximum numbers of threads, each at least 1. They start one by one, with the connections or logs that they serve.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ThreadSettings {
-    /// `klamm.processors`, as far as the memory allows; 1 until the host has found it.
+    /// `klamm.processors`; 1 until the host has found it. The memory limits its default.
     pub processors: usize,
     /// Threads that copy new records from other brokers. Replicas that are behind get as many again.
     pub replication: usize,
@@ -39,7 +39,10 @@ impl ThreadSettings {
     pub(in crate::settings) fn from_values(values: &Values) -> ThreadSettings {
         let processors = values.optional_long(PROCESSORS).map_or(1, at_least_one);
         let memory = values.optional_long("klamm.memory.max.bytes").unwrap_or(i64::MAX);
-        let processors = processors.min(at_least_one(memory / MEMORY_PER_PROCESSOR));
+        let processors = match values.is_set(PROCESSORS) {
+            true => processors,
+            false => processors.min(at_least_one(memory / MEMORY_PER_PROCESSOR)),
+        };
         let if_set = |name: &str| values.is_set(name).then(|| at_least_one(values.long(name)));
         // With three replicas, copying takes about half of a node's time. The other half is left to requests.
         let default =
