@@ -141,6 +141,6 @@ fn start_network_threads(
 }
 
 /// Waits for a thread. The log has its panic, if there was one.
-pub fn join(thread: JoinHandle<()>) {
+fn join(thread: JoinHandle<()>) {
     let _ = thread.join();
 }

@@ -46,7 +46,7 @@ const FILE_BYTES: usize = 32 << 20;
 /// Current files are also sealed when they together have as much as this number of full ones.
 const FULL_FILES_MAX: usize = 4;
 
-/// After this many seals without a checkpoint, appends sync their segments until the checkpoint has ended.
+/// The maximum number of seals that wait for a checkpoint. At this limit, appends sync their own segments.
 const SEALS_MAX: usize = 4;
 
 /// Minimum size of a write for which a sync of its segment is cheaper than a second copy.

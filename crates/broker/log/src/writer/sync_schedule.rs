@@ -10,7 +10,7 @@ use crate::files::log_files::MANY_SYNCS;
 /// The work for which a further commit begins, in bytes. Less would multiply the syncs of a disk that allows only few.
 const COMMIT_WORK_MIN: usize = 256 << 10;
 
-/// Completing the requests of a log takes about as long as writing this many bytes.
+/// The estimated cost of completing a log's requests, expressed in written bytes.
 const WORK_OF_LOG: usize = 4 << 10;
 
 /// The minimum limit for own syncs at a time. They mostly wait for the disk, which is faster with several.

@@ -99,6 +99,7 @@ fn close_stalled_turn_holder(memory_uses: &[Rc<MemoryUse>], pools: &Pools, now: 
 }
 
 /// Closes connections in order of `weight` until the pool has room. `held`: the number of bytes that closing one frees.
+/// `soon_free` bytes come free without closing any.
 fn close_some(
     memory_uses: &[Rc<MemoryUse>],
     pools: &Pools,

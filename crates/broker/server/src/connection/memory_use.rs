@@ -47,7 +47,7 @@ pub struct MemoryUse {
     pub wakeup: Arc<Wakeup>,
     /// Number of bytes of its requests that are arriving or being answered.
     pub held: Cell<usize>,
-    /// Its parts of the subtotals of the pools with these names.
+    /// The connection's parts of `Pools::storing` and `Pools::proven`.
     pub storing: Cell<usize>,
     pub proven: Cell<usize>,
     /// Number of bytes of its unsent responses.
@@ -136,6 +136,7 @@ impl MemoryUse {
         let held = self.held.get();
         let age = now.saturating_duration_since(self.moved.get());
         let stalled = match self.arrived.get() {
+            // Its earlier requests hold memory that has not come free for too long.
             Arrived::Unfinished if self.storing.get() > 0 && age >= ANSWERING_MAX => true,
             Arrived::Unfinished => is_full || (!self.is_kept_waiting() && age >= stall_max),
             Arrived::Queued => is_full || age >= ANSWERING_MAX,

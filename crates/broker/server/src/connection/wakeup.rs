@@ -1,6 +1,6 @@
 //! Waking a connection's task, at most once a turn.
 //!
-//! Responses become ready through another connection, the sync thread or a timer, and often through the connection
+//! Responses become ready through another connection, a writer thread or a timer, and often through the connection
 //! itself in the middle of its turn. The last case does not go through the runtime, which would be slower.
 //!
 //! | state | `wake` | `begin_turn` | `take_woken` | `end_turn` |

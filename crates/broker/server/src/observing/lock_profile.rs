@@ -18,10 +18,10 @@ use crate::clock::cpu_time;
 
 pub const VARIABLE: &str = "KLAMM_LOCK_PROFILE";
 
-/// A sample takes about 2 µs, so at busy places only one of this many acquisitions is measured.
+/// The maximum number of acquisitions that one sample stands for. Measuring all of them would slow down the node.
 const PERIOD_MAX: u32 = 256;
 
-/// The period of a place doubles after this many samples. Rare places stay exact, because they may hold a lock long.
+/// The number of samples after which the period of a place doubles. Rare places stay exact, because their holds may be long.
 const SAMPLES_PER_PERIOD: u32 = 4;
 
 /// On average, a sample stands for at most about this time. So the places that matter have many samples.

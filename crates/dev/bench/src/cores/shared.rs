@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A name lists this many of the places that use an address.
+/// The maximum number of places in the name of an address.
 const PLACES_NAMED: usize = 2;
 
 pub struct Sample<'a> {

@@ -52,7 +52,7 @@ const WRITING_MAX: u64 = 500;
 /// The same for bulk threads. Enough for a request with a thousand batches, which costs more on two threads.
 const BULK_WRITING_MAX: u64 = 10_000;
 
-/// A further thread is woken for this many tasks or write queues that wait, because waking costs about as much as one.
+/// The number of waiting tasks or write queues for each thread that is woken. A wake-up costs about as much as one of them.
 const TASKS_PER_THREAD: usize = 4;
 const WRITES_PER_THREAD: usize = 4;
 

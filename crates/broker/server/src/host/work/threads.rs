@@ -13,7 +13,7 @@ use crate::panics::{in_handler, in_owned_state};
 use crate::scheduling::priority::lower_priority;
 use crate::scheduling::thread_group::{Job, ThreadGroup};
 
-/// At least this many reads may wait for one disk at the same time. Kafka has as many threads for all requests.
+/// The limit for concurrent reads of one disk on a small machine. It equals Kafka's default for `num.io.threads`.
 const READERS_MIN: usize = 8;
 
 pub struct Threads {
