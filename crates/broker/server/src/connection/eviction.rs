@@ -11,12 +11,15 @@
 //! Connections that hold the most bytes for the longest time are closed first, and only as many as necessary. Then
 //! waiting connections continue as far as there is memory, small requests first.
 
+use std::cmp::Reverse;
 use std::rc::Rc;
 use std::time::Duration;
 
 use tokio::time::Instant;
 
 use super::memory_use::{MemoryUse, Want};
+use super::read_limit::Arriving;
+use super::receive::{FrameSize, LEAN_READ_BYTES};
 use super::shared::Shared;
 use crate::panics::in_owned_state;
 use crate::scheduling::pool::{LimitScope, Pool, Pools, TurnOrder};
@@ -69,7 +72,7 @@ fn close_idle(shared: &Shared, scope: &LimitScope, now: Instant) {
     let idle_min = 2 * shared.pools.stall_max;
     let idle = memory_uses.iter().filter_map(|one| Some((one.idle_in(scope, idle_min, now)?, one)));
     let mut idle: Vec<_> = idle.collect();
-    idle.sort_by_key(|(time, _)| std::cmp::Reverse(*time));
+    idle.sort_by_key(|(time, _)| Reverse(*time));
     idle.iter().take(idle.len().div_ceil(IDLE_PART)).for_each(|(_, one)| one.evict());
 }
 
@@ -108,10 +111,11 @@ fn close_some(
     held: impl Fn(&MemoryUse) -> usize,
     weight: impl Fn(&MemoryUse, bool) -> Option<u128>,
 ) {
-    let mut used = pool.used();
+    let closing: usize = memory_uses.iter().filter(|one| one.is_closing.get()).map(|one| held(one)).sum();
+    let mut used = pool.used().saturating_sub(closing);
     let is_full = used.saturating_sub(soon_free) >= pool.limit();
     // Closes stalled connections down to 6/16 of the limit, others only down to 15/16.
-    for (others_too, target) in [(false, pool.sixteenths(6)), (true, pool.sixteenths(15))] {
+    for (others_too, target) in [(false, pool.sixteenths(6)), (true, pool.sixteenths(15) + soon_free)] {
         if used <= target || (others_too && !is_full) {
             continue;
         }
@@ -120,7 +124,7 @@ fn close_some(
             .filter(|one| !one.is_closing.get())
             .filter_map(|one| Some((weight(one, others_too)?, one)))
             .collect();
-        heavy.sort_by_key(|(weight, _)| std::cmp::Reverse(*weight));
+        heavy.sort_by_key(|(weight, _)| Reverse(*weight));
         for (_, one) in heavy {
             if used <= target {
                 break;
@@ -139,22 +143,23 @@ fn resume_waiting(memory_uses: &[Rc<MemoryUse>], shared: &Shared) {
     let mut for_turn = Vec::new();
     let mut waiting: Vec<_> = memory_uses.iter().filter(|one| one.wants.get().is_some()).collect();
     // Large frames go by their waiting time. Otherwise older connections come first, so a flood of new ones cannot delay them.
-    waiting.sort_by_cached_key(|one| {
-        let below = if let Some(Want::Read { below }) = one.wants.get() { below } else { usize::MAX };
-        let is_large = below < pools.requests.limit();
-        (std::cmp::Reverse(below), is_large.then(|| one.last_read.get()), one.id)
+    waiting.sort_by_cached_key(|one| match one.wants.get() {
+        Some(Want::Read(arriving)) if arriving.size != FrameSize::Small => {
+            (Reverse(arriving.limit(pools)), Some(one.last_read.get()), one.id)
+        }
+        _ => (Reverse(usize::MAX), None, one.id),
     });
     for one in waiting {
         let resumes = match one.wants.get() {
-            Some(Want::Read { below }) if used < below => {
-                used += STEP_BYTES.min(pools.requests.sixteenths(1));
+            Some(Want::Read(arriving)) if used < arriving.limit(pools) => {
+                let step = if arriving.size == FrameSize::Small { LEAN_READ_BYTES } else { STEP_BYTES };
+                used += step.min(pools.requests.sixteenths(1));
                 true
             }
-            Some(Want::Read { .. }) if pools.has_turn(one.id) => used < pools.requests.limit(),
-            Some(Want::Read { below }) => {
-                // A connection that cannot use the turn would wake all these tasks again at once.
-                if below < pools.requests.limit() && pools.requests.allows_turn(one.held.get()) {
-                    let is_huge = below <= pools.requests.sixteenths(2);
+            Some(Want::Read(_)) if pools.has_turn(one.id) => pools.allows_turn(one.held.get()),
+            Some(Want::Read(Arriving { size, .. })) => {
+                if size != FrameSize::Small && pools.allows_turn(one.held.get()) {
+                    let is_huge = size == FrameSize::Huge;
                     for_turn.push((TurnOrder { is_huge, last_read: one.last_read.get() }, &**one));
                 }
                 false
@@ -169,23 +174,22 @@ fn resume_waiting(memory_uses: &[Rc<MemoryUse>], shared: &Shared) {
             one.wakeup.wake_connection();
         }
     }
-    offer_turn(for_turn, shared);
+    give_turn(for_turn, shared);
 }
 
-/// Wakes the first of these connections if the turn is free, and no other thread has an earlier one.
-fn offer_turn(mut waiting: Vec<(TurnOrder, &MemoryUse)>, shared: &Shared) {
+/// Gives the first of these connections the turn if it is free, and no other thread has an earlier one.
+fn give_turn(waiting: Vec<(TurnOrder, &MemoryUse)>, shared: &Shared) {
     let pools = &shared.pools;
-    waiting.sort_by_key(|(order, one)| std::cmp::Reverse((*order, one.id)));
-    let publish = |next: Option<&(TurnOrder, &MemoryUse)>| {
-        *shared.short.next_for_turn.lock() = next.map(|(order, _)| *order)
-    };
-    publish(waiting.last());
-    if let Some((_, one)) =
-        waiting.pop_if(|(order, _)| pools.is_turn_free() && pools.is_next_for_turn(*order))
+    let first = waiting.into_iter().min_by_key(|(order, one)| (*order, one.id));
+    *shared.short.next_for_turn.lock() = first.map(|(order, _)| order);
+    if let Some((order, one)) = first
+        && pools.is_turn_free()
+        && pools.is_next_for_turn(order)
+        && pools.takes_turn(one.id)
     {
-        publish(waiting.last());
-        one.is_offered_turn.set(true);
         one.wakeup.wake_connection();
+        // The next check tells the other threads which connection is the first now.
+        shared.short.notify.notify_one();
     }
 }
 
@@ -255,7 +259,7 @@ mod tests {
         let world = World::new();
         for one in [world.unfinished(8 * MIB), world.unfinished(9 * MIB)] {
             world.shared.note_storing(&one, 4 * MIB);
-            one.wants.set(Some(Want::Read { below: 1 }));
+            one.wants.set(Some(Want::Read(Arriving::LARGE)));
         }
         world.relieve_after(1_000);
         assert_eq!(world.shared.pools.metrics().closed, 0);
@@ -271,10 +275,10 @@ mod tests {
         let world = World::new();
         let [busy, new] = [world.unfinished(14 * MIB), world.unfinished(1)];
         busy.note_read(MIB, true, world.start + Duration::from_millis(5));
-        busy.wants.set(Some(Want::Read { below: 13 * MIB }));
-        new.wants.set(Some(Want::Read { below: 12 * MIB }));
+        busy.wants.set(Some(Want::Read(Arriving { size: FrameSize::Proven, has_begun: true })));
+        new.wants.set(Some(Want::Read(Arriving::LARGE)));
         world.relieve_after(10);
-        assert!(new.is_offered_turn.get() && !busy.is_offered_turn.get());
+        assert!(world.shared.pools.has_turn(new.id));
     }
 
     #[test]
@@ -286,7 +290,7 @@ mod tests {
         };
         let waiting = [&early, &late].map(|world| {
             let one = world.unfinished(7 * MIB);
-            world.shared.want(&one, Want::Read { below: 12 * MIB });
+            world.shared.want(&one, Want::Read(Arriving::LARGE));
             one
         });
         assert!(early.shared.pools.takes_turn(u64::MAX));
@@ -294,7 +298,21 @@ mod tests {
         early.shared.pools.leave_turn(u64::MAX);
         late.relieve_after(10);
         early.relieve_after(10);
-        assert_eq!(waiting.map(|one| one.is_offered_turn.get()), [true, false]);
+        assert_eq!(waiting.map(|one| early.shared.pools.has_turn(one.id)), [true, false]);
+    }
+
+    #[test]
+    fn a_frame_above_the_limit_continues_when_the_others_have_released_their_memory() {
+        let world = World::new();
+        let (huge, other) = (world.unfinished(17 * MIB), world.unfinished(2 * MIB));
+        other.arrived.set(Arrived::Nothing);
+        assert!(world.shared.pools.takes_turn(huge.id));
+        huge.wants.set(Some(Want::Read(Arriving { size: FrameSize::Huge, has_begun: true })));
+        world.relieve_after(10);
+        assert!(!huge.wakeup.is_woken());
+        world.shared.leave(&other);
+        world.relieve_after(20);
+        assert!(huge.wakeup.is_woken() && !huge.is_closing.get());
     }
 
     #[test]
@@ -302,7 +320,7 @@ mod tests {
         let world = World::new();
         let all: Vec<_> = (0..16).map(|number| world.unfinished(MIB + number)).collect();
         assert!(world.shared.pools.takes_turn(all[15].id));
-        all.iter().for_each(|one| one.wants.set(Some(Want::Read { below: 1 })));
+        all.iter().for_each(|one| one.wants.set(Some(Want::Read(Arriving::LARGE))));
         world.relieve_after(10);
         let closed: Vec<_> = all.iter().map(|one| one.is_closing.get()).collect();
         assert!(closed[14] && !closed[15], "{closed:?}");

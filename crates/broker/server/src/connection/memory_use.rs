@@ -9,6 +9,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::End;
+use super::read_limit::Arriving;
 use super::wakeup::Wakeup;
 use crate::scheduling::pool::LimitScope;
 use crate::scheduling::run_queue::Entry;
@@ -25,8 +26,8 @@ pub const ANSWERED_BYTES_MIN: usize = 64 * 1024;
 /// Memory that a connection waits for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Want {
-    /// The connection continues to read when fewer than `below` bytes of the request memory are used.
-    Read { below: usize },
+    /// The connection continues to read when there is request memory for this frame.
+    Read(Arriving),
     /// The connection begins a request when response memory is free.
     Response,
 }
@@ -56,12 +57,12 @@ pub struct MemoryUse {
     pub wants: Cell<Option<Want>>,
     /// When it last received anything. Large frames that wait for memory continue in this order.
     pub last_read: Cell<Instant>,
-    /// It was woken to take the turn, which no other may take while connections wait.
-    pub is_offered_turn: Cell<bool>,
     /// The connection's entry in the run queue.
     pub entry: Rc<Entry>,
     /// Whether requests are being answered.
     pub is_answering: Cell<bool>,
+    /// Nothing is read because of a quota, so the client has not stalled.
+    pub is_throttled: Cell<bool>,
     /// The connection ends at its next turn because memory is short.
     pub is_closing: Cell<bool>,
     /// The connection ends at its next turn because `max.connections` is reached.
@@ -92,9 +93,9 @@ impl MemoryUse {
             arrived: Cell::new(Arrived::Nothing),
             wants: Cell::new(None),
             last_read: Cell::new(now),
-            is_offered_turn: Cell::new(false),
             entry: Rc::new(Entry::new(now)),
             is_answering: Cell::new(false),
+            is_throttled: Cell::new(false),
             is_closing: Cell::new(false),
             is_evicted: Cell::new(false),
             connection,
@@ -104,7 +105,7 @@ impl MemoryUse {
         }
     }
 
-    /// Counts received bytes. `is_progress`: a request was completed, or the server did not read meanwhile.
+    /// Counts received bytes. `is_progress`: a request has begun or was completed, or the server did not read meanwhile.
     pub fn note_read(&self, bytes: usize, is_progress: bool, now: Instant) {
         if bytes > 0 {
             self.last_read.set(now);
@@ -153,9 +154,9 @@ impl MemoryUse {
         (unsent > 0 && stalled).then(|| weight(unsent, age))
     }
 
-    /// Whether the connection waits for memory or for its turn.
+    /// Whether the connection waits for memory, for its quota or for its turn.
     fn is_kept_waiting(&self) -> bool {
-        self.wants.get().is_some() || self.entry.is_waiting()
+        self.wants.get().is_some() || self.is_throttled.get() || self.entry.is_waiting()
     }
 
     /// Closes the connection because memory is short.
@@ -229,7 +230,7 @@ mod tests {
     fn a_connection_that_waits_for_memory_is_not_stalled() {
         let start = Instant::now();
         let one = memory_use(start);
-        one.wants.set(Some(Want::Read { below: 10 }));
+        one.wants.set(Some(Want::Read(Arriving::LARGE)));
         assert_eq!(one.weight_of_requests(false, STALL_MAX, start + 5 * STALL_MAX), None);
         assert!(one.weight_of_requests(true, STALL_MAX, start).is_some());
     }

@@ -6,7 +6,7 @@
 //! * `handshake` – TLS before the first turn; `closed` – the log line after the last one
 //! * `failed_logins` – log lines about failed authentications
 //! * [`turn`] – the steps of a turn
-//! * [`receive`] – bytes to frames; [`buffers`] – receive buffers
+//! * [`receive`] – bytes to frames; [`buffers`] – receive buffers; [`read_limit`] – when there is memory for a read
 //! * [`in_flight`] – requests that are being answered
 //! * [`outgoing`] – responses to bytes on the socket
 //! * [`wakeup`] – the waker of the responses
@@ -26,6 +26,7 @@ mod limits;
 mod memory_use;
 mod outgoing;
 mod placement;
+mod read_limit;
 mod receive;
 mod shared;
 #[cfg(test)]
@@ -193,7 +194,7 @@ impl<S: Service> Connection<S> {
         );
         // The last turn has ended early, and may have left a few bytes in a large buffer.
         self.receive.rest(&self.shared.buffers);
-        let counted = self.shared.pools.moving(self.receive.held_bytes());
+        let counted = self.shared.pools.reserve(self.receive.held_bytes());
         self.shared.hold(&self.memory_use, 0, 0);
         Moving { socket: self.socket, receive: self.receive, counted }
     }

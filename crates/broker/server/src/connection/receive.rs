@@ -40,7 +40,7 @@ const TRUSTED_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// The limits of a read while memory is short: for a frame that is known to be large, and for others, whose size may not
 /// have arrived yet. Otherwise the beginnings of large frames would fill the memory that is left for small ones.
 const LEAN_LARGE_READ_BYTES: usize = 128 * 1024;
-const LEAN_READ_BYTES: usize = 4 * 1024;
+pub const LEAN_READ_BYTES: usize = 4 * 1024;
 
 /// Size class of a frame, which decides how much free memory it needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -10,8 +10,10 @@ use klamm_node::{CloseReason, RequestOutcome};
 use klamm_wire::ApiKey;
 use tokio::time::Instant;
 
+use super::buffers::ROOM_BYTES;
 use super::in_flight::{Begun, InFlight};
 use super::memory_use::{Arrived, Want};
+use super::read_limit::Arriving;
 use super::receive::{COPIED_BYTES_MAX, FrameSize, PARKED_BYTES_MAX};
 use super::{Connection, End};
 use crate::handler::{RequestKind, Service};
@@ -103,12 +105,14 @@ impl<S: Service> Connection<S> {
             (false, None) => Arrived::Unfinished,
         };
         self.count_memory();
-        self.memory_use.arrived.set(arrived);
+        let was_empty = self.memory_use.arrived.replace(arrived) == Arrived::Nothing;
+        let was_throttled = self.memory_use.is_throttled.replace(self.times.is_muted());
         self.memory_use.is_answering.set(!self.in_flight.is_empty());
         if done.sent_bytes > 0 || done.reads > 0 {
             let now = Instant::now();
             self.times.note_active(now);
-            self.memory_use.note_read(done.read_bytes, done.requests > 0, now);
+            let is_progress = done.requests > 0 || (done.reads > 0 && (was_empty || was_throttled));
+            self.memory_use.note_read(done.read_bytes, is_progress, now);
             if done.sent_bytes > 0 || self.memory_use.unsent.get() == 0 {
                 self.memory_use.note_sent(now);
             }
@@ -116,9 +120,8 @@ impl<S: Service> Connection<S> {
         if done.requests > 0 {
             self.times.note_request();
         }
-        // A complete request needs no more memory, also while it waits for earlier ones. A throttled connection reads
-        // nothing.
-        if arrived == Arrived::Queued || self.times.is_muted() {
+        // A complete request needs no more memory, also while it waits for earlier ones.
+        if arrived == Arrived::Queued || !self.may_read() {
             self.shared.pools.leave_turn(self.memory_use.id);
         }
         self.times.note_unfinished(arrived == Arrived::Unfinished, &self.limits);
@@ -304,10 +307,13 @@ impl<S: Service> Connection<S> {
             }
             return Ok(false);
         }
-        if let Some(below) = self.lacks_room() {
-            self.shared.want(&self.memory_use, Want::Read { below });
+        if let Some(arriving) = self.lacks_room() {
+            self.shared.want(&self.memory_use, Want::Read(arriving));
             return Ok(false);
         }
+        // Otherwise many threads could find the same free memory, and together read far more than that.
+        let is_large = self.receive.arriving() != FrameSize::Small;
+        let _reserved = is_large.then(|| self.shared.pools.reserve(ROOM_BYTES));
         self.receive.set_lean(self.is_memory_short());
         match self.receive.poll_receive(&mut self.socket, &self.shared.buffers, cx) {
             Poll::Ready(Ok(0)) => Err(End::Client),
@@ -315,8 +321,8 @@ impl<S: Service> Connection<S> {
                 done.reads += 1;
                 done.read_bytes += bytes;
                 self.placement.note_size(self.receive.announced_bytes() as u64);
-                // Many threads read at the same time, and each could add megabytes before the end of its turn.
-                if bytes >= PARKED_BYTES_MAX {
+                // Other threads must see large amounts before the end of this turn.
+                if is_large || bytes >= PARKED_BYTES_MAX {
                     self.count_memory();
                 }
                 Ok(true)
@@ -326,40 +332,17 @@ impl<S: Service> Connection<S> {
         }
     }
 
-    /// `None` if the connection may read now. Otherwise it may when fewer than the returned number of bytes of the
-    /// request memory are used.
-    ///
-    /// Larger frames wait earlier, which leaves memory for small frames and for connections that have completed
-    /// frames of that size. One of the waiting connections has the turn: it reads up to the limit of the pool, and
-    /// above it if other connections hold almost nothing, so that a frame of any size is received in the end.
-    fn lacks_room(&self) -> Option<usize> {
-        let pool = &self.shared.pools.requests;
-        let used = pool.used();
-        if used < pool.sixteenths(2) {
+    /// Returns the frame that is arriving if it has to wait for memory.
+    fn lacks_room(&self) -> Option<Arriving> {
+        let pools = &self.shared.pools;
+        let used = pools.requests.used();
+        if used < pools.requests.sixteenths(2) {
             return None;
         }
-        let arriving = self.receive.arriving();
-        let pools = &self.shared.pools;
-        // Frames that have begun to arrive come first, because only a complete one gives its memory back.
         let has_begun = self.receive.unfinished() >= Some(PARKED_BYTES_MAX);
-        let for_proven = pool.sixteenths_for_large(if has_begun { 15 } else { 13 });
-        let below = match arriving {
-            FrameSize::Small => pool.limit(),
-            FrameSize::Proven => for_proven,
-            // The lower limit is for first frames alone. Otherwise busy producers would keep new ones out.
-            FrameSize::Large => {
-                for_proven.min(pool.sixteenths_for_large(12) + pools.proven.get() + pools.storing.get())
-            }
-            // One at a time: several unfinished ones could fill the memory, and none would complete.
-            FrameSize::Huge => pool.sixteenths(2),
-        };
-        let id = self.memory_use.id;
-        let is_next = || self.memory_use.is_offered_turn.take() || pools.has_turn(id) || !pools.has_waiting();
-        let is_free = used < below
-            || (arriving != FrameSize::Small
-                && pool.allows_turn(self.memory_use.held.get())
-                && is_next()
-                && pools.takes_turn(id));
-        (!is_free).then_some(below)
+        let arriving = Arriving { size: self.receive.arriving(), has_begun };
+        let may_read = used < arriving.limit(pools)
+            || (pools.has_turn(self.memory_use.id) && pools.allows_turn(self.memory_use.held.get()));
+        (!may_read).then_some(arriving)
     }
 }

@@ -59,12 +59,6 @@ impl Pool {
         (self.limit - RESERVE_BYTES.min(self.sixteenths(6))) / 16 * parts
     }
 
-    /// Whether the connection with the turn may read, if it holds these bytes.
-    pub fn allows_turn(&self, held: usize) -> bool {
-        let used = self.used();
-        used < self.limit || used.saturating_sub(held) < self.sixteenths(1)
-    }
-
     /// `parts` sixteenths of the limit.
     pub fn sixteenths(&self, parts: usize) -> usize {
         self.limit / 16 * parts
@@ -270,8 +264,8 @@ impl Pools {
         OnItsWay::new(self, |pools| &pools.responses, bytes)
     }
 
-    /// Counts what a connection has received while it moves to another thread.
-    pub(crate) fn moving(self: &Arc<Pools>, bytes: usize) -> OnItsWay {
+    /// Counts request memory that no thread counts: during a read, and while a connection moves to another thread.
+    pub(crate) fn reserve(self: &Arc<Pools>, bytes: usize) -> OnItsWay {
         OnItsWay::new(self, |pools| &pools.requests, bytes)
     }
 
@@ -279,6 +273,16 @@ impl Pools {
     pub(crate) fn takes_turn(&self, id: u64) -> bool {
         let taken = self.turn.compare_exchange(NO_CONNECTION, id, Ordering::Relaxed, Ordering::Relaxed);
         taken.is_ok() || taken == Err(id)
+    }
+
+    /// Whether the connection with the turn may read, if it holds these bytes. It may up to the limit, and above it if the
+    /// others hold almost nothing, so that a frame of any size is received in the end.
+    pub(crate) fn allows_turn(&self, held: usize) -> bool {
+        let pool = &self.requests;
+        let used = pool.used();
+        // With a slow disk, one turn after the other would use up the memory that is left for small requests.
+        let awaits_storing = used >= pool.sixteenths(15) && self.storing.get() >= pool.sixteenths(1);
+        !awaits_storing && (used < pool.limit || used.saturating_sub(held) < pool.sixteenths(1))
     }
 
     pub(crate) fn has_turn(&self, id: u64) -> bool {
@@ -305,7 +309,7 @@ impl Pools {
     }
 }
 
-/// Bytes that pass from one thread to another, until a connection counts them.
+/// Bytes that count as used until a connection counts them.
 pub struct OnItsWay {
     pools: Arc<Pools>,
     of: fn(&Pools) -> &Pool,

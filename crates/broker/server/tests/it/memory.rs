@@ -1,7 +1,8 @@
 //! The memory limits of all connections: no client can use up the memory of the others.
 
 use std::io::Write;
-use std::time::Duration;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::{Duration, Instant};
 
 use klamm_testing::timing::with_growing_limit;
 
@@ -232,11 +233,17 @@ fn many_clients_that_keep_sending_large_requests_wait_and_are_not_closed() {
     let server = server(16 * MIB, PATIENCE);
     let frames = request(QUIET, 0, &vec![0; MIB]).repeat(3);
     let mut clients: Vec<Client> = (0..100).map(|_| server.connect()).collect();
+    let unserved = AtomicUsize::new(clients.len());
     std::thread::scope(|scope| {
         for client in &mut clients {
             scope.spawn(|| {
                 client.send(&frames);
                 expect_echoes(client, 10, 1);
+                unserved.fetch_sub(1, Ordering::Relaxed);
+                let began = Instant::now();
+                while unserved.load(Ordering::Relaxed) > 0 && began.elapsed() < PATIENCE {
+                    client.send(&frames);
+                }
             });
         }
     });
