@@ -6,6 +6,8 @@ use klamm_base::Mono;
 
 /// Maximum time by which bytes may come later than they were allowed without lowering the average. A fetch takes a while.
 const LATE_MICROS_MAX: u64 = 500_000;
+/// Maximum time for which the bytes of replicas in sync delay the others. Kafka's rates forget bytes after this time too.
+const IN_SYNC_DELAY_MS_MAX: i64 = 11_000;
 
 /// The bytes that are counted, as the time that they are worth at the current rate.
 #[derive(Clone, Copy, Debug, Default)]
@@ -24,6 +26,15 @@ impl Throttle {
         let micros = u64::try_from(micros).unwrap_or(u64::MAX);
         let is_continued = now.0.saturating_sub(self.free_at.0) <= LATE_MICROS_MAX;
         self.free_at = Mono(if is_continued { self.free_at } else { now }.0.saturating_add(micros));
+    }
+
+    /// Counts bytes of a replica that is in sync, and is therefore never delayed. Hours above the limit must not stop the
+    /// other replicas for further hours.
+    pub fn count_in_sync(&mut self, bytes: u64, rate: i64, now: Mono) {
+        self.set_rate(rate, now);
+        let latest = self.free_at.max(now.plus_ms(IN_SYNC_DELAY_MS_MAX));
+        self.count(bytes, rate, now);
+        self.free_at = self.free_at.min(latest);
     }
 
     /// Applies another limit to the bytes that were counted before.
@@ -68,6 +79,16 @@ mod tests {
         assert_eq!(throttle.wait_until(now), Some(now.plus_ms(1_000)));
         throttle.set_rate(i64::MAX, now);
         assert_eq!(throttle.wait_until(now), None);
+    }
+
+    #[test]
+    fn replicas_in_sync_delay_the_others_only_for_seconds() {
+        let (mut throttle, now) = (Throttle::default(), Mono(1_000_000));
+        throttle.count_in_sync(1_000_000, 1_000, now);
+        assert_eq!(throttle.wait_until(now), Some(now.plus_ms(11_000)));
+        throttle.count(100_000, 1_000, now);
+        throttle.count_in_sync(1_000_000, 1_000, now);
+        assert_eq!(throttle.wait_until(now), Some(now.plus_ms(111_000)));
     }
 
     #[test]

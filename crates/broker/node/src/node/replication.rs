@@ -40,9 +40,13 @@ impl Node {
         let mut truncations = Vec::new();
         let settings = &broker.common.settings().replication;
         for Part { partition, step, answer } in parts {
-            if let FromLeader::Records { records, .. } = &answer {
-                let throttles = &broker.replicas.fetchers.throttles;
-                throttles.copied(&partition, broker.common.node_id, records.len(), settings, now.mono);
+            if let FromLeader::Records { records, .. } = &answer
+                && partition
+                    .config()
+                    .follower_throttled
+                    .contains(partition.id.partition, broker.common.node_id)
+            {
+                fetchers.throttles.copied(id, records.len(), settings, now.mono);
             }
             if let FromLeader::Response(LeaderResponse::Failed(error)) = answer
                 && (error != ErrorCode::OffsetMovedToTieredStorage || !partition.config().tiering.is_enabled)

@@ -5,6 +5,7 @@ use klamm_base::owned::Mutex;
 use klamm_replica::Throttle;
 use klamm_settings::ReplicationSettings;
 
+use crate::host::peers::FetcherId;
 use crate::partitions::Partition;
 
 /// One limit for all throttled replicas of this broker, in each direction.
@@ -37,16 +38,9 @@ impl Throttles {
         self.sent.lock().count(bytes.into(), settings.leader_throttled_rate, now);
     }
 
-    pub fn copied(
-        &self,
-        partition: &Partition,
-        broker: i32,
-        bytes: usize,
-        settings: &ReplicationSettings,
-        now: Mono,
-    ) {
-        if partition.config().follower_throttled.contains(partition.id.partition, broker) {
-            self.copied.lock().count(bytes as u64, settings.follower_throttled_rate, now);
-        }
+    /// Counts bytes of a throttled partition that the fetcher `id` has received.
+    pub fn copied(&self, id: FetcherId, bytes: usize, settings: &ReplicationSettings, now: Mono) {
+        let count = if id.catches_up { Throttle::count } else { Throttle::count_in_sync };
+        count(&mut self.copied.lock(), bytes as u64, settings.follower_throttled_rate, now);
     }
 }
