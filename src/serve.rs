@@ -129,6 +129,7 @@ pub fn check(arguments: &ServeArguments) -> Result<ExitCode, CommandFault> {
         formats: first_start(arguments, &variables, &machine),
         check_security: &check_files,
         memory: available_memory(),
+        processors: std::thread::available_parallelism().map_or(1, usize::from),
     };
     let now_ms = Clock::start().now().wall_ms;
     let mut out = Vec::new();

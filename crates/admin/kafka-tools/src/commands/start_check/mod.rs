@@ -40,6 +40,8 @@ pub struct Configuration<'a> {
     pub check_security: &'a dyn Fn(&Settings) -> Vec<String>,
     /// The bytes that the process may use.
     pub memory: Option<u64>,
+    /// The number of processors that it may use.
+    pub processors: usize,
 }
 
 /// Prints the report and returns the exit code.
@@ -62,7 +64,11 @@ pub fn run(configuration: &Configuration<'_>, env: &mut Environment<'_>) -> io::
         {
             report.note(format!("Warning: {line}."));
         }
-        if let Some((is_warning, text)) = settings.with_memory(configuration.memory).memory_note() {
+        let settings = settings.for_process(configuration.processors, None).with_memory(configuration.memory);
+        if let Some(text) = settings.threads.warning() {
+            report.note(format!("Warning: {text}."));
+        }
+        if let Some((is_warning, text)) = settings.memory_note() {
             report.note(format!("{}: {text}.", if is_warning { "Warning" } else { "Note" }));
         }
     }
