@@ -31,11 +31,12 @@ def close(log: str) -> None:
 
 
 def read(log: str) -> None:
-    """No recovery can do with less than the names of the files and the last segment."""
+    """Reads the names of the files, the topic id, the leader epochs and the segment."""
     os.listdir(log)
-    file = os.open(f"{log}/{SEGMENT}.log", os.O_RDONLY)
-    os.read(file, 4096)
-    os.close(file)
+    for name in ("partition.metadata", "leader-epoch-checkpoint", f"{SEGMENT}.log"):
+        file = os.open(f"{log}/{name}", os.O_RDONLY)
+        os.read(file, 4096)
+        os.close(file)
 
 
 def measure(what: str, step: Callable[[str], None], logs: list[str], processes: int | None) -> None:
@@ -57,7 +58,7 @@ def main() -> None:
             write(log, WHILE_RUNNING)
         measure("create the files of a clean stop, and sync", close, logs, None)
         empty_page_cache()
-        measure("list each directory and read its segment, cold", read, logs, READERS)
+        measure("list each directory and read three files, cold", read, logs, READERS)
 
 
 if __name__ == "__main__":

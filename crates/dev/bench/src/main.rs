@@ -65,7 +65,8 @@ const USAGE: &str = "usage: cargo xtask bench [OPTION ...]
   --counts          count instructions, system calls and allocations of single requests instead, with Valgrind; fail when
                     one is above its limit in crates/dev/bench/counts.txt. Only with --klamm and --dir
   --cores N         configure the nodes as for N cores instead, and report the busiest threads, locks and cache lines; the
-                    latter need perf. Only with --klamm, --cases, --short, --dir and --write (<!-- table, cores -->)
+                    latter need perf. Only with --klamm, --cases, --short, --tls, --dir and --write (<!-- table, cores -->,
+                    or <!-- table, cores, TLS -->)
   --dir DIR         directory for the servers' data (default: the directory for temporary files)";
 
 #[derive(Default)]
@@ -153,7 +154,8 @@ fn options(arguments: &[String]) -> Option<Options> {
     let has_only =
         |allowed: &[&str]| arguments.iter().all(|it| !it.starts_with("--") || allowed.contains(&it.as_str()));
     if has("--counts") && !has_only(&["--counts", "--klamm", "--dir"])
-        || has("--cores") && !has_only(&["--cores", "--klamm", "--cases", "--short", "--dir", "--write"])
+        || has("--cores")
+            && !has_only(&["--cores", "--klamm", "--cases", "--short", "--tls", "--dir", "--write"])
     {
         return None;
     }
@@ -246,7 +248,8 @@ fn run(options: &Options) -> io::Result<bool> {
 
 fn project(options: &Options, cores: usize, home: &Path) -> io::Result<()> {
     let duration = Duration::from_secs(if options.short { 3 } else { 8 });
-    let table = cores::run(&options.klamm, home, cores, &options.loads, duration)?;
+    let certificate = options.tls.then(|| enable_tls(&options.klamm, home)).transpose()?;
+    let table = cores::run(&options.klamm, home, cores, &options.loads, duration, certificate.as_ref())?;
     print!("\n{table}");
     options.write.as_ref().map_or(Ok(()), |file| write_table(file, options, &table))
 }
@@ -269,6 +272,7 @@ fn show(options: &Options, report: &Report) -> io::Result<bool> {
 fn write_table(file: &Path, options: &Options, table: &str) -> io::Result<()> {
     let page = std::fs::read_to_string(file)?;
     let name = match options {
+        Options { cores: Some(_), tls: true, .. } => "cores, TLS".to_owned(),
         Options { cores: Some(_), .. } => "cores".to_owned(),
         Options { tls: true, .. } => "TLS".to_owned(),
         Options { two_dirs: true, .. } => "two directories".to_owned(),

@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use crate::load::batches::{Batch, filled, keyed};
 use crate::load::connection::{Connection, Setting, check};
-use crate::load::flow::IN_FLIGHT;
+use crate::load::flow::{Amount, IN_FLIGHT, produce_to_each};
 use crate::load::requests::{fetch, produce};
 use crate::load::shares::ShareConsumer;
 use crate::load::{FETCH_WAIT, coordinator, transactions};
-use crate::server::Server;
+use crate::server::{Failure, Server};
 
 const PARTITIONS: usize = 96;
 const TOPIC: &str = "load";
@@ -41,11 +41,12 @@ pub struct Load {
     /// Lines for `server.properties`, in which `{dir}` stands for the node's directory.
     pub node_settings: &'static str,
     topic_settings: &'static [Setting],
-    client: NewClient,
+    /// `None` if there are no clients, and the measured node copies records that it has missed.
+    client: Option<NewClient>,
 }
 
 const fn load(name: &'static str, nodes: usize, client: NewClient) -> Load {
-    Load { name, nodes, node_settings: "", topic_settings: &[SEGMENTS, RETAINED], client }
+    Load { name, nodes, node_settings: "", topic_settings: &[SEGMENTS, RETAINED], client: Some(client) }
 }
 
 const SMALL: NewClient = |leader, partition| producer(leader, partition, &filled(1024, 16 << 10));
@@ -54,6 +55,7 @@ const KEYED: NewClient = |leader, partition| producer(leader, partition, &keyed(
 
 pub const LOADS: &[Load] = &[
     load("replicated", 3, SMALL),
+    Load { name: "catch-up", nodes: 3, node_settings: "", topic_settings: &[SEGMENTS], client: None },
     Load { topic_settings: DURABLE, ..load("durable", 1, SMALL) },
     Load { topic_settings: DURABLE, ..load("durable-1m", 1, LARGE) },
     Load { topic_settings: COMPACTED, ..load("compacted", 1, KEYED) },
@@ -66,11 +68,23 @@ pub const LOADS: &[Load] = &[
 
 impl Load {
     /// Creates the topic, and connects the clients.
-    pub fn clients(&self, server: &Server) -> io::Result<Vec<Client>> {
+    pub fn clients(&self, server: &mut Server) -> io::Result<Vec<Client>> {
         let leaders =
             Connection::open(server.port())?.create(TOPIC, PARTITIONS, self.nodes, self.topic_settings)?;
-        leaders.into_iter().enumerate().map(|(partition, leader)| (self.client)(leader, partition)).collect()
+        let Some(client) = self.client else { return fall_behind(server).map(|()| Vec::new()) };
+        leaders.into_iter().enumerate().map(|(partition, leader)| client(leader, partition)).collect()
     }
+}
+
+/// Writes records while the first node is stopped, and starts it again.
+fn fall_behind(server: &mut Server) -> io::Result<()> {
+    const BATCHES: usize = 24;
+    const ELECTION_MAX: Duration = Duration::from_secs(60);
+    let ports = server.ports();
+    server.fail(ports[0], Failure::Stop)?;
+    let leaders = Connection::open(ports[1])?.wait_for_replicas(TOPIC, ports.len() - 1, ELECTION_MAX)?;
+    produce_to_each(&leaders, TOPIC, &filled(1024, 1 << 20), Amount::exactly(BATCHES))?;
+    server.bring_back(ports[0])
 }
 
 /// A step is the acknowledgement of a batch, while further ones are in flight.

@@ -17,12 +17,15 @@ use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 use std::{fs, io, thread};
 
+use crate::certificate::Certificate;
 use crate::kind::{Kind, LOCK_PROFILE};
 use crate::server::Server;
 use loads::{Client, Load};
 
 /// Time in which threads start and busy connections move apart.
 const WARM_UP: Duration = Duration::from_secs(3);
+/// Time for which a node is measured while it catches up. The records last for two such periods on two cores.
+const CATCHING_UP: Duration = Duration::from_secs(2);
 /// Maximum time until every client has done its first step.
 const BEGIN_MAX: Duration = Duration::from_secs(60);
 /// The number of threads, locks and cache lines that the details list.
@@ -56,6 +59,7 @@ pub fn run(
     cores: usize,
     loads: &[&Load],
     duration: Duration,
+    certificate: Option<&Certificate>,
 ) -> io::Result<String> {
     let mut table =
         "| Case | Nodes | Busy cores | Busiest thread | Busiest lock | Busiest cache line | Ceiling, cores |\n\
@@ -67,10 +71,11 @@ pub fn run(
     for load in loads {
         let home = home.join(load.name);
         let kind = Kind::Profiled { binary: klamm.to_owned(), cores, settings: load.node_settings };
-        let server = Server::start(kind, &home, load.nodes, None)?;
-        let measured = load
-            .clients(&server)
-            .and_then(|clients| under_load(clients, |steps| measure(&server, steps, duration)));
+        let mut server = Server::start(kind, &home, load.nodes, certificate.cloned())?;
+        let measured = load.clients(&mut server).and_then(|clients| match clients.is_empty() {
+            true => measure(&server, &AtomicU64::new(0), CATCHING_UP),
+            false => under_load(clients, |steps| measure(&server, steps, duration)),
+        });
         let mut profile = measured.map_err(|error| io::Error::other(format!("{}: {error}", load.name)))?;
         match cache_lines::shares(&server) {
             Ok(shares) => profile.cache_lines = ranked(shares, factor),
