@@ -122,7 +122,7 @@ impl SimStore {
             self.counts.mishaps += u64::from(mishap.is_some());
             *match call.request {
                 StoreRequest::Put { .. } => &mut self.counts.puts,
-                StoreRequest::Get { .. } => &mut self.counts.gets,
+                StoreRequest::Get { .. } | StoreRequest::List { .. } => &mut self.counts.gets,
                 StoreRequest::Delete { .. } => &mut self.counts.deletes,
             } += 1;
             let at = if mishap == Some(Mishap::Hang) { now.plus_ms(HANG_MS) } else { self.after_delay(now) };
@@ -226,6 +226,10 @@ impl SimStore {
                     Ok(self.damaged(all.slice(within(range.start)..within(range.end)), *mishap))
                 }
             },
+            (_, StoreRequest::List { prefix }) => {
+                let keys = self.objects.keys().map(String::as_str);
+                Ok(klamm_remote::store::listing(keys.filter(|key| key.starts_with(&**prefix))))
+            }
             (_, StoreRequest::Delete { key, .. }) => {
                 self.objects.remove(key);
                 Ok(Bytes::new())

@@ -18,18 +18,26 @@ pub enum StoreRequest {
     Get { key: String, range: Option<Range<u64>> },
     /// Deletes an object; a missing one is no fault. With `aborts_uploads`, also what unfinished uploads have left.
     Delete { key: String, aborts_uploads: bool },
+    /// Lists the keys that begin with `prefix` in ascending order, each followed by a line feed.
+    List { prefix: String },
 }
 
-/// The bytes of a `Get`; empty for other requests.
+/// The bytes of a `Get` or a `List`; empty for other requests.
 pub type StoreResponse = Result<Bytes, StoreFault>;
 
 impl StoreRequest {
     pub fn key(&self) -> &str {
         let (StoreRequest::Put { key, .. }
         | StoreRequest::Get { key, .. }
-        | StoreRequest::Delete { key, .. }) = self;
+        | StoreRequest::Delete { key, .. }
+        | StoreRequest::List { prefix: key }) = self;
         key
     }
+}
+
+/// The response to a `List`. A key with a line feed is left out, because it would count as two.
+pub fn listing<'a>(keys: impl Iterator<Item = &'a str>) -> Bytes {
+    String::from_iter(keys.filter(|key| !key.contains('\n')).flat_map(|key| [key, "\n"])).into()
 }
 
 /// The bytes of an upload, which may be too many for the memory.

@@ -4,7 +4,7 @@ use std::pin::Pin;
 
 use bytes::Bytes;
 use klamm_config::store::Backend;
-use klamm_store_requests::{StoreFault, StoreRequest, StoreResponse};
+use klamm_store_requests::{StoreFault, StoreRequest, StoreResponse, listing};
 
 use crate::directory::Directory;
 use crate::environment::Environment;
@@ -54,6 +54,9 @@ impl Store {
             let location = self.location(request.key());
             let response = match (&self.0, request) {
                 (_, StoreRequest::Get { range: Some(range), .. }) if range.is_empty() => Ok(Bytes::new()),
+                (_, StoreRequest::List { prefix }) => {
+                    return Ok(listing(self.list(&prefix).await?.iter().map(|object| object.key.as_str())));
+                }
                 (Kind::Directory(directory), request) => directory.execute(request).await,
                 (Kind::S3(bucket), request) => bucket.execute(request).await,
             };

@@ -8,13 +8,20 @@ pub(super) const ROWS: &[Definition] = &[
         .works("Whether an empty follower copies only the records that are not in remote storage."),
     long("klamm.remote.backup.interval.ms", 60_000)
         .at_least(0)
-        .works("Interval at which settings, ACLs and group offsets are saved in remote storage; 0 means never."),
+        .works("Interval at which new records, group offsets and settings are saved in remote storage; 0 means never."),
+    null("klamm.remote.backup.secret", Kind::Password)
+        .works("Encrypts secrets and topics without tiering in the backup. Without it, no secrets are saved."),
+    string("klamm.remote.backup.topics", "default")
+        .one_of(&["none", "default", "all"])
+        .works("Whose records the backup has: `none`, `all`, or by `default` tiered, compacted and repartition topics."),
     long("klamm.remote.cache.bytes", 268_435_456)
         .at_least(16 << 20)
         .cluster()
         .works("Maximum memory for data that was read from remote storage."),
     null("klamm.remote.storage.endpoint", Kind::String)
         .works("URL of the service that has the bucket of remote storage, if it is not Amazon S3."),
+    boolean("klamm.remote.storage.read.only", false)
+        .works("Whether the broker only reads remote storage: it copies, expires and backs up nothing."),
     null("klamm.remote.storage.region", Kind::String).works("Region of the bucket of remote storage."),
     null("klamm.remote.storage.url", Kind::String)
         .works("Enables tiered storage in this store: `s3://BUCKET[/PREFIX]`, `file:///PATH` or an absolute path."),

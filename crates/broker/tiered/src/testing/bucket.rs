@@ -61,6 +61,10 @@ impl Bucket {
                 let limit = |position: u64| position.min(object.len() as u64) as usize;
                 return Ok(object.slice(limit(range.start)..limit(range.end)));
             }
+            StoreRequest::List { prefix } => {
+                let keys = self.0.keys().map(String::as_str);
+                return Ok(crate::store::listing(keys.filter(|key| key.starts_with(&prefix))));
+            }
             StoreRequest::Delete { key, .. } => _ = self.0.remove(&key),
         }
         Ok(Bytes::new())

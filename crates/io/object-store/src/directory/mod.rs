@@ -55,6 +55,7 @@ impl Directory {
             StoreRequest::Put { content, .. } => {
                 write::put(&root, &path, content, watch).map(|()| Bytes::new())
             }
+            StoreRequest::List { .. } => unreachable!("the store calls `list`"),
             StoreRequest::Delete { aborts_uploads, .. } => {
                 write::delete(&root, &path, aborts_uploads).map(|()| Bytes::new())
             }

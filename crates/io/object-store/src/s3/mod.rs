@@ -63,6 +63,7 @@ impl Bucket {
             StoreRequest::Put { key, content } => {
                 Box::pin(self.uploader.put(&self.client, &key, content)).await?
             }
+            StoreRequest::List { .. } => unreachable!("the store calls `list`"),
             StoreRequest::Delete { key, aborts_uploads } => self.delete(&key, aborts_uploads).await?,
         }
         Ok(Bytes::new())

@@ -13,6 +13,8 @@ mod selection;
 mod store;
 mod url;
 
+use klamm_config::tls::Password;
+
 use super::values::Values;
 
 pub(super) use metadata_topic::MetadataTopic;
@@ -45,8 +47,21 @@ pub struct RemoteSettings {
     pub follower_starts_at_remote_end: bool,
     /// Maximum memory for data that was read from the store.
     pub cache_bytes: usize,
-    /// Interval at which settings, ACLs and group offsets are saved in the store; 0: never.
+    /// Nothing is written to the store, or deleted from it.
+    pub is_read_only: bool,
+    /// Interval at which the backup is brought up to date; 0: never.
     pub backup_interval_ms: i64,
+    pub backup_topics: BackupTopics,
+    pub backup_secret: Option<Password>,
+}
+
+/// The topics whose records are saved in the backup, as far as no remote segment has them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum BackupTopics {
+    None,
+    /// Tiered and compacted topics, and the repartition topics of Streams.
+    Default,
+    All,
 }
 
 impl RemoteSettings {
@@ -73,6 +88,16 @@ impl RemoteSettings {
             follower_starts_at_remote_end: values.boolean("follower.fetch.last.tiered.offset.enable"),
             cache_bytes: count("klamm.remote.cache.bytes"),
             backup_interval_ms: values.long("klamm.remote.backup.interval.ms"),
+            backup_topics: match values.text("klamm.remote.backup.topics") {
+                Some("none") => BackupTopics::None,
+                Some("all") => BackupTopics::All,
+                _ => BackupTopics::Default,
+            },
+            backup_secret: values
+                .text("klamm.remote.backup.secret")
+                .filter(|it| !it.is_empty())
+                .map(Password::new),
+            is_read_only: values.boolean("klamm.remote.storage.read.only"),
         }
     }
 }
