@@ -1,30 +1,22 @@
 //! Reads and writes `__remote_log_metadata` as a client.
 
 use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use klamm_base::codec::Records;
-use klamm_client_core::{ClientFault, Cluster, Connection, ErrorCode, TopicPartition};
+use klamm_base::Uuid;
+use klamm_client_core::{ClientFault, Cluster, TopicPartition};
 use klamm_records::{AnyBatch, BatchBuilder, BatchOptions, Batches, Limits, Scratch};
 use klamm_remote::{Catalogue, Event, METADATA_TOPIC, metadata_partition};
-use klamm_wire::fetch::{FetchPartition, FetchTopic};
-use klamm_wire::produce::{PartitionProduceData, TopicProduceData};
-use klamm_wire::{FetchRequest, ProduceRequest};
 
-use super::leaders;
 use super::workers::{self, Progress};
+use super::{batches, leaders};
 use crate::brokers::layout::TopicLayout;
 use crate::brokers::permission::refusal;
 use crate::{Fault, FaultKind, Result};
 
-/// The last version of Fetch and Produce with names of topics.
-const LAST_WITH_NAMES: i16 = 12;
-const FETCH_BYTES: i32 = 1 << 20;
 /// Size after which a batch ends: half of the default of `max.message.bytes`.
 const BATCH_BYTES: usize = 500_000;
-
-type Answer<T> = std::result::Result<T, ClientFault>;
 
 /// All records of the topic.
 pub async fn read(cluster: &Cluster, topic: &TopicLayout, progress: Progress<'_>) -> Result<Catalogue> {
@@ -36,8 +28,7 @@ pub async fn read(cluster: &Cluster, topic: &TopicLayout, progress: Progress<'_>
         let range = range.clone().map_err(failed)?;
         let mut offset = range.start;
         while offset < range.end {
-            let fetched =
-                on_leader(cluster, id, async |leader| fetch(leader, id.partition, offset).await).await;
+            let fetched = batches::fetch(cluster, id, offset).await;
             offset =
                 replay(&mut catalogue.borrow_mut(), &fetched.map_err(failed)?, offset).ok_or_else(|| {
                     Fault::new(
@@ -74,14 +65,19 @@ fn replay(catalogue: &mut Catalogue, batches: &[u8], offset: i64) -> Option<i64>
     next.filter(|next| *next > offset)
 }
 
-/// Commits the records of each segment in one batch. A missing topic is created by a broker, with its settings.
+/// The id of the topic and its number of partitions. If it is missing, a broker creates it with its settings.
+pub async fn create(cluster: &Cluster) -> Result<(Uuid, usize)> {
+    let topic = cluster.retry(|| cluster.topic(METADATA_TOPIC, true)).await.map_err(not_created)?;
+    Ok((topic.id, topic.partitions.len()))
+}
+
+/// Commits the records of each segment in one batch.
 pub async fn write(
     cluster: &Cluster,
     segments: impl Iterator<Item = [Event; 2]>,
     progress: Progress<'_>,
 ) -> Result<()> {
-    let count =
-        cluster.retry(|| cluster.topic(METADATA_TOPIC, true)).await.map_err(not_created)?.partitions.len();
+    let (_, count) = create(cluster).await?;
     let mut open = BTreeMap::new();
     let mut batches = Vec::new();
     let now_ms = crate::now_ms();
@@ -98,13 +94,14 @@ pub async fn write(
         }
     }
     batches.extend(open.into_iter().map(|(index, batch)| (index, batch.build(&mut scratch))));
-    let timeout_ms =
-        i32::try_from(cluster.options().connection.request_timeout.as_millis()).unwrap_or(i32::MAX);
     let written = workers::map(&batches, progress, "writing the catalogue", async |(index, batch)| {
-        let request = produce_request(*index, batch.clone(), timeout_ms);
-        on_leader(cluster, &TopicPartition::new(METADATA_TOPIC, *index), async |leader| {
-            produce(leader, &request).await
-        })
+        // A record that is written twice has no further effect.
+        batches::produce(
+            cluster,
+            &TopicPartition::new(METADATA_TOPIC, *index),
+            batch.clone(),
+            batches::ALL_REPLICAS,
+        )
         .await
     });
     let failure = format!("cannot write {METADATA_TOPIC}");
@@ -120,51 +117,4 @@ fn not_created(fault: ClientFault) -> Fault {
              rlmm.config.remote.log.metadata.topic.replication.factor.",
         ),
     }
-}
-
-/// Repeats a request after faults that pass. A record that is written twice has no further effect.
-async fn on_leader<T>(
-    cluster: &Cluster,
-    id: &TopicPartition,
-    ask: impl AsyncFn(Connection) -> Answer<T>,
-) -> Result<T> {
-    let ask = &ask;
-    let asked = cluster.send_to_leaders(BTreeSet::from([id.clone()]), |leader, _| async move {
-        Ok([(id.clone(), ask(leader).await)].into_iter().collect())
-    });
-    crate::brokers::ask::only(asked.await)
-}
-
-async fn fetch(leader: Connection, partition: i32, fetch_offset: i64) -> Answer<Bytes> {
-    let partitions = vec![FetchPartition {
-        partition,
-        fetch_offset,
-        partition_max_bytes: FETCH_BYTES,
-        ..Default::default()
-    }];
-    let topics = vec![FetchTopic { topic: METADATA_TOPIC.to_owned(), partitions, ..Default::default() }];
-    let request = FetchRequest { topics, ..Default::default() };
-    let (mut response, _) = leader.call_at_most(&request, LAST_WITH_NAMES).await?;
-    ClientFault::check(response.error_code, None)?;
-    let data = response.responses.pop().and_then(|mut topic| topic.partitions.pop());
-    match data.map(|data| (ClientFault::check(data.error_code, None), data.records)) {
-        Some((Err(fault), _)) => Err(fault),
-        Some((Ok(()), Records::Bytes(bytes))) if !bytes.is_empty() => Ok(bytes),
-        // A quota applies, or the high watermark of a new leader is behind.
-        _ => Err(ClientFault::refused(ErrorCode::OffsetNotAvailable)),
-    }
-}
-
-fn produce_request(index: i32, batch: Bytes, timeout_ms: i32) -> ProduceRequest {
-    let partition_data = vec![PartitionProduceData { index, records: Records::Bytes(batch) }];
-    let topic_data =
-        vec![TopicProduceData { name: METADATA_TOPIC.to_owned(), partition_data, ..Default::default() }];
-    ProduceRequest { transactional_id: None, acks: -1, timeout_ms, topic_data }
-}
-
-async fn produce(leader: Connection, request: &ProduceRequest) -> Answer<()> {
-    let (mut response, _) = leader.call_at_most(request, LAST_WITH_NAMES).await?;
-    let result = response.responses.pop().and_then(|mut topic| topic.partition_responses.pop());
-    let result = result.ok_or(ClientFault::refused(ErrorCode::UnknownServerError))?;
-    ClientFault::check(result.error_code, result.error_message)
 }

@@ -7,7 +7,7 @@ use klamm_client_core::admin::groups::{commit_offsets, committed_offsets};
 use klamm_client_core::group::commits::Committed;
 use klamm_client_core::{ClientFault, Cluster, ErrorCode, TopicPartition};
 use klamm_remote::backup::SavedOffsets;
-use klamm_remote::restore::{Action, Plan, PlannedTopic};
+use klamm_remote::restore::PlannedTopic;
 
 use super::outcome::{LoweredOffset, Restored};
 use super::workers::{self, Progress};
@@ -17,17 +17,16 @@ use crate::{Mode, Result};
 /// The saved offsets of a group.
 pub struct Group {
     name: String,
-    offsets: BTreeMap<TopicPartition, Committed>,
+    pub offsets: BTreeMap<TopicPartition, Committed>,
 }
 
-/// The groups with offsets in the tiered topics of a plan.
-pub fn select(saved: SavedOffsets, plan: &Plan) -> Vec<Group> {
-    let tiered = plan.topics.iter().filter(|topic| matches!(topic.action, Action::Restore | Action::Resume));
-    let tiered: BTreeMap<Uuid, &PlannedTopic> = tiered.map(|topic| (topic.key.id, topic)).collect();
+/// The groups with offsets in these topics.
+pub fn select<'a>(saved: SavedOffsets, topics: impl Iterator<Item = &'a PlannedTopic>) -> Vec<Group> {
+    let by_id: BTreeMap<Uuid, &PlannedTopic> = topics.map(|topic| (topic.key.id, topic)).collect();
     let mut groups = Vec::new();
     for (name, topics) in saved.0 {
         let mut offsets = BTreeMap::new();
-        for (topic, all) in topics.into_iter().filter_map(|(id, all)| Some((tiered.get(&id)?, all))) {
+        for (topic, all) in topics.into_iter().filter_map(|(id, all)| Some((by_id.get(&id)?, all))) {
             for saved in all.into_iter().filter(|saved| (0..topic.partitions).contains(&saved.partition)) {
                 // The saved epoch may be one whose records are lost.
                 let committed =
@@ -49,10 +48,15 @@ pub async fn restore(
     outcome: &mut Restored,
     progress: Progress<'_>,
 ) -> Result<()> {
-    let end_of = |id: &TopicPartition| outcome.partition(id).map_or(0, |partition| partition.end_offset);
+    // Below the log start, `auto.offset.reset` could let a group skip all records.
+    let within_log = |id: &TopicPartition, offset: i64| {
+        outcome
+            .partition(id)
+            .map_or(0, |it| offset.max(it.first_offset.unwrap_or(it.end_offset)).min(it.end_offset))
+    };
     let results = workers::map(groups, progress, "committing group offsets", async |group| {
         let mut offsets = group.offsets.clone();
-        offsets.iter_mut().for_each(|(id, committed)| committed.offset = committed.offset.min(end_of(id)));
+        offsets.iter_mut().for_each(|(id, committed)| committed.offset = within_log(id, committed.offset));
         Ok(if mode.is_dry_run() { Ok((offsets, None)) } else { commit(cluster, &group.name, offsets).await })
     });
     for (result, group) in results.await?.into_iter().zip(groups) {

@@ -1,29 +1,43 @@
-//! Fills a new cluster from the store of a lost one. `klamm_remote::restore` makes the decisions.
+//! Fills a cluster from a store: a new one, or one that has lost a part. `klamm_remote::restore` makes the decisions.
 //!
 //! ```text
-//! survey: read the cluster and the store ─► plan ─► let the controller validate the topics
-//! apply:  write the catalogue ─► create the topics ─► wait for their leaders ─► abort transactions ─► offsets ─► ACLs
+//! survey: read the store and the cluster ─► plan ─► let the controller validate the topics ─► choose the recovery point
+//! apply:  become the owner ─► settings ─► write the catalogue ─► create the topics ─► append the backup's records
+//!         ─► log starts ─► abort transactions ─► group offsets ─► users and quotas ─► ACLs
 //! ```
 //! A leader reads the catalogue only once, so its records come first. ACLs come last, because they may lock the user out.
 //! Each step skips what is done, so an interrupted restore can be run again.
 //!
-//! - `store`: segments and backups; `target`: topics and defaults of the cluster; `catalogue`: `__remote_log_metadata`
-//! - `survey`: the plan; `topics`, `leaders`, `groups`, `acls`: the steps; `outcome`, `warnings`: the report
+//! - `store`: segments; `backup`: everything else in the store; `supply`: the batches of both
+//! - `target`: topics and defaults of the cluster; `catalogue`: `__remote_log_metadata`; `batches`: Fetch and Produce
+//! - `survey`, `partition`: the plan; `apply`: the order of the steps
+//! - `owners`, `topics`, `leaders`, `records`, `schemas`, `groups`, `settings`, `acls`: the steps
+//! - `outcome`, `losses`, `warnings`: the report
 
 mod acls;
+mod apply;
+mod backup;
+mod batches;
 mod catalogue;
 mod groups;
 mod leaders;
+mod losses;
 mod outcome;
+mod owners;
+mod partition;
+mod records;
+mod schemas;
+mod settings;
 mod store;
+mod supply;
 mod survey;
 mod target;
 mod topics;
 mod warnings;
 mod workers;
 
+pub use backup::BackupChoice;
 pub use klamm_remote::restore::Selection;
 pub use outcome::{Action, Restored, RestoredPartition, RestoredTopic};
-pub use store::BackupChoice;
 pub use survey::{Restore, Survey};
 pub use workers::Progress;

@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 
 use klamm_client_core::TopicPartition;
-use klamm_remote::restore::{self, Plan, PlannedTopic, StoredLog, Unusable};
+use klamm_remote::restore::{self, Plan, PlannedTopic, Unusable};
 use serde::Serialize;
 
-use super::store::Backup;
+use super::backup::Backup;
+use super::partition::PlannedPartition;
 use crate::Fault;
 use crate::brokers::offsets::OffsetRange;
 
@@ -14,6 +15,13 @@ use crate::brokers::offsets::OffsetRange;
 pub struct Restored {
     pub store: String,
     pub backup: Option<FoundBackup>,
+    /// All records and transactions before this time are restored, and groups continue from it. Null if that is unknown.
+    pub recovery_point_ms: Option<i64>,
+    /// The producers with transactions after the recovery point, which may be incomplete.
+    pub later_transactions: Vec<LaterTransactions>,
+    pub not_restored: Vec<NotRestored>,
+    /// Segments that the cluster's catalogue names, and of which the store lacks objects.
+    pub missing_segments: Vec<MissingSegment>,
     /// Sorted by name.
     pub topics: Vec<RestoredTopic>,
     pub left_out: Vec<LeftOutTopic>,
@@ -27,6 +35,10 @@ pub struct Restored {
     pub lowered_offsets: Vec<LoweredOffset>,
     /// Number of ACLs that the cluster lacked.
     pub acls: usize,
+    /// The same for users, quotas and dynamic settings.
+    pub users: usize,
+    pub quotas: usize,
+    pub settings: usize,
     pub warnings: Vec<String>,
     /// Parts that have failed. Another run tries them again.
     pub failures: Vec<Fault>,
@@ -49,9 +61,11 @@ pub enum Action {
     Restore,
     /// It exists with its id.
     Resume,
-    /// It was not tiered, and is created with a new id.
+    /// It exists with another id, and gets the records.
+    Fill,
+    /// The store lacks its records, and it is created with a new id.
     CreateEmpty,
-    /// It was not tiered, and its name exists.
+    /// The store lacks its records, and its name exists.
     Keep,
 }
 
@@ -66,7 +80,8 @@ pub struct RestoredTopic {
     pub replication_factor: Option<i16>,
     /// Empty for a topic that exists.
     pub config: BTreeMap<String, String>,
-    /// Empty unless it is tiered.
+    pub tiered: bool,
+    /// Empty unless the store has its records.
     pub partitions: Vec<RestoredPartition>,
     /// For a topic that exists: the number of segments in the store that no record names.
     pub unnamed_segments: usize,
@@ -75,19 +90,23 @@ pub struct RestoredTopic {
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct RestoredPartition {
     pub partition: i32,
-    /// Of its restored records; null without any. A dry run does not know the first one of a topic that exists.
+    /// Of its restored records; null without any.
     pub first_offset: Option<i64>,
     pub last_offset: Option<i64>,
     /// The new cluster assigns offsets from here on.
     pub end_offset: i64,
-    /// Number and size of the segments that this run has read.
+    /// Number and size of the segments that this run adds to the catalogue.
     pub segments: usize,
     pub bytes: u64,
     /// Number of those that only have deleted or replaced records.
     pub obsolete_segments: usize,
     /// First and last offset of each part that the store lacks.
     pub gaps: Vec<(i64, i64)>,
-    /// Number of offsets after the end that a group had already committed. More may be lost.
+    /// Number of offsets after those segments that this run appends.
+    pub appended_offsets: i64,
+    /// The store has all records before this time. Null if that is unknown.
+    pub complete_until_ms: Option<i64>,
+    /// Number of offsets after the end that are known to have existed. More may be lost, also if this is 0.
     pub lost_offsets: i64,
     pub aborted_transactions: usize,
 }
@@ -102,7 +121,7 @@ pub struct LeftOutTopic {
 #[derive(Clone, Debug, Serialize)]
 pub struct UnusableSegment {
     pub location: String,
-    /// `incomplete`, `malformed` or `encrypted`.
+    /// `incomplete`, `malformed`, `encrypted` or `forked`.
     pub cause: &'static str,
 }
 
@@ -115,12 +134,40 @@ pub struct LoweredOffset {
     pub to: i64,
 }
 
+/// Something that the old cluster has had, or may have had, and the new one lacks.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct NotRestored {
+    pub what: String,
+    pub consequence: String,
+}
+
+/// The transactional batches of a producer in a partition after the recovery point.
+#[derive(Clone, Debug, Serialize)]
+pub struct LaterTransactions {
+    pub producer_id: i64,
+    pub topic: String,
+    pub partition: i32,
+    /// None is before this offset, except for those of a transaction that was open at the recovery point.
+    pub from_offset: i64,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub struct MissingSegment {
+    pub topic: String,
+    pub partition: i32,
+    pub first_offset: i64,
+    pub last_offset: i64,
+    pub location: String,
+}
+
 impl Restored {
     pub(super) fn of(plan: &Plan, backup: Option<&Backup>) -> Restored {
         let found = |it: &Backup| {
             let id = it.id.to_string();
             let cluster_id = it.cluster.cluster_id.clone();
-            FoundBackup { id, cluster_id, time_ms: it.time_ms, offsets_time_ms: None }
+            let of_plain = it.plain_offsets.as_ref().map(|(_, time_ms)| *time_ms);
+            let offsets_time_ms = it.points.first().map(|newest| newest.time_ms).or(of_plain);
+            FoundBackup { id, cluster_id, time_ms: it.time_ms, offsets_time_ms }
         };
         let left_out = plan.left_out.iter().map(|(key, reason)| LeftOutTopic {
             name: key.name.clone(),
@@ -134,6 +181,7 @@ impl Restored {
                 Unusable::Incomplete => "incomplete",
                 Unusable::Malformed => "malformed",
                 Unusable::Encrypted => "encrypted",
+                Unusable::Forked => "forked",
             },
         });
         Restored {
@@ -154,6 +202,14 @@ impl Restored {
         self.topics[place].partitions.get_mut(usize::try_from(id.partition).ok()?)
     }
 
+    /// Adds the next partition of a topic.
+    pub(super) fn add(&mut self, planned: &PlannedPartition, partition: RestoredPartition) {
+        let Some(place) = self.place(&planned.id) else { return };
+        let topic = &mut self.topics[place];
+        topic.unnamed_segments = topic.unnamed_segments.saturating_sub(partition.segments);
+        topic.partitions.push(partition);
+    }
+
     fn place(&self, id: &TopicPartition) -> Option<usize> {
         self.topics.binary_search_by(|topic| topic.name.as_str().cmp(&id.topic)).ok()
     }
@@ -165,12 +221,10 @@ impl RestoredTopic {
             restore::Action::Restore => Action::Restore,
             restore::Action::Resume => Action::Resume,
             restore::Action::CreateEmpty => Action::CreateEmpty,
+            restore::Action::Fill => Action::Fill,
             restore::Action::Keep => Action::Keep,
         };
         let is_new = matches!(action, Action::Restore | Action::CreateEmpty);
-        let indexes =
-            (0..topic.partitions).take_while(|_| matches!(action, Action::Restore | Action::Resume));
-        let empty = |partition| RestoredPartition { partition, ..RestoredPartition::default() };
         let settings = topic.settings.iter().filter(|_| is_new);
         RestoredTopic {
             name: topic.key.name.clone(),
@@ -179,27 +233,29 @@ impl RestoredTopic {
             partition_count: topic.partitions,
             replication_factor: Some(topic.replication_factor).filter(|factor| is_new && *factor > 0),
             config: settings.map(|(name, value)| (name.clone(), value.clone())).collect(),
-            partitions: indexes
-                .map(|index| topic.log(index).map_or(empty(index), RestoredPartition::of))
-                .collect(),
+            tiered: topic.is_tiered,
+            partitions: Vec::new(),
             unnamed_segments: topic.unnamed_segments,
         }
     }
 }
 
 impl RestoredPartition {
-    fn of(log: &StoredLog) -> RestoredPartition {
+    pub(super) fn of(planned: &PlannedPartition) -> RestoredPartition {
+        let PlannedPartition { id, listed: log, offsets, gaps, appends_from, .. } = planned;
         RestoredPartition {
-            partition: log.partition.id.partition,
-            first_offset: (!log.offsets.is_empty()).then_some(log.offsets.start),
-            last_offset: (log.offsets.end > 0).then(|| log.offsets.end - 1),
-            end_offset: log.offsets.end,
+            partition: id.partition,
+            first_offset: (!offsets.is_empty()).then_some(offsets.start),
+            last_offset: (!offsets.is_empty()).then(|| offsets.end - 1),
+            end_offset: offsets.end,
+            appended_offsets: (offsets.end - offsets.start.max(*appends_from)).max(0),
+            complete_until_ms: None,
             segments: log.segments.len(),
             bytes: log.segments.iter().map(|segment| u64::from(segment.size)).sum(),
             obsolete_segments: log.obsolete,
-            gaps: log.gaps.iter().map(|gap| (gap.start, gap.end - 1)).collect(),
+            gaps: gaps.iter().map(|gap| (gap.start, gap.end - 1)).collect(),
             lost_offsets: 0,
-            aborted_transactions: log.open_transactions(),
+            aborted_transactions: 0,
         }
     }
 

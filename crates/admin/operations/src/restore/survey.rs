@@ -1,20 +1,27 @@
-//! Plans a restore, and carries out that plan.
+//! Reads the store and the cluster, and plans a restore. Nothing is changed.
 
+use std::collections::BTreeMap;
+
+use klamm_base::TopicIdPartition;
+use klamm_client_core::Cluster;
 use klamm_client_core::admin::acls::AclBinding;
-use klamm_client_core::{Cluster, TopicPartition};
-use klamm_remote::restore::{Action, Conflict, Inventory, Plan, Planner, Selection, Target, TopicKey};
+use klamm_config::tls::Password;
+use klamm_remote::backup::is_repartition_topic;
+use klamm_remote::restore::{Conflict, Inventory, Lineage, Plan, Planner, Recovery, Selection, Target};
 use klamm_remote::{Catalogue, METADATA_TOPIC};
 use klamm_settings::remote::StoreSettings;
 
+use super::backup::{Backup, BackupChoice, EXCLUDE};
 use super::groups::{self, Group};
-use super::leaders::{self, Ends};
 use super::outcome::Restored;
-use super::store::{Backup, BackupChoice, Reader};
+use super::owners::Transfer;
+use super::partition::{self, PlannedPartition};
+use super::records::Records;
+use super::store::Reader;
 use super::target::Brokers;
-use super::workers::Progress;
-use super::{acls, catalogue, topics, warnings};
+use super::workers::{self, Progress};
+use super::{acls, catalogue, losses, settings, topics, warnings};
 use crate::brokers::layout::Layout;
-use crate::brokers::offsets;
 use crate::brokers::permission::{may_alter_cluster, refusal};
 use crate::{Fault, FaultKind, LocalBoxFuture, Mode, Result};
 
@@ -23,25 +30,35 @@ pub struct Restore {
     pub store: StoreSettings,
     pub selection: Selection,
     pub backup: BackupChoice,
+    /// The old cluster's `klamm.remote.backup.secret`.
+    pub secret: Option<Password>,
     pub skips_acls: bool,
+    /// Whether users, quotas and dynamic settings are left out.
+    pub skips_settings: bool,
+    /// Whether topics are transferred without a check that their owner has stopped.
+    pub takes_over: bool,
     /// Whether the user sees a preview, or has accepted that retention deletes restored segments at once.
     pub accepts_expiry: bool,
 }
 
 /// A plan that the controller has validated. It is made only once, so a user confirms exactly what is done.
 pub struct Survey {
-    store: StoreSettings,
-    inventory: Inventory,
-    plan: Plan,
-    catalogue: Catalogue,
-    groups: Vec<Group>,
-    acls: Vec<AclBinding>,
-    expected: Restored,
+    pub(super) store: Reader,
+    pub(super) inventory: Inventory,
+    pub(super) backup: Option<Backup>,
+    pub(super) brokers: Brokers,
+    pub(super) target: Target,
+    pub(super) plan: Plan,
+    pub(super) partitions: Vec<PlannedPartition>,
+    pub(super) transfer: Transfer,
+    pub(super) takes_over: bool,
+    pub(super) groups: Vec<Group>,
+    pub(super) acls: Vec<AclBinding>,
+    pub(super) settings: settings::Missing,
+    pub(super) expected: Restored,
 }
 
 impl Restore {
-    /// Changes nothing.
-    ///
     /// # Errors
     /// The store or the cluster cannot be read, the user must decide something, or the cluster would refuse a topic.
     pub fn survey<'a>(
@@ -56,59 +73,38 @@ impl Restore {
             let layout = Layout::all(cluster).await?;
             let brokers = Brokers::read(cluster).await?;
             brokers.check_tiering()?;
-            let store = Reader::open(&self.store, progress).await?;
-            let target = target(cluster, &layout, &brokers, progress).await?;
+            let store = Reader::new(&self.store)?;
             let own = layout.topics.get(METADATA_TOPIC).map(|topic| topic.id);
-            let backup = store.backup(self.backup, own).await?;
-            let plan = self.plan(&store, &target, backup.as_ref(), progress).await?;
-            if let Some(expiry) = warnings::expiry(&plan, crate::now_ms()).filter(|_| !self.accepts_expiry) {
-                return Err(Fault::new(FaultKind::Conflict, format!("nothing has changed: {expiry}")));
+            let mut backup = Backup::find(&store, self.backup, own, progress).await?;
+            if let Some(backup) = &mut backup {
+                backup.load(&store, &self.selection, self.secret.as_ref(), progress).await?;
             }
-            topics::create(cluster, &plan, Mode::DryRun, progress).await?;
-            let other_objects = store.inventory.other_objects;
-            let mut expected =
-                Restored { store: store.location(), other_objects, ..Restored::of(&plan, backup.as_ref()) };
-            let mut groups = Vec::new();
-            let mut acls = Vec::new();
-            let mut backup_ms = None;
-            if let (Some(backup), Some(found)) = (&backup, &mut expected.backup) {
-                let offsets;
-                (offsets, found.offsets_time_ms) = store.offsets(backup.id, progress).await?;
-                groups = groups::select(offsets, &plan);
-                backup_ms = found.offsets_time_ms.max(Some(backup.time_ms));
-                let saved = if self.skips_acls { &[][..] } else { &backup.cluster.acls };
-                acls = acls::missing(cluster, saved, &mut expected.warnings).await?;
+            let inventory = store.inventory(progress).await?;
+            let mut survey = Survey {
+                target: target(cluster, &layout, &brokers, progress).await?,
+                store,
+                inventory,
+                backup,
+                brokers,
+                takes_over: self.takes_over,
+                plan: Plan::default(),
+                partitions: Vec::new(),
+                transfer: Transfer::default(),
+                groups: Vec::new(),
+                acls: Vec::new(),
+                settings: settings::Missing::default(),
+                expected: Restored::default(),
+            };
+            survey.plan_topics(self, own, progress).await?;
+            topics::create(cluster, &survey.plan, Mode::DryRun, progress).await?;
+            survey.plan_records(cluster, progress).await?;
+            // A cluster that is repaired may have revoked users and ACLs since its backup.
+            let is_repair = !survey.transfer.in_use.is_empty()
+                || survey.backup.as_ref().is_some_and(|it| Some(it.id) == own);
+            if !is_repair {
+                survey.plan_access(self, cluster).await?;
             }
-            expected.acls = acls.len();
-            expected.warnings.extend(warnings::of(&plan, &self.selection, backup_ms, crate::now_ms()));
-            expected.warnings.extend(brokers.other_store(&store.layout));
-            let inventory = store.inventory;
-            let store = self.store.clone();
-            let catalogue = target.catalogue;
-            Ok(Survey { store, inventory, plan, catalogue, groups, acls, expected })
-        })
-    }
-
-    async fn plan(
-        &self,
-        store: &Reader,
-        target: &Target,
-        backup: Option<&Backup>,
-        progress: Progress<'_>,
-    ) -> Result<Plan> {
-        let selection = &self.selection;
-        let inventory = &store.inventory;
-        if inventory.topics.is_empty() && backup.is_none() {
-            return Err(Fault::not_found(format!("{} has no segments and no backup", store.location()))
-                .with_remedy("Name the store as the old brokers did, with its prefix."));
-        }
-        let logs =
-            store.logs(&|key: &TopicKey| selection.includes(&key.name) && !target.has(key), progress).await?;
-        let backup = backup.map(|backup| (&backup.cluster, backup.time_ms));
-        Planner { selection, target, inventory, backup, logs }.plan().map_err(|conflicts| {
-            let all = Vec::from_iter(conflicts.iter().map(Conflict::to_string)).join("; ");
-            Fault::new(FaultKind::Conflict, format!("nothing has changed: {all}"))
-                .with_remedy("--exclude leaves a topic out, and --topic selects some.")
+            Ok(survey)
         })
     }
 }
@@ -128,145 +124,149 @@ async fn target(
 }
 
 impl Survey {
-    /// # Errors
-    /// A step has failed on which the others depend. Other faults are in [`Restored::failures`].
-    pub fn run<'a>(
+    pub(super) fn records<'a>(
         &'a self,
         cluster: &'a Cluster,
-        mode: Mode,
-        progress: Progress<'a>,
-    ) -> LocalBoxFuture<'a, Result<Restored>> {
-        Box::pin(async move {
-            let mut outcome = self.expected.clone();
-            if mode == Mode::Apply {
-                self.check_store(progress).await?;
-                self.write_catalogue(cluster, progress).await?;
-                topics::create(cluster, &self.plan, mode, progress).await?;
-                self.start_partitions(cluster, &mut outcome, progress).await?;
-            }
-            groups::restore(cluster, &self.groups, mode, &mut outcome, progress).await?;
-            if mode == Mode::Apply {
-                acls::create(cluster, &self.acls).await?;
-            }
-            Ok(outcome)
-        })
+        partition: &'a PlannedPartition,
+    ) -> Records<'a> {
+        let is_original = self.transfer.in_use.contains(&partition.name.id.topic_id);
+        Records { cluster, store: &self.store, backup: self.backup.as_ref(), partition, is_original }
     }
 
-    /// Fails if the segments of a topic have changed since the plan, which would leave out the new ones.
-    async fn check_store(&self, progress: Progress<'_>) -> Result<()> {
-        let before = &self.inventory.topics;
-        let now = Reader::open(&self.store, progress).await?.inventory.topics;
-        let mut new =
-            self.plan.topics.iter().filter(|topic| topic.action != Action::Resume).map(|it| &it.key);
-        let Some(key) = new.find(|key| before.get(key) != now.get(key)) else { return Ok(()) };
-        let text = format!(
-            "nothing has changed: another cluster has just written or deleted segments of {}",
-            key.name
-        );
-        Err(Fault::new(FaultKind::Conflict, text)
-            .with_remedy("Stop the old cluster, then run the command again."))
+    /// `own` is the id of the cluster's own backup.
+    async fn plan_topics(
+        &mut self,
+        restore: &Restore,
+        own: Option<klamm_base::Uuid>,
+        progress: Progress<'_>,
+    ) -> Result<()> {
+        let Survey { store, inventory, target, brokers, .. } = self;
+        let (selection, backup) = (&restore.selection, self.backup.as_ref());
+        if inventory.topics.is_empty() && backup.is_none() {
+            return Err(Fault::not_found(format!("{} has no segments and no backup", store.location()))
+                .with_remedy("Name the store as the old brokers did, with its prefix."));
+        }
+        // The restored settings may change the default.
+        target
+            .retention
+            .take_if(|_| backup.and_then(|it| it.settings.as_ref()).is_some_and(settings::has_retention));
+        let saved = backup.into_iter().flat_map(|backup| &backup.cluster.topics);
+        let epochs = BTreeMap::from_iter(saved.map(|topic| (topic.id, topic.leader_epoch)));
+        let lineage = |id: TopicIdPartition| Lineage {
+            leader_epoch: epochs.get(&id.topic_id).copied(),
+            head: backup.and_then(|backup| backup.logs.get(&id)).map(|log| &log.head),
+        };
+        let logs = store.logs(inventory, (selection, target), &lineage, progress).await?;
+        let saved = backup.map(|backup| (&backup.cluster, backup.time_ms));
+        self.plan = Planner {
+            selection,
+            target,
+            inventory,
+            backup: saved,
+            is_own_backup: backup.is_some_and(|it| Some(it.id) == own),
+            logs,
+        }
+        .plan()
+        .map_err(|conflicts| {
+            let all = Vec::from_iter(conflicts.iter().map(Conflict::to_string)).join("; ");
+            Fault::new(FaultKind::Conflict, format!("nothing has changed: {all}")).with_remedy(EXCLUDE)
+        })?;
+        let plan = &self.plan;
+        let writes = !brokers.are_read_only();
+        let expiry = warnings::expiry(plan, crate::now_ms()).filter(|_| writes);
+        if let Some(expiry) = expiry.as_ref().filter(|_| !restore.accepts_expiry) {
+            return Err(Fault::new(FaultKind::Conflict, format!("nothing has changed: {expiry}")));
+        }
+        if writes {
+            self.transfer = Transfer::plan(store, plan, backup, (own, &brokers.cluster_id), progress).await?;
+        }
+
+        let mut expected = Restored {
+            store: store.location(),
+            other_objects: inventory.other_objects,
+            ..Restored::of(plan, backup)
+        };
+        let deleted = backup.into_iter().flat_map(|backup| losses::deleted_topics(backup, inventory));
+        expected.left_out.extend(deleted.filter(|topic| selection.includes(&topic.name)));
+        expected.missing_segments =
+            losses::missing_segments(store, inventory, (plan, target), progress).await?;
+        let backup_ms = expected.backup.as_ref().and_then(|it| it.offsets_time_ms.max(Some(it.time_ms)));
+        let may_be_shared = writes && backup.is_none_or(|backup| backup.points.is_empty());
+        expected.warnings = warnings::of(plan, selection, backup_ms, may_be_shared);
+        expected.warnings.extend(expiry.into_iter().chain(brokers.other_store(&store.layout)));
+        self.expected = expected;
+        Ok(())
     }
 
-    async fn write_catalogue(&self, cluster: &Cluster, progress: Progress<'_>) -> Result<()> {
-        let logs = self
+    /// Plans the partitions, and chooses the recovery point and the groups' offsets.
+    async fn plan_records(&mut self, cluster: &Cluster, progress: Progress<'_>) -> Result<()> {
+        let backup = self.backup.as_ref();
+        self.partitions = partition::plan(cluster, &self.plan, &self.target, backup, progress).await?;
+        let ends = self.partitions.iter().map(|it| (it.name.id, it.stable_end)).collect();
+        let Recovery { point, offsets } =
+            Recovery::choose(backup.map_or(&[], |backup| &backup.points), &ends);
+        let offsets = backup.and_then(|it| it.plain_offsets.clone()).map_or(offsets, |(plain, _)| plain);
+        let topics = self
             .plan
             .topics
             .iter()
-            .filter(|topic| topic.action == Action::Restore)
-            .flat_map(|topic| &topic.logs);
-        let now_ms = crate::now_ms();
-        let mut events = logs
-            .flat_map(|log| log.events(self.catalogue.of(log.partition.id).map(|it| &**it), now_ms))
-            .peekable();
-        match events.peek() {
-            Some(_) => catalogue::write(cluster, events, progress).await,
-            None => Ok(()),
+            .filter(|it| it.action.has_records() && !self.transfer.in_use.contains(&it.key.id));
+        self.groups = groups::select(offsets, topics);
+        keep_unread_repartitions(&mut self.partitions, &self.groups, &mut self.expected.warnings);
+
+        let described = workers::map(&self.partitions, progress, "checking partitions", async |partition| {
+            let records = self.records(cluster, partition);
+            // A log that is in use and ahead of the store needs nothing.
+            if partition.gets_records() || !records.is_original {
+                records
+                    .check(partition.appends_from)
+                    .await
+                    .map_err(|fault| fault.context("nothing has changed"))?;
+            }
+            losses::of_partition(&records, point).await
+        });
+        for ((described, later), planned) in described.await?.into_iter().zip(&self.partitions) {
+            self.expected.add(planned, described);
+            self.expected.later_transactions.extend(later);
         }
+        self.expected.later_transactions.sort_by_key(|later| later.producer_id);
+        self.expected.recovery_point_ms = point.map(|point| point.time_ms);
+        Ok(())
     }
 
-    async fn start_partitions(
-        &self,
-        cluster: &Cluster,
-        outcome: &mut Restored,
-        progress: Progress<'_>,
-    ) -> Result<()> {
-        let mut ends = Ends::new();
-        for topic in &mut outcome.topics {
-            for partition in &mut topic.partitions {
-                partition.aborted_transactions = 0;
-                ends.insert(
-                    TopicPartition::new(topic.name.as_str(), partition.partition),
-                    partition.end_offset,
-                );
-            }
+    /// Plans the ACLs, users, quotas and settings.
+    async fn plan_access(&mut self, restore: &Restore, cluster: &Cluster) -> Result<()> {
+        let expected = &mut self.expected;
+        expected.not_restored = losses::not_restored(&self.plan, self.backup.as_ref());
+        let Some(backup) = &self.backup else { return Ok(()) };
+        if !restore.skips_acls {
+            self.acls = acls::missing(cluster, &backup.cluster.acls, &mut expected.warnings).await?;
+            expected.acls = self.acls.len();
         }
-        let ranges = leaders::wait(cluster, ends.clone(), progress).await?;
-        for (id, range) in &ranges {
-            match (range, outcome.partition_mut(id)) {
-                (Ok(range), Some(partition)) => partition.serves(*range),
-                _ => drop(ends.remove(id)),
-            }
-        }
-        outcome.failures.extend(offsets::missing(&ranges).into_iter().map(|missing| {
-            let failure = missing.what.replacen("offsets of", "the brokers have not started", 1);
-            missing
-                .fault
-                .context(failure)
-                .with_remedy("Their logs have the cause. They need the same store as this command.")
-        }));
-        for id in leaders::abort_transactions(cluster, &ends, progress).await? {
-            outcome.partition_mut(&id).into_iter().for_each(|partition| partition.aborted_transactions += 1);
+        if let Some(saved) = backup.settings.as_ref().filter(|_| !restore.skips_settings) {
+            self.settings = settings::missing(cluster, saved, &mut expected.not_restored).await?;
+            (expected.users, expected.quotas, expected.settings) = self.settings.counts();
         }
         Ok(())
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use klamm_base::Uuid;
-    use klamm_config::Properties;
-    use klamm_remote::Retention;
-    use klamm_remote::restore::PlannedTopic;
-    use klamm_settings::remote::store_of_properties;
-
-    use super::*;
-
-    fn planned(name: &str, action: Action) -> PlannedTopic {
-        PlannedTopic {
-            key: TopicKey { name: name.to_owned(), id: Uuid([1; 16]) },
-            action,
-            partitions: 1,
-            replication_factor: 1,
-            leader_epoch: 0,
-            settings: Default::default(),
-            retention: Retention::UNLIMITED,
-            has_backup: false,
-            logs: Vec::new(),
-            unnamed_segments: 0,
-        }
-    }
-
-    #[tokio::test]
-    async fn a_segment_after_the_plan_is_a_conflict_unless_its_topic_is_restored_already() {
-        let (home, id) = (tempfile::TempDir::new().unwrap(), Uuid([1; 16]));
-        let upload = |topic: &str, start: i64| {
-            let folder = home.path().join(format!("{topic}-{id}/0"));
-            std::fs::create_dir_all(&folder).unwrap();
-            std::fs::write(folder.join(format!("{start:020}-{id}.log")), "records").unwrap();
+/// Streams deletes records after its commit, which may be later than the recovery point. They are needed again.
+fn keep_unread_repartitions(
+    partitions: &mut [PlannedPartition],
+    groups: &[Group],
+    warnings: &mut Vec<String>,
+) {
+    for partition in partitions.iter_mut().filter(|it| is_repartition_topic(&it.id.topic)) {
+        let id = &partition.id;
+        let Some(next) = groups.iter().filter_map(|group| group.offsets.get(id)).map(|it| it.offset).min()
+        else {
+            continue;
         };
-        let progress: Progress<'_> = &|_, _, _| {};
-        let url = ("klamm.remote.storage.url".to_owned(), home.path().display().to_string());
-        let store = store_of_properties(&Properties::from([url])).unwrap();
-        upload("new", 0);
-        let topics = vec![planned("new", Action::Restore), planned("resumed", Action::Resume)];
-        let inventory = Reader::open(&store, progress).await.unwrap().inventory;
-        let (catalogue, groups, acls, expected) = Default::default();
-        let plan = Plan { topics, ..Plan::default() };
-        let survey = Survey { store, inventory, plan, catalogue, groups, acls, expected };
-        upload("resumed", 0);
-        survey.check_store(progress).await.unwrap();
-        upload("new", 5);
-        let fault = survey.check_store(progress).await.unwrap_err();
-        assert!(fault.kind == FaultKind::Conflict && fault.message.ends_with("segments of new"), "{fault:?}");
+        partition.offsets.start = partition.offsets.start.min(next.max(partition.first_stored));
+        if next < partition.offsets.start {
+            let last = partition.offsets.start - 1;
+            warnings.push(format!("the offsets {next} to {last} of {id} were processed and deleted after the recovery point, so their results may be missing"));
+        }
     }
 }

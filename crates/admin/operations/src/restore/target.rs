@@ -12,17 +12,21 @@ use crate::brokers::permission::refusal;
 use crate::cluster::nodes;
 use crate::{Fault, FaultKind, Result};
 
-/// Only brokers of Klamm that can continue after restored segments show a value for it.
-const OWN_SETTING: &str = "klamm.remote.backup.interval.ms";
+/// Only brokers of Klamm that respect owners and take restored batches show a value for it.
+const OWN_SETTING: &str = "klamm.remote.storage.read.only";
 
 /// The settings of each broker.
-pub struct Brokers(BTreeMap<i32, BTreeMap<String, String>>);
+pub struct Brokers {
+    pub cluster_id: String,
+    by_id: BTreeMap<i32, BTreeMap<String, String>>,
+}
 
 impl Brokers {
     /// Fails if a broker is fenced, because it could get replicas without being checked.
     pub async fn read(cluster: &Cluster) -> Result<Brokers> {
         let mut all = BTreeMap::new();
-        let registered = nodes::registered(cluster).await?.nodes;
+        let described = nodes::registered(cluster).await?;
+        let registered = described.nodes;
         for id in registered.iter().map(|node| node.id) {
             nodes::unfenced(&registered, id)
                 .map_err(|fault| fault.with_remedy("Start it, or unregister it."))?;
@@ -32,12 +36,12 @@ impl Brokers {
             })?;
             all.insert(id, settings.into_iter().filter_map(|it| Some((it.name, it.value?))).collect());
         }
-        Ok(Brokers(all))
+        Ok(Brokers { cluster_id: described.cluster_id.unwrap_or_default(), by_id: all })
     }
 
     /// Fails if a broker has no store, or is one of Kafka: as a leader without records, it would delete all segments.
     pub fn check_tiering(&self) -> Result<()> {
-        if let Some((id, _)) = self.0.iter().find(|(_, settings)| !settings.contains_key(OWN_SETTING)) {
+        if let Some((id, _)) = self.by_id.iter().find(|(_, settings)| !settings.contains_key(OWN_SETTING)) {
             return Err(Fault::new(
                 FaultKind::Unsupported,
                 format!("broker {id} cannot take restored topics"),
@@ -53,6 +57,11 @@ impl Brokers {
         ))
     }
 
+    /// Whether no broker writes to the store.
+    pub fn are_read_only(&self) -> bool {
+        self.values(OWN_SETTING).all(|(_, value)| value.eq_ignore_ascii_case("true"))
+    }
+
     /// A warning if a broker seems to have another store. A directory may have several paths.
     pub fn other_store(&self, layout: &Layout) -> Option<String> {
         let place = |layout: &Layout| (layout.root.clone(), backup::prefix(layout));
@@ -66,12 +75,12 @@ impl Brokers {
 
     /// The default for topics, if all brokers have the same.
     pub fn retention(&self) -> Option<Retention> {
-        let mut all = self.0.values().map(retention);
+        let mut all = self.by_id.values().map(retention);
         all.next()?.filter(|first| all.all(|other| other == Some(*first)))
     }
 
     fn values(&self, name: &str) -> impl Iterator<Item = (i32, &str)> {
-        self.0.iter().filter_map(move |(id, settings)| Some((*id, settings.get(name)?.as_str())))
+        self.by_id.iter().filter_map(move |(id, settings)| Some((*id, settings.get(name)?.as_str())))
     }
 }
 

@@ -2,7 +2,7 @@
 
 use klamm_remote::Retention;
 use klamm_remote::backup::REFRESH_MS;
-use klamm_remote::restore::{Action, Plan, PlannedTopic, Selection, StoredLog};
+use klamm_remote::restore::{Action, Plan, PlannedTopic, Selection, StoredLog, Unusable};
 
 use crate::configs::{MIN_INSYNC, too_few_replicas};
 use crate::units::time_text;
@@ -12,12 +12,15 @@ const QUIET_MS: i64 = 2 * REFRESH_MS;
 /// Maximum number of names in a warning.
 const NAMES_MAX: usize = 5;
 
-/// `backup_ms` is the time of the newest object of the backup.
-pub fn of(plan: &Plan, selection: &Selection, backup_ms: Option<i64>, now_ms: i64) -> Vec<String> {
+/// `backup_ms` is the time of the newest object of the backup. `may_be_shared`: the old cluster is not known to respect
+/// a transfer, and the new one writes to the store.
+pub fn of(plan: &Plan, selection: &Selection, backup_ms: Option<i64>, may_be_shared: bool) -> Vec<String> {
+    let now_ms = crate::now_ms();
     let restored = Vec::from_iter(plan.topics.iter().filter(|topic| topic.action == Action::Restore));
     let logs = || restored.iter().flat_map(|topic| &topic.logs);
     let written_ms = logs().filter_map(StoredLog::upload_ms).chain(backup_ms).max();
-    let mut warnings = Vec::from_iter(old_cluster(written_ms, now_ms).filter(|_| !restored.is_empty()));
+    let mut warnings =
+        Vec::from_iter(old_cluster(written_ms, now_ms).filter(|_| may_be_shared && !restored.is_empty()));
     let named = |has: &dyn Fn(&PlannedTopic) -> bool| names(plan.topics.iter().filter(|topic| has(topic)));
     warnings.extend(named(&|topic| topic.action == Action::Restore && !topic.has_backup).map(|names| {
         format!(
@@ -25,16 +28,15 @@ pub fn of(plan: &Plan, selection: &Selection, backup_ms: Option<i64>, now_ms: i6
              local.retention.ms, and add any partitions after the last one that has segments"
         )
     }));
-    warnings.extend(expiry(plan, now_ms));
     warnings.extend(
         named(&|topic| topic.action == Action::Resume && selection.has_unlimited_retention)
             .map(|names| format!("--unlimited-retention does not change existing topics: {names}")),
     );
     warnings.extend(named(&|topic| topic.action == Action::CreateEmpty).map(|names| {
-        format!("{names} had no tiered storage: records and group offsets are lost, and offsets begin at 0")
+        format!("{names} had no tiered storage and no backup: records and group offsets are lost, and offsets begin at 0")
     }));
-    warnings.extend(named(&|topic| topic.logs.iter().any(|log| !log.gaps.is_empty())).map(|names| {
-        format!("the store has gaps in {names}, at which consumers wait; kafka-delete-records gives up all before a gap's end")
+    warnings.extend(named(&|topic| topic.logs.iter().flat_map(|log| &log.unusable).any(|it| it.1 == Unusable::Forked)).map(|names| {
+        format!("the store has a second history of {names}, from another cluster or from before disks were restored; it is left out")
     }));
     warnings.extend(plan.topics.iter().filter_map(few_replicas));
     warnings
@@ -42,7 +44,7 @@ pub fn of(plan: &Plan, selection: &Selection, backup_ms: Option<i64>, now_ms: i6
 
 /// Names the topics of which retention would delete restored segments.
 pub fn expiry(plan: &Plan, now_ms: i64) -> Option<String> {
-    names(plan.topics.iter().filter(|topic| has_expired(topic, now_ms))).map(|names| {
+    names(plan.topics.iter().filter(|topic| topic.action == Action::Restore && has_expired(topic, now_ms))).map(|names| {
         format!(
             "retention deletes segments of {names} at once, also from the store; --unlimited-retention prevents that, \
              and --allow-expiry accepts it"
@@ -57,8 +59,8 @@ fn old_cluster(written_ms: Option<i64>, now_ms: i64) -> Option<String> {
         None => "the store does not show when it stopped".to_owned(),
     };
     Some(format!(
-        "the old cluster may still be running ({evidence}); it must never run with this store again, because two \
-         clusters delete each other's segments"
+        "the old cluster may still be running ({evidence}); it must never run with this store again, because Kafka and \
+         earlier releases delete segments that another cluster owns"
     ))
 }
 

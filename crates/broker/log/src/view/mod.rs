@@ -58,6 +58,12 @@ impl LogView {
         self.log_start
     }
 
+    /// The same view, which also has the records of its first segment that are below the log start.
+    pub fn with_deleted_records(self) -> LogView {
+        let first = self.segments.first().map_or(self.log_start, |segment| segment.base_offset());
+        LogView { log_start: first.min(self.log_start), ..self }
+    }
+
     /// The written end when the view was made.
     pub fn written(&self) -> LogOffset {
         self.written

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use crate::broker::ReplicaManager;
 use crate::partitions::Partition;
-use crate::partitions::remote::RemoteCounts;
+use crate::partitions::remote::{BackupReport, RemoteCounts};
 use crate::partitions::tiered::TieredRole;
 
 /// The tiered storage of a broker.
@@ -21,6 +21,8 @@ pub struct TieringMetrics {
     pub cache_bytes_max: usize,
     /// Number of reads of the store that are running.
     pub cache_loads: usize,
+    pub backup: BackupReport,
+    pub backup_interval_ms: i64,
 }
 
 /// Sums over partitions.
@@ -56,11 +58,14 @@ impl RemoteSums {
 
 /// `None` without tiered storage.
 pub(super) fn collect(replicas: &ReplicaManager) -> Option<TieringMetrics> {
+    let storage = replicas.remote.as_ref()?;
     let mut metrics = {
-        let cache = replicas.remote.as_ref()?.cache.lock();
+        let cache = storage.cache.lock();
         let (cache_bytes, cache_loads) = cache.usage();
         TieringMetrics { cache_bytes, cache_loads, cache_bytes_max: cache.bytes_max(), ..Default::default() }
     };
+    metrics.backup = storage.backup_report();
+    metrics.backup_interval_ms = storage.settings().backup_interval_ms;
     let counted = {
         // Under this lock, the counters of a task that ends are in exactly one of the two places.
         let logs = replicas.remote_logs.lock();

@@ -64,6 +64,16 @@ impl Partition {
         })
     }
 
+    /// On a leader, an offset above all committed records. The high watermark of a new leader may be behind that of the
+    /// last one, but its epoch does not begin before that.
+    pub fn committed_bound(&self) -> Option<i64> {
+        let state = self.lock();
+        let leader = state.replica.leader(-1).ok()?;
+        let first = state.log.epochs().iter().find(|entry| entry.epoch >= leader.first_epoch());
+        let began_at = first.map_or(state.log.ends().assigned.offset, |entry| entry.start_offset);
+        Some(leader.high_watermark().offset.max(began_at))
+    }
+
     /// Applies the catalogue: completes the epochs, and lets local retention delete what the store has.
     pub fn apply_catalogue(&self, segments: &RemoteSegments) {
         // The segments are searched without the lock. The results count only if the log was not truncated

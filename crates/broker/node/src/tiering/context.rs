@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use klamm_remote::{Event, RemoteSegment, RemoteSegments, SegmentState, StoreRequest, StoreResponse};
 
-use super::metadata_topic;
+use super::{metadata_topic, ownership};
 use crate::broker::ReplicaManager;
 use crate::host::events::{RemoteFault, RemoteWork};
 use crate::partitions::remote::{RemoteLog, RemoteStorage};
@@ -59,6 +59,13 @@ impl Context {
             self.storage().store.call(request).await?;
         }
         Ok(Default::default())
+    }
+
+    /// Fails if another cluster owns the topic's objects.
+    pub async fn confirm_ownership(&self) -> Result<(), RemoteFault> {
+        Box::pin(ownership::check(&self.replicas, self.storage(), self.log.partition.id.topic_id))
+            .await
+            .map(drop)
     }
 
     /// Waits until this broker has the newest metadata. Without that, another broker may lead with other

@@ -15,8 +15,10 @@ use klamm_remote::{Event, RemoteSegment, RemoteSegments, SegmentState, StoreFaul
 use klamm_settings::topic::TopicTiering;
 
 use super::context::Context;
+use crate::broker::ReplicaManager;
 use crate::host::events::{RemoteEvent, RemoteFault};
 use crate::partitions::Partition;
+use crate::partitions::remote::RemoteStorage;
 use crate::partitions::tiered::TieredRole;
 
 /// Interval at which a leader that waits for the quota checks it, and its leadership.
@@ -46,6 +48,7 @@ pub async fn clean_up(
         None if *may_be_complete => {}
         Some(SegmentState::Deleting | SegmentState::Deleted) | None => {
             *led_since = None;
+            context.confirm_ownership().await?;
             context.call_all(context.storage().layout.deletions(&context.log.partition, segment)).await?;
         }
     }
@@ -65,11 +68,7 @@ pub async fn next(
         return Ok(false);
     }
     let _permit = storage.copies.acquire(storage.settings().copies_max).await;
-    while storage.copy_quota.lock().wait_until(common.host.clock.mono()).is_some()
-        && partition.led_since().is_some()
-    {
-        common.sleep(QUOTA_POLL_MS).await;
-    }
+    wait_for_quota(&context.replicas, storage, partition).await;
     // The log or the leadership may have changed during the waits.
     let Some((range, led_since)) = due_segment(partition, common.host.clock.wall_ms()).await else {
         return Ok(false);
@@ -102,8 +101,18 @@ pub async fn next(
     }
 }
 
+/// Waits until the quota for copies allows more bytes, or the leadership has ended.
+pub async fn wait_for_quota(replicas: &ReplicaManager, storage: &RemoteStorage, partition: &Partition) {
+    let common = &replicas.common;
+    while storage.copy_quota.lock().wait_until(common.host.clock.mono()).is_some()
+        && partition.led_since().is_some()
+    {
+        common.sleep(QUOTA_POLL_MS).await;
+    }
+}
+
 /// The segment to copy, and the epoch in which the leadership began.
-async fn due_segment(partition: &Partition, now_ms: i64) -> Option<(SegmentRange, i32)> {
+pub async fn due_segment(partition: &Partition, now_ms: i64) -> Option<(SegmentRange, i32)> {
     let replica = partition.tiered()?;
     let tiering = partition.config().tiering;
     let TieredRole::Leader(led_since) = replica.role else { return None };
@@ -150,6 +159,7 @@ async fn copy(
 ) -> Result<(), RemoteFault> {
     let common = &context.replicas.common;
     let name = &context.log.partition;
+    context.confirm_ownership().await?;
     let is_same_upload = |earlier: &Attempt| {
         earlier.led_since == Some(led_since)
             && earlier.segment.start == local.start
@@ -179,6 +189,8 @@ async fn copy(
         location: name.to_string(),
         cause: error.to_string(),
     });
+    // The upload may have taken minutes. Without the other objects, no restore uses it.
+    context.confirm_ownership().await?;
     if !is_leader() {
         return Err(RemoteFault::Outdated);
     }

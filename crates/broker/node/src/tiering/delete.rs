@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use klamm_base::Uuid;
 use klamm_remote::expiry::{Expiry, is_settled};
-use klamm_remote::{Event, RemoteSegment, RemoteSegments, SegmentState, StoreFault};
+use klamm_remote::{Event, RemoteSegment, RemoteSegments, SegmentState};
 
 use super::context::Context;
 use crate::host::events::{RemoteEvent, RemoteFault};
@@ -237,7 +237,7 @@ pub async fn segments(
     }
     context.write(&ended).await?;
     match fault {
-        Some(fault) => Err(fault.into()),
+        Some(fault) => Err(fault),
         None => Ok(true),
     }
 }
@@ -246,10 +246,16 @@ pub async fn segments(
 async fn delete_objects<'a>(
     context: &Context,
     segments: &'a [RemoteSegment],
-) -> (Vec<&'a RemoteSegment>, Option<StoreFault>) {
+) -> (Vec<&'a RemoteSegment>, Option<RemoteFault>) {
     let mut deleted = Vec::new();
     let mut fault = None;
     for chunk in segments.chunks(CONCURRENT_MAX) {
+        if let Err(fault) = context.confirm_ownership().await {
+            let mut counts = context.log.counts.lock();
+            counts.delete_requests += 1;
+            counts.delete_errors += 1;
+            return (deleted, Some(fault));
+        }
         let delete = |segment| {
             let requests = context.storage().layout.deletions(&context.log.partition, segment);
             Box::pin(context.call_all(requests))
@@ -261,7 +267,7 @@ async fn delete_objects<'a>(
             counts.delete_errors += u64::from(response.is_err());
             match response {
                 Ok(_) => deleted.push(segment),
-                Err(failed) => fault = Some(failed),
+                Err(failed) => fault = Some(failed.into()),
             }
         }
         if fault.is_some() {

@@ -9,8 +9,8 @@
 //! A round follows each change of the role or the settings, and each `remote.log.manager.task.interval.ms`.
 //! What a task writes to `__remote_log_metadata` counts only when it has read it back.
 //!
-//! * `task` – the rounds of a replica; `sweep` – finishes deletions of topics; `backup` – saves settings and offsets
-//! * `copy`, `delete`, `bootstrap` – the steps
+//! * `task` – the rounds of a replica; `sweep` – finishes deletions of topics; `backup` – saves what no segment has
+//! * `copy`, `delete`, `bootstrap` – the steps; `ownership` – whether this cluster may take them
 //! * `metadata_topic` – reads and writes `__remote_log_metadata`; `snapshots` – keeps what was read across restarts
 
 mod backup;
@@ -19,6 +19,7 @@ mod context;
 mod copy;
 mod delete;
 mod metadata_topic;
+mod ownership;
 mod snapshots;
 mod sweep;
 mod task;
@@ -35,7 +36,7 @@ pub fn start(replicas: &Arc<ReplicaManager>, coordinators: &Arc<Coordinators>) {
     if let Some(storage) = &replicas.remote {
         let tasks = &replicas.common.host.tiering_tasks;
         tasks.spawn(Box::pin(sweep::run(replicas.clone(), storage.clone())));
-        if storage.settings().backup_interval_ms > 0 {
+        if storage.settings().backup_interval_ms > 0 && !storage.settings().is_read_only {
             tasks.spawn(Box::pin(backup::run(replicas.clone(), coordinators.clone(), storage.clone())));
         }
     }

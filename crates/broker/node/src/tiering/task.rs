@@ -186,6 +186,9 @@ impl Task {
         let context = &self.context;
         let segments = context.read_catalogue().await.map_err(|fault| (RemoteWork::LoadCatalogue, fault))?;
         partition.apply_catalogue(&segments);
+        if context.storage().settings().is_read_only {
+            return Ok(Next::Interval);
+        }
         // A store that refuses deletions must not stop the copies, nor the other way round.
         let cleaned = copy::clean_up(context, &segments, &mut self.attempt).await;
         let deleted = delete::expired(context, partition, segments, &mut self.deletions).await;
@@ -235,7 +238,9 @@ impl Task {
     async fn delete_all(&mut self, is_wanted: &(dyn Fn() -> bool + Sync)) -> Result<Option<Next>, Failure> {
         let context = &self.context;
         let failed = |fault| (RemoteWork::Delete, fault);
-        if metadata_topic::topic(&context.replicas.common).is_none() {
+        if metadata_topic::topic(&context.replicas.common).is_none()
+            || context.storage().settings().is_read_only
+        {
             return Ok(None);
         }
         let all = context.read_catalogue().await.map_err(|fault| (RemoteWork::LoadCatalogue, fault))?;

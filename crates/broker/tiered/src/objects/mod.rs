@@ -49,14 +49,29 @@ impl Layout {
         Layout { settings: store.layout.clone(), root }
     }
 
+    /// The configured beginning of all keys.
+    pub fn prefix(&self) -> &str {
+        match &self.settings {
+            LayoutSettings::Aiven { key_prefix, .. } => key_prefix,
+            LayoutSettings::LocalTieredStorage => "",
+        }
+    }
+
+    /// The beginning of the keys of a partition's segments, unless they have stored other names.
+    pub fn folder(&self, partition: &RemotePartition) -> String {
+        match &self.settings {
+            LayoutSettings::Aiven { key_prefix, .. } => format!("{key_prefix}{}", aiven_folder(partition)),
+            LayoutSettings::LocalTieredStorage => {
+                format!("{LOCAL_PREFIX}{partition}-{}/", partition.id.topic_id)
+            }
+        }
+    }
+
     /// The key of the object with this suffix.
     pub fn key(&self, partition: &RemotePartition, segment: &RemoteSegment, suffix: &str) -> String {
-        let topic = &partition.topic;
-        let topic_id = partition.id.topic_id;
-        let index = partition.id.partition;
         let name = format!("{:020}-{}", segment.start, segment.id);
         let LayoutSettings::Aiven { key_prefix, .. } = &self.settings else {
-            return format!("{LOCAL_PREFIX}{topic}-{index}-{topic_id}/{name}.{suffix}");
+            return format!("{}{name}.{suffix}", self.folder(partition));
         };
         let stored = match &segment.custom_metadata {
             // Metadata that another plug-in has written cannot be decoded, and names no objects.
@@ -64,8 +79,17 @@ impl Layout {
             None => StoredNames::default(),
         };
         let prefix = stored.prefix.as_ref().unwrap_or(key_prefix);
-        let path = stored.path.unwrap_or_else(|| format!("{topic}-{topic_id}/{index}/{name}"));
+        let path = stored.path.unwrap_or_else(|| aiven_folder(partition) + &name);
         format!("{prefix}{path}.{suffix}")
+    }
+
+    /// The suffixes of the objects that every segment has.
+    pub fn required_suffixes(&self) -> Vec<&'static str> {
+        let required = IndexKind::ALL.into_iter().filter(|kind| *kind != IndexKind::Transactions);
+        match self.settings {
+            LayoutSettings::Aiven { .. } => vec![LOG, INDEXES, MANIFEST],
+            LayoutSettings::LocalTieredStorage => required.map(IndexKind::suffix).chain([LOG]).collect(),
+        }
     }
 
     /// The requests that delete a segment, in order.
@@ -82,6 +106,10 @@ impl Layout {
             |suffix| StoreRequest::Delete { key: self.key(partition, segment, suffix), aborts_uploads };
         suffixes.into_iter().map(request).collect()
     }
+}
+
+fn aiven_folder(RemotePartition { topic, id }: &RemotePartition) -> String {
+    format!("{topic}-{}/{}/", id.topic_id, id.partition)
 }
 
 /// The parts of a key that Aiven's plug-in may keep in the custom metadata of a segment. They replace the

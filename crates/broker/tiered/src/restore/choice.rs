@@ -13,7 +13,7 @@ pub struct Selection {
     pub ids: Vec<Uuid>,
     /// Without it, a topic gets the factor in the backup, or else the default of the new cluster.
     pub replication_factor: Option<i16>,
-    /// Tiered topics get unlimited retention, whatever the backup has.
+    /// Topics with records get unlimited retention, whatever the backup has.
     pub has_unlimited_retention: bool,
 }
 
@@ -82,7 +82,11 @@ impl fmt::Display for Conflict {
                  just created it, delete it, which deletes its records and remote segments"
             ),
             Conflict::Claimed(name) => {
-                write!(f, "topic {name} was deleted in this cluster, which deletes its segments")
+                write!(
+                    f,
+                    "topic {name} was deleted in this cluster, which is still deleting its segments; that takes two minutes \
+                     after the store works, and objects that are brought back before then are deleted again"
+                )
             }
             Conflict::StoreChanged(name) => write!(
                 f,

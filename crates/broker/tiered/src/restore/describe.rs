@@ -10,9 +10,9 @@ use klamm_settings::remote::LayoutSettings;
 
 use super::inventory::SegmentObjects;
 use crate::event::Event;
-use crate::objects::load::Loaded;
+use crate::objects::load::{Load, Loaded};
 use crate::objects::manifest::{Manifest, ManifestFault, described_segment};
-use crate::objects::{INDEXES, IndexKind, LOG, Layout, MANIFEST};
+use crate::objects::{INDEXES, IndexKind, LOG, Layout};
 use crate::segment::{RemotePartition, RemoteSegment, SegmentState};
 use crate::store::{StoreFault, StoreFaultKind, StoreRequest, StoreResponse};
 
@@ -39,6 +39,8 @@ pub enum Unusable {
     Incomplete,
     Malformed,
     Encrypted,
+    /// It was written by another cluster, or belongs to a history that the cluster has abandoned.
+    Forked,
 }
 
 pub(super) enum ReadFault {
@@ -90,6 +92,7 @@ impl Source<'_> {
         objects: &SegmentObjects,
     ) -> Result<Result<RemoteSegment, Unusable>, StoreFault> {
         let described = match self.layout.settings {
+            _ if !objects.is_complete(self.layout) => Err(Unusable::Incomplete.into()),
             LayoutSettings::Aiven { .. } => self.describe_by_manifest(partition, objects).await,
             LayoutSettings::LocalTieredStorage => self.describe_by_files(partition, objects).await,
         };
@@ -108,9 +111,6 @@ impl Source<'_> {
     ) -> Result<RemoteSegment, ReadFault> {
         let log_size = objects.size_of(LOG).ok_or(Unusable::Incomplete)?;
         let indexes_size = objects.size_of(INDEXES).ok_or(Unusable::Incomplete)?;
-        if objects.size_of(MANIFEST).is_none() {
-            return Err(Unusable::Incomplete.into());
-        }
         let (manifest, bytes) = self.manifest(partition, &named_segment(objects)).await?;
         let (described, segment) = described_segment(&bytes).ok_or(Unusable::Malformed)?;
         let stored_size = manifest.chunk_ends.as_ref().and_then(|ends| ends.last().copied());
@@ -131,12 +131,6 @@ impl Source<'_> {
         partition: &RemotePartition,
         objects: &SegmentObjects,
     ) -> Result<RemoteSegment, ReadFault> {
-        // Only the transaction index is optional.
-        let is_missing =
-            |kind: &IndexKind| *kind != IndexKind::Transactions && objects.size_of(kind.suffix()).is_none();
-        if IndexKind::ALL.iter().any(is_missing) {
-            return Err(Unusable::Incomplete.into());
-        }
         let size = objects.size_of(LOG).ok_or(Unusable::Incomplete)?;
         let mut segment = named_segment(objects);
         segment.size = size.try_into().map_err(|_| Unusable::Malformed)?;
@@ -161,6 +155,29 @@ impl Source<'_> {
         // Retention would delete a segment without timestamps at once.
         let max_timestamp = if max_timestamp < 0 { self.now_ms } else { max_timestamp };
         Ok(RemoteSegment { end, max_timestamp, epochs: epochs.entries().into(), ..segment })
+    }
+
+    /// The loads that return the bytes of a segment, in order.
+    ///
+    /// # Errors
+    /// Its manifest cannot be read.
+    pub async fn blocks(
+        &self,
+        partition: &RemotePartition,
+        segment: &RemoteSegment,
+    ) -> Result<Vec<Load>, StoreFault> {
+        let manifest = match self.layout.implied_manifest(segment) {
+            Some(manifest) => manifest,
+            None => {
+                let load = self.layout.manifest_load(partition, segment);
+                match load.decode((self.get)(load.request()).await?)? {
+                    Loaded::Manifest(manifest) => manifest,
+                    Loaded::Bytes(_) => unreachable!("a manifest is loaded as one"),
+                }
+            }
+        };
+        let numbers = 0..segment.size.div_ceil(manifest.block_bytes());
+        Ok(numbers.map(|number| self.layout.block_load(partition, segment, &manifest, number)).collect())
     }
 
     pub(super) async fn manifest(

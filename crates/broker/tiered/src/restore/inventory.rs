@@ -39,6 +39,11 @@ pub struct SegmentObjects {
 }
 
 impl SegmentObjects {
+    /// Whether all objects exist that every segment has.
+    pub fn is_complete(&self, layout: &Layout) -> bool {
+        layout.required_suffixes().into_iter().all(|suffix| self.size_of(suffix).is_some())
+    }
+
     /// `None` if the object does not exist.
     pub(super) fn size_of(&self, suffix: &str) -> Option<u64> {
         self.objects.iter().find(|(known, _)| *known == suffix).map(|(_, size)| *size)
@@ -49,35 +54,26 @@ impl SegmentObjects {
 pub struct Inventory {
     /// The segments, by topic and partition.
     pub topics: BTreeMap<TopicKey, BTreeMap<i32, Vec<SegmentObjects>>>,
-    /// The names of the objects of each backup.
-    pub backups: BTreeMap<Uuid, Vec<String>>,
-    /// Number of objects that belong to neither.
+    /// Number of objects that belong to no segment and no backup.
     pub other_objects: usize,
 }
 
 impl Inventory {
-    /// The prefixes that must be listed.
-    pub fn prefixes(layout: &Layout) -> Vec<String> {
+    /// The prefix that must be listed.
+    pub fn prefix(layout: &Layout) -> &str {
         match &layout.settings {
-            LayoutSettings::Aiven { key_prefix, .. } => vec![key_prefix.clone()],
-            LayoutSettings::LocalTieredStorage => vec![LOCAL_PREFIX.to_owned(), backup::prefix(layout)],
+            LayoutSettings::Aiven { key_prefix, .. } => key_prefix,
+            LayoutSettings::LocalTieredStorage => LOCAL_PREFIX,
         }
     }
 
     /// Adds an object. The keys of a prefix must come in ascending order.
     pub fn add(&mut self, layout: &Layout, key: &str, size: u64) {
-        let is_known =
-            self.add_of_segment(layout, key, size).is_some() || self.add_of_backup(layout, key).is_some();
-        if !is_known {
+        let is_of_backup =
+            || [backup::prefix(layout), backup::log::prefix(layout)].iter().any(|it| key.starts_with(it));
+        if self.add_of_segment(layout, key, size).is_none() && !is_of_backup() {
             self.other_objects += 1;
         }
-    }
-
-    /// `None` if the key is not that of an object of a backup.
-    fn add_of_backup(&mut self, layout: &Layout, key: &str) -> Option<()> {
-        let (id, object) = key.strip_prefix(&backup::prefix(layout))?.split_once('/')?;
-        self.backups.entry(id.parse().ok()?).or_default().push(object.to_owned());
-        Some(())
     }
 
     /// `None` if the key is not that of an object of a segment.

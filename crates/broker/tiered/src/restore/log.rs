@@ -3,9 +3,11 @@
 use std::ops::Range;
 use std::sync::Arc;
 
+use klamm_base::Uuid;
 use klamm_log::format::producer_snapshot::{self, ProducerSnapshotEntry};
 
 use super::describe::{NO_BROKER, NO_TIME, ReadFault, Source, Unusable, named_segment};
+use super::forks::Lineage;
 use super::inventory::SegmentObjects;
 use crate::catalogue::{Catalogue, RemoteSegments};
 use crate::event::Event;
@@ -25,6 +27,8 @@ pub struct StoredLog {
     pub unusable: Vec<(String, Unusable)>,
     /// The offsets that the restored log has; empty without segments.
     pub offsets: Range<i64>,
+    /// The segments that have them, each with its part.
+    pub extents: Vec<(Uuid, Range<i64>)>,
     /// The parts of `offsets` that no segment has.
     pub gaps: Vec<Range<i64>>,
     /// Number of segments whose records were all deleted, or replaced after an unclean election.
@@ -42,6 +46,7 @@ impl Source<'_> {
         &self,
         partition: RemotePartition,
         described: Vec<(&SegmentObjects, Result<RemoteSegment, Unusable>)>,
+        lineage: Lineage<'_>,
     ) -> Result<StoredLog, StoreFault> {
         let mut log = StoredLog::empty(partition);
         for (objects, segment) in described {
@@ -49,6 +54,9 @@ impl Source<'_> {
                 Ok(segment) => log.segments.push(segment),
                 Err(cause) => self.reject(&mut log, &named_segment(objects), cause),
             }
+        }
+        for segment in lineage.remove_forked(&mut log.segments) {
+            self.reject(&mut log, &segment, Unusable::Forked);
         }
         log.segments.sort_by_key(|segment| segment.end);
         // The log ends with the newest segment whose epochs and producers can be read.
@@ -108,6 +116,7 @@ impl StoredLog {
             segments: Vec::new(),
             unusable: Vec::new(),
             offsets: 0..0,
+            extents: Vec::new(),
             gaps: Vec::new(),
             obsolete: 0,
             producers: Vec::new(),
@@ -117,8 +126,9 @@ impl StoredLog {
     /// Sets `offsets`, `gaps` and `obsolete` for a leader with this history.
     fn apply_history(&mut self, history: &History, segments: &RemoteSegments) {
         let first_epoch_start = history.epochs.first().map_or(0, |entry| entry.start_offset);
-        let extents =
-            Vec::from_iter(history.extents(segments, first_epoch_start).map(|extent| extent.offsets));
+        self.extents =
+            history.extents(segments, first_epoch_start).map(|it| (it.segment.id, it.offsets)).collect();
+        let extents = Vec::from_iter(self.extents.iter().map(|(_, offsets)| offsets));
         let start = extents.first().map_or(history.log_end, |first| first.start);
         self.offsets = start..history.log_end;
         let between = extents.windows(2).map(|pair| pair[0].end..pair[1].start);
@@ -145,6 +155,12 @@ impl StoredLog {
 
     pub fn is_encrypted(&self) -> bool {
         self.unusable.iter().any(|(_, cause)| *cause == Unusable::Encrypted)
+    }
+
+    /// The segments have the ends of all transactions that begin below this offset.
+    pub fn stable_end(&self) -> i64 {
+        let open = self.producers.iter().map(|producer| producer.current_txn_first_offset);
+        open.filter(|offset| *offset >= 0).fold(self.offsets.end, i64::min)
     }
 
     /// Number of transactions that are open at the end.

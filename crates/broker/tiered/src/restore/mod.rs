@@ -8,17 +8,22 @@
 //!
 //! * `inventory` – which objects belong together; `describe` – the segment that they are; `log` – what a partition has
 //! * `choice` – which topics are restored; `plan` – with which settings
+//! * `forks` – which segments belong to another history; `recovery` – where groups continue
 
 mod choice;
 mod describe;
+mod forks;
 mod inventory;
 mod log;
 mod plan;
+mod recovery;
 #[cfg(test)]
 mod tests;
 
 pub use choice::{Conflict, LeftOut, Selection};
 pub use describe::{Reading, Source, Unusable};
+pub use forks::Lineage;
 pub use inventory::{Inventory, SegmentObjects, TopicKey};
 pub use log::StoredLog;
 pub use plan::{Action, Plan, PlannedTopic, Planner, Target};
+pub use recovery::{Recovery, StableEnds, complete_until};

@@ -6,17 +6,15 @@ use klamm_base::Uuid;
 use klamm_log::Retention;
 
 use super::choice::{Conflict, LeftOut, Selection};
-use super::describe::NO_BROKER;
+use super::forks::EPOCH_MARGIN;
 use super::inventory::{Inventory, TopicKey};
 use super::log::StoredLog;
 use crate::backup::{SavedCluster, SavedTopic};
 use crate::catalogue::{Catalogue, RemoteSegments};
 use crate::segment::SegmentState;
 
-/// The old cluster may have gone beyond the last epoch and the last producer id that the store knows. Its
-/// clients would ignore a leader with a lower epoch, and a producer that got a used id would have its records
-/// taken for duplicates.
-const EPOCH_MARGIN: i32 = 1_000;
+/// The old cluster may have gone beyond the last producer id that the store knows. A producer that got a used id would have
+/// its records taken for duplicates.
 const PRODUCER_ID_MARGIN: i64 = 1_000_000_000;
 /// Producer ids from here on are ignored: clients have made them up, and no controller will reach them.
 const ASSIGNED_ID_MAX: i64 = 1 << 60;
@@ -42,7 +40,7 @@ impl Target {
         self.topics.get(&topic.name).is_some_and(|(id, _)| *id == topic.id)
     }
 
-    fn segments_of(&self, topic_id: Uuid, partition: i32) -> Option<&RemoteSegments> {
+    pub fn segments_of(&self, topic_id: Uuid, partition: i32) -> Option<&RemoteSegments> {
         self.catalogue.of(klamm_base::TopicIdPartition { topic_id, partition }).map(|it| &**it)
     }
 }
@@ -53,10 +51,19 @@ pub enum Action {
     Restore,
     /// It exists with its id, so only the steps after the creation remain.
     Resume,
-    /// It was not tiered. It gets a new id, which tells clients that its offsets begin again.
+    /// It was not tiered, and its name exists with another id, such as that of a running Schema Registry. It gets the
+    /// records if it has no others.
+    Fill,
+    /// The store lacks its records. It gets a new id, which tells clients that its offsets begin again.
     CreateEmpty,
-    /// It was not tiered, and its name exists.
+    /// The store lacks its records, and its name exists.
     Keep,
+}
+
+impl Action {
+    pub fn has_records(self) -> bool {
+        matches!(self, Action::Restore | Action::Resume | Action::Fill)
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -70,8 +77,8 @@ pub struct PlannedTopic {
     pub settings: BTreeMap<String, String>,
     pub retention: Retention,
     pub has_backup: bool,
-    /// The partitions that have objects. For [`Action::Resume`], only the offsets that an earlier run has
-    /// restored.
+    pub is_tiered: bool,
+    /// The partitions that have segments. For [`Action::Resume`], only the segments that no record names.
     pub logs: Vec<StoredLog>,
     /// For [`Action::Resume`]: the number of segments in the store that no record names.
     pub unnamed_segments: usize,
@@ -81,11 +88,6 @@ impl PlannedTopic {
     pub fn log(&self, partition: i32) -> Option<&StoredLog> {
         let place = self.logs.binary_search_by_key(&partition, |log| log.partition.id.partition);
         place.ok().map(|place| &self.logs[place])
-    }
-
-    /// The offset after the restored records of a partition.
-    pub fn end(&self, partition: i32) -> i64 {
-        self.log(partition).map_or(0, |log| log.offsets.end)
     }
 }
 
@@ -104,7 +106,9 @@ pub struct Planner<'a> {
     pub inventory: &'a Inventory,
     /// The backup of the old cluster, and the time at which it was written.
     pub backup: Option<(&'a SavedCluster, i64)>,
-    /// The logs of the selected topics of the inventory that the target lacks, sorted by partition.
+    /// Whether the target has written that backup.
+    pub is_own_backup: bool,
+    /// The logs of the selected topics of the inventory, sorted by partition; see [`PlannedTopic::logs`].
     pub logs: BTreeMap<TopicKey, Vec<StoredLog>>,
 }
 
@@ -199,7 +203,8 @@ impl Planner<'_> {
     /// Why a topic is not restored, whatever other ids its name has.
     fn reason_against(&self, key: &TopicKey, saved: Option<&SavedTopic>) -> Option<LeftOut> {
         let schemas = self.backup.map_or(SCHEMAS_TOPIC, |(cluster, _)| &cluster.schemas_topic);
-        if key.name == schemas || key.name == SCHEMAS_TOPIC {
+        if (key.name == schemas || key.name == SCHEMAS_TOPIC) && saved.is_none_or(|topic| !topic.has_records)
+        {
             return Some(LeftOut::Schemas);
         }
         if saved.is_some() || self.target.has(key) {
@@ -209,7 +214,9 @@ impl Planner<'_> {
             return Some(LeftOut::NoSegments);
         }
         // The topic existed before the backup and is not in it, so it was deleted in between.
-        if self.predates_backup(key) && !self.selection.ids.contains(&key.id) {
+        // The target's own backup says that only about topics that the target has had.
+        let is_known = !self.is_own_backup || self.target.catalogue.of_topic(key.id).any(|it| it.is_claimed);
+        if is_known && self.predates_backup(key) && !self.selection.ids.contains(&key.id) {
             return Some(LeftOut::Deleted);
         }
         None
@@ -255,15 +262,18 @@ impl Planner<'_> {
         let has_recent_segments = self.has_segments(&key) && !self.predates_backup(&key);
         let is_tiered = saved.is_none_or(|topic| topic.is_tiered) || has_recent_segments;
         let existing = self.target.topics.get(&key.name);
-        let (action, logs) = match existing {
-            Some((_, partitions)) if self.target.has(&key) => {
-                (Action::Resume, self.restored(&key, *partitions))
+        let has_records = is_tiered || saved.is_some_and(|topic| topic.has_records);
+        let action = match existing {
+            Some(_) if !has_records => Action::Keep,
+            Some(_) if self.target.has(&key) => Action::Resume,
+            Some((_, count)) if !is_tiered && saved.is_some_and(|topic| topic.partitions == *count) => {
+                Action::Fill
             }
-            Some(_) if is_tiered => return Err(Conflict::NameInUse(key.name)),
-            Some(_) => (Action::Keep, Vec::new()),
-            None if is_tiered => (Action::Restore, self.logs.remove(&key).unwrap_or_default()),
-            None => (Action::CreateEmpty, Vec::new()),
+            Some(_) => return Err(Conflict::NameInUse(key.name)),
+            None if has_records => Action::Restore,
+            None => Action::CreateEmpty,
         };
+        let logs = self.logs.remove(&key).filter(|_| is_tiered).unwrap_or_default();
         let partitions = match existing {
             Some((_, partitions)) => *partitions,
             None => {
@@ -274,7 +284,7 @@ impl Planner<'_> {
         };
         let saved_factor = saved.map(|topic| topic.replication_factor);
         let replication_factor = self.selection.replication_factor.or(saved_factor).unwrap_or(-1);
-        let must_be_unlimited = is_tiered && self.selection.has_unlimited_retention;
+        let must_be_unlimited = has_records && self.selection.has_unlimited_retention;
         let retention = match saved {
             Some(topic) if !must_be_unlimited => topic.retention,
             _ => Retention::UNLIMITED,
@@ -288,6 +298,7 @@ impl Planner<'_> {
             unnamed_segments: if action == Action::Resume { self.count_unnamed(&key) } else { 0 },
             key,
             action,
+            is_tiered,
             retention,
             logs,
         };
@@ -328,7 +339,7 @@ impl Planner<'_> {
             return Err(Conflict::Encrypted(name()));
         }
         for known in self.target.catalogue.of_topic(topic.key.id) {
-            if known.is_claimed || known.iter().any(|segment| segment.state == SegmentState::Deleting) {
+            if known.iter().any(|segment| segment.state == SegmentState::Deleting) {
                 return Err(Conflict::Claimed(name()));
             }
             let usable = topic.log(known.partition.id.partition).into_iter().flat_map(|log| &log.segments);
@@ -338,21 +349,6 @@ impl Planner<'_> {
             }
         }
         Ok(())
-    }
-
-    /// Where an earlier run has let each partition continue, unless retention has deleted those segments
-    /// since.
-    fn restored(&self, key: &TopicKey, partitions: i32) -> Vec<StoredLog> {
-        let mut logs = Vec::new();
-        for index in 0..partitions {
-            let Some(segments) = self.target.segments_of(key.id, index) else { continue };
-            let restored = segments.readable_after(0).filter(|segment| segment.broker_id == NO_BROKER);
-            let Some(last) = restored.max_by_key(|segment| (segment.last_epoch(), segment.end)) else {
-                continue;
-            };
-            logs.push(StoredLog { offsets: last.end..last.end, ..StoredLog::empty(key.partition(index)) });
-        }
-        logs
     }
 
     /// Number of segments of a topic that are in the store, but not in the catalogue of the new cluster.

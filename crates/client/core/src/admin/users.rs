@@ -31,6 +31,7 @@ pub fn salted(user: &str, hash: Hash, password: &[u8], iterations: i32) -> Scram
         iterations,
         salted_password: hash.salted_password(password, &salt, iterations).into(),
         salt: salt.into(),
+        ..Default::default()
     }
 }
 

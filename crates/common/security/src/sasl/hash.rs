@@ -59,6 +59,11 @@ impl Hash {
         Some((stored_key.into(), self.server_key(salted_password).into()))
     }
 
+    /// The length of `StoredKey` and of `ServerKey`.
+    pub fn key_bytes(self) -> usize {
+        self.algorithm().digest_algorithm().output_len()
+    }
+
     pub(super) fn client_key(self, salted_password: &[u8]) -> Vec<u8> {
         self.hmac(salted_password, b"Client Key")
     }

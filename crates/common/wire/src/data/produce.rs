@@ -18,6 +18,12 @@ pub struct ProduceRequest {
     pub topic_data: Vec<TopicProduceData>,
 }
 
+impl ProduceRequest {
+    /// With this value of `acks`, `klamm restore` appends batches at their own offsets. The base offset in the response is
+    /// the end of the log before them. Kafka refuses the value, whereas it would skip a tagged field.
+    pub const ACKS_OF_RESTORE: i16 = 19276;
+}
+
 #[derive(Clone, Debug, PartialEq, Message)]
 pub struct TopicProduceData {
     #[kafka(versions = "0-12", ignorable, key)]

@@ -24,6 +24,16 @@ pub struct ScramCredentialUpsertion {
     pub iterations: i32,
     pub salt: Bytes,
     pub salted_password: Bytes,
+    /// Set by `klamm restore`, with an empty password. A controller that skips the field refuses that password.
+    #[kafka(tag = 19276, tagged = "0+")]
+    pub klamm_restore: RestoredKeys,
+}
+
+/// The keys that another cluster has derived from a salted password, which it has not kept.
+#[derive(Clone, Debug, PartialEq, Message)]
+pub struct RestoredKeys {
+    pub stored_key: Bytes,
+    pub server_key: Bytes,
 }
 
 #[derive(Clone, Debug, PartialEq, Message)]

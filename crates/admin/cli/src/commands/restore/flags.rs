@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use clap::{ArgGroup, Args, ValueHint};
 use klamm_base::Uuid;
 use klamm_client_core::properties::Resolved;
+use klamm_config::tls::Password;
 use klamm_config::{Properties, parse_properties};
 use klamm_operations::restore::{BackupChoice, Restore, Selection};
 use klamm_operations::{CommandLine, Fault, Result};
@@ -14,12 +15,14 @@ use crate::change::ChangeFlags;
 use crate::input;
 
 pub const EXAMPLES: &str = "\
-The cluster must be running with the same store. Stop the old cluster for good first: two clusters
-with one store delete each other's segments. Start clients only afterwards.
+The cluster must be running with the same store. It becomes the owner of the topics, unless their
+owner is still running. Start clients only afterwards.
 
-Tiered topics come back with their ids, offsets and settings, and with their groups' offsets; ACLs
-too. Records that were not yet copied are lost. Other topics are created empty. Schemas, users,
-quotas, settings of brokers and groups, transactions and share groups are not in the store.
+Tiered and compacted topics come back with their ids, offsets and settings, and so do schemas, group
+offsets, ACLs, users and quotas. The report has the time until which all that is complete, and lists
+what is missing. KLAMM_BACKUP_SECRET or the file has the secret of an encrypted backup.
+
+In a cluster that has the topics, it adds the segments and records that only the store has.
 After an interruption, the same command continues.
 
 Examples:
@@ -53,13 +56,13 @@ pub struct Flags {
     /// Number of replicas [default: that of the backup, or of the cluster]
     #[arg(short, long, value_name = "COUNT", value_parser = clap::value_parser!(i16).range(1..))]
     replication_factor: Option<i16>,
-    /// Set retention.ms and retention.bytes of tiered topics to -1, so that nothing expires
+    /// Set retention.ms and retention.bytes of restored topics to -1, so that nothing expires
     #[arg(long)]
     unlimited_retention: bool,
     /// With --yes: accept that retention deletes restored segments at once
     #[arg(long, conflicts_with = "unlimited_retention")]
     allow_expiry: bool,
-    /// The backup of settings, ACLs and group offsets, if the store has several
+    /// The backup to use, if the store has those of several clusters
     #[arg(long, value_name = "ID", allow_hyphen_values = true)]
     backup: Option<Uuid>,
     /// Use only the segments
@@ -68,6 +71,12 @@ pub struct Flags {
     /// Do not create the ACLs of the backup
     #[arg(long)]
     skip_acls: bool,
+    /// Do not restore users, quotas and dynamic settings
+    #[arg(long)]
+    skip_settings: bool,
+    /// Become the owner of the topics at once, even if the old cluster is running
+    #[arg(long)]
+    take_over: bool,
     #[command(flatten)]
     pub change: ChangeFlags,
 }
@@ -82,11 +91,15 @@ impl Flags {
             has_unlimited_retention: self.unlimited_retention,
         };
         let default = if self.no_backup { BackupChoice::None } else { BackupChoice::Only };
-        let store = match &self.server_properties {
+        let (store, secret) = match &self.server_properties {
             Some(path) => store_of_file(path).map_err(|fault| fault.context(path.display()))?,
-            None => self.store(self.from.as_deref().unwrap_or_default())?,
+            None => (self.store(self.from.as_deref().unwrap_or_default())?, None),
         };
+        let secret = std::env::var("KLAMM_BACKUP_SECRET").ok().filter(|text| !text.is_empty()).or(secret);
         Ok(Restore {
+            secret: secret.map(|text| Password::new(text.trim())),
+            skips_settings: self.skip_settings,
+            takes_over: self.take_over,
             store,
             selection,
             backup: self.backup.map_or(default, BackupChoice::Id),
@@ -137,18 +150,23 @@ impl Flags {
             .option("backup", self.backup)
             .flag("no-backup", self.no_backup)
             .flag("skip-acls", self.skip_acls)
+            .flag("skip-settings", self.skip_settings)
+            .flag("take-over", self.take_over)
     }
 }
 
-/// Variables of other settings, such as the passwords of key stores, need no value.
-fn store_of_file(path: &Path) -> Result<StoreSettings> {
+/// Also returns the secret of the backup. Variables of other settings, such as the passwords of key stores, need no value.
+fn store_of_file(path: &Path) -> Result<(StoreSettings, Option<String>)> {
     let written = parse_properties(&input::bytes(path)?).map_err(Fault::invalid)?;
     let (resolved, unresolved) = Resolved::as_far_as_possible(&written);
     let is_of_store = |name: &&String| {
-        ["remote.storage.", "remote.log.storage.", "rsm."].iter().any(|it| name.contains(it))
+        ["remote.storage.", "remote.log.storage.", "rsm.", "backup.secret"].iter().any(|it| name.contains(it))
     };
     match (klamm_config::with_variables(&resolved.properties).find(is_of_store), unresolved) {
         (Some(name), Some(why)) => Err(Fault::invalid(format!("cannot use {name}: {why}"))),
-        _ => store_of_properties(&resolved.properties).map_err(Fault::invalid),
+        _ => {
+            let store = store_of_properties(&resolved.properties).map_err(Fault::invalid)?;
+            Ok((store, resolved.properties.get("klamm.remote.backup.secret").cloned()))
+        }
     }
 }

@@ -33,24 +33,34 @@ fn sources(page: &mut Page, restored: &Restored) {
     let backup = restored.backup.as_ref();
     let text = backup.map(|it| format!("{} of cluster {}, {}", it.id, it.cluster_id, when(it.time_ms)));
     page.field("Backup", text.as_deref().unwrap_or("none"));
+    page.field("Recovery point", restored.recovery_point_ms.map_or("unknown".to_owned(), when));
     if let Some(time_ms) = backup.and_then(|it| it.offsets_time_ms) {
-        page.field("Group offsets", when(time_ms));
+        page.field("Last written", when(time_ms));
     }
     if restored.other_objects > 0 {
         page.note(format_args!("ignored {} of no segment", count(restored.other_objects, "object")));
     }
 }
 
+/// Whether a topic exists, and gets segments or records.
+fn is_completed(topic: &RestoredTopic) -> bool {
+    topic.action != Action::Restore
+        && topic.partitions.iter().any(|it| it.segments > 0 || it.appended_offsets > 0)
+}
+
 fn topics(page: &mut Page, restored: &Restored) {
     let restore = page.tense("restored", "restore");
+    let complete = page.tense("completed", "complete");
     let empty = page.tense("created empty", "create empty");
     let action = |topic: &RestoredTopic| match topic.action {
         Action::Restore => restore,
+        _ if is_completed(topic) => complete,
         Action::CreateEmpty => empty,
-        Action::Resume | Action::Keep => "exists",
+        Action::Resume | Action::Fill | Action::Keep => "exists",
     };
     let sum = |topic: &RestoredTopic, part: fn(&RestoredPartition) -> u64| {
-        (topic.action == Action::Restore).then(|| topic.partitions.iter().map(part).sum::<u64>())
+        (topic.action == Action::Restore || is_completed(topic))
+            .then(|| topic.partitions.iter().map(part).sum::<u64>())
     };
     page.gap()
         .table(&restored.topics)
@@ -96,12 +106,20 @@ fn partitions(page: &mut Page, restored: &Restored) {
         .column("PARTITION", |(_, it)| it.partition)
         .column("FIRST", |(_, it)| it.first_offset)
         .column("LAST", |(_, it)| it.last_offset)
-        .column("KNOWN LOST", |(_, it)| {
-            Cell::from(it.lost_offsets).tone_if(it.lost_offsets > 0, Tone::Warning)
+        .column("COMPLETE UNTIL", |(_, it)| {
+            it.complete_until_ms.map_or("unknown".to_owned(), |ms| time(ms).to_string())
+        })
+        .column("LOST SINCE", |(_, it)| match it.lost_offsets {
+            0 => Cell::from("unknown"),
+            lost => Cell::from(format!("{lost} or more")).tone_if(true, Tone::Warning),
         })
         .column("ABORTED", |(_, it)| it.aborted_transactions)
         .column_if(has_gaps, "GAPS", |(_, it)| gaps(it))
         .wide("OBSOLETE SEGMENTS", |(_, it)| it.obsolete_segments);
+    if has_gaps {
+        page.warn("the store has gaps. Consumers wait at those between segments, until kafka-delete-records gives up all before \
+             their end; they skip the others");
+    }
 }
 
 fn losses(page: &mut Page, restored: &Restored) {
@@ -121,24 +139,59 @@ fn losses(page: &mut Page, restored: &Restored) {
             .column("SAVED", |it| it.from)
             .column("LOWERED TO", |it| it.to);
     }
-    if restored.unusable_segments.len().max(restored.lowered_offsets.len()) > rows {
-        page.note("-o wide shows all segments and group offsets");
+    if !restored.missing_segments.is_empty() {
+        page.section("Segments that the cluster needs, and the store lacks")
+            .table(restored.missing_segments.iter().take(rows))
+            .column("TOPIC", |it| &it.topic)
+            .column("PARTITION", |it| it.partition)
+            .column("FIRST", |it| it.first_offset)
+            .column("LAST", |it| it.last_offset)
+            .column("OBJECT", |it| &it.location);
+    }
+    if !restored.later_transactions.is_empty() {
+        page.section("Transactions that may be incomplete")
+            .table(restored.later_transactions.iter().take(rows))
+            .column("PRODUCER", |it| it.producer_id)
+            .column("TOPIC", |it| &it.topic)
+            .column("PARTITION", |it| it.partition)
+            .column("FROM OFFSET", |it| it.from_offset);
+    }
+    if !restored.not_restored.is_empty() {
+        page.section("Not restored")
+            .table(&restored.not_restored)
+            .column("WHAT", |it| &it.what)
+            .column("CONSEQUENCE", |it| &it.consequence);
+    }
+    let segments = restored.unusable_segments.len().max(restored.missing_segments.len());
+    if segments.max(restored.lowered_offsets.len()).max(restored.later_transactions.len()) > rows {
+        page.note("-o wide shows all segments, transactions and group offsets");
     }
 }
 
 fn summary(page: &mut Page, restored: &Restored) {
-    let topics = restored.topics.iter().filter(|topic| topic.action == Action::Restore).count();
-    let topics = count(topics, "tiered topic");
+    let topics =
+        restored.topics.iter().filter(|topic| topic.action == Action::Restore || is_completed(topic)).count();
+    let topics = count(topics, "topic");
     let acls = count(restored.acls, "ACL");
     let offsets = format!("{} of {}", count(restored.offsets, "offset"), count(restored.groups, "group"));
     let verb = page.tense("Restored", "Would restore");
-    let mut text = format!("{verb} {topics}, {acls} and {offsets}.");
+    let others = [(restored.users, "user"), (restored.quotas, "quota"), (restored.settings, "setting")];
+    let others = others.into_iter().filter(|(number, _)| *number > 0);
+    let others = String::from_iter(others.map(|(number, noun)| format!("{}, ", count(number, noun))));
+    let mut text = format!("{verb} {topics}, {others}{acls} and {offsets}.");
     if restored.existing_offsets > 0 || (restored.offsets > 0 && !page.tense("", "preview").is_empty()) {
         text += " Groups keep the offsets that they have in this cluster.";
     }
     if restored.topics.iter().any(|topic| topic.action == Action::Restore) {
-        text += " Records after the last offsets are lost, and new records get their offsets. Internal topics are not \
-                 restored: __consumer_offsets, __transaction_state, __share_group_state.";
+        text += " Records after the last offsets are lost, and new records get their offsets.";
+        text += match restored.recovery_point_ms {
+            Some(_) => {
+                " Groups repeat their work since the recovery point, also where its results are restored."
+            }
+            None => {
+                " Without a recovery point, any transaction may be incomplete, and groups may be ahead of their results."
+            }
+        };
     }
     if restored.topics.iter().flat_map(|topic| &topic.partitions).any(|it| it.aborted_transactions > 0) {
         text += " Transactions that are open at the last offset are aborted, even if the old cluster had committed them later.";

@@ -69,6 +69,7 @@ pub async fn alter(
             iterations,
             salt: salt.into(),
             salted_password: salted.into(),
+            ..Default::default()
         });
     }
     let deletions = changes.delete.iter().filter_map(|name| mechanism(name));

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use klamm_base::ErrorCode;
 use klamm_wire::alter_user_scram_credentials::{
-    AlterUserScramCredentialsResult, ScramCredentialDeletion, ScramCredentialUpsertion,
+    AlterUserScramCredentialsResult, RestoredKeys, ScramCredentialDeletion, ScramCredentialUpsertion,
 };
 use klamm_wire::{AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse};
 
@@ -79,7 +79,8 @@ fn delete(view: &View<'_>, deletion: &ScramCredentialDeletion) -> Result<Version
 }
 
 fn upsert(upsertion: &ScramCredentialUpsertion) -> Result<VersionedRecord, ApiError> {
-    let ScramCredentialUpsertion { name, mechanism: id, iterations, salt, salted_password } = upsertion;
+    let ScramCredentialUpsertion { name, mechanism: id, iterations, salt, salted_password, klamm_restore } =
+        upsertion;
     let mechanism = mechanism(name, *id)?;
     let unacceptable = |message| ApiError::new(ErrorCode::UnacceptableCredential, message);
     match *iterations {
@@ -87,7 +88,16 @@ fn upsert(upsertion: &ScramCredentialUpsertion) -> Result<VersionedRecord, ApiEr
         ITERATIONS_MIN..=ITERATIONS_MAX => {}
         _ => return Err(unacceptable("Too many iterations")),
     }
-    let keys = mechanism.keys(salted_password);
+    let keys = if *klamm_restore == RestoredKeys::default() {
+        mechanism.keys(salted_password)
+    } else {
+        let RestoredKeys { stored_key, server_key } = klamm_restore.clone();
+        let length = mechanism.key_bytes();
+        if !salted_password.is_empty() || stored_key.len() != length || server_key.len() != length {
+            return Err(unacceptable("Restored keys need the length of the hash and an empty password"));
+        }
+        Some((stored_key, server_key))
+    };
     let (stored_key, server_key) = keys.ok_or_else(|| ApiError::bare(ErrorCode::UnknownServerError))?;
     let record = UserScramCredentialRecord {
         name: name.clone(),
@@ -125,6 +135,7 @@ mod tests {
             iterations,
             salt: Bytes::from_static(b"salt"),
             salted_password: Bytes::from_static(b"password"),
+            ..Default::default()
         };
         let request = AlterUserScramCredentialsRequest {
             deletions: deletions.iter().map(deletion).collect(),
@@ -137,6 +148,27 @@ mod tests {
         let results = decision.response.results.into_iter();
         let errors = results.map(|result| (result.user, ErrorCode::from_code(result.error_code)));
         (errors.collect(), decision.records.len())
+    }
+
+    #[test]
+    fn restored_keys_give_the_same_record_as_their_password() {
+        let empty = ScramCredentialUpsertion {
+            name: "alice".to_owned(),
+            mechanism: 1,
+            iterations: 4_096,
+            ..Default::default()
+        };
+        let password = Bytes::from_static(b"password");
+        let (stored_key, server_key) = Mechanism::Sha256.keys(&password).expect("not empty");
+        let restored = ScramCredentialUpsertion {
+            klamm_restore: RestoredKeys { stored_key, server_key },
+            ..empty.clone()
+        };
+        let original = ScramCredentialUpsertion { salted_password: password.clone(), ..empty.clone() };
+        assert_eq!(upsert(&restored).expect("valid"), upsert(&original).expect("valid"));
+        assert!(upsert(&empty).is_err());
+        assert!(upsert(&ScramCredentialUpsertion { mechanism: 2, ..restored.clone() }).is_err());
+        assert!(upsert(&ScramCredentialUpsertion { salted_password: password, ..restored }).is_err());
     }
 
     #[test]

@@ -17,6 +17,7 @@
 //! memory.
 
 mod refusal;
+mod restore;
 mod slow;
 mod transaction;
 
@@ -54,6 +55,7 @@ pub const API: Api = Api {
     authorization: Authorization::Resources(&[
         (Operation::Write, ResourceType::Topic),
         (Operation::Write, ResourceType::TransactionalId),
+        (Operation::Alter, ResourceType::Cluster),
     ]),
     cost: Cost::Records,
     handler: Handler::Produce,
@@ -96,6 +98,9 @@ pub async fn handle(
     let transaction = Transaction::of(&replicas.common, context, &request);
     let mut append = Appending::new(replicas, context, request.topic_data);
     match (transaction, acks) {
+        _ if request.acks == ProduceRequest::ACKS_OF_RESTORE => {
+            Box::pin(append.restore(request.timeout_ms)).await
+        }
         (Err(error), _) => append.refuse_all(error),
         (Ok(_), Err(error)) => append.refuse_known(error),
         (Ok(transaction), Ok(acks)) => {

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use klamm_base::ErrorCode;
 use klamm_log::LogFault;
+use klamm_remote::backup::owner::Owner;
 use klamm_remote::event::EventFault;
 use klamm_remote::{METADATA_TOPIC, RemotePartition, StoreFault, StoreFaultKind};
 
@@ -20,7 +21,16 @@ pub enum RemoteEvent {
         fault: RemoteFault,
     },
     /// An object of the backup cannot be written.
-    BackupFailed(StoreFault),
+    BackupFailed(RemoteFault),
+    /// The log has other records than its copy in the backup, which ends at `end` and is replaced.
+    BackupDiverged {
+        partition: RemotePartition,
+        end: i64,
+    },
+    /// The records of a topic are not saved, because they may have passwords and there is no key.
+    BackupWithheld {
+        topic: Arc<str>,
+    },
     /// Further failures are not logged for a minute.
     TooManyFailures,
     /// The work of a partition succeeds after a failure that was logged.
@@ -80,6 +90,7 @@ pub enum RemoteWork {
     Read,
     Bootstrap,
     LoadCatalogue,
+    Backup,
 }
 
 /// Why work on remote segments has failed.
@@ -87,6 +98,10 @@ pub enum RemoteWork {
 pub enum RemoteFault {
     Store(StoreFault),
     Log(LogFault),
+    /// Another cluster owns the topic's objects.
+    OtherOwner(Owner),
+    /// The backup has these offsets after the end of the log.
+    BehindBackup(Range<i64>),
     /// The metadata topic cannot be read or written.
     Metadata(ErrorCode),
     /// The controller has refused the metadata topic.
@@ -113,6 +128,8 @@ impl RemoteFault {
             RemoteFault::NoMetadataTopic(_) | RemoteFault::NoSegment(_) | RemoteFault::Outdated => true,
             RemoteFault::Store(_)
             | RemoteFault::Log(_)
+            | RemoteFault::OtherOwner(_)
+            | RemoteFault::BehindBackup(_)
             | RemoteFault::NoEpoch(_)
             | RemoteFault::TooLarge { .. } => false,
         }
@@ -134,11 +151,16 @@ impl RemoteEvent {
             {
                 Severity::Error
             }
-            E::BackupFailed(fault) if fault.kind == StoreFaultKind::Unavailable => Severity::Warn,
-            E::BackupFailed(_) => Severity::Error,
+            E::BackupFailed(RemoteFault::Store(fault)) if fault.kind == StoreFaultKind::Unavailable => {
+                Severity::Warn
+            }
+            E::BackupFailed(fault) if fault.is_usual() => Severity::Warn,
+            E::BackupFailed(_) | E::Failed { fault: RemoteFault::OtherOwner(_), .. } => Severity::Error,
             E::Gap { .. } | E::UnreadableEvent { .. } | E::LostEvents { .. } => Severity::Error,
             E::Failed { .. }
             | E::TooManyFailures
+            | E::BackupDiverged { .. }
+            | E::BackupWithheld { .. }
             | E::NoSnapshot { .. }
             | E::NotCompacted { .. }
             | E::UnknownTopic { .. }
@@ -169,6 +191,16 @@ impl fmt::Display for RemoteEvent {
                     "cannot update the backup in remote storage, so `klamm restore` would use an older one: {fault}"
                 )
             }
+            RemoteEvent::BackupDiverged { partition, end } => write!(
+                f,
+                "{partition} does not continue its backup, which ends at offset {end}, as after an unclean election or \
+                 on restored disks; the backup is replaced, and its objects are kept for a day"
+            ),
+            RemoteEvent::BackupWithheld { topic } => write!(
+                f,
+                "the backup lacks the records of {topic}, because settings of connectors may have passwords; set \
+                 klamm.remote.backup.secret to save them encrypted"
+            ),
             RemoteEvent::TooManyFailures => {
                 f.write_str("further failures of remote storage are not logged for a minute")
             }
@@ -236,6 +268,7 @@ impl RemoteWork {
             RemoteWork::Delete => ("delete remote segments of", "they stay in the store for now"),
             RemoteWork::Read => ("read remote records of", "consumers wait for them"),
             RemoteWork::Bootstrap => ("begin after the remote segments of", "this replica stays behind"),
+            RemoteWork::Backup => ("back up the records of", "a restore would lack them"),
             RemoteWork::LoadCatalogue => ("list the remote segments of", "none is copied or deleted"),
         }
     }
@@ -250,6 +283,16 @@ impl fmt::Display for RemoteFault {
                  records with kafka-delete-records"
             ),
             RemoteFault::Store(fault) => fault.fmt(f),
+            RemoteFault::OtherOwner(Owner { id, cluster_id, .. }) => write!(
+                f,
+                "the topic's objects belong to the cluster {cluster_id} with the backup {id}, so this cluster adds and \
+                 deletes none; stop one of the two, and if this one is to continue, run `klamm restore` in it"
+            ),
+            RemoteFault::BehindBackup(Range { start, end }) => write!(
+                f,
+                "the log ends at offset {start}, but its backup at {end}; keep producers away, and add these records \
+                 with `klamm restore`"
+            ),
             RemoteFault::Log(fault) => fault.fmt(f),
             RemoteFault::Metadata(ErrorCode::TopicAuthorizationFailed) => {
                 write!(

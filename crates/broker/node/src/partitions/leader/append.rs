@@ -326,7 +326,11 @@ impl Partition {
 }
 
 /// The outcome of an append that ends at `required_offset`; `None` if its request waits for that.
-fn outcome_or_wait(state: &mut State, append: &Append<'_>, required_offset: i64) -> Option<ErrorCode> {
+pub(super) fn outcome_or_wait(
+    state: &mut State,
+    append: &Append<'_>,
+    required_offset: i64,
+) -> Option<ErrorCode> {
     let outcome = state.replica.append_outcome(append.acks, required_offset);
     if outcome.is_none() {
         state.replica.wait_for_append(append.acks, required_offset, append.sleeper.clone());

@@ -3,7 +3,7 @@
 //! * [`append`], [`read`], [`offsets`], [`producers`] – requests of clients
 //! * [`refused`] – sequences of refused batches, so that later batches do not overtake them
 //! * [`schema_ids`] – validation of batches with the Schema Registry; [`transactional`] – checks of transactional batches
-//! * `coordinated` – appends and reads of coordinators
+//! * `coordinated` – appends and reads of coordinators; `restored` – appends of `klamm restore`
 //! * `followers` – the progress of followers, and the ISR
 
 pub mod append;
@@ -13,5 +13,6 @@ pub mod offsets;
 pub mod producers;
 pub mod read;
 pub mod refused;
+mod restored;
 pub mod schema_ids;
 pub mod transactional;

@@ -4,7 +4,9 @@
 //! * `catalogue_reader` – the catalogue of one partition of `__remote_log_metadata`
 //! * `responses` – the memory of remote records that are being sent
 //! * `log` – the remote part of one partition, and its counters
+//! * `backup_status` – the age of the backup
 
+mod backup_status;
 mod catalogue_reader;
 mod log;
 mod responses;
@@ -12,6 +14,7 @@ mod storage;
 
 use klamm_base::ErrorCode;
 
+pub use backup_status::{BackupPart, BackupReport};
 pub use catalogue_reader::{CatalogueReader, CatalogueState};
 pub use log::{RemoteCounts, RemoteLog};
 pub use storage::RemoteStorage;

@@ -11,6 +11,7 @@ use klamm_remote::cache::Cache;
 use klamm_replica::Throttle;
 use klamm_settings::remote::RemoteSettings;
 
+use super::backup_status::{BackupReport, BackupStatus};
 use super::catalogue_reader::CatalogueReader;
 use super::responses::ResponseMemory;
 use crate::host::clock::WallClock;
@@ -31,6 +32,7 @@ pub struct RemoteStorage {
     /// Number of loads of the cache that have ended.
     loads_ended: AtomicU64,
     pub copy_quota: Mutex<Throttle>,
+    pub backup: Mutex<BackupStatus>,
     /// These three limit the number of partitions that do such work at the same time.
     pub copies: Permits,
     pub deletions: Permits,
@@ -73,6 +75,7 @@ impl RemoteStorage {
             loads_ended: AtomicU64::new(0),
             delays_snapshots: AtomicBool::new(false),
             copy_quota: Mutex::default(),
+            backup: Mutex::default(),
             copies: Permits::default(),
             deletions: Permits::default(),
             bootstraps: Permits::default(),
@@ -98,6 +101,10 @@ impl RemoteStorage {
         self.cache.lock().set_rate(settings.fetch_bytes_per_second, now);
         self.responses.set_limit(settings.cache_bytes / 4);
         *self.settings.write() = Arc::new(settings.clone());
+    }
+
+    pub fn backup_report(&self) -> BackupReport {
+        self.backup.lock().report(self.clock.wall_ms())
     }
 
     pub fn settings(&self) -> Arc<RemoteSettings> {

@@ -1,0 +1,205 @@
+//! Carries out the plan of a restore.
+
+use klamm_client_core::admin::records::delete_records;
+use klamm_client_core::{Cluster, ErrorCode, TopicPartition};
+use klamm_remote::restore::{Action, Inventory, Plan};
+
+use super::leaders::{self, Ends};
+use super::outcome::Restored;
+use super::partition::PlannedPartition;
+use super::store::Reader;
+use super::survey::Survey;
+use super::workers::{self, Progress};
+use super::{acls, catalogue, groups, schemas, topics};
+use crate::brokers::offsets;
+use crate::brokers::permission::refusal;
+use crate::{Fault, FaultKind, LocalBoxFuture, Mode, Result};
+
+impl Survey {
+    /// # Errors
+    /// A step has failed on which the others depend. Other faults are in [`Restored::failures`].
+    pub fn run<'a>(
+        &'a self,
+        cluster: &'a Cluster,
+        mode: Mode,
+        progress: Progress<'a>,
+    ) -> LocalBoxFuture<'a, Result<Restored>> {
+        Box::pin(async move {
+            let mut outcome = self.expected.clone();
+            if mode == Mode::Apply {
+                self.take_topics(cluster, progress).await?;
+                outcome.failures.extend(self.settings.apply_settings(cluster).await);
+                self.write_catalogue(cluster, progress).await?;
+                topics::create(cluster, &self.plan, mode, progress).await?;
+                self.fill_partitions(cluster, &mut outcome, progress).await?;
+            }
+            groups::restore(cluster, &self.groups, mode, &mut outcome, progress).await?;
+            if mode == Mode::Apply {
+                outcome.failures.extend(self.settings.apply_users_and_quotas(cluster).await);
+                acls::create(cluster, &self.acls).await?;
+            }
+            Ok(outcome)
+        })
+    }
+
+    /// Makes the cluster the owner of the topics.
+    async fn take_topics(&self, cluster: &Cluster, progress: Progress<'_>) -> Result<()> {
+        if !self.takes_over && !self.brokers.are_read_only() {
+            self.transfer.check_stopped(&self.store, progress).await?;
+            check_store(&self.store, &self.inventory, &self.plan, progress).await?;
+        }
+        let (own, _) = catalogue::create(cluster).await?;
+        self.transfer.carry_out(&self.store, own, &self.brokers.cluster_id, progress).await
+    }
+
+    async fn write_catalogue(&self, cluster: &Cluster, progress: Progress<'_>) -> Result<()> {
+        let logs = self.partitions.iter().map(|partition| &partition.listed);
+        let now_ms = crate::now_ms();
+        let mut events = logs
+            .flat_map(|log| log.events(self.target.catalogue.of(log.partition.id).map(|it| &**it), now_ms))
+            .peekable();
+        match events.peek() {
+            Some(_) => catalogue::write(cluster, events, progress).await,
+            None => Ok(()),
+        }
+    }
+
+    /// The end of the segments that an earlier run has added. No running producer has a transaction in them.
+    fn restored_segments_end(&self, partition: &PlannedPartition) -> Option<(TopicPartition, i64)> {
+        let known = self.target.catalogue.of(partition.name.id)?;
+        let restored = known.readable_after(0).filter(|segment| segment.broker_id < 0);
+        let last = restored.max_by_key(|segment| (segment.last_epoch(), segment.end))?;
+        Some((partition.id.clone(), last.end))
+    }
+
+    /// Appends the records of the backup, sets the log starts, and ends the open transactions.
+    async fn fill_partitions(
+        &self,
+        cluster: &Cluster,
+        outcome: &mut Restored,
+        progress: Progress<'_>,
+    ) -> Result<()> {
+        // The transactions of a log that is in use belong to running producers.
+        let is_changed = |it: &&PlannedPartition| it.gets_records() || !self.records(cluster, it).is_original;
+        let mut changed = Vec::from_iter(self.partitions.iter().filter(is_changed));
+        let ends = changed.iter().map(|it| (it.id.clone(), it.appends_from)).collect();
+        let ranges = leaders::wait(cluster, ends, progress).await?;
+        changed.retain(|partition| ranges[&partition.id].is_ok());
+        outcome.failures.extend(offsets::missing(&ranges).into_iter().map(|missing| {
+            let failure = missing.what.replacen("offsets of", "the brokers have not started", 1);
+            missing
+                .fault
+                .context(failure)
+                .with_remedy("Their logs have the cause. They need the same store as this command.")
+        }));
+
+        let behind = Vec::from_iter(changed.iter().filter(|partition| partition.gets_records()));
+        workers::map(&behind, progress, "appending records", async |it| {
+            self.records(cluster, it).append().await
+        })
+        .await?;
+        let starts = changed
+            .iter()
+            .filter(|it| ranges[&it.id].as_ref().is_ok_and(|range| range.start < it.offsets.start));
+        raise_log_starts(cluster, starts.map(|it| (it.id.clone(), it.offsets.start)).collect(), outcome)
+            .await;
+        let mut ends: Ends = changed.iter().map(|it| (it.id.clone(), it.offsets.end)).collect();
+        for (id, range) in leaders::wait(cluster, ends.clone(), progress).await? {
+            if let Some(partition) = outcome.partition_mut(&id) {
+                partition.serves(range?);
+                partition.aborted_transactions = 0;
+            }
+        }
+        ends.extend(
+            self.partitions
+                .iter()
+                .filter(|it| !is_changed(it))
+                .filter_map(|it| self.restored_segments_end(it)),
+        );
+        for id in leaders::abort_transactions(cluster, &ends, progress).await? {
+            outcome.partition_mut(&id).into_iter().for_each(|partition| partition.aborted_transactions += 1);
+        }
+        let schemas = self.backup.as_ref().map(|backup| backup.cluster.schemas_topic.as_str());
+        if let Some(topic) = schemas.filter(|topic| changed.iter().any(|it| &*it.id.topic == *topic)) {
+            outcome.failures.extend(schemas::skip_ids(cluster, topic).await.err());
+        }
+        Ok(())
+    }
+}
+
+async fn raise_log_starts(cluster: &Cluster, starts: Ends, outcome: &mut Restored) {
+    for (id, raised) in delete_records(cluster, &starts).await {
+        match raised {
+            // A topic that is only compacted keeps its start, and has got no batch before the saved one.
+            Err(fault) if fault.error_code() != Some(ErrorCode::PolicyViolation) => {
+                let failure = format!("cannot remove the deleted records of {id}");
+                outcome.failures.push(refusal(fault, failure, "Delete on the topic"));
+            }
+            _ => {}
+        }
+    }
+}
+
+/// Fails if the segments of a topic have changed since the plan, which would leave out the new ones.
+async fn check_store(store: &Reader, before: &Inventory, plan: &Plan, progress: Progress<'_>) -> Result<()> {
+    let before = &before.topics;
+    let now = store.inventory(progress).await?.topics;
+    let mut new = plan.topics.iter().filter(|topic| topic.action != Action::Resume).map(|it| &it.key);
+    let Some(key) = new.find(|key| before.get(key) != now.get(key)) else { return Ok(()) };
+    let text =
+        format!("nothing has changed: another cluster has just written or deleted segments of {}", key.name);
+    Err(Fault::new(FaultKind::Conflict, text)
+        .with_remedy("Stop the old cluster, then run the command again."))
+}
+
+#[cfg(test)]
+mod tests {
+    use klamm_base::Uuid;
+    use klamm_config::Properties;
+    use klamm_remote::Retention;
+    use klamm_remote::restore::{PlannedTopic, TopicKey};
+    use klamm_settings::remote::store_of_properties;
+
+    use super::*;
+
+    fn planned(name: &str, action: Action) -> PlannedTopic {
+        PlannedTopic {
+            key: TopicKey { name: name.to_owned(), id: Uuid([1; 16]) },
+            action,
+            partitions: 1,
+            replication_factor: 1,
+            leader_epoch: 0,
+            settings: Default::default(),
+            retention: Retention::UNLIMITED,
+            has_backup: false,
+            is_tiered: true,
+            logs: Vec::new(),
+            unnamed_segments: 0,
+        }
+    }
+
+    #[tokio::test]
+    async fn a_segment_after_the_plan_is_a_conflict_unless_its_topic_is_restored_already() {
+        let (home, id) = (tempfile::TempDir::new().unwrap(), Uuid([1; 16]));
+        let upload = |topic: &str, start: i64| {
+            let folder = home.path().join(format!("{topic}-{id}/0"));
+            std::fs::create_dir_all(&folder).unwrap();
+            std::fs::write(folder.join(format!("{start:020}-{id}.log")), "records").unwrap();
+        };
+        let progress: Progress<'_> = &|_, _, _| {};
+        let url = ("klamm.remote.storage.url".to_owned(), home.path().display().to_string());
+        let store = store_of_properties(&Properties::from([url])).unwrap();
+        upload("new", 0);
+        let topics = vec![planned("new", Action::Restore), planned("resumed", Action::Resume)];
+        let (store, plan) = (Reader::new(&store).unwrap(), Plan { topics, ..Plan::default() });
+        let before = store.inventory(progress).await.unwrap();
+        upload("resumed", 0);
+        upload("other", 0);
+        check_store(&store, &before, &plan, progress).await.unwrap();
+        upload("new", 5);
+        assert_eq!(
+            check_store(&store, &before, &plan, progress).await.unwrap_err().kind,
+            FaultKind::Conflict
+        );
+    }
+}

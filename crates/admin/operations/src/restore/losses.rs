@@ -1,0 +1,150 @@
+//! Finds what a restore does not bring back, and what may be incomplete.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use klamm_remote::backup::point::Point;
+use klamm_remote::restore::{Action, Inventory, LeftOut, Plan, Target, complete_until};
+use klamm_remote::{RemoteSegments, StoreFaultKind, StoreRequest};
+
+use super::backup::Backup;
+use super::outcome::{LaterTransactions, LeftOutTopic, MissingSegment, NotRestored, RestoredPartition};
+use super::records::Records;
+use super::store::{Reader, unreadable};
+use super::workers::{self, Progress};
+use crate::Result;
+
+/// Describes a partition, and finds its transactions after the recovery point.
+pub async fn of_partition(
+    records: &Records<'_>,
+    point: Option<&Point>,
+) -> Result<(RestoredPartition, Vec<LaterTransactions>)> {
+    let planned = records.partition;
+    let id = planned.name.id;
+    let points = records.backup.map_or(&[][..], |backup| &backup.points);
+    let mut described = RestoredPartition::of(planned);
+    described.complete_until_ms = complete_until(points, id, planned.stable_end);
+    let known_end = points.iter().find_map(|point| point.watermark(id)).unwrap_or(0);
+    described.lost_offsets = (known_end - planned.offsets.end.max(planned.appends_from)).max(0);
+    if records.is_original && !planned.gets_records() {
+        return Ok((described, Vec::new()));
+    }
+
+    let from_offset = point.and_then(|point| point.watermark(id)).unwrap_or(0).min(planned.stable_end);
+    // For each producer, whether its last transaction is open.
+    let mut later = BTreeMap::new();
+    for producer in planned.listed.producers.iter().filter(|_| planned.listed.offsets.end > from_offset) {
+        let is_open = producer.current_txn_first_offset >= 0;
+        // A marker with a new epoch makes the snapshot forget the producer's offsets.
+        let is_recent =
+            producer.last_offset >= from_offset || point.is_none_or(|it| producer.timestamp >= it.time_ms);
+        if is_open || (producer.coordinator_epoch >= 0 && is_recent) {
+            later.insert(producer.producer_id, is_open);
+        }
+    }
+    let mut supply = records.supply(from_offset.max(planned.listed.offsets.end));
+    while let Some((header, _)) = supply.next().await? {
+        if header.attributes.is_transactional() {
+            later.insert(header.producer_id, !header.attributes.is_control());
+        }
+    }
+    described.aborted_transactions = later.values().filter(|is_open| **is_open).count();
+    let of = |producer_id| LaterTransactions {
+        producer_id,
+        topic: planned.id.topic.to_string(),
+        partition: id.partition,
+        from_offset,
+    };
+    Ok((described, later.into_keys().map(of).collect()))
+}
+
+/// The segments of existing topics whose objects are gone.
+pub async fn missing_segments(
+    store: &Reader,
+    inventory: &Inventory,
+    (plan, target): (&Plan, &Target),
+    progress: Progress<'_>,
+) -> Result<Vec<MissingSegment>> {
+    let mut suspects = Vec::new();
+    for topic in plan.topics.iter().filter(|topic| topic.action == Action::Resume) {
+        for known in target.catalogue.of_topic(topic.key.id) {
+            let RemoteSegments { partition, .. } = &**known;
+            let found = inventory.topics.get(&topic.key).and_then(|all| all.get(&partition.id.partition));
+            let complete = found.into_iter().flatten().filter(|objects| objects.is_complete(&store.layout));
+            let complete = BTreeSet::from_iter(complete.map(|objects| objects.id));
+            suspects.extend(
+                known.readable_after(0).filter(|it| !complete.contains(&it.id)).map(|it| (partition, it)),
+            );
+        }
+    }
+    // A segment may have been copied after the listing, or have stored other names.
+    let checked = workers::map(&suspects, progress, "checking segments", async |(partition, segment)| {
+        for suffix in store.layout.required_suffixes() {
+            let key = store.layout.key(partition, segment, suffix);
+            match store.store.execute(StoreRequest::Get { key, range: Some(0..1) }).await {
+                Err(fault) if fault.kind == StoreFaultKind::NotFound => {
+                    return Ok(Some(MissingSegment {
+                        topic: partition.topic.to_string(),
+                        partition: partition.id.partition,
+                        first_offset: segment.start,
+                        last_offset: segment.end - 1,
+                        location: fault.location,
+                    }));
+                }
+                response => drop(response.map_err(unreadable)?),
+            }
+        }
+        Ok(None)
+    });
+    Ok(checked.await?.into_iter().flatten().collect())
+}
+
+/// The deleted topics of which only the backup has records. The plan lists those with segments.
+pub fn deleted_topics(backup: &Backup, inventory: &Inventory) -> Vec<LeftOutTopic> {
+    let mut names =
+        BTreeMap::from_iter(backup.logs.iter().map(|(id, log)| (id.topic_id, &log.head.topic.name)));
+    for id in
+        backup.cluster.topics.iter().map(|topic| topic.id).chain(inventory.topics.keys().map(|key| key.id))
+    {
+        names.remove(&id);
+    }
+    let reason = LeftOut::Deleted.to_string();
+    names
+        .into_iter()
+        .map(|(id, name)| LeftOutTopic { name: name.clone(), id: id.to_string(), reason: reason.clone() })
+        .collect()
+}
+
+/// What a new cluster lacks besides single users and settings.
+pub fn not_restored(plan: &Plan, backup: Option<&Backup>) -> Vec<NotRestored> {
+    let mut all = Vec::new();
+    let mut add = |what: &str, consequence: &str| {
+        all.push(NotRestored { what: what.to_owned(), consequence: consequence.to_owned() })
+    };
+    if backup.is_none() {
+        add("ACLs and group offsets", "create the ACLs again; groups begin where auto.offset.reset says");
+    }
+    if backup.is_none_or(|backup| backup.settings.is_none()) {
+        add("users, quotas and dynamic settings", "create them again; until then, SCRAM users cannot log in");
+    }
+    if backup.is_none() || plan.left_out.iter().any(|(_, reason)| *reason == LeftOut::Schemas) {
+        add(
+            "schemas",
+            "import them with their ids before any is registered, or old records are decoded with other schemas",
+        );
+    }
+    for log in backup.into_iter().flat_map(|backup| backup.logs.values()).filter(|log| log.head.is_withheld) {
+        add(
+            &format!("the connectors in {}", log.head.topic.name),
+            "create them again with their names; klamm.remote.backup.secret would have saved them",
+        );
+    }
+    if plan.topics.iter().any(|topic| topic.action == Action::CreateEmpty) {
+        add(
+            "the records of topics that are created empty",
+            "groups do not write their results there again; klamm.remote.backup.topics=all would have saved them",
+        );
+    }
+    add("transactional ids and members of groups", "clients must be started again");
+    add("the progress of share groups", "they begin where share.auto.offset.reset says");
+    all
+}

@@ -1,0 +1,186 @@
+//! What happens to each partition whose records the store has.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use klamm_client_core::admin::records::{IsolationLevel, OffsetSpec};
+use klamm_client_core::{Cluster, TopicPartition};
+use klamm_remote::backup::log::Head;
+use klamm_remote::restore::{Action, Plan, PlannedTopic, StoredLog, Target};
+use klamm_remote::{RemotePartition, RemoteSegment, RemoteSegments};
+
+use super::backup::{Backup, EXCLUDE};
+use super::leaders;
+use super::workers::Progress;
+use crate::Result;
+use crate::brokers::layout::Layout;
+use crate::brokers::offsets;
+
+/// The offsets of a partition that the cluster has.
+#[derive(Clone, Copy, Debug)]
+pub struct Present {
+    pub start: i64,
+    pub local_start: i64,
+    pub end: i64,
+}
+
+pub struct PlannedPartition {
+    pub id: TopicPartition,
+    /// As the store has it.
+    pub name: RemotePartition,
+    /// `None` if the topic is created.
+    pub present: Option<Present>,
+    /// The segments that are added to the catalogue.
+    pub listed: StoredLog,
+    /// The segments whose records are appended instead, because the log exists and ends before them.
+    pub newer: Vec<(RemoteSegment, Range<i64>)>,
+    /// The end of the log before records are appended.
+    pub appends_from: i64,
+    /// The log start and the end according to the store.
+    pub offsets: Range<i64>,
+    /// The first offset that the store has, which may be below the log start.
+    pub first_stored: i64,
+    /// The store has the ends of all transactions that begin below this offset.
+    pub stable_end: i64,
+    pub gaps: Vec<Range<i64>>,
+}
+
+/// The partitions of all topics that get records.
+pub async fn plan(
+    cluster: &Cluster,
+    plan: &Plan,
+    target: &Target,
+    backup: Option<&Backup>,
+    progress: Progress<'_>,
+) -> Result<Vec<PlannedPartition>> {
+    let present = present(cluster, plan, progress).await?;
+    let mut all = Vec::new();
+    for topic in plan.topics.iter().filter(|topic| topic.action.has_records()) {
+        for id in ids(topic) {
+            let name = topic.key.partition(id.partition);
+            let head = backup.and_then(|backup| backup.logs.get(&name.id)).map(|log| &log.head);
+            let log = topic.log(id.partition).cloned().unwrap_or_else(|| StoredLog::empty(name));
+            let mut partition = PlannedPartition::of_segments(id, log);
+            if let Some(present) = present.get(&partition.id) {
+                partition.continue_log(*present, target.segments_of(topic.key.id, partition.id.partition));
+            }
+            head.into_iter().for_each(|head| partition.add_copy(head));
+            all.push(partition);
+        }
+    }
+    Ok(all)
+}
+
+fn ids(topic: &PlannedTopic) -> impl Iterator<Item = TopicPartition> {
+    (0..topic.partitions).map(|index| TopicPartition::new(topic.key.name.as_str(), index))
+}
+
+async fn present(
+    cluster: &Cluster,
+    plan: &Plan,
+    progress: Progress<'_>,
+) -> Result<BTreeMap<TopicPartition, Present>> {
+    let existing = plan.topics.iter().filter(|topic| matches!(topic.action, Action::Resume | Action::Fill));
+    let ids = Vec::from_iter(existing.flat_map(ids));
+    if ids.is_empty() {
+        return Ok(BTreeMap::new());
+    }
+    let ranges = leaders::wait(cluster, ids.iter().map(|id| (id.clone(), 0)).collect(), progress).await?;
+    let layout = Layout::of(cluster, BTreeSet::from_iter(ids.iter().map(|id| &id.topic))).await?;
+    let local =
+        offsets::find(cluster, &layout, &ids, OffsetSpec::EarliestLocal, IsolationLevel::ReadUncommitted)
+            .await;
+    let mut all = BTreeMap::new();
+    for (id, range) in ranges {
+        let found = range
+            .and_then(|it| Ok(Present { start: it.start, local_start: local[&id].clone()?, end: it.end }));
+        let found = found.map_err(|fault| {
+            fault.context(format!("cannot read the offsets of {id}")).with_remedy(EXCLUDE)
+        })?;
+        all.insert(id, found);
+    }
+    Ok(all)
+}
+
+impl PlannedPartition {
+    /// A new log that continues after these segments.
+    fn of_segments(id: TopicPartition, log: StoredLog) -> PlannedPartition {
+        PlannedPartition {
+            id,
+            name: log.partition.clone(),
+            present: None,
+            newer: Vec::new(),
+            appends_from: log.offsets.end,
+            offsets: log.offsets.clone(),
+            first_stored: log.offsets.start,
+            stable_end: log.stable_end(),
+            gaps: log.gaps.clone(),
+            listed: log,
+        }
+    }
+
+    /// The log exists, and its catalogue `known` lacks the segments. Some may fill its gaps, and some follow its end.
+    fn continue_log(&mut self, present: Present, known: Option<&RemoteSegments>) {
+        let by_id = BTreeMap::from_iter(self.listed.segments.iter().map(|segment| (segment.id, segment)));
+        // The one with the last record of the log shows whether the two have the same history.
+        let newer = self
+            .listed
+            .extents
+            .iter()
+            .filter(|(_, offsets)| offsets.end >= present.end && offsets.end > present.local_start);
+        self.newer = newer.map(|(id, offsets)| (by_id[id].clone(), offsets.clone())).collect();
+        let named = Vec::from_iter(
+            known.into_iter().flat_map(|known| known.readable_after(0)).map(|it| it.start..it.end),
+        );
+        let unnamed = uncovered(present.start..present.local_start, named.iter().cloned());
+        self.listed.segments.retain(|it| unnamed.iter().any(|gap| it.start < gap.end && gap.start < it.end));
+
+        let named_end = named.last().map_or(0, |last| last.end.min(present.end));
+        self.offsets = present.start..self.offsets.end.max(named_end).max(present.start);
+        self.first_stored = present.start;
+        self.stable_end = self.stable_end.max(named_end);
+        let added = self
+            .listed
+            .segments
+            .iter()
+            .map(|it| it.start..it.end)
+            .chain(self.newer.iter().map(|(_, it)| it.clone()));
+        let available =
+            named.into_iter().chain(added).chain(std::iter::once(present.local_start..present.end));
+        self.gaps = uncovered(present.start..self.offsets.end.max(present.end), available);
+        self.appends_from = present.end;
+        self.present = Some(present);
+    }
+
+    /// Adds the records of the backup.
+    fn add_copy(&mut self, head: &Head) {
+        let end = self.offsets.end.max(self.appends_from);
+        if end == 0 {
+            self.offsets.start = head.chunks.start;
+            self.first_stored = head.chunks.start;
+        }
+        self.gaps.push(end..head.chunks.start);
+        // Segments that are older than the head may have expired since, so the log start is not lowered.
+        self.offsets = self.offsets.start.max(head.log_start)..self.offsets.end.max(head.end);
+        self.gaps.iter_mut().for_each(|gap| gap.start = gap.start.max(head.log_start));
+        self.gaps.retain(|gap| !gap.is_empty());
+        self.stable_end = self.stable_end.max(head.stable_end);
+    }
+
+    pub fn gets_records(&self) -> bool {
+        self.appends_from < self.offsets.end
+    }
+}
+
+/// The parts of `all` that none of the ranges has.
+fn uncovered(all: Range<i64>, ranges: impl Iterator<Item = Range<i64>>) -> Vec<Range<i64>> {
+    let mut ranges = Vec::from_iter(ranges.chain(std::iter::once(all.end..all.end)));
+    ranges.sort_by_key(|range| range.start);
+    let mut next = all.start;
+    let mut gaps = Vec::new();
+    for range in ranges {
+        gaps.extend(Some(next..range.start.min(all.end)).filter(|gap| !gap.is_empty()));
+        next = next.max(range.end);
+    }
+    gaps
+}

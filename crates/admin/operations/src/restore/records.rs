@@ -1,0 +1,176 @@
+//! Appends the records that no segment of the catalogue has, at their own offsets.
+
+use std::collections::BTreeSet;
+
+use bytes::{Bytes, BytesMut};
+use klamm_client_core::admin::transactions::describe_producers;
+use klamm_client_core::{Cluster, ErrorCode};
+use klamm_records::{BatchHeader, BatchView, patch};
+use klamm_wire::ProduceRequest;
+
+use super::backup::{Backup, EXCLUDE};
+use super::partition::PlannedPartition;
+use super::store::Reader;
+use super::supply::{Batch, Supply};
+use super::{batches, leaders};
+use crate::brokers::ask::only;
+use crate::brokers::permission::refusal;
+use crate::{Fault, FaultKind, Result};
+
+/// Size after which a request ends.
+const REQUEST_BYTES: usize = 1 << 20;
+/// No controller assigns a producer id with this bit.
+const FOREIGN_PRODUCER: i64 = 1 << 60;
+
+/// The store and the log of one partition.
+pub struct Records<'a> {
+    pub cluster: &'a Cluster,
+    pub store: &'a Reader,
+    pub backup: Option<&'a Backup>,
+    pub partition: &'a PlannedPartition,
+    /// The log is the one from which the store has its records, and not one that a restore has begun.
+    pub is_original: bool,
+}
+
+impl Records<'_> {
+    pub fn supply(&self, from: i64) -> Supply<'_> {
+        Supply::new(self.store, &self.partition.name, &self.partition.newer, self.backup, from)
+    }
+
+    /// Fails unless a log that ends at `end` and the store have the same batch where the shorter of the two ends.
+    pub async fn check(&self, end: i64) -> Result<()> {
+        let PlannedPartition { id, name, present, offsets, newer, appends_from, .. } = self.partition;
+        let offset = end.min(offsets.end) - 1;
+        let head = self.backup.and_then(|backup| backup.logs.get(&name.id)).map(|log| &log.head);
+        let is_supplied = newer.iter().any(|(_, it)| it.contains(&offset))
+            || head.is_some_and(|it| (it.chunks.start..it.end).contains(&offset));
+        // A log that a restore has begun has only supplied batches, unless it is complete and has copied them again.
+        let needs_supplied = !self.is_original && end < offsets.end;
+        if offset < present.map_or(*appends_from, |it| it.local_start) || !(is_supplied || needs_supplied) {
+            return Ok(());
+        }
+        let fetched = batches::fetch(self.cluster, id, offset).await;
+        let fetched =
+            fetched.map_err(|fault| refusal(fault, format!("cannot read {id}"), "Read on the topic"))?;
+        let own = BatchView::parse(&fetched)
+            .ok()
+            .filter(|it| it.header().base_offset <= offset && it.header().record_count > 0);
+        let stored = self.supply(offset).next().await?.filter(|(header, _)| header.base_offset <= offset);
+        // Compaction may have removed the batch on either side, but the store has what a restore has appended.
+        let is_same =
+            own.is_none_or(|own| stored.map_or(self.is_original, |stored| is_same_batch(&own, &stored)));
+        if is_same { Ok(()) } else { Err(self.diverged(offset)) }
+    }
+
+    fn diverged(&self, offset: i64) -> Fault {
+        let text = format!("{} has other records than the store at offset {offset}", self.partition.id);
+        Fault::new(FaultKind::Conflict, text).with_remedy(format!(
+            "Keep clients away, and restore into a new cluster, or read the store's records with --read-only. {EXCLUDE}"
+        ))
+    }
+
+    /// Appends all records after the end of the log.
+    pub async fn append(&self) -> Result<()> {
+        let PlannedPartition { id, offsets, appends_from, .. } = self.partition;
+        let known = self.known_producers().await?;
+        let mut end = *appends_from;
+        let mut supply = self.supply(end);
+        while end < offsets.end {
+            let (request, next) = self.next_request(&mut supply, known.as_ref()).await?;
+            match batches::produce(self.cluster, id, request, ProduceRequest::ACKS_OF_RESTORE).await {
+                Ok(end_before) if end_before == end => end = next,
+                Ok(_) => return Err(self.diverged(end)),
+                // An attempt whose response was lost may have appended some of the batches.
+                Err(fault) if fault.code == Some(ErrorCode::OffsetOutOfRange.name()) => {
+                    let mut ranges =
+                        leaders::wait(self.cluster, [(id.clone(), end + 1)].into(), &|_, _, _| ()).await?;
+                    end = ranges.remove(id).ok_or(fault)??.end;
+                    self.check(end).await?;
+                    supply = self.supply(end);
+                }
+                Err(fault) => {
+                    let rights = "Write on the topic, and Alter on the cluster";
+                    return Err(refusal(fault, format!("cannot append the records of {id}"), rights));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// A cluster on restored disks will assign the producer ids again that it has forgotten, and would take the new
+    /// producers' records for duplicates. So in its logs, only the ids that this returns are kept.
+    async fn known_producers(&self) -> Result<Option<BTreeSet<i64>>> {
+        if !self.is_original {
+            return Ok(None);
+        }
+        let id = &self.partition.id;
+        let producers = only(describe_producers(self.cluster, BTreeSet::from([id.clone()]), None).await);
+        let producers = producers.map_err(|fault| {
+            refusal(fault, format!("cannot read the producers of {id}"), "Read on the topic")
+        })?;
+        Ok(Some(producers.iter().map(|producer| producer.producer_id).collect()))
+    }
+
+    /// The batches of the next request, and the offset after them.
+    async fn next_request(
+        &self,
+        supply: &mut Supply<'_>,
+        known: Option<&BTreeSet<i64>>,
+    ) -> Result<(Bytes, i64)> {
+        let mut request = BytesMut::new();
+        let mut next = self.partition.offsets.end;
+        while request.len() < REQUEST_BYTES
+            && let Some((header, batch)) = supply.next().await?
+        {
+            let position = request.len();
+            request.extend_from_slice(&batch);
+            let BatchHeader { producer_id, producer_epoch, base_sequence, .. } = header;
+            if (0..FOREIGN_PRODUCER).contains(&producer_id)
+                && known.is_some_and(|known| !known.contains(&producer_id))
+            {
+                patch::set_producer(
+                    &mut request[position..],
+                    producer_id | FOREIGN_PRODUCER,
+                    producer_epoch,
+                    base_sequence,
+                );
+            }
+            next = header.next_offset();
+        }
+        // The last records were deleted, but their offsets must not be used again.
+        if request.is_empty() {
+            return Ok((empty_batch(next - 1), next));
+        }
+        Ok((request.freeze(), next))
+    }
+}
+
+/// A batch without records, as compaction leaves it at the end of a log.
+fn empty_batch(offset: i64) -> Bytes {
+    let mut batch = [0; BatchHeader::SIZE];
+    let length = (BatchHeader::SIZE - BatchHeader::LOG_OVERHEAD) as i32;
+    BatchHeader {
+        base_offset: offset,
+        length,
+        magic: 2,
+        base_timestamp: -1,
+        max_timestamp: -1,
+        ..BatchHeader::read(&batch)
+    }
+    .write(&mut batch);
+    // This also sets the checksum.
+    patch::set_producer(&mut batch, -1, -1, -1);
+    Bytes::copy_from_slice(&batch)
+}
+
+/// Compaction keeps the offsets of a batch, but may remove records or rewrite their timestamps.
+fn is_same_batch(own: &BatchView<'_>, (stored, bytes): &Batch) -> bool {
+    let header = own.header();
+    let is_compacted =
+        |it: &BatchHeader| it.record_count <= it.last_offset_delta || it.attributes.has_delete_horizon();
+    let has_same_records =
+        header.max_timestamp == stored.max_timestamp && own.payload() == &bytes[BatchHeader::SIZE..];
+    let has_same_offsets =
+        (header.base_offset, header.last_offset_delta) == (stored.base_offset, stored.last_offset_delta);
+    has_same_offsets && (has_same_records || is_compacted(header) || is_compacted(stored))
+}

@@ -1,0 +1,116 @@
+//! The batches that the store has of a partition beyond the segments in the cluster's catalogue.
+
+use std::collections::VecDeque;
+use std::ops::Range;
+
+use bytes::{Bytes, BytesMut};
+use klamm_records::{AnyBatch, BatchFault, BatchHeader, Limits, Scratch};
+use klamm_remote::backup::log::Chunk;
+use klamm_remote::objects::load::Load;
+use klamm_remote::restore::{Reading, Source};
+use klamm_remote::{RemotePartition, RemoteSegment};
+
+use super::backup::{Backup, EXCLUDE, SavedLog};
+use super::store::{Reader, unreadable};
+use crate::{Fault, Result};
+
+/// A batch with magic 2.
+pub type Batch = (BatchHeader, Bytes);
+
+enum Part<'a> {
+    /// With the end of its offsets that belong to the log.
+    Segment(&'a RemoteSegment, i64),
+    Block(Load, i64),
+    Chunk(&'a Backup, &'a Chunk),
+    Tail(&'a Backup, &'a SavedLog),
+}
+
+/// Returns the batches in order, and each only once.
+pub struct Supply<'a> {
+    store: &'a Reader,
+    name: &'a RemotePartition,
+    parts: VecDeque<Part<'a>>,
+    /// The bytes that were read and not returned. A batch may span blocks.
+    buffer: BytesMut,
+    /// The offsets of the buffer's batches that are wanted.
+    wanted: Range<i64>,
+}
+
+impl<'a> Supply<'a> {
+    /// Begins with the batch that has the offset `from`, or with the next one.
+    pub fn new(
+        store: &'a Reader,
+        name: &'a RemotePartition,
+        segments: &'a [(RemoteSegment, Range<i64>)],
+        backup: Option<&'a Backup>,
+        from: i64,
+    ) -> Supply<'a> {
+        let segments = segments.iter().filter(|(_, offsets)| offsets.end > from);
+        let mut parts =
+            VecDeque::from_iter(segments.map(|(segment, offsets)| Part::Segment(segment, offsets.end)));
+        if let Some((backup, log)) = backup.and_then(|backup| Some((backup, backup.logs.get(&name.id)?))) {
+            parts.extend(log.head.chunks.all.iter().map(|chunk| Part::Chunk(backup, chunk)));
+            parts.push_back(Part::Tail(backup, log));
+        }
+        Supply { store, name, parts, buffer: BytesMut::new(), wanted: from..from }
+    }
+
+    pub async fn next(&mut self) -> Result<Option<Batch>> {
+        loop {
+            let batch = match AnyBatch::parse(&self.buffer) {
+                Ok(batch) => batch,
+                Err(BatchFault::Truncated { .. })
+                    if matches!(self.parts.front(), Some(Part::Block(..))) || self.buffer.is_empty() =>
+                {
+                    let Some(part) = self.parts.pop_front() else { return Ok(None) };
+                    self.read(part).await?;
+                    continue;
+                }
+                Err(fault) => return Err(self.damaged(fault)),
+            };
+            batch.check_crc().map_err(|fault| self.damaged(fault))?;
+            let (size, last_offset) = (batch.size_in_bytes(), batch.last_offset());
+            // Old formats have no leader epoch, which the new leader must set.
+            let upgraded = match batch {
+                AnyBatch::Legacy(old) => Some(old.upgrade(&Limits::default(), &mut Scratch::default())),
+                AnyBatch::V2(_) => None,
+            };
+            let stored = self.buffer.split_to(size).freeze();
+            if self.wanted.contains(&last_offset) {
+                let bytes = upgraded.unwrap_or(Ok(stored)).map_err(|fault| self.damaged(fault))?;
+                let header = BatchHeader::parse(&bytes).map_err(|fault| self.damaged(fault))?;
+                self.wanted.start = last_offset + 1;
+                return Ok(Some((header, bytes)));
+            }
+        }
+    }
+
+    async fn read(&mut self, part: Part<'a>) -> Result<()> {
+        let store = self.store;
+        let (bytes, end) = match part {
+            Part::Segment(segment, end) => {
+                let get = |request| -> Reading<'_> { store.store.execute(request) };
+                let source = Source { layout: &store.layout, get: &get, now_ms: crate::now_ms() };
+                let blocks = source.blocks(self.name, segment).await.map_err(unreadable)?;
+                blocks.into_iter().rev().for_each(|load| self.parts.push_front(Part::Block(load, end)));
+                return Ok(());
+            }
+            Part::Block(load, end) => {
+                let loaded = store.store.execute(load.request()).await.and_then(|bytes| load.decode(bytes));
+                (loaded.map_err(unreadable)?.into_bytes(), end)
+            }
+            Part::Chunk(_, chunk) if chunk.end <= self.wanted.start => return Ok(()),
+            Part::Chunk(backup, chunk) => (backup.chunk(store, self.name.id, chunk).await?, chunk.end),
+            Part::Tail(backup, log) => (backup.tail(log)?, log.head.end),
+        };
+        self.buffer.extend_from_slice(&bytes);
+        self.wanted.end = end;
+        Ok(())
+    }
+
+    fn damaged(&self, fault: impl std::fmt::Display) -> Fault {
+        let (name, offset) = (self.name, self.wanted.start);
+        Fault::invalid(format!("the store has a damaged batch of {name} near offset {offset}: {fault}"))
+            .with_remedy(EXCLUDE)
+    }
+}

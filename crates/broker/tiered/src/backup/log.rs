@@ -1,0 +1,228 @@
+//! The copy of a partition's records that no remote segment has: the newest ones of a tiered topic, or all of another.
+//!
+//! A copy consists of *chunks* with batches, and of a *head*, which lists them and has the batches after them, the *tail*.
+//! So a slow partition has one object, however often it is saved. A head is a line of JSON, the tail, and a CRC-32C of both.
+//!
+//! No name is used twice, so a write that arrives late replaces nothing. The head with the greatest name counts.
+
+use bytes::{BufMut, Bytes};
+use klamm_base::{TopicIdPartition, Uuid};
+use klamm_log::epochs::EpochEntry;
+use klamm_records::crc::crc32c;
+use serde_json::{Value, json};
+
+use super::cluster::SavedTopic;
+use super::document::{BackupFault, Document, decode_envelope, id, list, number, text};
+use crate::objects::Layout;
+
+pub const HEAD: &str = ".head";
+pub const CHUNK: &str = ".batches";
+/// A longer tail becomes a chunk. A tail is written again with each head.
+pub const TAIL_BYTES_MAX: usize = 256 << 10;
+/// Time after which the copy of a compacted log is replaced, so that it forgets what compaction has removed.
+const REPLACE_AFTER_MS: i64 = 7 * 24 * 3_600_000;
+
+/// The beginning of the keys of all copies.
+pub fn prefix(layout: &Layout) -> String {
+    format!("{}klamm-records/", layout.prefix())
+}
+
+/// The same for the copies of one backup.
+pub fn prefix_of(layout: &Layout, backup: Uuid) -> String {
+    format!("{}{backup}/", prefix(layout))
+}
+
+/// The same for the copy of one partition.
+pub fn folder(layout: &Layout, backup: Uuid, id: TopicIdPartition) -> String {
+    format!("{}{}/{}/", prefix_of(layout, backup), id.topic_id, id.partition)
+}
+
+/// Splits the rest of a key after [`prefix_of`] into the partition and the name of the object.
+pub fn partition_of(object: &str) -> Option<(TopicIdPartition, &str)> {
+    let (topic_id, rest) = object.split_once('/')?;
+    let (partition, name) = rest.split_once('/')?;
+    Some((TopicIdPartition { topic_id: topic_id.parse().ok()?, partition: partition.parse().ok()? }, name))
+}
+
+/// Makes the names of one leadership's objects, which are greater than all names that it has found.
+pub struct Names {
+    prefix: String,
+    count: u64,
+}
+
+impl Names {
+    /// `random` tells two leaders apart that have found the same names.
+    pub fn after(found: &[String], random: Uuid) -> Names {
+        let generations = found.iter().filter_map(|name| name.split('-').next()?.parse::<u32>().ok());
+        let generation = generations.max().map_or(0, |last| u64::from(last) + 1);
+        Names { prefix: format!("{generation:010}-{random}"), count: 0 }
+    }
+
+    /// `suffix` is [`HEAD`] or [`CHUNK`].
+    pub fn next(&mut self, suffix: &str) -> String {
+        self.count += 1;
+        format!("{}-{:010}{suffix}", self.prefix, self.count)
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Chunk {
+    pub name: String,
+    /// The offset after its batches.
+    pub end: i64,
+    /// The size and the CRC-32C of the object.
+    pub bytes: u64,
+    pub crc: u32,
+}
+
+/// The chunks of a copy.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Chunks {
+    /// The copy has all records from this offset on.
+    pub start: i64,
+    pub all: Vec<Chunk>,
+    /// When the first was read from the log.
+    pub begun_ms: i64,
+    /// No record after the chunks was committed, or at least none that concerns them was compacted, before this time.
+    pub current_ms: i64,
+    /// The fingerprint of the key, if they and the tail are encrypted.
+    pub key_id: Option<u64>,
+}
+
+/// What the copy of a compacted log depends on.
+#[derive(Clone, Copy)]
+pub struct Compacted {
+    pub delete_retention_ms: i64,
+    /// Compaction has changed nothing from this offset on.
+    pub active_start: i64,
+    pub bytes: u64,
+}
+
+impl Chunks {
+    pub fn new(start: i64, key_id: Option<u64>, now_ms: i64) -> Chunks {
+        Chunks { start, all: Vec::new(), begun_ms: now_ms, current_ms: now_ms, key_id }
+    }
+
+    /// The offset at which the tail begins.
+    pub fn end(&self) -> i64 {
+        self.all.last().map_or(self.start, |chunk| chunk.end)
+    }
+
+    pub fn bytes(&self) -> u64 {
+        self.all.iter().map(|chunk| chunk.bytes).sum()
+    }
+
+    /// Forgets the chunks that end at `start` or before.
+    pub fn raise_start(&mut self, start: i64) {
+        self.start = self.start.max(start);
+        self.all.retain(|chunk| chunk.end > start);
+    }
+
+    /// Whether compaction may have removed tombstones or markers after the chunks. Adding to them would then bring deleted
+    /// keys or aborted records back.
+    pub fn may_miss_removals(&self, log: Compacted, now_ms: i64) -> bool {
+        !self.all.is_empty()
+            && self.end() < log.active_start
+            && now_ms.saturating_sub(self.current_ms) >= log.delete_retention_ms
+    }
+
+    /// Whether the chunks have too much that compaction has removed, or have had it for too long.
+    pub fn are_wasteful(&self, log: Compacted, now_ms: i64) -> bool {
+        let is_old = now_ms.saturating_sub(self.begun_ms) >= REPLACE_AFTER_MS;
+        self.bytes() > 2 * log.bytes + TAIL_BYTES_MAX as u64 || (is_old && !self.all.is_empty())
+    }
+}
+
+/// The content of a head, without its tail.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Head {
+    pub time_ms: i64,
+    /// The list of topics lacks one that is very new or was deleted.
+    pub topic: SavedTopic,
+    pub chunks: Chunks,
+    pub log_start: i64,
+    /// The high watermark, at which the tail ends.
+    pub end: i64,
+    /// The copy has the ends of all transactions that begin below this offset.
+    pub stable_end: i64,
+    /// The leader epochs of the log, including that of the writer.
+    pub epochs: Vec<EpochEntry>,
+    /// The checksum of the last batch, and the id and the end of the last remote segment. A cluster on restored disks uses
+    /// leader epochs again, so only these show whether it has the same records.
+    pub last_crc: Option<u32>,
+    pub last_segment: Option<(Uuid, i64)>,
+    /// Segments in the store that belong to an abandoned history.
+    pub abandoned: Vec<Uuid>,
+    /// The copy has no records, because they may contain passwords and there is no key.
+    pub is_withheld: bool,
+}
+
+impl Head {
+    pub fn encode(&self, tail: &[u8]) -> Bytes {
+        let Chunks { start, all, begun_ms, current_ms, key_id } = &self.chunks;
+        let content = json!({
+            "topic": self.topic.to_json(),
+            "start": start,
+            "chunks": Vec::from_iter(all.iter().map(|it| json!([it.name, it.end, it.bytes, it.crc]))),
+            "begun_ms": begun_ms,
+            "current_ms": current_ms,
+            "key_id": key_id,
+            "log_start": self.log_start,
+            "end": self.end,
+            "stable_end": self.stable_end,
+            "epochs": Vec::from_iter(self.epochs.iter().map(|it| json!([it.epoch, it.start_offset]))),
+            "last_crc": self.last_crc,
+            "last_segment": self.last_segment.map(|(id, end)| json!([id.to_string(), end])),
+            "abandoned": Vec::from_iter(self.abandoned.iter().map(Uuid::to_string)),
+            "withheld": self.is_withheld,
+        });
+        let mut object = [&Document::new(&content).into_object(self.time_ms), tail].concat();
+        object.put_u32(crc32c(&object));
+        object.into()
+    }
+
+    /// Also returns the tail.
+    ///
+    /// # Errors
+    /// [`BackupFault`]
+    pub fn decode(object: &Bytes) -> Result<(Head, Bytes), BackupFault> {
+        let intact = object.split_last_chunk().filter(|(rest, crc)| crc32c(rest).to_be_bytes() == **crc);
+        let (content, _) = intact.ok_or(BackupFault::Malformed)?;
+        let line_end = content.iter().position(|byte| *byte == b'\n').ok_or(BackupFault::Malformed)?;
+        let (json, time_ms) = decode_envelope(&content[..line_end])?;
+        let head = Head::from_json(&json, time_ms).ok_or(BackupFault::Malformed)?;
+        Ok((head, object.slice(line_end + 1..content.len())))
+    }
+
+    fn from_json(json: &Value, time_ms: i64) -> Option<Head> {
+        let chunk = |row: &Value| {
+            Some(Chunk {
+                name: text(&row[0])?,
+                end: number(&row[1])?,
+                bytes: number(&row[2])?,
+                crc: number(&row[3])?,
+            })
+        };
+        let epoch =
+            |row: &Value| Some(EpochEntry { epoch: number(&row[0])?, start_offset: number(&row[1])? });
+        Some(Head {
+            time_ms,
+            topic: SavedTopic::from_json(&json["topic"])?,
+            chunks: Chunks {
+                start: number(&json["start"])?,
+                all: list(&json["chunks"], chunk)?,
+                begun_ms: number(&json["begun_ms"])?,
+                current_ms: number(&json["current_ms"])?,
+                key_id: json["key_id"].as_u64(),
+            },
+            log_start: number(&json["log_start"])?,
+            end: number(&json["end"])?,
+            stable_end: number(&json["stable_end"])?,
+            epochs: list(&json["epochs"], epoch)?,
+            last_crc: number(&json["last_crc"]),
+            last_segment: id(&json["last_segment"][0]).zip(number(&json["last_segment"][1])),
+            abandoned: list(&json["abandoned"], id)?,
+            is_withheld: json["withheld"].as_bool()?,
+        })
+    }
+}

@@ -1,0 +1,51 @@
+//! What brokers save in the store besides segments, so that `klamm restore` can bring it back.
+//!
+//! ```text
+//! {prefix}klamm-backup/owners/{topic id}.json              [`owner`]: which cluster may change the topic's segments
+//! {prefix}klamm-backup/{id}/cluster.json                   `cluster`: topics, ACLs and the next producer id
+//! {prefix}klamm-backup/{id}/settings.json                  [`settings`]: users, quotas and dynamic settings
+//! {prefix}klamm-backup/{id}/point-{broker}-{slot}.json     [`point`]: group offsets, and the records that they need
+//! {prefix}klamm-records/{id}/{topic id}/{partition}/       [`log`]: the records that no segment has
+//! {prefix}klamm-backup/{id}/offsets-{partition}.json       `offsets`: as format 3 has them; they are only read
+//! ```
+//! The id is that of the topic `__remote_log_metadata`, so a new cluster overwrites nothing even if it has
+//! the same cluster id.
+//!
+//! * `document` – the JSON that all objects share; [`sealing`] – encryption; [`connectors`] – records with passwords
+
+mod cluster;
+pub mod connectors;
+mod document;
+pub mod log;
+mod offsets;
+pub mod owner;
+pub mod point;
+pub mod sealing;
+pub mod settings;
+
+use klamm_base::Uuid;
+
+use crate::objects::Layout;
+pub use cluster::{SavedAcl, SavedCluster, SavedTopic, is_repartition_topic};
+pub use document::{BackupFault, Document};
+pub use offsets::{SavedOffset, SavedOffsets};
+
+/// Time after which an object is written although it has not changed. Its age shows whether the cluster still
+/// runs.
+pub const REFRESH_MS: i64 = 3_600_000;
+pub const CLUSTER_OBJECT: &str = "cluster.json";
+
+/// The beginning of the keys of all backups.
+pub fn prefix(layout: &Layout) -> String {
+    format!("{}klamm-backup/", layout.prefix())
+}
+
+/// The key of an object of a backup.
+pub fn key(layout: &Layout, id: Uuid, object: &str) -> String {
+    format!("{}{id}/{object}", prefix(layout))
+}
+
+pub fn is_offsets_object(name: &str) -> bool {
+    let partition = name.strip_prefix("offsets-").and_then(|rest| rest.strip_suffix(".json"));
+    partition.is_some_and(|digits| digits.parse::<u32>().is_ok())
+}

@@ -1,0 +1,78 @@
+//! Chooses the group offsets from the recovery points of a backup; see [`crate::backup::point`].
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use klamm_base::TopicIdPartition;
+
+use crate::backup::point::Point;
+use crate::backup::{SavedOffset, SavedOffsets};
+
+/// For each restored partition, the offset below which the store has all records and the ends of their transactions.
+pub type StableEnds = BTreeMap<TopicIdPartition, i64>;
+
+/// Where groups continue.
+#[derive(Debug, Default)]
+pub struct Recovery<'a> {
+    /// The oldest of the points that are used. `None` if the store covers no point: then the offsets are those of the
+    /// oldest ones, and may be ahead of the groups' results.
+    pub point: Option<&'a Point>,
+    pub offsets: SavedOffsets,
+}
+
+fn covers(point: &Point, id: TopicIdPartition, stable_end: i64) -> bool {
+    point.watermark(id).is_some_and(|watermark| watermark <= stable_end)
+}
+
+/// The time until which the store has all records of a partition; `None` if that is unknown.
+pub fn complete_until(points: &[Point], id: TopicIdPartition, stable_end: i64) -> Option<i64> {
+    let covered = points
+        .iter()
+        .filter(|point| point.watermarks.contains_key(&id.topic_id) && covers(point, id, stable_end));
+    covered.map(|point| point.time_ms).max()
+}
+
+impl<'a> Recovery<'a> {
+    /// Uses the newest covered point for each partition of `__consumer_offsets`. `points` are sorted, the newest first.
+    pub fn choose(points: &'a [Point], ends: &StableEnds) -> Recovery<'a> {
+        let is_covered = |point: &&Point| ends.iter().all(|(id, end)| covers(point, *id, *end));
+        let covered = Vec::from_iter(points.iter().filter(is_covered));
+        let mut recovery = Recovery { point: covered.first().copied(), offsets: SavedOffsets::default() };
+        let candidates = if covered.is_empty() { points.iter().rev().collect() } else { covered };
+        let mut seen = BTreeSet::new();
+        for (index, newest) in points.iter().flat_map(|point| &point.offsets) {
+            if !seen.insert(index) || newest.0.is_empty() {
+                continue;
+            }
+            let chosen = candidates.iter().find(|point| point.offsets.contains_key(index));
+            if let (Some(chosen), Some(oldest)) = (chosen, &mut recovery.point)
+                && chosen.time_ms < oldest.time_ms
+            {
+                *oldest = chosen;
+            }
+            recovery.add(newest, chosen.map(|point| &point.offsets[index]));
+        }
+        recovery
+    }
+
+    /// Adds the groups and partitions of `newest`, with the offsets of `chosen` unless they were set back since. Without
+    /// such an offset, a group begins at the start; `auto.offset.reset` could let it skip records.
+    fn add(&mut self, newest: &SavedOffsets, chosen: Option<&SavedOffsets>) {
+        for (group, topics) in &newest.0 {
+            for (topic_id, offsets) in topics {
+                let earlier =
+                    chosen.and_then(|chosen| chosen.0.get(group)?.get(topic_id)).into_iter().flatten();
+                let earlier = BTreeMap::from_iter(earlier.map(|saved| (saved.partition, saved)));
+                for saved in offsets {
+                    let offset = match earlier.get(&saved.partition) {
+                        Some(earlier) if earlier.offset <= saved.offset => (*earlier).clone(),
+                        Some(_) => saved.clone(),
+                        None => {
+                            SavedOffset { partition: saved.partition, offset: 0, metadata: String::new() }
+                        }
+                    };
+                    self.offsets.add(group, *topic_id, offset);
+                }
+            }
+        }
+    }
+}
