@@ -8,10 +8,16 @@
 //! Ready     evicted, unused, or damaged         -
 //! ```
 //! A load finishes even if its fetch has ended, so that a slow store delays consumers but does not starve
-//! them. Blocks that a reader has passed are evicted first, then the least recently used.
+//! them. Blocks that a reader has passed are evicted first, then the least recently used. Parts that a
+//! consumer has yet to read are held: loads wait for them, and they go only if the limit leaves no choice.
 //!
 //! Each load has a *window*: the number of MiB that a reader was reading ahead when it began the load. The
 //! first use of the part returns that number, from which the reader derives its next window.
+//!
+//! * `turns` – which consumers may load; `holds` – the parts that are kept for them
+
+mod holds;
+mod turns;
 
 use std::collections::BTreeMap;
 
@@ -19,6 +25,9 @@ use klamm_base::{Mono, Uuid};
 
 use crate::objects::load::{Loaded, Part};
 use crate::store::{StoreFault, StoreFaultKind};
+pub use turns::Position;
+use turns::Turns;
+pub(crate) use turns::{Parts, Progress};
 
 /// Time for which a failure, or a part that seems damaged, is not loaded again.
 const RETRY_MS: i64 = 1_000;
@@ -48,6 +57,11 @@ pub struct Cache {
     loading_bytes: usize,
     /// Memory of the entries that were read ahead and are still unused.
     ahead_bytes: usize,
+    /// Memory of the entries that are held and not loading.
+    held_bytes: usize,
+    /// Number of turns that hold each part. The part need not have an entry.
+    holds: BTreeMap<PartKey, usize>,
+    turns: Turns,
     /// Number of entries that are loading.
     loads: usize,
     bytes_max: usize,
@@ -72,6 +86,8 @@ enum Need {
     Passed,
     /// A reader may still need the part.
     Wanted,
+    /// A consumer with a turn has yet to read the part.
+    Held,
 }
 
 #[derive(Debug)]
@@ -99,6 +115,7 @@ pub enum Lookup {
 impl Cache {
     pub fn set_limits(&mut self, bytes_max: usize, loads_max: usize) {
         self.bytes_max = bytes_max;
+        self.turns.cache_bytes = bytes_max;
         self.loads_max = loads_max;
         self.evict();
     }
@@ -166,13 +183,19 @@ impl Cache {
     pub fn begin(&mut self, key: PartKey, len: usize, window: u32, now: Mono) -> bool {
         let bytes = len + ENTRY_BYTES;
         let is_on_demand = window == ON_DEMAND;
+        let kept_bytes = self.held_bytes + self.loading_bytes + bytes;
         let has_room = if is_on_demand {
-            let is_within_limits =
-                self.loads < self.loads_max && self.loading_bytes + bytes <= self.bytes_max / 2;
+            let is_within_limits = self.loads < self.loads_max
+                && self.loading_bytes + bytes <= self.bytes_max / 2
+                && kept_bytes <= self.bytes_max;
             // One load is always allowed, so that a part above these limits can be read too.
             self.loads == 0 || is_within_limits
         } else {
-            self.loads < self.loads_max / 2 && self.ahead_bytes + bytes <= self.bytes_max / 4
+            // A turn that went on reading ahead would never reach a point at which it can end cheaply.
+            !self.turns.is_contended(now)
+                && kept_bytes <= self.bytes_max / 8 * 7
+                && self.loads < self.loads_max / 2
+                && self.ahead_bytes + bytes <= self.bytes_max / 4
         };
         let burst_ms = if is_on_demand { BURST_MS } else { BURST_MS / 2 };
         let is_throttled = self.quota_used_until > now.plus_ms(burst_ms);
@@ -243,8 +266,10 @@ impl Cache {
         }
     }
 
-    /// Drops the parts that have not been used for [`UNUSED_MS`].
+    /// Drops the turns and the parts that have not been used for [`UNUSED_MS`].
     pub fn expire(&mut self, now: Mono) {
+        self.turns.expire(UNUSED_MS, now);
+        self.release();
         let is_unused = |key: &PartKey| self.entries[key].used_at.plus_ms(UNUSED_MS) <= now;
         let unused: Vec<PartKey> = self.order.values().copied().filter(is_unused).collect();
         for key in unused {
@@ -252,12 +277,15 @@ impl Cache {
         }
     }
 
-    /// Makes an entry the last to be evicted among those with this need.
+    /// Makes an entry the last to be evicted among those with this need, or among the held ones.
     fn rank(&mut self, key: PartKey, need: Need) {
-        let Some(entry) = self.entries.get_mut(&key) else { return };
+        let Some(entry) = self.entries.get_mut(&key).filter(|entry| entry.value.is_some()) else { return };
+        let need = if self.holds.contains_key(&key) { Need::Held } else { need };
         self.uses += 1;
         self.order.remove(&entry.rank);
+        self.held_bytes -= entry.held_bytes();
         entry.rank = Rank { need, last_use: self.uses };
+        self.held_bytes += entry.held_bytes();
         self.order.insert(entry.rank, key);
     }
 
@@ -273,12 +301,18 @@ impl Cache {
         if let Some(entry) = self.entries.remove(&key) {
             self.order.remove(&entry.rank);
             self.bytes -= entry.bytes;
+            self.held_bytes -= entry.held_bytes();
             self.ahead_bytes -= entry.ahead_bytes();
         }
     }
 }
 
 impl Entry {
+    /// What this entry contributes to `Cache::held_bytes`.
+    fn held_bytes(&self) -> usize {
+        if self.rank.need == Need::Held { self.bytes } else { 0 }
+    }
+
     /// What this entry contributes to `Cache::ahead_bytes`.
     fn ahead_bytes(&self) -> usize {
         let is_unused_read_ahead = self.window.is_some_and(|window| window != ON_DEMAND);

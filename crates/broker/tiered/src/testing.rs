@@ -1,9 +1,11 @@
 //! Segments, histories and Kafka's samples for the tests of this crate.
 //!
 //! * [`logs`] – local logs with random batches; [`bucket`] – a store in memory, and a broker that reads from it
+//! * [`replay`] – consumers of many partitions
 
 pub mod bucket;
 pub mod logs;
+pub mod replay;
 
 use std::ops::Range;
 

@@ -3,7 +3,7 @@
 use klamm_base::rng::{Rng, SeededRng};
 
 use super::*;
-use crate::testing::id;
+use crate::testing::{id, partition};
 
 const START: Mono = Mono(0);
 /// Size of a part that takes 1,000 bytes.
@@ -123,21 +123,35 @@ fn the_limits_hold_and_all_counts_return_to_zero_randomized() {
         for _ in 0..500 {
             let (key, len) = (key(rng.below(30) as u32), rng.below(3000) as usize);
             now = now.plus_ms(rng.below(400) as i64);
-            match rng.below(12) {
+            let position = (partition().id, rng.below(12) as i64);
+            match rng.below(20) {
                 0..4 => _ = cache.begin(key, len, rng.below(2) as u32, now),
                 4..8 => cache.fill(key, if len % 5 == 0 { failure() } else { bytes(len) }, now),
                 8 => _ = cache.get(key, now),
                 9 => cache.mark_passed(key),
                 10 => cache.invalidate(key, now),
+                11..14 => _ = cache.ask_for_turn(position, 2 * len, now),
+                14..17 => {
+                    let next_offset = position.1 + rng.below(3) as i64;
+                    cache.advance(
+                        position,
+                        Progress { next_offset, delivered: len, parts: [key].into() },
+                        now,
+                    );
+                }
+                17 => cache.note_fetch(&[position, (position.0, rng.below(12) as i64)], now),
+                18 => cache.leave(position),
                 _ => cache.expire(now),
             }
             let sum = |bytes: fn(&Entry) -> usize| cache.entries.values().map(bytes).sum::<usize>();
             assert_eq!((cache.bytes, cache.ahead_bytes), (sum(|it| it.bytes), sum(Entry::ahead_bytes)));
+            assert_eq!(cache.held_bytes, sum(Entry::held_bytes));
             assert_eq!(cache.loads + cache.order.len(), cache.entries.len());
             assert!(cache.bytes <= 16_000 && cache.loads <= 6);
         }
         (0..30).for_each(|number| cache.fill(key(number), failure(), now));
         cache.expire(now.plus_ms(UNUSED_MS));
+        assert!(cache.holds.is_empty() && cache.held_bytes == 0);
         assert_eq!(
             (cache.usage(), cache.loading_bytes, cache.ahead_bytes, cache.order.len()),
             ((0, 0), 0, 0, 0)

@@ -69,13 +69,19 @@ impl Reader<'_> {
     pub(super) fn known_manifest(&mut self, segment: &RemoteSegment, window: u32) -> Option<Arc<Manifest>> {
         let layout = self.layout;
         let partition = &self.segments.partition;
-        if let Some(manifest) = layout.implied_manifest(segment) {
+        let manifest = self.cached_manifest(segment);
+        if manifest.is_none() {
+            self.begin((segment.id, Part::Manifest), window, &|| layout.manifest_load(partition, segment));
+        }
+        manifest
+    }
+
+    /// The manifest if it is in memory. This does not count as a use.
+    pub(super) fn cached_manifest(&self, segment: &RemoteSegment) -> Option<Arc<Manifest>> {
+        if let Some(manifest) = self.layout.implied_manifest(segment) {
             return Some(manifest);
         }
-        let key = (segment.id, Part::Manifest);
-        self.begin(key, window, &|| layout.manifest_load(partition, segment));
-        let cache = self.cache.lock();
-        match cache.peek(key)? {
+        match self.cache.lock().peek((segment.id, Part::Manifest))? {
             Loaded::Manifest(manifest) => Some(manifest.clone()),
             Loaded::Bytes(_) => None,
         }

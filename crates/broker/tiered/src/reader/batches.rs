@@ -7,7 +7,7 @@ use bytes::Bytes;
 use klamm_log::format::offset_index::{self, OffsetEntry};
 use klamm_records::{AnyBatch, BatchHeader, BatchPrefix};
 
-use super::{BATCHES_QUARTERS, FIRST_BATCH_QUARTERS, ReadFault, Reader, Share};
+use super::{BATCHES_QUARTERS, ReadFault, Reader, Share};
 use crate::cache::ON_DEMAND;
 use crate::history::Extent;
 use crate::objects::IndexKind;
@@ -90,13 +90,13 @@ struct Collected {
 }
 
 impl Reader<'_> {
-    /// The batches from the one that has `offset`, or from the next one. Stops early at a part that is not in
-    /// memory.
-    ///
-    /// # Errors
-    /// [`ReadFault`], if there is not even one batch.
-    pub fn batches(&mut self, mut offset: i64, limits: ReadLimits) -> Result<Batches, ReadFault> {
-        let mut share = self.share(FIRST_BATCH_QUARTERS);
+    /// Does the work of [`Reader::batches`] with this share of the cache.
+    pub(super) fn batches_within(
+        &mut self,
+        mut offset: i64,
+        limits: ReadLimits,
+        share: &mut Share,
+    ) -> Result<Batches, ReadFault> {
         // A segment that was compacted before its topic was tiered may have no batches left.
         while offset < self.local_start.min(limits.upper) {
             let extent =
@@ -104,7 +104,7 @@ impl Reader<'_> {
             let start = extent.offsets.start;
             assert!(start == offset, "invariant 71: a remote read at {offset} continues at {start}");
             let upper = limits.upper.min(extent.offsets.end);
-            match self.batches_of(&extent, ReadLimits { upper, ..limits }, &mut share)? {
+            match self.batches_of(&extent, ReadLimits { upper, ..limits }, share)? {
                 Some(batches) => return Ok(batches),
                 None => offset = extent.offsets.end,
             }
@@ -171,11 +171,7 @@ impl Reader<'_> {
             return Ok(0);
         }
         let index = self.index(segment, IndexKind::Offset, share)?;
-        let entries = index.as_chunks::<{ offset_index::ENTRY_BYTES }>().0;
-        let relative_offset = offset - segment.start;
-        let count = entries
-            .partition_point(|entry| i64::from(OffsetEntry::read(entry).relative_offset) < relative_offset);
-        Ok(entries[..count].last().map_or(0, |entry| OffsetEntry::read(entry).position))
+        Ok(position_before(&index, offset - segment.start))
     }
 
     /// Adds the batches that end after `offset` to `found`, within the limits. The result matters only if
@@ -298,7 +294,7 @@ impl Reader<'_> {
         let size = block_bytes.min(walk.manifest.size - number * block_bytes);
         self.reserve(walk.share, walk.segment, Part::Block(number), size as usize)?;
         let load = || layout.block_load(partition, walk.segment, &walk.manifest, number);
-        let (loaded, window) = self.get((walk.segment.id, Part::Block(number)), &load)?;
+        let (loaded, window) = self.get((walk.segment.id, Part::Block(number)), walk.share, &load)?;
         if let Some(window) = window {
             let earlier_window = walk.read_ahead.map_or(0, |earlier| earlier.window);
             walk.read_ahead = Some(ReadAhead { first_block: number + 1, window: window.max(earlier_window) });
@@ -365,6 +361,14 @@ impl Collected {
             _ => self.runs.push(Run { buffer: walk.buffer.clone(), positions: range }),
         }
     }
+}
+
+/// The position in the last entry of an offset index that is below this offset; 0 without one.
+pub(super) fn position_before(index: &[u8], relative_offset: i64) -> u32 {
+    let entries = index.as_chunks::<{ offset_index::ENTRY_BYTES }>().0;
+    let count =
+        entries.partition_point(|it| i64::from(OffsetEntry::read(it).relative_offset) < relative_offset);
+    entries[..count].last().map_or(0, |entry| OffsetEntry::read(entry).position)
 }
 
 /// The header of a batch; `None` if the batch is malformed or has a wrong checksum.

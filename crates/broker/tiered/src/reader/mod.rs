@@ -8,9 +8,12 @@
 //!
 //! * `batches` – the batches from an offset on; `ahead` – loads what a sequential reader needs next
 //! * `search` – aborted transactions, and offsets by timestamp
+//! * `consume` – the read of a consumer; `outcomes` – its transactions, if later segments cannot be read
 
 mod ahead;
 mod batches;
+mod consume;
+mod outcomes;
 mod search;
 #[cfg(test)]
 mod tests;
@@ -31,6 +34,7 @@ use crate::objects::{IndexKind, LOG, Layout};
 use crate::segment::RemoteSegment;
 use crate::store::StoreFault;
 pub use batches::{Batches, ReadLimits};
+pub use consume::RemoteRead;
 pub use search::first_at_or_after;
 
 /// Why a read has no result. None of these means that the offset does not exist (invariant 71).
@@ -78,12 +82,32 @@ struct Share {
     quarter_bytes: usize,
     /// Number of quarters that the call may use.
     quarters: usize,
+    /// False for a consumer that waits for its turn.
+    may_load: bool,
 }
 
 impl Reader<'_> {
     fn share(&self, quarters: usize) -> Share {
         let quarter_bytes = self.cache.lock().bytes_max() / 4;
-        Share { parts: BTreeSet::new(), bytes: 0, quarter_bytes, quarters }
+        Share { parts: BTreeSet::new(), bytes: 0, quarter_bytes, quarters, may_load: true }
+    }
+
+    /// The batches from the one that has `offset`, or from the next one. Stops early at a part that is not in
+    /// memory. This is for searches, which read once and so need no turn.
+    ///
+    /// # Errors
+    /// [`ReadFault`], if there is not even one batch.
+    pub fn batches(&mut self, offset: i64, limits: ReadLimits) -> Result<Batches, ReadFault> {
+        let mut share = self.share(FIRST_BATCH_QUARTERS);
+        self.batches_within(offset, limits, &mut share).inspect_err(|fault| self.make_room(fault, &share))
+    }
+
+    /// Makes room for a search that waits. It needs a time index and batches together, and each of its two
+    /// calls knows only its own parts, so each asks for twice as much.
+    fn make_room(&self, fault: &ReadFault, share: &Share) {
+        if *fault == ReadFault::Pending {
+            self.cache.lock().make_room(2 * share.bytes);
+        }
     }
 
     /// Counts a part of this size against a share, once. Fails if the share is too small for it.
@@ -112,16 +136,21 @@ impl Reader<'_> {
     }
 
     /// A part, and the window of reading ahead if this is its first use.
-    fn get(&mut self, key: PartKey, load: &dyn Fn() -> Load) -> Result<(Loaded, Option<u32>), ReadFault> {
+    fn get(
+        &mut self,
+        key: PartKey,
+        share: &Share,
+        load: &dyn Fn() -> Load,
+    ) -> Result<(Loaded, Option<u32>), ReadFault> {
         let found = self.cache.lock().get(key, self.now);
         match found {
             Lookup::Ready(loaded, window) => return Ok((loaded, window)),
             Lookup::Failed(fault) => return Err(ReadFault::Store(fault)),
-            Lookup::Loading => {}
-            Lookup::Missing => {
+            Lookup::Missing if share.may_load => {
                 // If the cache has no room now, the caller's next attempt begins the load.
                 self.begin(key, ON_DEMAND, load);
             }
+            Lookup::Loading | Lookup::Missing => {}
         }
         Err(ReadFault::Pending)
     }
@@ -153,7 +182,7 @@ impl Reader<'_> {
             return Ok((manifest, None));
         }
         let (loaded, window) =
-            self.get((segment.id, Part::Manifest), &|| layout.manifest_load(partition, segment))?;
+            self.get((segment.id, Part::Manifest), share, &|| layout.manifest_load(partition, segment))?;
         self.reserve(share, segment, Part::Manifest, loaded.size())?;
         match loaded {
             Loaded::Manifest(manifest) => Ok((manifest, window)),
@@ -177,7 +206,7 @@ impl Reader<'_> {
         if let Some(len) = load.len {
             self.reserve(share, segment, part, len)?;
         }
-        let (loaded, _) = self.get((segment.id, part), &|| load.clone())?;
+        let (loaded, _) = self.get((segment.id, part), share, &|| load.clone())?;
         let index = loaded.into_bytes();
         self.reserve(share, segment, part, index.len())?;
         Ok(index)

@@ -68,7 +68,9 @@ impl Reader<'_> {
             let Extent { segment, offsets } =
                 self.history.extent_at(self.segments, offset).ok_or(ReadFault::NoSegment { offset })?;
             if segment.max_timestamp >= timestamp {
-                let index = self.index(segment, IndexKind::Time, &mut share)?;
+                let index = self
+                    .index(segment, IndexKind::Time, &mut share)
+                    .inspect_err(|fault| self.make_room(fault, &share))?;
                 let entries = index.as_chunks::<{ time_index::ENTRY_BYTES }>().0;
                 let older_count =
                     entries.partition_point(|entry| TimeEntry::read(entry).timestamp < timestamp);

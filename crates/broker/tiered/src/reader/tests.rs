@@ -1,9 +1,12 @@
 //! Remote reads compared with those of the local log.
 //!
 //! * `damage` – objects with wrong bytes; `memory` – reading ahead, and parts that are large for the cache
+//! * `gaps` – transactions before a lost segment; `replay` – consumers that take turns
 
 mod damage;
+mod gaps;
 mod memory;
+mod replay;
 
 use klamm_base::rng::{Rng, SeededRng};
 use klamm_log::{AbortedTransaction, ExportedSegment, FileSlice, Log, TimestampOffset};

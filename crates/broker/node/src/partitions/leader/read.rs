@@ -7,7 +7,7 @@ use klamm_log::{
     AbortedTransaction, FileSlice, LogFault, LogOffset, LogRead, LogView, ReadError, without_waiting,
 };
 use klamm_remote::History;
-use klamm_remote::reader::{Batches, ReadLimits};
+use klamm_remote::reader::{ReadLimits, RemoteRead};
 use klamm_replica::{FetchWaiter, FollowerFetch, LogOffsetMetadata, NewBytes, ReadBound};
 use klamm_wire::fetch::LeaderCompaction;
 
@@ -124,15 +124,6 @@ impl PartitionRead {
             leader_end: self.log_end,
         }
     }
-}
-
-/// What remote storage has for a read.
-#[derive(Default)]
-struct RemoteRead {
-    batches: Batches,
-    aborted: Vec<AbortedTransaction>,
-    /// Markers in local segments from this offset on may abort further transactions.
-    local_markers_from: Option<i64>,
 }
 
 /// What is learnt under the lock.
@@ -254,14 +245,8 @@ impl Partition {
         }
         let max_bytes = max_bytes.min(responses.response_bytes_max());
         remote.read(history, local_start, &self.directory.reads, |reader| {
-            let batches =
-                reader.batches(read.fetch_offset, ReadLimits { upper, max_bytes, min_one_batch })?;
-            let mut found = RemoteRead { batches, ..RemoteRead::default() };
-            if read.bound == ReadBound::LastStableOffset && found.batches.has_transactions {
-                found.local_markers_from =
-                    reader.aborted(found.batches.offsets.clone(), &mut found.aborted)?;
-            }
-            Ok(found)
+            let limits = ReadLimits { upper, max_bytes, min_one_batch };
+            reader.consume(read.fetch_offset, limits, read.bound == ReadBound::LastStableOffset)
         })
     }
 

@@ -11,8 +11,8 @@ const FETCH: ReadLimits = ReadLimits { max_bytes: 1 << 20, ..ALL };
 fn consume(broker: &mut Broker, all: &[Bytes], limits: ReadLimits) -> usize {
     let (mut offset, mut waits) = (0, 0);
     while offset < broker.local_start {
-        match broker.attempt(|reader| reader.batches(offset, limits)) {
-            Ok(found) => {
+        match broker.attempt(|reader| reader.consume(offset, limits, false)) {
+            Ok(RemoteRead { batches: found, .. }) => {
                 let (batches, expected) = found_and_expected(&found, all, offset);
                 assert!(!batches.is_empty() && expected.starts_with(&batches));
                 offset = found.offsets.end;

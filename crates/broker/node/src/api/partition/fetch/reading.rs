@@ -108,6 +108,9 @@ impl Fetch<'_> {
             reading.found.push(found);
             reading.reads.push(read);
         }
+        if remote_bytes > 0 || !reading.remote.is_empty() {
+            self.note_remote_positions();
+        }
         reading
     }
 

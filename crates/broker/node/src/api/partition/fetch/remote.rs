@@ -20,6 +20,20 @@ impl Fetch<'_> {
         self.bound != ReadBound::LogEnd && (error == ErrorCode::OffsetMovedToTieredStorage || has_failed())
     }
 
+    /// Tells the cache which positions belong to this consumer, so that it can share its memory fairly.
+    pub(super) fn note_remote_positions(&self) {
+        let Some(storage) = self.replicas.remote.as_ref() else { return };
+        let mut positions = Vec::new();
+        for part in self.parts.iter() {
+            if let Target::Here(partition) = &part.target
+                && let Some(remote) = partition.remote.get()
+            {
+                positions.push((remote.partition.id, part.fetch.fetch_offset));
+            }
+        }
+        storage.cache.lock().note_fetch(&positions, self.replicas.common.host.clock.mono());
+    }
+
     /// Reads again until there are records. Partitions that still wait have none, and no error. Returns also the
     /// throttle time.
     pub(super) async fn wait_for_store(&self, mut reading: FetchResults) -> (FetchResults, i32) {
