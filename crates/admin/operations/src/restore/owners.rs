@@ -74,7 +74,8 @@ impl Transfer {
             if crate::now_ms().saturating_sub(newest.time_ms) > wait_ms.saturating_add(CLOCKS_MS) {
                 continue;
             }
-            let (began, wait) = (Instant::now(), Duration::from_millis(wait_ms.unsigned_abs()));
+            let began = Instant::now();
+            let wait = Duration::from_millis(wait_ms.unsigned_abs());
             while began.elapsed() < wait {
                 let [done, total] = [began.elapsed(), wait].map(|time| time.as_secs() as usize);
                 progress("checking that the old cluster has stopped", done, Some(total));

@@ -69,7 +69,8 @@ impl<'a> Supply<'a> {
                 Err(fault) => return Err(self.damaged(fault)),
             };
             batch.check_crc().map_err(|fault| self.damaged(fault))?;
-            let (size, last_offset) = (batch.size_in_bytes(), batch.last_offset());
+            let size = batch.size_in_bytes();
+            let last_offset = batch.last_offset();
             // Old formats have no leader epoch, which the new leader must set.
             let upgraded = match batch {
                 AnyBatch::Legacy(old) => Some(old.upgrade(&Limits::default(), &mut Scratch::default())),
@@ -109,7 +110,8 @@ impl<'a> Supply<'a> {
     }
 
     fn damaged(&self, fault: impl std::fmt::Display) -> Fault {
-        let (name, offset) = (self.name, self.wanted.start);
+        let name = self.name;
+        let offset = self.wanted.start;
         Fault::invalid(format!("the store has a damaged batch of {name} near offset {offset}: {fault}"))
             .with_remedy(EXCLUDE)
     }

@@ -141,7 +141,8 @@ impl Survey {
         progress: Progress<'_>,
     ) -> Result<()> {
         let Survey { store, inventory, target, brokers, .. } = self;
-        let (selection, backup) = (&restore.selection, self.backup.as_ref());
+        let selection = &restore.selection;
+        let backup = self.backup.as_ref();
         if inventory.topics.is_empty() && backup.is_none() {
             return Err(Fault::not_found(format!("{} has no segments and no backup", store.location()))
                 .with_remedy("Name the store as the old brokers did, with its prefix."));

@@ -31,7 +31,7 @@ pub use coordinators::CoordinatorEvent;
 pub use disks::DiskEvent;
 pub use line::Severity;
 pub use metadata::MetadataEvent;
-pub use remote::{RemoteEvent, RemoteFault, RemoteWork};
+pub use remote::{BackupEvent, RemoteEvent, RemoteFault, RemoteWork};
 pub use requests::RequestEvent;
 pub use shares::ShareEvent;
 pub use storage::{MoveWait, StorageEvent};

@@ -21,16 +21,7 @@ pub enum RemoteEvent {
         fault: RemoteFault,
     },
     /// An object of the backup cannot be written.
-    BackupFailed(RemoteFault),
-    /// The log has other records than its copy in the backup, which ends at `end` and is replaced.
-    BackupDiverged {
-        partition: RemotePartition,
-        end: i64,
-    },
-    /// The records of a topic are not saved, because they may have passwords and there is no key.
-    BackupWithheld {
-        topic: Arc<str>,
-    },
+    Backup(BackupEvent),
     /// Further failures are not logged for a minute.
     TooManyFailures,
     /// The work of a partition succeeds after a failure that was logged.
@@ -120,6 +111,16 @@ pub enum RemoteFault {
     Outdated,
 }
 
+#[derive(Clone, Debug)]
+pub enum BackupEvent {
+    /// Topics, settings or group offsets are not saved.
+    Failed(RemoteFault),
+    /// The log has other records than its copy in the backup, which ends at `end` and is replaced.
+    Diverged { partition: RemotePartition, end: i64 },
+    /// The records of a topic are not saved, because they may have passwords and there is no key.
+    Withheld { topic: Arc<str> },
+}
+
 impl RemoteFault {
     /// Whether it is part of every start and change of a leader, so that only repetitions are worth a line.
     pub fn is_usual(&self) -> bool {
@@ -151,16 +152,19 @@ impl RemoteEvent {
             {
                 Severity::Error
             }
-            E::BackupFailed(RemoteFault::Store(fault)) if fault.kind == StoreFaultKind::Unavailable => {
+            E::Backup(BackupEvent::Failed(RemoteFault::Store(fault)))
+                if fault.kind == StoreFaultKind::Unavailable =>
+            {
                 Severity::Warn
             }
-            E::BackupFailed(fault) if fault.is_usual() => Severity::Warn,
-            E::BackupFailed(_) | E::Failed { fault: RemoteFault::OtherOwner(_), .. } => Severity::Error,
+            E::Backup(BackupEvent::Failed(fault)) if fault.is_usual() => Severity::Warn,
+            E::Backup(BackupEvent::Failed(_)) | E::Failed { fault: RemoteFault::OtherOwner(_), .. } => {
+                Severity::Error
+            }
             E::Gap { .. } | E::UnreadableEvent { .. } | E::LostEvents { .. } => Severity::Error,
             E::Failed { .. }
             | E::TooManyFailures
-            | E::BackupDiverged { .. }
-            | E::BackupWithheld { .. }
+            | E::Backup(_)
             | E::NoSnapshot { .. }
             | E::NotCompacted { .. }
             | E::UnknownTopic { .. }
@@ -185,22 +189,7 @@ impl fmt::Display for RemoteEvent {
                 let (action, effect) = work.words();
                 write!(f, "cannot {action} {partition}, so {effect}: {fault}")
             }
-            RemoteEvent::BackupFailed(fault) => {
-                write!(
-                    f,
-                    "cannot update the backup in remote storage, so `klamm restore` would use an older one: {fault}"
-                )
-            }
-            RemoteEvent::BackupDiverged { partition, end } => write!(
-                f,
-                "{partition} does not continue its backup, which ends at offset {end}, as after an unclean election or \
-                 on restored disks; the backup is replaced, and its objects are kept for a day"
-            ),
-            RemoteEvent::BackupWithheld { topic } => write!(
-                f,
-                "the backup lacks the records of {topic}, because settings of connectors may have passwords; set \
-                 klamm.remote.backup.secret to save them encrypted"
-            ),
+            RemoteEvent::Backup(event) => event.fmt(f),
             RemoteEvent::TooManyFailures => {
                 f.write_str("further failures of remote storage are not logged for a minute")
             }
@@ -270,6 +259,29 @@ impl RemoteWork {
             RemoteWork::Bootstrap => ("begin after the remote segments of", "this replica stays behind"),
             RemoteWork::Backup => ("back up the records of", "a restore would lack them"),
             RemoteWork::LoadCatalogue => ("list the remote segments of", "none is copied or deleted"),
+        }
+    }
+}
+
+impl fmt::Display for BackupEvent {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            BackupEvent::Failed(fault) => {
+                write!(
+                    f,
+                    "cannot update the backup in remote storage, so `klamm restore` would use an older one: {fault}"
+                )
+            }
+            BackupEvent::Diverged { partition, end } => write!(
+                f,
+                "{partition} does not continue its backup, which ends at offset {end}, as after an unclean election or \
+                 on restored disks; the backup is replaced, and its objects are kept for a day"
+            ),
+            BackupEvent::Withheld { topic } => write!(
+                f,
+                "the backup lacks the records of {topic}, because settings of connectors may have passwords; set \
+                 klamm.remote.backup.secret to save them encrypted"
+            ),
         }
     }
 }

@@ -41,7 +41,8 @@ impl Backup {
         let interval_ms = settings.backup_interval_ms;
         let derive = move || settings.backup_secret.as_ref().map(|secret| Key::new(secret.expose(), id));
         let key = any.directory.reads.run_own(derive).await;
-        let (replicas, storage) = (replicas.clone(), storage.clone());
+        let replicas = replicas.clone();
+        let storage = storage.clone();
         Arc::new(Backup { replicas, storage, id, interval_ms, key, copying: Permits::default() })
     }
 

@@ -47,7 +47,8 @@ impl Documents {
         let led_since = first.led_since().ok_or(RemoteFault::Outdated)?;
         let now = backup.replicas.common.host.clock.mono();
         let encode = {
-            let (backup, topics) = (backup.clone(), topics.clone());
+            let backup = backup.clone();
+            let topics = topics.clone();
             move || {
                 let common = &backup.replicas.common;
                 let image = common.image.get();

@@ -10,7 +10,7 @@ use klamm_remote::backup::{REFRESH_MS, log};
 
 use super::context::{Backup, DAY_MS};
 use super::selection::Topics;
-use crate::host::events::{RemoteEvent, RemoteFault};
+use crate::host::events::{BackupEvent, RemoteEvent, RemoteFault};
 use crate::tiering::metadata_topic;
 
 /// Runs while the cluster has this backup.
@@ -23,7 +23,9 @@ pub async fn run(backup: Arc<Backup>) {
             return;
         }
         match Box::pin(sweep(&backup, &mut unused_since)).await {
-            Err(fault) if !fault.is_usual() => backup.storage.report(RemoteEvent::BackupFailed(fault)),
+            Err(fault) if !fault.is_usual() => {
+                backup.storage.report(RemoteEvent::Backup(BackupEvent::Failed(fault)))
+            }
             _ => {}
         }
     }

@@ -31,7 +31,7 @@ use klamm_remote::METADATA_TOPIC;
 use super::metadata_topic;
 use crate::broker::{Coordinators, ReplicaManager};
 use crate::coordinators::GROUP_METADATA_TOPIC;
-use crate::host::events::{RemoteEvent, RemoteFault};
+use crate::host::events::{BackupEvent, RemoteEvent, RemoteFault};
 use crate::partitions::Partition;
 use crate::partitions::remote::{BackupPart, RemoteStorage};
 use context::Backup;
@@ -137,7 +137,9 @@ impl Rounds {
         match saved {
             Ok(()) => self.backup.storage.backup.lock().note_saved(BackupPart::Documents, began_ms),
             Err(fault) if self.backup.is_passing(&fault, self.failures) => {}
-            Err(fault) => self.backup.report(BackupPart::Documents, RemoteEvent::BackupFailed(fault)),
+            Err(fault) => {
+                self.backup.report(BackupPart::Documents, RemoteEvent::Backup(BackupEvent::Failed(fault)))
+            }
         }
     }
 }

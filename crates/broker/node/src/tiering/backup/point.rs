@@ -40,7 +40,8 @@ pub async fn save(
         Vec::from_iter(backup.led_partitions(GROUP_METADATA_TOPIC).map(|partition| partition.id.partition));
     let led_count = led.len();
     let read_offsets = {
-        let (coordinators, topics) = (coordinators.clone(), topics.clone());
+        let coordinators = coordinators.clone();
+        let topics = topics.clone();
         move || {
             let ids = topics.restorable().map(|topic| (topic.name.as_str(), topic.id)).collect();
             let read = |index| Some((index, saved_offsets(&coordinators.groups, index, &ids).ok()?));
@@ -67,7 +68,8 @@ async fn watermarks(
     topics: Arc<Topics>,
 ) -> (Watermarks, Option<ErrorCode>) {
     let prepare = {
-        let (backup, topics) = (backup.clone(), topics.clone());
+        let backup = backup.clone();
+        let topics = topics.clone();
         move || local_watermarks(&backup, &topics)
     };
     let (mut found, queries) = any.directory.reads.run_own(prepare).await;
@@ -105,7 +107,9 @@ fn local_watermarks(backup: &Backup, topics: &Topics) -> (Watermarks, Vec<(Peer,
     for topic in topics.restorable() {
         let all = found.entry(topic.id).or_default();
         for partition in 0..topic.partitions {
-            all.push(replicas.partitions.by_id(topic.id, partition).and_then(|local| local.committed_bound()));
+            all.push(
+                replicas.partitions.by_id(topic.id, partition).and_then(|local| local.committed_bound()),
+            );
             if let Leader::Elsewhere(Peer { host, port }) =
                 leader_of(&replicas.common, TopicIdPartition { topic_id: topic.id, partition })
             {

@@ -16,7 +16,7 @@ use super::context::Backup;
 use super::folder::Folder;
 use super::reading::{self, Piece};
 use super::succession;
-use crate::host::events::{RemoteEvent, RemoteFault, RemoteWork};
+use crate::host::events::{BackupEvent, RemoteEvent, RemoteFault, RemoteWork};
 use crate::partitions::Partition;
 use crate::partitions::remote::BackupPart;
 use crate::partitions::tiered::{Tiered, TieredRole};
@@ -79,7 +79,8 @@ impl Copier {
     }
 
     async fn save(&mut self, topic: &SavedTopic) -> Result<(), RemoteFault> {
-        let (backup, id) = (&self.backup, self.name.id);
+        let backup = &self.backup;
+        let id = self.name.id;
         let note_saved =
             |until_ms| backup.storage.backup.lock().note_saved(BackupPart::Records(id), until_ms);
         let partition =
@@ -173,7 +174,9 @@ impl Pass<'_> {
             copy.abandoned.extend(succession::abandoned(stored, &known, &self.replica()?));
         }
         copy.folder.abandon(backup.now_ms());
-        backup.storage.report(RemoteEvent::BackupDiverged { partition: name.clone(), end: head.end });
+        backup
+            .storage
+            .report(RemoteEvent::Backup(BackupEvent::Diverged { partition: name.clone(), end: head.end }));
         Ok(copy)
     }
 
@@ -223,12 +226,14 @@ impl Pass<'_> {
 
     /// Writes chunks and a head, if the log has changed.
     async fn update(&self, copy: &mut StoredCopy) -> Result<(), RemoteFault> {
-        let (time_ms, replica) = (self.backup.now_ms(), self.replica()?);
+        let time_ms = self.backup.now_ms();
+        let replica = self.replica()?;
         if replica.high_watermark < copy.found_end {
             return Err(RemoteFault::Outdated);
         }
-        let (start, key_id, compacted) =
-            (self.start(&replica), self.key().map(Key::id), self.compacted(&replica));
+        let start = self.start(&replica);
+        let key_id = self.key().map(Key::id);
+        let compacted = self.compacted(&replica);
         let is_usable = |it: &Chunks| {
             let is_outdated = |log| it.may_miss_removals(log, time_ms) || it.are_wasteful(log, time_ms);
             it.start <= start && it.key_id == key_id && !compacted.is_some_and(is_outdated)
@@ -259,9 +264,9 @@ impl Pass<'_> {
             let read = if copy.is_withheld { None } else { self.read(&replica, chunks.end()).await? };
             if read.is_none() && !std::mem::replace(&mut copy.is_withheld, true) {
                 chunks.all.clear();
-                self.backup
-                    .storage
-                    .report(RemoteEvent::BackupWithheld { topic: self.partition.topic.clone() });
+                self.backup.storage.report(RemoteEvent::Backup(BackupEvent::Withheld {
+                    topic: self.partition.topic.clone(),
+                }));
             }
             let Piece { bytes, end, last } = read.unwrap_or_default();
             last_crc = last.map(|header| header.crc).or(last_crc);
@@ -286,7 +291,8 @@ impl Pass<'_> {
 
     /// Reads the next batches from `offset` on; `None` if they must not be saved.
     async fn read(&self, replica: &Tiered, offset: i64) -> Result<Option<Piece>, RemoteFault> {
-        let (view, end) = (replica.view.clone(), replica.high_watermark);
+        let view = replica.view.clone();
+        let end = replica.high_watermark;
         // Connect's topic for settings has one partition.
         let is_suspect = self.backup.key.is_none() && replica.config.compact && self.topic.partitions == 1;
         let read = move || {
@@ -340,7 +346,8 @@ impl Pass<'_> {
         let (crc, object) = self.partition.directory.reads.run_own(encode).await;
         // Only a follower truncates its log, so the batches are right if the leadership has lasted.
         self.backup.confirm_leadership(self.partition, self.led_since)?;
-        let (storage, bytes) = (&self.backup.storage, object.len() as u64);
+        let storage = &self.backup.storage;
+        let bytes = object.len() as u64;
         let now = self.backup.replicas.common.host.clock.mono();
         storage.copy_quota.lock().count(bytes, storage.settings().copy_bytes_per_second, now);
         folder.put(self.backup, &name, object).await?;

@@ -26,7 +26,8 @@ impl Topics {
     pub async fn current(backup: &Backup, any: &Partition) -> Arc<Topics> {
         let common = backup.replicas.common.clone();
         let select = move || {
-            let (image, settings) = (common.image.get(), common.settings());
+            let image = common.image.get();
+            let settings = common.settings();
             let topics = image
                 .topics
                 .iter()
