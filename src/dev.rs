@@ -1,12 +1,13 @@
 //! `klamm dev`: one combined node on localhost that needs no file and no format step. [`cluster`] runs several,
 //! of which [`quorum`] chooses the controllers;
 //! [`secure`] adds TLS, SASL and ACLs; [`files`] writes their settings; [`registry`] adds the Schema Registry,
-//! [`console`] the web console, and [`tiered`] tiered storage.
+//! [`console`] the web console, and [`tiered`] tiered storage. [`read_only`] is a similar node for `klamm restore`.
 
 mod cluster;
 mod console;
 mod files;
 mod quorum;
+pub mod read_only;
 mod registry;
 mod secure;
 mod tiered;

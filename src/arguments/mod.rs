@@ -31,6 +31,11 @@ const DIR_SETTINGS: [&str; 3] = ["log.dir", "log.dirs", "metadata.log.dir"];
 #[derive(Debug, PartialEq, Eq)]
 pub enum Command {
     Node(NodeCommand),
+    /// The node that `klamm restore --read-only` starts.
+    ReadOnlyNode {
+        dir: OsString,
+        port: u16,
+    },
     /// `kafka-server-start`
     Start(StartArguments),
     /// One of Connect's scripts, with its command of `klamm-connect`.
@@ -75,6 +80,12 @@ pub fn parse(arguments: &[OsString]) -> Result<Command, UsageFault> {
         called.push(" ");
         called.push(first);
         return tool(name, called, rest);
+    }
+    if first == klamm_cli::read_only_node::COMMAND
+        && let [dir, port] = rest
+        && let Ok(port) = port.to_string_lossy().parse()
+    {
+        return Ok(Command::ReadOnlyNode { dir: dir.clone(), port });
     }
     match first.to_string_lossy().as_ref() {
         "help" | "--help" | "-h" => help(rest),

@@ -19,6 +19,8 @@ pub enum Exit {
     Usage(String),
     /// Status 1; the output has named the cause.
     Reported,
+    /// The status of a program that the command has run.
+    Status(u8),
     /// Status 0: the reader of the output has ended, as `head` does.
     OutputClosed,
 }
@@ -30,6 +32,7 @@ impl Exit {
             Exit::Fault(fault) => (fault, 1),
             Exit::Usage(message) => (Fault::invalid(message), 2),
             Exit::Reported => return ExitCode::FAILURE,
+            Exit::Status(status) => return ExitCode::from(status),
             Exit::OutputClosed => return ExitCode::SUCCESS,
         };
         if format == Format::Json {

@@ -31,5 +31,6 @@ mod program;
 pub mod testing;
 mod tree;
 
+pub use commands::restore::node as read_only_node;
 pub use program::Program;
 pub use tree::{accepts, nouns, run};

@@ -19,7 +19,7 @@ mod profile;
 mod quota;
 mod reassignment;
 mod record;
-mod restore;
+pub(crate) mod restore;
 mod schema;
 mod stray;
 mod topic;

@@ -1,6 +1,7 @@
 //! The flags of `klamm restore`.
 
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use clap::{ArgGroup, Args, ValueHint};
 use klamm_base::Uuid;
@@ -9,10 +10,10 @@ use klamm_config::tls::Password;
 use klamm_config::{Properties, parse_properties};
 use klamm_operations::restore::{BackupChoice, Restore, Selection};
 use klamm_operations::{CommandLine, Fault, Result};
-use klamm_settings::remote::{LayoutSettings, StoreSettings, store_of_properties};
+use klamm_settings::remote::{LOCAL_CLASS, properties_of_store, store_of_properties};
 
 use crate::change::ChangeFlags;
-use crate::input;
+use crate::{input, parse};
 
 pub const EXAMPLES: &str = "\
 The cluster must be running with the same store. It becomes the owner of the topics, unless their
@@ -25,14 +26,23 @@ what is missing. KLAMM_BACKUP_SECRET or the file has the secret of an encrypted 
 In a cluster that has the topics, it adds the segments and records that only the store has.
 After an interruption, the same command continues.
 
+--read-only needs no cluster, and never writes to the store. It serves the topics from a temporary
+node on localhost, without ACLs, until Ctrl-C or the end of COMMAND. The status is that of COMMAND
+if it fails, and otherwise 1 if the report has failures, gaps, or no recovery point within --max-age.
+
 Examples:
   klamm restore --from s3://archive/production --dry-run
-  klamm restore --server-properties /etc/kafka/server.properties --topic orders";
+  klamm restore --server-properties /etc/kafka/server.properties --topic orders
+  klamm restore --from s3://archive/production --read-only --max-age 1h -- ./check.sh";
+
+/// The flags that contradict `--read-only`. Its options name them too, because the parser does not require a flag that
+/// conflicts with a given one.
+const NOT_READ_ONLY: [&str; 4] = ["take_over", "replication_factor", "allow_expiry", "dry_run"];
 
 #[derive(Args)]
 #[command(group = ArgGroup::new("store").required(true).args(["from", "server_properties"]))]
 pub struct Flags {
-    /// The store: s3://BUCKET[/PREFIX] or a directory. Credentials are found as by Amazon's tools
+    /// The store: an s3://, gs:// or az:// URL, or a directory. Credentials are found as by a broker
     #[arg(long, value_name = "STORE", value_hint = ValueHint::AnyPath)]
     from: Option<String>,
     /// Address of the service that has the bucket, if it is not Amazon S3
@@ -77,38 +87,57 @@ pub struct Flags {
     /// Become the owner of the topics at once, even if the old cluster is running
     #[arg(long)]
     take_over: bool,
+    /// Serve the topics from a temporary node, and only read the store
+    #[arg(long, conflicts_with_all = NOT_READ_ONLY)]
+    pub(super) read_only: bool,
+    /// With --read-only: where the temporary directory is created [default: TMPDIR, /tmp]
+    #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath, requires = "read_only")]
+    #[arg(conflicts_with_all = NOT_READ_ONLY)]
+    pub(super) dir: Option<PathBuf>,
+    /// With --read-only: the port for clients [default: a free one]
+    #[arg(long, value_name = "PORT", requires = "read_only", conflicts_with_all = NOT_READ_ONLY)]
+    pub(super) port: Option<u16>,
+    /// With --read-only: fail if the recovery point is older than this
+    #[arg(long, value_name = "DURATION", value_parser = parse::duration, requires = "read_only")]
+    #[arg(conflicts_with_all = NOT_READ_ONLY)]
+    pub(super) max_age: Option<Duration>,
+    /// With --read-only: run this with KLAMM_BOOTSTRAP and KLAMM_REGISTRY, and then end
+    #[arg(last = true, value_name = "COMMAND", requires = "read_only", conflicts_with_all = NOT_READ_ONLY)]
+    pub(super) check: Vec<String>,
     #[command(flatten)]
     pub change: ChangeFlags,
 }
 
 impl Flags {
-    pub(super) fn restore(&self) -> Result<Restore> {
+    /// Also returns the settings that give a broker the same store.
+    pub(super) fn restore(&self) -> Result<(Restore, Properties)> {
         let selection = Selection {
             topics: self.topic.clone(),
             excluded: self.exclude.clone(),
             ids: self.topic_id.clone(),
-            replication_factor: self.replication_factor,
-            has_unlimited_retention: self.unlimited_retention,
+            replication_factor: if self.read_only { Some(1) } else { self.replication_factor },
+            has_unlimited_retention: self.unlimited_retention || self.read_only,
         };
         let default = if self.no_backup { BackupChoice::None } else { BackupChoice::Only };
-        let (store, secret) = match &self.server_properties {
+        let (properties, secret) = match &self.server_properties {
             Some(path) => store_of_file(path).map_err(|fault| fault.context(path.display()))?,
             None => (self.store(self.from.as_deref().unwrap_or_default())?, None),
         };
         let secret = std::env::var("KLAMM_BACKUP_SECRET").ok().filter(|text| !text.is_empty()).or(secret);
-        Ok(Restore {
+        let restore = Restore {
             secret: secret.map(|text| Password::new(text.trim())),
-            skips_settings: self.skip_settings,
+            skips_settings: self.skip_settings || self.read_only,
             takes_over: self.take_over,
-            store,
+            store: store_of_properties(&properties).map_err(Fault::invalid)?,
             selection,
             backup: self.backup.map_or(default, BackupChoice::Id),
-            skips_acls: self.skip_acls,
+            skips_acls: self.skip_acls || self.read_only,
             accepts_expiry: self.allow_expiry || self.change.dry_run || !self.change.yes,
-        })
+        };
+        Ok((restore, properties))
     }
 
-    fn store(&self, from: &str) -> Result<StoreSettings> {
+    fn store(&self, from: &str) -> Result<Properties> {
         let url = match from.contains("://") {
             true => from.to_owned(),
             false => std::path::absolute(from)
@@ -124,15 +153,17 @@ impl Flags {
         {
             properties.extend(value.map(|value| (format!("klamm.remote.storage.{name}"), value.clone())));
         }
-        let store = store_of_properties(&properties).map_err(|fault| {
+        store_of_properties(&properties).map_err(|fault| {
             let text = fault.to_string().replace("klamm.remote.storage.url", "--from");
             Fault::invalid(text.replace("klamm.remote.storage.", "--"))
         })?;
-        Ok(if is_local {
-            StoreSettings { layout: LayoutSettings::LocalTieredStorage, ..store }
-        } else {
-            store
-        })
+        if !is_local {
+            return Ok(properties);
+        }
+        Ok(Properties::from([
+            ("remote.log.storage.manager.class.name".to_owned(), LOCAL_CLASS.to_owned()),
+            ("rsm.config.dir".to_owned(), directory.display().to_string()),
+        ]))
     }
 
     pub(super) fn command(&self) -> CommandLine {
@@ -152,20 +183,23 @@ impl Flags {
             .flag("skip-acls", self.skip_acls)
             .flag("skip-settings", self.skip_settings)
             .flag("take-over", self.take_over)
+            .flag("read-only", self.read_only)
+            .option("dir", self.dir.as_ref().map(|path| path.display()))
+            .option("port", self.port)
+            .option("max-age", self.max_age.map(|age| format!("{}ms", age.as_millis())))
     }
 }
 
 /// Also returns the secret of the backup. Variables of other settings, such as the passwords of key stores, need no value.
-fn store_of_file(path: &Path) -> Result<(StoreSettings, Option<String>)> {
+fn store_of_file(path: &Path) -> Result<(Properties, Option<String>)> {
     let written = parse_properties(&input::bytes(path)?).map_err(Fault::invalid)?;
     let (resolved, unresolved) = Resolved::as_far_as_possible(&written);
-    let is_of_store = |name: &&String| {
-        ["remote.storage.", "remote.log.storage.", "rsm.", "backup.secret"].iter().any(|it| name.contains(it))
-    };
+    let store = properties_of_store(&resolved.properties);
+    let is_of_store = |name: &&String| store.contains_key(*name) || name.contains("backup.secret");
     match (klamm_config::with_variables(&resolved.properties).find(is_of_store), unresolved) {
         (Some(name), Some(why)) => Err(Fault::invalid(format!("cannot use {name}: {why}"))),
         _ => {
-            let store = store_of_properties(&resolved.properties).map_err(Fault::invalid)?;
+            store_of_properties(&resolved.properties).map_err(Fault::invalid)?;
             Ok((store, resolved.properties.get("klamm.remote.backup.secret").cloned()))
         }
     }

@@ -1,8 +1,12 @@
 //! `klamm restore`
 //!
 //! - `flags`: the store and the selection; `view`: the preview and the report
+//! - `rehearsal`: `--read-only`; `node`: its temporary node; `check`: the user's command
 
+mod check;
 mod flags;
+pub mod node;
+mod rehearsal;
 mod view;
 
 use std::cell::RefCell;
@@ -15,7 +19,10 @@ use crate::output::Progress;
 pub use flags::{EXAMPLES, Flags};
 
 pub async fn run(flags: Flags, context: &Context) -> Done {
-    let restore = flags.restore()?;
+    if flags.read_only {
+        return Box::pin(rehearsal::run(&flags, context)).await;
+    }
+    let (restore, _) = flags.restore()?;
     let cluster = context.cluster().await?;
     let bar = RefCell::new(Progress::start());
     let progress = |step: &str, done: usize, total: Option<usize>| {

@@ -18,8 +18,8 @@ use klamm_config::tls::Password;
 use super::values::Values;
 
 pub(super) use metadata_topic::MetadataTopic;
+pub use selection::{LOCAL_CLASS, properties_of_store, store_of_properties, store_of_url};
 pub(super) use selection::{Selection, enable_by_url, is_option};
-pub use selection::{store_of_properties, store_of_url};
 pub use store::{ChunkCompression, LayoutSettings, StoreSettings};
 
 /// The settings of a node for tiered storage.

@@ -15,7 +15,8 @@ use crate::table;
 
 pub(crate) const SWITCH: &str = "remote.log.storage.system.enable";
 const CLASS: &str = "remote.log.storage.manager.class.name";
-const LOCAL_CLASS: &str = "org.apache.kafka.server.log.remote.storage.LocalTieredStorage";
+/// Kafka's class for a store in a directory.
+pub const LOCAL_CLASS: &str = "org.apache.kafka.server.log.remote.storage.LocalTieredStorage";
 
 /// What a node's file says about the store and the metadata topic.
 pub(crate) struct Selection {
@@ -95,6 +96,19 @@ pub fn store_of_properties(properties: &Properties) -> Result<StoreSettings, Set
         Some(fault) => Err(fault.into()),
         None => store.ok_or(RemoteFault::NoStore.into()),
     }
+}
+
+/// The properties of a `server.properties` that give another node the same store.
+pub fn properties_of_store(file: &Properties) -> Properties {
+    let prefix = setting(file, STORE_PREFIX).unwrap_or_default();
+    let mut properties = file.clone();
+    // A short prefix may also match settings of the broker.
+    properties.retain(|name, _| {
+        [CLASS, STORE_PREFIX].contains(&name.as_str())
+            || name.starts_with("klamm.remote.storage.")
+            || (name.starts_with(prefix) && !table::broker().contains_key(name.as_str()))
+    });
+    properties
 }
 
 /// Adds a fault if it returns `None`.

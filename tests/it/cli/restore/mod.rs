@@ -1,7 +1,12 @@
 //! `klamm restore`, from the directory of a cluster that was killed and deleted.
 
-use std::path::Path;
-use std::time::{Duration, Instant};
+mod contents;
+mod owners;
+mod rehearsal;
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use klamm_client::{Config, KafkaProducer, ProducerRecord};
 use serde_json::{Value, json};
@@ -10,9 +15,12 @@ use tempfile::TempDir;
 use crate::cli::harness::Dev;
 use crate::process::PATIENCE;
 
+const SECRET: &str = "a-secret-of-the-backup-that-is-long-enough";
+
 fn cluster(store: &Path, options: &str) -> Dev {
     let settings =
         "--override klamm.remote.backup.interval.ms=100 --override auto.create.topics.enable=false";
+    let settings = format!("{settings} --override klamm.remote.backup.secret={SECRET}");
     Dev::with(&format!(
         "--tiered --secure {settings} --override 'klamm.remote.storage.url={}' {options}",
         store.display()
@@ -35,25 +43,76 @@ fn records(dev: &Dev) -> String {
     dev.ok("record consume orders --partition 0 --committed --format '%o=%v '")
 }
 
-/// Waits until the files of a store have this text.
-fn wait_for(store: &Path, text: &str) {
-    fn has(path: &Path, text: &str) -> bool {
-        let is_upload = path.file_name().unwrap().to_string_lossy().starts_with('.');
-        match std::fs::read_dir(path) {
-            Ok(entries) => entries.flatten().any(|entry| has(&entry.path(), text)),
-            Err(_) => !is_upload && std::fs::read_to_string(path).is_ok_and(|content| content.contains(text)),
-        }
+/// The command that restores from a store with its secret.
+fn restore_line(dev: &Dev, store: &Path) -> String {
+    dev.file(
+        "old",
+        format!("klamm.remote.storage.url={}\nklamm.remote.backup.secret={SECRET}", store.display()),
+    );
+    "restore --server-properties old".to_owned()
+}
+
+/// The objects of a store, without unfinished uploads.
+fn files(path: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
+    match std::fs::read_dir(path) {
+        Ok(entries) => entries.flatten().flat_map(|entry| files(&entry.path())).collect(),
+        Err(_) if path.file_name().unwrap().to_string_lossy().starts_with('.') => BTreeMap::new(),
+        Err(_) => std::fs::read(path).into_iter().map(|content| (path.to_owned(), content)).collect(),
     }
+}
+
+fn has(store: &Path, text: &str) -> bool {
+    files(store).values().any(|content| String::from_utf8_lossy(content).contains(text))
+}
+
+fn eventually(what: &str, mut condition: impl FnMut() -> bool) {
     let end = Instant::now() + PATIENCE;
-    while !has(store, text) {
-        assert!(Instant::now() < end, "no object has {text}");
+    while !condition() {
+        assert!(Instant::now() < end, "timed out before {what}");
         std::thread::sleep(Duration::from_millis(50));
     }
 }
 
+/// Waits until the files of a store have this text.
+fn wait_for(store: &Path, text: &str) {
+    eventually(&format!("an object has {text}"), || has(store, text));
+}
+
+fn now_ms() -> u64 {
+    UNIX_EPOCH.elapsed().unwrap().as_millis().try_into().unwrap()
+}
+
+/// Waits until the store has everything. Settings are saved after the point of a round, so it takes two points.
+fn wait_for_backup(dev: &Dev, store: &Path) {
+    let preview = format!("{} --dry-run -o json", restore_line(dev, store));
+    for _ in 0..2 {
+        let began = Some(now_ms());
+        dev.until(&preview, |text| {
+            serde_json::from_str::<Value>(text).unwrap()["outcome"]["recovery_point_ms"].as_u64() > began
+        });
+    }
+}
+
+/// The files of the recovery points, by their times.
+fn points(store: &Path) -> BTreeMap<u64, PathBuf> {
+    let all = files(store).into_iter().filter(|(path, _)| path.to_string_lossy().contains("/point-"));
+    all.map(|(path, it)| (serde_json::from_slice::<Value>(&it).unwrap()["time_ms"].as_u64().unwrap(), path))
+        .collect()
+}
+
+/// Creates `orders`, with one record in a remote segment and one after it.
+fn tiered_orders(dev: &Dev, store: &Path) {
+    dev.ok("topic create orders -c remote.storage.enable=true -c segment.ms=1");
+    dev.ok("record produce orders first");
+    dev.ok("record produce orders second");
+    wait_for(store, r#""endOffset":0,"#);
+}
+
 /// Fills a cluster, destroys it, and returns the id of `orders`. The store ends at offset 4, inside a transaction.
 async fn lose_cluster(store: &Path) -> Value {
-    let old = cluster(store, "--override log.retention.hours=1000");
+    // Only segments have records, so that the active one is lost.
+    let old =
+        cluster(store, "--override log.retention.hours=1000 --override klamm.remote.backup.topics=none");
     old.ok(
         "topic create orders -p 2 -c remote.storage.enable=true -c segment.ms=1 -c max.message.bytes=99999",
     );
@@ -73,7 +132,13 @@ async fn lose_cluster(store: &Path) -> Value {
     for text in [r#""endOffset":4,"#, "86400000", r#""behind""#, r#""ahead""#] {
         wait_for(store, text);
     }
-    old.json("topic describe orders")["id"].take()
+    let id = old.json("topic describe orders")["id"].take();
+    let complete_ms = now_ms();
+    eventually("a new point is saved", || points(store).keys().any(|ms| *ms > complete_ms));
+    drop(old);
+    // The segments might cover an earlier point, which has no groups.
+    points(store).range(..=complete_ms).for_each(|(_, path)| std::fs::remove_file(path).unwrap());
+    id
 }
 
 fn committed(dev: &Dev, group: &str) -> Value {
@@ -86,10 +151,8 @@ async fn a_lost_cluster_is_restored_from_its_store() {
     let store = home.path().join("store");
     std::fs::create_dir(&store).unwrap();
     let id = lose_cluster(&store).await;
-    let (new, restore) = (
-        cluster(&store, "--override log.retention.hours=1"),
-        format!("restore --from '{}'", store.display()),
-    );
+    let new = cluster(&store, "--override log.retention.hours=1");
+    let restore = restore_line(&new, &store);
 
     // Its producer makes the broker hold a block of ids that the old cluster has used.
     new.ok("topic create orders");
@@ -97,14 +160,14 @@ async fn a_lost_cluster_is_restored_from_its_store() {
     assert!(new.fails(&format!("{restore} --yes")).contains("has a topic orders with another id"));
     new.ok("topic delete orders --yes");
     let preview = new.fails(&restore);
-    assert!(preview.contains("may still be running") && preview.contains("add --yes"), "{preview}");
+    assert!(preview.contains("Recovery point") && preview.contains("add --yes"), "{preview}");
     assert_eq!(new.ok("topic list -o name"), "");
 
     let outcome = new.json(&format!("{restore} --yes"))["outcome"].take();
     let [first, second] = [0, 1].map(|index| &outcome["topics"][0]["partitions"][index]);
     let found =
         ["first_offset", "last_offset", "lost_offsets", "aborted_transactions"].map(|name| &first[name]);
-    assert_eq!((json!(found), &second["last_offset"]), (json!([0, 4, 1, 1]), &Value::Null), "{outcome}");
+    assert_eq!((json!(found), &second["last_offset"]), (json!([0, 4, 2, 1]), &Value::Null), "{outcome}");
     assert_eq!(new.json("topic describe orders")["id"], id);
     assert_eq!([committed(&new, "behind"), committed(&new, "ahead")], [2, 5]);
     let setting = |name| new.json(&format!("config get topic {name}"))["items"][0]["value"]["text"].take();
@@ -139,7 +202,8 @@ async fn several_backups_and_expired_segments_need_a_decision() {
     let store = home.path().join("store");
     std::fs::create_dir(&store).unwrap();
     lose_cluster(&store).await;
-    let first = std::fs::read_dir(store.join("klamm-backup")).unwrap().next().unwrap().unwrap().path();
+    let saved = files(&store).into_keys().find(|path| path.ends_with("cluster.json")).unwrap();
+    let first = saved.parent().unwrap();
     let saved = std::fs::read_to_string(first.join("cluster.json")).unwrap();
     let id = "aoZhjIiITIuULlUkNtHOVQ";
     std::fs::create_dir(first.with_file_name(id)).unwrap();
