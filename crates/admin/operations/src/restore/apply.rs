@@ -1,8 +1,11 @@
 //! Carries out the plan of a restore.
 
+use klamm_base::Uuid;
 use klamm_client_core::admin::records::delete_records;
-use klamm_client_core::{Cluster, ErrorCode, TopicPartition};
+use klamm_client_core::{Cluster, ErrorCode};
+use klamm_remote::backup::journal::{JOURNAL_OBJECT, Journal};
 use klamm_remote::restore::{Action, Inventory, Plan};
+use klamm_remote::{StoreRequest, backup};
 
 use super::leaders::{self, Ends};
 use super::outcome::Restored;
@@ -26,30 +29,56 @@ impl Survey {
     ) -> LocalBoxFuture<'a, Result<Restored>> {
         Box::pin(async move {
             let mut outcome = self.expected.clone();
-            if mode == Mode::Apply {
-                self.take_topics(cluster, progress).await?;
-                outcome.failures.extend(self.settings.apply_settings(cluster).await);
-                self.write_catalogue(cluster, progress).await?;
-                topics::create(cluster, &self.plan, mode, progress).await?;
-                self.fill_partitions(cluster, &mut outcome, progress).await?;
+            if mode.is_dry_run() {
+                groups::restore(cluster, &self.groups, mode, &mut outcome, progress).await?;
+                return Ok(outcome);
             }
+            let own = self.take_topics(cluster, progress).await?;
+            self.write_journal(own, false).await?;
+            outcome.failures.extend(self.settings.apply_settings(cluster).await);
+            self.write_catalogue(cluster, progress).await?;
+            topics::create(cluster, &self.plan, mode, progress).await?;
+            self.fill_partitions(cluster, &mut outcome, progress).await?;
             groups::restore(cluster, &self.groups, mode, &mut outcome, progress).await?;
-            if mode == Mode::Apply {
-                outcome.failures.extend(self.settings.apply_users_and_quotas(cluster).await);
-                acls::create(cluster, &self.acls).await?;
+            outcome.failures.extend(self.settings.apply_users_and_quotas(cluster).await);
+            acls::create(cluster, &self.acls).await?;
+            if outcome.failures.is_empty() {
+                self.write_journal(own, true).await?;
             }
             Ok(outcome)
         })
     }
 
-    /// Makes the cluster the owner of the topics.
-    async fn take_topics(&self, cluster: &Cluster, progress: Progress<'_>) -> Result<()> {
+    /// Records that the restore of the topics has begun, or is finished. A mere repair needs no record.
+    async fn write_journal(&self, own: Uuid, is_finished: bool) -> Result<()> {
+        let topics =
+            self.plan.topics.iter().filter(|topic| topic.action.has_records()).map(|topic| topic.key.id);
+        let mut journal = self.journal.clone();
+        for id in topics.filter(|id| !self.in_use.contains(id)) {
+            journal.source = self.backup.as_ref().map(|backup| backup.id);
+            journal.begun.remove(&id);
+            journal.finished.remove(&id);
+            let state = if is_finished { &mut journal.finished } else { &mut journal.begun };
+            state.insert(id);
+        }
+        journal.is_complete |= is_finished && self.is_complete && !journal.finished.is_empty();
+        if self.brokers.are_read_only() || journal == Journal::default() {
+            return Ok(());
+        }
+        let key = backup::key(&self.store.layout, own, JOURNAL_OBJECT);
+        let content = Box::new(journal.encode().into_object(crate::now_ms()));
+        self.store.write(StoreRequest::Put { key, content }).await
+    }
+
+    /// Makes the cluster the owner of the topics. Returns the id of its own backup.
+    async fn take_topics(&self, cluster: &Cluster, progress: Progress<'_>) -> Result<Uuid> {
         if !self.takes_over && !self.brokers.are_read_only() {
             self.transfer.check_stopped(&self.store, progress).await?;
             check_store(&self.store, &self.inventory, &self.plan, progress).await?;
         }
         let (own, _) = catalogue::create(cluster).await?;
-        self.transfer.carry_out(&self.store, own, &self.brokers.cluster_id, progress).await
+        self.transfer.carry_out(&self.store, own, &self.brokers.cluster_id, progress).await?;
+        Ok(own)
     }
 
     async fn write_catalogue(&self, cluster: &Cluster, progress: Progress<'_>) -> Result<()> {
@@ -62,14 +91,6 @@ impl Survey {
             Some(_) => catalogue::write(cluster, events, progress).await,
             None => Ok(()),
         }
-    }
-
-    /// The end of the segments that an earlier run has added. No running producer has a transaction in them.
-    fn restored_segments_end(&self, partition: &PlannedPartition) -> Option<(TopicPartition, i64)> {
-        let known = self.target.catalogue.of(partition.name.id)?;
-        let restored = known.readable_after(0).filter(|segment| segment.broker_id < 0);
-        let last = restored.max_by_key(|segment| (segment.last_epoch(), segment.end))?;
-        Some((partition.id.clone(), last.end))
     }
 
     /// Appends the records of the backup, sets the log starts, and ends the open transactions.
@@ -103,20 +124,20 @@ impl Survey {
             .filter(|it| ranges[&it.id].as_ref().is_ok_and(|range| range.start < it.offsets.start));
         raise_log_starts(cluster, starts.map(|it| (it.id.clone(), it.offsets.start)).collect(), outcome)
             .await;
-        let mut ends: Ends = changed.iter().map(|it| (it.id.clone(), it.offsets.end)).collect();
-        for (id, range) in leaders::wait(cluster, ends.clone(), progress).await? {
+        let ends: Ends = changed.iter().map(|it| (it.id.clone(), it.offsets.end)).collect();
+        for (id, range) in leaders::wait(cluster, ends, progress).await? {
             if let Some(partition) = outcome.partition_mut(&id) {
                 partition.serves(range?);
                 partition.aborted_transactions = 0;
             }
         }
-        ends.extend(
-            self.partitions
-                .iter()
-                .filter(|it| !is_changed(it))
-                .filter_map(|it| self.restored_segments_end(it)),
-        );
-        for id in leaders::abort_transactions(cluster, &ends, progress).await? {
+        let started =
+            self.partitions.iter().filter(|it| ranges.get(&it.id).is_none_or(|range| range.is_ok()));
+        let restored = started.map(|it| {
+            let start = if self.records(cluster, it).is_original { it.appends_from } else { 0 };
+            (it.id.clone(), start..it.offsets.end)
+        });
+        for id in leaders::abort_transactions(cluster, &restored.collect(), progress).await? {
             outcome.partition_mut(&id).into_iter().for_each(|partition| partition.aborted_transactions += 1);
         }
         let schemas = self.backup.as_ref().map(|backup| backup.cluster.schemas_topic.as_str());
@@ -154,7 +175,6 @@ async fn check_store(store: &Reader, before: &Inventory, plan: &Plan, progress: 
 
 #[cfg(test)]
 mod tests {
-    use klamm_base::Uuid;
     use klamm_config::Properties;
     use klamm_remote::Retention;
     use klamm_remote::restore::{PlannedTopic, TopicKey};

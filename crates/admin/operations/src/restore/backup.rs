@@ -4,12 +4,13 @@
 //! are listed: each is then at least as new as what depends on it.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use klamm_base::{TopicIdPartition, Uuid};
 use klamm_config::tls::Password;
 use klamm_records::crc::crc32c;
+use klamm_remote::backup::journal::{JOURNAL_OBJECT, Journal};
 use klamm_remote::backup::log::{self, Chunk, HEAD, Head};
 use klamm_remote::backup::point::{Point, is_point};
 use klamm_remote::backup::sealing::Key;
@@ -27,7 +28,7 @@ const HEAD_ATTEMPTS: usize = 10;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum BackupChoice {
-    /// The only one that the new cluster has not written itself, or else its own.
+    /// That of an interrupted restore. Otherwise the cluster's own if it succeeds the others, or else the only other one.
     #[default]
     Only,
     Id(Uuid),
@@ -55,6 +56,10 @@ pub struct Backup {
     /// Without points: the offsets of format 3, and when the last of them were saved.
     pub plain_offsets: Option<(SavedOffsets, i64)>,
     pub logs: BTreeMap<TopicIdPartition, SavedLog>,
+    /// The ids that the user has selected, although the list of topics lacks them.
+    pub undeleted: BTreeSet<Uuid>,
+    /// The names of all chunks and heads that the listing has had.
+    listed: BTreeSet<String>,
     key: Option<Key>,
 }
 
@@ -64,21 +69,34 @@ impl Backup {
     pub async fn find(
         store: &Reader,
         choice: BackupChoice,
-        own: Option<Uuid>,
+        (own, journal): (Option<Uuid>, &Journal),
         progress: Progress<'_>,
     ) -> Result<Option<Backup>> {
         let names = store.names(&backup::prefix(&store.layout), progress).await?;
         let ids = names
             .iter()
             .filter_map(|name| name.strip_suffix(CLUSTER_OBJECT)?.strip_suffix('/')?.parse().ok());
-        let ids: Vec<Uuid> = ids.collect();
+        let choice = match choice {
+            BackupChoice::Only if !journal.begun.is_empty() => {
+                journal.source.map_or(BackupChoice::None, BackupChoice::Id)
+            }
+            choice => choice,
+        };
         let mut backups = Vec::new();
-        for id in ids.iter().copied() {
-            if choice == BackupChoice::Id(id)
-                || (choice == BackupChoice::Only && (own != Some(id) || ids.len() == 1))
-            {
+        for id in ids {
+            if choice == BackupChoice::Id(id) || choice == BackupChoice::Only {
                 let (cluster, time_ms) = read(store, id, CLUSTER_OBJECT, SavedCluster::decode).await?;
                 backups.push(Backup { id, cluster, time_ms, ..Backup::default() });
+            }
+        }
+        if let Some(place) = backups.iter().position(|backup| Some(backup.id) == own) {
+            let own = backups.remove(place);
+            // The cluster has the topics of another backup after its catalogue was deleted, which changes its id.
+            let topics = BTreeSet::from_iter(own.cluster.topics.iter().map(|topic| topic.id));
+            let is_kept = |id: &Uuid| topics.contains(id) && !journal.finished.contains(id);
+            let is_succeeded = |other: &Backup| other.cluster.topics.iter().any(|topic| is_kept(&topic.id));
+            if journal.is_complete || backups.iter().all(is_succeeded) {
+                return Ok(Some(own));
             }
         }
         backups.sort_by_cached_key(|backup| Reverse(backup.time_ms));
@@ -144,6 +162,7 @@ impl Backup {
         progress: Progress<'_>,
     ) -> Result<()> {
         let mut topics = BTreeMap::from_iter(self.cluster.topics.drain(..).map(|topic| (topic.id, topic)));
+        self.undeleted = selection.ids.iter().copied().filter(|id| !topics.contains_key(id)).collect();
         let is_wanted =
             |id: Uuid| topics.get(&id).is_none_or(|it| it.has_records && selection.includes(&it.name));
         let names = store.names(&log::prefix_of(&store.layout, self.id), progress).await?;
@@ -155,6 +174,7 @@ impl Backup {
             Ok((*id, read_head(store, &log::folder(&store.layout, self.id, *id), (*name).to_owned()).await?))
         });
         self.logs = logs.await?.into_iter().collect();
+        self.listed = names.iter().filter_map(|name| name.rsplit('/').next()).map(str::to_owned).collect();
         for (id, SavedLog { head, .. }) in &self.logs {
             // Otherwise a topic that the list lacks was deleted.
             if head.time_ms > self.time_ms || selection.ids.contains(&id.topic_id) {
@@ -166,6 +186,17 @@ impl Backup {
             }
         }
         self.cluster.topics = topics.into_values().collect();
+        Ok(())
+    }
+
+    /// Fails if the store lacks a chunk of a partition that ends after `from`.
+    pub async fn check_chunks(&self, store: &Reader, id: TopicIdPartition, from: i64) -> Result<()> {
+        let chunks = self.logs.get(&id).into_iter().flat_map(|log| &log.head.chunks.all);
+        // A running cluster may have written some after the listing.
+        for chunk in chunks.filter(|chunk| chunk.end > from && !self.listed.contains(&chunk.name)) {
+            let key = log::folder(&store.layout, self.id, id) + &chunk.name;
+            store.get(&key).await.map_err(|fault| fault.with_remedy(EXCLUDE))?;
+        }
         Ok(())
     }
 
@@ -204,6 +235,15 @@ pub fn locked(what: &str) -> Fault {
     Fault::new(FaultKind::Forbidden, format!("{what} are encrypted, and the secret is missing or wrong")).with_remedy(
         "Give the old cluster's klamm.remote.backup.secret in KLAMM_BACKUP_SECRET, or in the file of --server-properties.",
     )
+}
+
+/// The journal of the cluster with the backup `own`.
+pub async fn journal(store: &Reader, own: Option<Uuid>) -> Result<Journal> {
+    let Some(own) = own else { return Ok(Journal::default()) };
+    match read(store, own, JOURNAL_OBJECT, Journal::decode).await {
+        Err(fault) if fault.kind == FaultKind::NotFound => Ok(Journal::default()),
+        journal => journal,
+    }
 }
 
 /// The points of a backup, the newest first.

@@ -1,6 +1,7 @@
 //! Waits for the leaders of restored partitions, and ends the transactions that the old cluster has left open there.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::time::Duration;
 
 use klamm_client_core::admin::plans::hanging::open_transaction;
@@ -15,6 +16,8 @@ use crate::brokers::permission::refusal;
 use crate::{Fault, FaultKind, Result};
 
 const PAUSE: Duration = Duration::from_millis(100);
+/// No controller assigns a producer id with this bit.
+pub const FOREIGN_PRODUCER: i64 = 1 << 60;
 
 /// The offset after the restored records of each partition.
 pub type Ends = BTreeMap<TopicPartition, i64>;
@@ -57,17 +60,22 @@ fn reaching(range: OffsetRange, end: i64) -> Result<OffsetRange> {
 /// Aborts the transactions that begin in restored records, which no coordinator knows. Returns their partitions.
 pub async fn abort_transactions(
     cluster: &Cluster,
-    ends: &Ends,
+    offsets: &BTreeMap<TopicPartition, Range<i64>>,
     progress: Progress<'_>,
 ) -> Result<Vec<TopicPartition>> {
-    let restored: BTreeSet<_> = ends.iter().filter(|(_, end)| **end > 0).map(|(id, _)| id.clone()).collect();
+    let restored: BTreeSet<_> =
+        offsets.iter().filter(|(_, offsets)| offsets.end > 0).map(|(id, _)| id.clone()).collect();
     let mut open = Vec::new();
     for (id, producers) in describe_producers(cluster, restored, None).await {
         let producers = producers.map_err(|fault| {
             refusal(fault, format!("cannot read the producers of {id}"), "Read on the topic")
         })?;
-        let old =
-            producers.iter().filter(|producer| (0..ends[&id]).contains(&producer.current_txn_start_offset));
+        let Range { start, end } = offsets[&id];
+        let old = producers.iter().filter(|producer| {
+            // An interrupted run may have appended the batches of such a producer.
+            let start = if producer.producer_id >= FOREIGN_PRODUCER { 0 } else { start };
+            (start..end).contains(&producer.current_txn_start_offset)
+        });
         open.extend(old.map(|producer| open_transaction(id.clone(), producer)));
     }
     let aborted = workers::map(&open, progress, "aborting transactions", async |open| {

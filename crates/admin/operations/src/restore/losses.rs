@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use klamm_remote::backup::journal::Journal;
 use klamm_remote::backup::point::Point;
 use klamm_remote::restore::{Action, Inventory, LeftOut, Plan, Target, complete_until};
 use klamm_remote::{RemoteSegments, StoreFaultKind, StoreRequest};
@@ -22,7 +23,8 @@ pub async fn of_partition(
     let id = planned.name.id;
     let points = records.backup.map_or(&[][..], |backup| &backup.points);
     let mut described = RestoredPartition::of(planned);
-    described.complete_until_ms = complete_until(points, id, planned.stable_end);
+    described.complete_until_ms =
+        complete_until(points, id, planned.stable_end).filter(|_| planned.gaps.is_empty());
     let known_end = points.iter().find_map(|point| point.watermark(id)).unwrap_or(0);
     described.lost_offsets = (known_end - planned.offsets.end.max(planned.appends_from)).max(0);
     if records.is_original && !planned.gets_records() {
@@ -114,8 +116,18 @@ pub fn deleted_topics(backup: &Backup, inventory: &Inventory) -> Vec<LeftOutTopi
         .collect()
 }
 
+/// What a cluster lacks whose logs were behind the store.
+pub fn of_restored_disks() -> NotRestored {
+    NotRestored {
+        what: "changes since the disks were copied, other than records".to_owned(),
+        consequence:
+            "groups repeat their work since then; partitions, settings, users and ACLs are as they were"
+                .to_owned(),
+    }
+}
+
 /// What a new cluster lacks besides single users and settings.
-pub fn not_restored(plan: &Plan, backup: Option<&Backup>) -> Vec<NotRestored> {
+pub fn not_restored(plan: &Plan, backup: Option<&Backup>, journal: &Journal) -> Vec<NotRestored> {
     let mut all = Vec::new();
     let mut add = |what: &str, consequence: &str| {
         all.push(NotRestored { what: what.to_owned(), consequence: consequence.to_owned() })
@@ -126,10 +138,16 @@ pub fn not_restored(plan: &Plan, backup: Option<&Backup>) -> Vec<NotRestored> {
     if backup.is_none_or(|backup| backup.settings.is_none()) {
         add("users, quotas and dynamic settings", "create them again; until then, SCRAM users cannot log in");
     }
-    if backup.is_none() || plan.left_out.iter().any(|(_, reason)| *reason == LeftOut::Schemas) {
+    let is_restored =
+        |id| journal.finished.contains(&id) || plan.topics.iter().any(|topic| topic.key.id == id);
+    let lacks_schemas = |it: &Backup| {
+        it.cluster.topics.iter().any(|topic| topic.name == it.cluster.schemas_topic && !is_restored(topic.id))
+    };
+    if backup.is_none_or(lacks_schemas) || plan.left_out.iter().any(|(_, reason)| *reason == LeftOut::Schemas)
+    {
         add(
             "schemas",
-            "import them with their ids before any is registered, or old records are decoded with other schemas",
+            "restore or import them with their ids before any is registered, or old records are decoded with other schemas",
         );
     }
     for log in backup.into_iter().flat_map(|backup| backup.logs.values()).filter(|log| log.head.is_withheld) {

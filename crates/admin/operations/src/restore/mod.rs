@@ -10,11 +10,12 @@
 //!
 //! - `store`: segments; `backup`: everything else in the store; `supply`: the batches of both
 //! - `target`: topics and defaults of the cluster; `catalogue`: `__remote_log_metadata`; `batches`: Fetch and Produce
-//! - `survey`, `partition`: the plan; `apply`: the order of the steps
+//! - `survey`, `partition`, `applications`: the plan; `apply`: the order of the steps
 //! - `owners`, `topics`, `leaders`, `records`, `schemas`, `groups`, `settings`, `acls`: the steps
 //! - `outcome`, `losses`, `warnings`: the report
 
 mod acls;
+mod applications;
 mod apply;
 mod backup;
 mod batches;

@@ -24,8 +24,6 @@ pub struct Transfer {
     pub topics: Vec<Uuid>,
     /// The backups of their present owners.
     from: BTreeSet<Uuid>,
-    /// The topics that the cluster has, but not from an earlier run of this restore.
-    pub in_use: BTreeSet<Uuid>,
 }
 
 impl Transfer {
@@ -50,9 +48,6 @@ impl Transfer {
         for (owner, topic) in owners.await?.into_iter().zip(&topics) {
             let is_transferred = owner.as_ref().is_some_and(|it| it.is_by_transfer && Some(it.id) == own);
             let exists = topic.action == Action::Resume;
-            if exists && (!is_transferred || source == own) {
-                transfer.in_use.insert(topic.key.id);
-            }
             let is_own = exists && owner.as_ref().is_none_or(|owner| owner.is(own, cluster_id));
             if !is_own && !is_transferred {
                 transfer.topics.push(topic.key.id);
@@ -99,10 +94,7 @@ impl Transfer {
     ) -> Result<()> {
         let owner = Owner { id, cluster_id: cluster_id.to_owned(), is_by_transfer: true };
         let written = workers::map(&self.topics, progress, "transferring topics", async |topic_id| {
-            store.store.execute(owner.put(&store.layout, *topic_id, crate::now_ms())).await.map_err(|fault| {
-                Fault::new(unreadable(fault.clone()).kind, format!("cannot record the new owner in {fault}"))
-                    .with_remedy("A restore must be able to write to the store. A rehearsal with --read-only need not.")
-            })
+            store.write(owner.put(&store.layout, *topic_id, crate::now_ms())).await
         });
         written.await.map(drop)
     }

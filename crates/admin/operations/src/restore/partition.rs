@@ -7,7 +7,7 @@ use klamm_client_core::admin::records::{IsolationLevel, OffsetSpec};
 use klamm_client_core::{Cluster, TopicPartition};
 use klamm_remote::backup::log::Head;
 use klamm_remote::restore::{Action, Plan, PlannedTopic, StoredLog, Target};
-use klamm_remote::{RemotePartition, RemoteSegment, RemoteSegments};
+use klamm_remote::{RemotePartition, RemoteSegment, RemoteSegments, Retention};
 
 use super::backup::{Backup, EXCLUDE};
 use super::leaders;
@@ -159,12 +159,16 @@ impl PlannedPartition {
             self.offsets.start = head.chunks.start;
             self.first_stored = head.chunks.start;
         }
+        if self.present.is_none() && head.topic.retention == Retention::UNLIMITED && end > 0 {
+            self.gaps.insert(0, 0..self.offsets.start);
+        }
         self.gaps.push(end..head.chunks.start);
         // Segments that are older than the head may have expired since, so the log start is not lowered.
         self.offsets = self.offsets.start.max(head.log_start)..self.offsets.end.max(head.end);
         self.gaps.iter_mut().for_each(|gap| gap.start = gap.start.max(head.log_start));
         self.gaps.retain(|gap| !gap.is_empty());
-        self.stable_end = self.stable_end.max(head.stable_end);
+        // Which transactions are open at the end of a segment in the catalogue is not known.
+        self.stable_end = self.listed.stable_end().max(head.stable_end);
     }
 
     pub fn gets_records(&self) -> bool {

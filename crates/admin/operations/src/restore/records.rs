@@ -9,18 +9,17 @@ use klamm_records::{BatchHeader, BatchView, patch};
 use klamm_wire::ProduceRequest;
 
 use super::backup::{Backup, EXCLUDE};
+use super::batches;
+use super::leaders::{self, FOREIGN_PRODUCER};
 use super::partition::PlannedPartition;
 use super::store::Reader;
 use super::supply::{Batch, Supply};
-use super::{batches, leaders};
 use crate::brokers::ask::only;
 use crate::brokers::permission::refusal;
 use crate::{Fault, FaultKind, Result};
 
 /// Size after which a request ends.
 const REQUEST_BYTES: usize = 1 << 20;
-/// No controller assigns a producer id with this bit.
-const FOREIGN_PRODUCER: i64 = 1 << 60;
 
 /// The store and the log of one partition.
 pub struct Records<'a> {
@@ -65,7 +64,7 @@ impl Records<'_> {
     fn diverged(&self, offset: i64) -> Fault {
         let text = format!("{} has other records than the store at offset {offset}", self.partition.id);
         Fault::new(FaultKind::Conflict, text).with_remedy(format!(
-            "Keep clients away, and restore into a new cluster, or read the store's records with --read-only. {EXCLUDE}"
+            "Begin again with a new cluster or the same copy of the disks, and keep clients away. {EXCLUDE}"
         ))
     }
 
@@ -121,6 +120,7 @@ impl Records<'_> {
         let mut next = self.partition.offsets.end;
         while request.len() < REQUEST_BYTES
             && let Some((header, batch)) = supply.next().await?
+            && header.base_offset < self.partition.offsets.end
         {
             let position = request.len();
             request.extend_from_slice(&batch);

@@ -33,6 +33,14 @@ impl Reader {
         self.store.execute(StoreRequest::Get { key: key.to_owned(), range: None }).await.map_err(unreadable)
     }
 
+    pub async fn write(&self, request: StoreRequest) -> Result<()> {
+        self.store.execute(request).await.map(drop).map_err(|fault| {
+            Fault::new(unreadable(fault.clone()).kind, format!("cannot write {fault}")).with_remedy(
+                "A restore records the new owner in the store. A rehearsal with --read-only writes nothing.",
+            )
+        })
+    }
+
     async fn list(&self, prefix: &str, progress: Progress<'_>) -> Result<Vec<Listed>> {
         let mut listing = self.store.list(prefix);
         loop {

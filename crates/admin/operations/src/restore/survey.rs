@@ -1,17 +1,19 @@
 //! Reads the store and the cluster, and plans a restore. Nothing is changed.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_base::TopicIdPartition;
+use klamm_base::{TopicIdPartition, Uuid};
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::acls::AclBinding;
 use klamm_config::tls::Password;
-use klamm_remote::backup::is_repartition_topic;
-use klamm_remote::restore::{Conflict, Inventory, Lineage, Plan, Planner, Recovery, Selection, Target};
+use klamm_remote::backup::journal::Journal;
+use klamm_remote::restore::{
+    Action, Conflict, Inventory, Lineage, Plan, Planner, Recovery, Selection, Target,
+};
 use klamm_remote::{Catalogue, METADATA_TOPIC};
 use klamm_settings::remote::StoreSettings;
 
-use super::backup::{Backup, BackupChoice, EXCLUDE};
+use super::backup::{self, Backup, BackupChoice, EXCLUDE};
 use super::groups::{self, Group};
 use super::outcome::Restored;
 use super::owners::Transfer;
@@ -20,7 +22,7 @@ use super::records::Records;
 use super::store::Reader;
 use super::target::Brokers;
 use super::workers::{self, Progress};
-use super::{acls, catalogue, losses, settings, topics, warnings};
+use super::{acls, applications, catalogue, losses, settings, topics, warnings};
 use crate::brokers::layout::Layout;
 use crate::brokers::permission::{may_alter_cluster, refusal};
 use crate::{Fault, FaultKind, LocalBoxFuture, Mode, Result};
@@ -52,6 +54,11 @@ pub struct Survey {
     pub(super) partitions: Vec<PlannedPartition>,
     pub(super) transfer: Transfer,
     pub(super) takes_over: bool,
+    pub(super) journal: Journal,
+    /// The user has left nothing out.
+    pub(super) is_complete: bool,
+    /// The topics that the cluster has, and that no interrupted restore has left.
+    pub(super) in_use: BTreeSet<Uuid>,
     pub(super) groups: Vec<Group>,
     pub(super) acls: Vec<AclBinding>,
     pub(super) settings: settings::Missing,
@@ -59,6 +66,19 @@ pub struct Survey {
 }
 
 impl Restore {
+    /// The topic of the Schema Registry, if there is a backup. It needs no cluster, so that one can be started with it.
+    ///
+    /// # Errors
+    /// The store cannot be read, or the user must choose a backup.
+    pub fn schemas_topic<'a>(&'a self, progress: Progress<'a>) -> LocalBoxFuture<'a, Result<Option<String>>> {
+        Box::pin(async move {
+            let backup =
+                Backup::find(&Reader::new(&self.store)?, self.backup, (None, &Journal::default()), progress)
+                    .await?;
+            Ok(backup.map(|backup| backup.cluster.schemas_topic))
+        })
+    }
+
     /// # Errors
     /// The store or the cluster cannot be read, the user must decide something, or the cluster would refuse a topic.
     pub fn survey<'a>(
@@ -75,7 +95,8 @@ impl Restore {
             brokers.check_tiering()?;
             let store = Reader::new(&self.store)?;
             let own = layout.topics.get(METADATA_TOPIC).map(|topic| topic.id);
-            let mut backup = Backup::find(&store, self.backup, own, progress).await?;
+            let journal = backup::journal(&store, own).await?;
+            let mut backup = Backup::find(&store, self.backup, (own, &journal), progress).await?;
             if let Some(backup) = &mut backup {
                 backup.load(&store, &self.selection, self.secret.as_ref(), progress).await?;
             }
@@ -87,6 +108,9 @@ impl Restore {
                 backup,
                 brokers,
                 takes_over: self.takes_over,
+                journal,
+                is_complete: self.selection.includes_all() && !self.skips_acls && !self.skips_settings,
+                in_use: BTreeSet::new(),
                 plan: Plan::default(),
                 partitions: Vec::new(),
                 transfer: Transfer::default(),
@@ -98,10 +122,12 @@ impl Restore {
             survey.plan_topics(self, own, progress).await?;
             topics::create(cluster, &survey.plan, Mode::DryRun, progress).await?;
             survey.plan_records(cluster, progress).await?;
+            if !self.selection.includes_all() && !survey.groups.is_empty() {
+                let text = "the recovery point covers only the selected topics, so groups may be ahead of their results in others";
+                survey.expected.warnings.push(text.to_owned());
+            }
             // A cluster that is repaired may have revoked users and ACLs since its backup.
-            let is_repair = !survey.transfer.in_use.is_empty()
-                || survey.backup.as_ref().is_some_and(|it| Some(it.id) == own);
-            if !is_repair {
+            if !survey.is_repair(own) {
                 survey.plan_access(self, cluster).await?;
             }
             Ok(survey)
@@ -129,15 +155,25 @@ impl Survey {
         cluster: &'a Cluster,
         partition: &'a PlannedPartition,
     ) -> Records<'a> {
-        let is_original = self.transfer.in_use.contains(&partition.name.id.topic_id);
+        let is_original = self.in_use.contains(&partition.name.id.topic_id);
         Records { cluster, store: &self.store, backup: self.backup.as_ref(), partition, is_original }
+    }
+
+    /// Whether the backup is from this cluster, or has been restored into it before.
+    fn is_repair(&self, own: Option<Uuid>) -> bool {
+        let kept =
+            self.plan.topics.iter().filter(|topic| topic.has_backup && self.in_use.contains(&topic.key.id));
+        let mut kept = kept.map(|topic| &topic.key.id);
+        self.journal.is_complete
+            || self.backup.as_ref().is_some_and(|backup| Some(backup.id) == own)
+            || kept.any(|id| !self.journal.finished.contains(id))
     }
 
     /// `own` is the id of the cluster's own backup.
     async fn plan_topics(
         &mut self,
         restore: &Restore,
-        own: Option<klamm_base::Uuid>,
+        own: Option<Uuid>,
         progress: Progress<'_>,
     ) -> Result<()> {
         let Survey { store, inventory, target, brokers, .. } = self;
@@ -179,6 +215,7 @@ impl Survey {
             return Err(Fault::new(FaultKind::Conflict, format!("nothing has changed: {expiry}")));
         }
         if writes {
+            self.in_use = in_use(plan, &self.journal);
             self.transfer = Transfer::plan(store, plan, backup, (own, &brokers.cluster_id), progress).await?;
         }
 
@@ -203,17 +240,35 @@ impl Survey {
     async fn plan_records(&mut self, cluster: &Cluster, progress: Progress<'_>) -> Result<()> {
         let backup = self.backup.as_ref();
         self.partitions = partition::plan(cluster, &self.plan, &self.target, backup, progress).await?;
+        // Read-only brokers have no journal, so there only the comparison of the records counts.
+        let is_new = |id| {
+            !self.in_use.contains(id) && !self.journal.begun.contains(id) && !self.brokers.are_read_only()
+        };
+        for topic in self.plan.topics.iter().filter(|it| it.action == Action::Fill && is_new(&it.key.id)) {
+            topics::check_fillable(cluster, topic, &self.partitions).await?;
+        }
+        let points = applications::usable_points(backup, &self.plan, &self.in_use);
         let ends = self.partitions.iter().map(|it| (it.name.id, it.stable_end)).collect();
-        let Recovery { point, offsets } =
-            Recovery::choose(backup.map_or(&[], |backup| &backup.points), &ends);
+        let Recovery { point, offsets } = Recovery::choose(points, &ends);
         let offsets = backup.and_then(|it| it.plain_offsets.clone()).map_or(offsets, |(plain, _)| plain);
-        let topics = self
-            .plan
-            .topics
-            .iter()
-            .filter(|it| it.action.has_records() && !self.transfer.in_use.contains(&it.key.id));
+        let topics =
+            self.plan.topics.iter().filter(|it| it.action.has_records() && !self.in_use.contains(&it.key.id));
         self.groups = groups::select(offsets, topics);
-        keep_unread_repartitions(&mut self.partitions, &self.groups, &mut self.expected.warnings);
+        applications::keep_unread_repartitions(
+            &mut self.partitions,
+            &self.groups,
+            &mut self.expected.warnings,
+        );
+        if let Some(point) = point {
+            let cuts =
+                workers::map(&self.partitions, progress, "looking for connectors", async |partition| {
+                    applications::end_of_source_offsets(&self.records(cluster, partition), points, point)
+                        .await
+                });
+            for (end, partition) in cuts.await?.into_iter().zip(&mut self.partitions) {
+                partition.offsets.end = end.unwrap_or(partition.offsets.end);
+            }
+        }
 
         let described = workers::map(&self.partitions, progress, "checking partitions", async |partition| {
             let records = self.records(cluster, partition);
@@ -224,6 +279,10 @@ impl Survey {
                     .await
                     .map_err(|fault| fault.context("nothing has changed"))?;
             }
+            if let Some(backup) = backup {
+                let from = if records.is_original { 0 } else { partition.appends_from };
+                backup.check_chunks(&self.store, partition.name.id, from).await?;
+            }
             losses::of_partition(&records, point).await
         });
         for ((described, later), planned) in described.await?.into_iter().zip(&self.partitions) {
@@ -231,15 +290,25 @@ impl Survey {
             self.expected.later_transactions.extend(later);
         }
         self.expected.later_transactions.sort_by_key(|later| later.producer_id);
-        self.expected.recovery_point_ms = point.map(|point| point.time_ms);
+        // A cluster on restored disks has replaced the points with its own, older offsets.
+        if self.partitions.iter().any(|it| it.gets_records() && self.records(cluster, it).is_original) {
+            self.expected.not_restored.push(losses::of_restored_disks());
+        } else {
+            self.expected.recovery_point_ms = point.map(|point| point.time_ms);
+        }
         Ok(())
     }
 
     /// Plans the ACLs, users, quotas and settings.
     async fn plan_access(&mut self, restore: &Restore, cluster: &Cluster) -> Result<()> {
         let expected = &mut self.expected;
-        expected.not_restored = losses::not_restored(&self.plan, self.backup.as_ref());
+        expected.not_restored.extend(losses::not_restored(&self.plan, self.backup.as_ref(), &self.journal));
         let Some(backup) = &self.backup else { return Ok(()) };
+        // A rehearsal skips the users, but must show that they could be restored.
+        let needs_secrets = !restore.skips_settings || self.brokers.are_read_only();
+        if needs_secrets && backup.settings.as_ref().is_some_and(|saved| saved.is_locked) {
+            expected.failures.push(backup::locked("users and passwords"));
+        }
         if !restore.skips_acls {
             self.acls = acls::missing(cluster, &backup.cluster.acls, &mut expected.warnings).await?;
             expected.acls = self.acls.len();
@@ -252,22 +321,11 @@ impl Survey {
     }
 }
 
-/// Streams deletes records after its commit, which may be later than the recovery point. They are needed again.
-fn keep_unread_repartitions(
-    partitions: &mut [PlannedPartition],
-    groups: &[Group],
-    warnings: &mut Vec<String>,
-) {
-    for partition in partitions.iter_mut().filter(|it| is_repartition_topic(&it.id.topic)) {
-        let id = &partition.id;
-        let Some(next) = groups.iter().filter_map(|group| group.offsets.get(id)).map(|it| it.offset).min()
-        else {
-            continue;
-        };
-        partition.offsets.start = partition.offsets.start.min(next.max(partition.first_stored));
-        if next < partition.offsets.start {
-            let last = partition.offsets.start - 1;
-            warnings.push(format!("the offsets {next} to {last} of {id} were processed and deleted after the recovery point, so their results may be missing"));
-        }
-    }
+fn in_use(plan: &Plan, journal: &Journal) -> BTreeSet<Uuid> {
+    let topics = plan.topics.iter().filter(|topic| match topic.action {
+        Action::Resume => !journal.begun.contains(&topic.key.id),
+        Action::Fill => journal.finished.contains(&topic.key.id),
+        Action::Restore | Action::CreateEmpty | Action::Keep => false,
+    });
+    topics.map(|topic| topic.key.id).collect()
 }

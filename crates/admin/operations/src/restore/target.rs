@@ -96,12 +96,18 @@ fn retention(settings: &BTreeMap<String, String>) -> Option<Retention> {
 mod tests {
     use super::*;
 
+    fn brokers_with(by_id: BTreeMap<i32, BTreeMap<String, String>>) -> Brokers {
+        Brokers { cluster_id: String::new(), by_id }
+    }
+
     #[test]
     fn every_broker_must_be_one_of_klamm_with_a_store() {
         let check = |other: &[(&str, &str)]| {
             let own = [(OWN_SETTING, "0"), ("remote.log.storage.system.enable", "true")];
             let map = |pairs: &[(&str, &str)]| pairs.iter().map(|it| (it.0.into(), it.1.into())).collect();
-            Brokers((1..).zip([map(&own), map(other)]).collect()).check_tiering().map_err(|it| it.to_string())
+            brokers_with((1..).zip([map(&own), map(other)]).collect())
+                .check_tiering()
+                .map_err(|it| it.to_string())
         };
         let switch = |value| ("remote.log.storage.system.enable", value);
         assert_eq!(check(&[(OWN_SETTING, "0"), switch("true")]), Ok(()));
@@ -118,7 +124,7 @@ mod tests {
             let pairs = lines.split_whitespace().filter_map(|line| line.split_once('='));
             pairs.map(|(name, value)| (format!("log.retention.{name}"), value.to_owned())).collect()
         };
-        let of = |brokers: [&str; 2]| Brokers((0..).zip(brokers.map(broker)).collect()).retention();
+        let of = |brokers: [&str; 2]| brokers_with((0..).zip(brokers.map(broker)).collect()).retention();
         let hour = Some(Retention { ms: 3_600_000, bytes: -1 });
         assert_eq!(of(["hours=1 bytes=-1", "hours=168 minutes=60 bytes=-1"]), hour);
         assert_eq!(of(["hours=1 bytes=-1", "hours=1 ms=5 bytes=-1"]), None);

@@ -2,17 +2,21 @@
 
 use std::collections::BTreeMap;
 
+use klamm_client_core::admin::configs::{Resource, ResourceType, describe_configs};
 use klamm_client_core::admin::topics::{CreatableTopic, CreatableTopicConfig, create_topics};
 use klamm_client_core::{Cluster, ErrorCode};
 use klamm_remote::restore::{Action, Plan, PlannedTopic};
 use klamm_wire::create_topics::RestoredTopic;
 
+use super::partition::PlannedPartition;
 use super::workers::Progress;
+use crate::brokers::ask::only;
 use crate::brokers::permission::refusal;
 use crate::{Fault, FaultKind, Mode, Result};
 
 /// Maximum number of metadata records for one request. A controller accepts 10,000.
 const RECORDS_MAX: usize = 5_000;
+const CLEANUP_POLICY: &str = "cleanup.policy";
 
 /// Creates the topics that are missing, or lets the controller check them.
 pub async fn create(cluster: &Cluster, plan: &Plan, mode: Mode, progress: Progress<'_>) -> Result<()> {
@@ -36,6 +40,34 @@ pub async fn create(cluster: &Cluster, plan: &Plan, mode: Mode, progress: Progre
         );
     }
     Ok(())
+}
+
+/// Fails unless a topic that exists with another id can take the store's records.
+pub async fn check_fillable(
+    cluster: &Cluster,
+    topic: &PlannedTopic,
+    partitions: &[PlannedPartition],
+) -> Result<()> {
+    let name = &topic.key.name;
+    let resource = Resource { kind: ResourceType::Topic, name: name.clone() };
+    let settings = only(describe_configs(cluster, &[resource]).await?).map_err(|fault| {
+        refusal(fault, format!("cannot check topic {name}"), "DescribeConfigs on the topic")
+    })?;
+    let policies = |text: Option<&String>| {
+        ["compact", "delete"].map(|policy| text.map_or("delete", |it| it).contains(policy))
+    };
+    let own = settings.iter().find(|it| it.name == CLEANUP_POLICY).and_then(|it| it.value.as_ref());
+    let obstacle = if partitions.iter().any(|it| it.name.id.topic_id == topic.key.id && it.appends_from > 0) {
+        "other records"
+    } else if policies(own) != policies(topic.settings.get(CLEANUP_POLICY)) {
+        "another cleanup.policy"
+    } else {
+        return Ok(());
+    };
+    let text = format!("nothing has changed: the cluster has a topic {name} with another id and {obstacle}");
+    Err(Fault::new(FaultKind::Conflict, text).with_remedy(
+        "If a client or a registry has only just created it, stop that and delete the topic. --exclude leaves it out.",
+    ))
 }
 
 async fn send(cluster: &Cluster, topics: &[&PlannedTopic], next_producer_id: i64, mode: Mode) -> Result<()> {

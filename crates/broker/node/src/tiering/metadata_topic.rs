@@ -57,7 +57,7 @@ pub async fn reader_for(
 }
 
 /// Requests the topic. All tasks share a request, and its result for a while.
-async fn create(common: &Common, storage: &RemoteStorage) -> Result<(), String> {
+pub async fn create(common: &Common, storage: &RemoteStorage) -> Result<(), String> {
     let _permit = storage.creating.acquire(1).await;
     let last_creation = storage.last_creation.lock().clone();
     if let Some((valid_until, result)) = last_creation

@@ -5,17 +5,19 @@
 //! {prefix}klamm-backup/{id}/cluster.json                   `cluster`: topics, ACLs and the next producer id
 //! {prefix}klamm-backup/{id}/settings.json                  [`settings`]: users, quotas and dynamic settings
 //! {prefix}klamm-backup/{id}/point-{broker}-{slot}.json     [`point`]: group offsets, and the records that they need
+//! {prefix}klamm-backup/{id}/restore.json                   [`journal`]: what was restored into this cluster
 //! {prefix}klamm-records/{id}/{topic id}/{partition}/       [`log`]: the records that no segment has
 //! {prefix}klamm-backup/{id}/offsets-{partition}.json       `offsets`: as format 3 has them; they are only read
 //! ```
 //! The id is that of the topic `__remote_log_metadata`, so a new cluster overwrites nothing even if it has
 //! the same cluster id.
 //!
-//! * `document` – the JSON that all objects share; [`sealing`] – encryption; [`connectors`] – records with passwords
+//! * `document` – the JSON that all objects share; [`sealing`] – encryption; [`connectors`] – recognizes the topics of Connect
 
 mod cluster;
 pub mod connectors;
 mod document;
+pub mod journal;
 pub mod log;
 mod offsets;
 pub mod owner;

@@ -18,6 +18,10 @@ pub struct Selection {
 }
 
 impl Selection {
+    pub fn includes_all(&self) -> bool {
+        self.topics.is_empty() && self.excluded.is_empty()
+    }
+
     pub fn includes(&self, name: &str) -> bool {
         let is_named_in = |names: &[String]| names.iter().any(|other| other == name);
         let is_selected = self.topics.is_empty() || is_named_in(&self.topics);

@@ -33,6 +33,8 @@ pub struct StoredLog {
     pub gaps: Vec<Range<i64>>,
     /// Number of segments whose records were all deleted, or replaced after an unclean election.
     pub obsolete: usize,
+    /// The highest leader epoch of all segments, also of forked ones, which must not be taken for those of the new log.
+    pub highest_epoch: i32,
     /// The producers at the end.
     pub producers: Vec<ProducerSnapshotEntry>,
 }
@@ -55,6 +57,8 @@ impl Source<'_> {
                 Err(cause) => self.reject(&mut log, &named_segment(objects), cause),
             }
         }
+        log.highest_epoch =
+            log.segments.iter().flat_map(|it| &it.epochs).map(|entry| entry.epoch).fold(0, i32::max);
         for segment in lineage.remove_forked(&mut log.segments) {
             self.reject(&mut log, &segment, Unusable::Forked);
         }
@@ -119,6 +123,7 @@ impl StoredLog {
             extents: Vec::new(),
             gaps: Vec::new(),
             obsolete: 0,
+            highest_epoch: 0,
             producers: Vec::new(),
         }
     }

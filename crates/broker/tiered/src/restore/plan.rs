@@ -365,11 +365,5 @@ impl Planner<'_> {
 
 /// The highest leader epoch of a topic that its backup or its segments have.
 fn highest_epoch(saved: Option<&SavedTopic>, logs: &[StoredLog]) -> i32 {
-    let mut highest = saved.map_or(0, |topic| topic.leader_epoch);
-    for segment in logs.iter().flat_map(|log| &log.segments) {
-        for entry in &segment.epochs {
-            highest = highest.max(entry.epoch);
-        }
-    }
-    highest
+    logs.iter().map(|log| log.highest_epoch).fold(saved.map_or(0, |topic| topic.leader_epoch), i32::max)
 }

@@ -186,7 +186,8 @@ fn summary(page: &mut Page, restored: &Restored) {
         text += " Records after the last offsets are lost, and new records get their offsets.";
         text += match restored.recovery_point_ms {
             Some(_) => {
-                " Groups repeat their work since the recovery point, also where its results are restored."
+                " Groups repeat their work since the recovery point, also where its results are restored, so \
+                 aggregates may count it twice."
             }
             None => {
                 " Without a recovery point, any transaction may be incomplete, and groups may be ahead of their results."

@@ -27,6 +27,7 @@ use std::sync::Arc;
 use klamm_base::TopicIdPartition;
 use klamm_base::owned::Mutex;
 use klamm_remote::METADATA_TOPIC;
+use klamm_settings::remote::BackupTopics;
 
 use super::metadata_topic;
 use crate::broker::{Coordinators, ReplicaManager};
@@ -62,7 +63,13 @@ pub async fn run(
     loop {
         let now_ms = common.host.clock.wall_ms();
         common.sleep(interval_ms - now_ms.rem_euclid(interval_ms)).await;
-        // The topic exists once any topic has been tiered.
+        // Otherwise the topic exists once any topic has been tiered.
+        if storage.settings().backup_topics == BackupTopics::All
+            && metadata_topic::topic(common).is_none()
+            && let Err(cause) = Box::pin(metadata_topic::create(common, &storage)).await
+        {
+            storage.report(RemoteEvent::Backup(BackupEvent::Failed(RemoteFault::NoMetadataTopic(cause))));
+        }
         let Some((id, _)) = metadata_topic::topic(common) else { continue };
         let Some(any) = replicas.partitions.all().into_iter().next() else { continue };
         rounds.take_if(|rounds| rounds.backup.id != id);
