@@ -68,6 +68,8 @@ pub struct StoreFaults {
     pub delay_max_ms: u64,
     /// All requests have this mishap.
     pub always: Option<Mishap>,
+    /// Reads of owners have no mishap, so that the copies and deletions after them begin.
+    pub spares_owners: bool,
     /// All requests fail until this time.
     pub outage_until: Mono,
     /// One in this number of requests has a random mishap; 0: none.
@@ -80,7 +82,9 @@ pub struct StoreFaults {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct StoreCounts {
     pub puts: u64,
+    /// Without the reads of owners.
     pub gets: u64,
+    pub owner_reads: u64,
     pub deletes: u64,
     pub mishaps: u64,
 }
@@ -118,9 +122,12 @@ impl SimStore {
     /// Takes the new requests of a node.
     pub fn accept(&mut self, id: i32, node: &Node, now: Mono) {
         for call in Services(node).store().take() {
-            let mishap = self.choose_mishap(&call.request, now);
+            let reads_owner = matches!(&call.request, StoreRequest::Get { key, .. } if key.contains("klamm-backup/owners/"));
+            let is_spared = reads_owner && self.faults.spares_owners;
+            let mishap = self.choose_mishap(&call.request, now).filter(|_| !is_spared);
             self.counts.mishaps += u64::from(mishap.is_some());
             *match call.request {
+                _ if reads_owner => &mut self.counts.owner_reads,
                 StoreRequest::Put { .. } => &mut self.counts.puts,
                 StoreRequest::Get { .. } | StoreRequest::List { .. } => &mut self.counts.gets,
                 StoreRequest::Delete { .. } => &mut self.counts.deletes,

@@ -183,6 +183,9 @@ fn topics(node: &mut Guarded) {
     let name = || "t".to_owned();
 
     let request = produce("t", &[(0, batch(&["a"]))]);
+    let restore = ProduceRequest { acks: ProduceRequest::ACKS_OF_RESTORE, ..request.clone() };
+    let response = node.ask(9, &restore, &[(Operation::Alter, ResourceType::Cluster)]);
+    assert_eq!(response.responses[0].partition_responses[0].error_code, CLUSTER);
     let response = node.ask(12, &request, &[(Write, Topic)]);
     assert_eq!(response.responses[0].partition_responses[0].error_code, TOPIC);
     let options =

@@ -24,6 +24,8 @@ pub mod owner;
 pub mod point;
 pub mod sealing;
 pub mod settings;
+#[cfg(test)]
+pub(crate) mod tests;
 
 use klamm_base::Uuid;
 

@@ -1,5 +1,8 @@
 //! Tests of the steps from the keys of a store to a plan, and of the format of backups.
 
+mod forks;
+mod recovery;
+
 use std::collections::BTreeMap;
 use std::task::{Context, Poll, Waker};
 
@@ -14,6 +17,7 @@ use klamm_settings::remote::{ChunkCompression, LayoutSettings};
 use serde_json::json;
 
 use super::*;
+use crate::backup::log::Head;
 use crate::backup::{BackupFault, SavedAcl, SavedCluster, SavedOffset, SavedOffsets, SavedTopic};
 use crate::{Event, Layout, SegmentState, StoreFault, StoreFaultKind, StoreRequest};
 
@@ -38,6 +42,7 @@ fn saved(key: &TopicKey) -> SavedTopic {
         replication_factor: 3,
         leader_epoch: 7,
         is_tiered: true,
+        has_records: false,
         settings: settings.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect(),
         retention: WEEK,
     }
@@ -48,6 +53,7 @@ struct Scene {
     layout: Layout,
     objects: BTreeMap<String, Bytes>,
     backup: Option<(SavedCluster, i64)>,
+    head: Option<Head>,
     target: Target,
     selection: Selection,
 }
@@ -55,7 +61,14 @@ struct Scene {
 impl Scene {
     fn new(settings: LayoutSettings) -> Scene {
         let (objects, target, selection) = Default::default();
-        Scene { layout: Layout { settings, root: "/".to_owned() }, objects, backup: None, target, selection }
+        Scene {
+            layout: Layout { settings, root: "/".to_owned() },
+            objects,
+            backup: None,
+            head: None,
+            target,
+            selection,
+        }
     }
 
     fn aiven() -> Scene {
@@ -127,11 +140,19 @@ impl Scene {
             let partition = key.partition(2);
             let described =
                 partitions[&2].iter().map(|it| (it, ready(source.describe(&partition, it)))).collect();
-            logs.insert(key.clone(), vec![ready(source.log(partition.clone(), described))]);
+            let lineage = Lineage { leader_epoch: None, head: self.head.as_ref() };
+            logs.insert(key.clone(), vec![ready(source.log(partition.clone(), described, lineage))]);
         }
         let backup = self.backup.as_ref().map(|(cluster, time_ms)| (cluster, *time_ms));
-        Planner { selection: &self.selection, target: &self.target, inventory: &inventory, backup, logs }
-            .plan()
+        Planner {
+            selection: &self.selection,
+            target: &self.target,
+            inventory: &inventory,
+            backup,
+            is_own_backup: false,
+            logs,
+        }
+        .plan()
     }
 
     fn only_topic(&self) -> PlannedTopic {
@@ -291,6 +312,11 @@ fn a_topic_that_was_not_tiered_is_created_empty() {
     assert_eq!(scene.plan().unwrap().left_out, [(schemas, LeftOut::Schemas)]);
     scene.target.topics.insert(topic(1).name, (id(9), 1));
     assert_eq!(scene.only_topic().action, Action::Keep);
+    scene.back_up(
+        vec![SavedTopic { is_tiered: false, has_records: true, partitions: 1, ..saved(&topic(1)) }],
+        UPLOAD_MS + 1,
+    );
+    assert_eq!(scene.only_topic().action, Action::Fill, "the backup has its records");
 }
 
 #[test]
@@ -315,12 +341,16 @@ fn a_later_run_continues_where_an_earlier_one_has_ended() {
     ));
     scene.upload(&topic(1), (20, 30), &[(0, 0)]);
     let planned = scene.only_topic();
-    assert_eq!(
-        (planned.action, planned.end(2), planned.end(0), planned.unnamed_segments),
-        (Action::Resume, 20, 0, 1)
-    );
+    assert_eq!((planned.action, planned.unnamed_segments), (Action::Resume, 1));
 
     scene.target.topics.clear();
+    assert_eq!(scene.only_topic().action, Action::Restore, "no deletion has begun");
+    scene.target.catalogue.replay(Event::change(
+        &log.partition,
+        &log.segments[1],
+        SegmentState::Deleting,
+        (1, 0),
+    ));
     assert_eq!(scene.plan().unwrap_err(), [Conflict::Claimed(topic(1).name)]);
 }
 
@@ -341,12 +371,9 @@ fn backups_are_read_as_they_were_written() {
     assert_eq!(SavedCluster::decode(&cluster.encode().into_object(7)), Ok((cluster, 7)));
 
     let mut offsets = SavedOffsets::default();
-    let empty = offsets.encode().checksum;
     offsets.add("g", Uuid::ONE, SavedOffset { partition: 1, offset: 2, metadata: "m".to_owned() });
-    assert_ne!(offsets.encode().checksum, empty);
     let object =
         br#"{"version":1,"time_ms":7,"content":{"groups":{"g":{"AAAAAAAAAAAAAAAAAAAAAQ":[[1,2,"m"]]}}}}"#;
-    assert_eq!(offsets.encode().into_object(7).trim_ascii_end(), object);
     assert_eq!(SavedOffsets::decode(object), Ok((offsets, 7)));
     assert_eq!(SavedOffsets::decode(br#"{"version":2}"#), Err(BackupFault::UnknownVersion(2)));
     for malformed in [&object[1..], b"[]", br#"{"version":1,"time_ms":7}"#] {

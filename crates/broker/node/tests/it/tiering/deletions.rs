@@ -124,6 +124,7 @@ fn an_object_that_lands_after_its_deletion_is_deleted_again() {
 #[test]
 fn an_abandoned_upload_that_cannot_be_deleted_stops_no_copies() {
     let mut node = Tiered::new(PLAIN, &[]);
+    node.sim.store.faults.spares_owners = true;
     node.sim.store.faults.always = Some(Mishap::Outage);
     node.append(4);
     node.pass(2_000);

@@ -11,6 +11,7 @@ use super::{COMPRESSED, GRACE_MS, LOCAL, PLAIN, TIERING_MS, Tiered, bytes_of};
 fn while_uploads_fail_the_segments_stay_on_the_disk_and_nothing_accumulates() {
     for mishap in [Mishap::Hang, Mishap::Refusal, Mishap::LostResponse] {
         let mut node = Tiered::new(PLAIN, &[]);
+        node.sim.store.faults.spares_owners = true;
         node.sim.store.faults.always = Some(mishap);
         node.append(10);
         let written = node.read();

@@ -1,11 +1,14 @@
 //! Tiered storage on one node with a store in memory: [`copies`], [`reads`], [`deletions`], [`faults`] of the store,
-//! [`restarts`] and [`shares`].
+//! [`restarts`], [`shares`], the [`backup`], [`owners`] and [`restored`] batches.
 
+mod backup;
 mod copies;
 mod deletions;
 mod faults;
+mod owners;
 mod reads;
 mod restarts;
+mod restored;
 mod shares;
 
 use std::collections::BTreeMap;
@@ -37,6 +40,8 @@ const BROKER: Configs<'_> = &[
     // Tests write the markers of transactions themselves.
     ("transaction.partition.verification.enable", "false"),
 ];
+
+const BACKUP: (&str, &str) = ("klamm.remote.backup.interval.ms", "1000");
 
 /// A segment has three batches of [`Tiered::append`], so six records and 837 bytes.
 const TOPIC: Configs<'_> = &[

@@ -1,7 +1,7 @@
 //! Limits, dynamic changes, memory and the metadata topic.
 
 use klamm_settings::DynamicLevel;
-use klamm_settings::remote::RemoteSettings;
+use klamm_settings::remote::{BackupTopics, RemoteSettings};
 
 use super::*;
 
@@ -24,6 +24,9 @@ fn the_defaults_are_kafkas() {
         follower_starts_at_remote_end: false,
         cache_bytes: 256 << 20,
         backup_interval_ms: 60_000,
+        is_read_only: false,
+        backup_topics: BackupTopics::Default,
+        backup_secret: None,
     };
     assert_eq!(settings(&[]).remote, expected);
 }
@@ -65,6 +68,9 @@ fn every_limit_has_its_setting_and_dynamic_ones_take_effect() {
         follower_starts_at_remote_end: true,
         cache_bytes: 20_000_000,
         backup_interval_ms: 0,
+        is_read_only: false,
+        backup_topics: BackupTopics::Default,
+        backup_secret: None,
     };
     assert_eq!(before.check_dynamic(&properties(dynamic), DynamicLevel::Cluster), Ok(()));
     let (after, faults) = before.with_dynamic(&properties(dynamic), &Properties::new());

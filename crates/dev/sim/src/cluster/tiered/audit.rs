@@ -12,7 +12,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_base::codec::Records;
 use klamm_node::{LogMetrics, TopicMetrics};
-use klamm_remote::{Catalogue, Event, Layout, METADATA_TOPIC, RemotePartition, RemoteSegment, SegmentState};
+use klamm_remote::{
+    Catalogue, Event, Layout, METADATA_TOPIC, RemotePartition, RemoteSegment, SegmentState, backup,
+};
 
 use super::committed::{Committed, Folder};
 use crate::cluster::outcome::TieringCounts;
@@ -154,20 +156,23 @@ impl Audit {
         keys.filter(|key| !segment.has_no_aborts || !key.ends_with(".txnindex")).collect()
     }
 
+    /// The end of the segments that follow the log start without a gap. Checks that they have all their objects.
+    pub fn stored_end(&self, store: &SimStore, index: i32) -> i64 {
+        let mut end = self.partitions[index as usize].log_start;
+        for (of, segment) in self.segments().filter(|(of, it)| of.id.partition == index && it.is_readable()) {
+            if (segment.start..segment.end).contains(&end) {
+                let missing = self.keys(of, segment).into_iter().find(|key| !store.objects.contains_key(key));
+                assert_eq!(missing, None, "the store lacks an object of {segment:?}");
+                end = segment.end;
+            }
+        }
+        end
+    }
+
     /// Checks that the records which have left any disk are in segments that have all their objects.
     pub fn check_store(&self, store: &SimStore) {
         for (index, known) in (0..).zip(&self.partitions) {
-            let mut end = known.log_start;
-            for (of, segment) in
-                self.segments().filter(|(of, it)| of.id.partition == index && it.is_readable())
-            {
-                if (segment.start..segment.end).contains(&end) {
-                    let missing =
-                        self.keys(of, segment).into_iter().find(|key| !store.objects.contains_key(key));
-                    assert_eq!(missing, None, "the store lacks an object of {segment:?}");
-                    end = segment.end;
-                }
-            }
+            let end = self.stored_end(store, index);
             assert!(
                 end >= known.local_start,
                 "offsets {end} to {} of {TOPIC}-{index} have left a disk, and are not in the store",
@@ -192,7 +197,9 @@ impl Audit {
         };
         let live: BTreeSet<String> = self.segments().flat_map(|(of, it)| self.keys(of, it)).collect();
         let dead = self.segments().find(is_dead).map(|(of, segment)| format!("{of}: {segment:?}"));
-        dead.or_else(|| store.objects.keys().find(|key| !live.contains(*key)).cloned())
+        let prefixes = [backup::prefix(&self.layout), backup::log::prefix(&self.layout)];
+        let is_of_backup = |key: &str| prefixes.iter().any(|prefix| key.starts_with(prefix));
+        dead.or_else(|| store.objects.keys().find(|key| !live.contains(*key) && !is_of_backup(key)).cloned())
     }
 
     /// Checks all replicas when the cluster has recovered, and that the log has what producers know.

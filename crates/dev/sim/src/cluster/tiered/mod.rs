@@ -5,9 +5,11 @@
 //!
 //! * [`actors`] – readers that begin again at the log start, a writer of transactions, and DeleteRecords
 //! * [`audit`] – what must be true after each event; [`committed`] – all batches that were ever committed
+//! * [`backup`] – what must be true of the backup, which runs with odd seeds
 
 mod actors;
 pub mod audit;
+mod backup;
 pub mod committed;
 #[cfg(test)]
 mod scripts;
@@ -33,7 +35,6 @@ const BROKER: Configs<'_> = &[
     ("remote.fetch.max.wait.ms", "100"),
     ("log.initial.task.delay.ms", "100"),
     ("log.retention.check.interval.ms", "300"),
-    ("klamm.remote.backup.interval.ms", "0"),
     // The writer of transactions has no coordinator.
     ("transaction.partition.verification.enable", "false"),
 ];
@@ -49,6 +50,13 @@ const CLEANING_ROUNDS_MAX: usize = 8;
 const OUTAGE_MAX_MS: u64 = 1_500;
 /// Maximum time in milliseconds between two batches of a producer, with which the copies keep up.
 const PAUSE_MAX_MS: u64 = 250;
+/// Number of events between two checks of the backup.
+const BACKUP_CHECK_STEPS: u64 = 100;
+const BACKUP_INTERVAL: &str = "klamm.remote.backup.interval.ms";
+
+fn has_backup(seed: u64) -> bool {
+    seed % 2 == 1
+}
 
 /// Runs `steps` events of `seed`, lets the cluster recover, and checks all records and objects.
 pub fn run_tiered(seed: u64, steps: u32, is_shown: bool) -> Outcome {
@@ -69,6 +77,11 @@ pub fn run_tiered(seed: u64, steps: u32, is_shown: bool) -> Outcome {
         }
         cluster.step(!is_calm);
         actors.act(&mut cluster);
+        if step.is_multiple_of(BACKUP_CHECK_STEPS)
+            && let Some(audit) = &cluster.audit
+        {
+            backup::check(audit, &cluster.store);
+        }
         if skips_at <= step && cluster.store.is_idle() {
             cluster.skip_grace_period();
             skips_at = u64::MAX;
@@ -77,6 +90,9 @@ pub fn run_tiered(seed: u64, steps: u32, is_shown: bool) -> Outcome {
     cluster.store.faults = StoreFaults::default();
     cluster.recover();
     actors.read_everything(&mut cluster);
+    if has_backup(seed) {
+        cluster.wait_for_complete_backup();
+    }
     cluster.wait_for_clean_store();
     actors.read_everything(&mut cluster);
     if let Some(audit) = &cluster.audit {
@@ -91,7 +107,9 @@ impl Cluster {
         let layout = [PLAIN, COMPRESSED, LOCAL][(seed % 3) as usize];
         let at_remote_end =
             ("follower.fetch.last.tiered.offset.enable", ["false", "true"][rng.below(2) as usize]);
-        let mut cluster = Cluster::with_store(BROKERS, &[layout, &[at_remote_end]].concat(), rng, is_shown);
+        let interval = (BACKUP_INTERVAL, if has_backup(seed) { "1000" } else { "0" });
+        let mut cluster =
+            Cluster::with_store(BROKERS, &[layout, &[at_remote_end, interval]].concat(), rng, is_shown);
         for machine in cluster.machines.values_mut().filter(|machine| machine.is_broker()) {
             machine.add_directories(&mut cluster.rng);
         }

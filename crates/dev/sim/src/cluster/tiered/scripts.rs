@@ -6,18 +6,19 @@ use klamm_metadata::image::PartitionRegistration;
 use klamm_records::BatchOptions;
 
 use super::committed::Folder;
-use super::{Configs, PLAIN};
+use super::{BACKUP_INTERVAL, Configs};
 use crate::cluster::member::CONTROLLER;
 use crate::cluster::network::{Delays, End};
 use crate::cluster::streams::TOPIC;
 use crate::cluster::{Cluster, requests};
-use crate::store::Mishap;
+use crate::store::{Mishap, URL};
 
 impl Cluster {
     /// Three brokers with the partition, and a fourth one that has the only replica of the metadata topic.
     fn with_partition(seed: u64, configs: Configs<'_>) -> Cluster {
         let is_shown = std::env::var_os("KLAMM_SIM_EVENTS").is_some();
-        let mut cluster = Cluster::with_store(4, PLAIN, SeededRng::new(seed), is_shown);
+        let mut cluster =
+            Cluster::with_store(4, &[URL, (BACKUP_INTERVAL, "0")], SeededRng::new(seed), is_shown);
         cluster.network.delays = Delays::default();
         cluster.recover();
         let mut create = requests::create(klamm_remote::METADATA_TOPIC, -1, -1, None);
@@ -159,6 +160,7 @@ fn a_former_leader_without_the_controller_deletes_nothing_by_its_old_retention()
 fn the_unfinished_upload_of_another_leader_is_deleted_only_when_it_is_replaced() {
     let mut cluster = Cluster::with_partition(1, &[]);
     let old = cluster.the_partition().leader;
+    cluster.store.faults.spares_owners = true;
     cluster.store.faults.always = Some(Mishap::Outage);
     cluster.append(0..10);
     cluster.run_for(1_000);
