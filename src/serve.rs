@@ -128,6 +128,7 @@ pub fn check(arguments: &ServeArguments) -> Result<ExitCode, CommandFault> {
         variables: &variables,
         formats: first_start(arguments, &variables, &machine),
         check_security: &check_files,
+        probe_store: if arguments.skip_store { None } else { Some(klamm_assembly::probe_store) },
         memory: available_memory(),
         processors: std::thread::available_parallelism().map_or(1, usize::from),
     };

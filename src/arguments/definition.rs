@@ -161,6 +161,9 @@ pub struct ServeArguments {
     /// would no longer work
     #[arg(long, verbatim_doc_comment)]
     pub check: bool,
+    /// With --check: do not test the store of tiered storage, which writes and deletes a small object
+    #[arg(long, requires = "check")]
+    pub skip_store: bool,
     /// Format the log directories unless they are formatted: for CLUSTER_ID, or for a new cluster if this node is its only
     /// controller
     #[arg(long)]

@@ -129,3 +129,23 @@ fn the_exit_code_tells_what_a_start_would_do() {
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains("Could not be read:"), "{text}");
 }
+
+#[test]
+fn the_store_is_tested_and_left_as_it_was() {
+    let node = configured(&[]);
+    let store = node.dir.path().join("store");
+    let url = format!("klamm.remote.storage.url={}", store.display());
+    let expect = |more: &[&str], status: i32, part: &str| {
+        let (code, text) = check(&[&[node.file.as_str(), "--override", url.as_str()][..], more].concat());
+        assert!(code == Some(status) && text.contains(part), "{text}");
+    };
+    expect(&[], 0, "the first start creates the store's directory");
+    fs::create_dir(&store).expect("the check has not created it");
+    expect(&[], 0, "can list, write, read and delete objects");
+    expect(&["--override", "klamm.remote.storage.read.only=true"], 0, "can list objects");
+    fs::remove_dir(&store).expect("it is empty");
+
+    fs::write(&store, "").expect("a file");
+    expect(&[], 3, "Tiered storage and the backup do not work");
+    expect(&["--skip-store"], 0, "ready for Klamm");
+}

@@ -65,6 +65,8 @@ MISTAKES: list[tuple[object, str]] = [
     ({"auth": {"secretName": "s", "users": [{"name": "ann", "acls": [{"operation": "read", "deny": True}]}]}}, "names no topic"),
     ({"racks": {"enabled": True}}, "from 1.35 on"),
     ({"tieredStorage": {"url": "https://bucket.test"}}, "/tieredStorage/url"),
+    ({"tieredStorage": {"backupSecretName": "s"}}, "need tieredStorage.url"),
+    ({"tieredStorage": {"url": "gs://b", "secretName": "s"}}, "has keys for S3"),
     ({"tieredStorage": {"region": "r"}}, "need tieredStorage.url"),
     ({"tieredStorage": {"secretName": "s"}}, "need tieredStorage.url"),
     ({"tieredStorage": {"url": "s3://b", "secretName": "s", "serviceAccountAnnotations": {"a": "b"}}}, "either from secretName"),
@@ -249,10 +251,14 @@ class Suite:
         # Both kinds of nodes know the bucket; only brokers get its credentials.
         credentials: list[tuple[dict[str, object], str]] = [
             ({"secretName": "s"}, "key: AWS_SECRET_ACCESS_KEY"), ({"secretName": "s"}, "serviceAccountName: default"),
+            ({"backupSecretName": "s"}, "key: KLAMM_BACKUP_SECRET"),
             ({"serviceAccountAnnotations": {"a": "b"}}, "serviceAccountName: klamm")]
         for store, expected in credentials:
             done = self.kubelet.api.helm("template", "klamm", {"controllers": {"separate": True}, "tieredStorage": {"url": "s3://b/p", **store}}, "--no-hooks")
             assert done.stdout.count("klamm.remote.storage.url=s3://b/p") == 2 and done.stdout.count(expected) == 1, done
+        for url in ("s3://b", "gs://b/p", "az://b/p"):
+            done = self.kubelet.api.helm("template", "klamm", {"tieredStorage": {"url": url}})
+            assert "--skip-store" in done.stdout, done
 
     def bucket(self) -> None:
         """An upgrade can neither change nor remove tieredStorage.url while the annotation exists. No pod starts."""

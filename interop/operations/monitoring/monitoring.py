@@ -48,6 +48,7 @@ CASES = {
     "KlammRemoteCopyBehind": of('klamm_remote_copy_due_bytes', "100x99", "0+10x99", {REMOTE % "copybytes": "0+10x99"}),
     "KlammRemoteReadsFailing": of(REMOTE % "fetcherrors", "0x83 3x15", "0x75 1+1x23"),
     "KlammRemoteDeletionFailing": of(REMOTE % "deleteerrors", "0x60 1+1x38", "0+1x99"),
+    "KlammBackupBehind": of("klamm_remote_backup_age_seconds", "120x80 180+60x18", "0+60x99", {"klamm_remote_backup_interval_seconds": "60x99"}),
 }
 
 
@@ -78,9 +79,12 @@ def test_nodes(home: pathlib.Path) -> None:
             return json.load(response)["data"]["result"]
 
     (store := home / "store").mkdir()
-    with Cluster(home, ports, ports, settings=["klamm.log.dir.reserve.bytes=0", "offsets.topic.num.partitions=3", f"klamm.remote.storage.url={store}"],
+    with Cluster(home, ports, ports, settings=["klamm.log.dir.reserve.bytes=0", "offsets.topic.num.partitions=3", f"klamm.remote.storage.url={store}",
+                                               "klamm.remote.backup.interval.ms=1000"],
                  own={node: [f"klamm.http.listener=127.0.0.1:{port}"] for node, port in ports.items()}) as cluster:
         for words in ("topic create t --replication-factor 3 -b", "record produce t x -b", "config set topic t flush.messages=1 -b", "record produce t y -b",
+                      # The backup begins with the first tiered topic.
+                      "topic create tiered -b", "config set topic tiered remote.storage.enable=true --yes -b",
                       "kafka-console-consumer --topic t --group g --from-beginning --max-messages 2 --bootstrap-server"):
             subprocess.run([os.environ["KLAMM_BIN"], *words.split(), cluster.bootstrap], check=True, capture_output=True)
         line = ["prometheus", f"--config.file={file}", f"--storage.tsdb.path={home}/series", f"--web.listen-address=127.0.0.1:{own}"]

@@ -82,7 +82,7 @@ external:
 
 tieredStorage:
   # s3://BUCKET or s3://BUCKET/PREFIX lets topics with remote.storage.enable=true keep their old segments there. Fixed
-  # once it is set.
+  # once it is set. gs:// and az:// name Google Cloud Storage and Azure Blob Storage.
   url: ""
   # The URL of the service, if it is not Amazon S3.
   endpoint: ""
@@ -92,6 +92,9 @@ tieredStorage:
   # In place of the Secret: gives the brokers a ServiceAccount with these annotations, for a web identity such as
   # eks.amazonaws.com/role-arn. With neither, they use the role of their machine.
   serviceAccountAnnotations: {}
+  # A Secret with KLAMM_BACKUP_SECRET, which becomes klamm.remote.backup.secret. Keep a copy outside of the cluster:
+  # `klamm restore` needs it.
+  backupSecretName: ""
 
 console:
   enabled: true

@@ -23,11 +23,15 @@ struct Tiered {
 impl Tiered {
     /// The topic `t` with three records that are only in the store.
     fn start() -> Tiered {
+        Tiered::with("")
+    }
+
+    fn with(options: &str) -> Tiered {
         let (home, metrics_port) = (TempDir::new().unwrap(), free_port());
         let store = home.path().join("store");
         std::fs::create_dir(&store).unwrap();
         let dev = Dev::with(&format!(
-            "--tiered --override 'klamm.remote.storage.url={}' --override klamm.http.listener=127.0.0.1:{metrics_port}",
+            "--tiered --override 'klamm.remote.storage.url={}' --override klamm.http.listener=127.0.0.1:{metrics_port} {options}",
             store.display()
         ));
         dev.ok("topic create t -p 1");
@@ -67,6 +71,7 @@ fn commands_and_metrics_show_the_remote_part() {
     let found = partition(&dev.ok("topic describe t -o json"));
     assert!(found["start_offset"] == 0 && found["last_copied_offset"] == 2, "{found}");
     assert!(dev.ok("topic describe t").contains("LOCAL-START"));
+    dev.until("topic describe t -o json", |text| partition(text)["remote_size_bytes"].as_i64() > Some(0));
     assert_eq!(dev.ok("record consume t --format %v"), "abc");
     assert!(dev.ok("doctor").contains("no problem found in 1 tiered topic"));
     for name in ["remotecopybytes_total", "remotefetchbytes_total", "remotelogsizebytes"] {
@@ -112,4 +117,31 @@ fn the_doctor_finds_records_that_are_not_copied() {
     std::fs::remove_file(&tiered.store).unwrap();
     std::fs::rename(tiered.store.with_extension("away"), &tiered.store).unwrap();
     dev.until("doctor", |text| !text.contains("has not copied"));
+}
+
+#[test]
+fn the_doctor_shows_the_backup_and_finds_missing_objects() {
+    let tiered = Tiered::with("--override klamm.remote.backup.interval.ms=100");
+    let dev = &tiered.dev;
+    tiered.wait_for_metric("klamm_remote_backup_age_seconds", true);
+    dev.until("doctor", |text| text.contains("the backup of broker 1 is"));
+    let compare = format!("doctor --from '{}'", tiered.store.display());
+    dev.until(&compare, |text| {
+        text.contains("has all listed segments") && text.contains("the recovery point is")
+    });
+
+    for entry in std::fs::read_dir(&tiered.store).unwrap().map(Result::unwrap) {
+        if entry.file_name().to_string_lossy().starts_with("t-") {
+            std::fs::remove_dir_all(entry.path()).unwrap();
+        }
+    }
+    let ran = dev.run(&compare);
+    assert!(ran.status == 1 && ran.stdout.contains("t-0 (offsets 0 to"), "{}", ran.stdout);
+
+    std::fs::rename(&tiered.store, tiered.store.with_extension("away")).unwrap();
+    dev.ok("record produce t d");
+    tiered.wait_for_metric("klamm_remote_backup_errors_total", true);
+    dev.until("doctor", |text| {
+        text.contains("has been behind") && !text.contains("no problem found in 1 tiered")
+    });
 }

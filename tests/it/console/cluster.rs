@@ -48,6 +48,8 @@ fn a_node_has_sampled_its_traffic_before_the_first_request() {
     assert_eq!((&overview["topics"], &overview["missing"]), (&json!(1), &json!([])));
     assert_eq!(overview["directories"][0]["forecast"]["trend"], "unknown");
     assert_eq!(api.get("/nodes/1").ok()["directories"][0]["largest_topics"][0]["name"], "orders");
+    assert!(api.get("/nodes/1").ok().get("backup").unwrap().is_null());
+    assert!(api.get("/topics/orders").ok().get("remote_size_bytes").unwrap().is_null());
     let activity = api.get("/nodes/1/activity").ok();
     assert!(each(&activity["requests"], "api").as_array().unwrap().contains(&json!("Produce")), "{activity}");
     for target in ["/nodes/2", "/nodes/2/activity", "/cluster/history?node=2"] {

@@ -4,7 +4,7 @@
 //! * `boot` – the order of starting and stopping; `fault` – why it does not start
 //! * `security` – TLS and SASL of the listeners and of connections to other nodes
 //! * `registry` – runs the Schema Registry, next to a broker or alone; `console` – runs the web console
-//! * `store` – carries out the requests of tiered storage
+//! * `store` – carries out the requests of tiered storage; `store_probe` – tests the store without a start
 //! * `http` – serves metrics and health checks; `thread_dump` – prints threads and requests in progress at SIGQUIT
 
 mod boot;
@@ -14,6 +14,7 @@ mod http;
 mod registry;
 mod security;
 mod store;
+mod store_probe;
 mod thread_dump;
 
 pub use boot::{available_memory, serve};
@@ -23,6 +24,7 @@ pub use klamm_process::signals::{INPUT_END_VARIABLE, NOHUP_VARIABLE, StoppedBy, 
 pub use registry::{check_validation, registry_properties, serve_registry};
 pub use security::{check_security, properties_of_variables};
 pub use store::check_store;
+pub use store_probe::probe_store;
 
 // Used by the `klamm` program, which depends on this crate and the server only.
 pub use klamm_base::rng::{Rng, random_uuid};

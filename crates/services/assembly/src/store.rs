@@ -18,7 +18,7 @@ use crate::fault::ServerFault;
 
 const LOGGER: &str = "kafka.log.remote.RemoteLogManager";
 /// Name of [`Environment::directory_note`] in the first log directory. Kafka ignores files there that it does not know.
-const DIRECTORY_NOTE: &str = "remote-storage-directory";
+pub const DIRECTORY_NOTE: &str = "remote-storage-directory";
 
 /// Dropping it gives up all requests and ends the threads. Nothing waits for that, because a file system may hang.
 pub struct StoreThread {

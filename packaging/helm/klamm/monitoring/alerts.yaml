@@ -203,3 +203,14 @@ groups:
           description: >-
             Expired records stay in the store, although consumers no longer get them. The node's log names the object and
             the cause; check the permission s3:DeleteObject, and locks of objects. The broker keeps trying.
+      - alert: KlammBackupBehind
+        expr: >-
+          klamm_remote_backup_age_seconds{job=~".*klamm.*"}
+          > 3 * klamm_remote_backup_interval_seconds{job=~".*klamm.*"} + 60
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The backup of {{ $labels.instance }} is {{ $value | humanizeDuration }} old"
+          description: >-
+            A restore would lack newer records and group offsets. `klamm doctor` and the node's log have the cause, such
+            as wrong credentials or a topic that another cluster owns. The first copy of a large topic can also take this long.

@@ -51,9 +51,11 @@
 {{- $store := include "klamm.store" . | fromJson }}
 {{- if and (or $store.endpoint $store.region) (not $store.url) }}
 {{- fail "tieredStorage.endpoint and tieredStorage.region need tieredStorage.url" }}
+{{- else if and $store.secretName (regexMatch "^(gs|az):" (default "" $store.url)) }}
+{{- fail "tieredStorage.secretName has keys for S3; gs:// and az:// use the identity of the pod or its machine" }}
 {{- else if and $store.secretName $store.serviceAccountAnnotations }}
 {{- fail "tieredStorage takes credentials either from secretName or from serviceAccountAnnotations" }}
-{{- else if and (or $store.secretName $store.serviceAccountAnnotations) (not $store.url) (not (hasKey $values.config "remote.log.storage.manager.class.name")) }}
+{{- else if and (or $store.secretName $store.backupSecretName $store.serviceAccountAnnotations) (not $store.url) (not (hasKey $values.config "remote.log.storage.manager.class.name")) }}
 {{- fail "the credentials in tieredStorage need tieredStorage.url, or the settings of Aiven's plug-in in config" }}
 {{- end }}
 
@@ -118,7 +120,7 @@
 {{- $ownUsers := include "klamm.connect" . | fromJson | empty | ternary (list "klamm-node") (list "klamm-node" "klamm-connect") }}
 {{- $passwords := $ownUsers }}
 {{- range $values.auth.users }}{{ $passwords = append $passwords .name }}{{ end }}
-{{- range list (list $values.tls.secretName (list "tls.crt" "tls.key" "ca.crt")) (list $values.auth.secretName $passwords) (list $store.secretName (list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY")) }}
+{{- range list (list $values.tls.secretName (list "tls.crt" "tls.key" "ca.crt")) (list $values.auth.secretName $passwords) (list $store.secretName (list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY")) (list $store.backupSecretName (list "KLAMM_BACKUP_SECRET")) }}
 {{- $keys := last . }}
 {{- with $secret := and (first .) (lookup "v1" "Secret" $.Release.Namespace (first .)) }}
 {{- range $keys }}

@@ -19,7 +19,9 @@
 {{- $variables = printf "%s EXTERNAL_TYPE=%s EXTERNAL_HOST=%s EXTERNAL_PORT=%d" $variables . (squote $.Values.external.host) (int $.Values.external.port) }}
 {{- end }}
 {{- $base := printf "cat >$base <<'END'%s\nEND" (include "klamm.properties" (dict "root" . "role" "broker")) }}
-{{- $check := printf "CLUSTER_ID=%s klamm serve --check $file || (($? == 3))" (include "klamm.clusterId" .) }}
+{{- /* Only brokers have the credentials of the store. */}}
+{{- $flags := regexMatch "remote[.](log[.])?storage" $base | ternary "--check --skip-store" "--check" }}
+{{- $check := printf "CLUSTER_ID=%s klamm serve %s $file || (($? == 3))" (include "klamm.clusterId" .) $flags }}
 {{ include "klamm.job" (dict "root" . "name" "check" "hooks" "pre-install,pre-upgrade" "weight" -1 "script" (list $variables $base (.Files.Get "scripts/settings") $check | join "\n")) }}
 {{- end }}
 

@@ -93,6 +93,9 @@ spec:
             - {name: EXTERNAL_PORT, value: {{ $values.external.port | quote }}}
             - {name: EXTERNAL_TYPE, value: {{ $values.external.type }}}
             {{- end }}
+            {{- if and (eq $role "broker") $store.backupSecretName }}
+            - {name: KAFKA_KLAMM_REMOTE_BACKUP_SECRET, valueFrom: {secretKeyRef: {name: {{ $store.backupSecretName | quote }}, key: KLAMM_BACKUP_SECRET}}}
+            {{- end }}
             {{- if and (eq $role "broker") $store.secretName }}
             {{- range list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY" }}
             - {name: {{ . }}, valueFrom: {secretKeyRef: {name: {{ $store.secretName | quote }}, key: {{ . }}}}}

@@ -21,6 +21,7 @@ mod reassignment;
 mod record;
 pub(crate) mod restore;
 mod schema;
+mod store_flags;
 mod stray;
 mod topic;
 mod transaction;

@@ -1,4 +1,4 @@
-//! The sizes of replicas on disk.
+//! The sizes of replicas on disk, and of partitions in remote storage.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,6 +15,7 @@ use crate::FaultKind;
 pub struct Sizes {
     /// Bytes by partition and broker.
     replicas: BTreeMap<TopicPartition, BTreeMap<i32, i64>>,
+    remote: BTreeMap<TopicPartition, i64>,
     pub missing: Vec<Missing>,
 }
 
@@ -45,6 +46,9 @@ impl Sizes {
             let name = Arc::<str>::from(topic.name);
             for replica in topic.partitions.into_iter().filter(|replica| !replica.is_future_key) {
                 let id = TopicPartition::new(name.clone(), replica.partition_index);
+                if replica.klamm_remote_size >= 0 {
+                    self.remote.insert(id.clone(), replica.klamm_remote_size);
+                }
                 self.replicas.entry(id).or_default().insert(broker, replica.partition_size);
             }
         }
@@ -52,6 +56,11 @@ impl Sizes {
 
     pub fn of_replica(&self, id: &TopicPartition, broker: i32) -> Option<i64> {
         self.replicas.get(id)?.get(&broker).copied()
+    }
+
+    /// `None` unless the partition is tiered, and its leader is Klamm.
+    pub fn in_remote_storage(&self, id: &TopicPartition) -> Option<i64> {
+        self.remote.get(id).copied()
     }
 
     /// The size of the largest replica.
@@ -71,7 +80,7 @@ fn requests(layout: &Layout, partitions: &[TopicPartition]) -> BTreeMap<i32, Des
     let topic = |(name, partitions): (&str, _)| DescribableLogDirTopic { topic: name.to_owned(), partitions };
     let requests = asked.into_iter().map(|(broker, topics)| {
         let topics = Some(topics.into_iter().map(topic).collect());
-        (broker, DescribeLogDirsRequest { topics, ..Default::default() })
+        (broker, DescribeLogDirsRequest { topics, klamm_remote: true, ..Default::default() })
     });
     requests.collect()
 }

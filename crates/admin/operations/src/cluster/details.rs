@@ -9,6 +9,7 @@ use klamm_client_core::admin::log_dirs::LogDirDescription;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::backup::BrokerBackup;
 use super::directories::{self, Directory};
 use super::nodes;
 use crate::Result;
@@ -22,6 +23,8 @@ pub struct BrokerDetails {
     pub id: i32,
     pub directories: Vec<DirectoryContents>,
     pub features: Vec<Feature>,
+    /// Null if the broker saves nothing for `klamm restore`.
+    pub backup: Option<BrokerBackup>,
     pub missing: Vec<Missing>,
 }
 
@@ -57,15 +60,25 @@ pub struct Feature {
 /// There is no such broker, or it is fenced.
 pub async fn describe(cluster: &Cluster, id: i32) -> Result<BrokerDetails> {
     nodes::unfenced(&nodes::registered(cluster).await?.nodes, id)?;
-    let (directories, features) = tokio::join!(
+    let backup = async {
+        let broker = cluster.node(id).await?;
+        BrokerBackup::ask(&broker).await
+    };
+    let (directories, features, backup) = tokio::join!(
         ask::within(TIME_LIMIT, directories::describe(cluster, id)),
-        ask::within(TIME_LIMIT, describe_features(cluster, Some(id)))
+        ask::within(TIME_LIMIT, describe_features(cluster, Some(id))),
+        ask::within(TIME_LIMIT, backup)
     );
     let mut missing = Vec::new();
     let directories = ask::optional(directories, "log directories", &mut missing).unwrap_or_default();
+    // Both use the same request, so a fault that they share is reported once.
+    let backup = match missing.is_empty() {
+        true => ask::optional(backup, "the state of the backup", &mut missing).flatten(),
+        false => backup.unwrap_or_default(),
+    };
     let features = ask::optional(features, "features", &mut missing).map(listed).unwrap_or_default();
     let directories = directories.iter().map(|directory| contents(id, directory)).collect();
-    Ok(BrokerDetails { id, directories, features, missing })
+    Ok(BrokerDetails { id, directories, features, backup, missing })
 }
 
 fn contents(node_id: i32, described: &LogDirDescription) -> DirectoryContents {

@@ -3,10 +3,11 @@
 //! - [`state`]: what the brokers and the controller report, made of [`nodes`], [`partitions`], [`quorum`] and
 //!   [`directories`]; [`survey`]: asks for it
 //! - [`problems`]: judges it; [`unclean`]: what unclean elections would cost
-//! - [`details`]: more about one broker
+//! - [`details`]: more about one broker; [`backup`]: how current its backup is
 //! - [`history`]: throughput from samples of counters; [`forecast`]: when a disk will be full
 //! - [`permissions`]: what the user may see; [`settings`]: one setting of many resources; `words`: figures in sentences
 
+pub mod backup;
 pub mod details;
 pub mod directories;
 pub mod forecast;

@@ -20,7 +20,8 @@ pub const DISK_TIME_LIMIT: Duration = Duration::from_secs(600);
 
 /// The log directories of a broker with their `-stray` directories, in as much `detail` as the request defines.
 pub async fn describe(cluster: &Cluster, broker: i32, detail: i8) -> Result<Vec<DescribeLogDirsResult>> {
-    let request = DescribeLogDirsRequest { topics: Some(Vec::new()), klamm_strays: detail };
+    let request =
+        DescribeLogDirsRequest { topics: Some(Vec::new()), klamm_strays: detail, klamm_remote: false };
     let (response, _) = cluster.node(broker).await?.call_within(&request, i16::MAX, DISK_TIME_LIMIT).await?;
     ClientFault::check(response.error_code, None)?;
     Ok(response.results)

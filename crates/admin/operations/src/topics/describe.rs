@@ -22,6 +22,8 @@ pub struct TopicDetails {
     /// Whether the topic uses remote storage. Its sizes are then those on the brokers' disks. Null if the settings of
     /// the topic cannot be read.
     pub tiered: Option<bool>,
+    /// Size of the remote segments. Null if that of a partition is.
+    pub remote_size_bytes: Option<i64>,
     /// The live brokers, and others that have a replica.
     pub brokers: Vec<TopicBroker>,
     pub partitions: Vec<PartitionDetails>,
@@ -42,6 +44,8 @@ pub struct PartitionDetails {
     pub end_offset: Option<i64>,
     /// Size of the largest replica.
     pub size_bytes: Option<i64>,
+    /// Size of the remote segments. Null unless the topic is tiered, and the leader is Klamm.
+    pub remote_size_bytes: Option<i64>,
     /// The first one is the preferred leader.
     pub replicas: Vec<Replica>,
 }
@@ -100,6 +104,7 @@ pub async fn describe(cluster: &Cluster, name: &str) -> Result<TopicDetails> {
         topic: summary,
         id: topic.id.to_string(),
         tiered: remote.is_tiered,
+        remote_size_bytes: ids.iter().map(|id| usage.sizes.in_remote_storage(id)).sum(),
         brokers: TopicBrokers::of(&layout).items,
         partitions: partitions.collect(),
         missing: [usage.missing(), remote.missing()].concat(),
@@ -134,6 +139,7 @@ impl Observed<'_> {
             last_copied_offset: self.remote.last_copied(self.id),
             end_offset: range.map(|range| range.end),
             size_bytes: self.usage.sizes.of_partition(self.id),
+            remote_size_bytes: self.usage.sizes.in_remote_storage(self.id),
             replicas: self.partition.replicas.iter().map(replica).collect(),
         }
     }

@@ -68,6 +68,18 @@ pub fn write(text: &mut Text, metrics: &TieringMetrics, max: usize) {
     text.number("klamm_remote_cache_bytes", "Memory for data from remote storage.", metrics.cache_bytes);
     text.number("klamm_remote_cache_max_bytes", "Limit of that memory.", metrics.cache_bytes_max);
     text.number("klamm_remote_cache_loads", "Reads of the store that are running.", metrics.cache_loads);
+
+    if let Some(age_ms) = metrics.backup.age_ms {
+        let help = "Age of the oldest part of the backup that this broker saves.";
+        text.number("klamm_remote_backup_age_seconds", help, age_ms as f64 / 1000.0);
+    }
+    let interval = metrics.backup_interval_ms as f64 / 1000.0;
+    text.number("klamm_remote_backup_interval_seconds", "Interval of the backup; 0 if it is off.", interval);
+    text.total(
+        "klamm_remote_backup_errors",
+        "Failed attempts to save a part of the backup.",
+        metrics.backup.errors,
+    );
 }
 
 /// Adds the total, and a sample for each topic.
@@ -85,6 +97,21 @@ mod tests {
     use super::super::meters::Meters;
     use super::super::text::Format;
     use super::*;
+
+    #[test]
+    fn only_a_broker_that_saves_something_has_an_age() {
+        let written = |age_ms| {
+            let mut metrics = TieringMetrics::default();
+            metrics.backup.age_ms = age_ms;
+            metrics.backup.errors = 2;
+            let mut text = Text::new(Format::Prometheus);
+            write(&mut text, &metrics, 1);
+            text.finish()
+        };
+        assert!(written(Some(1500)).contains("\nklamm_remote_backup_age_seconds 1.5\n"));
+        assert!(!written(None).contains("backup_age"));
+        assert!(written(None).contains("\nklamm_remote_backup_errors_total 2\n"));
+    }
 
     #[test]
     fn each_series_has_a_name_in_both_dialects() {

@@ -12,6 +12,9 @@ pub struct DescribeLogDirsRequest {
     /// field.
     #[kafka(versions = "2+", tag = 19276, tagged = "2+", ignorable)]
     pub klamm_strays: i8,
+    /// Also asks for the state of the backup and for remote sizes. Kafka skips the field.
+    #[kafka(versions = "2+", tag = 19277, tagged = "2+", ignorable)]
+    pub klamm_remote: bool,
 }
 
 /// Asks for the names, topic ids and sizes of the `-stray` directories.
@@ -33,6 +36,21 @@ pub struct DescribeLogDirsResponse {
     #[kafka(versions = "3+", ignorable)]
     pub error_code: i16,
     pub results: Vec<DescribeLogDirsResult>,
+    #[kafka(versions = "2+", tag = 19276, tagged = "2+")]
+    pub klamm_backup: BackupState,
+}
+
+/// How current a broker's part of the backup is.
+#[derive(Clone, Debug, PartialEq, Message)]
+pub struct BackupState {
+    /// 0 unless the request has `klamm_remote`, and the broker writes a backup.
+    pub interval_ms: i64,
+    /// -1 while the broker has nothing to save.
+    #[kafka(default = -1)]
+    pub age_ms: i64,
+    /// Why the last attempt to save some part has failed.
+    #[kafka(nullable = "0+", default = null)]
+    pub failure: Option<String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Message)]
@@ -101,4 +119,7 @@ pub struct DescribeLogDirsPartition {
     pub partition_size: i64,
     pub offset_lag: i64,
     pub is_future_key: bool,
+    /// The size of the remote segments; -1 unless the request has `klamm_remote`, and the broker leads a tiered partition.
+    #[kafka(versions = "2+", default = -1, tag = 19276, tagged = "2+", ignorable)]
+    pub klamm_remote_size: i64,
 }

@@ -196,6 +196,7 @@ const CRATES: &[Entry] = &[
             "access",
             "server",
             "registry",
+            "remote",
             "console",
         ],
     ),

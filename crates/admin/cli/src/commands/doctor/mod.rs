@@ -3,10 +3,13 @@
 //! - `check`: results; `visit`: the steps to one address; `network`: names and ports; `greeting`: what listens there
 //! - `brokers`: advertised addresses; `cluster`: controller, clock and coordinators; `access`: a topic and a group
 //! - `tiering`, `copy_lag`: tiered storage; `tiered_topic`: what these two know of a topic
+//! - `backup`: what brokers say about their backup; `bucket`: what the store has
 //! - `queues`: share groups; `strays`: directories that brokers have set aside; `requests`: what these send
 
 mod access;
+mod backup;
 mod brokers;
+mod bucket;
 mod check;
 mod cluster;
 mod copy_lag;
@@ -26,6 +29,7 @@ use klamm_client_core::runtime::concurrent::join_all;
 use rustix::process::{Resource, getrlimit};
 use serde::Serialize;
 
+use super::store_flags::StoreFlags;
 use crate::client::{BOOTSTRAP, Target};
 use crate::context::Context;
 use crate::exit::Done;
@@ -42,6 +46,7 @@ const OPEN_FILES_MIN: u64 = 1024;
 #[derive(Args)]
 #[command(
     after_help = "Run it where the client runs, with the client's settings. It changes nothing in the cluster.\n\
+                        With --from or --server-properties, it also compares the store with the list of segments.\n\
                         The exit status is 1 if a check fails.\n\n\
                         Example:\n  klamm doctor --command-config client.properties --topic orders --group billing"
 )]
@@ -52,6 +57,8 @@ pub struct Flags {
     /// Also check the permission to join this group, and check no other share group
     #[arg(short, long, value_name = "GROUP")]
     group: Option<String>,
+    #[command(flatten)]
+    store: StoreFlags,
 }
 
 #[derive(Serialize)]
@@ -64,7 +71,7 @@ struct Report {
 pub async fn run(flags: Flags, context: &Context) -> Done {
     let target = context.target()?;
     let mut checks = match Client::new(target, context.flags.timeout.unwrap_or(STEP_TIMEOUT)) {
-        Ok(client) => [vec![settings(target, &client)], examine(&client, &flags).await].concat(),
+        Ok(client) => [vec![settings(target, &client)], examine(&client, &flags, context).await].concat(),
         Err(fault) => vec![Check::failed("settings", fault, "Correct the client's properties.")],
     };
     checks.push(open_files());
@@ -72,7 +79,7 @@ pub async fn run(flags: Flags, context: &Context) -> Done {
     context.show(&report, |page| describe(page, &report.checks))
 }
 
-async fn examine(client: &Client, flags: &Flags) -> Vec<Check> {
+async fn examine(client: &Client, flags: &Flags, context: &Context) -> Vec<Check> {
     let (mut checks, entrance) = enter(client).await;
     let Some(entrance) = entrance else { return checks };
     let (of_brokers, brokers) = brokers::examine(client, &entrance).await;
@@ -85,11 +92,24 @@ async fn examine(client: &Client, flags: &Flags) -> Vec<Check> {
         checks.push(access::group(&brokers, group).await);
     }
     checks.extend(queues::examine(&entrance, &brokers, flags.group.as_deref()).await);
-    checks.extend(tiering::examine(&brokers, flags.topic.as_deref()).await);
+    checks.extend(tiered_storage(&brokers, flags, context).await);
     checks.extend(strays::examine(&brokers).await);
     // Last: without a controller, the request gets no response, and its connection is closed.
     checks.extend(cluster::controller(&entrance.connection).await);
     checks
+}
+
+async fn tiered_storage(brokers: &[brokers::Broker], flags: &Flags, context: &Context) -> Vec<Check> {
+    let mut of_topics = tiering::examine(brokers, flags.topic.as_deref()).await;
+    let mut of_store = backup::examine(brokers).await;
+    if flags.store.is_given() {
+        of_store.extend(bucket::examine(&flags.store, flags.topic.as_deref(), context).await);
+    }
+    // "No problem found" would contradict the lines after it.
+    if of_store.iter().any(|check| check.verdict != Verdict::Ok) {
+        of_topics.retain(|check| check.verdict != Verdict::Ok);
+    }
+    [of_topics, of_store].concat()
 }
 
 /// Visits all bootstrap servers. One that works is enough for a client, so the others cause only warnings then.

@@ -35,7 +35,8 @@ pub async fn examine(brokers: &[Broker]) -> Vec<Check> {
 
 /// The path and the size of each directory.
 async fn find(broker: &Broker) -> Result<Vec<(String, i64)>, ClientFault> {
-    let request = DescribeLogDirsRequest { topics: Some(Vec::new()), klamm_strays: STRAY_SIZES };
+    let request =
+        DescribeLogDirsRequest { topics: Some(Vec::new()), klamm_strays: STRAY_SIZES, klamm_remote: false };
     let response = broker.connection.call(&request).await?;
     ClientFault::check(response.error_code, None)?;
     let mut strays = Vec::new();

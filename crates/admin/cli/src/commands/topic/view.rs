@@ -114,6 +114,9 @@ fn show_topic(page: &mut Page, Description { details, settings }: &Description) 
     }
     let size = if is_tiered { "Local size" } else { "Size" };
     page.field("Records", topic.records).field(size, topic.size_bytes.map(bytes));
+    if is_tiered {
+        page.field("Remote size", details.remote_size_bytes.map(bytes));
+    }
     if !settings.is_empty() {
         page.section("Settings");
     }
@@ -147,5 +150,6 @@ fn show_partitions(page: &mut Page, partitions: &[PartitionDetails], is_tiered: 
         .column_if(is_tiered, "LAST-COPIED", |row| row.last_copied_offset)
         .column("END", |row| row.end_offset)
         .column(if is_tiered { "LOCAL-SIZE" } else { "SIZE" }, |row| row.size_bytes.map(bytes))
+        .column_if(is_tiered, "REMOTE-SIZE", |row| row.remote_size_bytes.map(bytes))
         .column("HEALTH", |row| Cell::text(health(row.health).0).tone(health(row.health).1));
 }

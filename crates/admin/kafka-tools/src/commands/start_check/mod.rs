@@ -26,6 +26,9 @@ use klamm_settings::{Settings, SettingsFault, SettingsFindings, table};
 use klamm_tool_base::Environment;
 use report::{Report, Section};
 
+/// Tests the store of tiered storage, if there is one. Returns a line for the report, or why the store refuses the node.
+pub type StoreProbe = fn(&Settings) -> Option<Result<String, String>>;
+
 /// The configuration of a node.
 pub struct Configuration<'a> {
     /// The file, or what replaces it, for messages.
@@ -38,6 +41,8 @@ pub struct Configuration<'a> {
     pub formats: Option<crate::commands::storage::fresh::FirstStart<'a>>,
     /// Reads key stores and logins as a start does, and returns why they cannot be used.
     pub check_security: &'a dyn Fn(&Settings) -> Vec<String>,
+    /// `None` if the store must not be contacted.
+    pub probe_store: Option<StoreProbe>,
     /// The bytes that the process may use.
     pub memory: Option<u64>,
     /// The number of processors that it may use.
@@ -58,6 +63,11 @@ pub fn run(configuration: &Configuration<'_>, env: &mut Environment<'_>) -> io::
     if let Ok(settings) = Settings::from_properties(configuration.properties, &[]) {
         for cause in (configuration.check_security)(&settings) {
             report.add(Section::Refused, &cause, None);
+        }
+        match configuration.probe_store.and_then(|probe| probe(&settings)) {
+            Some(Ok(line)) => report.note(line),
+            Some(Err(cause)) => report.add(Section::Store, &cause, None),
+            None => {}
         }
         for line in
             settings.security_warnings(ConnectionOptions::of(configuration.variables).trust_store.is_some())

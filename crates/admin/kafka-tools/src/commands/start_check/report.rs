@@ -11,6 +11,7 @@ const WIDTH: usize = 110;
 pub enum Section {
     Refused,
     Unreadable,
+    Store,
     Data,
     Environment,
     Reporters,
@@ -19,9 +20,10 @@ pub enum Section {
 }
 
 impl Section {
-    const ALL: [Section; 7] = [
+    const ALL: [Section; 8] = [
         Section::Refused,
         Section::Unreadable,
+        Section::Store,
         Section::Data,
         Section::Environment,
         Section::Reporters,
@@ -33,6 +35,7 @@ impl Section {
         match self {
             Section::Refused => "Klamm does not start because of:",
             Section::Unreadable => "Could not be read:",
+            Section::Store => "Tiered storage and the backup do not work:",
             Section::Data => "In the data directories, and no longer works:",
             Section::Environment => "In the environment, and ignored:",
             Section::Reporters => "Metrics reporters, which are Java classes and stop working:",
@@ -107,8 +110,10 @@ impl Report {
     }
 
     fn result(&self) -> (u8, String) {
-        let losses =
-            self.count(Section::Data) + self.count(Section::Environment) + self.count(Section::Reporters);
+        let losses = self.count(Section::Store)
+            + self.count(Section::Data)
+            + self.count(Section::Environment)
+            + self.count(Section::Reporters);
         match (self.count(Section::Refused), self.count(Section::Unreadable), losses) {
             (0, 0, 0) => (0, "ready for Klamm".to_owned()),
             (0, 0, 1) => (3, "Klamm starts, but one thing no longer works".to_owned()),

@@ -8,7 +8,8 @@
 //! | 5 | cordoned directories (KIP-1066) |
 //!
 //! A directory that has failed is listed with KAFKA_STORAGE_ERROR and nothing else. The metadata log is not listed.
-//! A field of Klamm asks for the `-stray` directories instead of the replicas.
+//! A field of Klamm asks for the `-stray` directories instead of the replicas. Another one adds the state of the backup
+//! and the remote sizes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -18,7 +19,7 @@ use bytes::Bytes;
 use klamm_base::codec::{Message, Reader};
 use klamm_base::{ErrorCode, Uuid};
 use klamm_wire::describe_log_dirs::{
-    DescribeLogDirsPartition, DescribeLogDirsResult, DescribeLogDirsTopic, STRAY_CONTENTS,
+    BackupState, DescribeLogDirsPartition, DescribeLogDirsResult, DescribeLogDirsTopic, STRAY_CONTENTS,
 };
 use klamm_wire::{ApiKey, DescribeLogDirsRequest, DescribeLogDirsResponse, RequestHeader};
 
@@ -83,11 +84,32 @@ pub fn handle(replicas: &ReplicaManager, request: &DescribeLogDirsRequest) -> De
     let results = dirs.map(|dir| {
         let directory = replicas.directories.iter().find(|directory| directory.path() == dir);
         match directory.filter(|directory| !directory.is_offline()) {
-            Some(directory) => describe(replicas, directory, &partitions, asked.as_ref()),
+            Some(directory) => {
+                describe(replicas, directory, &partitions, asked.as_ref(), request.klamm_remote)
+            }
             None => failed(dir),
         }
     });
-    DescribeLogDirsResponse { results: results.collect(), ..DescribeLogDirsResponse::default() }
+    let klamm_backup = if request.klamm_remote { backup_state(replicas) } else { BackupState::default() };
+    DescribeLogDirsResponse { results: results.collect(), klamm_backup, ..DescribeLogDirsResponse::default() }
+}
+
+fn backup_state(replicas: &ReplicaManager) -> BackupState {
+    let Some(storage) = replicas.remote.as_ref().filter(|storage| !storage.settings().is_read_only) else {
+        return BackupState::default();
+    };
+    let report = storage.backup_report();
+    BackupState {
+        interval_ms: storage.settings().backup_interval_ms,
+        age_ms: report.age_ms.unwrap_or(-1),
+        failure: report.failure,
+    }
+}
+
+/// Only the leader counts the remote segments, in each round of its task.
+fn remote_size(replicas: &ReplicaManager, partition: &Partition) -> i64 {
+    let log = replicas.remote_logs.lock().get(&partition.id).cloned();
+    log.filter(|_| partition.led_since().is_some()).map_or(-1, |log| signed(log.counts.lock().bytes))
 }
 
 fn refuse(error: ErrorCode) -> DescribeLogDirsResponse {
@@ -108,6 +130,7 @@ fn describe(
     directory: &Arc<Directory>,
     partitions: &[Arc<Partition>],
     asked: Option<&BTreeMap<&str, BTreeSet<i32>>>,
+    adds_remote_sizes: bool,
 ) -> DescribeLogDirsResult {
     let Ok(space) = directory.log_dir.space() else { return failed(directory.path()) };
     let is_asked = |partition: &Partition| match asked {
@@ -124,6 +147,7 @@ fn describe(
             partition_size: signed(partition.size_in_bytes()),
             offset_lag: 0,
             is_future_key: false,
+            klamm_remote_size: if adds_remote_sizes { remote_size(replicas, partition) } else { -1 },
         });
     }
     for partition in partitions.iter().filter(|partition| is_asked(partition)) {
@@ -134,6 +158,7 @@ fn describe(
             partition_size: signed(bytes),
             offset_lag: (partition.log_ends().written.offset - end).max(0),
             is_future_key: true,
+            klamm_remote_size: -1,
         });
     }
     let topic = |(name, partitions): (&str, _)| DescribeLogDirsTopic { name: name.to_owned(), partitions };

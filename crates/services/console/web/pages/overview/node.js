@@ -2,7 +2,7 @@
 
 import { api } from '../../kit/api.js';
 import { timeChart } from '../../kit/chart.js';
-import { bytes, count, name, plural } from '../../kit/format.js';
+import { bytes, count, duration, name, plural } from '../../kit/format.js';
 import { live } from '../../kit/live.js';
 import { badge, card, columns, facts, meter, nameLink, pageHeader, stat, stats, tabs } from '../../kit/parts.js';
 import { empty, failure, missingNotice } from '../../kit/states.js';
@@ -17,7 +17,8 @@ import { POLL_MS, diskMeter, forecastText, liveOverview, nodeState, problemList,
 /** @import { Directory, DiskHistory, History, Missing, Node, Overview } from './shared.js' */
 /** @typedef {Directory & { largest_topics: { name: string, replicas: number, size_bytes: number }[] }} Contents */
 /** @typedef {{ name: string, level: number, min_level: number, max_level: number }} Feature */
-/** @typedef {{ directories: Contents[], features: Feature[], missing: Missing[] }} Details */
+/** @typedef {{ age_ms: number, interval_ms: number, is_behind: boolean, failure: string | null }} Backup */
+/** @typedef {{ directories: Contents[], features: Feature[], backup: Backup | null, missing: Missing[] }} Details */
 
 /** @param {Contents} directory @param {DiskHistory} [history] */
 function diskCard(directory, history) {
@@ -59,12 +60,22 @@ function featureTable(rows) {
   }));
 }
 
+/** @param {Backup} backup */
+function backupCard(backup) {
+  return card({ title: 'Backup' }, facts([
+    ['Age', backup.is_behind ? `${duration(backup.age_ms)} (behind)` : duration(backup.age_ms)],
+    ['Interval', duration(backup.interval_ms)],
+    backup.failure !== null && ['Last failure', backup.failure],
+  ]));
+}
+
 /** @param {[Details, History | null]} loaded */
-function storage([{ directories, features, missing }, history]) {
+function storage([{ directories, features, backup, missing }, history]) {
   const disks = history?.nodes[0]?.disks;
   return [
     history && throughput(history),
     directories.map((each) => columns(diskCard(each, disks?.find((disk) => disk.path === each.path)), largestTopics(each))),
+    backup && backupCard(backup),
     features.length > 0 && featureTable(features),
     missingNotice(missing),
   ];

@@ -38,6 +38,9 @@ const TIERED_COLUMNS = [
   { title: 'Last copied', sort: 'last_copied_offset', number: true, cell: (row) => count(row.last_copied_offset) },
 ];
 
+/** @type {Column<Partition>} */
+const REMOTE_SIZE = { title: 'Remote size', sort: 'remote_size_bytes', number: true, cell: (row) => bytes(row.remote_size_bytes) };
+
 /** @param {Details} details @returns {Column<Partition>[]} */
 function columns(details) {
   return [
@@ -49,6 +52,7 @@ function columns(details) {
     { title: 'End offset', sort: 'end_offset', number: true, cell: (row) => count(row.end_offset) },
     { title: 'Records', sort: 'records', value: records, number: true, cell: (row) => count(records(row)) },
     { title: details.tiered ? 'Local size' : 'Size', sort: 'size_bytes', number: true, cell: (row) => bytes(row.size_bytes) },
+    ...(details.tiered ? [REMOTE_SIZE] : []),
     { title: 'Actions', actions: true, cell: (row) => rowActions(details, row) },
   ];
 }

@@ -37,11 +37,12 @@ import { table } from '../../kit/table.js';
  * @property {number | null} start_offset
  * @property {number | null} local_start_offset
  * @property {number | null} last_copied_offset
+ * @property {number | null} remote_size_bytes
  * @property {number | null} end_offset
  * @property {number | null} size_bytes
  * @property {Replica[]} replicas
  */
-/** @typedef {{ topic: Summary, id: string, tiered: boolean | null, brokers: Broker[], partitions: Partition[], missing: Missing[] }} Details */
+/** @typedef {{ topic: Summary, id: string, tiered: boolean | null, remote_size_bytes: number | null, brokers: Broker[], partitions: Partition[], missing: Missing[] }} Details */
 /** @typedef {{ topic: string, partition: number, from: number[], to: number[] }} Move */
 
 /** @type {Record<Health, [string, Tone]>} */

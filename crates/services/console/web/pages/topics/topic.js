@@ -27,9 +27,10 @@ function actions(topic) {
 }
 
 /** @param {Details} details */
-function figures({ topic: { partitions, replication_factor: factor, records, size_bytes: size }, tiered }) {
+function figures({ topic: { partitions, replication_factor: factor, records, size_bytes: size }, tiered, remote_size_bytes: remote }) {
   const shownSize = size !== null && (tiered ? `${bytes(size)} on local disks` : bytes(size));
-  const all = [plural(partitions, 'partition'), plural(factor, 'replica'), records !== null && plural(records, 'record'), shownSize];
+  const shownRemote = tiered && remote !== null && `${bytes(remote)} in remote storage`;
+  const all = [plural(partitions, 'partition'), plural(factor, 'replica'), records !== null && plural(records, 'record'), shownSize, shownRemote];
   return all.filter(Boolean).join(' · ');
 }
 

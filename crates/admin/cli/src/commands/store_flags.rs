@@ -1,0 +1,96 @@
+//! The flags that name the store of tiered storage.
+
+use std::path::{Path, PathBuf};
+
+use clap::{Args, ValueHint};
+use klamm_client_core::properties::Resolved;
+use klamm_config::tls::Password;
+use klamm_config::{Properties, parse_properties};
+use klamm_operations::{CommandLine, Fault, Result};
+use klamm_settings::remote::{LayoutSettings, StoreSettings, store_of_properties};
+
+use crate::input;
+
+#[derive(Args)]
+pub struct StoreFlags {
+    /// The store: s3://BUCKET[/PREFIX] or a directory. Credentials are found as by Amazon's tools
+    #[arg(long, value_name = "STORE", value_hint = ValueHint::AnyPath, conflicts_with = "server_properties")]
+    from: Option<String>,
+    /// Address of the service that has the bucket, if it is not Amazon S3
+    #[arg(long, value_name = "URL", requires = "from", conflicts_with = "server_properties")]
+    endpoint: Option<String>,
+    /// Region of the bucket
+    #[arg(long, value_name = "REGION", requires = "from", conflicts_with = "server_properties")]
+    region: Option<String>,
+    /// Take the store and its credentials from the settings of a broker
+    #[arg(long, value_name = "FILE")]
+    server_properties: Option<PathBuf>,
+}
+
+impl StoreFlags {
+    pub fn is_given(&self) -> bool {
+        self.from.is_some() || self.server_properties.is_some()
+    }
+
+    /// The store that is given, and the secret of its backup.
+    pub fn resolve(&self) -> Result<(StoreSettings, Option<Password>)> {
+        let (store, secret) = match &self.server_properties {
+            Some(path) => store_of_file(path).map_err(|fault| fault.context(path.display()))?,
+            None => (self.store(self.from.as_deref().unwrap_or_default())?, None),
+        };
+        let secret = std::env::var("KLAMM_BACKUP_SECRET").ok().filter(|text| !text.is_empty()).or(secret);
+        Ok((store, secret.map(|text| Password::new(text.trim()))))
+    }
+
+    fn store(&self, from: &str) -> Result<StoreSettings> {
+        let url = match from.contains("://") {
+            true => from.to_owned(),
+            false => std::path::absolute(from)
+                .map_err(|error| Fault::invalid(error).context("--from"))?
+                .display()
+                .to_string(),
+        };
+        let directory = Path::new(url.strip_prefix("file://").unwrap_or(&url));
+        let is_local = directory.join("kafka-tiered-storage").is_dir();
+        let mut properties = Properties::new();
+        for (name, value) in
+            [("url", Some(&url)), ("endpoint", self.endpoint.as_ref()), ("region", self.region.as_ref())]
+        {
+            properties.extend(value.map(|value| (format!("klamm.remote.storage.{name}"), value.clone())));
+        }
+        let store = store_of_properties(&properties).map_err(|fault| {
+            let text = fault.to_string().replace("klamm.remote.storage.url", "--from");
+            Fault::invalid(text.replace("klamm.remote.storage.", "--"))
+        })?;
+        Ok(if is_local {
+            StoreSettings { layout: LayoutSettings::LocalTieredStorage, ..store }
+        } else {
+            store
+        })
+    }
+
+    /// Adds these flags to a command.
+    pub fn add_to(&self, command: CommandLine) -> CommandLine {
+        command
+            .option("from", &self.from)
+            .option("endpoint", &self.endpoint)
+            .option("region", &self.region)
+            .option("server-properties", self.server_properties.as_ref().map(|path| path.display()))
+    }
+}
+
+/// Also returns the secret of the backup. Variables of other settings, such as the passwords of key stores, need no value.
+fn store_of_file(path: &Path) -> Result<(StoreSettings, Option<String>)> {
+    let written = parse_properties(&input::bytes(path)?).map_err(Fault::invalid)?;
+    let (resolved, unresolved) = Resolved::as_far_as_possible(&written);
+    let is_of_store = |name: &&String| {
+        ["remote.storage.", "remote.log.storage.", "rsm.", "backup.secret"].iter().any(|it| name.contains(it))
+    };
+    match (klamm_config::with_variables(&resolved.properties).find(is_of_store), unresolved) {
+        (Some(name), Some(why)) => Err(Fault::invalid(format!("cannot use {name}: {why}"))),
+        _ => {
+            let store = store_of_properties(&resolved.properties).map_err(Fault::invalid)?;
+            Ok((store, resolved.properties.get("klamm.remote.backup.secret").cloned()))
+        }
+    }
+}

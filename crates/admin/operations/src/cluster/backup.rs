@@ -1,0 +1,52 @@
+//! How current a broker's part of the backup in remote storage is.
+
+use klamm_client_core::{ClientFault, Connection};
+use klamm_wire::DescribeLogDirsRequest;
+use klamm_wire::describe_log_dirs::BackupState;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+/// Time for uploads, which matters with short intervals.
+const ALLOWANCE_MS: i64 = 60_000;
+
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct BrokerBackup {
+    /// Age of the oldest part that the broker saves.
+    pub age_ms: i64,
+    pub interval_ms: i64,
+    /// The age is above three intervals plus a minute.
+    pub is_behind: bool,
+    /// Why the last attempt to save some part has failed.
+    pub failure: Option<String>,
+}
+
+impl BrokerBackup {
+    /// `None` if the broker saves nothing, or is Kafka.
+    ///
+    /// # Errors
+    /// The broker does not respond, or the user may not describe the cluster.
+    pub async fn ask(broker: &Connection) -> Result<Option<BrokerBackup>, ClientFault> {
+        let request =
+            DescribeLogDirsRequest { topics: Some(Vec::new()), klamm_remote: true, ..Default::default() };
+        let response = broker.call(&request).await?;
+        ClientFault::check(response.error_code, None)?;
+        Ok(BrokerBackup::of(response.klamm_backup))
+    }
+
+    fn of(BackupState { interval_ms, age_ms, failure }: BackupState) -> Option<BrokerBackup> {
+        let is_behind = age_ms > interval_ms.saturating_mul(3).saturating_add(ALLOWANCE_MS);
+        (age_ms >= 0).then_some(BrokerBackup { age_ms, interval_ms, is_behind, failure })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_backup_is_behind_after_three_intervals_and_a_minute() {
+        assert!(BrokerBackup::of(BackupState::default()).is_none());
+        let of = |age_ms| BrokerBackup::of(BackupState { interval_ms: 1000, age_ms, failure: None }).unwrap();
+        assert!(!of(63_000).is_behind && of(63_001).is_behind);
+    }
+}
