@@ -7,13 +7,13 @@ use klamm_client_core::properties::Resolved;
 use klamm_config::tls::Password;
 use klamm_config::{Properties, parse_properties};
 use klamm_operations::{CommandLine, Fault, Result};
-use klamm_settings::remote::{LayoutSettings, StoreSettings, store_of_properties};
+use klamm_settings::remote::{LOCAL_CLASS, StoreSettings, properties_of_store, store_of_properties};
 
 use crate::input;
 
 #[derive(Args)]
 pub struct StoreFlags {
-    /// The store: s3://BUCKET[/PREFIX] or a directory. Credentials are found as by Amazon's tools
+    /// The store: an s3://, gs:// or az:// URL, or a directory. Credentials are found as by a broker
     #[arg(long, value_name = "STORE", value_hint = ValueHint::AnyPath, conflicts_with = "server_properties")]
     from: Option<String>,
     /// Address of the service that has the bucket, if it is not Amazon S3
@@ -34,6 +34,12 @@ impl StoreFlags {
 
     /// The store that is given, and the secret of its backup.
     pub fn resolve(&self) -> Result<(StoreSettings, Option<Password>)> {
+        let (properties, secret) = self.properties()?;
+        Ok((store_of_properties(&properties).map_err(Fault::invalid)?, secret))
+    }
+
+    /// The same, with the store as the settings of a broker.
+    pub fn properties(&self) -> Result<(Properties, Option<Password>)> {
         let (store, secret) = match &self.server_properties {
             Some(path) => store_of_file(path).map_err(|fault| fault.context(path.display()))?,
             None => (self.store(self.from.as_deref().unwrap_or_default())?, None),
@@ -42,7 +48,7 @@ impl StoreFlags {
         Ok((store, secret.map(|text| Password::new(text.trim()))))
     }
 
-    fn store(&self, from: &str) -> Result<StoreSettings> {
+    fn store(&self, from: &str) -> Result<Properties> {
         let url = match from.contains("://") {
             true => from.to_owned(),
             false => std::path::absolute(from)
@@ -58,15 +64,17 @@ impl StoreFlags {
         {
             properties.extend(value.map(|value| (format!("klamm.remote.storage.{name}"), value.clone())));
         }
-        let store = store_of_properties(&properties).map_err(|fault| {
+        store_of_properties(&properties).map_err(|fault| {
             let text = fault.to_string().replace("klamm.remote.storage.url", "--from");
             Fault::invalid(text.replace("klamm.remote.storage.", "--"))
         })?;
-        Ok(if is_local {
-            StoreSettings { layout: LayoutSettings::LocalTieredStorage, ..store }
-        } else {
-            store
-        })
+        if !is_local {
+            return Ok(properties);
+        }
+        Ok(Properties::from([
+            ("remote.log.storage.manager.class.name".to_owned(), LOCAL_CLASS.to_owned()),
+            ("rsm.config.dir".to_owned(), directory.display().to_string()),
+        ]))
     }
 
     /// Adds these flags to a command.
@@ -80,16 +88,15 @@ impl StoreFlags {
 }
 
 /// Also returns the secret of the backup. Variables of other settings, such as the passwords of key stores, need no value.
-fn store_of_file(path: &Path) -> Result<(StoreSettings, Option<String>)> {
+fn store_of_file(path: &Path) -> Result<(Properties, Option<String>)> {
     let written = parse_properties(&input::bytes(path)?).map_err(Fault::invalid)?;
     let (resolved, unresolved) = Resolved::as_far_as_possible(&written);
-    let is_of_store = |name: &&String| {
-        ["remote.storage.", "remote.log.storage.", "rsm.", "backup.secret"].iter().any(|it| name.contains(it))
-    };
+    let store = properties_of_store(&resolved.properties);
+    let is_of_store = |name: &&String| store.contains_key(*name) || name.contains("backup.secret");
     match (klamm_config::with_variables(&resolved.properties).find(is_of_store), unresolved) {
         (Some(name), Some(why)) => Err(Fault::invalid(format!("cannot use {name}: {why}"))),
         _ => {
-            let store = store_of_properties(&resolved.properties).map_err(Fault::invalid)?;
+            store_of_properties(&resolved.properties).map_err(Fault::invalid)?;
             Ok((store, resolved.properties.get("klamm.remote.backup.secret").cloned()))
         }
     }

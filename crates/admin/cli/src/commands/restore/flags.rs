@@ -1,16 +1,14 @@
 //! The flags of `klamm restore`.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{ArgGroup, Args, ValueHint};
 use klamm_base::Uuid;
-use klamm_client_core::properties::Resolved;
-use klamm_config::tls::Password;
-use klamm_config::{Properties, parse_properties};
+use klamm_config::Properties;
 use klamm_operations::restore::{BackupChoice, Restore, Selection};
 use klamm_operations::{CommandLine, Fault, Result};
-use klamm_settings::remote::{LOCAL_CLASS, properties_of_store, store_of_properties};
+use klamm_settings::remote::store_of_properties;
 
 use crate::change::ChangeFlags;
 use crate::{input, parse};
@@ -42,18 +40,8 @@ const NOT_READ_ONLY: [&str; 4] = ["take_over", "replication_factor", "allow_expi
 #[derive(Args)]
 #[command(group = ArgGroup::new("store").required(true).args(["from", "server_properties"]))]
 pub struct Flags {
-    /// The store: an s3://, gs:// or az:// URL, or a directory. Credentials are found as by a broker
-    #[arg(long, value_name = "STORE", value_hint = ValueHint::AnyPath)]
-    from: Option<String>,
-    /// Address of the service that has the bucket, if it is not Amazon S3
-    #[arg(long, value_name = "URL", conflicts_with = "server_properties")]
-    endpoint: Option<String>,
-    /// Region of the bucket
-    #[arg(long, value_name = "REGION", conflicts_with = "server_properties")]
-    region: Option<String>,
-    /// Take the store and its credentials from the settings of a broker
-    #[arg(long, value_name = "FILE")]
-    server_properties: Option<PathBuf>,
+    #[command(flatten)]
+    store: StoreFlags,
     /// Restore only this topic; may be repeated
     #[arg(long, value_name = "NAME")]
     topic: Vec<String>,
@@ -119,13 +107,9 @@ impl Flags {
             has_unlimited_retention: self.unlimited_retention || self.read_only,
         };
         let default = if self.no_backup { BackupChoice::None } else { BackupChoice::Only };
-        let (properties, secret) = match &self.server_properties {
-            Some(path) => store_of_file(path).map_err(|fault| fault.context(path.display()))?,
-            None => (self.store(self.from.as_deref().unwrap_or_default())?, None),
-        };
-        let secret = std::env::var("KLAMM_BACKUP_SECRET").ok().filter(|text| !text.is_empty()).or(secret);
+        let (properties, secret) = self.store.properties()?;
         let restore = Restore {
-            secret: secret.map(|text| Password::new(text.trim())),
+            secret,
             skips_settings: self.skip_settings || self.read_only,
             takes_over: self.take_over,
             store: store_of_properties(&properties).map_err(Fault::invalid)?,
@@ -137,41 +121,9 @@ impl Flags {
         Ok((restore, properties))
     }
 
-    fn store(&self, from: &str) -> Result<Properties> {
-        let url = match from.contains("://") {
-            true => from.to_owned(),
-            false => std::path::absolute(from)
-                .map_err(|error| Fault::invalid(error).context("--from"))?
-                .display()
-                .to_string(),
-        };
-        let directory = Path::new(url.strip_prefix("file://").unwrap_or(&url));
-        let is_local = directory.join("kafka-tiered-storage").is_dir();
-        let mut properties = Properties::new();
-        for (name, value) in
-            [("url", Some(&url)), ("endpoint", self.endpoint.as_ref()), ("region", self.region.as_ref())]
-        {
-            properties.extend(value.map(|value| (format!("klamm.remote.storage.{name}"), value.clone())));
-        }
-        store_of_properties(&properties).map_err(|fault| {
-            let text = fault.to_string().replace("klamm.remote.storage.url", "--from");
-            Fault::invalid(text.replace("klamm.remote.storage.", "--"))
-        })?;
-        if !is_local {
-            return Ok(properties);
-        }
-        Ok(Properties::from([
-            ("remote.log.storage.manager.class.name".to_owned(), LOCAL_CLASS.to_owned()),
-            ("rsm.config.dir".to_owned(), directory.display().to_string()),
-        ]))
-    }
-
     pub(super) fn command(&self) -> CommandLine {
-        CommandLine::new("restore")
-            .option("from", &self.from)
-            .option("endpoint", &self.endpoint)
-            .option("region", &self.region)
-            .option("server-properties", self.server_properties.as_ref().map(|path| path.display()))
+        self.store
+            .add_to(CommandLine::new("restore"))
             .option("topic", &self.topic)
             .option("exclude", &self.exclude)
             .option("topic-id", &self.topic_id)
@@ -187,20 +139,5 @@ impl Flags {
             .option("dir", self.dir.as_ref().map(|path| path.display()))
             .option("port", self.port)
             .option("max-age", self.max_age.map(|age| format!("{}ms", age.as_millis())))
-    }
-}
-
-/// Also returns the secret of the backup. Variables of other settings, such as the passwords of key stores, need no value.
-fn store_of_file(path: &Path) -> Result<(Properties, Option<String>)> {
-    let written = parse_properties(&input::bytes(path)?).map_err(Fault::invalid)?;
-    let (resolved, unresolved) = Resolved::as_far_as_possible(&written);
-    let store = properties_of_store(&resolved.properties);
-    let is_of_store = |name: &&String| store.contains_key(*name) || name.contains("backup.secret");
-    match (klamm_config::with_variables(&resolved.properties).find(is_of_store), unresolved) {
-        (Some(name), Some(why)) => Err(Fault::invalid(format!("cannot use {name}: {why}"))),
-        _ => {
-            store_of_properties(&resolved.properties).map_err(Fault::invalid)?;
-            Ok((store, resolved.properties.get("klamm.remote.backup.secret").cloned()))
-        }
     }
 }

@@ -93,6 +93,8 @@ pub enum RemoteFault {
     OtherOwner(Owner),
     /// The backup has these offsets after the end of the log.
     BehindBackup(Range<i64>),
+    /// The backup is encrypted, and this broker has no key.
+    NoSecret,
     /// The metadata topic cannot be read or written.
     Metadata(ErrorCode),
     /// The controller has refused the metadata topic.
@@ -131,6 +133,7 @@ impl RemoteFault {
             | RemoteFault::Log(_)
             | RemoteFault::OtherOwner(_)
             | RemoteFault::BehindBackup(_)
+            | RemoteFault::NoSecret
             | RemoteFault::NoEpoch(_)
             | RemoteFault::TooLarge { .. } => false,
         }
@@ -304,6 +307,10 @@ impl fmt::Display for RemoteFault {
                 f,
                 "the log ends at offset {start}, but its backup at {end}; keep producers away, and add these records \
                  with `klamm restore`"
+            ),
+            RemoteFault::NoSecret => f.write_str(
+                "its backup is encrypted; give this broker klamm.remote.backup.secret too, or delete the partition's \
+                 folder below klamm-records",
             ),
             RemoteFault::Log(fault) => fault.fmt(f),
             RemoteFault::Metadata(ErrorCode::TopicAuthorizationFailed) => {

@@ -32,21 +32,24 @@ impl Folder {
         let path = log::folder(&backup.storage.layout, backup.id, id);
         let found = backup.list(path.clone()).await?;
         let name = found.iter().rfind(|name| name.ends_with(HEAD)).cloned();
-        let mut head = None;
-        if let Some(name) = &name {
-            let key = format!("{path}{name}");
-            let object =
-                backup.storage.store.call(StoreRequest::Get { key: key.clone(), range: None }).await?;
-            head = match Head::decode(&object) {
-                Ok((head, _)) => Some(head),
-                Err(BackupFault::Malformed) => None,
-                Err(fault) => return Err(fault.at(&backup.storage.layout, &key)),
-            };
-        }
+        let head = match &name {
+            Some(name) => read_head(backup, format!("{path}{name}")).await?,
+            None => None,
+        };
+        // A second head may be that of an abandoned history.
+        let has_older = found.iter().filter(|name| name.ends_with(HEAD)).count() > 1;
         let names = Names::after(&found, backup.random());
         let objects =
             found.into_iter().filter(|other| Some(other) != name.as_ref()).map(|name| (name, None)).collect();
-        Ok((Folder { path, names, head: name, objects, check_ms: backup.now_ms() + FIRST_CHECK_MS }, head))
+        let now_ms = backup.now_ms();
+        let mut folder = Folder { path, names, head: name, objects, check_ms: now_ms + FIRST_CHECK_MS };
+        match &head {
+            Some(head) if has_older => folder.keep_only(&head.chunks, now_ms + DAY_MS),
+            Some(_) => {}
+            None if folder.head.is_some() => folder.abandon(now_ms),
+            None => {}
+        }
+        Ok((folder, head))
     }
 
     pub fn has_all(&self, chunks: &Chunks) -> bool {
@@ -110,5 +113,16 @@ impl Folder {
         }
         self.check_ms = backup.now_ms() + REFRESH_MS;
         Ok(is_expected)
+    }
+}
+
+/// `None` if the object is damaged, which it is if two reads return the same malformed bytes.
+async fn read_head(backup: &Backup, key: String) -> Result<Option<Head>, StoreFault> {
+    let get = || backup.storage.store.call(StoreRequest::Get { key: key.clone(), range: None });
+    let object = get().await?;
+    match Head::decode(&object) {
+        Ok((head, _)) => Ok(Some(head)),
+        Err(BackupFault::Malformed) if get().await? == object => Ok(None),
+        Err(fault) => Err(fault.at(&backup.storage.layout, &key)),
     }
 }

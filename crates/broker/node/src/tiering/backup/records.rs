@@ -162,6 +162,9 @@ impl Pass<'_> {
             is_withheld: false,
         };
         let Some(head) = head else { return Ok(copy) };
+        if head.chunks.key_id.is_some() && backup.key.is_none() {
+            return Err(RemoteFault::NoSecret);
+        }
         copy.abandoned.clone_from(&head.abandoned);
         if succession::continues(&head, self.partition, &self.replica()?, segments.as_deref()).await? {
             copy.found_end = head.end;
@@ -231,21 +234,8 @@ impl Pass<'_> {
         if replica.high_watermark < copy.found_end {
             return Err(RemoteFault::Outdated);
         }
-        let start = self.start(&replica);
-        let key_id = self.key().map(Key::id);
         let compacted = self.compacted(&replica);
-        let is_usable = |it: &Chunks| {
-            let is_outdated = |log| it.may_miss_removals(log, time_ms) || it.are_wasteful(log, time_ms);
-            it.start <= start && it.key_id == key_id && !compacted.is_some_and(is_outdated)
-        };
-        copy.chunks.take_if(|chunks| !is_usable(chunks));
-        copy.written.take_if(|_| copy.chunks.as_ref().is_none_or(|chunks| chunks.start != start));
-        let chunks = copy.chunks.get_or_insert_with(|| Chunks::new(start, key_id, time_ms));
-        if chunks.all.is_empty() {
-            *chunks = Chunks::new(start, key_id, time_ms);
-        } else if chunks.end() == replica.high_watermark {
-            chunks.current_ms = time_ms;
-        }
+        let chunks = self.usable_chunks(&mut copy.chunks, &mut copy.written, &replica, time_ms);
         // A tail is read again for each head, so it must become a chunk before compaction can remove its tombstones.
         let is_tail_old = compacted.is_some_and(|log| {
             !chunks.all.is_empty() && time_ms - chunks.current_ms > log.delete_retention_ms / 2
@@ -254,9 +244,8 @@ impl Pass<'_> {
             return Ok(());
         }
         copy.written = None;
-        let tail_bytes_max = if is_tail_old { 0 } else { TAIL_BYTES_MAX };
+        let is_soon_old = compacted.is_some_and(|log| log.delete_retention_ms / 4 < self.backup.interval_ms);
         let mut last_crc = None;
-        chunks.raise_start(start);
         // All reads use the same view. In a later one, compaction may have replaced a key by one beyond this end.
         loop {
             copy::wait_for_quota(&self.backup.replicas, &self.backup.storage, self.partition).await;
@@ -270,7 +259,8 @@ impl Pass<'_> {
             }
             let Piece { bytes, end, last } = read.unwrap_or_default();
             last_crc = last.map(|header| header.crc).or(last_crc);
-            if bytes.len() <= tail_bytes_max {
+            let may_have_tail = chunks.all.is_empty() || !(is_tail_old || is_soon_old);
+            if bytes.is_empty() || (may_have_tail && bytes.len() <= TAIL_BYTES_MAX) {
                 if bytes.is_empty() {
                     chunks.current_ms = time_ms;
                 }
@@ -287,6 +277,33 @@ impl Pass<'_> {
             }
             chunks.all.push(Chunk { end, ..self.put(&mut copy.folder, bytes, None).await? });
         }
+    }
+
+    /// The `known` chunks as far as the next head can use them. If they change, that head must be `written`.
+    fn usable_chunks<'c>(
+        &self,
+        known: &'c mut Option<Chunks>,
+        written: &mut Option<[i64; 3]>,
+        replica: &Tiered,
+        time_ms: i64,
+    ) -> &'c mut Chunks {
+        let start = self.start(replica);
+        let key_id = self.key().map(Key::id);
+        let compacted = self.compacted(replica);
+        let is_usable = |it: &Chunks| {
+            let is_outdated = |log| it.may_miss_removals(log, time_ms) || it.are_wasteful(log, time_ms);
+            it.start <= start && it.key_id == key_id && !compacted.is_some_and(is_outdated)
+        };
+        known.take_if(|chunks| !is_usable(chunks));
+        written.take_if(|_| known.as_ref().is_none_or(|chunks| chunks.start != start));
+        let chunks = known.get_or_insert_with(|| Chunks::new(start, key_id, time_ms));
+        if chunks.all.is_empty() {
+            *chunks = Chunks::new(start, key_id, time_ms);
+        } else if chunks.end() == replica.high_watermark {
+            chunks.current_ms = time_ms;
+        }
+        chunks.raise_start(start);
+        chunks
     }
 
     /// Reads the next batches from `offset` on; `None` if they must not be saved.
