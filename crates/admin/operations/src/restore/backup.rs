@@ -53,7 +53,7 @@ pub struct Backup {
     pub settings: Option<SavedSettings>,
     /// The newest first.
     pub points: Vec<Point>,
-    /// Without points: the offsets of format 3, and when the last of them were saved.
+    /// Without points: the offsets that an earlier release has saved, and when the last of them were saved.
     pub plain_offsets: Option<(SavedOffsets, i64)>,
     pub logs: BTreeMap<TopicIdPartition, SavedLog>,
     /// The ids that the user has selected, although the list of topics lacks them.

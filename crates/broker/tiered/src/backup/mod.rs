@@ -7,7 +7,7 @@
 //! {prefix}klamm-backup/{id}/point-{broker}-{slot}.json     [`point`]: group offsets, and the records that they need
 //! {prefix}klamm-backup/{id}/restore.json                   [`journal`]: what was restored into this cluster
 //! {prefix}klamm-records/{id}/{topic id}/{partition}/       [`log`]: the records that no segment has
-//! {prefix}klamm-backup/{id}/offsets-{partition}.json       `offsets`: as format 3 has them; they are only read
+//! {prefix}klamm-backup/{id}/offsets-{partition}.json       `offsets`: as releases without points wrote them; they are only read
 //! ```
 //! The id is that of the topic `__remote_log_metadata`, so a new cluster overwrites nothing even if it has
 //! the same cluster id.

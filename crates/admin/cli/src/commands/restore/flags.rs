@@ -11,7 +11,7 @@ use klamm_operations::{CommandLine, Fault, Result};
 use klamm_settings::remote::store_of_properties;
 
 use crate::change::ChangeFlags;
-use crate::{input, parse};
+use crate::{commands::store_flags::StoreFlags, parse};
 
 pub const EXAMPLES: &str = "\
 The cluster must be running with the same store. It becomes the owner of the topics, unless their
