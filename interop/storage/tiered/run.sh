@@ -17,11 +17,24 @@ build_classes() {
   echo "$hash" >"$TIERED_WORK/classes/.hash"
 }
 
+install_azurite() {
+  [[ -e $azurite/.installed ]] && return
+  fetch npm install --prefix "$azurite" --ignore-scripts --no-audit --no-fund --loglevel error "${azurite##*/}"
+  touch "$azurite/.installed"
+}
+
 need_python
 need_kafka_broker
 need_kafka_tools
 need_jars "$here/pom.xml" "$TIERED_WORK/plug-in"
 need_conda minio minio-server=2025.01.20
+# Only the part `client` needs these servers. It also runs if no part is named.
+if [[ " $* " == *" client "* || ! " $* " =~ \ (switch|kills|faults|restore|measure|--help)\  ]]; then
+  need_conda other-stores seaweedfs=4.18 rclone=1.73.3
+  azurite=$TIERED_WORK/azurite@3.37.0
+  alone install_azurite
+  export PATH=$azurite/node_modules/.bin:$PATH
+fi
 alone build_classes
 need_klamm
 python "$here/tiered.py" "$@"

@@ -1,4 +1,5 @@
 """The stores of the suite, and the settings that select them: MinIO on loopback, and a directory of LocalTieredStorage."""
+import base64
 import contextlib
 import hashlib
 import hmac
@@ -23,6 +24,7 @@ URL = f"s3://{BUCKET}/{PREFIX}"
 # The beginning of the keys of saved settings, ACLs and offsets.
 BACKUP = f"{PREFIX}klamm-backup/"
 KEY_ID, SECRET = "tiered-suite", "secret-of-the-tiered-suite"
+KMS_KEY = "key-of-the-suite"
 # For nodes of Kafka whose leaders change; see StrictTransferer.java. Klamm refuses the setting.
 STRICT_COPIES = "rsm.config.transferer.class=StrictTransferer"
 S3_ERRORS = (OSError, http.client.HTTPException, AssertionError)
@@ -57,10 +59,24 @@ def signed(method: str, host: str, path: str, query: str, body: bytes, secret: s
     return fields | {"authorization": f"AWS4-HMAC-SHA256 Credential={KEY_ID}/{scope}, SignedHeaders={names}, Signature={key.hex()}"}
 
 
+def call(port: int, method: str, path: str, parameters: Mapping[str, str] | None = None, body: bytes = b"",
+         secret: str = SECRET) -> bytes:
+    """Sends a signed request to a server of S3 on loopback."""
+    host, path = f"127.0.0.1:{port}", urllib.parse.quote(path)
+    query = urllib.parse.urlencode(sorted((parameters or {}).items()), quote_via=urllib.parse.quote)
+    with contextlib.closing(http.client.HTTPConnection(host, timeout=PATIENCE)) as connection:
+        connection.request(method, f"{path}?{query}", body, signed(method, host, path, query, body, secret))
+        response = connection.getresponse()
+        content = response.read()
+    assert response.status < 300, f"{method} {path}: {response.status} {content[:300]!r}"
+    return content
+
+
 class Minio:
     """`with Minio(home)` starts a server with an empty bucket. If it `yields`, it and its proxies run only on idle cores."""
 
-    def __init__(self, home: pathlib.Path, yields: bool = False) -> None:
+    def __init__(self, home: pathlib.Path, yields: bool = False, has_kms: bool = False) -> None:
+        self.has_kms = has_kms
         self.launcher = ["chrt", "--idle", "0"] if yields else []
         self.home, self.port, self.secret = home / "minio", free_port(), SECRET
         self.home.mkdir()
@@ -83,6 +99,8 @@ class Minio:
         variables = {"MINIO_ROOT_USER": KEY_ID, "MINIO_ROOT_PASSWORD": secret, "MINIO_UPDATE": "off", "MINIO_BROWSER": "off",
                      # Allows a folder on the disk of the operating system.
                      "MINIO_CI_CD": "on", "HOME": str(self.home), "PATH": os.environ["PATH"]}
+        if self.has_kms:
+            variables["MINIO_KMS_SECRET_KEY"] = f"{KMS_KEY}:{base64.b64encode(bytes(range(32))).decode()}"
         line = [*self.launcher, "minio", "server", "--quiet", "--address", f"127.0.0.1:{self.port}", str(self.home / data)]
         with open(self.home / "minio.log", "a") as log:
             self.process = subprocess.Popen(line, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=variables)
@@ -104,14 +122,7 @@ class Minio:
             self.process.send_signal(signal.SIGCONT)
 
     def call(self, method: str, path: str, parameters: Mapping[str, str] | None = None, body: bytes = b"") -> bytes:
-        host, path = f"127.0.0.1:{self.port}", urllib.parse.quote(path)
-        query = urllib.parse.urlencode(sorted((parameters or {}).items()), quote_via=urllib.parse.quote)
-        with contextlib.closing(http.client.HTTPConnection(host, timeout=PATIENCE)) as connection:
-            connection.request(method, f"{path}?{query}", body, signed(method, host, path, query, body, self.secret))
-            response = connection.getresponse()
-            content = response.read()
-        assert response.status < 300, f"{method} {path}: {response.status} {content[:300]!r}"
-        return content
+        return call(self.port, method, path, parameters, body, self.secret)
 
     def get(self, key: str) -> bytes:
         return self.call("GET", f"/{BUCKET}/{key}")

@@ -1,4 +1,4 @@
-//! What a store takes from its process, as a value. Only [`Environment::of_process`] knows Amazon's addresses.
+//! What a store takes from its process, as a value. Only [`Environment::of_process`] knows the providers' addresses.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -7,6 +7,7 @@ use std::time::Duration;
 use klamm_base::text::Quoted;
 use klamm_config::environment::text_variables;
 use klamm_config::jvm::ConnectionOptions;
+use klamm_config::store::{Proxy, ProxyAccess};
 use klamm_config::tls::{StoreSource, TlsOptions, TrustStore};
 use klamm_http::Method;
 use klamm_http::client::{Fetch, Url, connector};
@@ -30,7 +31,7 @@ const DOMAINS: [(&str, &str); 6] = [
 pub struct Environment {
     /// An empty value counts as missing.
     pub variables: BTreeMap<String, String>,
-    /// The directory that contains `.aws`.
+    /// The directory that contains `.aws` and `.config/gcloud`.
     pub home: Option<PathBuf>,
     /// Default URL of S3. `{region}` and `{domain}` stand for the region and its domain, such as `amazonaws.com`.
     pub s3_service: Option<String>,
@@ -42,10 +43,24 @@ pub struct Environment {
     pub instance_service: Option<String>,
     /// Its URL if `AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE` is `IPv6`.
     pub instance_service_v6: Option<String>,
+    /// Default URL of Google Cloud Storage.
+    pub google_service: Option<String>,
+    /// Default URL at which Google exchanges a user's refresh token.
+    pub google_token_service: Option<String>,
+    /// Default URL of Google's metadata server.
+    pub google_metadata_service: Option<String>,
+    /// Default URL of an account of Azure Blob Storage. `{account}` stands for its name.
+    pub azure_service: Option<String>,
+    /// Default URL of Microsoft Entra ID.
+    pub azure_token_service: Option<String>,
+    /// Default URL for the tokens of a managed identity.
+    pub azure_identity_service: Option<String>,
     /// A file on a local disk in which a directory store notes that its directory exists, so that it is created only once.
     pub directory_note: Option<PathBuf>,
     /// Names the proxies.
     pub java_options: ConnectionOptions,
+    /// Replaces the proxies of Java's options. A proxy in the store's settings replaces it in turn.
+    pub proxy: Option<Proxy>,
     /// Time without progress after which a request is given up. All shorter limits and pauses are fractions of it.
     pub patience: Duration,
 }
@@ -60,6 +75,13 @@ impl Default for Environment {
             container_service: None,
             instance_service: None,
             instance_service_v6: None,
+            google_service: None,
+            google_token_service: None,
+            google_metadata_service: None,
+            azure_service: None,
+            azure_token_service: None,
+            azure_identity_service: None,
+            proxy: None,
             directory_note: None,
             java_options: ConnectionOptions::default(),
             patience: Duration::from_secs(30),
@@ -72,6 +94,7 @@ impl Default for Environment {
 pub struct Route {
     tls: Option<TlsConnector>,
     proxy: Option<(String, u16)>,
+    proxy_access: ProxyAccess,
 }
 
 impl Route {
@@ -79,12 +102,13 @@ impl Route {
         let mut fetch = Fetch::new(method, url);
         fetch.tls = self.tls.clone();
         fetch.proxy = self.proxy.clone();
+        fetch.proxy_access = self.proxy_access.clone();
         fetch
     }
 }
 
 impl Environment {
-    /// The variables and home directory of this process, and the addresses of Amazon's services.
+    /// The variables and home directory of this process, and the addresses of the providers' services.
     pub fn of_process() -> Environment {
         let mut environment = Environment {
             home: std::env::home_dir(),
@@ -93,6 +117,12 @@ impl Environment {
             container_service: Some("http://169.254.170.2".to_owned()),
             instance_service: Some("http://169.254.169.254".to_owned()),
             instance_service_v6: Some("http://[fd00:ec2::254]".to_owned()),
+            google_service: Some("https://storage.googleapis.com".to_owned()),
+            google_token_service: Some("https://oauth2.googleapis.com/token".to_owned()),
+            google_metadata_service: Some("http://metadata.google.internal".to_owned()),
+            azure_service: Some("https://{account}.blob.core.windows.net".to_owned()),
+            azure_token_service: Some("https://login.microsoftonline.com".to_owned()),
+            azure_identity_service: Some("http://169.254.169.254/metadata/identity/oauth2/token".to_owned()),
             java_options: java_options().clone(),
             ..Environment::default()
         };
@@ -141,20 +171,31 @@ impl Environment {
                 return Err(SetupFault::invalid(name, format!("it is not supported; {remedy}")));
             }
         }
-        let missing = || SetupFault::invalid("the default address", format!("there is none; {remedy}"));
+        let missing = || SetupFault::no_address(remedy);
         let partition = DOMAINS.into_iter().find(|(start, _)| region.starts_with(start));
         let domain = partition.map_or("amazonaws.com", |(_, domain)| domain);
         Ok(template.ok_or_else(missing)?.replace("{region}", region).replace("{domain}", domain))
     }
 
-    /// The route through the proxy of Java's options, if there is one for this host.
+    pub(crate) fn with_proxy(&self, proxy: Option<&Proxy>) -> Environment {
+        Environment { proxy: proxy.or(self.proxy.as_ref()).cloned(), ..self.clone() }
+    }
+
+    /// The route through the store's proxy, or that of Java's options, if there is one for this host.
     pub(crate) fn route(&self, url: &Url) -> Result<Route, SetupFault> {
+        if let Some(Proxy { host, port, access }) = self.proxy.clone() {
+            return Ok(Route { proxy: Some((host, port)), proxy_access: access, ..self.direct_route(url)? });
+        }
         Ok(Route { proxy: self.java_options.proxy(url.is_https(), url.host()), ..self.direct_route(url)? })
     }
 
     /// The route without a proxy.
     pub(crate) fn direct_route(&self, url: &Url) -> Result<Route, SetupFault> {
-        Ok(Route { tls: url.is_https().then(|| self.connector()).transpose()?, proxy: None })
+        Ok(Route {
+            tls: url.is_https().then(|| self.connector()).transpose()?,
+            proxy: None,
+            proxy_access: ProxyAccess::default(),
+        })
     }
 
     fn connector(&self) -> Result<TlsConnector, SetupFault> {
@@ -170,4 +211,10 @@ impl Environment {
             }
         })
     }
+}
+
+/// The host and port of an HTTP proxy; `None` unless the text is `http://HOST[:PORT]`.
+pub fn proxy_address(text: &str) -> Option<(String, u16)> {
+    let url = Url::parse(text).ok().filter(|url| !url.is_https() && url.target() == "/")?;
+    Some((url.host().to_owned(), url.port()))
 }

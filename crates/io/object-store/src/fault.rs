@@ -19,6 +19,10 @@ pub enum SetupFault {
 }
 
 impl SetupFault {
+    pub(crate) fn no_address(remedy: &str) -> SetupFault {
+        SetupFault::invalid("the default address", format!("there is none; {remedy}"))
+    }
+
     pub(crate) fn invalid(what: &str, cause: impl fmt::Display) -> SetupFault {
         SetupFault::Invalid { what: what.to_owned(), cause: cause.to_string() }
     }
@@ -39,10 +43,18 @@ impl std::error::Error for SetupFault {}
 #[derive(Clone, Debug)]
 pub struct Failure {
     pub kind: StoreFaultKind,
-    /// The code of S3's error response, such as `NoSuchKey`; else empty.
+    /// The code of the store's error response, such as `NoSuchKey`; else empty.
     pub code: String,
     pub cause: String,
 }
+
+impl fmt::Display for Failure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.cause)
+    }
+}
+
+impl std::error::Error for Failure {}
 
 impl Failure {
     pub fn new(kind: StoreFaultKind, cause: impl Into<String>) -> Failure {
@@ -72,6 +84,12 @@ impl Failure {
             )),
             _ => Failure::refused(format!("{cause}; check the address, and any proxy in between")),
         }
+    }
+
+    /// Whether the store itself has said that the object does not exist. Status 404 alone may also mean a missing bucket
+    /// or KMS key, or come from a proxy.
+    pub fn is_missing_object(&self) -> bool {
+        matches!(&*self.code, "NoSuchKey" | "BlobNotFound")
     }
 
     pub fn is_temporary(&self) -> bool {

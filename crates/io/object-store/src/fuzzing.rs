@@ -1,12 +1,8 @@
 //! The private parsers that the targets in `fuzz/` call.
 
-// These modules are private to `s3`, so they are compiled a second time.
-#[path = "s3/refusal.rs"]
-pub mod refusal;
-#[path = "s3/request.rs"]
-pub mod request;
-#[path = "s3/response.rs"]
-pub mod response;
+pub use quick_xml::escape::escape;
 
+pub use crate::bucket::{refusal, request, response};
 pub use crate::credentials::{Keys, ProfileFiles};
-pub use crate::xml::{Element, escape};
+pub use crate::providers::Dialect;
+pub use crate::xml::Element;

@@ -1,15 +1,17 @@
-//! The object stores of tiered storage and of Connect: an S3 bucket or a directory. A [`Store`] carries out the requests of
-//! `klamm_store_requests`, many at once.
+//! The object stores of tiered storage and of Connect: a directory, or a bucket at Amazon, Google or Azure. A [`Store`]
+//! carries out the requests of `klamm_store_requests`, many at once.
 //!
 //! * `store` – the interface; `environment` – what it takes from the process; `fault` – why it cannot be set up
-//! * `object` – what all objects have; `directory` – objects as files; `s3` – objects in a bucket
-//! * `credentials` – the keys for a bucket
+//! * `object` – what all objects have; `directory` – objects as files; `bucket` – objects in a bucket
+//! * `providers` – what differs between the services; `credentials` – their keys and tokens
+//! * `library` – conversions for the crate `object_store`
 //! * `blocking` – threads for work that may hang
-//! * `text`, `time`, `xml` – the encodings of Amazon's services
+//! * `text`, `time`, `xml` – the encodings of the services
 
 #![forbid(unsafe_code)]
 
 mod blocking;
+mod bucket;
 mod credentials;
 mod directory;
 mod environment;
@@ -17,8 +19,9 @@ mod fault;
 #[cfg(feature = "fuzzing")]
 #[doc(hidden)]
 pub mod fuzzing;
+mod library;
 mod object;
-mod s3;
+mod providers;
 mod store;
 #[cfg(test)]
 mod tests;
@@ -26,7 +29,7 @@ mod text;
 mod time;
 mod xml;
 
-pub use environment::Environment;
+pub use environment::{Environment, proxy_address};
 pub use fault::SetupFault;
 pub use object::Listed;
 pub use store::{Store, StoreFuture};

@@ -6,11 +6,12 @@ use bytes::Bytes;
 use klamm_config::store::Backend;
 use klamm_store_requests::{StoreFault, StoreRequest, StoreResponse, listing};
 
+use crate::bucket::Bucket;
 use crate::directory::Directory;
 use crate::environment::Environment;
 use crate::fault::SetupFault;
 use crate::object::Listed;
-use crate::s3::Bucket;
+use crate::providers::{azure, google, s3};
 
 /// The result of a call. Dropping it gives up the call.
 pub type StoreFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
@@ -21,7 +22,7 @@ pub struct Store(Kind);
 
 enum Kind {
     Directory(Directory),
-    S3(Box<Bucket>),
+    Bucket(Box<Bucket>),
 }
 
 impl Store {
@@ -30,10 +31,16 @@ impl Store {
     /// # Errors
     /// A setting or variable is invalid, or no source of credentials is usable.
     pub fn new(backend: &Backend, environment: Environment) -> Result<Store, SetupFault> {
-        Ok(Store(match backend {
-            Backend::Directory(root) => Kind::Directory(Directory::new(root.clone(), &environment)),
-            Backend::S3(settings) => Kind::S3(Box::new(Bucket::new(settings, &environment)?)),
-        }))
+        let connector = Bucket::connector();
+        let provider = match backend {
+            Backend::Directory(root) => {
+                return Ok(Store(Kind::Directory(Directory::new(root.clone(), &environment))));
+            }
+            Backend::S3(settings) => s3::provider(settings, &environment, connector)?,
+            Backend::Google(settings) => google::provider(settings, &environment, connector)?,
+            Backend::Azure(settings) => azure::provider(settings, &environment, connector)?,
+        };
+        Ok(Store(Kind::Bucket(Box::new(Bucket::new(backend.root(), provider, environment.patience)))))
     }
 
     /// Creates the store's directory, which no other call does, unless [`Environment::directory_note`] says that it has
@@ -58,7 +65,7 @@ impl Store {
                     return Ok(listing(self.list(&prefix).await?.iter().map(|object| object.key.as_str())));
                 }
                 (Kind::Directory(directory), request) => directory.execute(request).await,
-                (Kind::S3(bucket), request) => bucket.execute(request).await,
+                (Kind::Bucket(bucket), request) => bucket.execute(request).await,
             };
             response.map_err(|failure| failure.at(location))
         })
@@ -72,7 +79,7 @@ impl Store {
         Box::pin(async move {
             let listed = match &self.0 {
                 Kind::Directory(directory) => directory.list(prefix).await,
-                Kind::S3(bucket) => bucket.list(prefix).await,
+                Kind::Bucket(bucket) => bucket.list(prefix).await,
             };
             let mut listed = listed.map_err(|failure| failure.at(self.location(prefix)))?;
             if !listed.is_sorted_by(|a, b| a.key <= b.key) {
@@ -82,11 +89,11 @@ impl Store {
         })
     }
 
-    /// The name of an object in messages: `s3://bucket/key`, or a path.
+    /// The name of an object in messages: `s3://bucket/key`, `gs://bucket/key`, `az://container/key`, or a path.
     pub fn location(&self, key: &str) -> String {
         match &self.0 {
             Kind::Directory(directory) => directory.location(key),
-            Kind::S3(bucket) => bucket.location(key),
+            Kind::Bucket(bucket) => bucket.location(key),
         }
     }
 
@@ -94,7 +101,7 @@ impl Store {
     pub fn description(&self) -> String {
         match &self.0 {
             Kind::Directory(directory) => format!("the directory {}", directory.location("")),
-            Kind::S3(bucket) => bucket.description(),
+            Kind::Bucket(bucket) => bucket.description(),
         }
     }
 }

@@ -34,7 +34,7 @@ pub fn encode_path(text: &str) -> String {
     text.split('/').map(encode).collect::<Vec<_>>().join("/")
 }
 
-/// A query or a form, sorted by name as Signature Version 4 requires.
+/// A query or a form, sorted by name.
 pub fn encode_query(parameters: &[(&str, String)]) -> String {
     let mut parameters: Vec<_> = parameters.iter().collect();
     parameters.sort_by(|a, b| a.0.cmp(b.0));

@@ -1,9 +1,13 @@
-//! Reads the XML of S3 and STS: elements, text, entities, CDATA and comments. Attributes and prefixes of names are
-//! skipped, and document type declarations refused.
+//! A document of a store or of STS as a tree of limited size. Attributes and prefixes of names are skipped, and document
+//! type declarations refused.
+
+use quick_xml::Reader;
+use quick_xml::escape::resolve_xml_entity;
+use quick_xml::events::Event;
 
 const DEPTH_MAX: usize = 16;
-/// Maximum number of elements. A listing of 1,000 objects has about 10,000.
-const ELEMENTS_MAX: usize = 100_000;
+/// Maximum number of tags, texts and entities. A listing of 1,000 objects has up to 50,000.
+const EVENTS_MAX: usize = 1_000_000;
 
 #[derive(Debug, Default)]
 pub struct Element {
@@ -15,21 +19,29 @@ pub struct Element {
 impl Element {
     /// The root of a document; `None` if the document is malformed, incomplete or beyond the limits.
     pub fn parse(bytes: &[u8]) -> Option<Element> {
-        let mut rest = str::from_utf8(bytes).ok()?;
+        let mut reader = Reader::from_str(str::from_utf8(bytes).ok()?);
+        reader.config_mut().expand_empty_elements = true;
         let mut open: Vec<Element> = Vec::new();
-        for _ in 0..2 * ELEMENTS_MAX {
-            let (text, markup) = rest.split_once('<')?;
-            if let Some(parent) = open.last_mut() {
-                unescape(text, &mut parent.text)?;
-            }
-            let has_ended;
-            (rest, has_ended) = read_markup(markup, &mut open)?;
-            if has_ended {
-                let element = open.pop()?;
-                match open.last_mut() {
-                    Some(parent) => parent.children.push(element),
-                    None => return Some(element),
+        for _ in 0..EVENTS_MAX {
+            match reader.read_event().ok()? {
+                Event::Start(tag) if open.len() < DEPTH_MAX && !tag.is_empty() => {
+                    open.push(Element { name: tag.local_name().as_ref().to_owned(), ..Element::default() })
                 }
+                Event::End(_) => {
+                    let element = open.pop()?;
+                    match open.last_mut() {
+                        Some(parent) => parent.children.push(element),
+                        None => return Some(element),
+                    }
+                }
+                Event::Text(text) if !open.is_empty() => open.last_mut()?.text.push_str(&text),
+                Event::CData(text) => open.last_mut()?.text.push_str(&text),
+                Event::GeneralRef(entity) => match entity.resolve_char_ref().ok()? {
+                    Some(char) => open.last_mut()?.text.push(char),
+                    None => open.last_mut()?.text.push_str(resolve_xml_entity(&entity)?),
+                },
+                Event::Text(_) | Event::Comment(_) | Event::Decl(_) | Event::PI(_) => {}
+                _ => return None,
             }
         }
         None
@@ -47,70 +59,6 @@ impl Element {
     pub fn text(&self, name: &str) -> Option<&str> {
         self.child(name).map(|child| child.text.as_str()).filter(|text| !text.is_empty())
     }
-}
-
-/// Reads what follows a `<`. Returns the text after it, and whether the innermost open element has ended.
-fn read_markup<'a>(markup: &'a str, open: &mut Vec<Element>) -> Option<(&'a str, bool)> {
-    for (begin, end) in [("?", "?>"), ("!--", "-->")] {
-        if let Some(skipped) = markup.strip_prefix(begin) {
-            return Some((skipped.split_once(end)?.1, false));
-        }
-    }
-    if let Some(declaration) = markup.strip_prefix('!') {
-        let (text, rest) = declaration.strip_prefix("[CDATA[")?.split_once("]]>")?;
-        open.last_mut()?.text.push_str(text);
-        return Some((rest, false));
-    }
-    let (tag, rest) = split_tag(markup)?;
-    if let Some(name) = tag.strip_prefix('/') {
-        return (open.last()?.name == local_name(name)?).then_some((rest, true));
-    }
-    open.push(Element { name: local_name(tag.trim_end_matches('/'))?.to_owned(), ..Element::default() });
-    (open.len() <= DEPTH_MAX).then_some((rest, tag.ends_with('/')))
-}
-
-/// Splits at the first `>` outside the values of attributes.
-fn split_tag(markup: &str) -> Option<(&str, &str)> {
-    let mut quote = None;
-    for (at, byte) in markup.bytes().enumerate() {
-        match (quote, byte) {
-            (None, b'>') => return Some((&markup[..at], &markup[at + 1..])),
-            (None, b'"' | b'\'') => quote = Some(byte),
-            _ if quote == Some(byte) => quote = None,
-            _ => {}
-        }
-    }
-    None
-}
-
-fn local_name(tag: &str) -> Option<&str> {
-    tag.split_ascii_whitespace().next()?.rsplit(':').next()
-}
-
-fn unescape(mut text: &str, plain: &mut String) -> Option<()> {
-    while let Some((before, entity)) = text.split_once('&') {
-        let name;
-        (name, text) = entity.split_once(';')?;
-        plain.push_str(before);
-        plain.push(match name {
-            "amp" => '&',
-            "lt" => '<',
-            "gt" => '>',
-            "quot" => '"',
-            "apos" => '\'',
-            _ => char::from_u32(match name.strip_prefix("#x") {
-                Some(digits) => u32::from_str_radix(digits, 16).ok()?,
-                None => name.strip_prefix('#')?.parse().ok()?,
-            })?,
-        });
-    }
-    plain.push_str(text);
-    Some(())
-}
-
-/// The text as the content of an element.
-pub fn escape(text: &str) -> String {
-    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
 }
 
 #[cfg(test)]
@@ -134,7 +82,7 @@ mod tests {
             assert!(Element::parse(&DOCUMENT.as_bytes()[..len]).is_none(), "{len}");
         }
         let deep = "<a>".repeat(17) + &"</a>".repeat(17);
-        let wide = format!("<a>{}</a>", "<b></b>".repeat(ELEMENTS_MAX));
+        let wide = format!("<a>{}</a>", "<b></b>".repeat(EVENTS_MAX / 2));
         let entities = ["<a>&b;</a>", "<a>&</a>", "<a>&#xD800;</a>", "<!DOCTYPE a><a/>"];
         for text in ["<a></b>", "</a>", "<></>", &deep, &wide].into_iter().chain(entities) {
             assert!(Element::parse(text.as_bytes()).is_none(), "{text:.40}");

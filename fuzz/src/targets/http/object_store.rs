@@ -6,7 +6,7 @@ use klamm_store::Environment;
 use klamm_store::fuzzing::refusal::Refusal;
 use klamm_store::fuzzing::request::{Expected, Request};
 use klamm_store::fuzzing::response::{self, Rejected};
-use klamm_store::fuzzing::{Element, Keys, ProfileFiles, escape};
+use klamm_store::fuzzing::{Dialect, Element, Keys, ProfileFiles, escape};
 
 use crate::input::{Input, seed, seeds_of};
 use crate::parts::{Accepted, Part};
@@ -36,33 +36,32 @@ fn xml(input: Input<'_>) -> Accepted {
     Some(())
 }
 
-/// A response that is accepted has what was requested, and the message of any other is one line.
+/// A response that is accepted is a success of the requested kind, and the message of any other is one line.
 fn responses(mut input: Input<'_>) -> Accepted {
     let start = u64::from(input.byte());
     let len = 1 + u64::from(input.byte());
     let expected = match input.byte() % 4 {
         0 => Expected::Range(start..start + len),
-        1 => Expected::Document("ListBucketResult"),
+        1 => Expected::Document,
         2 => Expected::Object,
-        _ => Expected::Tag,
+        _ => Expected::Nothing,
     };
     let status = 100 + input.short() % 500;
     let fields = input.text()?.lines().filter_map(|line| line.split_once(": "));
     let fields = fields.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
     let fetched = Fetched { status, fields, body: Bytes::copy_from_slice(input.rest()) };
     let failure = match response::check(fetched, &expected) {
-        Ok(reply) => {
-            match expected {
-                Expected::Range(_) => assert!(reply.fetched.body.len() as u64 <= len),
-                Expected::Document(name) => assert!(status < 300 && reply.document.name == name),
-                _ => assert!(status < 300),
-            }
+        Ok(accepted) => {
+            assert!(status < 300);
+            assert!(
+                !matches!(expected, Expected::Range(_)) || accepted.headers().contains_key("content-range")
+            );
             return Some(());
         }
         Err(Rejected::Unexpected(failure)) => failure,
         Err(Rejected::Error(fetched)) => {
-            let keys = Keys::new(Some("id"), Some("secret"), Some("token")).expect("complete keys");
-            Refusal::new(&fetched, &keys).failure(&Request::get("key", None), "us-east-1", "the settings")
+            let refusal = Refusal::new(&fetched, Dialect::S3, &["secret".to_owned()]);
+            refusal.failure(&Request::get("key", None), Some("us-east-1"), "the settings")
         }
     };
     assert!(failure.cause.len() < 10_000 && !failure.cause.contains(char::is_control), "{failure:?}");

@@ -24,7 +24,7 @@ pub(super) const ROWS: &[Definition] = &[
         .works("Whether the broker only reads remote storage: it copies, expires and backs up nothing."),
     null("klamm.remote.storage.region", Kind::String).works("Region of the bucket of remote storage."),
     null("klamm.remote.storage.url", Kind::String)
-        .works("Enables tiered storage in this store: `s3://BUCKET[/PREFIX]`, `file:///PATH` or an absolute path."),
+        .works("Enables tiered storage in this store: `s3://BUCKET[/PREFIX]`, the same with `gs` or `az`, or a directory."),
     long("log.local.retention.bytes", -2).at_least(-2).cluster().works(
         "Size of a partition on the local disk, if the rest is in remote storage; -2 means log.retention.bytes.",
     ),

@@ -19,7 +19,6 @@ pub mod upload;
 
 use bytes::Bytes;
 use klamm_base::codec::{DecodeError, Reader};
-use klamm_config::store::Backend;
 use klamm_settings::remote::{LayoutSettings, StoreSettings};
 
 use crate::segment::{RemotePartition, RemoteSegment, SegmentState};
@@ -42,10 +41,7 @@ pub struct Layout {
 
 impl Layout {
     pub fn new(store: &StoreSettings) -> Layout {
-        let root = match &store.backend {
-            Backend::Directory(path) => path.join("").display().to_string(),
-            Backend::S3(s3) => format!("s3://{}/", s3.bucket),
-        };
+        let root = store.backend.root();
         Layout { settings: store.layout.clone(), root }
     }
 

@@ -18,6 +18,31 @@ pub const PART_SIZE: Setting = Setting::int("s3.part.size")
     .at_least(5 << 20)
     .doc("Number of bytes in each part of a large upload.");
 
+pub const ASSUME_ROLE: &str = "io.confluent.connect.s3.auth.AwsAssumeRoleCredentialsProvider";
+pub const PROVIDER: Setting = Setting::new("s3.credentials.provider.class", Kind::Class)
+    .supports(&[
+        "com.amazonaws.auth.DefaultAWSCredentialsProviderChain",
+        "software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider",
+        ASSUME_ROLE,
+    ])
+    .doc("Whether the credentials are used directly, or to assume a role.");
+pub const ROLE: Setting =
+    Setting::string("s3.credentials.provider.sts.role.arn").doc("The role that is assumed.");
+pub const SESSION_NAME: Setting =
+    Setting::string("s3.credentials.provider.sts.role.session.name").doc("The name of the role's sessions.");
+pub const EXTERNAL_ID: Setting = Setting::string("s3.credentials.provider.sts.role.external.id")
+    .doc("The external id that the role's trust policy requires.");
+pub const ENCRYPTION: Setting = Setting::string("s3.ssea.name")
+    .default("")
+    .supports(&["", "AES256", "aws:kms", "aws:kms:dsse"])
+    .doc("How S3 encrypts the objects. Without it, the bucket's default applies.");
+pub const KMS_KEY: Setting =
+    Setting::string("s3.sse.kms.key.id").doc("The KMS key that encrypts the objects.");
+pub const PROXY_URL: Setting =
+    Setting::string("s3.proxy.url").doc("The URL of an HTTP proxy for S3 and STS.");
+pub const PROXY_USER: Setting = Setting::string("s3.proxy.user").doc("The user for the proxy.");
+pub const PROXY_PASSWORD: Setting = Setting::password("s3.proxy.password").doc("The password for the proxy.");
+
 pub const JSON: &str = "io.confluent.connect.s3.format.json.JsonFormat";
 pub const BYTES: &str = "io.confluent.connect.s3.format.bytearray.ByteArrayFormat";
 pub const AVRO: &str = "io.confluent.connect.s3.format.avro.AvroFormat";
@@ -123,10 +148,6 @@ pub const OFFSET_WIDTH: Setting = Setting::int("filename.offset.zero.pad.width")
 const RETRIES: &str = "requests are repeated for a fixed time, and then the task is restarted";
 const TRANSPORT: &str = "it changes only how objects are sent";
 const NOT_WRITTEN: &str = "keys and headers are not written";
-const CHAINS: &[&str] = &[
-    "com.amazonaws.auth.DefaultAWSCredentialsProviderChain",
-    "software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider",
-];
 
 pub const SETTINGS: &[Setting] = &[
     BUCKET,
@@ -136,6 +157,15 @@ pub const SETTINGS: &[Setting] = &[
     KEY_ID,
     SECRET,
     PART_SIZE,
+    PROVIDER,
+    ROLE,
+    SESSION_NAME,
+    EXTERNAL_ID,
+    ENCRYPTION,
+    KMS_KEY,
+    PROXY_URL,
+    PROXY_USER,
+    PROXY_PASSWORD,
     FORMAT,
     COMPRESSION,
     LEVEL,
@@ -167,7 +197,6 @@ pub const SETTINGS: &[Setting] = &[
     Setting::new("storage.class", Kind::Class)
         .default("io.confluent.connect.s3.storage.S3Storage")
         .unsupported(),
-    Setting::new("s3.credentials.provider.class", Kind::Class).supports(CHAINS),
     Setting::prefix("s3.credentials.provider.").unsupported(),
     Setting::string("schema.compatibility").default("NONE").unsupported(),
     Setting::string("s3.schema.partition.affix.type").default("NONE").unsupported(),
@@ -178,12 +207,7 @@ pub const SETTINGS: &[Setting] = &[
     Setting::boolean("rotate.file.on.partition.change", true).unsupported(),
     Setting::int("partitioner.max.open.files").default("-1").unsupported(),
     Setting::string("s3.acl.canned").unsupported(),
-    Setting::string("s3.ssea.name").unsupported(),
-    Setting::string("s3.sse.kms.key.id").unsupported(),
     Setting::password("s3.sse.customer.key").unsupported(),
-    Setting::string("s3.proxy.url").unsupported(),
-    Setting::string("s3.proxy.user").unsupported(),
-    Setting::password("s3.proxy.password").unsupported(),
     Setting::list("s3.object.tagging.key.value.pairs").no_effect("objects get no tags"),
     Setting::string("s3.object.behavior.on.tagging.error").no_effect("objects get no tags"),
     Setting::string("keys.format.class").no_effect(NOT_WRITTEN),

@@ -3,7 +3,7 @@
 use std::cell::Cell;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use klamm_config::store::{Backend, CredentialSource, S3Settings};
+use klamm_config::store::Backend;
 use klamm_connect_api::{
     Connector, Context, Failure, FailureKind, Problem, Setting, Settings, Sink, SinkOffsets, SinkRecord,
     TopicPartition,
@@ -11,10 +11,11 @@ use klamm_connect_api::{
 use klamm_store::{Environment, Store};
 use klamm_store_requests::{StoreFault, StoreFaultKind, StoreRequest};
 
+use crate::bucket::backend;
 use crate::existing::{Existing, Packed, conflict};
 use crate::object::Object;
 use crate::plan;
-use crate::settings::{BUCKET, EXISTING, IS_PATH_STYLE, KEY_ID, PART_SIZE, REGION, SECRET, SETTINGS, URL};
+use crate::settings::{EXISTING, SETTINGS};
 use crate::window::Upload;
 use crate::writer::Writer;
 
@@ -30,38 +31,6 @@ pub struct S3Sink {
     /// Set during `put` and `flush`, and cleared when they succeed. If it is set when a call begins, an
     /// earlier call has failed or its future was dropped, and the writer no longer knows what is stored.
     is_interrupted: bool,
-}
-
-/// Translates the connector's settings into those of the object store.
-///
-/// # Errors
-/// Only one half of the access key is given.
-pub fn backend(settings: &Settings) -> Result<Backend, Problem> {
-    let given = |setting: &Setting| match settings.text(setting) {
-        "" => None,
-        text => Some(text.to_owned()),
-    };
-    let credentials = match (given(&KEY_ID), given(&SECRET)) {
-        (Some(access_key_id), Some(secret_access_key)) => {
-            CredentialSource::Static { access_key_id, secret_access_key, session_token: None }
-        }
-        (None, None) => CredentialSource::Chain,
-        _ => {
-            return Err(Problem::new(
-                &KEY_ID,
-                "aws.access.key.id and aws.secret.access.key must be set together",
-            ));
-        }
-    };
-    Ok(Backend::S3(Box::new(S3Settings {
-        bucket: settings.text(&BUCKET).to_owned(),
-        region: given(&REGION),
-        endpoint: given(&URL),
-        is_path_style: Some(settings.flag(&IS_PATH_STYLE)),
-        part_bytes: Some(settings.number(&PART_SIZE) as usize),
-        credentials,
-        ..S3Settings::default()
-    })))
 }
 
 impl S3Sink {

@@ -131,7 +131,7 @@ const BEFORE_SUITES: &[Step] = &[
             "crates/common/java",
             "crates/io/http",
             "crates/io/object-store/src/credentials",
-            "crates/io/object-store/src/s3",
+            "crates/io/object-store/src/bucket",
             "crates/io/object-store/src/xml.rs",
             "crates/io/time",
             "crates/io/transport/src/stores",

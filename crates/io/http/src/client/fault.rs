@@ -21,6 +21,8 @@ pub enum FetchFault {
     Proxy {
         status: u16,
     },
+    /// A SOCKS5 proxy has refused the login or the server's address, for this reason.
+    Socks(String),
     TimedOut(Duration),
     /// The connection ended before the response was complete.
     Incomplete,
@@ -61,8 +63,9 @@ impl fmt::Display for FetchFault {
             FetchFault::NoTlsSettings => f.write_str("https needs TLS settings"),
             FetchFault::Connection(error) => error.fmt(f),
             FetchFault::Proxy { status } => {
-                write!(f, "the proxy of -Dhttps.proxyHost has responded with status {status}")
+                write!(f, "the proxy has responded with status {status}")
             }
+            FetchFault::Socks(reason) => write!(f, "the SOCKS5 proxy has refused the connection: {reason}"),
             FetchFault::TimedOut(limit) => write!(f, "no response within {} ms", limit.as_millis()),
             FetchFault::Incomplete => f.write_str("the connection ended before the response was complete"),
             FetchFault::Malformed(part) => write!(f, "the response is not valid HTTP: malformed {part}"),

@@ -4,11 +4,12 @@
 //!
 //! - `pool`: persistent connections; `exchange`: one request and its response, by hyper; `socket`: observes its bytes
 //! - `url`: where a request goes; `response`: what it gets; `fault`: why there is none
-//! - `tls`: credentials that download revocation lists
+//! - `tls`: credentials that download revocation lists; `proxy`: tunnels through HTTP and SOCKS5 proxies
 
 mod exchange;
 mod fault;
 mod pool;
+mod proxy;
 mod response;
 mod socket;
 #[cfg(test)]
@@ -23,8 +24,9 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use http_body_util::Full;
-use hyper::header::{CONNECTION, CONTENT_LENGTH, HOST, USER_AGENT};
+use hyper::header::{CONNECTION, CONTENT_LENGTH, HOST, PROXY_AUTHORIZATION, USER_AGENT};
 use klamm_base::percent::{self, AsciiSet, CONTROLS};
+use klamm_config::store::ProxyAccess;
 use klamm_transport::{BufferSizes, Stream, TlsConnector, java_options};
 use tokio::time::timeout;
 
@@ -58,8 +60,9 @@ pub struct Fetch {
     pub custom_fields: Vec<(String, String)>,
     /// Required for `https`.
     pub tls: Option<TlsConnector>,
-    /// Host and port of an HTTP proxy.
+    /// Host and port of a proxy.
     pub proxy: Option<(String, u16)>,
+    pub proxy_access: ProxyAccess,
     /// Maximum time for the connection and its TLS handshake.
     pub connect_timeout: Duration,
     /// Maximum time from then on until the response is complete.
@@ -82,6 +85,7 @@ impl Fetch {
             method,
             proxy: java_options().proxy(url.is_https(), url.host()),
             url,
+            proxy_access: ProxyAccess::default(),
             body: None,
             fields: Vec::new(),
             custom_fields: Vec::new(),
@@ -154,7 +158,11 @@ impl Fetch {
 
     async fn open(&self) -> Result<Box<dyn Duplex>, FetchFault> {
         if !self.url.is_https() {
-            return Ok(Box::new(self.connect_tcp().await?));
+            let stream = Box::new(self.connect_tcp().await?);
+            if self.proxy.is_some() && self.proxy_access.is_socks5 {
+                return proxy::open_tunnel(stream, &self.proxy_access, &self.url).await;
+            }
+            return Ok(stream);
         }
         let tls = self.tls.as_ref().ok_or(FetchFault::NoTlsSettings)?;
         let stream = self.connect_tcp().await?;
@@ -162,22 +170,8 @@ impl Fetch {
         if self.proxy.is_none() {
             return Ok(Box::new(tls.connect(stream, host).await.map_err(io::Error::from)?));
         }
-        let tunnel = self.open_tunnel(Box::new(stream)).await?;
+        let tunnel = proxy::open_tunnel(Box::new(stream), &self.proxy_access, &self.url).await?;
         Ok(Box::new(tls.connect_over(tunnel, host).await.map_err(io::Error::from)?))
-    }
-
-    async fn open_tunnel(&self, proxy: Box<dyn Duplex>) -> Result<Box<dyn Duplex>, FetchFault> {
-        let host = self.url.host();
-        let port = self.url.port();
-        let target = if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") };
-        let request = hyper::Request::connect(&target).header(HOST, &target);
-        let request = request.body(Full::default()).map_err(|_| FetchFault::InvalidRequest)?;
-        // The server sends nothing before the client's handshake, so no byte of it is read here.
-        let (response, rest) = exchange::begin(proxy, request, Activity::begin()).await?;
-        match response.status {
-            200..300 => Ok(rest.into_stream()),
-            status => Err(FetchFault::Proxy { status }),
-        }
     }
 
     async fn connect_tcp(&self) -> io::Result<Stream> {
@@ -205,11 +199,15 @@ impl Fetch {
     fn request(&self) -> Result<hyper::Request<Full<Bytes>>, FetchFault> {
         let host = self.url.authority();
         let mut target = percent::encode_set(self.url.target(), UNSAFE);
-        // Without a tunnel, a proxy needs the whole URL.
-        if self.proxy.is_some() && !self.url.is_https() {
+        let mut request = hyper::Request::builder().method(self.method.name()).header(HOST, host);
+        // Without a tunnel, a proxy needs its login and the whole URL in each request.
+        if self.proxy.is_some() && !self.proxy_access.is_socks5 && !self.url.is_https() {
+            if let Some(login) = proxy::authorization(&self.proxy_access) {
+                request = request.header(PROXY_AUTHORIZATION, login);
+            }
             target = format!("http://{host}{target}");
         }
-        let mut request = hyper::Request::builder().method(self.method.name()).uri(target).header(HOST, host);
+        request = request.uri(target);
         if !self.custom_fields.iter().any(|(name, _)| name.eq_ignore_ascii_case("user-agent")) {
             request = request.header(USER_AGENT, "klamm");
         }

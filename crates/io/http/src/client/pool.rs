@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::task::{Context, Waker};
 use std::time::Duration;
 
+use klamm_config::store::ProxyAccess;
 use tokio::io::ReadBuf;
 use tokio::time::{Instant, sleep, sleep_until};
 
@@ -55,12 +56,18 @@ struct Server {
     is_https: bool,
     address: (String, u16),
     proxy: Option<(String, u16)>,
+    proxy_access: ProxyAccess,
 }
 
 impl Server {
     fn of(fetch: &Fetch) -> Server {
         let address = (fetch.url.host().to_owned(), fetch.url.port());
-        Server { is_https: fetch.url.is_https(), address, proxy: fetch.proxy.clone() }
+        Server {
+            is_https: fetch.url.is_https(),
+            address,
+            proxy: fetch.proxy.clone(),
+            proxy_access: fetch.proxy_access.clone(),
+        }
     }
 }
 

@@ -119,7 +119,10 @@ async fn a_proxy_gets_the_whole_url_or_a_request_for_a_tunnel() {
     assert_eq!(fetched.expect("a response").status, 204);
 
     let stream = Box::new(fetch.connect_tcp().await.expect("connected"));
-    let (opened, line) = tokio::join!(fetch.open_tunnel(stream), first_line(&proxy, 407));
+    let (opened, line) = tokio::join!(
+        super::proxy::open_tunnel(stream, &fetch.proxy_access, fetch.url()),
+        first_line(&proxy, 407)
+    );
     assert_eq!(line, format!("CONNECT {} HTTP/1.1", url.authority()));
     assert!(matches!(opened, Err(FetchFault::Proxy { status: 407 })));
 }
@@ -128,11 +131,12 @@ async fn a_proxy_gets_the_whole_url_or_a_request_for_a_tunnel() {
 async fn a_tunnel_carries_the_bytes_after_the_response() {
     let (mut proxy, client) = tokio::io::duplex(4096);
     let fetch = Fetch::get(Url::parse("https://[::1]").expect("valid"));
-    let (opened, head) = tokio::join!(fetch.open_tunnel(Box::new(client)), async {
-        let head = read_head(&mut proxy).await;
-        proxy.write_all(b"HTTP/1.1 200 Connection established\r\n\r\n").await.expect("open");
-        head
-    });
+    let (opened, head) =
+        tokio::join!(super::proxy::open_tunnel(Box::new(client), &fetch.proxy_access, fetch.url()), async {
+            let head = read_head(&mut proxy).await;
+            proxy.write_all(b"HTTP/1.1 200 Connection established\r\n\r\n").await.expect("open");
+            head
+        });
     assert_eq!(head, "CONNECT [::1]:443 HTTP/1.1\r\nHost: [::1]:443\r\n\r\n");
     opened.expect("a tunnel").write_u8(7).await.expect("open");
     assert_eq!(proxy.read_u8().await.expect("open"), 7);

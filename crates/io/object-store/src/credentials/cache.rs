@@ -1,19 +1,17 @@
-//! Keeps the keys, and renews them with one request at a time. While they are valid, no request to S3 waits for that.
+//! Keeps the keys, and renews them with one request at a time. While they are valid, no other request waits for that.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use klamm_base::lock::Mutex;
-use klamm_config::store::CredentialSource;
 use tokio::time::Instant;
 use tracing::warn;
 
 use super::keys::Keys;
-use super::profile::Profile;
 use super::source::Source;
 use crate::blocking::Threads;
 use crate::environment::Environment;
-use crate::fault::{Failure, SetupFault};
+use crate::fault::Failure;
 use crate::{LOGGER, time};
 
 /// Time before their expiry at which keys are renewed. The instance's service has new ones at least this early.
@@ -34,7 +32,7 @@ struct State {
     held: Option<Held>,
     /// The last renewal, if it has failed, and when.
     failed: Option<(Instant, Failure)>,
-    /// When a refusal of S3 has last caused a renewal.
+    /// When a refusal of the store has last caused a renewal.
     forced_at: Option<Instant>,
 }
 
@@ -45,20 +43,14 @@ struct Held {
 }
 
 impl Credentials {
-    /// May read a file, which blocks.
-    pub fn new(
-        chosen: &CredentialSource,
-        environment: &Environment,
-        profile: &Profile,
-        region: &str,
-    ) -> Result<Arc<Credentials>, SetupFault> {
-        Ok(Arc::new(Credentials {
-            source: Source::new(chosen, environment, profile, region)?,
+    pub fn new(source: Source, environment: &Environment) -> Arc<Credentials> {
+        Arc::new(Credentials {
+            source,
             threads: Threads::new(2, environment.patience / 3),
             pause: environment.patience / 3,
             state: Mutex::default(),
             turn: Arc::default(),
-        }))
+        })
     }
 
     /// Completes "credentials from".
@@ -90,7 +82,7 @@ impl Credentials {
         }
     }
 
-    /// Renews keys that S3 has refused, and returns whether there are other ones now.
+    /// Renews keys that the store has refused, and returns whether there are other ones now.
     pub async fn replace(&self, refused: &Keys) -> bool {
         let _turn = self.turn.lock().await;
         let has_others = || self.state.lock().held.as_ref().is_some_and(|held| *held.keys != *refused);

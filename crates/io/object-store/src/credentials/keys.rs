@@ -1,5 +1,6 @@
 //! An access key, and the forms in which services hand it out.
 
+use object_store::aws::AwsCredential;
 use serde_json::Value;
 
 use crate::time;
@@ -27,6 +28,21 @@ impl Keys {
         })
     }
 
+    /// A bearer token, which is a secret without an id; `None` if it is empty.
+    pub fn bearer(token: &str, lifetime_seconds: Option<u32>) -> Option<Keys> {
+        let expires_at = lifetime_seconds.map(|seconds| time::now() + i64::from(seconds));
+        let keys = Keys { id: String::new(), secret: token.to_owned(), session_token: None, expires_at };
+        (!token.is_empty()).then_some(keys)
+    }
+
+    pub fn for_signing(&self) -> AwsCredential {
+        AwsCredential {
+            key_id: self.id.clone(),
+            secret_key: self.secret.clone(),
+            token: self.session_token.clone(),
+        }
+    }
+
     /// Reads a response of the container's or the instance's service.
     pub fn of_json(body: &[u8]) -> Option<Keys> {
         let document: Value = serde_json::from_slice(body).ok()?;
@@ -34,10 +50,12 @@ impl Keys {
         Keys::new(text("AccessKeyId"), text("SecretAccessKey"), text("Token"))?.expiring(text("Expiration"))
     }
 
-    /// Reads a response to AssumeRoleWithWebIdentity.
+    /// Reads a response to AssumeRole or AssumeRoleWithWebIdentity.
     pub fn of_xml(body: &[u8]) -> Option<Keys> {
         let document = Element::parse(body)?;
-        let credentials = document.child("AssumeRoleWithWebIdentityResult")?.child("Credentials")?;
+        let result =
+            document.child("AssumeRoleResult").or(document.child("AssumeRoleWithWebIdentityResult"))?;
+        let credentials = result.child("Credentials")?;
         let text = |name: &str| credentials.text(name);
         Keys::new(text("AccessKeyId"), text("SecretAccessKey"), text("SessionToken"))?
             .expiring(text("Expiration"))

@@ -4,14 +4,15 @@ use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::path::PathBuf;
 
+use klamm_config::store::AssumedRole;
+
 use super::files;
 use super::keys::Keys;
 use crate::environment::Environment;
 use crate::fault::Failure;
 
 /// Properties that make Amazon's tools get credentials in a way that is not supported.
-const UNSUPPORTED: [&str; 7] = [
-    "role_arn",
+const UNSUPPORTED: [&str; 6] = [
     "sso_session",
     "sso_start_url",
     "sso_account_id",
@@ -105,7 +106,7 @@ impl Profile {
         self.values.is_some()
     }
 
-    fn value(&self, name: &str) -> Option<&str> {
+    pub fn value(&self, name: &str) -> Option<&str> {
         self.values.as_ref()?.get(name).map(String::as_str).filter(|value| !value.is_empty())
     }
 
@@ -127,15 +128,39 @@ impl Profile {
 
     /// Whether the profile says where credentials come from.
     pub fn names_credentials(&self) -> bool {
-        let mut names = ["aws_access_key_id", "aws_secret_access_key"].into_iter().chain(UNSUPPORTED);
+        let mut names =
+            ["aws_access_key_id", "aws_secret_access_key", "role_arn"].into_iter().chain(UNSUPPORTED);
         names.any(|name| self.value(name).is_some())
     }
 
+    /// A failure that names the profile and its files.
+    pub fn wrong(&self, cause: &str) -> Failure {
+        let paths: Vec<_> = self.files.files.iter().map(|file| file.path.display().to_string()).collect();
+        Failure::refused(format!("the profile {} {cause} (files: {})", self.files.name, paths.join(", ")))
+    }
+
+    /// Reads another profile from the same files, which blocks.
+    pub fn other(&self, name: &str) -> Result<Profile, Failure> {
+        ProfileFiles { name: name.to_owned(), ..self.files.clone() }.read()
+    }
+
+    /// The role that the profile assumes.
+    pub fn role(&self) -> Result<Option<AssumedRole>, Failure> {
+        let Some(arn) = self.value("role_arn") else { return Ok(None) };
+        if self.value("mfa_serial").is_some() {
+            return Err(self.wrong("has mfa_serial, but a service cannot ask for a code"));
+        }
+        let duration = self.value("duration_seconds").map(str::parse).transpose();
+        Ok(Some(AssumedRole {
+            arn: arn.to_owned(),
+            session_name: self.value("role_session_name").map(str::to_owned),
+            external_id: self.value("external_id").map(str::to_owned),
+            duration_seconds: duration.map_err(|_| self.wrong("has no number in duration_seconds"))?,
+        }))
+    }
+
     pub fn keys(&self) -> Result<Keys, Failure> {
-        let wrong = |cause: &str| {
-            let paths: Vec<_> = self.files.files.iter().map(|file| file.path.display().to_string()).collect();
-            Failure::refused(format!("the profile {} {cause} (files: {})", self.files.name, paths.join(", ")))
-        };
+        let wrong = |cause: &str| self.wrong(cause);
         if let Some(name) = UNSUPPORTED.into_iter().find(|name| self.value(name).is_some()) {
             return Err(wrong(&format!(
                 "has {name}, which is not supported; use an access key, a web identity, or the role of the \

@@ -7,6 +7,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use klamm_http::Method;
 use klamm_http::client::{Fetch, Url};
+use serde_json::Value;
 
 use super::files;
 use super::keys::Keys;
@@ -26,15 +27,37 @@ const CONTAINER_AGENTS: [&str; 3] = ["169.254.170.2", "169.254.170.23", "fd00:ec
 /// Codes of STS after which another attempt may succeed. STS may not know a new key of the identity provider yet.
 const TEMPORARY_CODES: [&str; 3] = ["IDPCommunicationError", "InvalidIdentityToken", "Throttling"];
 
-struct Service {
-    url: Url,
-    route: Route,
+pub const FORM: &str = "application/x-www-form-urlencoded";
+
+pub struct Service {
+    pub url: Url,
+    pub route: Route,
     /// Maximum time for the connection, and again for the response.
     time_max: Duration,
 }
 
 impl Service {
-    fn direct(url: Url, environment: &Environment) -> Result<Service, SetupFault> {
+    /// A service outside the machine, which may need the proxy.
+    pub fn remote(url: Url, environment: &Environment) -> Result<Service, SetupFault> {
+        Ok(Service { route: environment.route(&url)?, url, time_max: environment.patience / 3 })
+    }
+
+    /// Amazon's Security Token Service. `region` is that of the bucket. The process's own comes first: a private network
+    /// may reach STS only there.
+    pub fn sts(environment: &Environment, region: &str) -> Result<Service, SetupFault> {
+        const ENDPOINT: &str = "AWS_ENDPOINT_URL_STS";
+        let url = match environment.endpoint(ENDPOINT) {
+            Some(url) => url.to_owned(),
+            None => {
+                let template = environment.token_service.as_deref();
+                let region = environment.region(None, region)?;
+                environment.default_url(template, &region, "name the endpoint in AWS_ENDPOINT_URL_STS")?
+            }
+        };
+        Service::remote(parse(ENDPOINT, &url)?, environment)
+    }
+
+    pub fn direct(url: Url, environment: &Environment) -> Result<Service, SetupFault> {
         Ok(Service { route: environment.direct_route(&url)?, url, time_max: environment.patience / 15 })
     }
 
@@ -44,7 +67,7 @@ impl Service {
     }
 
     /// The body of a successful response. `secret` is a part of the request.
-    async fn send(&self, mut fetch: Fetch, secret: &str) -> Result<Bytes, Failure> {
+    pub async fn send(&self, mut fetch: Fetch, secret: &str) -> Result<Bytes, Failure> {
         fetch.connect_timeout = self.time_max;
         fetch.timeout = self.time_max;
         let url = self.origin();
@@ -53,25 +76,30 @@ impl Service {
             return Ok(fetched.body);
         }
         let document = Element::parse(&fetched.body);
-        let text = |name| document.as_ref()?.child("Error")?.text(name).map(|text| quote(text, &[secret]));
-        let code = text("Code");
+        let json: Value = serde_json::from_slice(&fetched.body).unwrap_or_default();
+        // STS explains an error in XML, and the OAuth services of Google and Azure in JSON.
+        let text = |element, member: &str| {
+            let of_xml = document.as_ref().and_then(|root| root.child("Error")?.text(element));
+            of_xml.or(json[member].as_str()).map(|text| quote(text, &[secret]))
+        };
+        let code = text("Code", "error");
         let mut cause = format!("{url} has responded with status {}", fetched.status);
         if let Some(code) = &code {
-            cause += &format!(" {code}: {}", text("Message").unwrap_or_default());
+            cause += &format!(" {code}: {}", text("Message", "error_description").unwrap_or_default());
         }
         let is_temporary = matches!(fetched.status, 408 | 429 | 500..)
             || code.is_some_and(|code| TEMPORARY_CODES.contains(&code.as_str()));
         Err(if is_temporary { Failure::unavailable(cause) } else { Failure::refused(cause) })
     }
 
-    fn keys(&self, keys: Option<Keys>) -> Result<Keys, Failure> {
+    pub fn keys(&self, keys: Option<Keys>) -> Result<Keys, Failure> {
         keys.ok_or_else(|| {
             Failure::unavailable(format!("the response of {} has no valid credentials", self.origin()))
         })
     }
 }
 
-fn parse(variable: &str, url: &str) -> Result<Url, SetupFault> {
+pub fn parse(variable: &str, url: &str) -> Result<Url, SetupFault> {
     Url::parse(url).map_err(|fault| SetupFault::invalid(variable, fault))
 }
 
@@ -93,22 +121,11 @@ pub struct WebIdentity {
 }
 
 impl WebIdentity {
-    /// `region` is that of the bucket. The process's own comes first: a private network may reach STS only there.
     pub fn new(environment: &Environment, region: &str) -> Result<WebIdentity, SetupFault> {
-        const ENDPOINT: &str = "AWS_ENDPOINT_URL_STS";
         let required = |name| environment.variable(name).ok_or_else(|| missing(name));
         let token_file = required(TOKEN_FILE)?.into();
         let role = required("AWS_ROLE_ARN")?.to_owned();
-        let url = match environment.endpoint(ENDPOINT) {
-            Some(url) => url.to_owned(),
-            None => {
-                let template = environment.token_service.as_deref();
-                let region = environment.region(None, region)?;
-                environment.default_url(template, &region, "name the endpoint in AWS_ENDPOINT_URL_STS")?
-            }
-        };
-        let url = parse(ENDPOINT, &url)?;
-        let service = Service { route: environment.route(&url)?, url, time_max: environment.patience / 3 };
+        let service = Service::sts(environment, region)?;
         let session_name = environment.variable("AWS_ROLE_SESSION_NAME");
         let session_name = session_name.map_or_else(|| format!("klamm-{:016x}", random()), str::to_owned);
         Ok(WebIdentity { service, token_file, role, session_name })
@@ -124,8 +141,7 @@ impl WebIdentity {
             ("WebIdentityToken", token.clone()),
         ]);
         let fetch = self.service.route.fetch(Method::Post, self.service.url.clone());
-        let body =
-            self.service.send(fetch.with_body("application/x-www-form-urlencoded", form), &token).await?;
+        let body = self.service.send(fetch.with_body(FORM, form), &token).await?;
         self.service.keys(Keys::of_xml(&body))
     }
 }

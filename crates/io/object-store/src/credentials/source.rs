@@ -3,17 +3,22 @@
 
 use std::path::PathBuf;
 
-use klamm_config::store::CredentialSource;
+use klamm_config::store::{AssumedRole, CredentialSource};
 
 use super::files;
+use super::google::GoogleSource;
 use super::keys::Keys;
 use super::profile::{Profile, ProfileFiles};
+use super::role::Role;
 use super::services::{Container, FULL_URI, Instance, RELATIVE_URI, TOKEN_FILE, WebIdentity};
 use crate::blocking::Threads;
 use crate::environment::Environment;
 use crate::fault::{Failure, SetupFault};
 
 const KEY_VARIABLES: [&str; 3] = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"];
+
+/// Maximum number of profiles that lead to each other by `source_profile`.
+const CHAINED_PROFILES_MAX: usize = 8;
 
 pub enum Source {
     Settings(Keys),
@@ -23,6 +28,9 @@ pub enum Source {
     WebIdentity(WebIdentity),
     Container(Container),
     Instance(Instance),
+    /// A role, and the source of the keys that assume it.
+    Role(Role, Box<Source>),
+    Google(GoogleSource),
 }
 
 impl Source {
@@ -34,7 +42,6 @@ impl Source {
         region: &str,
     ) -> Result<Source, SetupFault> {
         let incomplete = |cause: &str| SetupFault::Credentials(cause.to_owned());
-        let unusable = |failure: Failure| SetupFault::Credentials(failure.cause);
         match chosen {
             CredentialSource::Chain => match first_configured(environment, profile) {
                 Some(first) => Source::new(&first, environment, profile, region),
@@ -52,13 +59,51 @@ impl Source {
             CredentialSource::PropertiesFile(path) => {
                 files::properties(path).map(|_| Source::PropertiesFile(path.clone())).map_err(unusable)
             }
-            CredentialSource::Profile => {
-                profile.keys().map(|_| Source::Profile(profile.files.clone())).map_err(unusable)
-            }
+            CredentialSource::Profile => Source::of_profile(profile, environment, region, 1),
             CredentialSource::WebIdentity => WebIdentity::new(environment, region).map(Source::WebIdentity),
             CredentialSource::Container => Container::new(environment).map(Source::Container),
             CredentialSource::Instance => Instance::new(environment).map(Source::Instance),
         }
+    }
+
+    /// The source that assumes a role with the keys of this one.
+    pub fn assuming(
+        self,
+        role: &AssumedRole,
+        environment: &Environment,
+        region: &str,
+    ) -> Result<Source, SetupFault> {
+        Ok(Source::Role(Role::new(role, environment, region)?, Box::new(self)))
+    }
+
+    /// `depth` is the number of profiles that have been read, including this one.
+    fn of_profile(
+        profile: &Profile,
+        environment: &Environment,
+        region: &str,
+        depth: usize,
+    ) -> Result<Source, SetupFault> {
+        let own_keys = || profile.keys().map(|_| Source::Profile(profile.files.clone())).map_err(unusable);
+        let of_kind = |kind| Source::new(&kind, environment, profile, region);
+        let wrong = |cause| Err(unusable(profile.wrong(cause)));
+        let Some(role) = profile.role().map_err(unusable)? else { return own_keys() };
+        let base = match (profile.value("source_profile"), profile.value("credential_source")) {
+            (Some(name), None) if name == profile.files.name => own_keys(),
+            (Some(_), None) if depth == CHAINED_PROFILES_MAX => {
+                wrong("is in a circular or too long chain of source_profile")
+            }
+            (Some(name), None) => {
+                Source::of_profile(&profile.other(name).map_err(unusable)?, environment, region, depth + 1)
+            }
+            (None, Some("Environment")) => of_kind(CredentialSource::Environment),
+            (None, Some("EcsContainer")) => of_kind(CredentialSource::Container),
+            (None, Some("Ec2InstanceMetadata")) => of_kind(CredentialSource::Instance),
+            (None, Some(_)) => {
+                wrong("needs Environment, EcsContainer or Ec2InstanceMetadata as credential_source")
+            }
+            _ => wrong("has role_arn, which needs either source_profile or credential_source"),
+        };
+        base?.assuming(&role, environment, region)
     }
 
     pub async fn fetch(&self, threads: &Threads) -> Result<Keys, Failure> {
@@ -75,6 +120,8 @@ impl Source {
             Source::WebIdentity(identity) => identity.fetch(threads).await,
             Source::Container(container) => container.fetch(threads).await,
             Source::Instance(instance) => instance.fetch().await,
+            Source::Role(role, base) => role.assume(&Box::pin(base.fetch(threads)).await?).await,
+            Source::Google(google) => google.fetch(threads).await,
         }
     }
 
@@ -88,6 +135,8 @@ impl Source {
             Source::WebIdentity(identity) => format!("the web identity for {}", identity.role),
             Source::Container(_) => "the container's role".to_owned(),
             Source::Instance(_) => "the instance's role".to_owned(),
+            Source::Role(role, base) => format!("the role {} (assumed with {})", role.arn, base.name()),
+            Source::Google(google) => google.name(),
         }
     }
 }
@@ -104,6 +153,10 @@ fn first_configured(environment: &Environment, profile: &Profile) -> Option<Cred
     } else {
         has_any(&[RELATIVE_URI, FULL_URI]).then_some(CredentialSource::Container)
     }
+}
+
+fn unusable(failure: Failure) -> SetupFault {
+    SetupFault::Credentials(failure.cause)
 }
 
 fn with_remedy(fault: SetupFault) -> SetupFault {

@@ -66,8 +66,7 @@ async fn skip(seconds: u64) {
 }
 
 fn in_an_hour() -> String {
-    let stamp = crate::time::stamp(crate::time::now() + 3600);
-    format!("{}-{}-{}:{}:{}", &stamp[..4], &stamp[4..6], &stamp[6..11], &stamp[11..13], &stamp[13..])
+    klamm_time::DatePattern::constant("yyyy-MM-dd'T'HH:mm:ss'Z'").format((crate::time::now() + 3600) * 1000)
 }
 
 fn role(id: &str) -> Step {

@@ -28,7 +28,7 @@ pub fn response(status: u16, fields: &str, body: &str) -> String {
 }
 
 pub fn ok(body: &str) -> Step {
-    Step::Send(response(200, "ETag: \"tag\"\r\n", body))
+    Step::Send(response(200, "ETag: \"tag\"\r\nLast-Modified: Fri, 24 May 2013 00:00:00 GMT\r\n", body))
 }
 
 pub fn status(status: u16) -> Step {
@@ -101,6 +101,11 @@ impl Mock {
     pub fn lines(&self) -> Vec<String> {
         let line = |Seen { head, .. }| format!("{} {}?{}", head.method.name(), head.path, head.query);
         self.seen().into_iter().map(|seen| line(seen).trim_end_matches('?').to_owned()).collect()
+    }
+
+    /// The value of a field in each request.
+    pub fn fields(&self, name: &str) -> Vec<String> {
+        self.seen().iter().map(|seen| seen.head.field(name)).collect()
     }
 
     /// The value of a field in the last request.

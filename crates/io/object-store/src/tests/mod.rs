@@ -1,10 +1,14 @@
 //! Tests of whole stores. Their environment has no default addresses, so they reach only the mocks on loopback.
 
+mod azure;
 mod credentials;
 mod directory;
+mod google;
 mod mock;
+mod proxies;
 mod real_server;
 mod requests;
+mod roles;
 mod uploads;
 
 use std::fs::File;
@@ -19,7 +23,7 @@ use bytes::Bytes;
 use klamm_config::store::{Backend, CredentialSource, S3Settings};
 use klamm_store_requests::{Content, FilePart, SourceFile, StoreFaultKind, StoreRequest, StoreResponse};
 
-use crate::{Environment, Store};
+use crate::{Environment, SetupFault, Store};
 
 const PART: usize = 5 << 20;
 
@@ -119,6 +123,12 @@ fn assert_fault(response: StoreResponse, kind: StoreFaultKind, text: &str) {
     assert!(!fault.cause.contains("the-secret") && !fault.cause.contains("the-token"), "{fault}");
 }
 
+#[track_caller]
+fn assert_unusable(opened: Result<Store, SetupFault>, text: &str) {
+    let fault = opened.err().expect(text).to_string();
+    assert!(fault.contains(text) && !fault.contains("the-secret"), "{fault}");
+}
+
 /// What every store must do. It must have no keys that begin with `all`.
 async fn check_all_requests(store: &Store) {
     let keys = ["all/a b+c=d&e%2F", "all/deep/er/é中?#<\"'>~*$;,@", "all/empty", "allow"];
@@ -136,7 +146,11 @@ async fn check_all_requests(store: &Store) {
         assert_eq!(get(store, key, Some(range)).await, Ok(Bytes::new()));
     }
     assert_fault(get(store, "all/missing", Some(0..1)).await, StoreFaultKind::NotFound, "does not exist");
-    assert_fault(get(store, "all/deep", None).await, StoreFaultKind::NotFound, "does not exist");
+    match get(store, "all/deep", None).await {
+        // SeaweedFS serves the folder of other keys as an empty object.
+        Ok(bytes) if store.location("").starts_with("s3:") => assert!(bytes.is_empty()),
+        response => assert_fault(response, StoreFaultKind::NotFound, "does not exist"),
+    }
     let all: Vec<_> = keys.into_iter().map(str::to_owned).zip([1000, 3, 0, 1]).collect();
     for (prefix, found) in
         [("all", 0..4), ("all/", 0..3), ("all/de", 1..2), ("all/a b+", 0..1), ("all/x/", 0..0)]

@@ -64,6 +64,7 @@ async fn refusals_are_not_repeated_and_name_a_remedy() {
         (error(403, "SignatureDoesNotMatch"), Refused, "check the secret access key from the settings"),
         (error(403, "InvalidAccessKeyId"), Refused, "check the access key's id"),
         (error(400, "ExpiredToken"), Refused, "renew the credentials"),
+        (error(404, "kms:KeyNotFound"), Refused, "check that the KMS key exists"),
         (error(501, "NotImplemented"), Refused, "NotImplemented"),
         (moved, Refused, "not in us-east-1: set the region to eu-west-1"),
         (Step::Send(response(400, "", malformed)), Refused, "set the region to eu-north-1"),
@@ -185,4 +186,30 @@ async fn tls_trusts_the_authorities_of_the_bundle() {
         (mock.field("x-amz-content-sha256"), connections(&mock)),
         ("UNSIGNED-PAYLOAD".into(), vec![1, 1])
     );
+}
+
+#[tokio::test]
+async fn keys_keep_all_their_slashes() {
+    for key in ["/a", "a//b", "a/"] {
+        let page = format!(
+            "<ListBucketResult><Contents><Key>{key}</Key><Size>1</Size></Contents></ListBucketResult>"
+        );
+        let (store, mock) = start(&[ok(&page)], environment(&[]).patience).await;
+        put(&store, key, pattern(1)).await.expect(key);
+        get(&store, key, None).await.expect(key);
+        delete(&store, key, false).await.expect(key);
+        assert_eq!(mock.lines(), ["PUT", "GET", "DELETE"].map(|method| format!("{method} /bucket/{key}")));
+        assert_eq!(list(&store, "").await, [(key.to_owned(), 1)]);
+    }
+}
+
+#[tokio::test]
+async fn chunks_and_a_whole_object_instead_of_a_range_are_accepted() {
+    let chunked =
+        Step::Send("HTTP/1.1 200 -\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n0\r\n\r\n".into());
+    let (store, _mock) =
+        start(&[chunked, ok("ab"), ok(""), partial("2-1/2", "")], environment(&[]).patience).await;
+    for (range, expected) in [(None, "a"), (Some(0..9), "ab"), (Some(0..9), ""), (Some(2..9), "")] {
+        assert_eq!(get(&store, "k", range).await, Ok(expected.into()));
+    }
 }

@@ -1,5 +1,7 @@
 //! Uploads to a scripted S3, and their faults.
 
+use klamm_config::store::Encryption;
+
 use super::mock::{Mock, Seen, Step, error, lost, ok, response, status};
 use super::*;
 use StoreFaultKind::{Refused, Unavailable};
@@ -12,12 +14,14 @@ async fn start(script: &[Step]) -> (Store, Mock) {
     (open(settings, environment(&[])), mock)
 }
 
-fn created() -> Step {
+pub fn created() -> Step {
     ok("<InitiateMultipartUploadResult><UploadId>u+1</UploadId></InitiateMultipartUploadResult>")
 }
 
-fn completed() -> Step {
-    ok("<?xml version=\"1.0\"?>\n  <CompleteMultipartUploadResult></CompleteMultipartUploadResult>")
+pub fn completed() -> Step {
+    ok(
+        "<?xml version=\"1.0\"?>\n  <CompleteMultipartUploadResult><ETag>a</ETag></CompleteMultipartUploadResult>",
+    )
 }
 
 fn unfinished(uploads: &[(&str, &str)], more: &str) -> Step {
@@ -162,4 +166,24 @@ async fn a_store_that_refuses_checksums_gets_no_more() {
         assert_fault(put(&store, "k", pattern(1)).await, Unavailable, "AWS_REQUEST_CHECKSUM_CALCULATION");
         assert_no_checksums(&store, &mock).await;
     }
+}
+
+#[tokio::test]
+async fn the_names_of_the_root_elements_do_not_matter() {
+    // `rclone serve s3` has other ones than Amazon.
+    let created = ok("<InitiateMultipartUpload><UploadId>1</UploadId></InitiateMultipartUpload>");
+    let (store, _mock) = start(&[created, ok(""), ok(""), ok("<Result><ETag>a</ETag></Result>")]).await;
+    put(&store, "k", pattern(PART + 1)).await.expect("uploaded");
+}
+
+#[tokio::test]
+async fn the_first_request_of_each_upload_names_the_kms_key() {
+    let mock = Mock::start(&[ok(""), created(), ok(""), ok(""), completed()]).await;
+    let encryption = Some(Encryption { algorithm: "aws:kms".into(), kms_key_id: Some("key".into()) });
+    let store = open(S3Settings { encryption, ..settings(&mock.url) }, environment(&[]));
+    for len in [1, PART + 1] {
+        put(&store, "k", pattern(len)).await.expect("uploaded");
+    }
+    assert_eq!(mock.fields("x-amz-server-side-encryption"), ["aws:kms", "aws:kms", "", "", ""]);
+    assert_eq!(mock.fields("x-amz-server-side-encryption-aws-kms-key-id"), ["key", "key", "", "", ""]);
 }

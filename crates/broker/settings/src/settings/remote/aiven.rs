@@ -6,13 +6,15 @@ use klamm_config::nearest;
 use klamm_config::store::Backend;
 
 use super::options::{METADATA_PREFIX, Options, setting};
-use super::s3::{self, BUCKET, S3_REGION};
 use super::store::{ChunkCompression, LayoutSettings, StoreSettings};
-use super::url::{ENDPOINT, Place, REGION, URL, is_name};
+use super::url::{ENDPOINT, Place, REGION, Service, URL, is_name};
+use super::{azure, bucket, google, s3};
 use crate::fault::RemoteFault;
 
 pub(super) const CLASS: &str = "io.aiven.kafka.tieredstorage.RemoteStorageManager";
 const S3_CLASS: &str = "io.aiven.kafka.tieredstorage.storage.s3.S3Storage";
+const GOOGLE_CLASS: &str = "io.aiven.kafka.tieredstorage.storage.gcs.GcsStorage";
+const AZURE_CLASS: &str = "io.aiven.kafka.tieredstorage.storage.azure.AzureBlobStorage";
 const DIRECTORY_CLASS: &str = "io.aiven.kafka.tieredstorage.storage.filesystem.FileSystemStorage";
 
 const BACKEND: &str = "storage.backend.class";
@@ -25,7 +27,7 @@ const ENCRYPTION: &str = "encryption.enabled";
 const FORMAT: &str = "segment.format";
 const UPLOAD_RATE: &str = "upload.rate.limit.bytes.per.second";
 
-/// The options besides those for S3. The last three have no effect.
+/// The options besides those for buckets. The last three have no effect.
 const NAMES: [&str; 12] = [
     BACKEND,
     ROOT,
@@ -42,16 +44,13 @@ const NAMES: [&str; 12] = [
 ];
 
 /// Beginnings of options without effect: those of caches and metrics, and those that only refused features read.
-const WITHOUT_EFFECT: [&str; 10] = [
+const WITHOUT_EFFECT: [&str; 7] = [
     "encryption.key.",
     "fetch.chunk.cache.",
     "fetch.indexes.cache.",
     "fetch.manifest.cache.",
     "iceberg.",
     "metrics.",
-    "storage.azure.",
-    "storage.gcs.",
-    "storage.proxy.",
     "structure.provider.",
 ];
 
@@ -72,7 +71,7 @@ pub(super) fn read(options: &mut Options<'_>, place: Option<Place<'_>>) -> Optio
     if options.one_of(FORMAT, &["kafka", "iceberg"]) == Some("iceberg") {
         options.refuse(FORMAT, "Klamm neither writes nor reads Iceberg tables", KEEP_KAFKA);
     }
-    refuse_unknown(options);
+    refuse_unknown(options, backend.as_ref());
     Some(StoreSettings { layout, backend: backend? })
 }
 
@@ -109,62 +108,89 @@ fn layout(options: &mut Options<'_>, place: Option<Place<'_>>) -> LayoutSettings
 /// The backend that the options name.
 fn backend(options: &mut Options<'_>) -> Option<Backend> {
     options.require(BACKEND);
-    match options.text(BACKEND)? {
-        S3_CLASS => {
-            options.require(BUCKET);
-            if setting(options.file, REGION).is_none() {
-                options.require(S3_REGION);
-            }
-            let bucket = options.any_text(BUCKET).and_then(|name| {
-                options.valid(BUCKET, Some(name).filter(|name| is_name(name)), "the name of a bucket")
-            });
-            Some(Backend::S3(Box::new(s3::read(options, bucket.unwrap_or_default()))))
-        }
+    let service = match options.text(BACKEND)? {
+        S3_CLASS => Service::S3,
+        GOOGLE_CLASS => Service::Google,
+        AZURE_CLASS => Service::Azure,
         DIRECTORY_CLASS => {
             options.require(ROOT);
-            options.text(ROOT).map(|root| Backend::Directory(root.into()))
+            return options.text(ROOT).map(|root| Backend::Directory(root.into()));
         }
-        class => {
-            let reason = match class.rsplit('.').next() {
-                Some("GcsStorage") => "Google Cloud Storage is not supported",
-                Some("AzureBlobStorage") => "Azure Blob Storage is not supported",
-                _ => "it is a Java class that Klamm does not have",
-            };
-            let advice = "keep Kafka on these brokers; if no topic is tiered yet, use the plug-in's S3Storage or \
-                          FileSystemStorage";
-            options.refuse(BACKEND, reason, advice);
-            None
+        _ => {
+            let advice = "keep Kafka on these brokers; if no topic is tiered yet, use the plug-in's S3Storage, \
+                          GcsStorage, AzureBlobStorage or FileSystemStorage";
+            options.refuse(BACKEND, "it is a Java class that Klamm does not have", advice);
+            return None;
         }
+    };
+    let (_, option) = class_and_option(service);
+    options.require(option);
+    if matches!(service, Service::S3) && setting(options.file, REGION).is_none() {
+        options.require(s3::S3_REGION);
+    }
+    let name = options.any_text(option).and_then(|name| {
+        options.valid(option, Some(name).filter(|name| is_name(name)), "the name of a bucket")
+    });
+    Some(read_bucket(options, service, name.unwrap_or_default()))
+}
+
+/// The plug-in's class for a service, and the option that names the bucket.
+fn class_and_option(service: Service) -> (&'static str, &'static str) {
+    match service {
+        Service::S3 => (S3_CLASS, s3::BUCKET),
+        Service::Google => (GOOGLE_CLASS, google::BUCKET),
+        Service::Azure => (AZURE_CLASS, azure::CONTAINER),
+    }
+}
+
+fn read_bucket(options: &mut Options<'_>, service: Service, name: &str) -> Backend {
+    match service {
+        Service::S3 => Backend::S3(Box::new(s3::read(options, name))),
+        Service::Google => Backend::Google(Box::new(google::read(options, name))),
+        Service::Azure => Backend::Azure(Box::new(azure::read(options, name))),
     }
 }
 
 /// The backend of the URL. Options may repeat the place, but not name another one.
 fn backend_at(options: &mut Options<'_>, place: Place<'_>) -> Backend {
-    let (class, bucket, root) = match place {
-        Place::Bucket { name, .. } => (S3_CLASS, Some(name), None),
-        Place::Directory(path) => (DIRECTORY_CLASS, None, Some(path)),
+    let ((class, option), value) = match place {
+        Place::Bucket { service, name, .. } => (class_and_option(service), name),
+        Place::Directory(path) => ((DIRECTORY_CLASS, ROOT), path),
     };
-    for (name, expected) in [(BACKEND, Some(class)), (BUCKET, bucket), (ROOT, root)] {
+    let others = [s3::BUCKET, ROOT].into_iter().filter(|name| *name != option).map(|name| (name, None));
+    for (name, expected) in [(BACKEND, Some(class)), (option, Some(value))].into_iter().chain(others) {
         // As paths, so that a slash at the end makes no difference.
         if options.any_text(name).is_some_and(|text| Some(Path::new(text)) != expected.map(Path::new)) {
             options.contradict(name, URL);
         }
     }
-    match place {
-        Place::Bucket { name, .. } => Backend::S3(Box::new(s3::read(options, name))),
-        Place::Directory(path) => {
-            for name in [ENDPOINT, REGION].into_iter().filter(|name| setting(options.file, name).is_some()) {
-                options
-                    .faults
-                    .push(RemoteFault::Contradiction { name: name.to_owned(), other: URL.to_owned() });
-            }
-            Backend::Directory(path.into())
+    let backend = match place {
+        Place::Bucket { service, name, .. } => read_bucket(options, service, name),
+        Place::Directory(path) => Backend::Directory(path.into()),
+    };
+    // A directory has no endpoint, and only S3 has regions.
+    for name in [ENDPOINT, REGION] {
+        if setting(options.file, name).is_some() && !options.used.iter().any(|used| used == name) {
+            options.faults.push(RemoteFault::Contradiction { name: name.to_owned(), other: URL.to_owned() });
         }
     }
+    backend
 }
 
-fn refuse_unknown(options: &mut Options<'_>) {
-    let known = || NAMES.into_iter().chain(s3::NAMES);
+/// Whether the option is in a group that the backend does not read, so that a wrong name in it does no harm.
+fn is_of_other_backend(name: &str, backend: Option<&Backend>) -> bool {
+    let groups: &[&str] = match backend {
+        Some(Backend::S3(_)) => &["storage.azure.", "storage.gcs."],
+        Some(Backend::Google(_)) => &["storage.azure."],
+        Some(Backend::Azure(_)) => &["storage.gcs."],
+        Some(Backend::Directory(_)) | None => &["storage.azure.", "storage.gcs.", "storage.proxy."],
+    };
+    groups.iter().any(|start| name.starts_with(start))
+}
+
+fn refuse_unknown(options: &mut Options<'_>, backend: Option<&Backend>) {
+    let known =
+        || [&NAMES[..], &bucket::NAMES, &s3::NAMES, &google::NAMES, &azure::NAMES].concat().into_iter();
     // The two prefixes may overlap.
     let of_metadata =
         format!("{}remote.log.metadata.", setting(options.file, METADATA_PREFIX).unwrap_or_default());
@@ -172,11 +198,15 @@ fn refuse_unknown(options: &mut Options<'_>) {
         let full_name = options.full_name(name);
         let is_harmless = known().any(|known| known == name)
             || WITHOUT_EFFECT.iter().any(|start| name.starts_with(start))
+            || is_of_other_backend(name, backend)
             || full_name.starts_with(&of_metadata);
         if !is_harmless {
             let meant = nearest(name, known()).map(|meant| options.full_name(meant));
             options.used.push(full_name.clone());
             options.faults.push(RemoteFault::Unknown { name: full_name, meant });
+        } else if name.starts_with("klamm.") && backend.is_some() {
+            // The operator relies on the key or the role, so a note in the log is not enough.
+            options.refuse(name, "this kind of store does not have it", "remove the line");
         }
     }
 }

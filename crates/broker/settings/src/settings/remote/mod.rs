@@ -1,10 +1,14 @@
 //! Tiered storage. Kafka: `RemoteLogManagerConfig`, `TopicBasedRemoteLogMetadataManagerConfig`.
 //!
-//! - `selection`: which store a file selects; `url`: the short way; `aiven` and `s3`: the options of Aiven's plug-in
+//! - `selection`: which store a file selects; `url`: the short way; `aiven`: the options of Aiven's plug-in
+//! - `s3`, `google`, `azure`: those of each service; `bucket`: those that the services share
 //! - `options`: properties below a prefix; `metadata_topic`: those of `__remote_log_metadata`
 //! - `retention`: the order of copy lag, local retention and retention
 
 mod aiven;
+mod azure;
+mod bucket;
+mod google;
 mod metadata_topic;
 mod options;
 pub(super) mod retention;

@@ -104,6 +104,22 @@ impl<'a> Options<'a> {
         self.faults.push(RemoteFault::Contradiction { name: self.full_name(name), other: other.to_owned() });
     }
 
+    /// Adds a contradiction if more than one of these options is set.
+    pub fn check_at_most_one(&mut self, names: &[&str]) {
+        if let [first, second, ..] = Vec::from_iter(names.iter().filter(|name| self.is_set(name)))[..] {
+            self.contradict(second, &self.full_name(first));
+        }
+    }
+
+    /// Adds a fault for each pair whose first option is set without the second.
+    pub fn check_needs(&mut self, pairs: &[(&str, &str)]) {
+        for (name, other) in pairs {
+            if self.is_set(name) && !self.is_set(other) {
+                self.need(name, other);
+            }
+        }
+    }
+
     /// Adds the fault that the option `name` lacks the option `other`.
     pub fn need(&mut self, name: &str, other: &str) {
         self.faults.push(RemoteFault::Needs { name: self.full_name(name), other: self.full_name(other) });

@@ -1,10 +1,10 @@
 //! The options of a bucket and its credentials. Aiven's plug-in: `S3StorageConfig`.
 
-use klamm_config::store::{CredentialSource, S3Settings};
+use klamm_config::store::{AssumedRole, CredentialSource, Encryption, S3Settings};
 
-use super::options::{Options, setting};
-use super::url::{ENDPOINT, REGION, is_endpoint, is_name};
-use crate::fault::RemoteFault;
+use super::bucket::{KMS_KEY, either, endpoint, proxy};
+use super::options::Options;
+use super::url::{REGION, is_name};
 
 pub(super) const BUCKET: &str = "storage.s3.bucket.name";
 pub(super) const S3_REGION: &str = "storage.s3.region";
@@ -20,9 +20,13 @@ const SECRET_KEY: &str = "storage.aws.secret.access.key";
 const SESSION_TOKEN: &str = "storage.aws.session.token";
 const CREDENTIALS_FILE: &str = "storage.aws.credentials.file";
 const PROVIDER: &str = "storage.aws.credentials.provider.class";
+const SSE_ALGORITHM: &str = "klamm.sse.algorithm";
+const ROLE: &str = "klamm.role.arn";
+const SESSION_NAME: &str = "klamm.role.session.name";
+const EXTERNAL_ID: &str = "klamm.role.external.id";
 
-/// All options of the plug-in for S3. The last two select checksums of Amazon's SDK, and have no effect.
-pub(super) const NAMES: [&str; 16] = [
+/// All options for S3. The last two select checksums of Amazon's SDK, and have no effect.
+pub(super) const NAMES: [&str; 20] = [
     BUCKET,
     S3_REGION,
     S3_ENDPOINT,
@@ -37,6 +41,10 @@ pub(super) const NAMES: [&str; 16] = [
     SESSION_TOKEN,
     CREDENTIALS_FILE,
     PROVIDER,
+    SSE_ALGORITHM,
+    ROLE,
+    SESSION_NAME,
+    EXTERNAL_ID,
     "storage.aws.checksum.check.enabled",
     "storage.s3.legacy.md5.plugin.enabled",
 ];
@@ -64,60 +72,29 @@ pub(super) fn read(options: &mut Options<'_>, bucket: &str) -> S3Settings {
             "remove the line, and add the authority of the service to the certificates of the system";
         options.refuse(CERTIFICATE_CHECK, "Klamm always checks the certificate of a store", advice);
     }
-    for name in options.unused().into_iter().filter(|name| name.starts_with("storage.proxy.")) {
-        let advice = "remove the line; the plug-in does not use its proxy for S3 either";
-        options.refuse(name, "Klamm connects to the store directly", advice);
-    }
     if matches!(options.any_text(STORAGE_CLASS), Some("GLACIER" | "DEEP_ARCHIVE")) {
         options.refuse(STORAGE_CLASS, "consumers cannot read objects of this class", "use GLACIER_IR");
     }
-    let url = "http://HOST[:PORT] or https://HOST[:PORT], without a login or parameters";
     S3Settings {
         bucket: bucket.to_owned(),
         region: either(options, REGION, S3_REGION, is_name, "the name of a region, such as eu-west-1"),
-        endpoint: either(options, ENDPOINT, S3_ENDPOINT, is_endpoint, url),
+        endpoint: endpoint(options, S3_ENDPOINT),
         is_path_style: options.boolean(PATH_STYLE),
         part_bytes: options.number(PART_SIZE, 5 << 20, i64::from(i32::MAX - 8)).map(|bytes| bytes as usize),
         storage_class: options.one_of(STORAGE_CLASS, &STORAGE_CLASSES).map(str::to_owned),
         call_timeout_ms: options.number(CALL_TIMEOUT, 1, i64::MAX).map(i64::unsigned_abs),
         attempt_timeout_ms: options.number(ATTEMPT_TIMEOUT, 1, i64::MAX).map(i64::unsigned_abs),
         credentials: credentials(options),
+        role: role(options),
+        encryption: encryption(options),
+        proxy: proxy(options),
     }
-}
-
-/// The value of Klamm's setting or of the plug-in's option with the same meaning.
-fn either(
-    options: &mut Options<'_>,
-    own: &str,
-    option: &str,
-    is_valid: fn(&str) -> bool,
-    expected: &str,
-) -> Option<String> {
-    let of_own = setting(options.file, own);
-    let of_option = options.any_text(option);
-    options.used.push(own.to_owned());
-    let text = of_own.or(of_option)?;
-    if !is_valid(text) {
-        let name = if of_own.is_some() { own.to_owned() } else { options.full_name(option) };
-        options.faults.push(RemoteFault::Invalid { name, expected: expected.to_owned() });
-    } else if of_option.is_some_and(|other| other.trim_end_matches('/') != text.trim_end_matches('/')) {
-        options.contradict(option, own);
-    }
-    Some(text.to_owned())
 }
 
 /// As in the plug-in, at most one source may be set.
 fn credentials(options: &mut Options<'_>) -> CredentialSource {
-    let sources =
-        Vec::from_iter([KEY_ID, CREDENTIALS_FILE, PROVIDER].into_iter().filter(|name| options.is_set(name)));
-    if let [first, second, ..] = sources[..] {
-        options.contradict(second, &options.full_name(first));
-    }
-    for (name, other) in [(KEY_ID, SECRET_KEY), (SECRET_KEY, KEY_ID)] {
-        if options.is_set(name) && !options.is_set(other) {
-            options.need(name, other);
-        }
-    }
+    options.check_at_most_one(&[KEY_ID, CREDENTIALS_FILE, PROVIDER]);
+    options.check_needs(&[(KEY_ID, SECRET_KEY), (SECRET_KEY, KEY_ID)]);
     if let (Some(id), Some(secret)) = (options.text(KEY_ID), options.text(SECRET_KEY)) {
         return CredentialSource::Static {
             access_key_id: id.to_owned(),
@@ -147,4 +124,21 @@ fn provider(options: &mut Options<'_>) -> CredentialSource {
             CredentialSource::Chain
         }
     }
+}
+
+fn role(options: &mut Options<'_>) -> Option<AssumedRole> {
+    options.check_needs(&[(SESSION_NAME, ROLE), (EXTERNAL_ID, ROLE)]);
+    let [arn, session_name, external_id] =
+        [ROLE, SESSION_NAME, EXTERNAL_ID].map(|name| options.text(name).map(str::to_owned));
+    Some(AssumedRole { arn: arn?, session_name, external_id, duration_seconds: None })
+}
+
+/// A key alone selects `aws:kms`.
+fn encryption(options: &mut Options<'_>) -> Option<Encryption> {
+    let key = options.text(KMS_KEY);
+    let algorithm = options.one_of(SSE_ALGORITHM, &Encryption::ALGORITHMS).or(key.and(Some("aws:kms")))?;
+    if algorithm == "AES256" && key.is_some() {
+        options.contradict(KMS_KEY, &options.full_name(SSE_ALGORITHM));
+    }
+    Some(Encryption { algorithm: algorithm.to_owned(), kms_key_id: key.map(str::to_owned) })
 }

@@ -2,6 +2,7 @@
 
 mod node;
 mod plug_in;
+mod services;
 mod short_way;
 mod topics;
 

@@ -45,6 +45,7 @@ fn all_options_of_a_bucket_are_honoured() {
             secret_access_key: "s3cr3t".into(),
             session_token: Some("token".into()),
         },
+        ..S3Settings::default()
     };
     let compression = ChunkCompression::Uncompressed;
     let layout = LayoutSettings::Aiven { key_prefix: "prod-".into(), chunk_bytes: 1 << 20, compression };
@@ -84,12 +85,10 @@ fn unsupported_options_are_refused_with_their_names_and_a_remedy() {
         "remote.log.storage.manager.class.name=com.example.Store",
         "rsm.config.encryption.enabled=true",
         "rsm.config.segment.format=iceberg",
-        "rsm.config.storage.backend.class=io.aiven.kafka.tieredstorage.storage.gcs.GcsStorage",
-        "rsm.config.storage.backend.class=io.aiven.kafka.tieredstorage.storage.azure.AzureBlobStorage",
         "rsm.config.storage.backend.class=com.example.Backend",
         "rsm.config.storage.aws.certificate.check.enabled=false",
         "rsm.config.storage.aws.credentials.provider.class=com.example.DefaultCredentialsProvider",
-        "rsm.config.storage.proxy.host=proxy",
+        "rsm.config.klamm.sse.scope=of-azure",
     ] {
         assert_refused(
             AIVEN,

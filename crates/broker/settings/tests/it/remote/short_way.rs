@@ -33,7 +33,7 @@ fn a_url_selects_a_store() {
 
 #[test]
 fn other_urls_are_refused() {
-    let urls = "archive ./a gs://a file://a/b file:///a%20b https://a/b s3:// s3:///a s3://.. s3://a//b s3://a/../b \
+    let urls = "archive ./a gs:// az://a//b ftp://a file://a/b file:///a%20b https://a/b s3:// s3:///a s3://.. s3://a//b s3://a/../b \
                 s3://a/b?region=c s3://a:9000/b";
     for url in urls.split(' ') {
         assert_refused(

@@ -12,8 +12,9 @@ use klamm_connect_api::{
 use klamm_store::Environment;
 
 use super::fixtures::{MINUTE_MS, NOW_MS, Pairs, record_in, row, settings};
+use crate::bucket::backend;
 use crate::settings::{AVRO, BY_FIELDS, BY_HOUR, BYTES};
-use crate::sink::{S3Sink, backend};
+use crate::sink::S3Sink;
 
 /// The environment has no addresses and no credentials, so only the named server is contacted.
 async fn write(folder: &str, pairs: Pairs<'_>, records: Vec<SinkRecord>) -> Result<(), Failure> {

@@ -10,7 +10,8 @@ use klamm_connect_api::{Context, FailureKind, Sink};
 use klamm_store::Environment;
 
 use super::fixtures::{Pairs, numbered, settings};
-use crate::sink::{S3Sink, backend};
+use crate::bucket::backend;
+use crate::sink::S3Sink;
 
 type Refusal = (u16, &'static str);
 

@@ -1,9 +1,11 @@
 //! Settings that are refused.
 
+use klamm_config::store::Backend;
 use klamm_connect_api::Connector;
 
-use super::fixtures::{Pairs, checked};
-use crate::settings::{BY_DAY, BY_FIELDS, BY_TIME, BYTES};
+use super::fixtures::{Pairs, checked, settings};
+use crate::bucket::backend;
+use crate::settings::{ASSUME_ROLE, BY_DAY, BY_FIELDS, BY_TIME, BYTES};
 use crate::sink::S3Sink;
 
 fn refused(pairs: Pairs) -> Vec<String> {
@@ -21,7 +23,10 @@ fn unsupported_settings_are_named() {
         ("behavior.on.null.values", "write"),
         ("enable.conditional.writes", "true"),
         ("avro.codec", "bzip2"),
-        ("s3.ssea.name", "AES256"),
+        ("s3.ssea.name", "DES"),
+        ("s3.sse.kms.key.id", "without-algorithm"),
+        ("s3.proxy.url", "proxy:3128"),
+        ("s3.proxy.user", "without-url"),
         ("s3.credentials.provider.sts.role.arn", "role"),
         ("aws.access.key.id", "without-secret"),
         ("topics.dir", "a/../b"),
@@ -55,4 +60,20 @@ fn partitioners_and_the_schedule_need_their_settings() {
         ];
         assert_eq!(refused(&pairs), ["path.format"]);
     }
+}
+
+#[test]
+fn encryption_role_and_proxy_reach_the_store() {
+    let pairs = [
+        ("s3.credentials.provider.class", ASSUME_ROLE),
+        ("s3.credentials.provider.sts.role.arn", "arn"),
+        ("s3.ssea.name", "aws:kms"),
+        ("s3.sse.kms.key.id", "key"),
+        ("s3.proxy.url", "http://proxy.invalid:3128"),
+    ];
+    assert_eq!(refused(&pairs[..1]), [pairs[1].0]);
+    let Ok(Backend::S3(s3)) = backend(&settings(&pairs)) else { panic!("no bucket") };
+    assert_eq!(s3.role.unwrap().arn, "arn");
+    assert_eq!(s3.encryption.unwrap().kms_key_id.unwrap(), "key");
+    assert_eq!(s3.proxy.unwrap().port, 3128);
 }

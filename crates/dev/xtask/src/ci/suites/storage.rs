@@ -110,8 +110,8 @@ pub const STEPS: &[Step] = &[
     Step {
         name: "tiered-faults",
         meaning: "consumers wait and producers continue while MinIO fails, and the log names the remedy",
-        needs: TIERED_NEEDS,
-        seconds: 150,
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Node, Need::Klamm],
+        seconds: 300,
         covers: &[
             "crates/broker/tiered",
             "crates/io/object-store",

@@ -1,19 +1,19 @@
-//! The URL and the region of a bucket.
+//! The URL and the region of a bucket of S3, and the checks of all providers' addresses.
 
 use std::net::IpAddr;
 
 use klamm_config::store::S3Settings;
-use klamm_http::client::{FetchFault, Url};
+use klamm_http::client::Url;
 
 use crate::environment::Environment;
 use crate::fault::SetupFault;
-use crate::text::{encode_path, is_name};
+use crate::library::canonical;
+use crate::text::is_name;
 
 /// The region if none is configured. Most other services than Amazon's expect it.
 const DEFAULT_REGION: &str = "us-east-1";
 
 pub struct Address {
-    bucket: String,
     pub region: String,
     /// The bucket's URL, without a slash at the end.
     pub base: String,
@@ -23,11 +23,7 @@ impl Address {
     pub fn new(settings: &S3Settings, environment: &Environment) -> Result<Address, SetupFault> {
         let bucket = settings.bucket.clone();
         let region = environment.region(settings.region.as_deref(), DEFAULT_REGION)?;
-        if !is_name(&bucket, "-._") || bucket.starts_with('.') {
-            let cause =
-                "it must consist of letters, digits, `-`, `.` and `_`, without s3:// and without a path";
-            return Err(SetupFault::invalid("the bucket's name", cause));
-        }
+        check_name("the bucket's name", &bucket)?;
         let named = settings.endpoint.as_deref().or(environment.endpoint("AWS_ENDPOINT_URL_S3"));
         let endpoint = match named {
             Some(url) => url.to_owned(),
@@ -37,36 +33,33 @@ impl Address {
                 "name the endpoint of S3",
             )?,
         };
-        let url = Url::parse(&endpoint).map_err(|fault| SetupFault::invalid("the endpoint of S3", fault))?;
-        if url.target().contains('?') {
-            return Err(SetupFault::invalid("the endpoint of S3", "it has a query"));
-        }
+        let url = parse_endpoint("the endpoint of S3", &endpoint)?;
         let wants_path = settings.is_path_style.unwrap_or(named.is_some() || bucket.contains('.'));
-        let endpoint = without_default_port(&url);
+        let endpoint = canonical(&url);
         let base = match wants_path || !can_be_in_host(&bucket, &url) {
             true => format!("{endpoint}/{bucket}"),
             false => endpoint.replacen("://", &format!("://{bucket}."), 1),
         };
-        Ok(Address { bucket, region, base })
-    }
-
-    pub fn location(&self, key: &str) -> String {
-        format!("s3://{}/{key}", self.bucket)
-    }
-
-    /// The URL of an object, or with an empty key that of the bucket. `query` is encoded.
-    pub fn url(&self, key: &str, query: &str) -> Result<Url, FetchFault> {
-        let slash = if key.is_empty() { "" } else { "/" };
-        let mark = if query.is_empty() { "" } else { "?" };
-        Url::parse(&[&self.base, slash, &encode_path(key), mark, query].concat())
+        Ok(Address { region, base })
     }
 }
 
-/// Proxies drop the default port from the field `Host`, which would invalidate the signature.
-fn without_default_port(url: &Url) -> String {
-    let (scheme, port) = if url.is_https() { ("https", ":443") } else { ("http", ":80") };
-    let authority = url.authority().strip_suffix(port).unwrap_or(url.authority());
-    format!("{scheme}://{authority}{}", url.target().trim_end_matches('/'))
+/// Checks a name that becomes a part of a URL.
+pub fn check_name(what: &str, name: &str) -> Result<(), SetupFault> {
+    if !is_name(name, "-._") || name.starts_with('.') {
+        let cause =
+            "it must consist of letters, digits, `-`, `.` and `_`, without a scheme and without a path";
+        return Err(SetupFault::invalid(what, cause));
+    }
+    Ok(())
+}
+
+pub fn parse_endpoint(what: &str, endpoint: &str) -> Result<Url, SetupFault> {
+    let url = Url::parse(endpoint).map_err(|fault| SetupFault::invalid(what, fault))?;
+    if url.target().contains('?') {
+        return Err(SetupFault::invalid(what, "it has a query"));
+    }
+    Ok(url)
 }
 
 /// Otherwise Amazon's SDKs use the path, whatever their setting is. A wildcard in a certificate covers no dots.
@@ -104,14 +97,11 @@ mod tests {
             ("b", Some("http://m.invalid:9000/"), None, "http://m.invalid:9000/b"),
             ("b", Some("http://m.invalid/s3"), Some(false), "http://b.m.invalid/s3"),
             ("b", Some("http://[::1]:9000"), Some(false), "http://[::1]:9000/b"),
-            ("b", Some("https://m.invalid:443/"), None, "https://m.invalid/b"),
+            ("b", Some("https://M.invalid:443/"), None, "https://m.invalid/b"),
             ("b", Some("http://m.invalid:443"), None, "http://m.invalid:443/b"),
         ] {
             assert_eq!(address(settings(bucket, endpoint, is_path_style), &[]).expect(base).base, base);
         }
-        let address = address(settings("b", None, None), &[]).expect("valid");
-        assert_eq!(address.url("", "uploads=").expect("valid").target(), "/?uploads=");
-        assert_eq!(address.url("a b/é+#?", "").expect("valid").target(), "/a%20b/%C3%A9%2B%23%3F");
     }
 
     #[test]

@@ -1,35 +1,37 @@
-//! Objects in a bucket of Amazon S3 or of a compatible service.
+//! Objects in a bucket of S3 or Google Cloud Storage, or in a container of Azure, through the crate `object_store`.
 //!
-//! * `address` – the bucket's URL and region; `signature` – Signature Version 4
-//! * `request` – one request; `client` – sends it; `schedule` – its time limits and retries
-//! * `response` – checks a success; `refusal` – explains an error
-//! * `upload` – PutObject and multipart uploads; `part` – their bytes and checksums
+//! * `request` – describes a call of the library; `client` – repeats it; `schedule` – its time limits and pauses
+//! * `transport` – amends, signs and sends the library's request; `response` – passes on a success; `refusal` – explains
+//!   an error
+//! * `download` – reads; `upload` – single and multipart uploads; `part` – their bytes and checksums
 //! * `listing` – objects and unfinished uploads
 
-mod address;
 mod client;
+mod download;
 mod listing;
 mod part;
-mod refusal;
-mod request;
-mod response;
+pub mod refusal;
+pub mod request;
+pub mod response;
 mod schedule;
-mod signature;
+mod transport;
 mod upload;
 
 use std::ops::Range;
+use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_config::store::S3Settings;
-use klamm_http::Method;
 use klamm_store_requests::{StoreFaultKind, StoreRequest};
+use object_store::ObjectStoreExt;
+use object_store::client::HttpClient;
 
-use crate::credentials::ProfileFiles;
-use crate::environment::Environment;
-use crate::fault::{Failure, SetupFault};
+use crate::fault::Failure;
+use crate::library::Connector;
 use crate::object::Listed;
+use crate::providers::{Dialect, Provider};
 use client::Client;
 use request::{Expected, Request};
+use transport::{PATH, Transport};
 use upload::Uploader;
 
 pub struct Bucket {
@@ -38,18 +40,18 @@ pub struct Bucket {
 }
 
 impl Bucket {
-    pub fn new(settings: &S3Settings, environment: &Environment) -> Result<Bucket, SetupFault> {
-        let profile = ProfileFiles::of(environment).read();
-        let profile = profile.map_err(|failure| SetupFault::invalid("the AWS profile", failure.cause))?;
-        let environment = &profile.complete(environment);
-        Ok(Bucket {
-            client: Client::new(settings, environment, &profile)?,
-            uploader: Uploader::new(settings, environment)?,
-        })
+    /// The HTTP client with which a provider must be set up.
+    pub fn connector() -> Connector {
+        Connector(HttpClient::new(Transport))
+    }
+
+    /// `root` is the text before a key in messages.
+    pub fn new(root: String, provider: Provider, patience: Duration) -> Bucket {
+        Bucket { uploader: Uploader::new(&provider, patience), client: Client::new(root, provider, patience) }
     }
 
     pub fn location(&self, key: &str) -> String {
-        self.client.address.location(key)
+        self.client.location(key)
     }
 
     pub fn description(&self) -> String {
@@ -74,9 +76,9 @@ impl Bucket {
     }
 
     async fn get(&self, key: &str, range: Option<Range<u64>>) -> Result<Bytes, Failure> {
-        match self.client.send(&Request::get(key, range)).await {
-            Ok(reply) => Ok(reply.fetched.body),
-            Err(failure) if failure.code == "NoSuchKey" => {
+        match download::get(&self.client, key, range).await {
+            Ok(download) => Ok(download.bytes),
+            Err(failure) if failure.is_missing_object() => {
                 Err(Failure::new(StoreFaultKind::NotFound, "the object does not exist"))
             }
             Err(failure) => Err(failure),
@@ -88,9 +90,20 @@ impl Bucket {
         if aborts_uploads {
             self.uploader.abort_all(&self.client, key).await?;
         }
-        match self.client.send(&Request::new("DeleteObject", Method::Delete, key, Expected::Nothing)).await {
+        let client = &self.client;
+        let request = Request::new("DeleteObject", key, Expected::Nothing);
+        let deleted = match client.provider.dialect {
+            // The library deletes blobs only in batches, and then cannot tell a missing blob from a missing container.
+            Dialect::Azure => {
+                client.call(request, || transport::send_own(http::Method::DELETE)).await.map(drop)
+            }
+            Dialect::S3 | Dialect::Google => {
+                client.call(request, || client.provider.objects.delete(&PATH)).await
+            }
+        };
+        match deleted {
             // Amazon responds with 204 for a missing object, and some other services with 404.
-            Err(failure) if failure.code != "NoSuchKey" => Err(failure),
+            Err(failure) if !failure.is_missing_object() => Err(failure),
             _ => Ok(()),
         }
     }

@@ -12,9 +12,8 @@
 
 use std::time::Duration;
 
-use klamm_config::store::S3Settings;
-
 use super::request::Request;
+use crate::providers::Timeouts;
 use crate::text::random;
 
 /// Amazon advises quick retries for requests below this size.
@@ -22,7 +21,7 @@ const SMALL_BYTES: u64 = 512 << 10;
 
 #[derive(Clone, Copy)]
 pub struct Limits {
-    patience: Duration,
+    pub patience: Duration,
     /// Configured maximum time of a request with all its attempts.
     pub call: Option<Duration>,
     /// Configured maximum time of one attempt. It also replaces the long limit for silence.
@@ -30,14 +29,8 @@ pub struct Limits {
 }
 
 impl Limits {
-    pub fn new(settings: &S3Settings, patience: Duration) -> Limits {
-        let call = settings.call_timeout_ms;
-        let attempt = settings.attempt_timeout_ms;
-        Limits {
-            patience,
-            call: call.map(Duration::from_millis),
-            attempt: attempt.map(Duration::from_millis),
-        }
+    pub fn new(Timeouts { call, attempt }: Timeouts, patience: Duration) -> Limits {
+        Limits { patience, call, attempt }
     }
 }
 
@@ -61,7 +54,7 @@ pub struct Schedule {
 }
 
 impl Schedule {
-    pub fn new(limits: Limits, request: &Request<'_>) -> Schedule {
+    pub fn new(limits: Limits, request: &Request) -> Schedule {
         let patience = limits.patience;
         let bytes = request.known_bytes();
         Schedule {
@@ -111,7 +104,10 @@ mod tests {
     const SECOND: Duration = Duration::from_secs(1);
 
     fn schedule(bytes: u64, attempt_timeout_ms: Option<u64>) -> Schedule {
-        let limits = Limits::new(&S3Settings { attempt_timeout_ms, ..S3Settings::default() }, 30 * SECOND);
+        let limits = Limits::new(
+            Timeouts { call: None, attempt: attempt_timeout_ms.map(Duration::from_millis) },
+            30 * SECOND,
+        );
         Schedule::new(limits, &Request::get("a", Some(0..bytes)))
     }
 

@@ -2,35 +2,32 @@
 //! previous one is sent.
 
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_config::store::S3Settings;
-use klamm_http::Method;
 use klamm_store_requests::{Content, StoreFaultKind};
+use object_store::multipart::PartId;
+use object_store::{Attribute, Attributes, MultipartId};
 use tracing::warn;
 
 use super::client::Client;
-use super::listing;
-use super::part::{CONTENT_TYPE, Checksums, Part, Protection};
-use super::request::{Body, Expected, Request};
-use super::response::content_range;
+use super::part::{Checksums, Part, Protection};
+use super::request::{Expected, Request};
+use super::transport::PATH;
+use super::{download, listing};
+use crate::LOGGER;
 use crate::blocking::Threads;
-use crate::environment::Environment;
-use crate::fault::{Failure, SetupFault};
+use crate::fault::Failure;
+use crate::providers::{Checksum, Dialect, Provider};
 use crate::text::random;
-use crate::{LOGGER, xml};
 
-const DEFAULT_PART_BYTES: usize = 8 << 20;
-/// S3 refuses smaller parts, except for the last one.
-const PART_BYTES_MIN: usize = 5 << 20;
 /// Maximum number of threads that read contents.
 const THREADS_MAX: usize = 32;
 /// Metadata of an object that tells which multipart upload has created it.
-const MARK_FIELD: &str = "x-amz-meta-klamm-upload";
+const MARK: &str = "klamm-upload";
 
 pub struct Uploader {
     part_bytes: usize,
-    storage_class: Option<String>,
     checksums: Checksums,
     threads: Threads,
     /// Whether the log says that unfinished uploads cannot be aborted.
@@ -40,36 +37,33 @@ pub struct Uploader {
 /// The content after the parts that have been read; `None` after its end.
 type Rest = Option<Box<dyn Content>>;
 
-/// A multipart upload that S3 has created.
+/// A multipart upload that has begun.
 struct Multipart<'a> {
     client: &'a Client,
     key: &'a str,
-    id: String,
+    id: MultipartId,
     protection: Protection,
-    /// The value of [`MARK_FIELD`].
+    /// The value of [`MARK`].
     mark: String,
     /// Whether an earlier attempt may have created another upload.
     is_repeated: bool,
-    /// The XML of the parts that have been sent.
-    parts: Vec<String>,
+    parts: Vec<PartId>,
+    /// The CRC-32C of each part that has been sent with one.
+    checksums: Vec<String>,
     size: u64,
 }
 
 impl Uploader {
-    pub fn new(settings: &S3Settings, environment: &Environment) -> Result<Uploader, SetupFault> {
-        let part_bytes = settings.part_bytes.unwrap_or(DEFAULT_PART_BYTES);
-        if part_bytes < PART_BYTES_MIN {
-            return Err(SetupFault::invalid("the size of parts", "S3 requires at least 5 MiB"));
-        }
+    pub fn new(provider: &Provider, patience: Duration) -> Uploader {
+        let part_bytes = provider.part_bytes;
         // Reading and compressing one part is one step, however large it is.
-        let patience = environment.patience * (1 + (part_bytes >> 25).min(64) as u32);
-        Ok(Uploader {
+        let patience = patience * (1 + (part_bytes >> 25).min(64) as u32);
+        Uploader {
             part_bytes,
-            storage_class: settings.storage_class.clone(),
-            checksums: Checksums::new(environment)?,
+            checksums: Checksums::default(),
             threads: Threads::new(THREADS_MAX, patience),
             has_warned: AtomicBool::new(false),
-        })
+        }
     }
 
     pub async fn put(&self, client: &Client, key: &str, content: Box<dyn Content>) -> Result<(), Failure> {
@@ -77,24 +71,28 @@ impl Uploader {
     }
 
     async fn upload(&self, client: &Client, key: &str, content: Box<dyn Content>) -> Result<(), Failure> {
-        let protection =
-            Protection { has_checksum: self.checksums.are_sent(), is_encrypted: client.is_encrypted() };
+        let provider = &*client.provider;
+        let protection = self.checksums.protection(provider);
         let (first, rest) = self.read(Some(content), protection).await?;
         let (second, rest) = self.read(rest, protection).await?;
-        if second.body.bytes.is_empty() {
-            let mut request = first.into_request("PutObject", key);
-            request.fields.extend(self.storage_class_field());
-            return client.send(&request).await.map(drop);
+        if second.bytes.is_empty() {
+            let mut request = first.request("PutObject", key);
+            request.fields.extend(provider.encryption_field.clone());
+            let put =
+                || provider.objects.put_opts(&PATH, first.bytes.clone().into(), attributes(provider).into());
+            return client.call(request, put).await.map(drop);
         }
         let mut upload = self.create(client, key, protection).await?;
         let result = self.send_parts(&mut upload, [first, second], rest).await;
         // The failure of the upload matters more than that of its cleaning, which the key's deletion repeats.
         if result.is_err() {
-            let _ = client.send(&Request { is_optional: true, ..abort(key, &upload.id) }).await;
+            let _ = abort(client, Request { is_optional: true, ..abort_request(key) }, &upload.id).await;
         } else if upload.is_repeated {
             let _ = self.abort_all(client, key).await;
         }
         result.map_err(|failure| match &*failure.code {
+            // Azure also says this if an attempt whose response was lost has committed the blocks.
+            "InvalidBlockList" => Failure::unavailable(failure.cause).and("the upload must be repeated"),
             "NoSuchUpload" => {
                 Failure::unavailable(failure.cause).and("the upload has been aborted meanwhile")
             }
@@ -104,9 +102,13 @@ impl Uploader {
 
     /// Aborts the unfinished uploads of a key. A missing right for that is logged once, and is no failure.
     pub async fn abort_all(&self, client: &Client, key: &str) -> Result<(), Failure> {
+        // Azure has no such request, and removes uncommitted blocks after a week.
+        if client.provider.dialect == Dialect::Azure {
+            return Ok(());
+        }
         let aborted = async {
             for id in listing::uploads(client, key).await? {
-                match client.send(&abort(key, &id)).await {
+                match abort(client, abort_request(key), &id).await {
                     Err(failure) if failure.code != "NoSuchUpload" => return Err(failure),
                     _ => {}
                 }
@@ -121,7 +123,7 @@ impl Uploader {
                     warn!(
                         target: LOGGER,
                         "{}: unfinished uploads stay in the bucket unless a lifecycle rule removes them: {}",
-                        client.address.location(key), failure.cause
+                        client.location(key), failure.cause
                     );
                 }
                 Ok(())
@@ -147,10 +149,6 @@ impl Uploader {
         })
     }
 
-    fn storage_class_field(&self) -> Option<(&'static str, String)> {
-        self.storage_class.clone().map(|class| ("x-amz-storage-class", class))
-    }
-
     async fn create<'a>(
         &self,
         client: &'a Client,
@@ -158,25 +156,31 @@ impl Uploader {
         protection: Protection,
     ) -> Result<Multipart<'a>, Failure> {
         let mark = format!("{:016x}", random());
-        let expected = Expected::Document("InitiateMultipartUploadResult");
-        let mut request = Request::new("CreateMultipartUpload", Method::Post, key, expected);
-        request.query.push(("uploads", String::new()));
-        request.fields = vec![(MARK_FIELD, mark.clone())];
-        request
-            .fields
-            .extend(protection.has_checksum.then(|| ("x-amz-checksum-algorithm", "CRC32C".to_owned())));
-        request.fields.extend(self.storage_class_field());
-        request.body = Some(Body::signed(CONTENT_TYPE, Bytes::new()));
-        let reply = client.send(&request).await?;
-        let id = reply.document.text("UploadId");
-        let id = id.ok_or_else(|| Failure::unavailable("the response has no UploadId"))?.to_owned();
+        let provider = &*client.provider;
+        let mut request = Request::new("CreateMultipartUpload", key, Expected::Document);
+        request.fields.extend(provider.encryption_field.clone());
+        if protection.checksum == Some(Checksum::Crc32c) {
+            request.fields.push(("x-amz-checksum-algorithm", "CRC32C".to_owned()));
+        }
+        let mut attributes = attributes(provider);
+        // An upload to Azure begins without a request, so it cannot get metadata here.
+        if provider.dialect != Dialect::Azure {
+            attributes.insert(Attribute::Metadata(MARK.into()), mark.clone().into());
+        }
+        let mut attempts = 0;
+        let create = || {
+            attempts += 1;
+            provider.objects.create_multipart_opts(&PATH, attributes.clone().into())
+        };
+        let id = client.call(request, create).await?;
         Ok(Multipart {
             client,
             key,
             id,
             protection,
             mark,
-            is_repeated: reply.is_repeated,
+            is_repeated: attempts > 1,
+            checksums: Vec::new(),
             parts: Vec::new(),
             size: 0,
         })
@@ -191,7 +195,7 @@ impl Uploader {
         let [first, mut part] = read;
         let protection = upload.protection;
         upload.send(first).await?;
-        while !part.body.bytes.is_empty() {
+        while !part.bytes.is_empty() {
             // A failed read does not cancel the part: S3 may keep a part that arrives during the abort.
             let (sent, read) = tokio::join!(upload.send(part), self.read(rest, protection));
             (part, rest) = sent.and(read)?;
@@ -202,30 +206,32 @@ impl Uploader {
 
 impl Multipart<'_> {
     async fn send(&mut self, part: Part) -> Result<(), Failure> {
-        let element = |checksum| format!("<ChecksumCRC32C>{checksum}</ChecksumCRC32C>");
-        let number = self.parts.len() + 1;
-        let checksum = part.checksum.clone().map(element).unwrap_or_default();
-        self.size += part.body.bytes.len() as u64;
-        let mut request = part.into_request("UploadPart", self.key);
-        request.query = vec![("partNumber", number.to_string()), ("uploadId", self.id.clone())];
-        let reply = self.client.send(&request).await?;
-        let tag = xml::escape(reply.fetched.field("etag").unwrap_or_default());
-        self.parts
-            .push(format!("<Part>{checksum}<ETag>{tag}</ETag><PartNumber>{number}</PartNumber></Part>"));
+        let mut request = part.request("UploadPart", self.key);
+        request.fields.extend(self.encryption_field());
+        let objects = &self.client.provider.objects;
+        let put = || objects.put_part(&PATH, &self.id, self.parts.len(), part.bytes.clone().into());
+        let id = self.client.call(request, put).await?;
+        self.parts.push(id);
+        self.size += part.bytes.len() as u64;
+        self.checksums.extend(part.crc32c);
         Ok(())
     }
 
+    /// Azure needs the key in each request of an upload, and the others only in the first one.
+    fn encryption_field(&self) -> Option<(&'static str, String)> {
+        let provider = &self.client.provider;
+        provider.encryption_field.clone().filter(|_| provider.dialect == Dialect::Azure)
+    }
+
     async fn complete(&self) -> Result<(), Failure> {
-        let document = format!(
-            "<CompleteMultipartUpload xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">{}</CompleteMultipartUpload>",
-            self.parts.concat()
-        );
-        let expected = Expected::Document("CompleteMultipartUploadResult");
-        let mut request = Request::new("CompleteMultipartUpload", Method::Post, self.key, expected);
-        request.query.push(("uploadId", self.id.clone()));
-        request.body = Some(Body::signed("application/xml", document.into()));
+        let mut request = Request::new("CompleteMultipartUpload", self.key, Expected::Document);
+        request.fields.push(("content-type", "application/xml".to_owned()));
+        request.fields.extend(self.encryption_field());
+        request.part_checksums.clone_from(&self.checksums);
         request.is_slow = true;
-        match self.client.send(&request).await {
+        let complete =
+            || self.client.provider.objects.complete_multipart(&PATH, &self.id, self.parts.clone());
+        match self.client.call(request, complete).await {
             // Either an attempt whose response was lost has completed the upload, or it has been aborted.
             Err(failure) if failure.code == "NoSuchUpload" => match self.has_created_object().await? {
                 true => Ok(()),
@@ -236,16 +242,26 @@ impl Multipart<'_> {
     }
 
     async fn has_created_object(&self) -> Result<bool, Failure> {
-        match self.client.send(&Request::get(self.key, Some(0..1))).await {
-            Ok(reply) => Ok(reply.fetched.field(MARK_FIELD) == Some(&self.mark)
-                && content_range(&reply.fetched).is_some_and(|(_, size)| size == self.size)),
-            Err(failure) if failure.code == "NoSuchKey" => Ok(false),
+        match download::get(self.client, self.key, Some(0..1)).await {
+            Ok(object) => {
+                let mark = object.attributes.get(&Attribute::Metadata(MARK.into()));
+                Ok(object.size == self.size && mark.is_some_and(|mark| mark.as_ref() == self.mark))
+            }
+            Err(failure) if failure.is_missing_object() => Ok(false),
             Err(failure) => Err(failure),
         }
     }
 }
 
-fn abort<'a>(key: &'a str, id: &str) -> Request<'a> {
-    let query = vec![("uploadId", id.to_owned())];
-    Request { query, ..Request::new("AbortMultipartUpload", Method::Delete, key, Expected::Nothing) }
+/// The attributes of each new object.
+fn attributes(provider: &Provider) -> Attributes {
+    Attributes::from_iter(provider.storage_class.clone().map(|class| (Attribute::StorageClass, class)))
+}
+
+fn abort_request(key: &str) -> Request {
+    Request::new("AbortMultipartUpload", key, Expected::Nothing)
+}
+
+async fn abort(client: &Client, request: Request, id: &MultipartId) -> Result<(), Failure> {
+    client.call(request, || client.provider.objects.abort_multipart(&PATH, id)).await
 }
