@@ -27,7 +27,15 @@ impl Dev {
 
     /// With options such as `--nodes 3`, `--secure` or `--override NAME=VALUE`.
     pub fn with(options: &str) -> Dev {
-        let dir = TempDir::new().unwrap();
+        Dev::in_dir(TempDir::new().unwrap(), options)
+    }
+
+    /// Kills the cluster, and keeps its data.
+    pub fn into_dir(self) -> TempDir {
+        self.dir
+    }
+
+    pub fn in_dir(dir: TempDir, options: &str) -> Dev {
         let mut node =
             Node::start(klamm().args(["dev", "--port", "0", "--dir"]).arg(dir.path()).args(words(options)));
         let address = format!("localhost:{}", node.port);

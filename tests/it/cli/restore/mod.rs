@@ -3,6 +3,7 @@
 mod contents;
 mod owners;
 mod rehearsal;
+mod repair;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -18,13 +19,20 @@ use crate::process::PATIENCE;
 const SECRET: &str = "a-secret-of-the-backup-that-is-long-enough";
 
 fn cluster(store: &Path, options: &str) -> Dev {
+    cluster_on(TempDir::new().unwrap(), store, options)
+}
+
+fn cluster_on(disks: TempDir, store: &Path, options: &str) -> Dev {
     let settings =
         "--override klamm.remote.backup.interval.ms=100 --override auto.create.topics.enable=false";
     let settings = format!("{settings} --override klamm.remote.backup.secret={SECRET}");
-    Dev::with(&format!(
-        "--tiered --secure {settings} --override 'klamm.remote.storage.url={}' {options}",
-        store.display()
-    ))
+    Dev::in_dir(
+        disks,
+        &format!(
+            "--tiered --secure {settings} --override 'klamm.remote.storage.url={}' {options}",
+            store.display()
+        ),
+    )
 }
 
 /// Writes a record after the markers of earlier transactions, and leaves its own open.
@@ -187,10 +195,8 @@ async fn a_lost_cluster_is_restored_from_its_store() {
     let mut open = write(&new, "b", "open").await;
     new.ok("group reset behind --topic orders:0 --to-offset 7 --yes");
     let again = new.json(&format!("{restore} --yes"))["outcome"].take();
-    let counts =
-        json!([again["topics"][0]["action"], again["topics"][1]["action"], again["offsets"], again["acls"]]);
-    assert_eq!(counts, json!(["resume", "keep", 0, 0]), "{again}");
-    assert!(again["warnings"].to_string().contains("group behind is ahead of its saved offsets"), "{again}");
+    let counts = json!([again["topics"][0]["action"], again["offsets"], again["acls"]]);
+    assert_eq!(counts, json!(["resume", 0, 0]), "{again}");
     open.commit_transaction().await.unwrap();
     new.until("record consume orders --committed", |text| text.contains("open"));
     assert_eq!(committed(&new, "behind"), 7);

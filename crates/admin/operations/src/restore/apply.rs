@@ -3,6 +3,7 @@
 use klamm_base::Uuid;
 use klamm_client_core::admin::records::delete_records;
 use klamm_client_core::{Cluster, ErrorCode};
+use klamm_remote::backup::hold::Hold;
 use klamm_remote::backup::journal::{JOURNAL_OBJECT, Journal};
 use klamm_remote::restore::{Action, Inventory, Plan};
 use klamm_remote::{StoreRequest, backup};
@@ -44,9 +45,21 @@ impl Survey {
             acls::create(cluster, &self.acls).await?;
             if outcome.failures.is_empty() {
                 self.write_journal(own, true).await?;
+                self.release_hold(own).await?;
             }
             Ok(outcome)
         })
+    }
+
+    /// Lets a cluster on restored disks save its topics and settings again, unless the user has picked single topics.
+    async fn release_hold(&self, own: Uuid) -> Result<()> {
+        let may_release = self.is_behind_backup() && !self.has_picked_topics && !self.brokers.are_read_only();
+        let Some(backup) = self.backup.as_ref().filter(|backup| may_release && backup.id == own) else {
+            return Ok(());
+        };
+        self.store
+            .write(Hold { time_ms: backup.time_ms, is_released: true }.put(&self.store.layout, own))
+            .await
     }
 
     /// Records that the restore of the topics has begun, or is finished. A mere repair needs no record.

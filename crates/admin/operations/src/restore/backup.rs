@@ -10,6 +10,7 @@ use bytes::Bytes;
 use klamm_base::{TopicIdPartition, Uuid};
 use klamm_config::tls::Password;
 use klamm_records::crc::crc32c;
+use klamm_remote::backup::hold::{HOLD_OBJECT, Hold};
 use klamm_remote::backup::journal::{JOURNAL_OBJECT, Journal};
 use klamm_remote::backup::log::{self, Chunk, HEAD, Head};
 use klamm_remote::backup::point::{Point, is_point};
@@ -51,6 +52,8 @@ pub struct Backup {
     /// When `cluster` was saved.
     pub time_ms: i64,
     pub settings: Option<SavedSettings>,
+    /// The cluster that writes it has found that it is older than `cluster`.
+    pub is_held: bool,
     /// The newest first.
     pub points: Vec<Point>,
     /// Without points: the offsets that an earlier release has saved, and when the last of them were saved.
@@ -140,6 +143,10 @@ impl Backup {
         if names.iter().any(|name| name == SETTINGS_OBJECT) {
             let decode = |object: &[u8]| SavedSettings::decode(object, self.key.as_ref());
             self.settings = Some(read(store, id, SETTINGS_OBJECT, decode).await?.0);
+        }
+        if names.iter().any(|name| name == HOLD_OBJECT) {
+            let hold = read(store, id, HOLD_OBJECT, Hold::decode).await?;
+            self.is_held = hold == Hold { time_ms: self.time_ms, is_released: false };
         }
         let plain = Vec::from_iter(
             names.iter().filter(|name| self.points.is_empty() && backup::is_offsets_object(name)),

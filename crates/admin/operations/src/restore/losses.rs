@@ -119,10 +119,9 @@ pub fn deleted_topics(backup: &Backup, inventory: &Inventory) -> Vec<LeftOutTopi
 /// What a cluster lacks whose logs were behind the store.
 pub fn of_restored_disks() -> NotRestored {
     NotRestored {
-        what: "changes since the disks were copied, other than records".to_owned(),
-        consequence:
-            "groups repeat their work since then; partitions, settings, users and ACLs are as they were"
-                .to_owned(),
+        what: "group offsets, added partitions and changed settings since the disks were copied".to_owned(),
+        consequence: "groups repeat their work since then; in newer topics, auto.offset.reset applies"
+            .to_owned(),
     }
 }
 

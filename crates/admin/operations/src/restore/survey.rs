@@ -57,6 +57,7 @@ pub struct Survey {
     pub(super) journal: Journal,
     /// The user has left nothing out.
     pub(super) is_complete: bool,
+    pub(super) has_picked_topics: bool,
     /// The topics that the cluster has, and that no interrupted restore has left.
     pub(super) in_use: BTreeSet<Uuid>,
     pub(super) groups: Vec<Group>,
@@ -110,6 +111,7 @@ impl Restore {
                 takes_over: self.takes_over,
                 journal,
                 is_complete: self.selection.includes_all() && !self.skips_acls && !self.skips_settings,
+                has_picked_topics: !self.selection.topics.is_empty(),
                 in_use: BTreeSet::new(),
                 plan: Plan::default(),
                 partitions: Vec::new(),
@@ -127,7 +129,7 @@ impl Restore {
                 survey.expected.warnings.push(text.to_owned());
             }
             // A cluster that is repaired may have revoked users and ACLs since its backup.
-            if !survey.is_repair(own) {
+            if survey.is_behind_backup() || !survey.is_repair(own) {
                 survey.plan_access(self, cluster).await?;
             }
             Ok(survey)
@@ -157,6 +159,15 @@ impl Survey {
     ) -> Records<'a> {
         let is_original = self.in_use.contains(&partition.name.id.topic_id);
         Records { cluster, store: &self.store, backup: self.backup.as_ref(), partition, is_original }
+    }
+
+    /// Whether the cluster of the backup runs on older disks, or has lost records in another way.
+    pub(super) fn is_behind_backup(&self) -> bool {
+        self.backup.as_ref().is_some_and(|backup| backup.is_held)
+            || self
+                .partitions
+                .iter()
+                .any(|it| it.gets_records() && self.in_use.contains(&it.name.id.topic_id))
     }
 
     /// Whether the backup is from this cluster, or has been restored into it before.
@@ -291,7 +302,7 @@ impl Survey {
         }
         self.expected.later_transactions.sort_by_key(|later| later.producer_id);
         // A cluster on restored disks has replaced the points with its own, older offsets.
-        if self.partitions.iter().any(|it| it.gets_records() && self.records(cluster, it).is_original) {
+        if self.is_behind_backup() {
             self.expected.not_restored.push(losses::of_restored_disks());
         } else {
             self.expected.recovery_point_ms = point.map(|point| point.time_ms);
@@ -302,7 +313,13 @@ impl Survey {
     /// Plans the ACLs, users, quotas and settings.
     async fn plan_access(&mut self, restore: &Restore, cluster: &Cluster) -> Result<()> {
         let expected = &mut self.expected;
-        expected.not_restored.extend(losses::not_restored(&self.plan, self.backup.as_ref(), &self.journal));
+        if self.in_use.is_subset(&self.journal.finished) {
+            expected.not_restored.extend(losses::not_restored(
+                &self.plan,
+                self.backup.as_ref(),
+                &self.journal,
+            ));
+        }
         let Some(backup) = &self.backup else { return Ok(()) };
         // A rehearsal skips the users, but must show that they could be restored.
         let needs_secrets = !restore.skips_settings || self.brokers.are_read_only();

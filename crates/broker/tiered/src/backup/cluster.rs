@@ -13,6 +13,8 @@ use super::document::{BackupFault, Document, decode_envelope, number, object, te
 pub struct SavedCluster {
     pub cluster_id: String,
     pub next_producer_id: i64,
+    /// The last offset of the metadata log that it reflects; 0 if that is unknown.
+    pub metadata_offset: i64,
     /// The topic of the Schema Registry.
     pub schemas_topic: String,
     pub topics: Vec<SavedTopic>,
@@ -58,13 +60,19 @@ pub fn is_repartition_topic(name: &str) -> bool {
 
 impl SavedCluster {
     pub fn encode(&self) -> Document {
-        Document::new(&json!({
+        let mut content = json!({
             "cluster_id": self.cluster_id,
             "next_producer_id": self.next_producer_id,
             "schemas_topic": self.schemas_topic,
             "topics": Vec::from_iter(self.topics.iter().map(SavedTopic::to_json)),
             "acls": Vec::from_iter(self.acls.iter().map(SavedAcl::to_json)),
-        }))
+        });
+        // The offset also grows while nothing changes.
+        let checksum = Document::new(&content).checksum;
+        content["metadata_offset"] = self.metadata_offset.into();
+        let mut document = Document::new(&content);
+        document.checksum = checksum;
+        document
     }
 
     /// The content and the time of an object.
@@ -81,6 +89,7 @@ impl SavedCluster {
         Some(SavedCluster {
             cluster_id: text(&json["cluster_id"])?,
             next_producer_id: json["next_producer_id"].as_i64()?,
+            metadata_offset: json["metadata_offset"].as_i64().unwrap_or(0),
             schemas_topic: text(&json["schemas_topic"])?,
             topics: json["topics"].as_array()?.iter().map(SavedTopic::from_json).collect::<Option<_>>()?,
             acls: json["acls"].as_array()?.iter().map(SavedAcl::from_json).collect::<Option<_>>()?,

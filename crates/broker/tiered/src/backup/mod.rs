@@ -6,6 +6,7 @@
 //! {prefix}klamm-backup/{id}/settings.json                  [`settings`]: users, quotas and dynamic settings
 //! {prefix}klamm-backup/{id}/point-{broker}-{slot}.json     [`point`]: group offsets, and the records that they need
 //! {prefix}klamm-backup/{id}/restore.json                   [`journal`]: what was restored into this cluster
+//! {prefix}klamm-backup/{id}/hold.json                      [`hold`]: the cluster is older than its backup
 //! {prefix}klamm-records/{id}/{topic id}/{partition}/       [`log`]: the records that no segment has
 //! {prefix}klamm-backup/{id}/offsets-{partition}.json       `offsets`: as releases without points wrote them; they are only read
 //! ```
@@ -17,6 +18,7 @@
 mod cluster;
 pub mod connectors;
 mod document;
+pub mod hold;
 pub mod journal;
 pub mod log;
 mod offsets;

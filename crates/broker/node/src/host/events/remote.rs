@@ -95,6 +95,8 @@ pub enum RemoteFault {
     BehindBackup(Range<i64>),
     /// The backup is encrypted, and this broker has no key.
     NoSecret,
+    /// The saved topics and settings are newer than the metadata.
+    Held,
     /// The metadata topic cannot be read or written.
     Metadata(ErrorCode),
     /// The controller has refused the metadata topic.
@@ -134,6 +136,7 @@ impl RemoteFault {
             | RemoteFault::OtherOwner(_)
             | RemoteFault::BehindBackup(_)
             | RemoteFault::NoSecret
+            | RemoteFault::Held
             | RemoteFault::NoEpoch(_)
             | RemoteFault::TooLarge { .. } => false,
         }
@@ -311,6 +314,10 @@ impl fmt::Display for RemoteFault {
             RemoteFault::NoSecret => f.write_str(
                 "its backup is encrypted; give this broker klamm.remote.backup.secret too, or delete the partition's \
                  folder below klamm-records",
+            ),
+            RemoteFault::Held => f.write_str(
+                "its topics, users and ACLs are newer than those of this cluster, as on restored disks; they are kept \
+                 until `klamm restore` has added them",
             ),
             RemoteFault::Log(fault) => fault.fmt(f),
             RemoteFault::Metadata(ErrorCode::TopicAuthorizationFailed) => {

@@ -11,6 +11,7 @@ use klamm_remote::backup::settings::{SETTINGS_OBJECT, SavedSettings};
 use klamm_remote::backup::{CLUSTER_OBJECT, REFRESH_MS, SavedAcl, SavedCluster};
 
 use super::context::Backup;
+use super::hold;
 use super::selection::Topics;
 use crate::host::events::RemoteFault;
 use crate::partitions::Partition;
@@ -45,6 +46,9 @@ impl Documents {
         topics: &Arc<Topics>,
     ) -> Result<(), RemoteFault> {
         let led_since = first.led_since().ok_or(RemoteFault::Outdated)?;
+        if self.written.get(CLUSTER_OBJECT).is_none_or(|written| written.led_since != led_since) {
+            Box::pin(hold::check(backup, first, led_since)).await?;
+        }
         let now = backup.replicas.common.host.clock.mono();
         let encode = {
             let backup = backup.clone();
@@ -59,12 +63,15 @@ impl Documents {
                 ]
             }
         };
+        let mut has_changed = false;
         for (name, document) in first.directory.reads.run_own(encode).await {
             let checksum = document.checksum;
             let is_stored = |it: &Written| {
                 it.led_since == led_since && it.checksum == checksum && now < it.at.plus_ms(REFRESH_MS)
             };
-            if self.written.get(name).is_some_and(is_stored) {
+            // The list has the metadata offset, which must also protect changed settings.
+            has_changed |= !self.written.get(name).is_some_and(is_stored);
+            if !has_changed {
                 continue;
             }
             backup.confirm_leadership(first, led_since)?;
@@ -119,6 +126,7 @@ fn saved_cluster(backup: &Backup, image: &MetadataImage, topics: &Topics) -> Sav
     SavedCluster {
         cluster_id: common.cluster_id.clone(),
         next_producer_id: image.producer_ids.next_producer_id(),
+        metadata_offset: image.provenance.last_contained_offset,
         schemas_topic: common.settings().registry.topic.clone(),
         topics: topics.by_id.values().cloned().collect(),
         acls: acls.collect(),

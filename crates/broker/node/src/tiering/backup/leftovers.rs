@@ -9,6 +9,7 @@ use klamm_remote::METADATA_TOPIC;
 use klamm_remote::backup::{REFRESH_MS, log};
 
 use super::context::{Backup, DAY_MS};
+use super::hold;
 use super::selection::Topics;
 use crate::host::events::{BackupEvent, RemoteEvent, RemoteFault};
 use crate::tiering::metadata_topic;
@@ -36,6 +37,7 @@ async fn sweep(backup: &Backup, unused_since: &mut BTreeMap<Uuid, Mono>) -> Resu
     let Some((since, first)) = first.and_then(|first| Some((first.led_since()?, first))) else {
         return Ok(());
     };
+    hold::check(backup, &first, since).await?;
     let prefix = log::prefix_of(&backup.storage.layout, backup.id);
     let objects = backup.list(prefix.clone()).await?;
     let topics = Topics::current(backup, &first).await;

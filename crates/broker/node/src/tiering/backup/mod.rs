@@ -9,11 +9,12 @@
 //! * `context` – what all steps use; `selection` – the topics, and whose records are saved
 //! * `documents` – topics and settings; `point` – group offsets and watermarks; `leftovers` – copies of deleted topics
 //! * `records` – the copy of one partition; `folder` – its objects; `succession` – whether a new leader continues it
-//! * `reading` – batches of the local log
+//! * `reading` – batches of the local log; `hold` – protects a backup that is newer than the cluster
 
 mod context;
 mod documents;
 mod folder;
+mod hold;
 mod leftovers;
 mod point;
 mod reading;

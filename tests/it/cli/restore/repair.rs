@@ -1,0 +1,75 @@
+//! Repairs of a running cluster.
+
+use std::path::Path;
+use std::process::Command;
+
+use tempfile::TempDir;
+
+use super::{cluster_on, eventually, files, tiered_orders, wait_for, wait_for_backup};
+use crate::cli::harness::Dev;
+
+fn restore(dev: &Dev, store: &Path, options: &str) {
+    dev.ok(&format!("{} --yes {options}", super::restore_line(dev, store)));
+}
+
+fn values(dev: &Dev, topic: &str) -> String {
+    dev.ok(&format!("record consume {topic} --format '%o=%v '"))
+}
+
+#[test]
+fn older_disks_get_the_newer_records_topics_and_quotas() {
+    let [store, disks, copy] = [(); 3].map(|()| TempDir::new().unwrap());
+    let store = store.path();
+    let night = cluster_on(disks, store, "");
+    night.ok("topic create slow -c remote.storage.enable=true");
+    night.ok("record produce slow night");
+    let disks = night.into_dir();
+    assert!(
+        Command::new("cp").arg("-a").arg(disks.path().join(".")).arg(copy.path()).status().unwrap().success()
+    );
+    let day = cluster_on(disks, store, "");
+    day.ok("record produce slow day");
+    // Its partitions make the metadata log longer than a start does.
+    day.ok("topic create wide --partitions 300");
+    day.ok("topic create table -c cleanup.policy=compact");
+    day.ok("record produce table one --key a");
+    day.ok("quota set --user ann --producer-byte-rate 1MB");
+    wait_for_backup(&day, store);
+    drop(day);
+
+    let restored = cluster_on(copy, store, "");
+    wait_for(store, r#""released":false"#);
+    restore(&restored, store, "--exclude wide");
+    assert_eq!([values(&restored, "slow"), values(&restored, "table")], ["0=night 1=day ", "0=one "]);
+    restored.until("quota list", |text| text.contains("ann"));
+    restored.ok("topic create afterwards");
+    wait_for(store, "afterwards");
+}
+
+#[test]
+fn a_deleted_topic_and_a_deleted_catalogue_come_back() {
+    let home = TempDir::new().unwrap();
+    let store = home.path();
+    let dev = super::cluster(store, "");
+    tiered_orders(&dev, store);
+    let orders = values(&dev, "orders");
+    dev.ok("topic create table -c cleanup.policy=compact");
+    dev.ok("record produce table one --key a");
+    wait_for_backup(&dev, store);
+    dev.ok("topic delete table --yes");
+    let mut id = None;
+    eventually("the list of topics lacks it", || {
+        let preview = dev.json(&format!("{} --dry-run", super::restore_line(&dev, store)));
+        id = preview["outcome"]["left_out"][0]["id"].as_str().map(str::to_owned);
+        id.is_some()
+    });
+    restore(&dev, store, &format!("--topic table --topic-id {}", id.unwrap()));
+    assert_eq!(values(&dev, "table"), "0=one ");
+
+    wait_for_backup(&dev, store);
+    dev.ok("topic delete __remote_log_metadata --yes");
+    let lists = || files(store).into_keys().filter(|path| path.ends_with("cluster.json")).count();
+    eventually("the new catalogue has a backup", || lists() == 2);
+    restore(&dev, store, "");
+    assert_eq!(values(&dev, "orders"), orders);
+}
