@@ -12,6 +12,7 @@ from kafka.record.memory_records import MemoryRecords
 from administration import TOPIC, alter
 from connection import Connection
 from nodes import Node
+from secured import Login
 from wait import wait_for
 
 NODES = (1, 2, 3)
@@ -78,8 +79,9 @@ def checked(answer: Any) -> Any:
 class Brokers:
     """The connections of one thread to the nodes that run."""
 
-    def __init__(self, nodes: Mapping[int, Node]) -> None:
+    def __init__(self, nodes: Mapping[int, Node], login: Login | None = None) -> None:
         self.nodes = nodes
+        self.login = login
         # By the id of the node's process.
         self.connections: dict[int, Connection] = {}
         self.leaders: dict[tuple[str, int], int] = {}
@@ -88,8 +90,11 @@ class Brokers:
         """The connection to this node, or to the first that runs."""
         chosen = self.nodes[node] if node else next(made for made in self.nodes.values() if made.is_running())
         if chosen.process.pid not in self.connections:
-            self.connections[chosen.process.pid] = Connection(chosen.bootstrap)
+            self.connections[chosen.process.pid] = Connection(chosen.bootstrap, login=self.login)
         return self.connections[chosen.process.pid]
+
+    def is_running(self, node: int) -> bool:
+        return self.nodes[node].is_running()
 
     def topics(self, *names: str, node: int | None = None) -> list[Any]:
         """The metadata of these topics, or of all."""
@@ -104,7 +109,7 @@ class Brokers:
         """The part about one partition in the response of its leader. Repeats the request while the leader is not ready."""
         def attempt() -> list[Any]:
             leader = self.leaders.pop((topic, partition), None) or self.partitions(topic)[partition].leader_id
-            if leader < 0 or not self.nodes[leader].is_running():
+            if leader < 0 or not self.is_running(leader):
                 raise NotReady("no leader")
             answer = self.to(leader).ask(api, version, **fields)
             of_topic = (answer.responses if api in ("Produce", "Fetch") else answer.topics)[0]

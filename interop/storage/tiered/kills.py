@@ -12,7 +12,7 @@ from catalogue import COPIED, DELETED, SUFFIXES, Segment
 from decoder import decode
 from nodes import Cluster, free_port
 from numbered import Reader, Writer
-from stores import BACKUP, Minio, bucket_settings, delayed
+from stores import BACKUP, RECORDS, Minio, bucket_settings, delayed
 from wait import wait_for
 
 
@@ -97,7 +97,7 @@ def wait_until_clean(brokers: Brokers, minio: Minio) -> list[Segment]:
         if open_ones := [it for it in segments if it.state != DELETED and (it.state != COPIED or it.topic == DELETED_TOPIC)]:
             raise NotReady(f"{len(open_ones)} segments are unfinished, such as {open_ones[0]}")
         live = {it.key(suffix) for it in segments if it.state == COPIED for suffix in SUFFIXES}
-        keys = {key for key in minio.list() if not key.startswith(BACKUP)}
+        keys = {key for key in minio.list() if not key.startswith((BACKUP, RECORDS))}
         if keys != live:
             raise NotReady(f"orphans: {sorted(keys - live)[:5]}; missing: {sorted(live - keys)[:5]}")
         if uploads := [it.key("log") for it in segments if it.topic in LARGE and minio.has_unfinished_upload(it.key("log"))]:

@@ -1,5 +1,6 @@
 """A cluster is destroyed, and `klamm restore` fills a new one from the store: a bucket of Klamm, and a directory of Kafka."""
 import contextlib
+import json
 import os
 import pathlib
 import shutil
@@ -56,6 +57,15 @@ def wait_until_copied(brokers: Brokers) -> None:
             brokers.wait_until_remote(topic, partition)
 
 
+def write_active_segments(brokers: Brokers, ends: dict[Place, int]) -> None:
+    """Adds records to one topic that stay in its active segments, so that only the backup has them."""
+    topic = TOPICS[0]
+    brokers.configure(topic, {"local.retention.ms": "3600000"})
+    for partition in brokers.partitions(topic):
+        numbered.write(brokers, topic, partition, range(ends[topic, partition], ends[topic, partition] + 5), VALUE_BYTES)
+        ends[topic, partition] += 5
+
+
 def of_coordinator(brokers: Brokers, group: str, api: str, version: int, **fields: Any) -> list[tuple[str, Any]]:
     """The partitions of a response of the group's coordinator, with their topics."""
     def attempt() -> list[Any]:
@@ -101,18 +111,42 @@ def describe(brokers: Brokers, has_backup: bool) -> dict[object, object]:
 def old_cluster(cluster: Cluster) -> Iterator[Brokers]:
     """At the end its nodes are killed, and their disks are lost."""
     with cluster:
-        yield Brokers(cluster.nodes)
+        yield Brokers(cluster.nodes, cluster.login())
     for node in cluster.nodes:
         shutil.rmtree(cluster.data(node))
 
 
-def restore(cluster: Cluster, source: Sequence[str]) -> None:
-    line = [os.environ["KLAMM_BIN"], "restore", *source, "--yes", "-b", cluster.bootstrap]
-    variables = {"AWS_ACCESS_KEY_ID": KEY_ID, "AWS_SECRET_ACCESS_KEY": SECRET, "AWS_EC2_METADATA_DISABLED": "true",
-                 "HOME": str(cluster.home)}
-    done = subprocess.run(line, stdin=subprocess.DEVNULL, capture_output=True, text=True, env=variables, timeout=SECONDS_MAX)
-    (cluster.home / "restore.out").write_text(done.stdout + done.stderr)
+def bucket_options(minio: Minio) -> list[str]:
+    return ["--from", URL, "--endpoint", f"http://127.0.0.1:{minio.port}", "--region", REGION]
+
+
+def report_of(home: pathlib.Path, options: Sequence[str], variables: Mapping[str, str] | None = None) -> Any:
+    """Runs `klamm restore`, which must succeed."""
+    line = [os.environ["KLAMM_BIN"], "restore", "-o", "json", *options]
+    environment = {"AWS_ACCESS_KEY_ID": KEY_ID, "AWS_SECRET_ACCESS_KEY": SECRET, "AWS_EC2_METADATA_DISABLED": "true",
+                   "HOME": str(home), **(variables or {})}
+    done = subprocess.run(line, stdin=subprocess.DEVNULL, capture_output=True, text=True, env=environment, timeout=SECONDS_MAX)
+    with open(home / "restore.out", "a") as log:
+        log.write(done.stdout + done.stderr)
     assert done.returncode == 0, f"exit code {done.returncode}: {done.stdout[-2000:]}{done.stderr[-2000:]}"
+    return json.loads(done.stdout)["outcome"]
+
+
+def restore(cluster: Cluster, source: Sequence[str], variables: Mapping[str, str] | None = None) -> Any:
+    return report_of(cluster.home, [*source, "--yes", "-b", cluster.bootstrap, *cluster.command_config()], variables)
+
+
+def wait_for_point(cluster: Cluster, minio: Minio, variables: Mapping[str, str] | None = None) -> None:
+    """Waits until a restore would bring back all records and offsets that the cluster has now."""
+    began_ms = time.time() * 1000
+    preview = [*bucket_options(minio), "--dry-run", "-b", cluster.bootstrap, *cluster.command_config()]
+
+    def is_covered() -> bool:
+        # A preview reads the whole backup, so it is not repeated at once.
+        time.sleep(1)
+        return (report_of(cluster.home, preview, variables)["recovery_point_ms"] or 0) > began_ms
+
+    wait_for("the bucket covers a new recovery point", is_covered)
 
 
 def check_new_records(cluster: Cluster, brokers: Brokers, ends: dict[Place, int], orders: tuple[Reading, Reading]) -> None:
@@ -158,12 +192,11 @@ def fill_new_cluster(home: pathlib.Path, store: list[str], source: Sequence[str]
 
 def from_bucket(home: pathlib.Path, partitions: int) -> str:
     def is_saved() -> bool:
-        backup = b"".join(minio.get(key) for key in minio.list(BACKUP))
-        return b"User:last" in backup and all(backup.count(f"by {group}".encode()) == len(ends) for group in GROUPS)
+        return any(b"User:last" in minio.get(key) for key in minio.list(BACKUP) if key.endswith("/cluster.json"))
 
     with Minio(home) as minio:
         store = bucket_settings(minio.port)
-        settings = [*quick_settings(3), *AUTHORIZER, *store, "klamm.remote.backup.interval.ms=500"]
+        settings = [*quick_settings(3), *AUTHORIZER, *store, "klamm.remote.backup.interval.ms=2000"]
         with old_cluster(cluster := Cluster(home, NODES, NODES, settings=settings)) as brokers:
             ends, orders = write_numbers(brokers, partitions), write_orders(cluster, brokers)
             for divisor, group in enumerate(GROUPS, 1):
@@ -171,10 +204,11 @@ def from_bucket(home: pathlib.Path, partitions: int) -> str:
             allow(brokers.to(), "alice", "Read,Describe Topic numbers-*", "Read Group billing", "Write TransactionalId short")
             allow(brokers.to(), "last", "Write Topic orders")
             wait_until_copied(brokers)
-            wait_for("the backup has the ACLs and offsets", is_saved)
+            write_active_segments(brokers, ends)
+            wait_for("the backup has the ACLs", is_saved)
+            wait_for_point(cluster, minio)
             expected = describe(brokers, has_backup=True)
-        source = ["--from", URL, "--endpoint", f"http://127.0.0.1:{minio.port}", "--region", REGION]
-        return fill_new_cluster(home / "new", store, source, expected, ends, orders)
+        return fill_new_cluster(home / "new", store, bucket_options(minio), expected, ends, orders)
 
 
 def from_directory(home: pathlib.Path, partitions: int) -> str:

@@ -2,7 +2,7 @@
 # Tiered storage with MinIO and with Kafka 4.4.0; see README.md, or --help.
 source "$(dirname "$0")/../../lib/env.sh"
 here=$interop/storage/tiered
-export PYTHONPATH=$PYTHONPATH:$interop/protocol/answers TIERED_WORK=$INTEROP_WORK/tiered
+export PYTHONPATH=$PYTHONPATH:$interop/protocol/answers TIERED_WORK=$INTEROP_WORK/tiered STREAMS_JARS=$INTEROP_WORK/streams/jars
 
 # Each node gets its endpoint and keys from the suite, and must not look for others.
 unset "${!AWS_@}" "${!MINIO_@}"
@@ -12,7 +12,7 @@ build_classes() {
   local hash
   hash=$(cat "$here"/*.java "$INTEROP_BROKER/pom.xml" | sha256sum)
   [[ $(cat "$TIERED_WORK/classes/.hash" 2>/dev/null) == "$hash" ]] && return
-  javac -J-XX:TieredStopAtLevel=1 -proc:none --release 17 -cp "$INTEROP_BROKER/*:$TIERED_WORK/plug-in/*" \
+  javac -J-XX:TieredStopAtLevel=1 -proc:none --release 17 -cp "$INTEROP_BROKER/*:$TIERED_WORK/plug-in/*:$STREAMS_JARS/*" \
     -d "$TIERED_WORK/classes" "$here"/*.java
   echo "$hash" >"$TIERED_WORK/classes/.hash"
 }
@@ -23,13 +23,18 @@ install_azurite() {
   touch "$azurite/.installed"
 }
 
+# runs PART ARGUMENT...: whether the arguments name this part, or none.
+runs() {
+  [[ " ${*:2} " == *" $1 "* || ! " ${*:2} " =~ \ (switch|kills|faults|client|restore|upgrade|disaster|measure|--help)\  ]]
+}
+
 need_python
 need_kafka_broker
 need_kafka_tools
 need_jars "$here/pom.xml" "$TIERED_WORK/plug-in"
+need_jars "$interop/applications/streams/pom.xml" "$STREAMS_JARS"
 need_conda minio minio-server=2025.01.20
-# Only the part `client` needs these servers. It also runs if no part is named.
-if [[ " $* " == *" client "* || ! " $* " =~ \ (switch|kills|faults|restore|measure|--help)\  ]]; then
+if runs client "$@"; then
   need_conda other-stores seaweedfs=4.18 rclone=1.73.3
   azurite=$TIERED_WORK/azurite@3.37.0
   alone install_azurite
@@ -37,4 +42,7 @@ if [[ " $* " == *" client "* || ! " $* " =~ \ (switch|kills|faults|restore|measu
 fi
 alone build_classes
 need_klamm
+if runs disaster "$@"; then
+  need_klamm_connect
+fi
 python "$here/tiered.py" "$@"

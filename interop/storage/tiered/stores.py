@@ -23,6 +23,8 @@ BUCKET, PREFIX, REGION = "archive", "cluster/", "us-east-1"
 URL = f"s3://{BUCKET}/{PREFIX}"
 # The beginning of the keys of saved settings, ACLs and offsets.
 BACKUP = f"{PREFIX}klamm-backup/"
+# The same for the records that no segment has.
+RECORDS = f"{PREFIX}klamm-records/"
 KEY_ID, SECRET = "tiered-suite", "secret-of-the-tiered-suite"
 KMS_KEY = "key-of-the-suite"
 # For nodes of Kafka whose leaders change; see StrictTransferer.java. Klamm refuses the setting.
@@ -47,16 +49,17 @@ def directory_settings(directory: pathlib.Path) -> list[str]:
             "remote.log.metadata.manager.listener.name=PLAINTEXT"]
 
 
-def signed(method: str, host: str, path: str, query: str, body: bytes, secret: str) -> dict[str, str]:
+def signed(method: str, host: str, path: str, query: str, body: bytes, secret: str, key_id: str = KEY_ID,
+           service: str = "s3") -> dict[str, str]:
     """The header fields of a request with Signature Version 4."""
     now, digest = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime()), hashlib.sha256(body).hexdigest()
     fields = {"host": host, "x-amz-content-sha256": digest, "x-amz-date": now}
-    names, scope = ";".join(fields), f"{now[:8]}/{REGION}/s3/aws4_request"
+    names, scope = ";".join(fields), f"{now[:8]}/{REGION}/{service}/aws4_request"
     request = "\n".join((method, path, query, *(f"{name}:{value}" for name, value in fields.items()), "", names, digest))
     key = f"AWS4{secret}".encode()
     for text in (*scope.split("/"), f"AWS4-HMAC-SHA256\n{now}\n{scope}\n{hashlib.sha256(request.encode()).hexdigest()}"):
         key = hmac.digest(key, text.encode(), "sha256")
-    return fields | {"authorization": f"AWS4-HMAC-SHA256 Credential={KEY_ID}/{scope}, SignedHeaders={names}, Signature={key.hex()}"}
+    return fields | {"authorization": f"AWS4-HMAC-SHA256 Credential={key_id}/{scope}, SignedHeaders={names}, Signature={key.hex()}"}
 
 
 def call(port: int, method: str, path: str, parameters: Mapping[str, str] | None = None, body: bytes = b"",

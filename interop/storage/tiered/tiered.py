@@ -8,6 +8,8 @@ import measure
 import restore
 import s3_client
 import switch
+import upgrade
+from disaster import scenario
 from parts import Part, run_parts
 
 PARTS: dict[str, Part] = {
@@ -16,6 +18,8 @@ PARTS: dict[str, Part] = {
     "faults": lambda home, options: faults.run(home, options.cases, options.records),
     "client": lambda home, _: s3_client.run(home),
     "restore": lambda home, options: restore.run(home, options.partitions),
+    "upgrade": lambda home, options: upgrade.record(home, options.record) if options.record else upgrade.run(home),
+    "disaster": lambda home, _: scenario.run(home),
     "measure": measure.run,
 }
 
@@ -28,6 +32,7 @@ def parse() -> argparse.Namespace:
     parser.add_argument("--seed", type=int, default=1, help="kills: selects the victims and the pauses")
     parser.add_argument("--cases", nargs="+", choices=faults.CASES, default=faults.CASES, help="faults: only these")
     parser.add_argument("--partitions", type=int, default=100, help="restore: number of partitions, at least 10")
+    parser.add_argument("--record", metavar="COMMIT", help="upgrade: write the archive with KLAMM_BIN, a build of this commit")
     parser.add_argument("--figures", nargs="+", choices=measure.FIGURES, default=measure.FIGURES, help="measure: only these")
     parser.add_argument("--megabytes", type=int, default=1000, help="measure: size of the data of each figure, at least 100")
     parser.add_argument("--segments", type=int, default=1_000_000, help="measure: number of segments at the start")

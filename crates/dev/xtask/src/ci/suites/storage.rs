@@ -122,15 +122,29 @@ pub const STEPS: &[Step] = &[
     },
     Step {
         name: "tiered-restore",
-        meaning: "a lost cluster is restored from its bucket, and from a directory that Kafka wrote",
+        meaning: "a lost cluster is restored from its bucket, an earlier version's, and Kafka's directory",
         needs: TIERED_NEEDS,
-        seconds: 90,
+        seconds: 110,
         covers: &[
             "crates/broker/tiered",
             "crates/broker/node/src/tiering",
             "crates/admin/operations/src/restore",
             "crates/admin/cli/src/commands/restore",
         ],
-        run: Run::Suite { folder: "storage/tiered", arguments: &["restore"], variables: &[] },
+        run: Run::Suite { folder: "storage/tiered", arguments: &["restore", "upgrade"], variables: &[] },
+    },
+    Step {
+        name: "tiered-disaster",
+        meaning: "producers, Streams and a connector lose all nodes, and skip nothing after a restore",
+        needs: TIERED_NEEDS,
+        seconds: 90,
+        covers: &[
+            "crates/broker/tiered/src/backup",
+            "crates/broker/tiered/src/restore",
+            "crates/broker/node/src/tiering/backup",
+            "crates/admin/operations/src/restore",
+            "crates/admin/cli/src/commands/restore",
+        ],
+        run: Run::Suite { folder: "storage/tiered", arguments: &["disaster"], variables: &[] },
     },
 ];

@@ -1,0 +1,1 @@
+"""The loss of a cluster with running applications; `scenario` has the steps."""
