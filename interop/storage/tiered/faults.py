@@ -17,7 +17,7 @@ from catalogue import Segment
 from java_client import Java
 from nodes import KLAMM, Dev, Node, single_node
 from numbered import Reader
-from stores import BUCKET, PREFIX, SECRET, Minio, bucket_settings
+from stores import BACKUP, BUCKET, SECRET, Minio, bucket_settings
 from wait import wait_for
 
 SEGMENTS = segments_of(16_384)
@@ -101,7 +101,8 @@ def survive(node: Node, brokers: Brokers, minio: Minio, topic: str, records: int
             wait_for_line(node, "read remote records of", hit.key(""), fault.remedy)
             wait_for_retention(brokers, f"witness-{topic}")
             if not fault.affects_one_object:
-                wait_for_line(node, "copy a segment of", f"{PREFIX}{topic}-{hit.topic_id}/0/{records:020}-", fault.remedy)
+                # The first request of a copy reads the owner of the topic.
+                wait_for_line(node, "copy a segment of", f"{BACKUP}owners/{hit.topic_id}", fault.remedy)
                 assert brokers.offset(topic, 0, EARLIEST_LOCAL) == records, "records that are not copied have left the disk"
             assert brokers.offset(topic, 0, EARLIEST) == 0, "the log start has moved"
             assert reader.positions[topic, 0] == len(java.lines()) == hit.offsets.start, "a consumer has passed the fault"
