@@ -7,11 +7,11 @@ use klamm_client_core::admin::records::{IsolationLevel, OffsetSpec};
 use klamm_client_core::{Cluster, TopicPartition};
 use klamm_remote::backup::log::Head;
 use klamm_remote::restore::{Action, Plan, PlannedTopic, StoredLog, Target};
-use klamm_remote::{RemotePartition, RemoteSegment, RemoteSegments, Retention};
+use klamm_remote::{METADATA_TOPIC, RemotePartition, RemoteSegment, RemoteSegments, Retention};
 
 use super::backup::{Backup, EXCLUDE};
-use super::leaders;
 use super::workers::Progress;
+use super::{catalogue, leaders};
 use crate::Result;
 use crate::brokers::layout::Layout;
 use crate::brokers::offsets;
@@ -62,13 +62,34 @@ pub async fn plan(
             let log = topic.log(id.partition).cloned().unwrap_or_else(|| StoredLog::empty(name));
             let mut partition = PlannedPartition::of_segments(id, log);
             if let Some(present) = present.get(&partition.id) {
-                partition.continue_log(*present, target.segments_of(topic.key.id, partition.id.partition));
+                // The two starts are read one after the other, and differ only in a tiered log.
+                let start = if topic.is_tiered { present.start } else { present.local_start };
+                partition.continue_log(
+                    Present { start, ..*present },
+                    target.segments_of(topic.key.id, partition.id.partition),
+                );
             }
             head.into_iter().for_each(|head| partition.add_copy(head));
             all.push(partition);
         }
     }
+    if all.iter().any(|partition| partition.present.is_some() && !partition.gaps.is_empty()) {
+        confirm_gaps(cluster, &mut all, progress).await?;
+    }
     Ok(all)
+}
+
+/// A running cluster may have copied a segment and deleted its local file since its catalogue was read.
+async fn confirm_gaps(cluster: &Cluster, all: &mut [PlannedPartition], progress: Progress<'_>) -> Result<()> {
+    let layout = Layout::all(cluster).await?;
+    let Some(topic) = layout.topics.get(METADATA_TOPIC) else { return Ok(()) };
+    let catalogue = catalogue::read(cluster, topic, progress).await?;
+    for partition in all.iter_mut().filter(|partition| partition.present.is_some()) {
+        let Some(known) = catalogue.of(partition.name.id) else { continue };
+        let named = || known.readable_after(0).map(|segment| segment.start..segment.end);
+        partition.gaps = partition.gaps.iter().flat_map(|gap| uncovered(gap.clone(), named())).collect();
+    }
+    Ok(())
 }
 
 fn ids(topic: &PlannedTopic) -> impl Iterator<Item = TopicPartition> {

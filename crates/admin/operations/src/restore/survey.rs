@@ -277,7 +277,13 @@ impl Survey {
                         .await
                 });
             for (end, partition) in cuts.await?.into_iter().zip(&mut self.partitions) {
-                partition.offsets.end = end.unwrap_or(partition.offsets.end);
+                if let Some(end) = end {
+                    partition.offsets.end = end;
+                    let id = &partition.id;
+                    self.expected.warnings.push(format!(
+                        "{id} ends early on purpose, so that source connectors repeat records and skip none"
+                    ));
+                }
             }
         }
 

@@ -56,7 +56,13 @@ impl Owner {
             let key = key(layout, topic_id, is_transfer);
             let object = match call(StoreRequest::Get { key: key.clone(), range: None }).await {
                 Err(fault) if fault.kind == StoreFaultKind::NotFound => continue,
-                response => response?,
+                Err(fault) => {
+                    return Err(StoreFault {
+                        cause: format!("cannot check who owns the topic: {}", fault.cause),
+                        ..fault
+                    });
+                }
+                Ok(object) => object,
             };
             return Owner::decode(&object, is_transfer).map(Some).map_err(|fault| fault.at(layout, &key));
         }

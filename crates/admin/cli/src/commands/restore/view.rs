@@ -187,7 +187,7 @@ fn summary(page: &mut Page, restored: &Restored) {
         text += match restored.recovery_point_ms {
             Some(_) => {
                 " Groups repeat their work since the recovery point, also where its results are restored, so \
-                 aggregates may count it twice."
+                 aggregates may count it more than once."
             }
             None => {
                 " Without a recovery point, any transaction may be incomplete, and groups may be ahead of their results."

@@ -222,8 +222,8 @@ impl fmt::Display for RemoteEvent {
             }
             RemoteEvent::Bootstrapped { partition, offsets, is_leader: true } => write!(
                 f,
-                "the leader of {partition} has no records, so it continues after {} in remote storage; later records are lost, \
-                 and `klamm transaction list` shows transactions that were left open",
+                "the leader of {partition} has no records, so it continues after {} in remote storage; later records are lost \
+                 unless `klamm restore` adds them, and `klamm transaction list` shows transactions that were left open",
                 text(offsets)
             ),
             RemoteEvent::NotCompacted { topic } => write!(
