@@ -196,8 +196,11 @@ klamm.queued.max.decoded.bytes: {kind: LONG, min: 1048576}
 klamm.queued.max.response.bytes: {kind: LONG, min: 1048576}
 klamm.quorum.founding.wait.ms: {kind: INT, min: 0}
 klamm.remote.backup.interval.ms: {kind: LONG, min: 0}
+klamm.remote.backup.secret: {kind: PASSWORD}
+klamm.remote.backup.topics: {kind: STRING, oneOf: ["none", "default", "all"]}
 klamm.remote.cache.bytes: {kind: LONG, min: 16777216}
 klamm.remote.storage.endpoint: {kind: STRING}
+klamm.remote.storage.read.only: {kind: BOOLEAN}
 klamm.remote.storage.region: {kind: STRING}
 klamm.remote.storage.url: {kind: STRING}
 klamm.schema.registry.acls.enable: {kind: BOOLEAN}

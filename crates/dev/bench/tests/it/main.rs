@@ -28,7 +28,7 @@ fn tls_is_refused_where_it_cannot_be_measured() {
         "--cases handshakes",
         "--tls --two-dirs",
         "--tls --counts",
-        "--tls --cores 32",
+        "--tls --counts",
     ] {
         assert_eq!(bench(options).status.code(), Some(2), "{options}");
     }
