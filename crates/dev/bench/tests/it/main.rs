@@ -28,7 +28,6 @@ fn tls_is_refused_where_it_cannot_be_measured() {
         "--cases handshakes",
         "--tls --two-dirs",
         "--tls --counts",
-        "--tls --counts",
     ] {
         assert_eq!(bench(options).status.code(), Some(2), "{options}");
     }

@@ -52,8 +52,10 @@ pub fn check(fetched: Fetched, expected: &Expected) -> Result<HttpResponse, Reje
         _ => {}
     }
     // The library would refuse an object to which another program has given metadata outside ASCII.
-    for (name, value) in
-        fetched.fields.iter().filter(|(name, value)| name != "content-length" && value.is_ascii())
+    // It also insists on one form of the time, which nothing here uses.
+    response = response.header("last-modified", "Thu, 01 Jan 1970 00:00:00 GMT");
+    let is_replaced = |name: &str| matches!(name, "content-length" | "last-modified");
+    for (name, value) in fetched.fields.iter().filter(|(name, value)| !is_replaced(name) && value.is_ascii())
     {
         response = response.header(name, value);
     }
