@@ -11,7 +11,7 @@
 //! * [`history`] – which of them belong to the log of a replica; [`expiry`] – which are deleted
 //! * [`objects`] – names and contents of the objects
 //! * [`cache`] – parts of objects in memory; [`reader`] – batches, aborted transactions and timestamps
-//! * [`backup`] – settings, ACLs and group offsets in the store; [`restore`] – a new cluster from a store
+//! * [`backup`] – what the store has besides segments; [`restore`] – a new cluster from a store
 
 pub mod backup;
 pub mod cache;

@@ -113,7 +113,7 @@ pub(super) const ROWS: &[Definition] = &[
     null("remote.log.storage.manager.class.name", Kind::String)
         .bounds(Bounds::NonEmptyText)
         .partly(
-            "only Aiven's plug-in, with S3 or a directory and without encryption or Iceberg, and `LocalTieredStorage`",
+            "only Aiven's plug-in, without its encryption or Iceberg, and `LocalTieredStorage`",
             "Class of the plug-in whose settings and layout of objects are used; its code is built in.",
         ),
     null("remote.log.storage.manager.class.path", Kind::String)
