@@ -167,9 +167,4 @@ impl StoredLog {
         let open = self.producers.iter().map(|producer| producer.current_txn_first_offset);
         open.filter(|offset| *offset >= 0).fold(self.offsets.end, i64::min)
     }
-
-    /// Number of transactions that are open at the end.
-    pub fn open_transactions(&self) -> usize {
-        self.producers.iter().filter(|producer| producer.current_txn_first_offset >= 0).count()
-    }
 }

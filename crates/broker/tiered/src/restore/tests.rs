@@ -225,7 +225,8 @@ fn the_newest_history_decides_in_both_layouts() {
             [(20, 19, 1, -1), (40, 39, 1, -1), (50, 49, 2, -1), (90, 89, 1, -1)]
         );
         assert_eq!((planned.key.clone(), planned.partitions, planned.leader_epoch), (topic(1), 3, 1_004));
-        assert_eq!((plan.next_producer_id, log.open_transactions()), (1_000_005_000, 1));
+        let open = log.producers.iter().filter(|producer| producer.current_txn_first_offset >= 0);
+        assert_eq!((plan.next_producer_id, open.count()), (1_000_005_000, 1));
         assert_eq!(settings(&planned), "remote.storage.enable=true retention.bytes=-1 retention.ms=-1");
     }
 }
