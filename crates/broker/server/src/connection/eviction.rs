@@ -119,6 +119,8 @@ fn close_some(
         if used <= target || (others_too && !is_full) {
             continue;
         }
+        let target =
+            if others_too { used - own_share(used - target, used, memory_uses, &held) } else { target };
         let mut heavy: Vec<_> = memory_uses
             .iter()
             .filter(|one| !one.is_closing.get())
@@ -134,6 +136,18 @@ fn close_some(
             pools.count_closed();
         }
     }
+}
+
+/// The part of the `excess` that this thread has to free. All threads see the same excess at the same time.
+fn own_share(
+    excess: usize,
+    used: usize,
+    memory_uses: &[Rc<MemoryUse>],
+    held: impl Fn(&MemoryUse) -> usize,
+) -> usize {
+    let own: usize = memory_uses.iter().filter(|one| !one.is_closing.get()).map(|one| held(one)).sum();
+    let share = (excess as u128 * own.min(used) as u128).div_ceil(used as u128);
+    share as usize
 }
 
 fn resume_waiting(memory_uses: &[Rc<MemoryUse>], shared: &Shared) {
@@ -240,6 +254,16 @@ mod tests {
         assert!(large.is_closing.get() && small.is_closing.get(), "down to 6/16 of the limit");
         assert!(!moving.is_closing.get());
         assert_eq!(world.shared.pools.metrics().closed, 2);
+    }
+
+    #[test]
+    fn a_thread_frees_only_its_share_of_a_full_pool() {
+        let heavy = World::new();
+        let light = World { shared: Shared::new(heavy.shared.pools.clone()), start: heavy.start };
+        heavy.unfinished(16 * MIB);
+        let small = [4096; 10].map(|bytes| light.unfinished(bytes));
+        light.relieve_after(10);
+        assert_eq!(small.iter().filter(|one| one.is_closing.get()).count(), 1);
     }
 
     #[test]

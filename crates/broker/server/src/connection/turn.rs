@@ -191,12 +191,13 @@ impl<S: Service> Connection<S> {
 
     /// Whether the connection moves to another thread now. It does not while responses are unsent, because the client
     /// may read them only after it has sent its request, nor behind a request that does not overlap, which may wait for
-    /// minutes.
+    /// minutes. Nor does it with the turn: one unfinished frame after the other would fill the memory.
     fn must_move(&self) -> bool {
         self.placement.is_wrong()
             && self.outgoing.is_empty()
             && self.in_flight.admits(true)
             && !self.times.awaits_authentication()
+            && !self.shared.pools.has_turn(self.memory_use.id)
     }
 
     /// Whether the limits allow one more request.
@@ -313,8 +314,12 @@ impl<S: Service> Connection<S> {
         }
         // Otherwise many threads could find the same free memory, and together read far more than that.
         let is_large = self.receive.arriving() != FrameSize::Small;
-        let _reserved = is_large.then(|| self.shared.pools.reserve(ROOM_BYTES));
-        self.receive.set_lean(self.is_memory_short());
+        let is_lean = self.is_memory_short();
+        // A read of a frame whose size is unknown fills the whole buffer, unless it is lean.
+        let must_reserve =
+            is_large || (!is_lean && !self.shared.pools.requests.has_for_each_thread(ROOM_BYTES));
+        let _reserved = must_reserve.then(|| self.shared.pools.reserve(ROOM_BYTES));
+        self.receive.set_lean(is_lean);
         match self.receive.poll_receive(&mut self.socket, &self.shared.buffers, cx) {
             Poll::Ready(Ok(0)) => Err(End::Client),
             Poll::Ready(Ok(bytes)) => {

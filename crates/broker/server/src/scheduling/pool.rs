@@ -36,13 +36,14 @@ const NO_CONNECTION: u64 = 0;
 pub struct Pool {
     limit: usize,
     piece: usize,
+    network_threads: usize,
     taken: AtomicUsize,
 }
 
 impl Pool {
     fn new(limit: usize, network_threads: usize) -> Pool {
         let piece = (limit / IDLE_PART / network_threads.max(1)).clamp(1, PIECE_BYTES_MAX);
-        Pool { limit, piece, taken: AtomicUsize::new(0) }
+        Pool { limit, piece, network_threads, taken: AtomicUsize::new(0) }
     }
 
     /// Number of bytes that all network threads have taken.
@@ -52,6 +53,11 @@ impl Pool {
 
     pub fn limit(&self) -> usize {
         self.limit
+    }
+
+    /// Whether half of the pool stays free if each network thread takes `bytes` at the same moment.
+    pub fn has_for_each_thread(&self, bytes: usize) -> bool {
+        self.used() + self.network_threads * bytes <= self.sixteenths(8)
     }
 
     /// `parts` sixteenths of the memory that large frames may use without the turn.
