@@ -4,6 +4,7 @@ mod contents;
 mod owners;
 mod rehearsal;
 mod repair;
+mod second_run;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

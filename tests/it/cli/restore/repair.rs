@@ -5,7 +5,7 @@ use std::process::Command;
 
 use tempfile::TempDir;
 
-use super::{cluster_on, eventually, files, tiered_orders, wait_for, wait_for_backup};
+use super::{cluster_on, eventually, files, has, tiered_orders, wait_for, wait_for_backup};
 use crate::cli::harness::Dev;
 
 fn restore(dev: &Dev, store: &Path, options: &str) {
@@ -42,6 +42,8 @@ fn older_disks_get_the_newer_records_topics_and_quotas() {
     restore(&restored, store, "--exclude wide");
     assert_eq!([values(&restored, "slow"), values(&restored, "table")], ["0=night 1=day ", "0=one "]);
     restored.until("quota list", |text| text.contains("ann"));
+    assert!(has(store, r#""released":false"#), "the backup keeps the excluded topic");
+    restore(&restored, store, "--exclude wide --discard-rest");
     restored.ok("topic create afterwards");
     wait_for(store, "afterwards");
 }

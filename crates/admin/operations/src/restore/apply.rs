@@ -4,13 +4,11 @@ use klamm_base::Uuid;
 use klamm_client_core::admin::records::delete_records;
 use klamm_client_core::{Cluster, ErrorCode};
 use klamm_remote::backup::hold::Hold;
-use klamm_remote::backup::journal::{JOURNAL_OBJECT, Journal};
 use klamm_remote::restore::{Action, Inventory, Plan};
-use klamm_remote::{StoreRequest, backup};
 
+use super::journal::Stage;
 use super::leaders::{self, Ends};
 use super::outcome::Restored;
-use super::partition::PlannedPartition;
 use super::store::Reader;
 use super::survey::Survey;
 use super::workers::{self, Progress};
@@ -35,52 +33,34 @@ impl Survey {
                 return Ok(outcome);
             }
             let own = self.take_topics(cluster, progress).await?;
-            self.write_journal(own, false).await?;
+            self.write_journal(own, Stage::Begun).await?;
             outcome.failures.extend(self.settings.apply_settings(cluster).await);
             self.write_catalogue(cluster, progress).await?;
             topics::create(cluster, &self.plan, mode, progress).await?;
             self.fill_partitions(cluster, &mut outcome, progress).await?;
             groups::restore(cluster, &self.groups, mode, &mut outcome, progress).await?;
+            self.write_journal(own, Stage::Filled).await?;
             outcome.failures.extend(self.settings.apply_users_and_quotas(cluster).await);
             acls::create(cluster, &self.acls).await?;
             if outcome.failures.is_empty() {
-                self.write_journal(own, true).await?;
-                self.release_hold(own).await?;
+                self.release_hold(own, &mut outcome).await?;
+                self.write_journal(own, Stage::Finished).await?;
             }
             Ok(outcome)
         })
     }
 
-    /// Lets a cluster on restored disks save its topics and settings again, unless the user has picked single topics.
-    async fn release_hold(&self, own: Uuid) -> Result<()> {
-        let may_release = self.is_behind_backup() && !self.has_picked_topics && !self.brokers.are_read_only();
-        let Some(backup) = self.backup.as_ref().filter(|backup| may_release && backup.id == own) else {
-            return Ok(());
-        };
-        self.store
-            .write(Hold { time_ms: backup.time_ms, is_released: true }.put(&self.store.layout, own))
-            .await
-    }
-
-    /// Records that the restore of the topics has begun, or is finished. A mere repair needs no record.
-    async fn write_journal(&self, own: Uuid, is_finished: bool) -> Result<()> {
-        let topics =
-            self.plan.topics.iter().filter(|topic| topic.action.has_records()).map(|topic| topic.key.id);
-        let mut journal = self.journal.clone();
-        for id in topics.filter(|id| !self.in_use.contains(id)) {
-            journal.source = self.backup.as_ref().map(|backup| backup.id);
-            journal.begun.remove(&id);
-            journal.finished.remove(&id);
-            let state = if is_finished { &mut journal.finished } else { &mut journal.begun };
-            state.insert(id);
+    /// Lets a cluster on restored disks replace its backup, which then loses what this run has left out.
+    async fn release_hold(&self, own: Uuid, outcome: &mut Restored) -> Result<()> {
+        let may_be_held = self.uses_own_backup() && self.is_behind_backup() && !self.brokers.are_read_only();
+        let Some(backup) = self.backup.as_ref().filter(|_| may_be_held) else { return Ok(()) };
+        if self.is_complete || self.discards_rest {
+            let released = Hold { time_ms: backup.time_ms, is_released: true };
+            return self.store.write(released.put(&self.store.layout, own)).await;
         }
-        journal.is_complete |= is_finished && self.is_complete && !journal.finished.is_empty();
-        if self.brokers.are_read_only() || journal == Journal::default() {
-            return Ok(());
-        }
-        let key = backup::key(&self.store.layout, own, JOURNAL_OBJECT);
-        let content = Box::new(journal.encode().into_object(crate::now_ms()));
-        self.store.write(StoreRequest::Put { key, content }).await
+        let text = "the cluster saves no topics, users or ACLs until a run leaves nothing out, or has --discard-rest";
+        outcome.warnings.extend(backup.is_held.then(|| text.to_owned()));
+        Ok(())
     }
 
     /// Makes the cluster the owner of the topics. Returns the id of its own backup.
@@ -113,9 +93,7 @@ impl Survey {
         outcome: &mut Restored,
         progress: Progress<'_>,
     ) -> Result<()> {
-        // The transactions of a log that is in use belong to running producers.
-        let is_changed = |it: &&PlannedPartition| it.gets_records() || !self.records(cluster, it).is_original;
-        let mut changed = Vec::from_iter(self.partitions.iter().filter(is_changed));
+        let mut changed = Vec::from_iter(self.partitions.iter().filter(|partition| self.changes(partition)));
         let ends = changed.iter().map(|it| (it.id.clone(), it.appends_from)).collect();
         let ranges = leaders::wait(cluster, ends, progress).await?;
         changed.retain(|partition| ranges[&partition.id].is_ok());
@@ -146,10 +124,7 @@ impl Survey {
         }
         let started =
             self.partitions.iter().filter(|it| ranges.get(&it.id).is_none_or(|range| range.is_ok()));
-        let restored = started.map(|it| {
-            let start = if self.records(cluster, it).is_original { it.appends_from } else { 0 };
-            (it.id.clone(), start..it.offsets.end)
-        });
+        let restored = started.map(|it| (it.id.clone(), self.restored_offsets(it)));
         for id in leaders::abort_transactions(cluster, &restored.collect(), progress).await? {
             outcome.partition_mut(&id).into_iter().for_each(|partition| partition.aborted_transactions += 1);
         }

@@ -54,6 +54,8 @@ pub struct Backup {
     pub settings: Option<SavedSettings>,
     /// The cluster that writes it has found that it is older than `cluster`.
     pub is_held: bool,
+    /// What was restored into that cluster.
+    pub journal: Journal,
     /// The newest first.
     pub points: Vec<Point>,
     /// Without points: the offsets that an earlier release has saved, and when the last of them were saved.
@@ -79,8 +81,9 @@ impl Backup {
         let ids = names
             .iter()
             .filter_map(|name| name.strip_suffix(CLUSTER_OBJECT)?.strip_suffix('/')?.parse().ok());
+        let has_source = journal.source.is_none_or(|source| ids.clone().any(|id: Uuid| id == source));
         let choice = match choice {
-            BackupChoice::Only if !journal.begun.is_empty() => {
+            BackupChoice::Only if has_source && !journal.begun.is_empty() => {
                 journal.source.map_or(BackupChoice::None, BackupChoice::Id)
             }
             choice => choice,
@@ -148,6 +151,7 @@ impl Backup {
             let hold = read(store, id, HOLD_OBJECT, Hold::decode).await?;
             self.is_held = hold == Hold { time_ms: self.time_ms, is_released: false };
         }
+        self.journal = journal(store, Some(id)).await?;
         let plain = Vec::from_iter(
             names.iter().filter(|name| self.points.is_empty() && backup::is_offsets_object(name)),
         );
@@ -226,7 +230,12 @@ impl Backup {
 
     fn open(&self, head: &Head, name: &str, stored: Bytes) -> Result<Bytes> {
         if head.chunks.key_id.is_none() {
-            return Ok(stored);
+            let batches = head.chunks.batches(stored);
+            return batches.map_err(|fault| {
+                Fault::invalid(fault)
+                    .context(format!("cannot read the records of {}", head.topic.name))
+                    .with_remedy(EXCLUDE)
+            });
         }
         self.key
             .as_ref()

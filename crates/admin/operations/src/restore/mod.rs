@@ -10,7 +10,7 @@
 //!
 //! - `store`: segments; `backup`: everything else in the store; `supply`: the batches of both
 //! - `target`: topics and defaults of the cluster; `catalogue`: `__remote_log_metadata`; `batches`: Fetch and Produce
-//! - `survey`, `partition`, `applications`: the plan; `apply`: the order of the steps
+//! - `survey`, `partition`, `applications`: the plan; `apply`: the order of the steps; `journal`: earlier runs
 //! - `owners`, `topics`, `leaders`, `records`, `schemas`, `groups`, `settings`, `acls`: the steps
 //! - `outcome`, `losses`, `warnings`: the report
 
@@ -21,6 +21,7 @@ mod backup;
 mod batches;
 mod catalogue;
 mod groups;
+mod journal;
 mod leaders;
 mod losses;
 mod outcome;

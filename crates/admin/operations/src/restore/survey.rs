@@ -7,6 +7,7 @@ use klamm_client_core::Cluster;
 use klamm_client_core::admin::acls::AclBinding;
 use klamm_config::tls::Password;
 use klamm_remote::backup::journal::Journal;
+use klamm_remote::backup::point::Point;
 use klamm_remote::restore::{
     Action, Conflict, Inventory, Lineage, Plan, Planner, Recovery, Selection, Target,
 };
@@ -39,6 +40,8 @@ pub struct Restore {
     pub skips_settings: bool,
     /// Whether topics are transferred without a check that their owner has stopped.
     pub takes_over: bool,
+    /// Whether a cluster on restored disks replaces its backup although something is left out.
+    pub discards_rest: bool,
     /// Whether the user sees a preview, or has accepted that retention deletes restored segments at once.
     pub accepts_expiry: bool,
 }
@@ -57,7 +60,9 @@ pub struct Survey {
     pub(super) journal: Journal,
     /// The user has left nothing out.
     pub(super) is_complete: bool,
-    pub(super) has_picked_topics: bool,
+    pub(super) discards_rest: bool,
+    /// The id of the cluster's own backup.
+    pub(super) own: Option<Uuid>,
     /// The topics that the cluster has, and that no interrupted restore has left.
     pub(super) in_use: BTreeSet<Uuid>,
     pub(super) groups: Vec<Group>,
@@ -111,7 +116,8 @@ impl Restore {
                 takes_over: self.takes_over,
                 journal,
                 is_complete: self.selection.includes_all() && !self.skips_acls && !self.skips_settings,
-                has_picked_topics: !self.selection.topics.is_empty(),
+                discards_rest: self.discards_rest,
+                own,
                 in_use: BTreeSet::new(),
                 plan: Plan::default(),
                 partitions: Vec::new(),
@@ -121,7 +127,10 @@ impl Restore {
                 settings: settings::Missing::default(),
                 expected: Restored::default(),
             };
-            survey.plan_topics(self, own, progress).await?;
+            survey.plan_topics(self, progress).await?;
+            if !survey.brokers.are_read_only() {
+                survey.in_use = survey.topics_in_use();
+            }
             topics::create(cluster, &survey.plan, Mode::DryRun, progress).await?;
             survey.plan_records(cluster, progress).await?;
             if !self.selection.includes_all() && !survey.groups.is_empty() {
@@ -129,7 +138,7 @@ impl Restore {
                 survey.expected.warnings.push(text.to_owned());
             }
             // A cluster that is repaired may have revoked users and ACLs since its backup.
-            if survey.is_behind_backup() || !survey.is_repair(own) {
+            if survey.is_behind_backup() || !survey.is_repair() {
                 survey.plan_access(self, cluster).await?;
             }
             Ok(survey)
@@ -161,34 +170,33 @@ impl Survey {
         Records { cluster, store: &self.store, backup: self.backup.as_ref(), partition, is_original }
     }
 
+    pub(super) fn uses_own_backup(&self) -> bool {
+        self.backup.as_ref().is_some_and(|backup| Some(backup.id) == self.own)
+    }
+
     /// Whether the cluster of the backup runs on older disks, or has lost records in another way.
     pub(super) fn is_behind_backup(&self) -> bool {
         self.backup.as_ref().is_some_and(|backup| backup.is_held)
-            || self
-                .partitions
-                .iter()
-                .any(|it| it.gets_records() && self.in_use.contains(&it.name.id.topic_id))
+            || self.partitions.iter().any(|it| self.changes(it) && self.in_use.contains(&it.name.id.topic_id))
     }
 
     /// Whether the backup is from this cluster, or has been restored into it before.
-    fn is_repair(&self, own: Option<Uuid>) -> bool {
+    fn is_repair(&self) -> bool {
         let kept =
             self.plan.topics.iter().filter(|topic| topic.has_backup && self.in_use.contains(&topic.key.id));
         let mut kept = kept.map(|topic| &topic.key.id);
         self.journal.is_complete
-            || self.backup.as_ref().is_some_and(|backup| Some(backup.id) == own)
+            || self.uses_own_backup()
             || kept.any(|id| !self.journal.finished.contains(id))
     }
 
-    /// `own` is the id of the cluster's own backup.
-    async fn plan_topics(
-        &mut self,
-        restore: &Restore,
-        own: Option<Uuid>,
-        progress: Progress<'_>,
-    ) -> Result<()> {
+    async fn plan_topics(&mut self, restore: &Restore, progress: Progress<'_>) -> Result<()> {
+        let mut deleted_since = self.deleted_since_restore();
+        deleted_since.retain(|name| restore.selection.topics.is_empty() && restore.selection.includes(name));
+        let excluded = [&restore.selection.excluded[..], &deleted_since].concat();
+        let selection = &Selection { excluded, ..restore.selection.clone() };
+        let own = self.own;
         let Survey { store, inventory, target, brokers, .. } = self;
-        let selection = &restore.selection;
         let backup = self.backup.as_ref();
         if inventory.topics.is_empty() && backup.is_none() {
             return Err(Fault::not_found(format!("{} has no segments and no backup", store.location()))
@@ -221,12 +229,11 @@ impl Survey {
         })?;
         let plan = &self.plan;
         let writes = !brokers.are_read_only();
-        let expiry = warnings::expiry(plan, crate::now_ms()).filter(|_| writes);
+        let expiry = warnings::expiry(plan, backup, crate::now_ms()).filter(|_| writes);
         if let Some(expiry) = expiry.as_ref().filter(|_| !restore.accepts_expiry) {
             return Err(Fault::new(FaultKind::Conflict, format!("nothing has changed: {expiry}")));
         }
         if writes {
-            self.in_use = in_use(plan, &self.journal);
             self.transfer = Transfer::plan(store, plan, backup, (own, &brokers.cluster_id), progress).await?;
         }
 
@@ -243,6 +250,9 @@ impl Survey {
         let may_be_shared = writes && backup.is_none_or(|backup| backup.points.is_empty());
         expected.warnings = warnings::of(plan, selection, backup_ms, may_be_shared);
         expected.warnings.extend(expiry.into_iter().chain(brokers.other_store(&store.layout)));
+        expected.warnings.extend(deleted_since.iter().map(|name| {
+            format!("{name} was deleted after its restore, and is left out; --topic restores it again")
+        }));
         self.expected = expected;
         Ok(())
     }
@@ -251,6 +261,14 @@ impl Survey {
     async fn plan_records(&mut self, cluster: &Cluster, progress: Progress<'_>) -> Result<()> {
         let backup = self.backup.as_ref();
         self.partitions = partition::plan(cluster, &self.plan, &self.target, backup, progress).await?;
+        // A finished topic may end before the other cluster's backup on purpose.
+        let is_foreign = !self.uses_own_backup();
+        let is_finished = |id| self.in_use.contains(&id) && self.journal.finished.contains(&id);
+        for partition in
+            self.partitions.iter_mut().filter(|it| is_foreign && is_finished(it.name.id.topic_id))
+        {
+            partition.offsets.end = partition.offsets.end.min(partition.appends_from);
+        }
         // Read-only brokers have no journal, so there only the comparison of the records counts.
         let is_new = |id| {
             !self.in_use.contains(id) && !self.journal.begun.contains(id) && !self.brokers.are_read_only()
@@ -270,21 +288,12 @@ impl Survey {
             &self.groups,
             &mut self.expected.warnings,
         );
-        if let Some(point) = point {
-            let cuts =
-                workers::map(&self.partitions, progress, "looking for connectors", async |partition| {
-                    applications::end_of_source_offsets(&self.records(cluster, partition), points, point)
-                        .await
-                });
-            for (end, partition) in cuts.await?.into_iter().zip(&mut self.partitions) {
-                if let Some(end) = end {
-                    partition.offsets.end = end;
-                    let id = &partition.id;
-                    self.expected.warnings.push(format!(
-                        "{id} ends early on purpose, so that source connectors repeat records and skip none"
-                    ));
-                }
-            }
+        for (place, end) in self.ends_of_source_offsets(cluster, points, point, progress).await? {
+            let PlannedPartition { id, offsets, .. } = &mut self.partitions[place];
+            offsets.end = end;
+            let text =
+                format!("{id} ends early on purpose, so that source connectors repeat records and skip none");
+            self.expected.warnings.push(text);
         }
 
         let described = workers::map(&self.partitions, progress, "checking partitions", async |partition| {
@@ -307,17 +316,42 @@ impl Survey {
             self.expected.later_transactions.extend(later);
         }
         self.expected.later_transactions.sort_by_key(|later| later.producer_id);
+        self.report_point(point.map(|point| point.time_ms));
+        Ok(())
+    }
+
+    /// The partitions with offsets of source connectors that must end early, as their places in the plan and their ends.
+    async fn ends_of_source_offsets(
+        &self,
+        cluster: &Cluster,
+        points: &[Point],
+        point: Option<&Point>,
+        progress: Progress<'_>,
+    ) -> Result<Vec<(usize, i64)>> {
+        let Some(point) = point else { return Ok(Vec::new()) };
+        let ends = workers::map(&self.partitions, progress, "looking for connectors", async |partition| {
+            applications::end_of_source_offsets(&self.records(cluster, partition), points, point).await
+        });
+        Ok(ends.await?.into_iter().enumerate().filter_map(|(place, end)| Some((place, end?))).collect())
+    }
+
+    /// Reports the time of the chosen recovery point, unless it says nothing about the lost records.
+    fn report_point(&mut self, time_ms: Option<i64>) {
         // A cluster on restored disks has replaced the points with its own, older offsets.
         if self.is_behind_backup() {
             self.expected.not_restored.push(losses::of_restored_disks());
+        } else if let Some(warning) = self.backup.as_ref().and_then(|it| warnings::half_filled(it, time_ms)) {
+            self.expected.warnings.push(warning);
         } else {
-            self.expected.recovery_point_ms = point.map(|point| point.time_ms);
+            self.expected.recovery_point_ms = time_ms;
         }
-        Ok(())
     }
 
     /// Plans the ACLs, users, quotas and settings.
     async fn plan_access(&mut self, restore: &Restore, cluster: &Cluster) -> Result<()> {
+        let is_foreign = !self.uses_own_backup();
+        let skips_acls = restore.skips_acls || (is_foreign && self.journal.has_acls);
+        let skips_settings = restore.skips_settings || (is_foreign && self.journal.has_settings);
         let expected = &mut self.expected;
         if self.in_use.is_subset(&self.journal.finished) {
             expected.not_restored.extend(losses::not_restored(
@@ -328,27 +362,18 @@ impl Survey {
         }
         let Some(backup) = &self.backup else { return Ok(()) };
         // A rehearsal skips the users, but must show that they could be restored.
-        let needs_secrets = !restore.skips_settings || self.brokers.are_read_only();
+        let needs_secrets = !skips_settings || self.brokers.are_read_only();
         if needs_secrets && backup.settings.as_ref().is_some_and(|saved| saved.is_locked) {
             expected.failures.push(backup::locked("users and passwords"));
         }
-        if !restore.skips_acls {
+        if !skips_acls {
             self.acls = acls::missing(cluster, &backup.cluster.acls, &mut expected.warnings).await?;
             expected.acls = self.acls.len();
         }
-        if let Some(saved) = backup.settings.as_ref().filter(|_| !restore.skips_settings) {
+        if let Some(saved) = backup.settings.as_ref().filter(|_| !skips_settings) {
             self.settings = settings::missing(cluster, saved, &mut expected.not_restored).await?;
             (expected.users, expected.quotas, expected.settings) = self.settings.counts();
         }
         Ok(())
     }
-}
-
-fn in_use(plan: &Plan, journal: &Journal) -> BTreeSet<Uuid> {
-    let topics = plan.topics.iter().filter(|topic| match topic.action {
-        Action::Resume => !journal.begun.contains(&topic.key.id),
-        Action::Fill => journal.finished.contains(&topic.key.id),
-        Action::Restore | Action::CreateEmpty | Action::Keep => false,
-    });
-    topics.map(|topic| topic.key.id).collect()
 }

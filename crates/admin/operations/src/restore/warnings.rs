@@ -4,6 +4,7 @@ use klamm_remote::Retention;
 use klamm_remote::backup::REFRESH_MS;
 use klamm_remote::restore::{Action, Plan, PlannedTopic, Selection, StoredLog, Unusable};
 
+use super::backup::Backup;
 use crate::configs::{MIN_INSYNC, too_few_replicas};
 use crate::units::time_text;
 
@@ -43,13 +44,28 @@ pub fn of(plan: &Plan, selection: &Selection, backup_ms: Option<i64>, may_be_sha
 }
 
 /// Names the topics of which retention would delete restored segments.
-pub fn expiry(plan: &Plan, now_ms: i64) -> Option<String> {
-    names(plan.topics.iter().filter(|topic| topic.action == Action::Restore && has_expired(topic, now_ms))).map(|names| {
+pub fn expiry(plan: &Plan, backup: Option<&Backup>, now_ms: i64) -> Option<String> {
+    let expires = |topic: &PlannedTopic| {
+        has_expired(topic, now_ms) || backup.is_some_and(|backup| has_expired_copy(topic, backup, now_ms))
+    };
+    names(plan.topics.iter().filter(|topic| topic.action == Action::Restore && expires(topic))).map(|names| {
         format!(
             "retention deletes segments of {names} at once, also from the store; --unlimited-retention prevents that, \
              and --allow-expiry accepts it"
         )
     })
+}
+
+/// A cluster saves recovery points while it is being filled, and they lack what it had not got yet.
+pub fn half_filled(backup: &Backup, point_ms: Option<i64>) -> Option<String> {
+    let journal = &backup.journal;
+    let is_early = journal.is_filling || point_ms.is_some_and(|time_ms| time_ms < journal.filled_ms);
+    let source = journal.source.filter(|_| is_early)?;
+    Some(format!(
+        "the backup {} has no recovery point from after the restore of its own cluster, so it may lack records and \
+         groups that --backup {source} has",
+        backup.id
+    ))
 }
 
 fn old_cluster(written_ms: Option<i64>, now_ms: i64) -> Option<String> {
@@ -72,6 +88,16 @@ fn has_expired(topic: &PlannedTopic, now_ms: i64) -> bool {
         is_too_large
             || (ms >= 0 && log.segments.iter().any(|it| now_ms.saturating_sub(it.max_timestamp) > ms))
     })
+}
+
+/// Whether the backup has records of a partition that were all saved before the time that the topic keeps.
+fn has_expired_copy(topic: &PlannedTopic, backup: &Backup, now_ms: i64) -> bool {
+    let deletes = topic.settings.get("cleanup.policy").is_none_or(|policies| policies.contains("delete"));
+    let logs = (0..topic.partitions).filter_map(|index| backup.logs.get(&topic.key.partition(index).id));
+    let mut heads = logs.map(|log| &log.head).filter(|head| head.chunks.start < head.end);
+    deletes
+        && topic.retention.ms >= 0
+        && heads.any(|head| now_ms.saturating_sub(head.time_ms) > topic.retention.ms)
 }
 
 fn few_replicas(topic: &PlannedTopic) -> Option<String> {

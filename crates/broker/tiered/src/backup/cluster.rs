@@ -98,6 +98,10 @@ impl SavedCluster {
 }
 
 impl SavedTopic {
+    pub fn is_compacted(&self) -> bool {
+        self.settings.get("cleanup.policy").is_some_and(|policies| policies.contains("compact"))
+    }
+
     pub(super) fn to_json(&self) -> Value {
         let settings = self.settings.iter().map(|(name, value)| (name.clone(), Value::from(&**value)));
         json!({

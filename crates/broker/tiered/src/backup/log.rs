@@ -9,6 +9,7 @@ use bytes::{BufMut, Bytes};
 use klamm_base::{TopicIdPartition, Uuid};
 use klamm_log::epochs::EpochEntry;
 use klamm_records::crc::crc32c;
+use klamm_settings::remote::{ChunkCompression, LayoutSettings};
 use serde_json::{Value, json};
 
 use super::cluster::SavedTopic;
@@ -44,6 +45,21 @@ pub fn partition_of(object: &str) -> Option<(TopicIdPartition, &str)> {
     Some((TopicIdPartition { topic_id: topic_id.parse().ok()?, partition: partition.parse().ok()? }, name))
 }
 
+/// Whether the copy of a topic is compressed, which it is if its segments may be.
+pub fn is_compressed(layout: &Layout, topic: &SavedTopic) -> bool {
+    match layout.settings {
+        LayoutSettings::Aiven { compression, .. } => {
+            topic.is_tiered && compression != ChunkCompression::Never
+        }
+        LayoutSettings::LocalTieredStorage => false,
+    }
+}
+
+/// The content of a compressed chunk or tail. It is kept only until its segment is uploaded, so the level is low.
+pub fn compress(batches: &[u8]) -> Vec<u8> {
+    zstd::bulk::compress(batches, 1).expect("the output has room for any input")
+}
+
 /// Makes the names of one leadership's objects, which are greater than all names that it has found.
 pub struct Names {
     prefix: String,
@@ -51,11 +67,12 @@ pub struct Names {
 }
 
 impl Names {
-    /// `random` tells two leaders apart that have found the same names.
-    pub fn after(found: &[String], random: Uuid) -> Names {
+    /// Of two leaders that have found the same names, the later one makes the greater ones. `random` is needed because a
+    /// cluster on restored disks uses leader epochs again.
+    pub fn after(found: &[String], leader_epoch: i32, random: Uuid) -> Names {
         let generations = found.iter().filter_map(|name| name.split('-').next()?.parse::<u32>().ok());
         let generation = generations.max().map_or(0, |last| u64::from(last) + 1);
-        Names { prefix: format!("{generation:010}-{random}"), count: 0 }
+        Names { prefix: format!("{generation:010}-{leader_epoch:010}-{random}"), count: 0 }
     }
 
     /// `suffix` is [`HEAD`] or [`CHUNK`].
@@ -87,6 +104,8 @@ pub struct Chunks {
     pub current_ms: i64,
     /// The fingerprint of the key, if they and the tail are encrypted.
     pub key_id: Option<u64>,
+    /// Each of them, and the tail, is a Zstandard frame.
+    pub is_compressed: bool,
 }
 
 /// What the copy of a compacted log depends on.
@@ -100,7 +119,18 @@ pub struct Compacted {
 
 impl Chunks {
     pub fn new(start: i64, key_id: Option<u64>, now_ms: i64) -> Chunks {
-        Chunks { start, all: Vec::new(), begun_ms: now_ms, current_ms: now_ms, key_id }
+        Chunks { start, all: Vec::new(), begun_ms: now_ms, current_ms: now_ms, key_id, is_compressed: false }
+    }
+
+    /// The batches in the decrypted content of a chunk or of the tail.
+    ///
+    /// # Errors
+    /// [`BackupFault::Malformed`]
+    pub fn batches(&self, content: Bytes) -> Result<Bytes, BackupFault> {
+        if !self.is_compressed {
+            return Ok(content);
+        }
+        zstd::decode_all(&content[..]).map(Bytes::from).map_err(|_| BackupFault::Malformed)
     }
 
     /// The offset at which the tail begins.
@@ -159,7 +189,7 @@ pub struct Head {
 
 impl Head {
     pub fn encode(&self, tail: &[u8]) -> Bytes {
-        let Chunks { start, all, begun_ms, current_ms, key_id } = &self.chunks;
+        let Chunks { start, all, begun_ms, current_ms, key_id, is_compressed } = &self.chunks;
         let content = json!({
             "topic": self.topic.to_json(),
             "start": start,
@@ -167,6 +197,7 @@ impl Head {
             "begun_ms": begun_ms,
             "current_ms": current_ms,
             "key_id": key_id,
+            "compressed": is_compressed,
             "log_start": self.log_start,
             "end": self.end,
             "stable_end": self.stable_end,
@@ -214,6 +245,7 @@ impl Head {
                 begun_ms: number(&json["begun_ms"])?,
                 current_ms: number(&json["current_ms"])?,
                 key_id: json["key_id"].as_u64(),
+                is_compressed: json["compressed"] == true,
             },
             log_start: number(&json["log_start"])?,
             end: number(&json["end"])?,

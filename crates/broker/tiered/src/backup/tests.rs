@@ -60,10 +60,18 @@ fn a_head_is_read_as_it_was_written_or_not_at_all() {
 fn names_ascend_within_and_across_leaderships() {
     let mut found = Vec::new();
     for random in (0..12).rev() {
-        let mut names = Names::after(&found, Uuid::from_halves(0, random));
+        let mut names = Names::after(&found, 0, Uuid::from_halves(0, random));
         found.extend([HEAD, CHUNK].repeat(6).into_iter().map(|suffix| names.next(suffix)));
     }
     assert!(found.windows(2).all(|pair| pair[0] < pair[1]), "{found:?}");
+}
+
+#[test]
+fn a_late_head_of_the_former_leader_does_not_count() {
+    for (former, next) in [(1, 2), (2, 1)] {
+        let first_head = |epoch, random| Names::after(&[], epoch, Uuid::from_halves(0, random)).next(HEAD);
+        assert!(first_head(9, former) < first_head(10, next));
+    }
 }
 
 /// The owner after these writes. Reads of other objects fail with `kind`.

@@ -32,6 +32,9 @@ pub async fn examine(brokers: &[Broker]) -> Vec<Check> {
 fn judge(broker: i32, backup: &BrokerBackup) -> Check {
     let age = format!("the backup of broker {broker} is {} old", millis(backup.age_ms));
     match &backup.failure {
+        Some(failure) if backup.age_ms <= backup.interval_ms => {
+            Check::warning(NAME, format!("the backup of broker {broker} is incomplete: {failure}"), REMEDY)
+        }
         Some(failure) => Check::warning(
             NAME,
             format!("the backup of broker {broker} has been behind for {}: {failure}", millis(backup.age_ms)),

@@ -42,6 +42,7 @@ async fn dry_run(flags: &StoreFlags, only: Option<&str>, cluster: &Cluster) -> R
         skips_acls: true,
         skips_settings: true,
         takes_over: false,
+        discards_rest: false,
         accepts_expiry: true,
     };
     let progress = |_: &str, _: usize, _: Option<usize>| ();

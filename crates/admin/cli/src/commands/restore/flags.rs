@@ -35,7 +35,8 @@ Examples:
 
 /// The flags that contradict `--read-only`. Its options name them too, because the parser does not require a flag that
 /// conflicts with a given one.
-const NOT_READ_ONLY: [&str; 4] = ["take_over", "replication_factor", "allow_expiry", "dry_run"];
+const NOT_READ_ONLY: [&str; 5] =
+    ["take_over", "discard_rest", "replication_factor", "allow_expiry", "dry_run"];
 
 #[derive(Args)]
 #[command(group = ArgGroup::new("store").required(true).args(["from", "server_properties"]))]
@@ -75,6 +76,9 @@ pub struct Flags {
     /// Become the owner of the topics at once, even if the old cluster is running
     #[arg(long)]
     take_over: bool,
+    /// On restored disks: let the backup forget what this run leaves out
+    #[arg(long)]
+    discard_rest: bool,
     /// Serve the topics from a temporary node, and only read the store
     #[arg(long, conflicts_with_all = NOT_READ_ONLY)]
     pub(super) read_only: bool,
@@ -112,6 +116,7 @@ impl Flags {
             secret,
             skips_settings: self.skip_settings || self.read_only,
             takes_over: self.take_over,
+            discards_rest: self.discard_rest,
             store: store_of_properties(&properties).map_err(Fault::invalid)?,
             selection,
             backup: self.backup.map_or(default, BackupChoice::Id),
@@ -135,6 +140,7 @@ impl Flags {
             .flag("skip-acls", self.skip_acls)
             .flag("skip-settings", self.skip_settings)
             .flag("take-over", self.take_over)
+            .flag("discard-rest", self.discard_rest)
             .flag("read-only", self.read_only)
             .option("dir", self.dir.as_ref().map(|path| path.display()))
             .option("port", self.port)

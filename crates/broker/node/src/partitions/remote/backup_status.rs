@@ -43,6 +43,11 @@ impl BackupStatus {
 
     pub fn note_failure(&mut self, part: BackupPart, cause: String) {
         self.errors += 1;
+        self.note_incomplete(part, cause);
+    }
+
+    /// Shows the cause until the part is saved again, without counting a failure.
+    pub fn note_incomplete(&mut self, part: BackupPart, cause: String) {
         self.parts.entry(part).and_modify(|(_, failure)| *failure = Some(cause));
     }
 

@@ -28,7 +28,11 @@ pub struct Folder {
 
 impl Folder {
     /// Lists the folder. Also returns its newest head, unless that is damaged.
-    pub async fn open(backup: &Backup, id: TopicIdPartition) -> Result<(Folder, Option<Head>), StoreFault> {
+    pub async fn open(
+        backup: &Backup,
+        id: TopicIdPartition,
+        led_since: i32,
+    ) -> Result<(Folder, Option<Head>), StoreFault> {
         let path = log::folder(&backup.storage.layout, backup.id, id);
         let found = backup.list(path.clone()).await?;
         let name = found.iter().rfind(|name| name.ends_with(HEAD)).cloned();
@@ -38,7 +42,7 @@ impl Folder {
         };
         // A second head may be that of an abandoned history.
         let has_older = found.iter().filter(|name| name.ends_with(HEAD)).count() > 1;
-        let names = Names::after(&found, backup.random());
+        let names = Names::after(&found, led_since, backup.random());
         let objects =
             found.into_iter().filter(|other| Some(other) != name.as_ref()).map(|name| (name, None)).collect();
         let now_ms = backup.now_ms();
@@ -100,11 +104,11 @@ impl Folder {
 
     /// Lists the folder again, and returns whether its newest head is the expected one. A former leader, a lifecycle rule
     /// or a person may have changed it.
-    pub async fn check(&mut self, backup: &Backup) -> Result<bool, StoreFault> {
+    pub async fn check(&mut self, backup: &Backup, led_since: i32) -> Result<bool, StoreFault> {
         let found = backup.list(self.path.clone()).await?;
         let is_expected = found.iter().rfind(|name| name.ends_with(HEAD)) == self.head.as_ref();
         if !is_expected {
-            self.names = Names::after(&found, backup.random());
+            self.names = Names::after(&found, led_since, backup.random());
         }
         let mut before = std::mem::take(&mut self.objects);
         for name in found.into_iter().filter(|name| Some(name) != self.head.as_ref()) {

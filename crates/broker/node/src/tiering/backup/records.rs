@@ -8,7 +8,7 @@ use klamm_log::epochs::EpochEntry;
 use klamm_records::crc::crc32c;
 use klamm_remote::RemotePartition;
 use klamm_remote::backup::connectors::has_connector_settings;
-use klamm_remote::backup::log::{CHUNK, Chunk, Chunks, Compacted, HEAD, Head, TAIL_BYTES_MAX};
+use klamm_remote::backup::log::{self, CHUNK, Chunk, Chunks, Compacted, HEAD, Head, TAIL_BYTES_MAX};
 use klamm_remote::backup::sealing::Key;
 use klamm_remote::backup::{SavedTopic, is_repartition_topic};
 
@@ -51,6 +51,15 @@ struct StoredCopy {
     found_end: i64,
     abandoned: Vec<Uuid>,
     is_withheld: bool,
+    /// The result of [`Pass::delete_retention_ms`] in the last round.
+    delete_retention_ms: Option<i64>,
+}
+
+impl StoredCopy {
+    /// Begins again if compaction may have changed the records after the chunks, with settings that are no longer known.
+    fn distrust_closed_segments(&mut self, replica: &Tiered) {
+        self.chunks.take_if(|chunks| chunks.end() < replica.view.written().segment_base_offset);
+    }
 }
 
 /// One attempt.
@@ -90,6 +99,11 @@ impl Copier {
             Some(copy) => copy,
             None => self.copy.insert(Box::new(Box::pin(pass.open(&self.name)).await?)),
         };
+        let retention_ms = pass.delete_retention_ms();
+        if copy.delete_retention_ms.is_some() && copy.delete_retention_ms != retention_ms {
+            copy.distrust_closed_segments(&pass.replica()?);
+        }
+        copy.delete_retention_ms = retention_ms;
         // Segments that are due would be uploaded twice.
         if !Box::pin(pass.wait_for_segments()).await {
             let replica = pass.replica()?;
@@ -106,6 +120,10 @@ impl Copier {
         let began_ms = backup.now_ms();
         Box::pin(pass.update(copy)).await?;
         note_saved(began_ms);
+        if copy.is_withheld {
+            let cause = BackupEvent::Withheld { topic: partition.topic.clone() }.to_string();
+            backup.storage.backup.lock().note_incomplete(BackupPart::Records(id), cause);
+        }
         for name in copy.folder.expired(backup.now_ms()) {
             let _permit = pass.permit().await;
             backup.confirm_leadership(&partition, self.led_since)?;
@@ -148,7 +166,7 @@ impl Pass<'_> {
         let _permit = self.permit().await;
         ownership::check(&backup.replicas, &backup.storage, self.topic.id).await?;
         backup.confirm_leadership(self.partition, self.led_since)?;
-        let (folder, head) = Folder::open(backup, name.id).await?;
+        let (folder, head) = Folder::open(backup, name.id, self.led_since).await?;
         let mut segments = None;
         if let Some(context) = self.tiering() {
             self.partition.apply_catalogue(segments.insert(context.read_catalogue().await?));
@@ -160,6 +178,7 @@ impl Pass<'_> {
             found_end: 0,
             abandoned: Vec::new(),
             is_withheld: false,
+            delete_retention_ms: self.delete_retention_ms(),
         };
         let Some(head) = head else { return Ok(copy) };
         if head.chunks.key_id.is_some() && backup.key.is_none() {
@@ -169,6 +188,12 @@ impl Pass<'_> {
         if succession::continues(&head, self.partition, &self.replica()?, segments.as_deref()).await? {
             copy.found_end = head.end;
             copy.chunks = Some(head.chunks).filter(|chunks| !head.is_withheld && copy.folder.has_all(chunks));
+            // Nobody has watched the settings of the topic since an old head.
+            let is_old = backup.now_ms() - head.time_ms > 3 * backup.interval_ms;
+            let may_have_changed = is_old || head.topic.settings != self.topic.settings;
+            if may_have_changed && (head.topic.is_compacted() || self.topic.is_compacted()) {
+                copy.distrust_closed_segments(&self.replica()?);
+            }
             return Ok(copy);
         }
         if let Some((context, known)) = self.tiering().zip(segments) {
@@ -177,9 +202,8 @@ impl Pass<'_> {
             copy.abandoned.extend(succession::abandoned(stored, &known, &self.replica()?));
         }
         copy.folder.abandon(backup.now_ms());
-        backup
-            .storage
-            .report(RemoteEvent::Backup(BackupEvent::Diverged { partition: name.clone(), end: head.end }));
+        let event = BackupEvent::Diverged { partition: name.clone(), end: head.end };
+        backup.report(BackupPart::Records(name.id), RemoteEvent::Backup(event));
         Ok(copy)
     }
 
@@ -188,7 +212,7 @@ impl Pass<'_> {
         let _permit = self.permit().await;
         ownership::check(&self.backup.replicas, &self.backup.storage, self.topic.id).await?;
         self.backup.confirm_leadership(self.partition, self.led_since)?;
-        if !copy.folder.check(self.backup).await? {
+        if !copy.folder.check(self.backup, self.led_since).await? {
             copy.written = None;
         }
         copy.chunks.take_if(|chunks| !copy.folder.has_all(chunks));
@@ -213,9 +237,19 @@ impl Pass<'_> {
         false
     }
 
+    /// How long compaction keeps tombstones; `None` if the log is not compacted.
+    fn delete_retention_ms(&self) -> Option<i64> {
+        let config = self.partition.config();
+        (config.cleanup_compact && !self.topic.is_tiered).then_some(config.delete_retention_ms)
+    }
+
+    fn is_compressed(&self) -> bool {
+        log::is_compressed(&self.backup.storage.layout, self.topic)
+    }
+
     fn compacted(&self, replica: &Tiered) -> Option<Compacted> {
-        (replica.config.compact && !self.topic.is_tiered).then(|| Compacted {
-            delete_retention_ms: self.partition.config().delete_retention_ms,
+        Some(Compacted {
+            delete_retention_ms: self.delete_retention_ms()?,
             active_start: replica.view.written().segment_base_offset,
             bytes: replica.view.bytes_from(replica.view.log_start()),
         })
@@ -292,13 +326,17 @@ impl Pass<'_> {
         let compacted = self.compacted(replica);
         let is_usable = |it: &Chunks| {
             let is_outdated = |log| it.may_miss_removals(log, time_ms) || it.are_wasteful(log, time_ms);
-            it.start <= start && it.key_id == key_id && !compacted.is_some_and(is_outdated)
+            it.start <= start
+                && it.key_id == key_id
+                && it.is_compressed == self.is_compressed()
+                && !compacted.is_some_and(is_outdated)
         };
         known.take_if(|chunks| !is_usable(chunks));
         written.take_if(|_| known.as_ref().is_none_or(|chunks| chunks.start != start));
-        let chunks = known.get_or_insert_with(|| Chunks::new(start, key_id, time_ms));
+        let empty = || Chunks { is_compressed: self.is_compressed(), ..Chunks::new(start, key_id, time_ms) };
+        let chunks = known.get_or_insert_with(empty);
         if chunks.all.is_empty() {
-            *chunks = Chunks::new(start, key_id, time_ms);
+            *chunks = empty();
         } else if chunks.end() == replica.high_watermark {
             chunks.current_ms = time_ms;
         }
@@ -352,7 +390,9 @@ impl Pass<'_> {
         let name = folder.names.next(if head.is_some() { HEAD } else { CHUNK });
         let backup = self.backup.clone();
         let sealed_as = self.key().map(|_| name.clone());
+        let is_compressed = self.is_compressed();
         let encode = move || {
+            let batches = if is_compressed { log::compress(&batches) } else { batches };
             let batches = match backup.key.as_ref().zip(sealed_as) {
                 Some((key, name)) => key.seal(&name, &batches, backup.random()),
                 None => Bytes::from(batches),

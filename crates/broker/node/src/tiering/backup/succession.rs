@@ -32,8 +32,9 @@ pub async fn continues(
     let view = replica.view.clone();
     let last = partition.directory.reads.run_own(move || reading::batch_before(&view, end)).await?;
     if log_end < head.end {
-        // The batches that a restore appends have this leader's epoch too, but old times.
-        let has_newer = last.is_some_and(|batch| {
+        // The batches that a restore appends have this leader's epoch too, but old times. A marker needs no
+        // client, because transactions on restored disks time out.
+        let has_newer = last.filter(|batch| !batch.attributes.is_control()).is_some_and(|batch| {
             Some(batch.partition_leader_epoch) >= partition.led_since() && batch.max_timestamp > head.time_ms
         });
         return if has_newer { Ok(false) } else { Err(RemoteFault::BehindBackup(log_end..head.end)) };

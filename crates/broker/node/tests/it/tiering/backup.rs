@@ -63,7 +63,9 @@ impl Tiered {
         let key = self.copy_keys(HEAD).pop().unwrap_or_else(|| panic!("{}", self.log()));
         let (head, tail) = Head::decode(&objects[key]).unwrap();
         let chunks = head.chunks.all.iter().map(|chunk| objects[self.copy_keys(&chunk.name)[0]].clone());
-        let batches = Vec::from_iter(chunks.chain([tail])).concat();
+        let batches =
+            Vec::from_iter(chunks.chain([tail]).map(|content| head.chunks.batches(content).unwrap()))
+                .concat();
         (head, batches)
     }
 
@@ -120,8 +122,8 @@ fn the_copy_of_a_compacted_topic_replays_to_the_same_table() {
     assert_eq!(table(&node.copy().1), node.local_table());
 }
 
-#[test]
-fn a_key_stays_deleted_if_its_tombstone_is_removed_during_an_outage() {
+/// Deletes a key, and lets compaction remove its tombstone, while the store is down. `then` runs before it is back.
+fn check_deletion_in_outage(then: impl FnOnce(&mut Tiered)) {
     let mut node = Tiered::compacted();
     node.sim.store.faults.always = Some(Mishap::Outage);
     node.set("t", "deleted", None);
@@ -130,9 +132,37 @@ fn a_key_stays_deleted_if_its_tombstone_is_removed_during_an_outage() {
         node.pass(15_000);
     }
     assert!(!node.local_table().contains_key("deleted"));
+    then(&mut node);
     node.sim.store.faults.always = None;
-    node.pass(ROUND_MS);
+    node.pass(2 * ROUND_MS);
     assert_eq!(table(&node.copy().1), node.local_table());
+}
+
+#[test]
+fn a_key_stays_deleted_if_its_tombstone_is_removed_during_an_outage() {
+    check_deletion_in_outage(|_| ());
+}
+
+#[test]
+fn a_key_stays_deleted_if_the_next_leader_finds_other_settings() {
+    for setting in [("delete.retention.ms", "86400000"), ("cleanup.policy", "delete")] {
+        check_deletion_in_outage(|node| {
+            node.configure(&[setting]);
+            node.sim.stop();
+            node.start();
+        });
+    }
+}
+
+#[test]
+fn the_copy_of_a_tiered_topic_is_compressed_like_its_segments() {
+    let compression = ("rsm.config.compression.enabled", "true");
+    let mut node = Tiered::new(&[URL, BACKUP, compression], &[("internal.segment.bytes", "1000000")]);
+    node.fill(&["a", "b", "c"]);
+    node.pass(ROUND_MS);
+    let (head, batches) = node.copy();
+    assert!((1..1_000).contains(&head.chunks.bytes()), "{head:?}");
+    assert_eq!(table(&batches), node.local_table());
 }
 
 #[test]
@@ -167,6 +197,8 @@ fn the_settings_of_connectors_are_withheld_without_a_secret() {
     node.set("configs", "connector-a", Some(r#"{"properties":{"password":"sesame"}}"#));
     node.pass(2 * ROUND_MS);
     assert!(node.copy().0.is_withheld && node.log().contains("the backup lacks the records of configs"));
+    let report = node.sim.node().metrics(0).tiering.unwrap().backup;
+    assert!(report.errors == 0 && report.failure.unwrap().contains("klamm.remote.backup.secret"));
     assert!(
         node.sim.store.objects.values().all(|object| !String::from_utf8_lossy(object).contains("sesame"))
     );

@@ -15,7 +15,10 @@ fn newest_head(store: &SimStore, partition: i32) -> Option<(Head, Vec<Bytes>)> {
         let (folder, _) = key.rsplit_once('/').filter(|(folder, _)| folder.ends_with(&ending))?;
         let (head, tail) = Head::decode(object).expect("brokers write valid heads");
         let chunks = head.chunks.all.iter().map(|it| store.objects[&format!("{folder}/{}", it.name)].clone());
-        let pieces = chunks.chain([tail]).collect();
+        let pieces = chunks
+            .chain([tail])
+            .map(|it| head.chunks.batches(it).expect("brokers write valid frames"))
+            .collect();
         Some((head, pieces))
     })
 }

@@ -1,0 +1,108 @@
+//! What a run takes from the journal of earlier runs, and what it records there.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use klamm_base::Uuid;
+use klamm_remote::backup::journal::{JOURNAL_OBJECT, Journal};
+use klamm_remote::restore::Action;
+use klamm_remote::{StoreRequest, backup};
+
+use super::partition::PlannedPartition;
+use super::survey::Survey;
+use crate::Result;
+
+/// How far a run has come.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Stage {
+    Begun,
+    /// The records and the group offsets are restored, except for those that have failed.
+    Filled,
+    Finished,
+}
+
+impl Survey {
+    /// The topics that the cluster has, and that no interrupted restore has left.
+    pub(super) fn topics_in_use(&self) -> BTreeSet<Uuid> {
+        // The cluster's own backup has what clients have written since a restore from another one.
+        let continues = !self.uses_own_backup() || self.journal.source == self.own;
+        let topics = self.plan.topics.iter().filter(|topic| match topic.action {
+            Action::Resume => !(continues && self.journal.begun.contains(&topic.key.id)),
+            Action::Fill => self.journal.finished.contains(&topic.key.id),
+            Action::Restore | Action::CreateEmpty | Action::Keep => false,
+        });
+        topics.map(|topic| topic.key.id).collect()
+    }
+
+    /// The names of the topics that were restored from this backup, and deleted afterwards.
+    pub(super) fn deleted_since_restore(&self) -> Vec<String> {
+        let backup = self.backup.iter().filter(|_| !self.uses_own_backup());
+        let restored =
+            backup.flat_map(|it| &it.cluster.topics).filter(|it| self.journal.finished.contains(&it.id));
+        restored
+            .map(|topic| topic.name.clone())
+            .filter(|name| !self.target.topics.contains_key(name))
+            .collect()
+    }
+
+    /// Whether this run or an interrupted one adds records to the partition, or creates it.
+    pub(super) fn changes(&self, partition: &PlannedPartition) -> bool {
+        let id = partition.name.id;
+        partition.gets_records()
+            || !self.in_use.contains(&id.topic_id)
+            || self.journal.repaired.contains_key(&id)
+    }
+
+    /// The offsets that come from the store. Transactions that begin elsewhere belong to running producers.
+    pub(super) fn restored_offsets(&self, partition: &PlannedPartition) -> Range<i64> {
+        let id = partition.name.id;
+        let start = if self.in_use.contains(&id.topic_id) { partition.appends_from } else { 0 };
+        match self.journal.repaired.get(&id) {
+            Some(earlier) if partition.gets_records() => earlier.start.min(start)..partition.offsets.end,
+            Some(earlier) => earlier.clone(),
+            None => start..partition.offsets.end,
+        }
+    }
+
+    /// Records a stage in the backup `own`.
+    pub(super) async fn write_journal(&self, own: Uuid, stage: Stage) -> Result<()> {
+        let journal = self.journal_at(stage, crate::now_ms());
+        let is_unchanged = self.journal_at(Stage::Begun, 0) == Journal::default();
+        if self.brokers.are_read_only() || is_unchanged {
+            return Ok(());
+        }
+        let key = backup::key(&self.store.layout, own, JOURNAL_OBJECT);
+        let content = Box::new(journal.encode().into_object(crate::now_ms()));
+        self.store.write(StoreRequest::Put { key, content }).await
+    }
+
+    fn journal_at(&self, stage: Stage, now_ms: i64) -> Journal {
+        let is_finished = stage == Stage::Finished;
+        let mut journal = self.journal.clone();
+        let topics = self.plan.topics.iter().filter(|topic| topic.action.has_records());
+        for id in topics.map(|topic| topic.key.id).filter(|id| !self.in_use.contains(id)) {
+            journal.source = self.backup.as_ref().map(|backup| backup.id);
+            journal.begun.remove(&id);
+            journal.finished.remove(&id);
+            let state = if is_finished { &mut journal.finished } else { &mut journal.begun };
+            state.insert(id);
+            if !self.uses_own_backup() {
+                journal.is_filling = stage == Stage::Begun;
+                journal.filled_ms = now_ms;
+            }
+        }
+        for partition in self.partitions.iter().filter(|it| self.uses_own_backup() && self.changes(it)) {
+            if is_finished {
+                journal.repaired.remove(&partition.name.id);
+            } else {
+                journal.repaired.insert(partition.name.id, self.restored_offsets(partition));
+            }
+        }
+        if is_finished && !journal.finished.is_empty() {
+            journal.is_complete |= self.is_complete;
+            journal.has_acls |= !self.acls.is_empty();
+            journal.has_settings |= self.settings.counts() != (0, 0, 0);
+        }
+        journal
+    }
+}
