@@ -34,12 +34,19 @@ pub struct Service {
     pub route: Route,
     /// Maximum time for the connection, and again for the response.
     time_max: Duration,
+    /// Statuses after which another attempt may succeed, in addition to 408, 429 and 5xx.
+    temporary_statuses: &'static [u16],
 }
 
 impl Service {
     /// A service outside the machine, which may need the proxy.
     pub fn remote(url: Url, environment: &Environment) -> Result<Service, SetupFault> {
-        Ok(Service { route: environment.route(&url)?, url, time_max: environment.patience / 3 })
+        Ok(Service {
+            route: environment.route(&url)?,
+            url,
+            time_max: environment.patience / 3,
+            temporary_statuses: &[],
+        })
     }
 
     /// Amazon's Security Token Service. `region` is that of the bucket. The process's own comes first: a private network
@@ -58,7 +65,19 @@ impl Service {
     }
 
     pub fn direct(url: Url, environment: &Environment) -> Result<Service, SetupFault> {
-        Ok(Service { route: environment.direct_route(&url)?, url, time_max: environment.patience / 15 })
+        Ok(Service {
+            route: environment.direct_route(&url)?,
+            url,
+            time_max: environment.patience / 15,
+            temporary_statuses: &[],
+        })
+    }
+
+    /// The endpoint of Azure's managed identity. It may have to ask Entra ID, so it gets the time of a remote service.
+    /// During its updates, it responds with 404 or 410.
+    pub fn azure_identity(url: Url, environment: &Environment) -> Result<Service, SetupFault> {
+        let direct = Service::direct(url, environment)?;
+        Ok(Service { time_max: environment.patience / 3, temporary_statuses: &[404, 410], ..direct })
     }
 
     /// The service in messages. The path is left out: in ECS, it is the secret that gives a task its credentials.
@@ -88,6 +107,7 @@ impl Service {
             cause += &format!(" {code}: {}", text("Message", "error_description").unwrap_or_default());
         }
         let is_temporary = matches!(fetched.status, 408 | 429 | 500..)
+            || self.temporary_statuses.contains(&fetched.status)
             || code.is_some_and(|code| TEMPORARY_CODES.contains(&code.as_str()));
         Err(if is_temporary { Failure::unavailable(cause) } else { Failure::refused(cause) })
     }

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use klamm_config::store::{AssumedRole, CredentialSource};
 
+use super::azure::AzureSource;
 use super::files;
 use super::google::GoogleSource;
 use super::keys::Keys;
@@ -31,6 +32,7 @@ pub enum Source {
     /// A role, and the source of the keys that assume it.
     Role(Role, Box<Source>),
     Google(GoogleSource),
+    Azure(Box<AzureSource>),
 }
 
 impl Source {
@@ -122,6 +124,7 @@ impl Source {
             Source::Instance(instance) => instance.fetch().await,
             Source::Role(role, base) => role.assume(&Box::pin(base.fetch(threads)).await?).await,
             Source::Google(google) => google.fetch(threads).await,
+            Source::Azure(azure) => azure.fetch().await,
         }
     }
 
@@ -137,6 +140,7 @@ impl Source {
             Source::Instance(_) => "the instance's role".to_owned(),
             Source::Role(role, base) => format!("the role {} (assumed with {})", role.arn, base.name()),
             Source::Google(google) => google.name(),
+            Source::Azure(azure) => azure.name.to_owned(),
         }
     }
 }

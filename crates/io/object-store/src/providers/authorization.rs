@@ -4,18 +4,19 @@ use std::sync::Arc;
 
 use http::header::AUTHORIZATION;
 use object_store::aws::AwsAuthorizer;
-use object_store::azure::{AzureAuthorizer, AzureCredential, AzureCredentialProvider};
+use object_store::azure::{AzureAuthorizer, AzureCredential};
 use object_store::client::HttpRequest;
 
 use crate::credentials::{Credentials, Keys};
 use crate::fault::Failure;
-use crate::library::{find_cause, invalid_request};
+use crate::library::invalid_request;
 use crate::text::encode;
 
 pub enum Authorization {
     Aws { credentials: Arc<Credentials>, region: String },
     Bearer(Arc<Credentials>),
-    Azure { credentials: AzureCredentialProvider, account: String, source: &'static str },
+    Azure { credential: Arc<AzureCredential>, account: String, source: &'static str },
+    AzureToken { credentials: Arc<Credentials>, account: String },
     Anonymous,
 }
 
@@ -32,7 +33,9 @@ impl Authorization {
     /// Completes "credentials from".
     pub fn source_name(&self) -> String {
         match self {
-            Self::Aws { credentials, .. } | Self::Bearer(credentials) => credentials.source_name(),
+            Self::Aws { credentials, .. }
+            | Self::Bearer(credentials)
+            | Self::AzureToken { credentials, .. } => credentials.source_name(),
             Self::Azure { source, .. } => (*source).to_owned(),
             Self::Anonymous => "no source (anonymous access)".to_owned(),
         }
@@ -48,13 +51,12 @@ impl Authorization {
                 Signer::Aws { keys: credentials.get().await?, region: region.clone() }
             }
             Self::Bearer(credentials) => Signer::Bearer(credentials.get().await?),
-            Self::Azure { credentials, account, source } => {
-                let credential = credentials.get_credential().await.map_err(|error| {
-                    // The library's own messages may quote the response with the token.
-                    let failure = find_cause(&error)
-                        .unwrap_or_else(|| Failure::unavailable("the token cannot be read"));
-                    Failure::new(failure.kind, format!("cannot get credentials from {source}: {failure}"))
-                })?;
+            Self::Azure { credential, account, .. } => {
+                Signer::Azure { credential: credential.clone(), account: account.clone() }
+            }
+            Self::AzureToken { credentials, account } => {
+                let keys = credentials.get().await?;
+                let credential = Arc::new(AzureCredential::BearerToken(keys.secret.clone()));
                 Signer::Azure { credential, account: account.clone() }
             }
             Self::Anonymous => Signer::Anonymous,

@@ -5,15 +5,13 @@ use std::sync::Arc;
 
 use klamm_config::store::{AzureCredentials, AzureSettings};
 use klamm_config::tls::Password;
-use object_store::StaticCredentialProvider;
-use object_store::azure::{
-    AzureAccessKey, AzureCredential, AzureCredentialProvider, MicrosoftAzureBuilder, split_sas,
-};
+use object_store::azure::{AzureAccessKey, AzureCredential, MicrosoftAzureBuilder, split_sas};
 
 use super::address::{check_name, parse_endpoint};
 use super::authorization::Authorization;
 use super::provider::{Checksum, DEFAULT_PART_BYTES, Dialect, Provider, Timeouts, unusable};
 use crate::credentials::azure::tokens;
+use crate::credentials::{Credentials, Source};
 use crate::environment::Environment;
 use crate::fault::SetupFault;
 use crate::library::{Connector, canonical, no_retries};
@@ -49,16 +47,19 @@ pub fn provider(
         .with_endpoint(canonical(&url))
         .with_retry(no_retries())
         .with_skip_signature(true);
-    let (credentials, source): (AzureCredentialProvider, _) = match account.credential {
-        Some(credential) => (Arc::new(StaticCredentialProvider::new(credential)), source),
-        None => tokens(builder.clone(), environment)?,
+    let authorization = match account.credential {
+        Some(credential) => Authorization::Azure { credential: Arc::new(credential), account: name, source },
+        None => {
+            let source = Source::Azure(Box::new(tokens(builder.clone(), environment)?));
+            Authorization::AzureToken { credentials: Credentials::new(source, environment), account: name }
+        }
     };
     Ok(Provider {
         dialect: Dialect::Azure,
         objects: Box::new(builder.with_http_connector(connector).build().map_err(unusable)?),
         base: format!("{}/{}", canonical(&url), settings.container),
         route: environment.route(&url)?,
-        authorization: Authorization::Azure { credentials, account: name, source },
+        authorization,
         timeouts: Timeouts::default(),
         part_bytes: settings.block_bytes.unwrap_or(DEFAULT_PART_BYTES),
         checksum: Some(Checksum::Md5),

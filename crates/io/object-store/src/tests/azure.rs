@@ -2,7 +2,8 @@
 
 use klamm_config::store::AzureSettings;
 
-use super::mock::{Mock, Step, error, ok, response};
+use super::credentials::skip;
+use super::mock::{Mock, Step, error, ok, response, status};
 use super::*;
 use StoreFaultKind::{NotFound, Refused};
 
@@ -111,5 +112,50 @@ async fn unusable_credentials_are_refused_at_the_start() {
         ("AZURE_STORAGE_CONNECTION_STRING", "NAME=VALUE"),
     ] {
         assert_unusable(store(&mock, &[(variable, "the-secret")]), text);
+    }
+}
+
+/// A response of the managed identity with a token for an hour.
+fn token(name: &str) -> Step {
+    ok(&format!(r#"{{"access_token":"{name}","expires_on":"{}"}}"#, crate::time::now() + 3600))
+}
+
+#[tokio::test]
+async fn a_token_is_used_until_it_expires_while_its_renewal_fails() {
+    let mock = Mock::start(&[ok("")]).await;
+    let service = Mock::start(&[token("one"), status(400)]).await;
+    let store = store(&mock, &[("IDENTITY_ENDPOINT", &service.url)]).expect("valid");
+    get(&store, "k", None).await.expect("a response");
+    skip(3310).await;
+    while service.seen().len() < 2 {
+        get(&store, "k", None).await.expect("the token is valid");
+    }
+    get(&store, "k", None).await.expect("the token is still valid");
+    assert_eq!(mock.field("authorization"), "Bearer one");
+    skip(300).await;
+    assert_fault(get(&store, "k", None).await, Refused, "from the managed identity");
+    service.follow(&[token("two")]);
+    skip(60).await;
+    get(&store, "k", None).await.expect("a new token");
+    assert_eq!(mock.field("authorization"), "Bearer two");
+}
+
+#[tokio::test]
+async fn an_update_or_overload_of_the_identity_endpoint_is_a_temporary_failure() {
+    let service = Mock::start(&[]).await;
+    let builder = object_store::azure::MicrosoftAzureBuilder::new()
+        .with_account("shop")
+        .with_container_name("c")
+        .with_endpoint(service.url.clone())
+        .with_retry(crate::library::no_retries());
+    let environment = environment(&[("IDENTITY_ENDPOINT", &service.url)]);
+    let source = crate::credentials::azure::tokens(builder, &environment).expect("valid");
+    for (code, is_temporary) in [(404, true), (410, true), (429, true), (503, true), (400, false)] {
+        service.follow(&[status(code)]);
+        assert_eq!(
+            source.fetch().await.err().map(|failure| failure.is_temporary()),
+            Some(is_temporary),
+            "{code}"
+        );
     }
 }

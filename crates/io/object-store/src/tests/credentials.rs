@@ -59,7 +59,7 @@ fn assert_refused(opened: Result<Store, String>, text: &str) {
 }
 
 /// Moves the runtime's clock forward.
-async fn skip(seconds: u64) {
+pub(super) async fn skip(seconds: u64) {
     tokio::time::pause();
     tokio::time::advance(Duration::from_secs(seconds)).await;
     tokio::time::resume();
