@@ -46,16 +46,43 @@ fn search(batch: AnyBatch<'_>, scratch: &mut Scratch) -> Result<bool, RecordFaul
     }
 }
 
+/// Whether key and value have exactly the form that workers write (Kafka: `KafkaConfigBackingStore`).
 fn is_settings(key: Option<&[u8]>, value: Option<&[u8]>) -> bool {
-    let (Some(key), Some(value)) = (key, value) else { return false };
-    let is_session_key = key == b"session-key";
-    if !is_session_key && !key.starts_with(b"connector-") && !key.starts_with(b"task-") {
+    let (Some(Ok(key)), Some(value)) = (key.map(str::from_utf8), value) else { return false };
+    let is_session_key = key == "session-key";
+    if !is_session_key && !key.starts_with("connector-") && !is_task_key(key) {
         return false;
     }
     let Ok(json) = serde_json::from_slice::<Value>(value) else { return false };
     // Old workers could be configured to wrap the value with its schema.
-    let json = json.get("payload").unwrap_or(&json);
-    if is_session_key { json["key"].is_string() } else { json["properties"].is_object() }
+    let json = if has_exactly(&json, &["schema", "payload"]) { &json["payload"] } else { &json };
+    if is_session_key { is_session_value(json) } else { is_properties(json) }
+}
+
+/// The form is `task-{connector}-{number}`.
+fn is_task_key(key: &str) -> bool {
+    let parts = key.strip_prefix("task-").and_then(|task| task.rsplit_once('-'));
+    parts.is_some_and(|(_, number)| number.parse::<u32>().is_ok())
+}
+
+fn is_session_value(json: &Value) -> bool {
+    has_exactly(json, &["key", "algorithm", "creation-timestamp"])
+        && json["key"].is_string()
+        && json["algorithm"].is_string()
+        && json["creation-timestamp"].is_i64()
+}
+
+/// Java's connectors may give their tasks nulls.
+fn is_properties(json: &Value) -> bool {
+    let Some(properties) = json["properties"].as_object() else { return false };
+    has_exactly(json, &["properties"])
+        && properties.values().all(|value| value.is_string() || value.is_null())
+}
+
+/// Whether the value is an object with these members and no others.
+fn has_exactly(json: &Value, names: &[&str]) -> bool {
+    let Some(object) = json.as_object() else { return false };
+    object.len() == names.len() && names.iter().all(|name| object.contains_key(*name))
 }
 
 #[cfg(test)]
@@ -68,8 +95,15 @@ mod tests {
     fn both_key_and_value_must_have_the_form() {
         let cases = [
             ("connector-a", Some(r#"{"properties":{}}"#), true),
-            ("task-a-0", Some(r#"{"payload":{"properties":{}}}"#), true),
-            ("session-key", Some(r#"{"key":"AA=="}"#), true),
+            ("task-a-1-2", Some(r#"{"properties":{"k":"v","n":null}}"#), true),
+            ("task-a-0", Some(r#"{"schema":{},"payload":{"properties":{}}}"#), true),
+            ("session-key", Some(r#"{"key":"AQID","algorithm":"HmacSHA256","creation-timestamp":1}"#), true),
+            ("session-key", Some(r#"{"key":"AA=="}"#), false),
+            ("task-a-0", Some(r#"{"payload":{"properties":{}}}"#), false),
+            ("task-17", Some(r#"{"properties":{"k":"v"}}"#), false),
+            ("task-a-b", Some(r#"{"properties":{"k":"v"}}"#), false),
+            ("connector-a", Some(r#"{"type":"Feature","properties":{"k":"v"}}"#), false),
+            ("connector-a", Some(r#"{"properties":{"pins":4}}"#), false),
             ("connector-a", None, false),
             ("task-1", Some("[1]"), false),
             ("house", Some(r#"{"properties":{}}"#), false),
