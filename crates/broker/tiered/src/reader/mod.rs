@@ -35,6 +35,7 @@ use crate::segment::RemoteSegment;
 use crate::store::StoreFault;
 pub use batches::{Batches, ReadLimits};
 pub use consume::RemoteRead;
+pub(crate) use outcomes::marker_type;
 pub use search::first_at_or_after;
 
 /// Why a read has no result. None of these means that the offset does not exist (invariant 71).

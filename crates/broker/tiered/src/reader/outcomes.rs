@@ -179,7 +179,7 @@ impl Outcomes {
 }
 
 /// The type of the record in a control batch; `None` if it has no readable one.
-fn marker_type(batch: &AnyBatch<'_>) -> Option<ControlRecordType> {
+pub(crate) fn marker_type(batch: &AnyBatch<'_>) -> Option<ControlRecordType> {
     let AnyBatch::V2(view) = batch else { return None };
     let mut scratch = Scratch::default();
     let mut records = view.records(&mut scratch, &Limits::default()).ok()?;

@@ -63,6 +63,15 @@ impl Source<'_> {
             self.reject(&mut log, &segment, Unusable::Forked);
         }
         log.segments.sort_by_key(|segment| segment.end);
+        let all = std::mem::take(&mut log.segments);
+        for segment in &all {
+            let checked = self.check_aborts(&log.partition, segment, &all).await;
+            match checked {
+                Ok(()) => log.segments.push(segment.clone()),
+                Err(ReadFault::Unusable(cause)) => self.reject(&mut log, segment, cause),
+                Err(ReadFault::Store(fault)) => return Err(fault),
+            }
+        }
         // The log ends with the newest segment whose epochs and producers can be read.
         loop {
             let mut catalogue = Catalogue::default();

@@ -7,9 +7,11 @@
 //! The brokers do the rest: a leader without records continues after the newest segment of the catalogue.
 //!
 //! * `inventory` – which objects belong together; `describe` – the segment that they are; `log` – what a partition has
+//! * `aborts` – which segments have lost their transaction index
 //! * `choice` – which topics are restored; `plan` – with which settings
 //! * `forks` – which segments belong to another history; `recovery` – where groups continue
 
+mod aborts;
 mod choice;
 mod describe;
 mod forks;

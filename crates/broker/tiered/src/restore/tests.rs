@@ -1,5 +1,6 @@
 //! Tests of the steps from the keys of a store to a plan, and of the format of backups.
 
+mod aborts;
 mod forks;
 mod recovery;
 
