@@ -8,7 +8,7 @@ use proc_macro2::{Delimiter, Group, TokenStream, TokenTree};
 use syn::parse::discouraged::Speculative;
 use syn::parse::{Parse, ParseStream, Parser};
 use syn::visit::Visit;
-use syn::{Expr, Macro, Stmt, Token};
+use syn::{Expr, Macro, MetaList, Stmt, Token};
 
 /// Macros whose arguments are templates of code, with the sign that begins a variable.
 const TEMPLATES: [(&str, char); 2] = [("macro_rules", '$'), ("quote", '#')];
@@ -25,12 +25,18 @@ struct Arguments(Vec<(usize, Stmt)>);
 impl Visit<'_> for Arguments {
     fn visit_macro(&mut self, call: &Macro) {
         match TEMPLATES.iter().find(|(name, _)| ends_with(&call.path, name)) {
-            Some((_, sign)) => self.visit_token_stream(&without_variables(call.tokens.clone(), *sign)),
-            None => self.visit_token_stream(&call.tokens),
+            Some((_, sign)) => self.add(&without_variables(call.tokens.clone(), *sign)),
+            None => self.add(&call.tokens),
         }
     }
 
-    fn visit_token_stream(&mut self, tokens: &TokenStream) {
+    fn visit_meta_list(&mut self, list: &MetaList) {
+        self.add(&list.tokens);
+    }
+}
+
+impl Arguments {
+    fn add(&mut self, tokens: &TokenStream) {
         for (line, statement) in statements(tokens.clone()) {
             self.visit_stmt(&statement);
             self.0.push((line, statement));
@@ -39,6 +45,9 @@ impl Visit<'_> for Arguments {
 }
 
 /// The code among some tokens, with its first line. The arguments of macros in that code remain tokens.
+///
+/// Do not call it from `visit_token_stream`. That also receives code for which `syn` has no node, such as `static X: T;`,
+/// and parsing it yields the same tokens again.
 pub fn statements(tokens: TokenStream) -> Vec<(usize, Stmt)> {
     let mut found = Vec::new();
     let parser = |input: ParseStream| {
@@ -115,6 +124,7 @@ mod tests {
             "fn f() { assert!(vec![a::b().c()].is_empty()) }",
             "fn f() { info!(state = ?a::b, size = %d.c(), \"changed\") }",
             "fn f() { select! { d = a::b(), if e => { d.c(); } } }",
+            "d! { static X: T; fn g(); fn f() { static Y: T; a::b().c() } }",
             "#[arg(long, default_value = a::b.c())] struct D;",
             "macro_rules! d { ($($e:expr),*) => { fn f() { a::b($($e),*).c() } }; }",
             "fn f() { quote! { a::b(#(#d),*, #e).c() } }",

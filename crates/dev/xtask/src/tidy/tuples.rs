@@ -6,9 +6,8 @@
 use crate::Findings;
 use crate::modules::Module;
 use crate::source::{Scope, Source, line, macros};
-use proc_macro2::TokenStream;
 use syn::visit::{self, Visit};
-use syn::{Expr, ExprAssign, LitStr, Local, Member, Pat};
+use syn::{Expr, ExprAssign, LitStr, Local, Macro, Member, Pat};
 
 /// A variable and the fields that follow it, such as `self.log.end`.
 type Place = Vec<String>;
@@ -92,8 +91,8 @@ impl Visit<'_> for Places {
         }
     }
 
-    fn visit_token_stream(&mut self, tokens: &TokenStream) {
-        for (_, statement) in macros::statements(tokens.clone()) {
+    fn visit_macro(&mut self, call: &Macro) {
+        for (_, statement) in macros::statements(call.tokens.clone()) {
             self.visit_stmt(&statement);
         }
     }
@@ -135,6 +134,7 @@ mod tests {
             "let (a, b) = (x, y);",
             "let (mut a, b, c): (u8, u8, u8) = (a + 1, x.a, y.b());",
             "let (a, b) = (b, 0);",
+            "let (a, b) = (x, m! { static X: T; });",
             "(a, b) = (x, y);",
             "(self.a, *b, c[0]) = (x, self.b, y);",
             "match x { _ => (a, b) = (1, 2) }",
