@@ -131,7 +131,10 @@ impl<S: Service> Connection<S> {
     pub(super) fn count_memory(&self) {
         let held = self.receive.held_bytes() + self.in_flight.held_bytes();
         self.shared.hold(&self.memory_use, held, self.outgoing.memory_bytes());
-        self.shared.note_storing(&self.memory_use, self.in_flight.storing_bytes());
+        // A complete request counts before it has begun, because other threads read on while its records are checked.
+        let is_ready = self.next_request().is_some_and(|(_, overlaps)| overlaps);
+        let ready = if is_ready { self.receive.announced_bytes() } else { 0 };
+        self.shared.note_storing(&self.memory_use, self.in_flight.storing_bytes() + ready);
         let proven = if self.receive.arriving() == FrameSize::Proven { self.receive.held_bytes() } else { 0 };
         self.shared.pools.proven.set(&self.memory_use.proven, proven);
     }
