@@ -4,6 +4,8 @@
 //! the same name has commands and their output at that time. To add a folder:
 //!
 //!     KLAMM_WRITER=/path/to/klamm KLAMM_WRITER_COMMIT=f45c891 cargo test --test it earlier -- --ignored
+//!
+//! The tests of `klamm restore` read `store.tar.gz`.
 
 mod write;
 

@@ -1,8 +1,10 @@
 //! What comes back besides segments.
 
+use std::process::Command;
+
 use tempfile::TempDir;
 
-use super::{SECRET, cluster, has, restore_line, wait_for_backup};
+use super::{SECRET, cluster, committed, has, records, restore_line, wait_for_backup};
 use crate::cli::harness::Shell;
 
 const PASSWORD: &str = "the-password-of-ann";
@@ -42,4 +44,19 @@ fn records_without_segments_log_starts_users_and_quotas_come_back() {
     let login = format!(r#"sasl.jaas.config={module} required username="ann" password="{PASSWORD}";"#);
     let ann = Shell::new().with_flags(["-b", &new.address, "--command-config", file.to_str().unwrap()]);
     ann.with_flags(["-X", "sasl.mechanism=SCRAM-SHA-512", "-X", &login]).until("topic list", |_| true);
+}
+
+/// The store has a segment, a plain head, an encrypted head, a user and a group, in the first format with points.
+#[test]
+fn a_store_of_an_earlier_version_is_restored() {
+    let store = TempDir::new().unwrap();
+    let archive = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/earlier/data/aa3c549/store.tar.gz");
+    assert!(Command::new("tar").args(["-xzf", archive, "-C"]).arg(store.path()).status().unwrap().success());
+    let new = cluster(store.path(), "");
+    let outcome =
+        new.json(&format!("{} --yes --take-over", restore_line(&new, store.path())))["outcome"].take();
+    assert!(outcome["recovery_point_ms"].is_i64() && outcome["users"] == 1, "{outcome}");
+    assert_eq!(records(&new), "0=first 1=second ");
+    assert_eq!(new.ok("record consume table --format %k=%v"), "a=one");
+    assert_eq!(committed(&new, "behind"), 1);
 }

@@ -29,8 +29,7 @@ fn older_disks_get_the_newer_records_topics_and_quotas() {
     );
     let day = cluster_on(disks, store, "");
     day.ok("record produce slow day");
-    // Its partitions make the metadata log longer than a start does.
-    day.ok("topic create wide --partitions 300");
+    day.ok("topic create wide");
     day.ok("topic create table -c cleanup.policy=compact");
     day.ok("record produce table one --key a");
     day.ok("quota set --user ann --producer-byte-rate 1MB");
@@ -65,7 +64,12 @@ fn a_deleted_topic_and_a_deleted_catalogue_come_back() {
         id = preview["outcome"]["left_out"][0]["id"].as_str().map(str::to_owned);
         id.is_some()
     });
-    restore(&dev, store, &format!("--topic table --topic-id {}", id.unwrap()));
+    let options = format!("--topic table --topic-id {}", id.unwrap());
+    assert!(
+        dev.fails(&format!("{} --topic table --dry-run", super::restore_line(&dev, store)))
+            .contains(&options)
+    );
+    restore(&dev, store, &options);
     assert_eq!(values(&dev, "table"), "0=one ");
 
     wait_for_backup(&dev, store);

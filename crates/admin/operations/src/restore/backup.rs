@@ -92,7 +92,8 @@ impl Backup {
         for id in ids {
             if choice == BackupChoice::Id(id) || choice == BackupChoice::Only {
                 let (cluster, time_ms) = read(store, id, CLUSTER_OBJECT, SavedCluster::decode).await?;
-                backups.push(Backup { id, cluster, time_ms, ..Backup::default() });
+                let journal = self::journal(store, Some(id)).await?;
+                backups.push(Backup { id, cluster, time_ms, journal, ..Backup::default() });
             }
         }
         if let Some(place) = backups.iter().position(|backup| Some(backup.id) == own) {
@@ -128,7 +129,12 @@ impl Backup {
         let time = time_text(time_ms / 1000 * 1000);
         let topics = topics.len();
         let acls = acls.len();
-        format!("{id} of cluster {cluster_id} at {time} (topics: {topics}, ACLs: {acls})")
+        let extent = if self.journal.is_filling { "partly restored" } else { "restored" };
+        let source = self.journal.source.filter(|source| source != id);
+        let origin = source.map(|source| format!(", {extent} from {source}")).unwrap_or_default();
+        format!(
+            "{id} of cluster {cluster_id} (topics: {topics}, ACLs: {acls}, last changed at {time}{origin})"
+        )
     }
 
     /// Reads everything else but the chunks.
@@ -151,7 +157,7 @@ impl Backup {
             let hold = read(store, id, HOLD_OBJECT, Hold::decode).await?;
             self.is_held = hold == Hold { time_ms: self.time_ms, is_released: false };
         }
-        self.journal = journal(store, Some(id)).await?;
+
         let plain = Vec::from_iter(
             names.iter().filter(|name| self.points.is_empty() && backup::is_offsets_object(name)),
         );

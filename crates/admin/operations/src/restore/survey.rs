@@ -16,7 +16,7 @@ use klamm_settings::remote::StoreSettings;
 
 use super::backup::{self, Backup, BackupChoice, EXCLUDE};
 use super::groups::{self, Group};
-use super::outcome::Restored;
+use super::outcome::{LeftOutTopic, Restored};
 use super::owners::Transfer;
 use super::partition::{self, PlannedPartition};
 use super::records::Records;
@@ -146,6 +146,21 @@ impl Restore {
     }
 }
 
+/// The planner does not know the `deleted` topics, of which only the backup has records.
+fn conflict(conflicts: &[Conflict], deleted: &[LeftOutTopic]) -> Fault {
+    let describe = |conflict: &Conflict| match deleted
+        .iter()
+        .find(|it| *conflict == Conflict::UnknownTopic(it.name.clone()))
+    {
+        Some(LeftOutTopic { name, id, .. }) => {
+            format!("topic {name} was deleted, and --topic {name} --topic-id {id} restores it")
+        }
+        None => conflict.to_string(),
+    };
+    let all = Vec::from_iter(conflicts.iter().map(describe)).join("; ");
+    Fault::new(FaultKind::Conflict, format!("nothing has changed: {all}")).with_remedy(EXCLUDE)
+}
+
 async fn target(
     cluster: &Cluster,
     layout: &Layout,
@@ -214,6 +229,7 @@ impl Survey {
         };
         let logs = store.logs(inventory, (selection, target), &lineage, progress).await?;
         let saved = backup.map(|backup| (&backup.cluster, backup.time_ms));
+        let deleted = backup.map(|backup| losses::deleted_topics(backup, inventory)).unwrap_or_default();
         self.plan = Planner {
             selection,
             target,
@@ -223,10 +239,7 @@ impl Survey {
             logs,
         }
         .plan()
-        .map_err(|conflicts| {
-            let all = Vec::from_iter(conflicts.iter().map(Conflict::to_string)).join("; ");
-            Fault::new(FaultKind::Conflict, format!("nothing has changed: {all}")).with_remedy(EXCLUDE)
-        })?;
+        .map_err(|conflicts| conflict(&conflicts, &deleted))?;
         let plan = &self.plan;
         let writes = !brokers.are_read_only();
         let expiry = warnings::expiry(plan, backup, crate::now_ms()).filter(|_| writes);
@@ -242,8 +255,8 @@ impl Survey {
             other_objects: inventory.other_objects,
             ..Restored::of(plan, backup)
         };
-        let deleted = backup.into_iter().flat_map(|backup| losses::deleted_topics(backup, inventory));
-        expected.left_out.extend(deleted.filter(|topic| selection.includes(&topic.name)));
+
+        expected.left_out.extend(deleted.into_iter().filter(|topic| selection.includes(&topic.name)));
         expected.missing_segments =
             losses::missing_segments(store, inventory, (plan, target), progress).await?;
         let backup_ms = expected.backup.as_ref().and_then(|it| it.offsets_time_ms.max(Some(it.time_ms)));

@@ -6,7 +6,7 @@ use klamm_base::Uuid;
 use klamm_log::Retention;
 use serde_json::{Value, json};
 
-use super::document::{BackupFault, Document, decode_envelope, number, object, text};
+use super::document::{BackupFault, Document, decode_envelope, id, list, number, object, text};
 
 /// The content of `cluster.json`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -15,6 +15,8 @@ pub struct SavedCluster {
     pub next_producer_id: i64,
     /// The last offset of the metadata log that it reflects; 0 if that is unknown.
     pub metadata_offset: i64,
+    /// The incarnation ids of the brokers that were registered then; empty if they are unknown.
+    pub incarnations: Vec<Uuid>,
     /// The topic of the Schema Registry.
     pub schemas_topic: String,
     pub topics: Vec<SavedTopic>,
@@ -59,12 +61,21 @@ pub fn is_repartition_topic(name: &str) -> bool {
 }
 
 impl SavedCluster {
+    /// Whether a metadata log that has reached `offset` has everything that was saved. The log of restored disks soon
+    /// passes the saved offset. But its `brokers`, as offsets and incarnation ids, have registered again below it.
+    pub fn is_continued_by(&self, offset: i64, mut brokers: impl Iterator<Item = (i64, Uuid)>) -> bool {
+        let is_known =
+            |(epoch, id): (i64, Uuid)| epoch > self.metadata_offset || self.incarnations.contains(&id);
+        self.metadata_offset <= offset && (self.incarnations.is_empty() || brokers.all(is_known))
+    }
+
     pub fn encode(&self) -> Document {
         let mut content = json!({
             "cluster_id": self.cluster_id,
             "next_producer_id": self.next_producer_id,
             "schemas_topic": self.schemas_topic,
             "topics": Vec::from_iter(self.topics.iter().map(SavedTopic::to_json)),
+            "incarnations": Vec::from_iter(self.incarnations.iter().map(Uuid::to_string)),
             "acls": Vec::from_iter(self.acls.iter().map(SavedAcl::to_json)),
         });
         // The offset also grows while nothing changes.
@@ -90,6 +101,7 @@ impl SavedCluster {
             cluster_id: text(&json["cluster_id"])?,
             next_producer_id: json["next_producer_id"].as_i64()?,
             metadata_offset: json["metadata_offset"].as_i64().unwrap_or(0),
+            incarnations: list(&json["incarnations"], id).unwrap_or_default(),
             schemas_topic: text(&json["schemas_topic"])?,
             topics: json["topics"].as_array()?.iter().map(SavedTopic::from_json).collect::<Option<_>>()?,
             acls: json["acls"].as_array()?.iter().map(SavedAcl::from_json).collect::<Option<_>>()?,

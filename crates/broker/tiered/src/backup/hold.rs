@@ -1,7 +1,7 @@
 //! A cluster on an older copy of its disks finds a list of topics that is newer than its metadata. It keeps that list, the
 //! settings and the copies of unknown topics until `klamm restore` has added them.
 //!
-//! Its metadata log soon grows beyond the offset in the list, so the hold is recorded in an object.
+//! The next restart of its brokers hides the difference, so the hold is recorded in an object.
 
 use klamm_base::Uuid;
 use serde_json::json;

@@ -12,7 +12,7 @@ use klamm_settings::remote::LayoutSettings;
 use super::log::{CHUNK, Chunk, Chunks, HEAD, Head, Names};
 use super::owner::Owner;
 use super::point::{Point, object_name};
-use super::{BackupFault, SavedOffset, SavedTopic};
+use super::{BackupFault, SavedCluster, SavedOffset, SavedTopic};
 use crate::{Layout, StoreFault, StoreFaultKind, StoreRequest};
 
 /// The head of a log that ends at 30, and has epoch 2 from 15 on.
@@ -125,4 +125,14 @@ fn few_objects_keep_both_new_and_old_points() {
     for lag in 1..1_000 {
         assert!(slots.values().any(|round| (lag..=4 * lag).contains(&(10_000 - round))), "{lag}");
     }
+}
+
+#[test]
+fn restored_disks_are_noticed_after_their_log_has_passed_the_saved_offset() {
+    let saved = SavedCluster { metadata_offset: 50, incarnations: vec![Uuid::ONE], ..Default::default() };
+    let saved = SavedCluster::decode(&saved.encode().into_object(0)).unwrap().0;
+    let continues = |offset, broker| saved.is_continued_by(offset, [broker].into_iter());
+    let restarted = Uuid::from_halves(0, 2);
+    assert!(continues(50, (10, Uuid::ONE)) && continues(90, (51, restarted)));
+    assert!(!continues(49, (10, Uuid::ONE)) && !continues(90, (30, restarted)));
 }

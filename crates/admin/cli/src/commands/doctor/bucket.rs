@@ -26,7 +26,8 @@ pub async fn examine(flags: &StoreFlags, only: Option<&str>, context: &Context) 
     };
     compared.await.unwrap_or_else(|fault| {
         let remedy = "The comparison is a dry run of `klamm restore`. It needs Alter on the cluster, the brokers' store with its \
-                      prefix, credentials that may list and read it, and KLAMM_BACKUP_SECRET if the backup is encrypted.";
+                      prefix, credentials that may list and read it, and KLAMM_BACKUP_SECRET if the backup is encrypted. \
+                      A new store stays empty until the first backup.";
         vec![Check::failed(NAME, format!("cannot compare the store: {}", fault.message), remedy)]
     })
 }
@@ -110,7 +111,8 @@ fn recovery_point(found: &Restored) -> Check {
     if let Some(time_ms) = found.recovery_point_ms {
         return Check::ok(NAME, format!("the recovery point is {}", exact_time(time_ms)));
     }
-    let cause = found.failures.first().map(|fault| format!(": {}", fault.message)).unwrap_or_default();
+    let causes = found.failures.iter().map(|fault| &fault.message).chain(&found.warnings);
+    let cause = String::from_iter(causes.map(|text| format!("; {text}")));
     let remedy = "The first one is saved one or two times klamm.remote.backup.interval.ms after a topic has become tiered. \
                   Check that this setting is not 0, and that the brokers may write to the store.";
     Check::warning(NAME, format!("the store has no recovery point of this cluster{cause}"), remedy)

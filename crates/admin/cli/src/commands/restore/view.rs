@@ -69,7 +69,7 @@ fn topics(page: &mut Page, restored: &Restored) {
         .column("PARTITIONS", |topic| topic.partition_count)
         .column("REPLICAS", |topic| topic.replication_factor)
         .column("SEGMENTS", |topic| sum(topic, |it| it.segments as u64))
-        .column("SIZE", |topic| sum(topic, |it| it.bytes).map(bytes))
+        .column("SIZE", |topic| sum(topic, |it| it.bytes).filter(|size| *size > 0).map(bytes))
         .wide("ID", |topic| &topic.id)
         .wide("SETTINGS", |topic| {
             Cell::list(topic.config.iter().map(|(name, value)| format!("{name}={value}")))

@@ -127,6 +127,7 @@ fn saved_cluster(backup: &Backup, image: &MetadataImage, topics: &Topics) -> Sav
         cluster_id: common.cluster_id.clone(),
         next_producer_id: image.producer_ids.next_producer_id(),
         metadata_offset: image.provenance.last_contained_offset,
+        incarnations: image.cluster.brokers().map(|broker| broker.incarnation_id).collect(),
         schemas_topic: common.settings().registry.topic.clone(),
         topics: topics.by_id.values().cloned().collect(),
         acls: acls.collect(),

@@ -16,11 +16,15 @@ pub async fn check(backup: &Backup, first: &Partition, since: i32) -> Result<(),
     };
     let hold = read(backup, HOLD_OBJECT, Hold::decode).await?.filter(|hold| hold.time_ms == time_ms);
     backup.confirm_leadership(first, since)?;
-    let offset = backup.replicas.common.image.get().provenance.last_contained_offset;
+    let is_continued = {
+        let image = backup.replicas.common.image.get();
+        let brokers = image.cluster.brokers().map(|broker| (broker.epoch, broker.incarnation_id));
+        saved.is_continued_by(image.provenance.last_contained_offset, brokers)
+    };
     match hold {
         Some(hold) if hold.is_released => Ok(()),
         Some(_) => Err(RemoteFault::Held),
-        None if saved.metadata_offset <= offset => Ok(()),
+        None if is_continued => Ok(()),
         None => {
             let storage = &backup.storage;
             storage.store.call(Hold { time_ms, is_released: false }.put(&storage.layout, backup.id)).await?;

@@ -188,7 +188,7 @@ impl Pass<'_> {
         if succession::continues(&head, self.partition, &self.replica()?, segments.as_deref()).await? {
             copy.found_end = head.end;
             copy.chunks = Some(head.chunks).filter(|chunks| !head.is_withheld && copy.folder.has_all(chunks));
-            // Nobody has watched the settings of the topic since an old head.
+            // No leader has watched the settings of the topic since an old head.
             let is_old = backup.now_ms() - head.time_ms > 3 * backup.interval_ms;
             let may_have_changed = is_old || head.topic.settings != self.topic.settings;
             if may_have_changed && (head.topic.is_compacted() || self.topic.is_compacted()) {

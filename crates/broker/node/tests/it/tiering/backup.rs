@@ -144,12 +144,14 @@ fn a_key_stays_deleted_if_its_tombstone_is_removed_during_an_outage() {
 }
 
 #[test]
-fn a_key_stays_deleted_if_the_next_leader_finds_other_settings() {
-    for setting in [("delete.retention.ms", "86400000"), ("cleanup.policy", "delete")] {
+fn a_key_stays_deleted_if_tombstones_are_kept_longer_after_the_outage() {
+    for restarts in [false, true] {
         check_deletion_in_outage(|node| {
-            node.configure(&[setting]);
-            node.sim.stop();
-            node.start();
+            node.configure(&[("delete.retention.ms", "86400000")]);
+            if restarts {
+                node.sim.stop();
+                node.start();
+            }
         });
     }
 }
