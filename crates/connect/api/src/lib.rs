@@ -24,8 +24,8 @@ pub use klamm_base::TopicPartition;
 pub use offsets::{Fields, SinkOffset, SinkOffsets, SourceOffset};
 pub use pattern::Pattern;
 pub use plugin::{
-    Batch, Connector, Context, ConvertFault, Converter, Counter, Gauge, LocalFuture, Metrics, Paused,
-    Plugins, Predicate, Receipt, Role, Sink, Source, Tasks, Transform, Verdict,
+    Action, Batch, Connector, Context, ConvertFault, Converter, Counter, Gauge, LocalFuture, Metrics, Paused,
+    Plugins, Predicate, Receipt, Role, Sink, Source, Tasks, Transform, Verdict, Warnings,
 };
 pub use record::{Header, Origin, Record, SinkRecord};
 pub use settings::{Importance, Problem, Properties, Setting, Settings};

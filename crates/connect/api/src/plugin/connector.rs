@@ -1,5 +1,6 @@
 //! What sources and sinks have in common (Kafka: `Connector`, `Task`).
 
+use super::action::Action;
 use super::context::Context;
 use crate::failure::Failure;
 use crate::offsets::SourceOffset;
@@ -21,6 +22,12 @@ pub trait Connector: Sized + 'static {
         Vec::new()
     }
 
+    /// What users must know about settings that have passed [`Connector::check`], without I/O. Validation and the
+    /// connector's status show it.
+    fn warnings(_settings: &Settings) -> Vec<Problem> {
+        Vec::new()
+    }
+
     /// Checks the settings against the other system, for instance by logging in, before a configuration is stored.
     async fn probe(_settings: &Settings, _context: &Context) -> Vec<Problem> {
         Vec::new()
@@ -36,6 +43,16 @@ pub trait Connector: Sized + 'static {
         _changes: &[SourceOffset],
     ) -> Result<bool, Failure> {
         Ok(false)
+    }
+
+    /// Does what a user has asked for, and returns the result. It runs on a thread of its own on any worker, while
+    /// the tasks run. It has no time limit, and is dropped when nobody waits for its result any more.
+    async fn act(
+        action: &Action,
+        _settings: &Settings,
+        _context: &Context,
+    ) -> Result<serde_json::Value, Failure> {
+        Err(action.unknown())
     }
 
     /// Starts a task. The settings are those of the connector, with the additions of [`Tasks::set`].

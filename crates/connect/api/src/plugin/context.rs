@@ -1,13 +1,16 @@
 //! What the worker does for a connector or a task (Kafka: `SourceTaskContext`, `SinkTaskContext`).
 
+use std::fmt;
 use std::path::PathBuf;
 use std::pin::Pin;
 use std::rc::Rc;
 
 use super::metrics::Metrics;
+use super::warnings::Warnings;
 use crate::failure::Failure;
 use crate::offsets::{Fields, SinkOffsets};
 use crate::record::Origin;
+use crate::settings::Properties;
 
 /// A future that stays on its thread.
 pub type LocalFuture<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;
@@ -39,6 +42,11 @@ pub struct Context {
     pub file_folders: Vec<PathBuf>,
     /// The metrics that the connector or the task publishes.
     pub metrics: Metrics,
+    /// The warnings of [`Context::warn`], for code that has no context.
+    pub warnings: Warnings,
+    /// All properties of the connector, with the values of their placeholders. `key.converter`, `value.converter`
+    /// and their settings are the worker's if the connector names no converter.
+    pub properties: Properties,
     host: Rc<dyn Host>,
 }
 
@@ -50,8 +58,23 @@ impl Context {
             is_exactly_once: false,
             file_folders: Vec::new(),
             metrics: Metrics::default(),
+            warnings: Warnings::default(),
+            properties: Properties::new(),
             host,
         }
+    }
+
+    /// Tells users of a problem that does not stop the connector; the message should name the remedy. From `probe`
+    /// it appears in the validation, and from a task or `plan` in the status. It is logged once for each key.
+    ///
+    /// It outlasts transient failures, and ends when the connector or the task is restarted or moves.
+    pub fn warn(&self, key: &str, message: impl fmt::Display) {
+        self.warnings.set(key, message);
+    }
+
+    /// Removes a warning whose cause is gone.
+    pub fn clear_warning(&self, key: &str) {
+        self.warnings.clear(key);
     }
 
     /// For a source: the committed offset of each of these partitions, if it has one.

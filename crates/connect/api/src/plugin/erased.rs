@@ -3,6 +3,7 @@
 
 use klamm_base::TopicPartition;
 
+use super::action::Action;
 use super::connector::{Connector, Tasks};
 use super::context::{Context, LocalFuture};
 use super::sink::Sink;
@@ -26,6 +27,23 @@ pub struct ConnectorFunctions {
     pub alter_offsets: for<'a> fn(&'a Settings, &'a Context, &'a [SourceOffset]) -> Attempt<'a, bool>,
     pub plan: Plan,
     pub direction: Direction,
+}
+
+/// Further functions that need no task. Unlike [`ConnectorFunctions`], it can grow without breaking other crates.
+#[derive(Clone, Copy)]
+#[non_exhaustive]
+pub struct ConnectorExtensions {
+    pub warnings: fn(&Settings) -> Vec<Problem>,
+    pub act: for<'a> fn(&'a Action, &'a Settings, &'a Context) -> Attempt<'a, serde_json::Value>,
+}
+
+impl ConnectorExtensions {
+    pub(super) fn of<T: Connector>() -> ConnectorExtensions {
+        ConnectorExtensions {
+            warnings: T::warnings,
+            act: |action, settings, context| Box::pin(T::act(action, settings, context)),
+        }
+    }
 }
 
 /// What only sources or only sinks have.

@@ -1,6 +1,8 @@
 //! The classes that a worker knows (Kafka: `Plugins`).
 
-use super::erased::ConnectorFunctions;
+use std::collections::BTreeMap;
+
+use super::erased::{ConnectorExtensions, ConnectorFunctions};
 use super::sink::Sink;
 use super::source::Source;
 use super::stages::{Converter, Predicate, Role, Transform};
@@ -36,21 +38,26 @@ pub struct Class {
 
 /// The plug-ins of a worker. A class replaces an earlier one with its name.
 #[derive(Clone, Default)]
-pub struct Plugins(Vec<Class>);
+pub struct Plugins {
+    classes: Vec<Class>,
+    extensions: BTreeMap<&'static str, ConnectorExtensions>,
+}
 
 impl Plugins {
-    pub fn source<T: Source>(self, class: &'static str) -> Plugins {
+    pub fn source<T: Source>(mut self, class: &'static str) -> Plugins {
+        self.extensions.insert(class, ConnectorExtensions::of::<T>());
         self.with(class, T::SETTINGS, Factory::Connector(ConnectorFunctions::of_source::<T>()))
     }
 
-    pub fn sink<T: Sink>(self, class: &'static str) -> Plugins {
+    pub fn sink<T: Sink>(mut self, class: &'static str) -> Plugins {
+        self.extensions.insert(class, ConnectorExtensions::of::<T>());
         self.with(class, T::SETTINGS, Factory::Connector(ConnectorFunctions::of_sink::<T>()))
     }
 
     /// Sets [`Class::task_class`] of the connector that was added last: the class of the Java tasks that it
     /// replaces. By default it is the connector's name.
     pub fn with_task_class(mut self, task_class: &'static str) -> Plugins {
-        if let Some(last) = self.0.last_mut() {
+        if let Some(last) = self.classes.last_mut() {
             last.task_class = task_class;
         }
         self
@@ -86,17 +93,22 @@ impl Plugins {
 
     /// All classes, in the order in which they were added.
     pub fn classes(&self) -> &[Class] {
-        &self.0
+        &self.classes
     }
 
     /// The class with this whole name.
     pub fn get(&self, name: &str) -> Option<&Class> {
-        self.0.iter().find(|class| class.name == name)
+        self.classes.iter().find(|class| class.name == name)
+    }
+
+    /// The further functions of the connector with this whole name.
+    pub fn extensions(&self, name: &str) -> Option<ConnectorExtensions> {
+        self.extensions.get(name).copied()
     }
 
     fn with(mut self, name: &'static str, settings: &'static [Setting], factory: Factory) -> Plugins {
-        self.0.retain(|class| class.name != name);
-        self.0.push(Class { name, task_class: name, settings, factory });
+        self.classes.retain(|class| class.name != name);
+        self.classes.push(Class { name, task_class: name, settings, factory });
         self
     }
 }
