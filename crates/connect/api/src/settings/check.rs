@@ -9,6 +9,9 @@ use super::setting::{Kind, Rule, Setting, Support};
 use crate::failure::Failure;
 use crate::pattern::Pattern;
 
+/// Removing an unsupported setting is no general remedy: it may hide a column, or encrypt the output.
+const WITHOUT_IT: &str = "if the data or its protection depends on it, run this connector on a Java worker";
+
 /// What is wrong with a setting, or worth knowing about it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem {
@@ -49,7 +52,7 @@ pub fn check(table: &[Setting], properties: &Properties) -> Vec<Problem> {
     for name in properties.keys() {
         let Some(row) = Setting::find(table, name) else { continue };
         if row.kind == Kind::Prefix && row.support == Support::DefaultOnly {
-            let message = format!("{name} is not supported by Klamm; remove it");
+            let message = format!("{name} is not supported by Klamm; {WITHOUT_IT}");
             problems.push(Problem { name: name.clone(), message });
         }
     }
@@ -155,7 +158,7 @@ fn unsupported(setting: &Setting, value: &str) -> Option<String> {
         return None;
     }
     match supported {
-        [""] => Some("Klamm does not support this setting; remove it".to_owned()),
+        [""] => Some(format!("Klamm does not support this setting; {WITHOUT_IT}")),
         _ => Some(format!("Klamm supports only {}", supported.join(", "))),
     }
 }

@@ -35,7 +35,8 @@ fn each_problem_names_its_setting() {
             "Missing required configuration \"topics\" which has no default value.",
             "Invalid value true for configuration compact: Klamm supports only false",
             "Invalid value x for configuration threads: Not a number of type INT",
-            "mask.3 is not supported by Klamm; remove it",
+            "mask.3 is not supported by Klamm; if the data or its protection depends on it, run this connector \
+             on a Java worker",
         ]
     );
 }

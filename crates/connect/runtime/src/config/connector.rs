@@ -149,7 +149,21 @@ impl<'a> ConnectorConfig<'a> {
         context.task = task;
         context.is_exactly_once = self.is_exactly_once();
         context.file_folders.clone_from(&self.worker.file_folders);
+        context.properties = self.all_properties();
         context
+    }
+
+    /// The resolved properties, with the worker's converters of keys and values where the connector names none.
+    pub fn all_properties(&self) -> Properties {
+        let mut all = self.settings.properties().clone();
+        for role in [Role::Key, Role::Value] {
+            let ConverterChoice { setting, class, properties, .. } = self.converter(role);
+            let prefix = format!("{setting}.");
+            all.retain(|name, _| !name.starts_with(&prefix));
+            all.extend(properties.into_iter().map(|(name, value)| (format!("{prefix}{name}"), value)));
+            all.insert(setting.to_owned(), class);
+        }
+        all
     }
 }
 

@@ -61,7 +61,7 @@ impl ConnectorConfig<'_> {
         format!("{}-{}-{task}", self.worker.group_id(), self.name())
     }
 
-    /// The properties that Java's worker gives a client before it applies any prefix or override.
+    /// The properties of a client before any prefix or override. Except for `isolation.level`, they are Java's.
     fn defaults(&self, client: Client) -> Properties {
         let mut properties = Properties::new();
         match client {
@@ -80,6 +80,9 @@ impl ConnectorConfig<'_> {
                     ("group.id", &format!("connect-{}", self.name())),
                     ("enable.auto.commit", "false"),
                     ("auto.offset.reset", "earliest"),
+                    // Java's default would write aborted records. The worker cannot know which topics have
+                    // transactions, and for the others both levels are the same.
+                    ("isolation.level", "read_committed"),
                 ],
             ),
             // As in Java, only this client inherits the worker's own login.

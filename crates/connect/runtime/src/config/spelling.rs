@@ -14,6 +14,12 @@ pub fn meant_setting(table: &[Setting], properties: &Properties, name: &str) -> 
     if name == OFFSET_TOPIC.name {
         return None;
     }
+    // JSON has no comments, so people disable a setting with a mark such as `_` or `#`. "Correcting" that name
+    // would enable it.
+    let is_mark = |letter: char| letter.is_ascii_punctuation() && letter != '.';
+    if name.starts_with(is_mark) || name.ends_with('_') {
+        return None;
+    }
     for edits in 0..=1 {
         for row in table {
             if may_be_suggested(table, row)
@@ -146,6 +152,10 @@ mod tests {
             ("files", Some("file")),
             ("fil", Some("file")),
             ("filé", None),
+            ("_file", None),
+            ("#file", None),
+            ("file_", None),
+            ("_transforms.a.type", None),
             ("BATCH_SIZE-MAX", Some("batch.size.max")),
             ("batch.size.min", None),
             ("topics", None),

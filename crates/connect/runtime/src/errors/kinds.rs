@@ -38,7 +38,9 @@ pub fn produce_failure(fault: &ProduceFault) -> Failure {
     use ErrorCode::{InvalidRecord, InvalidTimestamp, MessageTooLarge};
     match fault {
         ProduceFault::Client(inner) => match inner.error_code() {
-            Some(InvalidRecord | InvalidTimestamp | MessageTooLarge) => Failure::bad_record(fault),
+            Some(MessageTooLarge) => Failure::bad_record(fault)
+                .remedy("raise the topic's max.message.bytes, or set the producer's compression.type=zstd"),
+            Some(InvalidRecord | InvalidTimestamp) => Failure::bad_record(fault),
             _ => request_failure(inner),
         },
         ProduceFault::TooLarge { .. } | ProduceFault::LargerThanMemory { .. } => Failure::bad_record(fault),
@@ -52,6 +54,15 @@ pub fn produce_failure(fault: &ProduceFault) -> Failure {
         | ProduceFault::TransactionAborted
         | ProduceFault::Closed => Failure::transient(fault),
     }
+}
+
+/// Whether the producer can still write to other topics after this fault.
+pub fn concerns_one_topic(fault: &ProduceFault) -> bool {
+    let lacks_rights = matches!(
+        fault,
+        ProduceFault::Client(inner) if inner.error_code() == Some(ErrorCode::TopicAuthorizationFailed)
+    );
+    lacks_rights || produce_failure(fault).kind == FailureKind::BadRecord
 }
 
 /// Classifies the fault of a transaction. It is never a bad record, because a transaction cannot be committed

@@ -6,11 +6,20 @@ use std::time::Duration;
 use klamm_client_core::runtime::now_ms;
 use klamm_connect_api::{Failure, FailureKind, Settings};
 
-use crate::config::common::{LOG_ERRORS, LOG_RECORDS, RETRY_DELAY_MAX, RETRY_TIMEOUT, TOLERANCE};
+use crate::config::classes::ConnectorType;
+use crate::config::common::{
+    DEAD_LETTER_TOPIC, LOG_ERRORS, LOG_RECORDS, RETRY_DELAY_MAX, RETRY_TIMEOUT, TOLERANCE,
+};
 use crate::instance::{Command, Instance};
 
 /// The pause before the first retry. Each further one doubles it.
 const FIRST_DELAY: Duration = Duration::from_millis(300);
+
+/// A source has no dead letter queue, and the other system may discard what is skipped. So tolerance is no remedy.
+const SOURCE_REMEDY: &str = "correct the cause and restart the task, which then continues before this record";
+const SINK_REMEDY: &str = "correct the cause and restart the task, which then reads this record again. If the \
+                           destination may lack such records, errors.deadletterqueue.topic.name together with \
+                           errors.tolerance=all moves them to a topic";
 
 /// Where a record has failed, with Java's names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,6 +46,10 @@ pub struct Policy {
     instance: Arc<Instance>,
     /// Whether bad records are skipped.
     is_tolerant: bool,
+    /// The topic that keeps the skipped records of a sink.
+    dead_letter_topic: Option<String>,
+    /// The advice for a bad record that is not skipped.
+    remedy: &'static str,
     /// `None` is no limit.
     retry_timeout: Option<Duration>,
     delay_max: Duration,
@@ -48,8 +61,13 @@ pub struct Policy {
 impl Policy {
     pub fn new(instance: Arc<Instance>, settings: &Settings) -> Policy {
         let has_retry_timeout = settings.number(&RETRY_TIMEOUT) >= 0;
+        let is_sink = instance.kind == Some(ConnectorType::Sink);
+        let dead_letter_topic =
+            settings.optional(&DEAD_LETTER_TOPIC).filter(|topic| is_sink && !topic.is_empty());
         Policy {
             instance,
+            dead_letter_topic: dead_letter_topic.map(str::to_owned),
+            remedy: if is_sink { SINK_REMEDY } else { SOURCE_REMEDY },
             is_tolerant: settings.is(&TOLERANCE, "all"),
             retry_timeout: has_retry_timeout.then(|| settings.millis(&RETRY_TIMEOUT)),
             delay_max: settings.millis(&RETRY_DELAY_MAX).max(Duration::from_millis(1)),
@@ -85,6 +103,11 @@ impl Policy {
         Some(doubled.min(self.delay_max).min(left))
     }
 
+    /// Whether [`Policy::skip_or_fail`] skips a record with this failure.
+    pub fn skips(&self, failure: &Failure) -> bool {
+        self.is_tolerant && failure.kind == FailureKind::BadRecord
+    }
+
     /// Counts and logs the failure of a record, and returns `Ok` if the record is skipped. `place` says which
     /// record it is, and `content` what it contains.
     ///
@@ -109,20 +132,32 @@ impl Policy {
         }
         match failure.kind {
             FailureKind::BadRecord if self.is_tolerant => {
-                // The first skipped record is logged even without `errors.log.enable`.
-                if !self.logs_errors && counters.skipped.get() == 0 {
-                    let skipped = Failure::bad_record(message())
-                        .remedy("set errors.log.enable=true to log further ones");
-                    self.instance.warn(&format!("skips {skipped}"));
-                }
                 counters.skipped.add(1);
+                // Each change of a warning writes the status, so changes become rarer as the number grows.
+                if counters.skipped.get().is_power_of_two() {
+                    self.warn_of_skipped(counters.skipped.get(), &message());
+                }
                 Ok(())
             }
-            FailureKind::BadRecord => {
-                Err(Failure::fatal(message()).remedy("set errors.tolerance=all to skip such records"))
-            }
+            FailureKind::BadRecord => Err(Failure::fatal(message()).remedy(self.remedy)),
             kind => Err(Failure { kind, message: message() }),
         }
+    }
+
+    fn warn_of_skipped(&self, count: u64, example: &str) {
+        let fate = match &self.dead_letter_topic {
+            Some(topic) => format!("they are in the topic {topic}"),
+            None => "no dead letter queue keeps them".to_owned(),
+        };
+        let warning = format!(
+            "errors.tolerance=all has skipped {count} or more records, and {fate}. With errors.log.enable=true, \
+             each is logged. One is {example}"
+        );
+        // Setting a warning logs only its first message.
+        if count > 1 {
+            self.instance.warn(&warning);
+        }
+        self.instance.warnings().set("lost by tolerance", warning);
     }
 }
 
@@ -153,7 +188,8 @@ mod tests {
     fn the_remedy_follows_a_sentence_without_its_full_stop() {
         let fault = Fault { stage: Stage::PUT, failure: Failure::bad_record("Check your configuration.") };
         let message = policy(&[]).skip_or_fail(&fault, &String::new, &String::new).unwrap_err().message;
-        assert!(message.contains("your configuration; set errors.tolerance=all"), "{message}");
+        assert!(message.contains("your configuration; correct the cause"), "{message}");
+        assert!(!message.contains("errors.tolerance"), "a source would lose its records");
     }
 
     #[test]
@@ -171,5 +207,16 @@ mod tests {
         assert_eq!(judge("all", Failure::transient("x")), Err(FailureKind::Transient));
         assert_eq!(judge("all", Failure::fatal("x")), Err(FailureKind::Fatal));
         assert_eq!(judge("none", Failure::bad_record("x")), Err(FailureKind::Fatal));
+    }
+
+    #[test]
+    fn skipped_records_are_counted_in_a_warning() {
+        let policy = policy(&[("errors.tolerance", "all")]);
+        let fault = Fault { stage: Stage::PUT, failure: Failure::bad_record("x") };
+        for _ in 0..5 {
+            policy.skip_or_fail(&fault, &String::new, &String::new).unwrap();
+        }
+        let warnings = policy.instance.warnings().all();
+        assert!(warnings[0].contains("4 or more records, and no dead letter queue"), "{warnings:?}");
     }
 }

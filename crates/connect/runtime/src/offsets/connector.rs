@@ -5,6 +5,7 @@ use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::future::ready;
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use klamm_client_core::Producer;
@@ -25,6 +26,9 @@ use crate::topics::access::{Access, InternalTopic};
 use crate::topics::follower::Follower;
 use crate::topics::writer;
 
+/// Maximum time for which a commit waits for its copy in the worker's store.
+const COPY_TIMEOUT: Duration = Duration::from_secs(1);
+
 /// The stores in which the offsets of one connector are. It is also the [`Host`] of every context except
 /// those of sink tasks.
 pub struct ConnectorOffsets {
@@ -35,6 +39,8 @@ pub struct ConnectorOffsets {
     /// The producer that writes the offsets. It ends with the attempt or request, so that an offset that it
     /// could not write cannot later replace the offset of a successor.
     producer: OnceCell<Producer>,
+    /// The same for the copies in the worker's store, where a late one would undo a reset.
+    copy_producer: OnceCell<Producer>,
 }
 
 /// The offset of one partition of a source.
@@ -53,6 +59,7 @@ impl ConnectorOffsets {
             worker_store,
             connector_store: None,
             producer: OnceCell::new(),
+            copy_producer: OnceCell::new(),
         }
     }
 
@@ -141,25 +148,9 @@ impl ConnectorOffsets {
     /// Stores offsets without a transaction.
     pub async fn write(&self, entries: Vec<Entry>) -> Result<(), Failure> {
         let copies = self.remove_copies(&entries).await?;
-        let store = self.primary_store();
-        match store.follower() {
-            Some(follower) if !entries.is_empty() => {
-                let entries = store.table().with_tombstones_of_other_spellings(entries);
-                follower.write_with(self.producer(follower)?, entries).await?;
-            }
-            _ => store.write(entries).await?,
-        }
-        self.write_copies(copies);
+        write_to(self.primary_store(), &self.producer, entries).await?;
+        self.write_copies(copies).await;
         Ok(())
-    }
-
-    /// The producer of offsets, which the first call starts.
-    fn producer(&self, follower: &Follower) -> Result<&Producer, Failure> {
-        if let Some(producer) = self.producer.get() {
-            return Ok(producer);
-        }
-        let producer = follower.new_producer()?;
-        Ok(self.producer.get_or_init(|| producer))
     }
 
     /// Adds offsets to the open transaction, and commits it. Its result must be known, so this waits as long as an outage lasts.
@@ -167,7 +158,7 @@ impl ConnectorOffsets {
         let copies = self.remove_copies(&entries).await?;
         let store = self.primary_store();
         let topic = store.topic().ok_or_else(|| Failure::fatal("transactions need a topic of offsets"))?;
-        let entries = store.table().with_tombstones_of_other_spellings(entries);
+        let entries = store.table().with_other_spellings(entries);
         let sent = writer::send(topic, producer, entries).await;
         let deliveries = sent.map_err(|fault| unskippable(produce_failure(&fault)))?;
         // If one of these records fails, the commit fails too, so their own results are not needed.
@@ -180,7 +171,7 @@ impl ConnectorOffsets {
                 _ => return Err(transaction_failure(&fault)),
             }
         }
-        self.write_copies(copies);
+        self.write_copies(copies).await;
         Ok(())
     }
 
@@ -192,14 +183,34 @@ impl ConnectorOffsets {
         let copies: &[Entry] = if self.connector_store.is_some() { entries } else { &[] };
         let (tombstones, values): (Vec<Entry>, Vec<Entry>) =
             copies.iter().cloned().partition(|(_, value)| value.is_none());
-        self.worker_store.write(tombstones).await?;
+        write_to(&self.worker_store, &self.copy_producer, tombstones).await?;
         Ok(values)
     }
 
-    /// Does not wait for the result: a failure is harmless, because the connector's topic takes precedence.
-    fn write_copies(&self, copies: Vec<Entry>) {
-        drop(self.worker_store.write(copies));
+    /// A failure is harmless, because the connector's topic takes precedence.
+    async fn write_copies(&self, copies: Vec<Entry>) {
+        let written = write_to(&self.worker_store, &self.copy_producer, copies);
+        let _ = tokio::time::timeout(COPY_TIMEOUT, written).await;
     }
+}
+
+async fn write_to(store: &Store, producer: &OnceCell<Producer>, entries: Vec<Entry>) -> Result<(), Failure> {
+    match store.follower() {
+        Some(follower) if !entries.is_empty() => {
+            let entries = store.table().with_other_spellings(entries);
+            follower.write_with(started(producer, follower)?, entries).await
+        }
+        _ => store.write(entries).await,
+    }
+}
+
+/// The producer in `cell`, which the first call starts.
+fn started<'a>(cell: &'a OnceCell<Producer>, follower: &Follower) -> Result<&'a Producer, Failure> {
+    if let Some(producer) = cell.get() {
+        return Ok(producer);
+    }
+    let producer = follower.new_producer()?;
+    Ok(cell.get_or_init(|| producer))
 }
 
 /// Whether a client has the same `bootstrap.servers` as the worker, in any order.

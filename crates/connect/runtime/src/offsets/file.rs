@@ -29,7 +29,8 @@ pub fn load(path: &Path) -> io::Result<Vec<(Bytes, Bytes)>> {
     if bytes.is_empty() {
         return Ok(Vec::new());
     }
-    let damaged = "it is damaged, or not a file of offsets; remove it to let all sources start again";
+    let damaged = "it is damaged, or not a file of offsets; check offset.storage.file.filename, or restore \
+                   the file. Without it, all sources start as new ones, and repeat or skip records";
     decode(&bytes).ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, damaged))
 }
 

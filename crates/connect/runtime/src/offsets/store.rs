@@ -86,7 +86,7 @@ impl Store {
         }
         match &self.backing {
             // The table gets these entries when the follower reads them from the topic.
-            Backing::Topic(follower) => follower.write(table.with_tombstones_of_other_spellings(entries)),
+            Backing::Topic(follower) => follower.write(table.with_other_spellings(entries)),
             Backing::File(path) => {
                 for (key, value) in &entries {
                     table.apply(key, value.as_deref(), FILE_TIMESTAMP_MS);

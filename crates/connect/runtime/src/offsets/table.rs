@@ -69,13 +69,14 @@ impl Table {
         entries
     }
 
-    /// Adds tombstones for the other spellings of removed keys, whose values would return after compaction.
-    pub fn with_tombstones_of_other_spellings(&self, mut entries: Vec<Entry>) -> Vec<Entry> {
+    /// Repeats each entry for the other spellings of its key. Then all of them agree, so neither the clocks of the
+    /// workers nor compaction can bring back an older value.
+    pub fn with_other_spellings(&self, mut entries: Vec<Entry>) -> Vec<Entry> {
         let mut others = Vec::new();
-        for (key, _) in entries.iter().filter(|(_, value)| value.is_none()) {
-            for spelling in self.spellings(key) {
-                if spelling != *key {
-                    others.push((spelling, None));
+        for (key, value) in &entries {
+            for stored in self.0.get(&canonical(key)).into_iter().flatten() {
+                if stored.key != *key {
+                    others.push((stored.key.clone(), value.clone()));
                 }
             }
         }
@@ -101,7 +102,7 @@ mod tests {
         assert_eq!(table.get(br#"["c",{"a":"1","b":"x"}]"#), None);
         assert_eq!(table.entries(), [(SECOND.into(), "2".into()), ("not JSON".into(), "3".into())]);
         assert_eq!(
-            table.with_tombstones_of_other_spellings(vec![(FIRST.into(), None)]),
+            table.with_other_spellings(vec![(FIRST.into(), None)]),
             [(SECOND.into(), None), (FIRST.into(), None)]
         );
         table.apply(FIRST, None, 0);
@@ -120,6 +121,18 @@ mod tests {
                 }
                 assert_eq!(table.get(FIRST).as_deref(), later);
             }
+        }
+    }
+
+    #[test]
+    fn a_new_offset_replaces_one_from_a_clock_that_is_ahead() {
+        for old in [Some(&b"old"[..]), None] {
+            let mut table = Table::default();
+            table.apply(FIRST, old, 9000);
+            for (key, value) in table.with_other_spellings(vec![(SECOND.into(), Some("new".into()))]) {
+                table.apply(&key, value.as_deref(), 1);
+            }
+            assert_eq!(table.get(SECOND), Some("new".into()));
         }
     }
 }

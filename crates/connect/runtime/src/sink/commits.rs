@@ -1,6 +1,6 @@
-//! Selects the offsets that are committed after a flush.
+//! Selects the offsets that are committed after a flush or a failure.
 
-use klamm_connect_api::SinkOffsets;
+use klamm_connect_api::{SinkOffsets, TopicPartition};
 
 /// Keeps those of `flushed` that change the committed ones, and are not beyond the positions of the consumer.
 /// Committing a later offset would lose the records before it, which the sink has never got.
@@ -18,9 +18,28 @@ pub fn select(positions: &SinkOffsets, committed: &SinkOffsets, mut flushed: Sin
     flushed
 }
 
+/// The offsets to commit after a failure of a sink that has written all records before those in `unwritten`.
+///
+/// None is below the committed one, because the sink may have committed a part of its last batch.
+pub fn before_unwritten(
+    mut positions: SinkOffsets,
+    committed: &SinkOffsets,
+    unwritten: &[(TopicPartition, i64)],
+) -> SinkOffsets {
+    for (partition, first) in unwritten {
+        if let Some(position) = positions.get_mut(partition) {
+            position.offset = position.offset.min(*first);
+        }
+    }
+    positions.retain(|partition, wanted| {
+        committed.get(partition).is_none_or(|known| known.offset < wanted.offset)
+    });
+    positions
+}
+
 #[cfg(test)]
 mod tests {
-    use klamm_connect_api::{SinkOffset, TopicPartition};
+    use klamm_connect_api::SinkOffset;
 
     use super::*;
 
@@ -40,5 +59,14 @@ mod tests {
             select(&positions, &committed, flushed),
             offsets(&[(0, 5, ""), (2, 9, "next"), (4, 9, "")])
         );
+    }
+
+    #[test]
+    fn only_the_failed_batch_stays_uncommitted() {
+        let positions = offsets(&[(0, 9, ""), (1, 9, ""), (2, 9, "")]);
+        let committed = offsets(&[(0, 2, ""), (1, 7, "")]);
+        let unwritten =
+            [(0, 5), (1, 5), (0, 8)].map(|(index, first)| (TopicPartition::new("t", index), first));
+        assert_eq!(before_unwritten(positions, &committed, &unwritten), offsets(&[(0, 5, ""), (2, 9, "")]));
     }
 }

@@ -8,13 +8,15 @@ use std::time::Duration;
 
 use klamm_connect_api::plugin::Host;
 use klamm_connect_api::plugin::erased::Attempt;
-use klamm_connect_api::{Failure, Fields, Origin, SinkOffsets};
+use klamm_connect_api::{Failure, Fields, LocalFuture, Origin, SinkOffsets, TopicPartition};
 
+use super::commits::before_unwritten;
 use super::dead_letters::DeadLetters;
 use super::member::Member;
 use crate::config::connector::ConnectorConfig;
 use crate::errors::kinds::request_failure;
 use crate::errors::policy::{Fault, Policy, Stage};
+use crate::errors::stopped::StoppedTopics;
 use crate::event::TaskId;
 use crate::instance::Instance;
 
@@ -36,9 +38,10 @@ impl SinkHost {
         config: &ConnectorConfig<'_>,
         instance: &Arc<Instance>,
         id: &TaskId,
+        stopped: &Rc<StoppedTopics>,
     ) -> Result<SinkHost, Failure> {
         Ok(SinkHost {
-            member: Rc::new(Member::new(config, id)?),
+            member: Rc::new(Member::new(config, id, stopped.clone(), instance.warnings())?),
             policy: Policy::new(instance.clone(), &config.settings),
             instance: instance.clone(),
             dead_letters: DeadLetters::open(config, instance, id).await?,
@@ -59,7 +62,13 @@ impl SinkHost {
             )
         };
         let content = || format!("timestamp {}", timestamp_ms.unwrap_or(-1));
-        self.policy.skip_or_fail(fault, &place, &content)?;
+        if let Err(failure) = self.policy.skip_or_fail(fault, &place, &content) {
+            // After a refusal, the session ends with that one.
+            if self.refusal.borrow().is_none() {
+                self.member.stopped.blame(&partition.topic, &failure);
+            }
+            return Err(failure);
+        }
         if let Some(dead_letters) = &self.dead_letters {
             dead_letters.send(origin, fault).await.map_err(|failure| failure.context(place()))?;
         }
@@ -83,6 +92,24 @@ impl SinkHost {
         }
         self.check_rejections()?;
         self.instance.check_not_abandoned()
+    }
+
+    /// After a failure, commits the records before `unwritten`, which the sink must have made durable. A refused
+    /// record does not prevent that, because it is among the unwritten ones.
+    pub async fn commit_before(
+        &self,
+        unwritten: &[(TopicPartition, i64)],
+        limit: Duration,
+    ) -> Result<(), Failure> {
+        if let Some(dead_letters) = &self.dead_letters {
+            let written = tokio::time::timeout(limit, dead_letters.wait_until_written()).await;
+            written
+                .unwrap_or_else(|_| Err(Failure::transient("dead letters are not acknowledged in time")))?;
+        }
+        self.instance.check_not_abandoned()?;
+        let (positions, _) = self.member.positions().await;
+        let offsets = before_unwritten(positions, &self.member.committed.borrow(), unwritten);
+        if offsets.is_empty() { Ok(()) } else { self.store(&offsets, limit).await }
     }
 
     /// Commits offsets to the group. For offsets after records that the sink has got, the caller must first
@@ -116,6 +143,10 @@ impl Host for SinkHost {
             }
             skipped
         })
+    }
+
+    fn end_offset<'a>(&'a self, partition: &'a TopicPartition) -> LocalFuture<'a, Option<i64>> {
+        Box::pin(self.member.end_offset(partition))
     }
 
     fn commit<'a>(&'a self, offsets: &'a SinkOffsets) -> Attempt<'a> {

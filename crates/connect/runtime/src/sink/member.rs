@@ -7,16 +7,17 @@
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::pending;
+use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
 use klamm_base::{TopicPartition, lock};
 use klamm_client_core::ClientFault;
-use klamm_client_core::consumer::{ConsumedRecord, OffsetSpec, ReadFault, StartAt};
+use klamm_client_core::consumer::{ConsumedRecord, IsolationLevel, OffsetSpec, ReadFault, StartAt};
 use klamm_client_core::group::{
     Committed, GroupConsumer, RebalanceListener, RebalancingMember, Subscription,
 };
-use klamm_connect_api::{Failure, Pattern, SinkOffset, SinkOffsets};
+use klamm_connect_api::{Failure, Pattern, SinkOffset, SinkOffsets, Warnings};
 use tokio::sync::{Mutex, mpsc};
 use tokio::time::Instant;
 
@@ -24,6 +25,7 @@ use crate::config::clients::Client;
 use crate::config::common::{TOPICS, TOPICS_REGEX};
 use crate::config::connector::ConnectorConfig;
 use crate::errors::kinds::request_failure;
+use crate::errors::stopped::StoppedTopics;
 use crate::event::TaskId;
 
 /// If the consumer still has released partitions after this time, the group has changed its plan, and the sink gets them again.
@@ -101,13 +103,28 @@ pub struct Member {
     with_moving_start: RefCell<BTreeSet<TopicPartition>>,
     /// The offsets that the group has for the held partitions.
     pub committed: RefCell<SinkOffsets>,
+    /// Their partitions stay assigned and paused, so that they fail no other task, and their offsets do not expire.
+    pub stopped: Rc<StoppedTopics>,
+    warnings: Warnings,
 }
 
 impl Member {
     /// The first poll joins the group.
-    pub fn new(config: &ConnectorConfig<'_>, id: &TaskId) -> Result<Member, Failure> {
+    pub fn new(
+        config: &ConnectorConfig<'_>,
+        id: &TaskId,
+        stopped: Rc<StoppedTopics>,
+        warnings: Warnings,
+    ) -> Result<Member, Failure> {
         let (consumer, group) =
             config.client(Client::Consumer, &format!("connector-consumer-{id}"))?.consumer()?;
+        if consumer.options().isolation_level == IsolationLevel::ReadUncommitted {
+            warnings.set(
+                "isolation level",
+                "the consumer has isolation.level=read_uncommitted, so the sink also writes the records of aborted \
+                 transactions; exactly-once delivery needs consumer.override.isolation.level=read_committed",
+            );
+        }
         let mut group = group.ok_or_else(|| Failure::fatal("the consumer's group.id is empty"))?;
         group.auto_commit_interval = None;
         let poll_interval_max = group.rebalance_timeout;
@@ -133,6 +150,8 @@ impl Member {
             poll_interval_max,
             with_moving_start: RefCell::default(),
             committed: RefCell::default(),
+            stopped,
+            warnings,
         })
     }
 
@@ -141,11 +160,15 @@ impl Member {
         let mut consumer = self.consumer.lock().await;
         let mut revocations = self.revocations.lock().await;
         self.polled_at.set(Instant::now());
-        tokio::select! {
+        let waited = tokio::select! {
             biased;
-            Some(revoked) = revocations.recv() => return Ok(revoked),
-            waited = consumer.wait(timeout) => waited.map_err(read_failure)?,
+            Some(revoked) = revocations.recv() => Ok(Some(revoked)),
+            waited = consumer.wait(timeout) => waited.map(|_| None),
         };
+        self.note_missing_offsets(&mut consumer);
+        if let Some(revoked) = waited.map_err(|read| self.read_failure(&read))? {
+            return Ok(revoked);
+        }
         self.polled_at.set(Instant::now());
         let held = self.held.lock();
         // The consumer still owns a partition that the sink has released, until the rebalance goes on.
@@ -169,6 +192,29 @@ impl Member {
             None
         });
         Ok(Arrival::Records(records))
+    }
+
+    /// Reports the positions that the consumer has reset, and treats them like the starts of new partitions.
+    fn note_missing_offsets(&self, consumer: &mut GroupConsumer) {
+        for (partition, offset) in consumer.take_missing_offsets() {
+            let warning = format!(
+                "{partition} has no offset {offset}, so the destination may lack records: they were deleted before \
+                 the sink read them, or the log was truncated. The task continues as auto.offset.reset says. Copy \
+                 the data from its source again, and check the topic's retention"
+            );
+            self.warnings.set(&format!("lost in {partition}"), warning);
+            if !matches!(consumer.consumer().reset(), Some(OffsetSpec::Earliest)) {
+                self.with_moving_start.borrow_mut().insert(partition);
+            }
+        }
+    }
+
+    fn read_failure(&self, read: &ReadFault) -> Failure {
+        let failure = request_failure(&read.fault);
+        let Some(partition) = &read.partition else { return failure.context("cannot read its topics") };
+        let failure = failure.context(format!("cannot read the topic {}", partition.topic));
+        self.stopped.blame(&partition.topic, &failure);
+        failure
     }
 
     /// # Errors
@@ -262,7 +308,7 @@ impl Member {
     pub async fn set_paused(&self, is_paused: bool) {
         let mut consumer = self.consumer.lock().await;
         for partition in self.held() {
-            consumer.set_paused(&partition, is_paused);
+            consumer.set_paused(&partition, is_paused || self.stopped.contains(&partition.topic));
         }
     }
 
@@ -279,6 +325,12 @@ impl Member {
             }
         }
         (positions, lag_max)
+    }
+
+    /// The end of the readable records, as of the last fetch.
+    pub async fn end_offset(&self, partition: &TopicPartition) -> Option<i64> {
+        let (_, progress) = self.consumer.lock().await.consumer().progress(partition)?;
+        progress.ends.map(|ends| ends.readable)
     }
 
     pub async fn commit(&self, offsets: &SinkOffsets) -> Result<(), ClientFault> {
@@ -302,12 +354,4 @@ impl Member {
             tracing::debug!(error = ?fault.error_code(), "cannot leave the group");
         }
     }
-}
-
-fn read_failure(read: ReadFault) -> Failure {
-    let place = match &read.partition {
-        Some(partition) => format!("the topic {}", partition.topic),
-        None => "its topics".to_owned(),
-    };
-    request_failure(&read.fault).context(format!("cannot read {place}"))
 }

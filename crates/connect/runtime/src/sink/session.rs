@@ -10,14 +10,17 @@ use klamm_connect_api::plugin::erased::{Attempt, SinkTask};
 use klamm_connect_api::{
     Context, Failure, FailureKind, Header, Origin, Record, Settings, SinkOffsets, SinkRecord, Verdict,
 };
+use tokio::task::LocalSet;
 use tokio::time::{Instant, timeout};
 
 use super::commits::select;
 use super::host::SinkHost;
 use super::member::Arrival;
+use crate::config::common::TOPICS;
 use crate::config::connector::ConnectorConfig;
 use crate::config::worker_table::{FLUSH_INTERVAL, FLUSH_TIMEOUT, GRACEFUL_TIMEOUT};
 use crate::errors::policy::Fault;
+use crate::errors::stopped::StoppedTopics;
 use crate::event::{State, TaskId};
 use crate::instance::{Command, Instance, thread};
 use crate::setup::Setup;
@@ -43,6 +46,8 @@ struct Session<'a> {
     /// When `put` is called even if no record has arrived.
     next_tick: Instant,
     is_paused: bool,
+    /// The first offsets of the last poll, until the sink has accepted its records.
+    unwritten: Vec<(TopicPartition, i64)>,
 }
 
 /// Returns without a failure only when the task has to stop.
@@ -53,22 +58,32 @@ pub async fn run(
     open: Open,
     flushes_cheaply: bool,
 ) -> Result<(), Failure> {
-    let result = attempt(setup, config, id, open, flushes_cheaply).await;
-    thread::set_last_step(None);
-    result
+    let stopped = Rc::new(StoppedTopics::default());
+    let has_one_topic = config.settings.list(&TOPICS).len() == 1;
+    loop {
+        // The local tasks of the plug-in end with its session.
+        let result =
+            LocalSet::new().run_until(run_session(setup, config, id, open, flushes_cheaply, &stopped)).await;
+        thread::set_last_step(None);
+        match result {
+            Err(failure) if !has_one_topic => stopped.isolate(&setup.instance, failure)?,
+            result => return result,
+        }
+    }
 }
 
-async fn attempt(
+async fn run_session(
     setup: &Setup,
     config: &ConnectorConfig<'_>,
     id: &TaskId,
     open: Open,
     flushes_cheaply: bool,
+    stopped: &Rc<StoppedTopics>,
 ) -> Result<(), Failure> {
     let instance = &setup.instance;
     let opening = async {
         let stages = Stages::new(config)?;
-        let host = Rc::new(SinkHost::open(config, instance, id).await?);
+        let host = Rc::new(SinkHost::open(config, instance, id, stopped).await?);
         // An abandoned task still leaves its group. Otherwise its successors would get its partitions only
         // after the consumer's session has timed out.
         let member = host.member.clone();
@@ -86,6 +101,7 @@ async fn attempt(
             committed_at: Instant::now(),
             next_tick: Instant::now() + TICK,
             is_paused: false,
+            unwritten: Vec::new(),
         })
     };
     let mut session = tokio::select! {
@@ -94,7 +110,7 @@ async fn attempt(
     };
     let worked = tokio::select! {
         biased;
-        worked = session.work() => worked,
+        worked = session.work_and_keep_progress() => worked,
         failure = instance.overdue() => Err(failure),
     };
     instance.halt_if_abandoned().await;
@@ -118,8 +134,21 @@ fn commit_interval(config: &ConnectorConfig<'_>, flushes_cheaply: bool) -> Durat
 }
 
 impl Session<'_> {
+    /// After a failure, commits what the sink is known to have written, so that only the last batch is repeated.
+    /// A flush could not tell that: the failure may have cost the sink the records that it kept.
+    async fn work_and_keep_progress(&mut self) -> Result<(), Failure> {
+        let worked = self.work().await;
+        if worked.is_err()
+            && self.task.writes_in_put()
+            && let Err(failure) = self.host.commit_before(&self.unwritten, self.commit_timeout).await
+        {
+            self.instance.warn(&format!("the records since the last commit will be repeated: {failure}"));
+        }
+        worked
+    }
+
     async fn work(&mut self) -> Result<(), Failure> {
-        self.instance.report(State::Running, None);
+        self.host.member.stopped.report_working(self.instance);
         loop {
             let command = self.instance.command();
             if command.is_stop() {
@@ -142,7 +171,12 @@ impl Session<'_> {
             };
             match arrival {
                 Arrival::Records(records) if self.is_paused && records.is_empty() => {}
-                Arrival::Records(records) => self.deliver(records).await?,
+                Arrival::Records(records) => {
+                    let runs = records.chunk_by(|a, b| a.partition == b.partition);
+                    self.unwritten.extend(runs.map(|run| (run[0].partition.clone(), run[0].offset)));
+                    self.deliver(records).await?;
+                    self.unwritten.clear();
+                }
                 Arrival::Assigned(partitions) => self.assign(partitions).await?,
                 Arrival::Revoked(partitions) => self.commit_and_release(partitions).await?,
                 Arrival::Lost(partitions) => self.release(partitions).await?,
@@ -165,7 +199,7 @@ impl Session<'_> {
             self.commit().await?;
             self.instance.report(State::Paused, None);
         } else {
-            self.instance.report(State::Running, None);
+            self.host.member.stopped.report_working(self.instance);
         }
         Ok(())
     }

@@ -4,12 +4,13 @@
 //! poll ─► transforms ─► converters ─► producer ─► acknowledged prefix ─► offsets
 //! ```
 //!
-//! - `session`: the loop; `encoded`: the bytes of a batch; `destinations`: its topics
+//! - `session`: the loop; `encoded`: the bytes of a batch; `destinations`: its topics; `sending`: its way to the producer
 //! - `output`: the producer and its transactions; `submitted`: what is acknowledged
 
 mod destinations;
 mod encoded;
 mod output;
+mod sending;
 mod session;
 mod submitted;
 

@@ -11,7 +11,7 @@ use klamm_connect_api::Failure;
 use tokio::time::Instant;
 
 use crate::config::clients::Client;
-use crate::config::common::{BOUNDARY, BOUNDARY_INTERVAL};
+use crate::config::common::{BOUNDARY, BOUNDARY_INTERVAL, TRANSFORMS};
 use crate::config::connector::ConnectorConfig;
 use crate::errors::kinds::transaction_failure;
 use crate::event::TaskId;
@@ -115,7 +115,9 @@ impl Output {
     async fn start(config: &ConnectorConfig<'_>, id: &TaskId) -> Result<Output, Failure> {
         let transactional_id = config.is_exactly_once().then(|| config.transactional_id(id.task));
         let properties = config.client(Client::Producer, &format!("connector-producer-{id}"))?;
-        let (cluster, options) = properties.with_transactional_id(transactional_id.as_deref()).producer()?;
+        let (cluster, mut options) =
+            properties.with_transactional_id(transactional_id.as_deref()).producer()?;
+        options.create_topics = !creates_its_topics(config);
         let waiting_bytes_max = options.buffer_memory / 4;
         let mut producer = Producer::start(cluster, options);
         if transactional_id.is_some() {
@@ -175,6 +177,13 @@ impl Output {
         }
         Ok(())
     }
+}
+
+/// MirrorMaker creates each copy with the settings of its original. If the producer let the broker create a deleted
+/// one, it would have the defaults. A transform may choose topics that the connector does not know.
+fn creates_its_topics(config: &ConnectorConfig<'_>) -> bool {
+    config.class.name == "org.apache.kafka.connect.mirror.MirrorSourceConnector"
+        && config.settings.list(&TRANSFORMS).is_empty()
 }
 
 #[cfg(test)]

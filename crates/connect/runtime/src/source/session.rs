@@ -5,19 +5,22 @@ use std::mem::take;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use klamm_client_core::producer::{ProduceFault, RecordRef};
+use klamm_client_core::producer::ProduceFault;
 use klamm_connect_api::plugin::erased::{Attempt, SourceTask};
 use klamm_connect_api::{Batch, Context, Failure, FailureKind, Paused, Settings, SourceOffset};
+use tokio::task::LocalSet;
 use tokio::time::timeout;
 
-use super::destinations::Destinations;
 use super::encoded::{Encoded, place};
 use super::output::{Hooks, Output};
-use super::submitted::{Run, SubmittedRecords};
+use super::sending::Sender;
+use super::submitted::{PendingOffset, SubmittedRecords};
+use crate::config::common::TRANSFORMS;
 use crate::config::connector::ConnectorConfig;
 use crate::config::worker_table::{FLUSH_TIMEOUT, GRACEFUL_TIMEOUT};
-use crate::errors::kinds::{produce_failure, unskippable};
+use crate::errors::kinds::{concerns_one_topic, produce_failure, unskippable};
 use crate::errors::policy::{Fault, Policy, Stage};
+use crate::errors::stopped::StoppedTopics;
 use crate::event::{State, TaskId};
 use crate::instance::{Command, Instance};
 use crate::offsets::connector::ConnectorOffsets;
@@ -34,7 +37,8 @@ struct Session<'a> {
     offsets: Rc<ConnectorOffsets>,
     stages: Stages,
     policy: Policy,
-    destinations: Destinations,
+    sender: Sender,
+    stopped: &'a StoppedTopics,
     encoded: Encoded,
     submitted: SubmittedRecords,
     task: Box<dyn SourceTask>,
@@ -51,14 +55,35 @@ pub async fn run(
     hooks: Option<&dyn Hooks>,
     kept: &mut Option<Output>,
 ) -> Result<(), Failure> {
+    let stopped = StoppedTopics::default();
+    loop {
+        // The local tasks of the plug-in end with its session.
+        let result =
+            LocalSet::new().run_until(run_session(setup, config, id, open, hooks, kept, &stopped)).await;
+        let Err(failure) = result else { return Ok(()) };
+        stopped.isolate(&setup.instance, failure)?;
+    }
+}
+
+async fn run_session(
+    setup: &Setup,
+    config: &ConnectorConfig<'_>,
+    id: &TaskId,
+    open: Open,
+    hooks: Option<&dyn Hooks>,
+    kept: &mut Option<Output>,
+    stopped: &StoppedTopics,
+) -> Result<(), Failure> {
     let instance = &setup.instance;
     let opening = async {
         let stages = Stages::new(config)?;
-        let destinations = Destinations::new(setup, config, id)?;
+        let sender = Sender::new(setup, config, id)?;
         let output = Output::prepare(kept, config, id, hooks).await?;
         let worker_store = setup.environment.offsets.clone();
         let offsets = Rc::new(ConnectorOffsets::open(config, worker_store, &id.to_string()).await?);
-        let task = open(&config.settings, &setup.context(config, offsets.clone())).await?;
+        let mut context = setup.context(config, offsets.clone());
+        context.stopped_topics = stopped.names();
+        let task = open(&config.settings, &context).await?;
         let policy = Policy::new(Arc::clone(instance), &config.settings);
         Ok::<_, Failure>(Session {
             config,
@@ -67,7 +92,8 @@ pub async fn run(
             offsets,
             stages,
             policy,
-            destinations,
+            sender,
+            stopped,
             encoded: Encoded::default(),
             submitted: SubmittedRecords::default(),
             task,
@@ -96,7 +122,7 @@ pub async fn run(
 
 impl Session<'_> {
     async fn work(&mut self) -> Result<(), Failure> {
-        self.instance.report(State::Running, None);
+        self.stopped.report_working(self.instance);
         loop {
             let command = self.instance.command();
             if command != Command::STARTED && self.output.may_commit() {
@@ -106,7 +132,7 @@ impl Session<'_> {
                 if !is_resumed {
                     return Ok(());
                 }
-                self.instance.report(State::Running, None);
+                self.stopped.report_working(self.instance);
             } else if command.is_stop() {
                 // The connector has not ended its transaction, so `Session::end` aborts it. For a pause, the
                 // polls go on instead, until the connector ends it.
@@ -160,50 +186,45 @@ impl Session<'_> {
         if !self.encoded.records.is_empty() || !batch.offsets.is_empty() {
             self.output.begin()?;
         }
-        let headers = self.encoded.headers();
-        for of_topic in self.encoded.records.chunk_by(|a, b| a.topic == b.topic) {
-            let topic = of_topic[0].topic.clone();
-            self.destinations.prepare(&topic).await?;
-            let records: Vec<RecordRef<'_>> =
-                of_topic.iter().map(|record| self.encoded.record(record, &headers)).collect();
-            let sent = self.output.producer.send_all(&topic, &records).await;
-            let sent = sent.map_err(|fault| {
-                unskippable(produce_failure(&fault)).context(format!("cannot write to the topic {topic}"))
-            })?;
-            let mut tokens = Vec::new();
-            for (index, record) in of_topic.iter().enumerate() {
-                if let Some(token) = record.token {
-                    tokens.push((index, token));
-                }
-            }
-            let bytes = of_topic.iter().map(|record| record.size).sum();
-            let run = Run { topic, count: of_topic.len(), bytes, tokens, results: sent.results() };
-            self.submitted.push_records(run);
+        // A transform may send the records to other topics than the source has named.
+        if !batch.offset_topics.is_empty() && !self.submitted.has_independent_topics {
+            self.submitted.has_independent_topics = self.config.settings.list(&TRANSFORMS).is_empty();
         }
+        let is_sent = self.sender.send(&self.encoded, self.output, &self.policy, &mut self.submitted).await?;
+        let mut topics = take(&mut batch.offset_topics).into_iter();
         let mut offsets = Vec::new();
         for offset in batch.offsets.drain(..) {
             let key = json::key(self.config.name(), &offset.partition)?;
-            offsets.push((key, offset));
+            offsets.push(PendingOffset { key, offset, topic: topics.next() });
         }
         self.submitted.push_offsets(offsets);
-        Ok(())
+        // Waiting finds the failure, before the records of another poll can overtake its record.
+        if is_sent { Ok(()) } else { self.wait_for_acknowledgements(0).await }
     }
 
     /// Takes the acknowledgements that have arrived, and waits while records of more than `bytes_max` bytes
     /// lack theirs.
     async fn wait_for_acknowledgements(&mut self, bytes_max: usize) -> Result<(), Failure> {
-        let skip_or_fail = |topic: &str, fault: &ProduceFault| {
+        let has_independent_topics = self.submitted.has_independent_topics;
+        let skip_or_fail = |topic: &Arc<str>, fault: &ProduceFault| {
             let mut failure = produce_failure(fault);
             // A transaction cannot be committed without one of its records.
             if self.output.is_transactional() {
                 failure = unskippable(failure);
             }
             let content = || "its content is no longer known".to_owned();
-            self.policy.skip_or_fail(
+            let skipped = self.policy.skip_or_fail(
                 &Fault { stage: Stage::PRODUCE, failure },
                 &|| place(topic, &[]),
                 &content,
-            )
+            );
+            if let Err(failure) = &skipped
+                && has_independent_topics
+                && concerns_one_topic(fault)
+            {
+                self.stopped.blame(topic, failure);
+            }
+            skipped
         };
         poll_fn(|context| {
             let polled = self.submitted.poll(context, bytes_max, &skip_or_fail);
@@ -294,9 +315,11 @@ impl Session<'_> {
             };
         }
         if worked.is_err() {
+            // Each failure drops the records of a topic. The others are awaited, so that they are not repeated.
+            let settled = async { while self.wait_for_acknowledgements(0).await.is_err() {} };
             tokio::select! {
                 biased;
-                _ = timeout(limit, self.wait_for_acknowledgements(0)) => {}
+                _ = timeout(limit, settled) => {}
                 _ = instance.overdue() => {}
             }
             if let Err(failure) = self.store_offsets().await {

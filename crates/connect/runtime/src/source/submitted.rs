@@ -5,9 +5,10 @@
 //! | records without all their results | all later entries wait |
 //! | records that are acknowledged or skipped | their receipts are ready |
 //! | records with another failure | all later entries are dropped, so that no later offset is committed |
+//! | the same, with independent topics | only the later entries of that topic are dropped |
 //! | offsets | they can be committed |
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
@@ -28,10 +29,19 @@ pub struct Run {
     pub results: LocalFuture<'static, Vec<Result<Delivered, ProduceFault>>>,
 }
 
+/// An offset that waits for the records before it.
+pub struct PendingOffset {
+    /// Its key in the store.
+    pub key: Bytes,
+    pub offset: SourceOffset,
+    /// The only topic with records of its partition; `None` if it depends on all topics.
+    pub topic: Option<Arc<str>>,
+}
+
 enum Entry {
     Records(Run),
-    /// The offsets after the records so far, each with its key in the store.
-    Offsets(Vec<(Bytes, SourceOffset)>),
+    /// The offsets after the records so far.
+    Offsets(Vec<PendingOffset>),
 }
 
 impl Entry {
@@ -39,18 +49,24 @@ impl Entry {
     fn weight(&self) -> usize {
         match self {
             Entry::Records(run) => run.bytes + run.count * OVERHEAD_BYTES,
-            Entry::Offsets(offsets) => offsets.iter().map(|(key, _)| key.len() + 4 * OVERHEAD_BYTES).sum(),
+            Entry::Offsets(offsets) => {
+                offsets.iter().map(|pending| pending.key.len() + 4 * OVERHEAD_BYTES).sum()
+            }
         }
     }
 }
 
 /// Decides about a record of this topic that was not written. `Ok` means that it is skipped.
-pub type SkipOrFail<'a> = &'a dyn Fn(&str, &ProduceFault) -> Result<(), Failure>;
+pub type SkipOrFail<'a> = &'a dyn Fn(&Arc<str>, &ProduceFault) -> Result<(), Failure>;
 
 /// The records that the producer has got, and the offsets between them, in the order of the polls.
 #[derive(Default)]
 pub struct SubmittedRecords {
     waiting: VecDeque<Entry>,
+    /// Whether the source has named the topics of its offsets, and so can do without one topic.
+    pub has_independent_topics: bool,
+    /// The topics with a record that is neither written nor skipped.
+    failed: BTreeSet<Arc<str>>,
     /// The weight of `waiting`.
     weight: usize,
     /// Number of records in `waiting`.
@@ -69,7 +85,7 @@ impl SubmittedRecords {
     }
 
     /// Adds offsets that can be committed when all records so far are acknowledged.
-    pub fn push_offsets(&mut self, offsets: Vec<(Bytes, SourceOffset)>) {
+    pub fn push_offsets(&mut self, offsets: Vec<PendingOffset>) {
         if !offsets.is_empty() {
             self.push(Entry::Offsets(offsets));
         }
@@ -90,16 +106,16 @@ impl SubmittedRecords {
         while let Some(entry) = self.waiting.pop_front() {
             let weight = entry.weight();
             match entry {
-                Entry::Offsets(offsets) => self.offsets.extend(offsets),
+                Entry::Offsets(offsets) => self.release(offsets),
+                Entry::Records(run) if self.failed.contains(&run.topic) => self.active -= run.count,
                 Entry::Records(mut run) => {
                     let Poll::Ready(results) = run.results.as_mut().poll(context) else {
                         self.waiting.push_front(Entry::Records(run));
                         return if self.weight <= bytes_max { Poll::Ready(Ok(())) } else { Poll::Pending };
                     };
                     if let Err(failure) = self.apply_results(&run, &results, skip_or_fail) {
-                        self.waiting = VecDeque::new();
-                        self.weight = 0;
-                        self.active = 0;
+                        self.weight -= weight;
+                        self.fail(run);
                         return Poll::Ready(Err(failure));
                     }
                 }
@@ -107,6 +123,24 @@ impl SubmittedRecords {
             self.weight -= weight;
         }
         Poll::Ready(Ok(()))
+    }
+
+    fn release(&mut self, offsets: Vec<PendingOffset>) {
+        for PendingOffset { key, offset, topic } in offsets {
+            if self.failed.is_empty() || topic.is_some_and(|topic| !self.failed.contains(&topic)) {
+                self.offsets.insert(key, offset);
+            }
+        }
+    }
+
+    fn fail(&mut self, run: Run) {
+        self.active -= run.count;
+        self.failed.insert(run.topic);
+        if !self.has_independent_topics {
+            self.waiting = VecDeque::new();
+            self.weight = 0;
+            self.active = 0;
+        }
     }
 
     fn apply_results(
@@ -144,17 +178,22 @@ mod tests {
 
     /// Adds a record with this token, and the same number as the offset after it.
     fn send(submitted: &mut SubmittedRecords, number: u64) -> Answer {
+        send_to(submitted, "t", number)
+    }
+
+    fn send_to(submitted: &mut SubmittedRecords, topic: &'static str, number: u64) -> Answer {
         let (answer, result) = oneshot::channel();
         let results = Box::pin(async { vec![result.await.unwrap()] });
         submitted.push_records(Run {
-            topic: "t".into(),
+            topic: topic.into(),
             count: 1,
             bytes: 1000,
             tokens: vec![(0, number)],
             results,
         });
         let offset = Some(Fields::default().with("n", number as i64));
-        submitted.push_offsets(vec![("key".into(), SourceOffset { partition: Fields::default(), offset })]);
+        let offset = SourceOffset { partition: Fields::default(), offset };
+        submitted.push_offsets(vec![PendingOffset { key: topic.into(), offset, topic: Some(topic.into()) }]);
         answer
     }
 
@@ -197,5 +236,16 @@ mod tests {
         second.send(Err(ProduceFault::Closed)).unwrap();
         assert_eq!(poll(&mut submitted, 0), (Poll::Ready(false), Some(1), vec![1]));
         assert_eq!(poll(&mut submitted, 0), (Poll::Ready(true), Some(1), vec![1]));
+    }
+
+    #[test]
+    fn a_lost_record_holds_back_only_the_offsets_of_its_independent_topic() {
+        let mut submitted = SubmittedRecords { has_independent_topics: true, ..SubmittedRecords::default() };
+        send_to(&mut submitted, "bad", 1).send(Err(ProduceFault::Closed)).unwrap();
+        acknowledge(send_to(&mut submitted, "good", 2));
+        acknowledge(send_to(&mut submitted, "bad", 3));
+        assert_eq!(poll(&mut submitted, 0), (Poll::Ready(false), None, vec![]));
+        assert_eq!(poll(&mut submitted, 0), (Poll::Ready(true), Some(2), vec![2]));
+        assert_eq!((submitted.offsets.len(), submitted.weight, submitted.active), (1, 0, 0));
     }
 }

@@ -71,11 +71,12 @@ impl Harness {
         });
     }
 
-    /// The next event that is not about a topic.
+    /// The next event that is not about a topic or warnings.
     pub async fn event(&mut self) -> Event {
         loop {
             match tokio::time::timeout(PATIENCE, self.events.recv()).await.unwrap().unwrap() {
                 Event::TopicUsed { topic, .. } => self.topics.push(topic),
+                Event::Warnings { .. } => {}
                 event => return event,
             }
         }

@@ -98,7 +98,8 @@ async fn a_panic_an_invalid_setting_and_a_bad_record_fail_the_task() {
     assert_eq!(
         harness.expect(&[Running, Failed]).await,
         "a record for the topic t, before the offset {\"n\":1} of {\"table\":\"t\",\"id\":1}: stage VALUE_CONVERTER with \
-         test.TextConverter: !1 is bad; set errors.tolerance=all to skip such records"
+         test.TextConverter: !1 is bad; correct the cause and restart the task, which then continues before \
+         this record"
     );
     assert_eq!(harness.offsets("bad", &source("")).await, "[]");
 }
@@ -247,7 +248,10 @@ async fn a_misspelt_setting_is_refused_in_a_new_configuration_and_runs_in_a_stor
         (route, "transforms.a.negat", "transforms.a.negate"),
     ] {
         let config = source(&format!("name=a\n{lines}\n{name}=1"));
-        let message = format!("{name} is not a known setting; did you mean {meant}? Correct or remove it.");
+        let message = format!(
+            "{name} is not a known setting; did you mean {meant}? Correct it, or put _ before it if it is \
+             meant to have no effect."
+        );
         let problems = harness.worker.validate(config.clone(), false).await.unwrap().problems();
         assert_eq!(problems, [Problem { name: name.to_owned(), message }]);
         let stored = check(harness.worker.config(), harness.worker.plugins(), &config).unwrap();

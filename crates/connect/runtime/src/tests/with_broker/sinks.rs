@@ -273,3 +273,25 @@ async fn a_sink_commits_shortly_before_the_end_of_its_lease() {
     })
     .await;
 }
+
+#[tokio::test]
+#[ignore = "needs the broker that KLAMM_TEST_BOOTSTRAP names"]
+async fn a_bad_record_stops_only_its_topic() {
+    let (good, bad) = (Site::new("going"), Site::new("stopped"));
+    let (name, mut harness) = (&good.name, good.worker("").await);
+    let config = sink(&good, &format!("topics={name},{}", bad.name));
+    for site in [&good, &bad] {
+        site.create(&site.name, 1).await;
+    }
+    good.write(1, &["a"]).await;
+    bad.write(1, &["x", "!y", "z"]).await;
+    harness.start_task(id(name, 0), &config, None);
+    let trace = harness.expect(&[Running, Failed]).await;
+    assert!(trace.contains("offset 1") && trace.ends_with("its other topics go on"), "{trace}");
+    good.write(1, &["b"]).await;
+    noted(name, &format!("wrote {name} b")).await;
+    harness.worker.stop_all().await;
+    assert_eq!(journal(name, &format!("wrote {name}")), ["a", "b"]);
+    assert_eq!(journal(name, &format!("wrote {}", bad.name)), ["x"]);
+    assert!(harness.offsets(name, &config).await.contains(at(&bad, 1).trim_matches(['[', ']'])));
+}

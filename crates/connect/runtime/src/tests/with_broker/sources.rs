@@ -208,3 +208,15 @@ async fn the_offsets_of_a_key_stay_in_one_partition_with_any_partitioner() {
         assert_eq!(ends.into_iter().filter(|(_, end)| end.as_ref().unwrap().offset > 0).count(), 1, "{test}");
     }
 }
+
+#[tokio::test]
+#[ignore = "needs the broker that KLAMM_TEST_BOOTSTRAP names"]
+async fn a_record_above_the_limit_of_its_topic_is_compressed_and_keeps_its_place() {
+    let site = Site::new("compressed");
+    let (name, harness) = (&site.name, site.worker("").await);
+    let config = source(&site, "script=large@2\nproducer.override.max.request.size=9000000");
+    harness.start_task(id(name, 0), &config, None);
+    noted(name, "committed 3").await;
+    let values = site.values(name, "3").await;
+    assert_eq!(values.iter().map(String::len).collect::<Vec<_>>(), [1, 2_000_001, 1]);
+}

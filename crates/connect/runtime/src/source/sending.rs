@@ -1,0 +1,136 @@
+//! Passes encoded records to the producer.
+//!
+//! A producer goes on after a record that the broker refuses, so later ones overtake it, and each restart repeats
+//! them. The usual cause is its size. So outside a transaction, a large record is sent alone.
+
+use std::future::ready;
+use std::sync::Arc;
+
+use klamm_base::ErrorCode;
+use klamm_client_core::Producer;
+use klamm_client_core::producer::{Delivered, ProduceFault, RecordRef};
+use klamm_connect_api::{Failure, LocalFuture};
+
+use super::destinations::Destinations;
+use super::encoded::{Encoded, EncodedRecord};
+use super::output::Output;
+use super::submitted::{Run, SubmittedRecords};
+use crate::config::clients::{Client, ClientProperties};
+use crate::config::connector::ConnectorConfig;
+use crate::errors::kinds::{produce_failure, unskippable};
+use crate::errors::policy::Policy;
+use crate::event::TaskId;
+use crate::setup::Setup;
+
+/// Half of a topic's default limit. Such a record nearly fills a request, so waiting for it costs little.
+const LARGE_BYTES: usize = 512 * 1024;
+
+type Results = Vec<Result<Delivered, ProduceFault>>;
+
+/// Sends the records of one session.
+pub struct Sender {
+    destinations: Destinations,
+    /// The properties of `compressor`; `None` if the user has chosen a codec, or no compression.
+    compressing: Option<ClientProperties>,
+    /// The producer for records that fit only when they are compressed. The first of them starts it.
+    compressor: Option<Producer>,
+}
+
+impl Sender {
+    pub fn new(setup: &Setup, config: &ConnectorConfig<'_>, id: &TaskId) -> Result<Sender, Failure> {
+        let properties = config.client(Client::Producer, &format!("connector-producer-{id}"))?;
+        let may_compress = properties.get("compression.type").is_empty();
+        // Consumers do not expect compression here, and gzip is the codec that they have without plug-ins.
+        let compressing = may_compress.then(|| properties.with(&[("compression.type", "gzip")]));
+        Ok(Sender { destinations: Destinations::new(setup, config, id)?, compressing, compressor: None })
+    }
+
+    /// Adds the records to `submitted`. Returns false if one has failed and is not skipped. Its result is then in
+    /// `submitted`, and the records that must not overtake it are left out.
+    pub async fn send(
+        &mut self,
+        encoded: &Encoded,
+        output: &Output,
+        policy: &Policy,
+        submitted: &mut SubmittedRecords,
+    ) -> Result<bool, Failure> {
+        let is_alone = |record: &EncodedRecord| record.size >= LARGE_BYTES && !output.is_transactional();
+        let headers = encoded.headers();
+        let mut failed: Vec<&Arc<str>> = Vec::new();
+        for part in encoded.records.chunk_by(|a, b| a.topic == b.topic && !is_alone(a) && !is_alone(b)) {
+            let topic = &part[0].topic;
+            if failed.iter().any(|other| *other == topic || !submitted.has_independent_topics) {
+                continue;
+            }
+            self.destinations.prepare(topic).await?;
+            let records: Vec<RecordRef<'_>> =
+                part.iter().map(|record| encoded.record(record, &headers)).collect();
+            let results = match output.producer.send_all(topic, &records).await {
+                Ok(sent) if is_alone(&part[0]) => {
+                    output.producer.flush().await;
+                    let results = sent.results().await;
+                    Box::pin(self.compress_if_too_large(topic, &records, results)).await?
+                }
+                Ok(sent) => {
+                    submitted.push_records(run_of(part, sent.results()));
+                    continue;
+                }
+                Err(fault) if submitted.has_independent_topics => vec![Err(fault); part.len()],
+                Err(fault) => {
+                    let failure = unskippable(produce_failure(&fault));
+                    return Err(failure.context(format!("cannot write to the topic {topic}")));
+                }
+            };
+            if let Some(Err(fault)) = results.first()
+                && !policy.skips(&produce_failure(fault))
+            {
+                failed.push(topic);
+            }
+            submitted.push_records(run_of(part, Box::pin(ready(results))));
+        }
+        Ok(failed.is_empty())
+    }
+
+    /// A topic's limit applies after compression, so MirrorMaker can read records that are far above it.
+    async fn compress_if_too_large(
+        &mut self,
+        topic: &str,
+        records: &[RecordRef<'_>],
+        results: Results,
+    ) -> Result<Results, Failure> {
+        let Some(properties) = &self.compressing else { return Ok(results) };
+        let is_too_large = matches!(
+            results.first(),
+            Some(Err(ProduceFault::Client(fault))) if fault.error_code() == Some(ErrorCode::MessageTooLarge)
+        );
+        if !is_too_large {
+            return Ok(results);
+        }
+        let producer = match self.compressor.take() {
+            Some(producer) => producer,
+            None => {
+                let (cluster, mut options) = properties.producer()?;
+                options.create_topics = false;
+                Producer::start(cluster, options)
+            }
+        };
+        let producer = self.compressor.insert(producer);
+        let sent = producer.send_all(topic, records).await;
+        producer.flush().await;
+        match sent {
+            Ok(sent) => Ok(sent.results().await),
+            Err(fault) => Ok(vec![Err(fault)]),
+        }
+    }
+}
+
+fn run_of(records: &[EncodedRecord], results: LocalFuture<'static, Results>) -> Run {
+    let mut tokens = Vec::new();
+    for (index, record) in records.iter().enumerate() {
+        if let Some(token) = record.token {
+            tokens.push((index, token));
+        }
+    }
+    let bytes = records.iter().map(|record| record.size).sum();
+    Run { topic: records[0].topic.clone(), count: records.len(), bytes, tokens, results }
+}
