@@ -176,6 +176,20 @@ def large_records(home: pathlib.Path) -> None:
         assert [len(value) for value in target.values("A.t")] == [3_000_000, 4]
 
 
+def refused_record(home: pathlib.Path) -> None:
+    """A record that its copy refuses neither stops nor repeats another topic."""
+    with cluster() as source, cluster() as target:
+        target.create("A.bad", {"max.message.bytes": "1000"})
+        for topic, value in (("bad", "x" * 2000), ("good", "first")):
+            source.create(topic)
+            source.write(topic, [value])
+        with mirror(home, source, target, "sync.topic.configs.enabled = false"):
+            wait_for("the topic is stopped", lambda: "its other topics go on" in (home / "log").read_text(), PATIENCE)
+            source.write("good", ["last"])
+            target.wait_for_last("A.good", "last")
+        assert target.values("A.good") == ["first", "last"]
+
+
 def old_timestamps(home: pathlib.Path) -> None:
     """The copy accepts records that have become older than the original accepts new ones."""
     with cluster() as source, cluster() as target:
@@ -254,7 +268,7 @@ def new_target(home: pathlib.Path) -> None:
 
 
 CASES = (one_coordinator_down, target_coordinator_down, source_down, large_records, old_timestamps, future_timestamps,
-         empty_partition, deleted_copy, new_target)
+         empty_partition, deleted_copy, new_target, refused_record)
 
 if __name__ == "__main__":
     for case in CASES:

@@ -140,8 +140,10 @@ impl<'a> ClientConfig<'a> {
         for (name, given) in &self.given {
             if needs_java(name, given.value.trim()) {
                 let setting = given.setting;
-                let message =
-                    format!("{setting} is not supported, because Klamm loads no Java classes; remove it");
+                let message = format!(
+                    "{setting} is not supported, because Klamm loads no Java classes; if the records or the \
+                     login depend on it, run this flow with Kafka's MirrorMaker"
+                );
                 return Some(Problem { name: setting.to_owned(), message });
             }
         }
@@ -179,6 +181,10 @@ impl<'a> ClientConfig<'a> {
             // worker.
             properties.entry("max.poll.records".to_owned()).or_insert_with(|| "2000".to_owned());
             properties.entry("allow.auto.create.topics".to_owned()).or_insert_with(|| "false".to_owned());
+        }
+        if self.kind == ClientKind::Consumer && self.side == Side::Source {
+            // With Java's default, aborted records become ordinary ones, which no consumer of the copy can leave out.
+            properties.entry("isolation.level".to_owned()).or_insert_with(|| "read_committed".to_owned());
         }
         let timeout_ms = self.settings.number(&ADMIN_TIMEOUT).clamp(0, i32::MAX.into());
         properties.entry("default.api.timeout.ms".to_owned()).or_insert_with(|| timeout_ms.to_string());

@@ -9,7 +9,11 @@ impl Patterns {
     /// # Errors
     /// An expression is invalid.
     pub fn new(settings: &Settings, setting: &Setting) -> Result<Patterns, Failure> {
-        let list = settings.list(setting);
+        // Kafka 3's name replaces the default. If both names are set, both lists apply, so that neither is ignored.
+        let mut list = under_older_name(settings, setting);
+        if list.is_empty() || settings.is_set(setting) {
+            list.extend(settings.list(setting));
+        }
         if list.is_empty() {
             return Ok(Patterns(None));
         }
@@ -25,6 +29,13 @@ impl Patterns {
             None => Ok(false),
         }
     }
+}
+
+/// The entries of `NAME.blacklist` for the setting `NAME.exclude`.
+fn under_older_name<'a>(settings: &'a Settings, setting: &Setting) -> Vec<&'a str> {
+    let Some(stem) = setting.name.strip_suffix(".exclude") else { return Vec::new() };
+    let Some(list) = settings.properties().get(&format!("{stem}.blacklist")) else { return Vec::new() };
+    list.split(',').map(str::trim).filter(|entry| !entry.is_empty()).collect()
 }
 
 /// The names that one setting includes and another does not exclude.

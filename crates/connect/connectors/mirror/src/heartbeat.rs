@@ -36,8 +36,7 @@ impl Connector for MirrorHeartbeat {
 
     async fn alter_offsets(_: &Settings, _: &Context, changes: &[SourceOffset]) -> Result<bool, Failure> {
         let example = offsets::partition_for_heartbeats("", "");
-        let offset_max = 0;
-        offsets::check_changes(changes, &example, offset_max)
+        offsets::check_changes(changes, &example, 0..=0)
     }
 
     async fn open(settings: &Settings, _: &Context) -> Result<MirrorHeartbeat, Failure> {

@@ -1,6 +1,8 @@
 //! Source partitions, with their fields in the order of Java's maps, and the validation of changed offsets
 //! (Kafka: `MirrorUtils`).
 
+use std::ops::RangeInclusive;
+
 use klamm_connect_api::{Failure, Fields, SourceOffset, TopicPartition, Value};
 
 /// The field that all offsets have.
@@ -36,23 +38,26 @@ pub fn zero() -> Fields {
     Fields::default().with(OFFSET, 0_i64)
 }
 
-/// Checks that changed offsets are between 0 and `max`, and that their partitions have the fields of
+/// Checks that changed offsets are in `range`, and that their partitions have the fields of
 /// `example`. Any offset may be removed. The values of `example` only show which fields are texts and which
 /// are numbers.
 ///
 /// # Errors
 /// A field is missing or has an invalid value.
-pub fn check_changes(changes: &[SourceOffset], example: &Fields, max: i64) -> Result<bool, Failure> {
+pub fn check_changes(
+    changes: &[SourceOffset],
+    example: &Fields,
+    range: RangeInclusive<i64>,
+) -> Result<bool, Failure> {
     for SourceOffset { partition, offset } in changes {
         let Some(offset) = offset else { continue };
         for (name, value) in &example.0 {
             // The only number in a source partition is the index of a topic's partition.
             let is_number = value.as_i64().is_some();
-            let expected =
-                if is_number { Expected::Number { max: i64::from(i32::MAX) } } else { Expected::Text };
+            let expected = if is_number { Expected::Number(0..=i64::from(i32::MAX)) } else { Expected::Text };
             check_field("partition", partition, name, expected)?;
         }
-        check_field("offset", offset, OFFSET, Expected::Number { max })?;
+        check_field("offset", offset, OFFSET, Expected::Number(range.clone()))?;
     }
     Ok(true)
 }
@@ -60,10 +65,7 @@ pub fn check_changes(changes: &[SourceOffset], example: &Fields, max: i64) -> Re
 /// What the value of a field must be.
 enum Expected {
     Text,
-    /// An integer from 0 to `max`.
-    Number {
-        max: i64,
-    },
+    Number(RangeInclusive<i64>),
 }
 
 fn check_field(what: &str, fields: &Fields, name: &str, expected: Expected) -> Result<(), Failure> {
@@ -73,10 +75,11 @@ fn check_field(what: &str, fields: &Fields, name: &str, expected: Expected) -> R
         (Some(value), Expected::Text) => {
             format!("has an invalid value {value} for the '{name}' key, which must be a string")
         }
-        (Some(value), Expected::Number { max }) => {
+        (Some(value), Expected::Number(range)) => {
             let rule = match value.as_i64() {
-                Some(number) if (0..=max).contains(&number) => return Ok(()),
-                Some(_) if max == 0 => "; the only accepted value is 0",
+                Some(number) if range.contains(&number) => return Ok(()),
+                Some(_) if *range.end() == 0 => "; the only accepted value is 0",
+                Some(..0) if *range.start() == -1 => ", which cannot be less than -1",
                 Some(..0) => ", which cannot be negative",
                 _ => ", which must be an integer",
             };

@@ -6,7 +6,8 @@ use std::iter::successors;
 use klamm_connect_api::Settings;
 
 use crate::settings::{
-    IDENTITY_POLICY, POLICY, SEPARATES_INTERNAL_TOPICS, SEPARATOR, SOURCE_ALIAS, TARGET_ALIAS,
+    IDENTITY_POLICY, POLICY, SEPARATES_INTERNAL_TOPICS, SEPARATOR, SOURCE_ALIAS, STRIMZI_IDENTITY_POLICY,
+    TARGET_ALIAS,
 };
 
 /// The topic of heartbeats.
@@ -29,7 +30,8 @@ impl Policy {
         Policy {
             source: settings.text(&SOURCE_ALIAS).to_owned(),
             target: settings.text(&TARGET_ALIAS).to_owned(),
-            keeps_names: settings.is(&POLICY, IDENTITY_POLICY),
+            keeps_names: settings.is(&POLICY, IDENTITY_POLICY)
+                || settings.is(&POLICY, STRIMZI_IDENTITY_POLICY),
             separator: separator.to_owned(),
             internal_separator: internal_separator.to_owned(),
         }

@@ -69,7 +69,7 @@ impl SourceGroups {
             Ok(all) => all,
             Err(fault) if is_error(&fault, ErrorCode::GroupIdNotFound) => return Ok(Vec::new()),
             Err(fault) if is_error(&fault, ErrorCode::GroupAuthorizationFailed) => {
-                let remedy = "allow describing it, or add it to groups.exclude";
+                let remedy = "it cannot move to the target until describing it is allowed";
                 tracing::warn!("{}", failure(what(), &fault).remedy(remedy));
                 return Ok(Vec::new());
             }

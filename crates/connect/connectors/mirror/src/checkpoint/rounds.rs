@@ -3,14 +3,14 @@
 //! A round reads the new offset syncs and the ids of the copies, and then starts a read of each group's
 //! offsets. These are translated as they arrive. Commits have an interval of their own.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use klamm_client_core::{ClientFault, Cluster, ErrorCode};
-use klamm_connect_api::{Failure, Settings};
+use klamm_connect_api::{Failure, Settings, TopicPartition, Warnings};
 use tokio::time::Instant;
 
-use super::commit::commit;
+use super::commit::{GroupState, commit};
 use super::history::{History, TranslationInputs};
 use super::per_group::PerGroup;
 use super::plan::{GroupOffsets, SourceGroups};
@@ -51,12 +51,14 @@ pub struct Rounds {
     unread: BTreeSet<String>,
     /// The groups whose last read has failed.
     failing: BTreeSet<String>,
+    states: BTreeMap<String, GroupState>,
+    warnings: Warnings,
 }
 
 impl Rounds {
     /// # Errors
     /// A setting is invalid.
-    pub fn new(settings: &Settings) -> Result<Rounds, Failure> {
+    pub fn new(settings: &Settings, warnings: Warnings) -> Result<Rounds, Failure> {
         let policy = Policy::new(settings);
         let side = Side::with_syncs_topic(settings);
         let groups: Vec<String> = settings.list(&ASSIGNED_GROUPS).into_iter().map(str::to_owned).collect();
@@ -78,6 +80,8 @@ impl Rounds {
             writes: PerGroup::new(),
             unread: groups.iter().cloned().collect(),
             failing: BTreeSet::default(),
+            states: BTreeMap::new(),
+            warnings,
             policy,
             groups,
         })
@@ -182,10 +186,15 @@ impl Rounds {
         while let Some((group, offsets)) = next {
             match self.source.select(&group, offsets) {
                 Ok(offsets) => {
+                    let copies = offsets.iter().map(|(original, _)| {
+                        TopicPartition::new(self.policy.remote_topic(&original.topic), original.partition)
+                    });
+                    self.states.entry(group.clone()).or_default().partitions = copies.collect();
                     let inputs =
                         TranslationInputs { syncs: &self.syncs, copies: &self.copies, policy: &self.policy };
                     checkpoints.extend(self.history.translate(&group, offsets, &inputs));
                     self.failing.remove(&group);
+                    self.warn_of_unverified(&group);
                 }
                 Err(failure) => {
                     self.failing.insert(group.clone());
@@ -206,6 +215,23 @@ impl Rounds {
         Ok(checkpoints)
     }
 
+    /// Without the id of its copy, nothing shows whether a checkpoint still applies.
+    fn warn_of_unverified(&self, group: &str) {
+        let key = format!("group {group} is unverified");
+        let mut checkpoints = self.history.checkpoints(group);
+        let unverified = checkpoints.find(|last| last.copy_id.is_zero() && last.offsets.downstream > 0);
+        let Some(Checkpoint { partition, .. }) = unverified else {
+            self.warnings.clear(&key);
+            return;
+        };
+        let warning = format!(
+            "the checkpoint of the group {group} for {partition} comes from an offset sync without a topic id, such \
+             as one of Kafka's MirrorMaker. It may skip records if the copy was created again, or that task has \
+             ended while it repeated records; if so, reset the group to a time in the target before it reads there"
+        );
+        self.warnings.set(&key, warning);
+    }
+
     fn start_commits(&mut self) {
         for group in self.groups.clone() {
             if !self.unread.contains(&group) {
@@ -216,8 +242,12 @@ impl Rounds {
 
     fn start_commit(&mut self, group: &str) {
         let checkpoints = Vec::from_iter(self.history.checkpoints(group).cloned());
-        if self.commits.is_enabled() && !checkpoints.is_empty() {
-            self.writes.start(group, Box::pin(commit(self.target.clone(), group.to_owned(), checkpoints)));
+        let state = self.states.entry(group.to_owned()).or_default().clone();
+        let has_offsets = !checkpoints.is_empty() || !state.partitions.is_empty();
+        if self.commits.is_enabled() && has_offsets {
+            let request =
+                commit(self.target.clone(), group.to_owned(), checkpoints, state, self.warnings.clone());
+            self.writes.start(group, Box::pin(request));
         }
     }
 

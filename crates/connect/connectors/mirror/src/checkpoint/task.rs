@@ -50,12 +50,11 @@ impl Connector for MirrorCheckpoint {
 
     async fn alter_offsets(_: &Settings, _: &Context, changes: &[SourceOffset]) -> Result<bool, Failure> {
         let example = offsets::partition_for_checkpoints("", &TopicPartition::new("", 0));
-        let offset_max = 0;
-        offsets::check_changes(changes, &example, offset_max)
+        offsets::check_changes(changes, &example, 0..=0)
     }
 
     async fn open(settings: &Settings, context: &Context) -> Result<MirrorCheckpoint, Failure> {
-        let round = next_round(Box::new(Rounds::new(settings)?));
+        let round = next_round(Box::new(Rounds::new(settings, context.warnings.clone())?));
         let policy = Policy::new(settings);
         let topic = policy.checkpoints_topic();
         let sent = Instant::now();

@@ -2,7 +2,7 @@
 
 use klamm_connect_api::Setting;
 
-use super::rows::{java_class, patterns, removed, replication_factor};
+use super::rows::{java_class, older_name, patterns, replication_factor};
 
 pub const GROUPS: Setting =
     patterns("groups", ".*").doc("Regular expressions for the groups whose offsets are translated.");
@@ -38,5 +38,5 @@ pub const SETTINGS: &[Setting] = &[
     REPLICATION_FACTOR,
     ASSIGNED_GROUPS,
     java_class("group.filter.class", "org.apache.kafka.connect.mirror.DefaultGroupFilter"),
-    removed("groups.blacklist"),
+    older_name("groups.blacklist"),
 ];

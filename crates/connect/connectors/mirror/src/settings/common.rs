@@ -3,10 +3,12 @@
 use klamm_connect_api::settings::{Kind, Rule};
 use klamm_connect_api::{Importance, Setting};
 
-use super::rows::{java_class, patterns, removed};
+use super::rows::{java_class, older_name, patterns};
 
 const DEFAULT_POLICY: &str = "org.apache.kafka.connect.mirror.DefaultReplicationPolicy";
 pub const IDENTITY_POLICY: &str = "org.apache.kafka.connect.mirror.IdentityReplicationPolicy";
+/// Strimzi had this class before Kafka had its own.
+pub const STRIMZI_IDENTITY_POLICY: &str = "io.strimzi.kafka.connect.mirror.IdentityReplicationPolicy";
 const ONLY_FOR_CLUSTERS: &str =
     "clients use only its copies after source.cluster. and target.cluster., which the dedicated mode adds";
 const WORKER_PROVIDERS: &str = "only the providers in the worker's properties resolve placeholders";
@@ -26,7 +28,7 @@ pub const ADMIN_TIMEOUT: Setting = Setting::long("admin.timeout.ms")
     .doc("Maximum time for an administrative request with its retries.");
 pub const POLICY: Setting = Setting::new("replication.policy.class", Kind::Class)
     .default(DEFAULT_POLICY)
-    .supports(&[DEFAULT_POLICY, IDENTITY_POLICY])
+    .supports(&[DEFAULT_POLICY, IDENTITY_POLICY, STRIMZI_IDENTITY_POLICY])
     .doc("Whether the name of a copy begins with the source's alias, or is that of the original.");
 pub const SEPARATOR: Setting = Setting::string("replication.policy.separator")
     .default(".")
@@ -88,7 +90,7 @@ pub const SOURCE_AND_CHECKPOINT: &[Setting] = &[
     EMITS_SYNCS,
     TASK_INDEX,
     java_class("topic.filter.class", "org.apache.kafka.connect.mirror.DefaultTopicFilter"),
-    removed("topics.blacklist"),
+    older_name("topics.blacklist"),
     Setting::long("consumer.poll.timeout.ms")
         .default("1000")
         .no_effect("a poll returns as soon as there are records"),

@@ -13,10 +13,9 @@ pub const fn java_class(name: &'static str, default: &'static str) -> Setting {
     Setting::new(name, Kind::Class).default(default).unsupported().doc("Only the default class is built in.")
 }
 
-/// A filter that only Kafka 3 has. It is refused, because ignoring it, as Kafka 4 does, would copy what it
-/// excludes.
-pub const fn removed(name: &'static str) -> Setting {
-    Setting::list(name).unsupported().internal()
+/// The name that a filter `*.exclude` also has in Kafka 3. Ignoring it, as Kafka 4 does, would copy what it excludes.
+pub const fn older_name(name: &'static str) -> Setting {
+    Setting::list(name).rule(Rule::Pattern).internal()
 }
 
 /// The replication factor of an internal topic.

@@ -3,7 +3,7 @@
 use klamm_connect_api::Setting;
 use klamm_connect_api::settings::Rule;
 
-use super::rows::{java_class, patterns, removed, replication_factor};
+use super::rows::{java_class, older_name, patterns, replication_factor};
 
 pub const EXCLUDED_CONFIGS: Setting = patterns(
     "config.properties.exclude",
@@ -59,5 +59,5 @@ pub const SETTINGS: &[Setting] = &[
     ACLS_INTERVAL,
     ASSIGNED_PARTITIONS,
     java_class("config.property.filter.class", "org.apache.kafka.connect.mirror.DefaultConfigPropertyFilter"),
-    removed("config.properties.blacklist"),
+    older_name("config.properties.blacklist"),
 ];

@@ -212,6 +212,7 @@ impl Copier {
             self.last_offset = Some(offset);
             // `Batch::set_offset` would compare it with every other partition.
             batch.offsets.push(self.source_offset(offset, leader_epoch));
+            batch.offset_topics.push(self.remote_topic.clone());
         }
     }
 

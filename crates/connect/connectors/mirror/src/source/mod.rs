@@ -1,7 +1,7 @@
 //! Copies topics to the target cluster (Kafka: `MirrorSourceConnector`, `MirrorSourceTask`).
 //!
 //! - `selection`: which topics, settings and ACLs are copied
-//! - `plan`: the connector's periodic work; `topics`: its requests
+//! - `plan`: the connector's periodic work; `topics`: its requests; `readiness`: which copies get records
 //! - `task`: reads the source cluster; `copier`: the records and offsets of one partition
 //! - `deliveries`: the receipts of all partitions; `syncs`: which offset syncs of one are safe; `meter`: its metrics
 //! - `background`: writes the syncs, and publishes the metrics
@@ -11,6 +11,7 @@ pub mod copier;
 pub mod deliveries;
 mod meter;
 mod plan;
+mod readiness;
 pub mod selection;
 pub mod syncs;
 mod task;

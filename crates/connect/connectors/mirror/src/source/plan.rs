@@ -3,9 +3,11 @@
 
 use std::time::Duration;
 
-use klamm_connect_api::{Failure, Settings, Tasks};
+use klamm_connect_api::{Context, Failure, Settings, Tasks, Warnings};
 
-use super::topics::{PartitionCounts, Topics};
+use super::readiness::{PartitionCounts, Readiness, Refusals};
+use super::selection::is_routed;
+use super::topics::Topics;
 use crate::clients::{self, Side};
 use crate::planning::{Periodic, divide, wait_for_any};
 use crate::policy::Policy;
@@ -16,20 +18,28 @@ use crate::settings::source::{
 };
 use crate::settings::{EMITS_SYNCS, ENABLED};
 
-/// Maximum time until the next refresh after one that was incomplete.
+/// Maximum time until the next refresh after one that has failed.
 const RETRY: Duration = Duration::from_secs(60);
+/// Time between two checks of the copies. A task waits for a deleted copy until one of them finds it.
+const CHECK_INTERVAL: Duration = Duration::from_secs(30);
 
 struct Plan<'a> {
     topics: Topics,
     tasks: &'a Tasks,
-    refresh: Periodic,
+    warnings: &'a Warnings,
+    syncs_configs: bool,
+    /// If a transform chooses the topics, the records do not depend on the copies.
+    is_routed: bool,
+    readiness: Readiness,
+    /// The topics that have a warning.
+    waiting: Refusals,
     /// The topics that the tasks have; `None` at first.
     assigned: Option<PartitionCounts>,
 }
 
 /// # Errors
 /// A setting is invalid, or a cluster has not answered at the start.
-pub async fn plan(settings: &Settings, tasks: &Tasks) -> Result<(), Failure> {
+pub async fn plan(settings: &Settings, tasks: &Tasks, warnings: &Warnings) -> Result<(), Failure> {
     if !settings.flag(&ENABLED) {
         tasks.set(Vec::new());
         return Ok(());
@@ -37,25 +47,38 @@ pub async fn plan(settings: &Settings, tasks: &Tasks) -> Result<(), Failure> {
     if settings.flag(&EMITS_SYNCS) {
         create_syncs_topic(settings).await?;
     }
-    let refresh = Periodic::new(settings, &REFRESHES_TOPICS, &REFRESH_INTERVAL);
-    let mut plan = Plan { topics: Topics::new(settings)?, tasks, refresh, assigned: None };
-    // The first assignment counts as a refresh, so the next one is due after an interval.
-    plan.refresh.take_if_due();
-    plan.assign().await?;
+    let mut refresh = Periodic::new(settings, &REFRESHES_TOPICS, &REFRESH_INTERVAL);
     let mut configs = Periodic::new(settings, &SYNCS_CONFIGS, &CONFIGS_INTERVAL);
     let mut acls = Periodic::new(settings, &SYNCS_ACLS, &ACLS_INTERVAL);
-    while wait_for_any(&[&plan.refresh, &configs, &acls]).await {
-        if plan.refresh.take_if_due() {
-            let result = plan.assign().await;
+    let mut checks = Periodic::every(CHECK_INTERVAL);
+    let mut plan = Plan {
+        topics: Topics::new(settings, warnings.clone())?,
+        tasks,
+        warnings,
+        syncs_configs: configs.is_enabled(),
+        is_routed: is_routed(settings),
+        readiness: Readiness::default(),
+        waiting: Refusals::new(),
+        assigned: None,
+    };
+    // The first refresh includes this work, so it is next due after an interval.
+    for work in [&mut refresh, &mut configs, &mut checks] {
+        work.take_if_due();
+    }
+    plan.refresh().await?;
+    while wait_for_any(&[&refresh, &configs, &acls, &checks]).await {
+        if refresh.take_if_due() {
+            let result = plan.refresh().await;
             if result.is_err() {
-                plan.refresh.make_due_within(RETRY);
+                refresh.make_due_within(RETRY);
             }
             warn_of(result);
         }
-        if let Some(originals) = &plan.assigned
-            && configs.take_if_due()
-        {
-            warn_of(plan.topics.sync_configs(originals).await);
+        if checks.take_if_due() && (refresh.is_enabled() || !plan.waiting.is_empty()) {
+            warn_of(plan.prepare_copies().await);
+        }
+        if configs.take_if_due() {
+            warn_of(plan.sync_configs().await);
         }
         if acls.take_if_due() {
             warn_of(plan.topics.sync_acls().await);
@@ -65,26 +88,75 @@ pub async fn plan(settings: &Settings, tasks: &Tasks) -> Result<(), Failure> {
 }
 
 impl Plan<'_> {
-    /// Finds the originals, creates their copies, and divides their partitions into tasks.
-    ///
-    /// Partitions get a task even if their copies could not be created: a transform may send their records to
-    /// other topics, and otherwise the task's status shows what is missing.
-    async fn assign(&mut self) -> Result<(), Failure> {
-        let originals = self.topics.originals().await?;
-        let has_all_copies = self.topics.create_copies(&originals).await?;
-        if !has_all_copies {
-            self.refresh.make_due_within(RETRY);
+    async fn refresh(&mut self) -> Result<(), Failure> {
+        self.readiness.originals = self.topics.originals().await?;
+        self.prepare_copies().await
+    }
+
+    /// Creates the missing copies, and corrects the settings of those that get no records yet: someone else may
+    /// have created them.
+    async fn prepare_copies(&mut self) -> Result<(), Failure> {
+        let (copies, not_created) = self.topics.create_copies(&self.readiness.originals).await?;
+        if self.syncs_configs {
+            let ready = self.readiness.ready();
+            let mut unchecked = copies.clone();
+            unchecked.retain(|topic, _| !ready.contains_key(topic));
+            self.readiness.misconfigured = self.topics.sync_configs(&unchecked).await?;
         }
-        if self.assigned.as_ref() != Some(&originals) {
-            let mut partitions = Vec::new();
-            for (topic, &count) in &originals {
-                partitions.extend((0..count).map(|index| format!("{topic}-{index}")));
-            }
-            tracing::info!("copying {} partitions of {} topics", partitions.len(), originals.len());
-            self.tasks.set(divide(&partitions, self.tasks.max(), &ASSIGNED_PARTITIONS));
-            self.assigned = Some(originals);
-        }
+        self.readiness.copies = copies;
+        self.readiness.not_created = not_created;
+        self.assign();
         Ok(())
+    }
+
+    async fn sync_configs(&mut self) -> Result<(), Failure> {
+        self.readiness.misconfigured = self.topics.sync_configs(&self.readiness.copies).await?;
+        self.assign();
+        Ok(())
+    }
+
+    /// Divides the partitions that are ready into tasks, and reports the others.
+    fn assign(&mut self) {
+        self.report_waiting();
+        let ready = if self.is_routed { self.readiness.originals.clone() } else { self.readiness.ready() };
+        if self.assigned.as_ref() == Some(&ready) {
+            return;
+        }
+        let mut partitions = Vec::new();
+        for (topic, &count) in &ready {
+            partitions.extend((0..count).map(|index| format!("{topic}-{index}")));
+        }
+        tracing::info!("copying {} partitions of {} topics", partitions.len(), ready.len());
+        self.tasks.set(divide(&partitions, self.tasks.max(), &ASSIGNED_PARTITIONS));
+        self.assigned = Some(ready);
+    }
+
+    fn report_waiting(&mut self) {
+        let key = |topic: &str| format!("copy of {topic}");
+        let waiting = self.readiness.waiting();
+        for topic in self.waiting.keys().filter(|topic| !waiting.contains_key(*topic)) {
+            self.warnings.clear(&key(topic));
+        }
+        let effect = if self.is_routed { "go where the transforms send them" } else { "are not copied" };
+        for (topic, reason) in &waiting {
+            self.warnings.set(&key(topic), format_args!("records of {topic} {effect}: {reason}"));
+        }
+        self.waiting = waiting;
+    }
+}
+
+/// A worker's usual converter writes bytes as Base64 in JSON. That is no error, because consumers may expect it.
+pub fn warn_of_converters(context: &Context) {
+    for name in ["key.converter", "value.converter"] {
+        if let Some(class) = context.properties.get(name)
+            && !class.contains("ByteArray")
+        {
+            let warning = format!(
+                "{name} is {class}, so copies have other bytes than their originals; \
+                 org.apache.kafka.connect.converters.ByteArrayConverter keeps them"
+            );
+            context.warn(name, warning);
+        }
     }
 }
 

@@ -22,6 +22,9 @@ const DEFAULT_CONFIG: i8 = 5;
 /// `log.`.
 const AGE_LIMIT: &str = "message.timestamp.before.max.ms";
 
+/// The beginning of the settings that only Klamm's topics have.
+const OWN_PREFIX: &str = "klamm.";
+
 /// The filters of a source connector.
 pub struct Selection {
     pub policy: Policy,
@@ -31,6 +34,8 @@ pub struct Selection {
     /// Whether a copy gets no limit instead of the original's [`AGE_LIMIT`].
     lifts_age_limit: bool,
     copies_defaults: bool,
+    /// False since the target cluster has shown that it does not know the settings with [`OWN_PREFIX`].
+    copies_own_configs: bool,
 }
 
 impl Selection {
@@ -44,6 +49,7 @@ impl Selection {
             excluded_configs: Patterns::new(settings, &EXCLUDED_CONFIGS)?,
             lifts_age_limit: !settings.is_set(&EXCLUDED_CONFIGS),
             copies_defaults: settings.is(&DEFAULTS_FROM, "source"),
+            copies_own_configs: true,
         })
     }
 
@@ -53,6 +59,13 @@ impl Selection {
         let is_wanted =
             self.topics.selects(topic)? || (self.copies_heartbeats && self.policy.is_heartbeats(topic));
         Ok(is_wanted && !self.policy.is_internal(topic) && !self.policy.is_cycle(topic))
+    }
+
+    /// Takes the target's reason for refusing settings. Returns true if that is an unknown setting of Klamm, for the
+    /// first time. All of these are left out from now on, so the request is worth repeating.
+    pub fn learns_from(&mut self, refusal: &str) -> bool {
+        let is_unknown = refusal.contains(OWN_PREFIX) && refusal.to_ascii_lowercase().contains("unknown");
+        is_unknown && std::mem::replace(&mut self.copies_own_configs, false)
     }
 
     /// The changes that give a copy the settings of its original. For a new copy, `copy` is empty.
@@ -68,7 +81,8 @@ impl Selection {
         for config in original {
             let is_local =
                 config.read_only || config.is_sensitive || config.config_source == STATIC_BROKER_CONFIG;
-            if is_local || self.excluded_configs.matches(&config.name)? {
+            let is_unknown = !self.copies_own_configs && config.name.starts_with(OWN_PREFIX);
+            if is_local || is_unknown || self.excluded_configs.matches(&config.name)? {
                 continue;
             }
             let wanted = self.value_for_copy(config);
@@ -112,4 +126,11 @@ impl Selection {
         acl.pattern.name = self.policy.remote_topic(&acl.pattern.name);
         Ok(Some(acl))
     }
+}
+
+/// Whether a transform chooses the topics, so that the connector does not know them.
+pub fn is_routed(settings: &Settings) -> bool {
+    let given = |name: &str| settings.properties().get(name).map_or("", |value| value.trim());
+    let is_router = |alias: &str| given(&format!("transforms.{}.type", alias.trim())).contains("Router");
+    given("transforms").split(',').any(is_router)
 }

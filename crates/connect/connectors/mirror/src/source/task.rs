@@ -11,13 +11,15 @@ use klamm_client_core::runtime::now_ms;
 use klamm_client_core::{ClientFault, Consumer, ErrorCode};
 use klamm_connect_api::{
     Batch, Connector, Context, Failure, Fields, Problem, Receipt, Setting, Settings, Source, SourceOffset,
-    Tasks, TopicPartition,
+    Tasks, TopicPartition, Warnings,
 };
 use tokio::time::Instant;
 
 use super::background::Background;
 use super::copier::{Copier, Shared};
 use super::deliveries::{Deliveries, RecordHandling};
+use super::plan::{plan, warn_of_converters};
+use super::selection::is_routed;
 use super::syncs::OtherWriters;
 use crate::clients::{self, ClientConfig, ClientKind, Side};
 use crate::offsets;
@@ -30,11 +32,11 @@ use crate::settings::{EMITS_SYNCS, ENABLED};
 
 /// Time between two checks of the source cluster.
 const TICK: Duration = Duration::from_secs(1);
-/// Minimum time between two warnings about missing rights.
-const WARNING_PAUSE: Duration = Duration::from_secs(60);
+/// The warning about missing rights ends after this time without a refusal.
+const REFUSAL_MEMORY: Duration = Duration::from_secs(600);
+const RIGHTS_WARNING: &str = "rights";
 const CANNOT_READ: &str = "cannot read the source cluster";
-const HOW_TO_CONTINUE: &str =
-    "the task stops because auto.offset.reset is none, so change that setting or the connector's offsets";
+const HOW_TO_CONTINUE: &str = "the task stops because auto.offset.reset is none; earliest accepts the loss, and copies all that is left";
 
 /// A task of the source connector.
 pub struct MirrorSource {
@@ -49,7 +51,9 @@ pub struct MirrorSource {
     /// has failed or was cancelled.
     is_in_step: bool,
     ticks: Periodic,
-    warnings: Periodic,
+    warnings: Warnings,
+    /// When the source cluster has last refused a read, while that has a warning.
+    refused: Option<Instant>,
     /// The time of the last tick at which the source cluster was reachable.
     reached: Instant,
     /// The offsets of partitions that begin at a time or at their end. The first poll returns them.
@@ -72,19 +76,34 @@ impl Connector for MirrorSource {
         problems
     }
 
-    async fn probe(settings: &Settings, _: &Context) -> Vec<Problem> {
+    fn warnings(settings: &Settings) -> Vec<Problem> {
+        if Self::supports_exactly_once(settings) {
+            return Vec::new();
+        }
+        let name = "source.consumer.isolation.level".to_owned();
+        let message =
+            format!("aborted records become ordinary ones in the copies; set {name}=read_committed");
+        vec![Problem { name, message }]
+    }
+
+    async fn probe(settings: &Settings, context: &Context) -> Vec<Problem> {
+        warn_of_converters(context);
         clients::problems(settings, &used_clients(settings), |client| client.probe())
     }
 
     async fn alter_offsets(_: &Settings, _: &Context, changes: &[SourceOffset]) -> Result<bool, Failure> {
         let example = offsets::partition_for_records("", &TopicPartition::new("", 0));
-        offsets::check_changes(changes, &example, i64::MAX)
+        // An offset is that of the last copied record, so -1 begins at record 0.
+        offsets::check_changes(changes, &example, -1..=i64::MAX)
     }
 
     async fn open(settings: &Settings, context: &Context) -> Result<MirrorSource, Failure> {
         let policy = Policy::new(settings);
         let handling = handling(settings, context);
-        let partitions = assigned_partitions(settings)?;
+        let mut partitions = assigned_partitions(settings)?;
+        partitions.retain(|original| {
+            !context.stopped_topics.contains(&Arc::<str>::from(policy.remote_topic(&original.topic)))
+        });
         let mut copiers = BTreeMap::new();
         for (slot, partition) in partitions.iter().enumerate() {
             copiers.insert(partition.clone(), Copier::new(&policy, partition, slot));
@@ -102,7 +121,8 @@ impl Connector for MirrorSource {
             sent: Instant::now(),
             is_in_step: true,
             ticks: Periodic::every(TICK),
-            warnings: Periodic::every(WARNING_PAUSE),
+            warnings: context.warnings.clone(),
+            refused: None,
             reached: Instant::now(),
             first_offsets: Vec::new(),
         };
@@ -120,14 +140,19 @@ impl Connector for MirrorSource {
 
 impl Source for MirrorSource {
     fn supports_exactly_once(settings: &Settings) -> bool {
-        consumer_config(settings).get("isolation.level") == Some("read_committed")
+        consumer_config(settings).get("isolation.level") != Some("read_uncommitted")
     }
 
-    async fn plan(settings: &Settings, _: &Context, tasks: &Tasks) -> Result<(), Failure> {
-        super::plan::plan(settings, tasks).await
+    async fn plan(settings: &Settings, context: &Context, tasks: &Tasks) -> Result<(), Failure> {
+        warn_of_converters(context);
+        plan(settings, tasks, &context.warnings).await
     }
 
     async fn poll(&mut self, batch: &mut Batch) -> Result<(), Failure> {
+        if self.copiers.is_empty() {
+            tokio::time::sleep(Batch::WAIT).await;
+            return Ok(());
+        }
         if !self.first_offsets.is_empty() {
             batch.offsets.append(&mut self.first_offsets);
             return Ok(());
@@ -281,7 +306,7 @@ impl MirrorSource {
         let truncated_from = copier.truncated_from(offset);
         copier.copy(taken, &mut self.shared, &mut self.deliveries.lock(), batch);
         let Some(last) = truncated_from else { return Ok(()) };
-        self.report_loss(&format!(
+        self.report_loss(&partition, &format!(
             "{partition} was truncated in the source cluster: offset {offset} follows offset {last}, so the copy has \
              records that the original has lost"
         ))
@@ -294,6 +319,9 @@ impl MirrorSource {
             self.restarts_in_new_topic(&partition)?;
         }
         self.note_positions();
+        if self.refused.take_if(|refused| refused.elapsed() > REFUSAL_MEMORY).is_some() {
+            self.warnings.clear(RIGHTS_WARNING);
+        }
         // Without this check, the consumer would try for ever, while the task's status shows nothing.
         let cluster = self.consumer.cluster();
         match cluster.unreachable() {
@@ -328,7 +356,7 @@ impl MirrorSource {
         if !copier.is_created_again(topic.id) {
             return Ok(false);
         }
-        self.report_loss(&format!(
+        self.report_loss(partition, &format!(
             "the topic of {partition} was deleted and created again in the source cluster, so its last records may be \
              missing in the copy"
         ))?;
@@ -345,7 +373,7 @@ impl MirrorSource {
         if let Some(copier) = self.copiers.get_mut(partition) {
             copier.begin_again();
         }
-        self.report_loss(&format!(
+        self.report_loss(partition, &format!(
             "{partition} has no offset {offset} in the source cluster: records were deleted before they were copied, or \
              the log was truncated"
         ))?;
@@ -353,13 +381,14 @@ impl MirrorSource {
     }
 
     /// `auto.offset.reset` decides whether the task continues after a loss.
-    fn report_loss(&self, loss: &str) -> Result<(), Failure> {
+    fn report_loss(&self, partition: &TopicPartition, loss: &str) -> Result<(), Failure> {
         if self.consumer.reset().is_none() {
             return Err(Failure::fatal(loss).remedy(HOW_TO_CONTINUE));
         }
         tracing::error!(
             "{loss}. Copying continues; with source.consumer.auto.offset.reset=none, the task would stop"
         );
+        self.warnings.set(&format!("lost in {partition}"), loss);
         Ok(())
     }
 
@@ -369,12 +398,9 @@ impl MirrorSource {
         match fault.error_code() {
             Some(ErrorCode::OffsetOutOfRange) => Err(failure.remedy(HOW_TO_CONTINUE)),
             Some(ErrorCode::TopicAuthorizationFailed) => {
-                if self.warnings.take_if_due() {
-                    tracing::error!(
-                        "{}",
-                        failure.remedy("allow reading, or add the topic to topics.exclude")
-                    );
-                }
+                self.warnings
+                    .set(RIGHTS_WARNING, failure.remedy("the topic is not copied until reading is allowed"));
+                self.refused = Some(Instant::now());
                 Ok(())
             }
             _ => Err(failure),
@@ -393,12 +419,7 @@ fn handling(settings: &Settings, context: &Context) -> RecordHandling {
     } else {
         OtherWriters::Counted
     };
-    let is_router = |alias: &str| given(&format!("transforms.{}.type", alias.trim())).contains("Router");
-    RecordHandling {
-        others,
-        is_routed: given("transforms").split(',').any(is_router),
-        has_syncs: settings.flag(&EMITS_SYNCS),
-    }
+    RecordHandling { others, is_routed: is_routed(settings), has_syncs: settings.flag(&EMITS_SYNCS) }
 }
 
 fn consumer_config(settings: &Settings) -> ClientConfig<'_> {

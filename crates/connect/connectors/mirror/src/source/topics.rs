@@ -1,6 +1,6 @@
 //! The requests that find topics in the source cluster, and give them copies with their settings and ACLs.
 //!
-//! A refusal that concerns one topic is logged, so that it does not hold up the others.
+//! A refusal that concerns one topic is returned with its name, so that it does not hold up the others.
 
 use std::collections::BTreeMap;
 
@@ -10,15 +10,19 @@ use klamm_client_core::admin::topics::{
     CreatePartitionsTopic, create_partitions, create_topics, describe_topics, list_topics,
 };
 use klamm_client_core::{ClientFault, Cluster, ErrorCode};
-use klamm_connect_api::{Failure, Settings};
+use klamm_connect_api::{Failure, Settings, Warnings};
 
+use super::readiness::{PartitionCounts, Refusals};
 use super::selection::{Selection, TopicConfig};
 use crate::clients::{self, Side};
 use crate::requests::{RESPONSE_PARTITIONS_MAX, failure, is_error, new_topic};
 use crate::settings::source::REPLICATION_FACTOR;
 
-/// The number of partitions of each topic.
-pub type PartitionCounts = BTreeMap<String, i32>;
+const SETTINGS_REMEDY: &str = "let the target accept these settings; if the copy can do without one, append its name \
+                               to the default of config.properties.exclude";
+
+/// The settings of each topic, or why they cannot be read.
+type Configs = BTreeMap<String, Result<Vec<TopicConfig>, String>>;
 
 /// The topics of both clusters.
 pub struct Topics {
@@ -26,17 +30,19 @@ pub struct Topics {
     target: Cluster,
     selection: Selection,
     replication_factor: i64,
+    warnings: Warnings,
 }
 
 impl Topics {
     /// # Errors
     /// A setting is invalid.
-    pub fn new(settings: &Settings) -> Result<Topics, Failure> {
+    pub fn new(settings: &Settings, warnings: Warnings) -> Result<Topics, Failure> {
         Ok(Topics {
             source: clients::admin(settings, Side::Source, "replication-source-admin")?,
             target: clients::admin(settings, Side::Target, "replication-target-admin")?,
             selection: Selection::new(settings)?,
             replication_factor: settings.number(&REPLICATION_FACTOR),
+            warnings,
         })
     }
 
@@ -57,119 +63,182 @@ impl Topics {
         partition_counts(&self.source, &names, Side::Source).await
     }
 
-    /// Creates the missing copies and partitions. Returns whether the target cluster has all of them now.
+    /// Creates the missing copies and partitions. Returns those that exist now and the refusals, both by the names
+    /// of the originals.
     ///
     /// # Errors
     /// A cluster has not answered.
-    pub async fn create_copies(&self, originals: &PartitionCounts) -> Result<bool, Failure> {
-        let copies = partition_counts(&self.target, &self.remote_topics(originals), Side::Target).await?;
-        let mut missing = PartitionCounts::new();
-        let mut smaller = Vec::new();
-        for (topic, &count) in originals {
-            let name = self.selection.policy.remote_topic(topic);
-            match copies.get(&name) {
-                None => {
-                    missing.insert(topic.clone(), count);
-                }
-                Some(&copy_count) if copy_count < count => {
-                    smaller.push(CreatePartitionsTopic { name, count, assignments: None })
-                }
-                Some(_) => {}
+    pub async fn create_copies(
+        &mut self,
+        originals: &PartitionCounts,
+    ) -> Result<(PartitionCounts, Refusals), Failure> {
+        let existing = partition_counts(&self.target, &self.remote_topics(originals), Side::Target).await?;
+        let mut copies = PartitionCounts::new();
+        for topic in originals.keys() {
+            if let Some(&count) = existing.get(&self.selection.policy.remote_topic(topic)) {
+                copies.insert(topic.clone(), count);
             }
         }
-        let has_topics = missing.is_empty() || self.add_topics(&missing).await?;
-        let has_partitions = smaller.is_empty() || self.add_partitions(smaller).await?;
-        Ok(has_topics && has_partitions)
+        let mut refusals = self.add_topics(originals, &mut copies).await?;
+        if self.learns_from(&refusals) {
+            refusals = self.add_topics(originals, &mut copies).await?;
+        }
+        refusals.extend(self.add_partitions(originals, &mut copies).await?);
+        Ok((copies, refusals))
     }
 
     fn remote_topics(&self, originals: &PartitionCounts) -> Vec<String> {
         originals.keys().map(|topic| self.selection.policy.remote_topic(topic)).collect()
     }
 
-    /// Creates the copies of these originals. Returns whether all are created.
-    async fn add_topics(&self, missing: &PartitionCounts) -> Result<bool, Failure> {
-        let original_configs = configs(&self.source, missing.keys().cloned().collect(), Side::Source).await?;
+    /// See [`Selection::learns_from`].
+    fn learns_from(&mut self, refusals: &Refusals) -> bool {
+        let has_learnt = refusals.values().any(|refusal| self.selection.learns_from(refusal));
+        if has_learnt {
+            self.warnings.set(
+                "settings of Klamm",
+                "the target cluster does not know the settings klamm.* of some originals, so copies get only the others",
+            );
+        }
+        has_learnt
+    }
+
+    /// Creates the topics that `copies` lacks, and adds them to it.
+    async fn add_topics(
+        &self,
+        originals: &PartitionCounts,
+        copies: &mut PartitionCounts,
+    ) -> Result<Refusals, Failure> {
+        let missing = originals.keys().filter(|topic| !copies.contains_key(*topic)).cloned().collect();
+        let mut refusals = Refusals::new();
         let mut topics = Vec::new();
-        for (topic, original) in original_configs {
-            let changes = self.selection.config_changes(&original, &[])?;
-            let values =
-                changes.into_iter().filter_map(|change| Some((change.name, change.value?))).collect();
-            let name = self.selection.policy.remote_topic(&topic);
-            if let Some(&count) = missing.get(&topic) {
-                topics.push(new_topic(&name, count, self.replication_factor, values));
+        for (topic, original) in configs(&self.source, missing, Side::Source).await? {
+            let Some(&count) = originals.get(&topic) else { continue };
+            match original {
+                Ok(original) => {
+                    let changes = self.selection.config_changes(&original, &[])?;
+                    let values =
+                        changes.into_iter().filter_map(|change| Some((change.name, change.value?))).collect();
+                    let name = self.selection.policy.remote_topic(&topic);
+                    topics.push(new_topic(&name, count, self.replication_factor, values));
+                }
+                Err(reason) => {
+                    refusals.insert(topic, reason);
+                }
             }
         }
-        // An original whose settings cannot be read gets no copy yet.
-        let mut is_complete = topics.len() == missing.len();
+        if topics.is_empty() {
+            return Ok(refusals);
+        }
         let validate_only = false;
         let results = create_topics(&self.target, topics, validate_only).await;
         let results =
             results.map_err(|fault| failure("cannot create topics in the target cluster", &fault))?;
-        for (topic, result) in results {
-            match result {
-                Ok(_) => tracing::info!("created the topic {topic} in the target cluster"),
-                Err(fault) => {
-                    is_complete = false;
-                    let what = format!("cannot create the topic {topic} in the target cluster");
-                    let remedy =
-                        "check replication.factor, config.properties.exclude and the connector's rights";
-                    tracing::error!("{}", failure(what, &fault).remedy(remedy));
+        for (topic, &count) in originals {
+            let name = self.selection.policy.remote_topic(topic);
+            match results.get(&name) {
+                None => {}
+                Some(Ok(_)) => {
+                    tracing::info!("created the topic {name} in the target cluster");
+                    copies.insert(topic.clone(), count);
+                }
+                Some(Err(fault)) => {
+                    refusals.insert(topic.clone(), refusal(&format!("create the topic {name}"), fault));
                 }
             }
         }
-        Ok(is_complete)
+        Ok(refusals)
     }
 
-    /// Returns whether all topics have got their partitions.
-    async fn add_partitions(&self, topics: Vec<CreatePartitionsTopic>) -> Result<bool, Failure> {
+    /// Creates the partitions that the topics in `copies` lack, and adds them to it.
+    async fn add_partitions(
+        &self,
+        originals: &PartitionCounts,
+        copies: &mut PartitionCounts,
+    ) -> Result<Refusals, Failure> {
+        let mut refusals = Refusals::new();
+        let mut topics = Vec::new();
+        for (topic, &count) in originals {
+            if copies.get(topic).is_some_and(|copy_count| *copy_count < count) {
+                let name = self.selection.policy.remote_topic(topic);
+                topics.push(CreatePartitionsTopic { name, count, assignments: None });
+            }
+        }
+        if topics.is_empty() {
+            return Ok(refusals);
+        }
         let validate_only = false;
         let results = create_partitions(&self.target, topics, validate_only).await;
         let results =
             results.map_err(|fault| failure("cannot add partitions in the target cluster", &fault))?;
-        for (topic, result) in &results {
-            match result {
-                Ok(()) => tracing::info!("added partitions to the topic {topic} in the target cluster"),
-                Err(fault) => {
-                    tracing::error!("cannot add partitions to {topic} in the target cluster: {fault}")
+        for (topic, &count) in originals {
+            let name = self.selection.policy.remote_topic(topic);
+            match results.get(&name) {
+                None => {}
+                Some(Ok(())) => {
+                    tracing::info!("added partitions to the topic {name} in the target cluster");
+                    copies.insert(topic.clone(), count);
+                }
+                Some(Err(fault)) => {
+                    refusals.insert(topic.clone(), refusal(&format!("add partitions to {name}"), fault));
                 }
             }
         }
-        Ok(results.values().all(Result::is_ok))
+        Ok(refusals)
     }
 
-    /// Changes the settings of copies that differ from those of their originals.
+    /// Changes the settings of copies that differ from those of their originals. Returns the originals whose copies
+    /// may still differ.
     ///
     /// # Errors
     /// A cluster has not answered.
-    pub async fn sync_configs(&self, originals: &PartitionCounts) -> Result<(), Failure> {
+    pub async fn sync_configs(&mut self, originals: &PartitionCounts) -> Result<Refusals, Failure> {
+        let refusals = self.change_configs(originals).await?;
+        if self.learns_from(&refusals) { self.change_configs(originals).await } else { Ok(refusals) }
+    }
+
+    async fn change_configs(&self, originals: &PartitionCounts) -> Result<Refusals, Failure> {
         let copies = configs(&self.target, self.remote_topics(originals), Side::Target).await?;
         let original_configs =
             configs(&self.source, originals.keys().cloned().collect(), Side::Source).await?;
+        let mut refusals = Refusals::new();
         let mut changes = BTreeMap::new();
-        for (topic, original) in original_configs {
-            let name = self.selection.policy.remote_topic(&topic);
+        for (topic, original) in &original_configs {
+            let name = self.selection.policy.remote_topic(topic);
             let Some(copy) = copies.get(&name) else { continue };
-            let topic_changes = self.selection.config_changes(&original, copy)?;
-            if !topic_changes.is_empty() {
-                changes.insert(Resource { kind: ResourceType::Topic, name }, topic_changes);
-            }
-        }
-        if changes.is_empty() {
-            return Ok(());
-        }
-        let validate_only = false;
-        let results = alter_configs(&self.target, changes, validate_only).await;
-        let results =
-            results.map_err(|fault| failure("cannot change settings in the target cluster", &fault))?;
-        for (Resource { name, .. }, result) in results {
-            match result {
-                Ok(()) => tracing::info!("changed the settings of the topic {name} in the target cluster"),
-                Err(fault) => {
-                    tracing::warn!("cannot change the settings of {name} in the target cluster: {fault}")
+            match (original, copy) {
+                (Ok(original), Ok(copy)) => {
+                    let topic_changes = self.selection.config_changes(original, copy)?;
+                    if !topic_changes.is_empty() {
+                        changes.insert(Resource { kind: ResourceType::Topic, name }, topic_changes);
+                    }
+                }
+                (Err(reason), _) | (_, Err(reason)) => {
+                    refusals.insert(topic.clone(), reason.clone());
                 }
             }
         }
-        Ok(())
+        if changes.is_empty() {
+            return Ok(refusals);
+        }
+        let validate_only = false;
+        let results = alter_configs(&self.target, changes, validate_only).await;
+        let failed = |fault: &ClientFault| failure("cannot change settings in the target cluster", fault);
+        let results = results.map_err(|fault| failed(&fault))?;
+        for topic in originals.keys() {
+            let name = self.selection.policy.remote_topic(topic);
+            match results.get(&Resource { kind: ResourceType::Topic, name: name.clone() }) {
+                None => {}
+                Some(Ok(())) => {
+                    tracing::info!("changed the settings of the topic {name} in the target cluster")
+                }
+                Some(Err(fault)) if fault.is_retriable() => return Err(failed(fault)),
+                Some(Err(fault)) => {
+                    refusals.insert(topic.clone(), refusal(&format!("change the settings of {name}"), fault));
+                }
+            }
+        }
+        Ok(refusals)
     }
 
     /// Adds the ACLs of the originals to their copies. A source cluster without an authorizer has none.
@@ -200,6 +269,18 @@ impl Topics {
     }
 }
 
+/// The cause and the remedy for a request about one copy.
+fn refusal(request: &str, fault: &ClientFault) -> String {
+    let remedy = match fault.error_code() {
+        Some(ErrorCode::InvalidConfig | ErrorCode::PolicyViolation) => SETTINGS_REMEDY,
+        Some(ErrorCode::InvalidReplicationFactor) => {
+            "check replication.factor and the number of running brokers"
+        }
+        _ => "check the connector's rights, or do that yourself",
+    };
+    failure(format_args!("cannot {request} in the target cluster"), fault).remedy(remedy).message
+}
+
 /// Asks for the numbers of partitions. Leaves out the topics that do not exist, or that the client may not
 /// see.
 async fn partition_counts(
@@ -227,12 +308,8 @@ async fn partition_counts(
     Ok(counts)
 }
 
-/// Asks for the settings of topics. Leaves out the topics whose settings cannot be read.
-async fn configs(
-    cluster: &Cluster,
-    names: Vec<String>,
-    side: Side,
-) -> Result<BTreeMap<String, Vec<TopicConfig>>, Failure> {
+/// Asks for the settings of topics. Leaves out the topics that do not exist.
+async fn configs(cluster: &Cluster, names: Vec<String>, side: Side) -> Result<Configs, Failure> {
     let mut configs = BTreeMap::new();
     let side = side.name();
     if names.is_empty() {
@@ -246,11 +323,13 @@ async fn configs(
     for (Resource { name, .. }, found) in described.map_err(failed)? {
         match found {
             Ok(found) => {
-                configs.insert(name, found);
+                configs.insert(name, Ok(found));
             }
             Err(fault) if is_error(&fault, ErrorCode::UnknownTopicOrPartition) => {}
+            Err(fault) if fault.is_retriable() => return Err(failed(fault)),
             Err(fault) => {
-                tracing::warn!("cannot read the settings of the topic {name} in the {side} cluster: {fault}")
+                let what = format!("cannot read the settings of the topic {name} in the {side} cluster");
+                configs.insert(name, Err(failure(what, &fault).remedy("allow DESCRIBE_CONFIGS").message));
             }
         }
     }

@@ -70,7 +70,7 @@ async fn read_committed_leaves_out_aborted_records() {
         };
         ended.expect("ended");
     }
-    let mut task: MirrorSource = worker.start(&[("source.consumer.isolation.level", "read_committed")]).await;
+    let mut task: MirrorSource = worker.start(&[]).await;
     worker.copy(&mut task, 2).await;
     assert_eq!(worker.target.numbers(&copy).await, [0, 2]);
 }

@@ -266,3 +266,30 @@ fn acls_of_copies_do_not_allow_writing() {
     assert_eq!(remote("t", PatternType::Prefixed, allow, Operation::Read), None);
     assert_eq!(remote("B.t", literal, allow, Operation::Read), None);
 }
+
+#[test]
+fn a_copy_in_kafka_gets_all_settings_but_those_of_klamm() {
+    let original = ["cleanup.policy", "klamm.durability"].map(|name| TopicConfig {
+        name: name.to_owned(),
+        value: Some("x".to_owned()),
+        config_source: 1,
+        ..TopicConfig::default()
+    });
+    let mut selection = selection(&[]);
+    assert!(!selection.learns_from("Invalid value x for configuration klamm.durability"));
+    assert_eq!(selection.config_changes(&original, &[]).expect("simple patterns").len(), 2);
+    let refusal = "Unknown topic config name: klamm.durability";
+    assert_eq!([selection.learns_from(refusal), selection.learns_from(refusal)], [true, false]);
+    let changes = selection.config_changes(&original, &[]).expect("simple patterns");
+    assert_eq!(Vec::from_iter(changes.into_iter().map(|change| change.name)), ["cleanup.policy"]);
+}
+
+#[test]
+fn older_names_of_filters_and_policies_apply() {
+    let copied =
+        |pairs: &[(&str, &str)]| ["a", "b", "c"].map(|topic| selection(pairs).copies(topic) == Ok(true));
+    assert_eq!(copied(&[("topics.blacklist", "a")]), [false, true, true]);
+    assert_eq!(copied(&[("topics.blacklist", "a"), ("topics.exclude", "b")]), [false, false, true]);
+    let policy = ("replication.policy.class", "io.strimzi.kafka.connect.mirror.IdentityReplicationPolicy");
+    assert_eq!(selection(&[policy]).policy.remote_topic("t"), "t");
+}

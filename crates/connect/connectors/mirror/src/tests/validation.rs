@@ -56,8 +56,7 @@ fn invalid_properties_of_clients_and_patterns_are_refused() {
         ("admin.request.timeout.ms", "soon"),
         ("target.cluster.bootstrap.servers", "no-port"),
         ("topics", "a,("),
-        ("topics.blacklist", "secret"),
-        ("exactly.once.support", "required"),
+        ("topics.blacklist", "("),
     ] {
         assert_eq!(refused::<MirrorSource>(&[(name, value)]), [name]);
     }
@@ -84,10 +83,15 @@ fn exactly_once_needs_read_committed_in_the_source_cluster() {
     let supports = |pairs: &[(&str, &str)]| {
         MirrorSource::supports_exactly_once(&settings(MirrorSource::SETTINGS, pairs))
     };
-    assert!(supports(&[("consumer.isolation.level", "read_committed")]));
-    assert!(supports(&[("source.consumer.isolation.level", "read_committed")]));
-    assert!(!supports(&[("target.consumer.isolation.level", "read_committed")]));
-    assert!(!supports(&[("source.cluster.isolation.level", "read_committed")]));
+    let uncommitted = ("source.consumer.isolation.level", "read_uncommitted");
+    assert!(supports(&[]));
+    assert!(supports(&[("target.consumer.isolation.level", "read_uncommitted")]));
+    assert!(!supports(&[("consumer.isolation.level", "read_uncommitted")]));
+    assert!(!supports(&[uncommitted]));
+    assert_eq!(
+        refused::<MirrorSource>(&[uncommitted, ("exactly.once.support", "required")]),
+        ["exactly.once.support"]
+    );
 }
 
 #[tokio::test]
@@ -119,6 +123,7 @@ async fn changed_offsets_need_the_fields_of_their_connector() {
         offsets::partition_for_checkpoints("g", &partition),
     );
     assert_eq!(altered::<MirrorSource>(&records, Some(7)).await, Ok(true));
+    assert_eq!(altered::<MirrorSource>(&records, Some(-1)).await, Ok(true));
     assert_eq!(altered::<MirrorSource>(&checkpoints, None).await, Ok(true));
     assert_eq!(altered::<MirrorCheckpoint>(&checkpoints, Some(0)).await, Ok(true));
     assert_eq!(
@@ -128,8 +133,8 @@ async fn changed_offsets_need_the_fields_of_their_connector() {
     let textual = Fields::default().with("cluster", "A").with("partition", "1");
     for (result, end) in [
         (
-            altered::<MirrorSource>(&records, Some(-1)).await,
-            "-1 for the 'offset' key, which cannot be negative",
+            altered::<MirrorSource>(&records, Some(-2)).await,
+            "-2 for the 'offset' key, which cannot be less than -1",
         ),
         (
             altered::<MirrorSource>(&checkpoints, Some(1)).await,
