@@ -9,7 +9,7 @@ use klamm_connect_api::{
 use super::column::Cell;
 use super::description::{Description, Relation};
 use super::notices::Notices;
-use super::source::{SourceBlock, Stamp};
+use super::source::{MARKER_INDEX, SourceBlock, Stamp};
 use super::table::Table;
 use super::transactions::Transactions;
 use crate::offset::Lsn;
@@ -17,7 +17,7 @@ use crate::settings::Options;
 use crate::settings::supported::{HEADERS, TOPIC_PREFIX};
 
 /// The position of the field `source` in an envelope.
-pub const SOURCE_INDEX: usize = 2;
+const SOURCE_INDEX: usize = 2;
 /// The position of the field `transaction` in an envelope.
 const TRANSACTION_INDEX: usize = 3;
 
@@ -83,6 +83,36 @@ impl Events {
     pub fn read(&mut self, table: &Table, row: &[Cell<'_>], stamp: &Stamp) -> Result<Record, Failure> {
         let (key, after) = table.read(row, None)?;
         Ok(self.record(table, Change::new(Operation::Read, key, Value::Null, after), stamp))
+    }
+
+    /// The record of a row of an incremental snapshot.
+    pub fn read_incremental(
+        &mut self,
+        table: &Table,
+        row: &[Cell<'_>],
+        stamp: &Stamp,
+    ) -> Result<Record, Failure> {
+        let mut record = self.read(table, row, stamp)?;
+        set_marker(&mut record, "incremental".into());
+        Ok(record)
+    }
+
+    /// Makes the fields optional in which a change has NULL. `NOT NULL` comes from the present catalog, which
+    /// can be newer than the change.
+    pub fn allow_nulls(
+        &self,
+        table: &mut Table,
+        old: Option<&[Cell<'_>]>,
+        new: Option<&[Cell<'_>]>,
+    ) -> Result<(), Failure> {
+        // An old row that has only the replica identity says nothing about the other columns.
+        let old = old.filter(|_| !table.relation.has_identity_index());
+        for row in [old, new].into_iter().flatten() {
+            if table.has_null_in_required_field(row) {
+                table.allow_nulls(row, blocks(&self.source, &self.transactions))?;
+            }
+        }
+        Ok(())
     }
 
     /// Adds the records of an insert, update or delete. Returns the number of events that it counts as in the
@@ -211,6 +241,21 @@ impl Events {
 
     pub fn heartbeat(&self, now_ns: i64) -> Record {
         self.notices.heartbeat(now_ns)
+    }
+}
+
+/// For validation: sets the warnings about the columns of a table, and fails if it could have no records.
+pub fn inspect(relation: Relation, description: &Description, options: &Options) -> Result<(), Failure> {
+    let blocks = blocks(&SourceBlock::new(options), &Transactions::new(options));
+    Table::new(relation, description, options, blocks)?.check_avro_names(options)
+}
+
+/// Sets the field `source.snapshot`.
+pub fn set_marker(record: &mut Record, marker: Value) {
+    if let Value::Struct(envelope) = &mut record.value.value
+        && let Value::Struct(source) = &mut envelope.values_mut()[SOURCE_INDEX]
+    {
+        source.values_mut()[MARKER_INDEX] = marker;
     }
 }
 

@@ -1,12 +1,16 @@
-//! A column as a field: its schema, and its value in a row (Debezium: `TableSchemaBuilder`).
+//! The value of a column in a row, and the warnings where it differs from that in the table.
+
+use std::rc::Rc;
 
 use klamm_connect_api::{Failure, Field, Value};
 use tracing::warn;
 
 use super::description::{Description, Relation};
-use crate::settings::Options;
+use super::field::{FieldType, Place};
+use crate::settings::operation::REREAD_ON_KEY_CHANGE;
 use crate::settings::supported::CONVERTING_FAILURES;
-use crate::types::{Codec, default_of, form_of, placeholder_of, zero_of};
+use crate::settings::{Hazard, Hazards, Mask, Options};
+use crate::types::{Codec, Declared, placeholder_of, zero_of};
 
 /// A value of a row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -58,7 +62,11 @@ pub struct Column {
     /// allows no null.
     missing: Value,
     /// The value for [`Cell::Unchanged`]; `None` if the type cannot hold the placeholder.
-    pub placeholder: Option<Value>,
+    placeholder: Option<Value>,
+    /// Whether a post processor asks for unchanged values instead of the placeholder.
+    is_reselected: bool,
+    mask: Option<Mask>,
+    hazards: Rc<Hazards>,
     /// Whether a value that the schema cannot represent stops the task.
     is_strict: bool,
     /// Counts the values that were replaced; `None` if they are not logged.
@@ -66,61 +74,103 @@ pub struct Column {
 }
 
 impl Column {
-    /// Returns `None`, and logs a warning, if the column is left out because of its type.
+    /// Returns `None`, with a warning, if the column is left out because of its type.
     pub fn new(
         relation: &Relation,
         index: usize,
+        place: Place,
         description: &Description,
         options: &Options,
-    ) -> Option<Column> {
-        let column = &relation.columns[index];
-        let path = format!("{}.{}.{}", relation.schema, relation.name, column.name);
-        let type_info = description.types.iter().find(|info| info.oid == column.type_oid);
-        let type_name = type_info.map_or("?", |info| &info.name);
-        let Some((form, mut schema)) =
-            form_of(&description.types, column.type_oid, column.modifier, &options.modes)
-        else {
-            warn!(
-                "The column {path} is left out, because its type {type_name} is unknown; see include.unknown.datatypes"
-            );
-            return None;
+    ) -> Result<Option<Column>, Failure> {
+        let source = &relation.columns[index];
+        let table = format!("{}.{}", relation.schema, relation.name);
+        let path = relation.path(index);
+        let field_type = FieldType::new(&table, source, place, description, options)?;
+        options.hazards.set(Hazard::LeftOut, &path, field_type.is_none());
+        let Some(FieldType { codec, mask, declared }) = field_type else { return Ok(None) };
+        let missing = if codec.schema.is_optional {
+            Value::Null
+        } else {
+            codec.schema.default.clone().unwrap_or_else(|| zero_of(&codec))
         };
-        // The catalog lacks a column that has been dropped or renamed since the change.
-        let in_catalog = description.column(&column.name);
-        let is_required = in_catalog.map_or(column.is_identity, |known| known.is_required);
-        if !is_required {
-            schema.is_optional = true;
-        }
-        // Reading the default needs a codec, so the schema is built first without the default, and then with
-        // it.
-        let mut codec = Codec { form, schema: schema.clone().build() };
-        let expression = in_catalog.and_then(|known| known.default.as_deref());
-        let default = expression.and_then(|expression| default_of(&codec, type_name, expression));
-        codec.schema = schema.with_default(default.clone().unwrap_or_default()).build();
-        Some(Column {
+        let column = Column {
             index,
-            field: Field::new(options.field_names.of_field(&column.name), codec.schema.clone()),
+            field: Field::new(options.field_names.of_field(&source.name), codec.schema.clone()),
             path,
-            missing: if is_required { default.unwrap_or_else(|| zero_of(&codec)) } else { Value::Null },
+            missing,
             placeholder: placeholder_of(&codec, &options.modes.placeholder),
+            is_reselected: options.rules.reselects(&table, &source.name)?,
+            mask,
+            hazards: options.hazards.clone(),
             is_strict: options.settings.is(&CONVERTING_FAILURES, "fail"),
             replacements: options.settings.is(&CONVERTING_FAILURES, "warn").then(Occurrences::default),
             codec,
-        })
+        };
+        if place == Place::Row {
+            column.report_hazards(relation, &declared, options);
+        }
+        Ok(Some(column))
+    }
+
+    fn report_hazards(&self, relation: &Relation, declared: &Declared, options: &Options) {
+        let set = |hazard, applies| self.hazards.set(hazard, &self.path, applies);
+        let is_nullable_with_default = self.codec.schema.is_optional && self.codec.schema.default.is_some();
+        set(Hazard::NullBecomesDefault, is_nullable_with_default && !options.output.keeps_nulls);
+        set(Hazard::Inexact, self.codec.is_inexact(&declared.name));
+        set(Hazard::Unrepresentable, self.codec.is_partial() && self.may_be_null() && !self.is_strict);
+        let is_always_logged = !relation.has_identity_index() || relation.columns[self.index].is_identity;
+        let may_be_missing = declared.may_be_large && !is_always_logged && !self.is_reselected;
+        // That setting is of use only to consumers that understand placeholders.
+        let expects_placeholders = options.settings.flag(&REREAD_ON_KEY_CHANGE);
+        set(Hazard::Placeholder, may_be_missing && self.placeholder.is_some() && !expects_placeholders);
+        set(Hazard::Reread, may_be_missing && self.placeholder.is_none());
+    }
+
+    /// Whether an unchanged large value is to be read from the table.
+    pub fn is_reread(&self) -> bool {
+        self.placeholder.is_none() || self.is_reselected
+    }
+
+    pub fn is_required_but_null(&self, row: &[Cell<'_>]) -> bool {
+        matches!(row.get(self.index), Some(Cell::Null)) && !self.codec.schema.is_optional
+    }
+
+    /// Makes the field optional. It loses its default too, which converters would write instead of null.
+    pub fn allow_null(&mut self) {
+        self.codec.schema = self.codec.schema.to_builder().optional().with_default(Value::Null).build();
+        self.field.schema = self.codec.schema.clone();
+        self.missing = Value::Null;
+        self.hazards.set(Hazard::LateConstraint, &self.path, true);
     }
 
     /// The value in `row`. An unchanged one is taken from `old`, if that has it.
     pub fn value(&self, row: &[Cell<'_>], old: Option<&[Cell<'_>]>) -> Result<Value, Failure> {
-        match row[self.index].or_from(old, self.index) {
-            Cell::Text(text) => match self.codec.read(text) {
-                Some(value) => Ok(value),
-                None => self.replace_unrepresentable(),
-            },
-            Cell::Null => Ok(self.missing.clone()),
-            Cell::Unchanged => match &self.placeholder {
-                Some(placeholder) => Ok(placeholder.clone()),
-                None => self.replace_unavailable(),
-            },
+        let value = match row[self.index].or_from(old, self.index) {
+            Cell::Text(text) => self.read(text)?,
+            Cell::Null => self.missing.clone(),
+            Cell::Unchanged => return self.unchanged(),
+        };
+        match &self.mask {
+            Some(mask) => Ok(mask.apply(value)),
+            None => Ok(value),
+        }
+    }
+
+    fn read(&self, text: &str) -> Result<Value, Failure> {
+        if self.codec.approximates(text) {
+            self.hazards.set(Hazard::Replaced, &self.path, true);
+        }
+        match self.codec.read(text) {
+            Some(value) => Ok(value),
+            None => self.replace(Hazard::Replaced, Value::Null),
+        }
+    }
+
+    fn unchanged(&self) -> Result<Value, Failure> {
+        match (&self.mask, &self.placeholder) {
+            // The placeholder is neither hashed nor shortened, so that consumers still recognize it.
+            (Some(Mask::Fixed(value)), _) | (_, Some(value)) => Ok(value.clone()),
+            _ => self.replace_unavailable(),
         }
     }
 
@@ -132,32 +182,24 @@ impl Column {
     /// failure would recur at each restart, because the log lacks the value.
     #[cold]
     fn replace_unavailable(&self) -> Result<Value, Failure> {
-        let problem = "has an unchanged large value that is not in the log and was not read from the table; \
-                       REPLICA IDENTITY FULL prevents that";
         let substitute = if self.may_be_null() { Value::Null } else { self.missing.clone() };
-        self.replace(problem, substitute)
+        self.replace(Hazard::Lost, substitute)
     }
 
     #[cold]
-    fn replace_unrepresentable(&self) -> Result<Value, Failure> {
-        let problem = "has a value that its schema cannot represent, such as NaN without \
-                       decimal.handling.mode=string, or an array of several dimensions";
-        self.replace(problem, Value::Null)
-    }
-
-    fn replace(&self, problem: &str, substitute: Value) -> Result<Value, Failure> {
+    fn replace(&self, hazard: Hazard, substitute: Value) -> Result<Value, Failure> {
         let path = &self.path;
+        let cause = hazard.cause();
         let violates_schema = substitute.is_null() && !self.may_be_null();
         if self.is_strict || violates_schema {
-            return Err(Failure::fatal(format!(
-                "The column {path} {problem}. To skip the column, add it to column.exclude.list"
-            )));
+            return Err(Failure::fatal(format!("{cause}: {path}. {}", hazard.remedy())));
         }
+        self.hazards.set(hazard, path, true);
         if let Some(replacements) = &self.replacements
             && let Some(count) = replacements.count()
         {
             let result = if substitute.is_null() { "null" } else { "empty or zero" };
-            warn!("The column {path} {problem}. The value becomes {result} ({count} so far)");
+            warn!("{cause}: {path}. The value becomes {result} ({count} so far)");
         }
         Ok(substitute)
     }

@@ -4,9 +4,9 @@
 
 use klamm_connect_api::{Failure, Record, Value};
 
-use super::changes::{Events, SOURCE_INDEX};
+use super::changes::{Events, set_marker};
 use super::column::Cell;
-use super::source::{MARKER_INDEX, Stamp};
+use super::source::Stamp;
 use super::table::Table;
 
 /// The place of a record in the snapshot, which the field `source.snapshot` tells.
@@ -84,18 +84,14 @@ impl SnapshotRecords {
     /// Writes the marker into the held record, and returns the record.
     fn release(&mut self) -> Option<Record> {
         let (mut record, marker) = self.held.take()?;
-        if let Value::Struct(envelope) = &mut record.value.value
-            && let Value::Struct(source) = &mut envelope.values_mut()[SOURCE_INDEX]
-        {
-            source.values_mut()[MARKER_INDEX] = self.marker_names[marker as usize].clone();
-        }
+        set_marker(&mut record, self.marker_names[marker as usize].clone());
         Some(record)
     }
 }
 
 /// Splits a line into its values. Most of them are slices of the line. Those with escapes are written to
 /// `buffer`, each with a zero byte after it, which no text contains.
-fn split_line<'a>(line: &'a str, column_count: usize, buffer: &'a mut String) -> Vec<Cell<'a>> {
+pub fn split_line<'a>(line: &'a str, column_count: usize, buffer: &'a mut String) -> Vec<Cell<'a>> {
     let mut cells = Vec::with_capacity(column_count);
     buffer.clear();
     // A row without columns is an empty line, like one with an empty text.

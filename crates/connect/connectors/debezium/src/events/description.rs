@@ -13,6 +13,18 @@ pub struct Relation {
     pub columns: Vec<RelationColumn>,
 }
 
+impl Relation {
+    /// Whether the replica identity is an index, so that old rows lack all other columns.
+    pub fn has_identity_index(&self) -> bool {
+        self.columns.iter().any(|column| column.is_identity)
+    }
+
+    /// The name of a column in settings and messages: `schema.table.column`.
+    pub fn path(&self, index: usize) -> String {
+        format!("{}.{}.{}", self.schema, self.name, self.columns[index].name)
+    }
+}
+
 #[derive(Clone, Debug, PartialEq)]
 pub struct RelationColumn {
     pub name: String,
@@ -27,6 +39,8 @@ pub struct RelationColumn {
 pub struct Description {
     pub columns: Vec<CatalogColumn>,
     pub types: Vec<TypeInfo>,
+    /// Whether the index of the key is partial, invalid or deferrable.
+    pub has_weak_index: bool,
 }
 
 pub struct CatalogColumn {
@@ -44,6 +58,7 @@ impl Description {
         Description {
             columns: columns.iter().map(column).collect(),
             types: types.iter().map(type_info).collect(),
+            has_weak_index: columns.iter().any(|row| row.is_true(6)),
         }
     }
 
@@ -60,7 +75,7 @@ fn column(row: &Row) -> CatalogColumn {
     let name = row.text(0).to_owned();
     let modifier = row.text(2).parse().unwrap_or(-1);
     CatalogColumn {
-        column: RelationColumn { name, type_oid: oid(row, 1), modifier, is_identity: false },
+        column: RelationColumn { name, type_oid: oid(row, 1), modifier, is_identity: row.is_true(7) },
         is_required: row.is_true(3),
         default: row.get(4).map(str::to_owned),
         key_place: row.text(5).parse().ok(),

@@ -1,6 +1,7 @@
 //! Records and their schemas.
 //!
-//! - `description`: what PostgreSQL says about a table; `column`, `table`: its schemas, keys and rows
+//! - `description`: what PostgreSQL says about a table; `table`: its schemas and rows; `key`: its key
+//! - `field`: the schema of a column; `column`: its values
 //! - `source`: the block that says where a change is from; `changes`: the records of rows
 //! - `transactions`, `notices`: the records of transactions, heartbeats and logical messages
 //! - `copied`: the records of a snapshot
@@ -9,14 +10,16 @@ mod changes;
 mod column;
 mod copied;
 mod description;
+mod field;
+mod key;
 mod notices;
 mod source;
 mod table;
 mod transactions;
 
-pub use changes::Events;
+pub use changes::{Events, inspect};
 pub use column::Cell;
-pub use copied::SnapshotRecords;
+pub use copied::{SnapshotRecords, split_line};
 pub use description::{Description, Relation, RelationColumn};
 pub use source::Stamp;
 pub use table::Table;

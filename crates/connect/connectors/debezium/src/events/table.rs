@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use klamm_connect_api::{Failure, Field, Schema, SchemaAndValue, SchemaBuilder, Struct, Type, Value};
-use tracing::warn;
 
 use super::column::{Cell, Column};
 use super::description::{Description, Relation};
+use super::field::Place;
+use super::key::key_columns;
 use crate::settings::Options;
-use crate::settings::supported::TOPIC_PREFIX;
 use crate::types::{optional, required};
 
 pub struct Table {
@@ -33,12 +33,6 @@ struct ColumnStruct {
     columns: Vec<Column>,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Presence {
-    Required,
-    Optional,
-}
-
 impl Table {
     /// `blocks` are the fields `source` and `transaction`.
     pub fn new(
@@ -48,23 +42,20 @@ impl Table {
         blocks: [Field; 2],
     ) -> Result<Table, Failure> {
         let id = format!("{}.{}", relation.schema, relation.name);
-        let parts = [options.text(&TOPIC_PREFIX), &relation.schema, &relation.name];
-        let topic = options.topic(&parts);
+        let topic = options.table_topic(&relation.schema, &relation.name);
         let named = |suffix| options.schema_names.of_schema(&format!("{topic}.{suffix}"));
         let mut columns = Vec::new();
         for (index, column) in relation.columns.iter().enumerate() {
             if options.columns.allows(&format!("{id}.{}", column.name))? {
-                columns.extend(Column::new(&relation, index, description, options));
+                columns.extend(Column::new(&relation, index, Place::Row, description, options)?);
             }
         }
-        // A row is optional, because an insert has no `before` and a delete no `after`.
-        let row = ColumnStruct::new(&named("Value"), columns, Presence::Optional)?;
-        let indexes = key_indexes(&relation, description, options)?;
-        let key = if indexes.is_empty() {
+        let row = ColumnStruct::new(&named("Value"), columns, Place::Row)?;
+        let columns = key_columns(&relation, description, options)?;
+        let key = if columns.is_empty() {
             None
         } else {
-            let columns = key_columns(&relation, &indexes, description, options)?;
-            Some(ColumnStruct::new(&named("Key"), columns, Presence::Required)?)
+            Some(ColumnStruct::new(&named("Key"), columns, Place::Key)?)
         };
         let enums =
             (0..row.columns.len()).filter(|index| row.columns[*index].codec.labels().is_some()).collect();
@@ -78,6 +69,39 @@ impl Table {
             row,
             relation,
         })
+    }
+
+    /// Fails if the converter is Avro's, and would refuse a name.
+    pub(super) fn check_avro_names(&self, options: &Options) -> Result<(), Failure> {
+        let refusal = |kind: &str, name: &str| {
+            Failure::fatal(format!(
+                "Avro does not allow the {kind} name {name} of {}; set {kind}.name.adjustment.mode=avro",
+                self.id
+            ))
+        };
+        if options.output.refuses_schema(name_of(&self.row.schema)) {
+            return Err(refusal("schema", name_of(&self.row.schema)));
+        }
+        match self.row.schema.fields().iter().find(|field| options.output.refuses_field(&field.name)) {
+            Some(field) => Err(refusal("field", &field.name)),
+            None => Ok(()),
+        }
+    }
+
+    pub(super) fn has_null_in_required_field(&self, row: &[Cell<'_>]) -> bool {
+        let has_null =
+            |fields: &ColumnStruct| fields.columns.iter().any(|column| column.is_required_but_null(row));
+        has_null(&self.row) || self.key.as_ref().is_some_and(has_null)
+    }
+
+    /// Makes the fields optional in which `row` has NULL, until the table is described again.
+    pub(super) fn allow_nulls(&mut self, row: &[Cell<'_>], blocks: [Field; 2]) -> Result<(), Failure> {
+        if let Some(key) = &mut self.key {
+            *key = key.allowing_nulls(row, Place::Key)?;
+        }
+        self.row = self.row.allowing_nulls(row, Place::Row)?;
+        self.envelope = envelope(name_of(&self.envelope), &self.row.schema, blocks);
+        Ok(())
     }
 
     /// Whether a key or a value contains the column with this position.
@@ -95,12 +119,12 @@ impl Table {
         })
     }
 
-    /// The positions, in ascending order, of the unchanged values that `old` lacks too and that have no placeholder.
+    /// The positions, in ascending order, of the unchanged values that `old` lacks too and that are to be read.
     pub fn unavailable(&self, row: &[Cell<'_>], old: Option<&[Cell<'_>]>) -> Vec<usize> {
         let mut indexes = Vec::new();
         for column in &self.row.columns {
             let Some(cell) = row.get(column.index) else { continue };
-            if column.placeholder.is_none() && cell.or_from(old, column.index) == Cell::Unchanged {
+            if column.is_reread() && cell.or_from(old, column.index) == Cell::Unchanged {
                 indexes.push(column.index);
             }
         }
@@ -128,9 +152,10 @@ impl Table {
 }
 
 impl ColumnStruct {
-    fn new(name: &str, columns: Vec<Column>, presence: Presence) -> Result<ColumnStruct, Failure> {
+    fn new(name: &str, columns: Vec<Column>, place: Place) -> Result<ColumnStruct, Failure> {
         let fields: Vec<Field> = columns.iter().map(|column| column.field.clone()).collect();
-        let is_optional = presence == Presence::Optional;
+        // A row is optional, because an insert has no `before` and a delete no `after`.
+        let is_optional = place == Place::Row;
         let schema =
             SchemaBuilder { is_optional, ..SchemaBuilder::new(Type::Struct(fields)).named(name) }.build();
         // The adjustment of names can give two columns the same field name.
@@ -143,6 +168,14 @@ impl ColumnStruct {
             }
         }
         Ok(ColumnStruct { schema, columns })
+    }
+
+    fn allowing_nulls(&self, row: &[Cell<'_>], place: Place) -> Result<ColumnStruct, Failure> {
+        let mut columns = self.columns.clone();
+        for column in columns.iter_mut().filter(|column| column.is_required_but_null(row)) {
+            column.allow_null();
+        }
+        ColumnStruct::new(name_of(&self.schema), columns, place)
     }
 
     fn contains(&self, index: usize) -> bool {
@@ -158,71 +191,8 @@ impl ColumnStruct {
     }
 }
 
-/// The columns of the key. One of an unknown type is an error: if it were left out, different rows would have
-/// one key.
-fn key_columns(
-    relation: &Relation,
-    indexes: &[usize],
-    description: &Description,
-    options: &Options,
-) -> Result<Vec<Column>, Failure> {
-    let has_identity = relation.columns.iter().any(|column| column.is_identity);
-    let mut columns = Vec::new();
-    for &index in indexes {
-        let path = format!("{}.{}.{}", relation.schema, relation.name, relation.columns[index].name);
-        if has_identity && !relation.columns[index].is_identity {
-            warn!(
-                "The key column {path} is outside the replica identity, so deletes have wrong keys; set REPLICA IDENTITY FULL"
-            );
-        }
-        let Some(column) = Column::new(relation, index, description, options) else {
-            return Err(Failure::fatal(format!(
-                "the key column {path} has an unknown type; set include.unknown.datatypes=true"
-            )));
-        };
-        columns.push(column);
-    }
-    Ok(columns)
-}
-
-/// The positions of the key's columns: those of `message.key.columns`, or else of the catalog's key. If the catalog no longer
-/// fits the rows, because the table was dropped or a column renamed, the replica identity is the key.
-fn key_indexes(
-    relation: &Relation,
-    description: &Description,
-    options: &Options,
-) -> Result<Vec<usize>, Failure> {
-    let mut indexes = Vec::new();
-    for pattern in &options.key_columns {
-        for (index, column) in relation.columns.iter().enumerate() {
-            let path = format!("{}.{}.{}", relation.schema, relation.name, column.name);
-            if pattern.matches(&path)? && !indexes.contains(&index) {
-                indexes.push(index);
-            }
-        }
-    }
-    if !indexes.is_empty() {
-        return Ok(indexes);
-    }
-    if let Some(indexes) = catalog_key_indexes(relation, description) {
-        return Ok(indexes);
-    }
-    Ok((0..relation.columns.len()).filter(|index| relation.columns[*index].is_identity).collect())
-}
-
-/// The positions of the columns of the catalog's key; `None` if there is no key, or if the rows lack one of
-/// its columns.
-fn catalog_key_indexes(relation: &Relation, description: &Description) -> Option<Vec<usize>> {
-    let mut key: Vec<_> = description.columns.iter().filter(|known| known.key_place.is_some()).collect();
-    if key.is_empty() {
-        return None;
-    }
-    key.sort_by_key(|known| known.key_place);
-    let mut indexes = Vec::new();
-    for known in key {
-        indexes.push(relation.columns.iter().position(|column| column.name == known.column.name)?);
-    }
-    Some(indexes)
+fn name_of(schema: &Schema) -> &str {
+    schema.name.as_deref().unwrap_or_default()
 }
 
 /// The schema of a record's value: the old row, the new row, and what describes the change.

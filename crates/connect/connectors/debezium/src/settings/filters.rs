@@ -28,9 +28,14 @@ impl Patterns {
         Ok(None)
     }
 
+    /// Whether an expression matches.
+    pub fn contain(&self, name: &str) -> Result<bool, Failure> {
+        Ok(self.position(name)?.is_some())
+    }
+
     /// Whether an expression matches, or there is none.
     pub fn allow(&self, name: &str) -> Result<bool, Failure> {
-        Ok(self.0.is_empty() || self.position(name)?.is_some())
+        Ok(self.0.is_empty() || self.contain(name)?)
     }
 }
 
@@ -44,8 +49,10 @@ impl Filter {
     /// `lists` are the settings of the include list and of the exclude list.
     pub fn new(settings: &Settings, lists: &[Setting; 2]) -> Result<Filter, Failure> {
         let [included, excluded] = lists;
-        let included = settings.text(included);
-        let excluded = settings.text(excluded);
+        Filter::parse(settings.text(included), settings.text(excluded))
+    }
+
+    pub fn parse(included: &str, excluded: &str) -> Result<Filter, Failure> {
         Ok(Filter { included: Patterns::parse(included)?, excluded: Patterns::parse(excluded)? })
     }
 

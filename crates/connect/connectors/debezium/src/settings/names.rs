@@ -42,8 +42,7 @@ impl Adjustment {
             let is_allowed = character.is_ascii_alphabetic() || (index > 0 && is_allowed_after_first);
             match self {
                 _ if is_allowed => adjusted.push(character),
-                Adjustment::AvroUnicode if unit < 0x100 => adjusted += &format!("_u00{unit:x}"),
-                Adjustment::AvroUnicode => adjusted += &format!("_u{unit:x}"),
+                Adjustment::AvroUnicode => adjusted += &escape(unit),
                 // A digit at the beginning is kept, behind an underscore.
                 _ if character.is_ascii_digit() => adjusted.extend(['_', character]),
                 _ => adjusted.push('_'),
@@ -51,6 +50,22 @@ impl Adjustment {
         }
         adjusted
     }
+}
+
+fn escape(unit: u16) -> String {
+    if unit < 0x100 { format!("_u00{unit:x}") } else { format!("_u{unit:x}") }
+}
+
+/// Replaces underscores, and the UTF-16 units that a topic's name must not have, by `_u` and their codes.
+pub fn escaped_for_topic(name: &str) -> String {
+    let mut escaped = String::new();
+    for unit in name.encode_utf16() {
+        match char::from_u32(unit.into()) {
+            Some(character) if character != '_' && is_allowed_in_topic(character) => escaped.push(character),
+            _ => escaped += &escape(unit),
+        }
+    }
+    escaped
 }
 
 fn is_allowed_in_topic(character: char) -> bool {

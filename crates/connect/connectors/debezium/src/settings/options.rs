@@ -1,14 +1,19 @@
 //! The parsed values of the settings.
 
+use std::rc::Rc;
 use std::time::Duration;
 
 use klamm_connect_api::settings::Rule;
-use klamm_connect_api::{Failure, Pattern, Setting, Settings};
+use klamm_connect_api::{Context, Failure, Pattern, Setting, Settings, Warnings};
 use klamm_connect_postgres::connection::{self, Password, SslMode, SslOptions};
 
+use super::columns::ColumnRules;
 use super::filters::{Filter, Patterns, key_columns};
-use super::names::{Adjustment, topic_name};
+use super::hazards::Hazards;
+use super::names::{Adjustment, escaped_for_topic, topic_name};
+use super::output::Output;
 use super::supported::*;
+use super::{driver, older};
 use crate::types::{BinaryMode, DecimalMode, Modes, TimeMode, from_hex};
 
 /// Size of the rows after which a batch ends.
@@ -48,7 +53,12 @@ pub enum PublicationMode {
 
 /// The settings. Those that need parsing, or that are read for each row, also have fields.
 pub struct Options {
+    /// With the present names for older ones.
     pub settings: Settings,
+    pub warnings: Warnings,
+    pub hazards: Rc<Hazards>,
+    pub output: Output,
+    pub rules: ColumnRules,
     pub snapshot_mode: SnapshotMode,
     pub publication_mode: PublicationMode,
     pub modes: Modes,
@@ -70,6 +80,7 @@ pub struct Options {
 impl Options {
     pub fn new(settings: &Settings) -> Result<Options, Failure> {
         use {PublicationMode as P, SnapshotMode as S};
+        let settings = &older::upgraded(settings)?;
         // These lists are in the order of the choices of their settings.
         let adjustments = [Adjustment::None, Adjustment::Avro, Adjustment::AvroUnicode];
         let snapshot_modes = [S::Initial, S::NoData, S::InitialOnly, S::Always, S::WhenNeeded];
@@ -77,6 +88,10 @@ impl Options {
         let codes = settings.list(&SKIPPED).into_iter().filter(|code| *code != "none");
         Ok(Options {
             settings: settings.clone(),
+            warnings: Warnings::default(),
+            hazards: Rc::default(),
+            output: Output::default(),
+            rules: ColumnRules::new(settings)?,
             snapshot_mode: snapshot_modes[chosen(settings, &SNAPSHOT_MODE)],
             publication_mode: publication_modes[chosen(settings, &PUBLICATION_MODE)],
             modes: modes(settings),
@@ -93,6 +108,16 @@ impl Options {
             has_tombstones: settings.flag(&TOMBSTONES),
             batch_size: settings.number(&BATCH_SIZE) as usize,
         })
+    }
+
+    /// Sends warnings to the worker, and takes the connector's converter and transforms into account.
+    pub fn in_context(self, context: &Context) -> Options {
+        Options {
+            warnings: context.warnings.clone(),
+            hazards: Rc::new(Hazards::new(context.warnings.clone())),
+            output: Output::new(&context.properties),
+            ..self
+        }
     }
 
     pub fn text(&self, setting: &Setting) -> &str {
@@ -119,6 +144,24 @@ impl Options {
         topic_name(&parts.join(self.text(&TOPIC_DELIMITER)))
     }
 
+    /// The topic of a table, by `topic.naming.strategy`.
+    pub fn table_topic(&self, schema: &str, table: &str) -> String {
+        let strategy = self.text(&TOPIC_STRATEGY);
+        let prefix = self.text(&TOPIC_PREFIX);
+        let parts =
+            if strategy.contains("Default") { vec![prefix, table] } else { vec![prefix, schema, table] };
+        let name = parts.join(self.text(&TOPIC_DELIMITER));
+        if strategy.contains("Unicode") { topic_name(&escaped_for_topic(&name)) } else { topic_name(&name) }
+    }
+
+    /// The statements in `database.initial.statements`.
+    pub fn initial_statements(&self) -> Vec<String> {
+        // A zero byte replaces each doubled semicolon while the list is split.
+        let list = self.text(&INITIAL_STATEMENTS).replace(";;", "\0");
+        let statements = list.split(';').map(str::trim).filter(|statement| !statement.is_empty());
+        statements.map(|statement| statement.replace('\0', ";")).collect()
+    }
+
     pub fn connection(&self) -> connection::Options {
         let settings = &self.settings;
         let given = |setting| settings.optional(setting).filter(|value| !value.is_empty());
@@ -138,6 +181,7 @@ impl Options {
         let timeout = settings.millis(&QUERY_TIMEOUT);
         options.timeout = if timeout.is_zero() { ONE_DAY } else { timeout };
         options.keepalive = settings.flag(&TCP_KEEPALIVE);
+        driver::apply(settings, &mut options);
         options
     }
 }

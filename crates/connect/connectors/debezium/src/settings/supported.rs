@@ -1,7 +1,7 @@
 //! The settings that the connector reads.
 
 use klamm_connect_api::Setting;
-use klamm_connect_api::settings::{Kind, Rule};
+use klamm_connect_api::settings::{Importance, Kind, Rule};
 use klamm_connect_postgres::connection::SslMode;
 
 use super::filters::{invalid_key_columns, invalid_patterns};
@@ -69,9 +69,23 @@ pub const QUERY_TIMEOUT: Setting = Setting::int("database.query.timeout.ms")
     .default("600000")
     .at_least(0)
     .doc("Maximum time without a response to a statement. 0 means one day.");
+pub const INITIAL_STATEMENTS: Setting = Setting::string("database.initial.statements")
+    .doc("SQL to run when the task starts. A semicolon within a statement is written twice.");
 
+/// It is required, unless its older name is set.
 pub const TOPIC_PREFIX: Setting =
-    topic_part("topic.prefix", "First part of all topic names, and the key of the offset.").required();
+    topic_part("topic.prefix", "First part of all topic names, and the key of the offset.")
+        .importance(Importance::High);
+const STRATEGIES: [&str; 4] = [
+    "io.debezium.schema.SchemaTopicNamingStrategy",
+    "io.debezium.schema.SchemaUnicodeTopicNamingStrategy",
+    "io.debezium.schema.DefaultTopicNamingStrategy",
+    "io.debezium.schema.DefaultUnicodeTopicNamingStrategy",
+];
+pub const TOPIC_STRATEGY: Setting = Setting::string("topic.naming.strategy")
+    .default(STRATEGIES[0])
+    .rule(Rule::OneOf(&STRATEGIES))
+    .doc("Whether the topics of tables contain their schema, and how forbidden characters are replaced.");
 pub const TOPIC_DELIMITER: Setting =
     topic_part("topic.delimiter", "Separates the parts of topic names.").default(".");
 pub const TOPIC_TRANSACTION: Setting =
@@ -89,9 +103,11 @@ pub const HEARTBEAT_INTERVAL: Setting = Setting::int("heartbeat.interval.ms")
 pub const HEARTBEAT_QUERY: Setting =
     Setting::string("heartbeat.action.query").doc("SQL to run with each heartbeat.");
 
-pub const PLUGIN: Setting = choice("plugin.name", &["decoderbufs", "pgoutput"])
-    .supports(&["pgoutput"])
-    .doc("The output plug-in. It must be pgoutput; a slot of decoderbufs cannot be continued.");
+pub const PLUGIN: Setting = choice(
+    "plugin.name",
+    &["pgoutput", "decoderbufs", "wal2json", "wal2json_rds", "wal2json_streaming", "wal2json_rds_streaming"],
+)
+.doc("The output plug-in is pgoutput with each value. A slot of another one cannot be continued.");
 pub const SLOT: Setting = Setting::string("slot.name")
     .default("debezium")
     .rule(Rule::Custom(invalid_slot_name))
@@ -120,12 +136,22 @@ pub const BATCH_SIZE: Setting = Setting::int("max.batch.size")
     .at_least(1)
     .doc("Number of records after which a batch ends.");
 
-pub const SNAPSHOT_MODE: Setting = choice(
-    "snapshot.mode",
-    &["initial", "no_data", "initial_only", "always", "when_needed", "configuration_based", "custom"],
-)
-.supports(&["initial", "no_data", "initial_only", "always", "when_needed"])
-.doc("When the existing rows are copied.");
+/// The present modes, three older names for them, and two modes that are not supported.
+const SNAPSHOT_MODES: [&str; 10] = [
+    "initial",
+    "no_data",
+    "initial_only",
+    "always",
+    "when_needed",
+    "never",
+    "schema_only",
+    "exported",
+    "configuration_based",
+    "custom",
+];
+pub const SNAPSHOT_MODE: Setting = choice("snapshot.mode", &SNAPSHOT_MODES)
+    .supports(SNAPSHOT_MODES.split_at(8).0)
+    .doc("When the existing rows are copied.");
 pub const SNAPSHOT_TABLES: Setting = patterns(
     "snapshot.include.collection.list",
     "Expressions for the captured tables that a snapshot copies.",
@@ -154,6 +180,20 @@ pub const MESSAGES: [Setting; 2] = [
 pub const KEY_COLUMNS: Setting = Setting::string("message.key.columns")
     .rule(Rule::Custom(invalid_key_columns))
     .doc("Keys other than the primary key, as schema.table:column,column;schema.table:column.");
+pub const KEY_FROM_IDENTITY: Setting = Setting::boolean("klamm.key.from.replica.identity", false)
+    .doc("Whether the key is the replica identity, and never an index whose values rows can share.");
+pub const TEXT_COLUMNS: Setting =
+    patterns("klamm.text.columns", "Expressions for the columns whose values are PostgreSQL's exact text.");
+pub const OPTIONAL_COLUMNS: Setting = Setting::boolean("klamm.optional.columns", false)
+    .doc("Whether all fields of rows are optional and have no default, so that NULL stays null.");
+pub const PROPAGATED_COLUMNS: Setting =
+    patterns("column.propagate.source.type", "Expressions for the columns whose schemas name their type.");
+pub const PROPAGATED_TYPES: Setting = patterns(
+    "datatype.propagate.source.type",
+    "Expressions for the types that schemas name, as schema.table.type.",
+);
+pub const POST_PROCESSORS: Setting = Setting::list("post.processors")
+    .doc("Aliases of ReselectColumnsPostProcessor, which reads unchanged large values from their table.");
 
 pub const SKIPPED: Setting = Setting::list("skipped.operations")
     .default("t")

@@ -3,6 +3,7 @@
 use klamm_connect_api::Setting;
 
 use super::supported::*;
+use super::{driver, operation};
 
 /// A setting that is accepted but has no effect, for this reason.
 const fn ignored(name: &'static str, reason: &'static str) -> Setting {
@@ -12,6 +13,11 @@ const fn ignored(name: &'static str, reason: &'static str) -> Setting {
 /// Like [`ignored`], for all settings that begin with `prefix`.
 const fn all_ignored(prefix: &'static str, reason: &'static str) -> Setting {
     Setting::prefix(prefix).no_effect(reason)
+}
+
+/// A setting of Debezium 1, which the module `older` translates.
+const fn older(name: &'static str) -> Setting {
+    Setting::string(name).doc("A setting of Debezium 1. It applies only if topic.prefix is not set.")
 }
 
 /// A setting that must be missing or have this value.
@@ -32,7 +38,8 @@ const fn all_refused(prefix: &'static str) -> Setting {
 const NO_QUEUE: &str = "the task reads only when the worker asks for records";
 const RESTARTS: &str = "the worker restarts the task after transient failures";
 const STREAMED: &str = "a snapshot streams one table after the other";
-const NO_SIGNALS: &str = "it concerns signals, which are not supported";
+const INCREMENTAL: &str = "incremental snapshots write to no table, and follow schema changes";
+const NO_DRIVER: &str = "the task has no JDBC driver";
 const NO_METRICS: &str = "the task's metrics and their labels are fixed";
 const OTHER_MODE: &str = "it belongs to a mode that is not supported";
 const OTHER_CONNECTOR: &str = "Debezium 3.7 does not use it for PostgreSQL";
@@ -96,7 +103,66 @@ pub const SETTINGS: &[Setting] = &[
     PLACEHOLDER,
     REREADS,
     CONVERTING_FAILURES,
+    INITIAL_STATEMENTS,
+    TOPIC_STRATEGY,
+    KEY_FROM_IDENTITY,
+    TEXT_COLUMNS,
+    OPTIONAL_COLUMNS,
+    PROPAGATED_COLUMNS,
+    PROPAGATED_TYPES,
+    POST_PROCESSORS,
+    Setting::prefix("post.processors.").doc("Followed by an alias: the settings of that post processor."),
+    Setting::prefix("reselector.").doc("The settings of a post processor with this usual alias."),
+    Setting::prefix("column.mask.").doc("Expressions for the columns that asterisks or a hash replace."),
+    Setting::prefix("column.truncate.").doc("Expressions for the columns whose values are shortened."),
+    operation::CHUNK_SIZE,
+    operation::ON_SCHEMA_CHANGE,
+    operation::NEW_TABLES,
+    operation::CATALOG_INTERVAL,
+    operation::REREAD_ON_KEY_CHANGE,
+    operation::OVERRIDES,
+    operation::OVERRIDE_QUERIES,
+    operation::SIGNAL_TABLE,
+    operation::SIGNAL_CHANNELS,
+    operation::SIGNAL_TOPIC,
+    operation::SIGNAL_SERVERS,
+    operation::SIGNAL_GROUP,
+    operation::SIGNAL_CONSUMER,
+    operation::IDENTITIES,
+    operation::MISSING_IDENTITIES,
+    operation::FAILOVER,
+    operation::DROP_SLOT,
+    driver::APPLICATION[0],
+    driver::APPLICATION[1],
+    driver::OPTIONS[0],
+    driver::OPTIONS[1],
+    driver::SEARCH_PATH[0],
+    driver::SEARCH_PATH[1],
+    driver::CONNECT_TIMEOUT[0],
+    driver::CONNECT_TIMEOUT[1],
+    driver::SSL[0],
+    driver::SSL[1],
+    older("database.server.name"),
+    older("schema.whitelist"),
+    older("schema.blacklist"),
+    older("table.whitelist"),
+    older("table.blacklist"),
+    older("column.whitelist"),
+    older("column.blacklist"),
+    older("heartbeat.topics.prefix"),
+    older("toasted.value.placeholder"),
+    older("sanitize.field.names"),
+    older("truncate.handling.mode"),
     // Without an effect.
+    ignored("event.processing.failure.handling.mode", "the task stops at a change that it cannot read"),
+    ignored("database.socketTimeout", FIXED_TIMEOUT),
+    ignored("driver.socketTimeout", FIXED_TIMEOUT),
+    ignored("database.loginTimeout", "connectTimeout also limits the login"),
+    ignored("driver.loginTimeout", "connectTimeout also limits the login"),
+    ignored("database.prepareThreshold", NO_DRIVER),
+    ignored("driver.prepareThreshold", NO_DRIVER),
+    ignored("database.stringtype", NO_DRIVER),
+    ignored("driver.stringtype", NO_DRIVER),
     ignored("max.queue.size", NO_QUEUE),
     ignored("max.queue.size.in.bytes", NO_QUEUE),
     ignored("queue.provider.type", NO_QUEUE),
@@ -117,15 +183,15 @@ pub const SETTINGS: &[Setting] = &[
     ignored("snapshot.isolation.mode", "a snapshot is one transaction with REPEATABLE READ"),
     Setting::string("snapshot.locking.mode")
         .default("none")
-        .supports(&["none", "shared"])
-        .doc("With both values, a snapshot takes the ACCESS SHARE locks of all its tables at its start."),
+        .supports(&["none", "shared", "minimal"])
+        .doc("With each value, a snapshot takes the ACCESS SHARE locks of all its tables at its start."),
     ignored("snapshot.mode.custom.name", OTHER_MODE),
     all_ignored("snapshot.mode.configuration.based.", OTHER_MODE),
     ignored("snapshot.locking.mode.custom.name", OTHER_MODE),
     ignored("snapshot.query.mode.custom.name", OTHER_MODE),
-    all_ignored("incremental.snapshot.", NO_SIGNALS),
-    all_ignored("signal.", NO_SIGNALS),
-    ignored("read.only", NO_SIGNALS),
+    all_ignored("incremental.snapshot.", INCREMENTAL),
+    all_ignored("signal.", "signals are read as they arrive"),
+    ignored("read.only", INCREMENTAL),
     all_ignored("notification.", "it concerns notifications, which are not supported"),
     all_ignored("openlineage.integration.", "it concerns OpenLineage, which is not supported"),
     ignored("custom.metric.tags", NO_METRICS),
@@ -136,8 +202,13 @@ pub const SETTINGS: &[Setting] = &[
     ignored("include.schema.changes", OTHER_CONNECTOR),
     ignored("database.include.list", OTHER_CONNECTOR),
     ignored("database.exclude.list", OTHER_CONNECTOR),
-    ignored("database.server.name", OTHER_CONNECTOR),
     ignored("database.server.id", OTHER_CONNECTOR),
+    ignored("database.whitelist", OTHER_CONNECTOR),
+    ignored("database.blacklist", OTHER_CONNECTOR),
+    ignored("database.schema", OTHER_CONNECTOR),
+    ignored("database.serverTimezone", OTHER_CONNECTOR),
+    ignored("database.connectionTimeZone", OTHER_CONNECTOR),
+    ignored("database.allowPublicKeyRetrieval", OTHER_CONNECTOR),
     all_ignored("database.history", OTHER_CONNECTOR),
     all_ignored("schema.history.", OTHER_CONNECTOR),
     ignored("internal.snapshot.scan.all.columns.force", OTHER_CONNECTOR),
@@ -158,33 +229,18 @@ pub const SETTINGS: &[Setting] = &[
         .supports(&["connector", "connector_and_driver"])
         .doc("With both values, the slot advances to each committed offset."),
     only("flush.lsn.source", "true"),
-    only("slot.drop.on.stop", "false"),
-    only("slot.failover", "false"),
     refused("slot.stream.params"),
-    refused("replica.identity.autoset.values"),
     only("xmin.fetch.interval.ms", "0"),
     only("table.ignore.builtin", "true"),
     only("include.schema.comments", "false"),
-    only("event.processing.failure.handling.mode", "fail"),
     only("guardrail.collections.max", "0"),
-    only("heartbeat.topics.prefix", "__debezium-heartbeat"),
     only("snapshot.query.mode", "select_all"),
     only("snapshot.tables.order.by.row.count", "disabled"),
-    all_refused("snapshot.select.statement.overrides"),
-    refused("signal.data.collection"),
-    only("signal.enabled.channels", "source"),
     refused("notification.enabled.channels"),
     only("openlineage.integration.enabled", "false"),
     refused("converters"),
-    refused("post.processors"),
-    only("topic.naming.strategy", "io.debezium.schema.SchemaTopicNamingStrategy"),
     only("sourceinfo.struct.maker", "io.debezium.connector.postgresql.PostgresSourceInfoStructMaker"),
     only("transaction.metadata.factory", "io.debezium.pipeline.txmetadata.DefaultTransactionMetadataFactory"),
-    refused("column.propagate.source.type"),
-    refused("datatype.propagate.source.type"),
-    all_refused("column.mask."),
-    all_refused("column.truncate."),
-    refused("database.initial.statements"),
     refused("database.sslfactory"),
     // Debezium passes all other settings with these prefixes to the JDBC driver.
     all_refused("database."),

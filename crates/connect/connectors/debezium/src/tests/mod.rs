@@ -1,6 +1,6 @@
 //! Tests of the whole connector.
 //!
-//! - `golden`: recorded messages give Debezium's records; `settings`: validation
+//! - `golden`: recorded messages give Debezium's records; `settings`: validation; `values`: single columns
 //! - `real_postgres`, `real_debezium`, `handover`: tests with a server, and with Debezium next to it
 //! - `scenario`: the SQL of the comparisons; `render`: records as JSON; `server`, `judge`: the two connectors
 //! - `mutated`: damaged input of the parsers
@@ -15,3 +15,4 @@ mod render;
 mod scenario;
 mod server;
 mod settings;
+mod values;

@@ -41,7 +41,9 @@ async fn compare(judge: &mut Judge, scenario: &Scenario, run: &Run) -> Vec<Strin
     let own = [("slot.name", "cdc_judge"), ("publication.name", "judged")];
     judge.start(&database.properties(&[&run.settings[..], &own].concat()), &Json::Null);
     let mut expected = judge.until_marker();
-    let mut task = database.open(&run.settings, None).await.expect("a task");
+    // Debezium does not copy the tables that a step creates.
+    let without_checks = [&run.settings[..], &[("klamm.catalog.check.interval.ms", "3600000")]].concat();
+    let mut task = database.open(&without_checks, None).await.expect("a task");
     let mut actual = task.until_marker().await;
     let options = Options::new(&settings(database.properties(&run.settings))).expect("valid");
     let mut recorder = Recorder { options, lines: Vec::new(), relations: Vec::new() };

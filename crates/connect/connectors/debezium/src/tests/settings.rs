@@ -6,18 +6,15 @@ use klamm_connect_api::{Connector, Fields, Plugins, SourceOffset};
 use super::server::{context, properties, run, settings};
 use crate::PostgresSource;
 use crate::offset::partition;
-use crate::settings::{Options, SETTINGS};
+use crate::settings::{Options, SETTINGS, SnapshotMode, invalid_avro_names};
 
 #[test]
 fn settings_that_would_change_the_output_are_refused_by_name() {
     for (name, value) in [
-        ("plugin.name", "decoderbufs"),
+        ("plugin.name", "test_decoding"),
         ("time.precision.mode", "structured"),
         ("snapshot.mode", "custom"),
-        ("column.mask.with.12.chars", "public.users.card"),
-        ("column.truncate.to.5.chars", "public.users.name"),
-        ("snapshot.select.statement.overrides.public.users", "SELECT 1"),
-        ("signal.data.collection", "public.signals"),
+        ("converters", "isbn"),
         ("database.socketFactory", "com.example.Sockets"),
         ("slot.name", "Upper"),
         ("topic.prefix", "a b"),
@@ -29,9 +26,8 @@ fn settings_that_would_change_the_output_are_refused_by_name() {
         let problems = check(SETTINGS, &properties(&[(name, value)]));
         assert_eq!(problems.iter().map(|problem| problem.name.as_str()).collect::<Vec<_>>(), [name]);
     }
-    let mut without_plugin = properties(&[]);
-    without_plugin.remove("plugin.name");
-    assert!(check(SETTINGS, &without_plugin)[0].message.contains("decoderbufs"));
+    let mask = "column.mask.hash.MD2.with.salt.a";
+    assert_eq!(PostgresSource::check(&settings(properties(&[(mask, "a")])))[0].name, mask);
     let both = settings(properties(&[("table.include.list", "a"), ("table.exclude.list", "b")]));
     assert_eq!(PostgresSource::check(&both)[0].name, "table.exclude.list");
 }
@@ -39,7 +35,7 @@ fn settings_that_would_change_the_output_are_refused_by_name() {
 #[test]
 fn tuning_is_accepted_with_a_remark() {
     let properties =
-        properties(&[("max.queue.size", "1"), ("snapshot.max.threads", "4"), ("database.server.name", "a")]);
+        properties(&[("max.queue.size", "1"), ("snapshot.max.threads", "4"), ("database.server.id", "1")]);
     assert_eq!((check(SETTINGS, &properties).len(), remarks(SETTINGS, &properties).len()), (0, 3));
     assert!(
         SETTINGS
@@ -77,4 +73,51 @@ fn only_valid_offsets_of_the_connectors_partition_can_be_set() {
             assert_eq!(outcome.is_ok(), is_valid, "{changes:?}");
         }
     });
+}
+
+#[test]
+fn older_names_apply_only_without_a_topic_prefix() {
+    let mut given = properties(&[
+        ("database.server.name", "old"),
+        ("table.whitelist", "public.a"),
+        ("snapshot.mode", "never"),
+    ]);
+    given.remove("plugin.name");
+    let present = settings(given.clone());
+    assert_eq!(Options::new(&present).expect("valid").captures("public", "b"), Ok(true));
+    assert!(PostgresSource::warnings(&present).iter().any(|warning| warning.name == "table.whitelist"));
+
+    given.remove("topic.prefix");
+    let older = Options::new(&settings(given.clone())).expect("valid");
+    assert_eq!((older.captures("public", "b"), older.snapshot_mode), (Ok(false), SnapshotMode::NoData));
+    assert_eq!(older.table_topic("public", "a"), "old.public.a");
+
+    given.remove("database.server.name");
+    assert_eq!(PostgresSource::check(&settings(given))[0].name, "topic.prefix");
+}
+
+#[test]
+fn a_hyphen_in_the_prefix_needs_an_adjustment_for_avro() {
+    for (mode, is_refused) in [("none", true), ("avro", false)] {
+        let given = properties(&[
+            ("topic.prefix", "my-shop"),
+            ("value.converter", "io.confluent.connect.avro.AvroConverter"),
+            ("schema.name.adjustment.mode", mode),
+        ]);
+        let options = Options::new(&settings(given.clone())).expect("valid");
+        assert_eq!(invalid_avro_names(&options, &given).is_some(), is_refused);
+    }
+}
+
+#[test]
+fn the_naming_strategy_and_the_drivers_properties_apply() {
+    let given = properties(&[
+        ("topic.naming.strategy", "io.debezium.schema.DefaultUnicodeTopicNamingStrategy"),
+        ("database.connectTimeout", "7"),
+        ("database.initial.statements", "SELECT ';;'; SELECT 2;"),
+    ]);
+    let options = Options::new(&settings(given)).expect("valid");
+    assert_eq!(options.table_topic("public", "a_b"), "shop.a_u005fb");
+    assert_eq!(options.connection().connect_timeout.as_secs(), 7);
+    assert_eq!(options.initial_statements(), ["SELECT ';'", "SELECT 2"]);
 }

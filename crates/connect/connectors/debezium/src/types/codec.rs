@@ -4,6 +4,7 @@ use klamm_connect_api::{Schema, Struct, Type, Value};
 use klamm_java::JavaHashMap;
 
 use super::form::Form;
+use super::modes::DecimalMode;
 use super::{literals, numeric, temporal};
 
 /// Reads the values of one column. It has the column's final schema, because each value that is a struct
@@ -18,6 +19,33 @@ impl Codec {
     /// The value of PostgreSQL's text; `None` if the schema cannot represent it.
     pub fn read(&self, text: &str) -> Option<Value> {
         read(&self.form, &self.schema, text)
+    }
+
+    /// Whether [`Codec::read`] has no value for some texts: NaN, or arrays of several dimensions.
+    pub fn is_partial(&self) -> bool {
+        matches!(self.form, Form::Numeric(DecimalMode::Precise, _) | Form::Array(_))
+    }
+
+    /// Whether the form loses a part of ordinary values. `type_name` is that of the column.
+    pub fn is_inexact(&self, type_name: &str) -> bool {
+        match &self.form {
+            Form::IntervalMicros | Form::ZonedTime => true,
+            Form::Bits => type_name == "varbit",
+            Form::Array(element) => matches!(**element, Form::ZonedTime),
+            _ => false,
+        }
+    }
+
+    /// Whether [`Codec::read`] only approximates this text: an infinite time, or an array with bounds.
+    pub fn approximates(&self, text: &str) -> bool {
+        match &self.form {
+            Form::Date(_) | Form::Timestamp(_) => text.ends_with("infinity"),
+            Form::Array(element) => {
+                let has_times = matches!(**element, Form::Date(_) | Form::Timestamp(_));
+                text.starts_with('[') || (has_times && text.contains("infinity"))
+            }
+            _ => false,
+        }
     }
 
     /// The labels of an enum.

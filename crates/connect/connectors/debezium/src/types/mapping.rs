@@ -73,7 +73,7 @@ pub fn form_of(types: &[TypeInfo], oid: u32, modifier: i32, modes: &Modes) -> Op
 
 /// Follows a domain to the type that it restricts, through any further domains. Returns that type, and the
 /// first modifier on the way to it.
-fn resolve_domains(types: &[TypeInfo], mut oid: u32, mut modifier: i32) -> Option<(&TypeInfo, i32)> {
+pub fn resolve_domains(types: &[TypeInfo], mut oid: u32, mut modifier: i32) -> Option<(&TypeInfo, i32)> {
     for _ in 0..DOMAINS_MAX {
         let info = types.iter().find(|info| info.oid == oid)?;
         if info.base == 0 {
@@ -157,7 +157,7 @@ fn numeric(modifier: i32, mode: DecimalMode) -> Mapping {
 }
 
 /// Unpacks the modifier of a `numeric(precision, scale)`; `None` for a `numeric` without them.
-fn precision_and_scale(modifier: i32) -> Option<(i32, i32)> {
+pub fn precision_and_scale(modifier: i32) -> Option<(i32, i32)> {
     /// PostgreSQL adds this number to the packed values (`VARHDRSZ`).
     const HEADER: i32 = 4;
     if modifier < HEADER {

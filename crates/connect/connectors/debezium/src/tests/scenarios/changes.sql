@@ -6,6 +6,7 @@
 -- compared: schema.name.adjustment.mode=avro field.name.adjustment.mode=avro topic.delimiter=- schema.exclude.list=none,other table.exclude.list=public.part.*
 -- compared: schema.name.adjustment.mode=avro_unicode field.name.adjustment.mode=avro_unicode snapshot.include.collection.list=public.[kz].*
 -- compared: publication.autocreate.mode=filtered table.include.list=public.whole,public.[a-p].*,public.zz_marker
+-- compared: column.propagate.source.type=public.items.* column.mask.hash.SHA-256.with.salt.s=public.whole.note column.mask.with.3.chars=public.keyless.b column.truncate.to.2.chars=public.whole.big topic.naming.strategy=io.debezium.schema.DefaultTopicNamingStrategy
 CREATE TYPE mood AS ENUM ('sad');
 CREATE TABLE empty (id int PRIMARY KEY);
 CREATE TABLE items (b text, a int, note text NOT NULL, mood mood, PRIMARY KEY (a, b));
@@ -17,9 +18,10 @@ CREATE SCHEMA "odd-schema"; CREATE TABLE "odd-schema"."Tä ""b'" ("1st" int PRIM
 CREATE TABLE parted (id int PRIMARY KEY) PARTITION BY RANGE (id);
 CREATE TABLE part_low PARTITION OF parted FOR VALUES FROM (0) TO (10); CREATE TABLE part_rest PARTITION OF parted DEFAULT;
 INSERT INTO items VALUES ('x', 1, 'one', 'sad'), ('x', 2, 'two', NULL), ('x', 3, 'three', NULL);
-INSERT INTO keyless VALUES (1, 'a'); INSERT INTO indexed VALUES (1, 2); INSERT INTO parted VALUES (1);
+INSERT INTO keyless VALUES (1, 'a'); INSERT INTO indexed VALUES (1, 2);
 INSERT INTO "odd-schema"."Tä ""b'" VALUES (1, 'a');
 -- step
+INSERT INTO parted VALUES (1);
 UPDATE items SET note = 'changed' WHERE a = 1; UPDATE items SET a = 4 WHERE a = 2; DELETE FROM items WHERE a = 3;
 INSERT INTO whole VALUES (1, 'a'); UPDATE whole SET note = 'b'; UPDATE whole SET note = 'b'; UPDATE whole SET id = 2;
 UPDATE keyless SET a = 2; DELETE FROM keyless; UPDATE indexed SET b = 3; UPDATE parted SET id = 11;

@@ -1,0 +1,50 @@
+//! What the connector's transforms and converter do with its records.
+
+use klamm_connect_api::Properties;
+
+/// The transforms that never change a record's value.
+const WITHOUT_CHANGES: [&str; 5] =
+    ["RegexRouter", "TimestampRouter", "Filter", "InsertHeader", "DropHeaders"];
+
+#[derive(Default)]
+pub struct Output {
+    /// Whether null is certain to stay null in a field with a default.
+    pub keeps_nulls: bool,
+    /// Whether the names of schemas and fields are certain to reach Avro unchanged.
+    pub needs_avro_names: bool,
+}
+
+impl Output {
+    /// `properties` are all those of the connector, with the converter that it inherits from the worker.
+    pub fn new(properties: &Properties) -> Output {
+        let text = |name: &str| properties.get(name).map_or("", |value| value.trim());
+        let is = |name: &str, value: &str| text(name).eq_ignore_ascii_case(value);
+        let is_avro = text("value.converter").ends_with("AvroConverter");
+        let mut keeps_nulls = if is_avro {
+            is("value.converter.ignore.default.for.nullables", "true")
+        } else {
+            is("value.converter.replace.null.with.default", "false")
+        };
+        let mut needs_avro_names = is_avro && !is("value.converter.scrub.invalid.names", "true");
+        for alias in text("transforms").split(',').map(str::trim).filter(|alias| !alias.is_empty()) {
+            let class = text(&format!("transforms.{alias}.type"));
+            if !WITHOUT_CHANGES.iter().any(|name| class.ends_with(name)) {
+                keeps_nulls &= is(&format!("transforms.{alias}.replace.null.with.default"), "false");
+                needs_avro_names &= class.ends_with("ExtractNewRecordState");
+            }
+        }
+        Output { keeps_nulls, needs_avro_names }
+    }
+
+    /// Whether the converter would refuse a field with this name.
+    pub fn refuses_field(&self, name: &str) -> bool {
+        let is_valid = name.starts_with(|first: char| !first.is_numeric())
+            && name.chars().all(|character| character.is_alphanumeric() || character == '_');
+        self.needs_avro_names && !is_valid
+    }
+
+    /// Whether the converter would refuse a schema with this name.
+    pub fn refuses_schema(&self, name: &str) -> bool {
+        name.split('.').any(|part| self.refuses_field(part))
+    }
+}
