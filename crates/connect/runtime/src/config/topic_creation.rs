@@ -44,7 +44,8 @@ impl TopicCreation {
     /// # Errors
     /// The settings that are missing or invalid.
     pub fn new(settings: &Settings) -> Result<Option<TopicCreation>, Vec<Problem>> {
-        if settings.with_prefix(PREFIX).is_empty() {
+        // Connectors often repeat the worker's `topic.creation.enable`, which describes no topic.
+        if settings.with_prefix(PREFIX).keys().all(|name| name == "enable") {
             return Ok(None);
         }
         let mut problems = Vec::new();
