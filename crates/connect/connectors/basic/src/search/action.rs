@@ -3,14 +3,18 @@
 use std::borrow::Cow;
 use std::io::Write;
 
-use klamm_connect_api::{Failure, Origin, Record, Value};
+use klamm_connect_api::plugin::Warnings;
+use klamm_connect_api::{Failure, Origin, Record};
 use klamm_connect_converters::json::write_string;
 use serde_json::Value as Json;
 
 use super::bulk::Item;
+use super::change::Change;
 use super::document::Documents;
-use super::options::{IdSource, OnNull, Options, Routing};
+use super::key::key_text;
+use super::options::{IdSource, Options, Routing, Types};
 use super::outcome::Operation;
+use super::unchanged::without_fields;
 
 /// The server refuses a whole request for one id that is empty or longer.
 const ID_BYTES_MAX: usize = 512;
@@ -26,16 +30,48 @@ pub struct Target {
 /// Why a record has no action.
 #[derive(Debug, PartialEq)]
 pub enum Unfit {
-    /// The record cannot be converted, so `drop.invalid.message` applies.
+    /// The record cannot be converted, so `drop.invalid.message` applies; or its index cannot be prepared.
     Invalid(Failure),
     /// The server would refuse the document, so `behavior.on.malformed.documents` applies.
     Malformed(String),
+    /// A request has failed, perhaps because of an earlier record.
+    Failed(Failure),
 }
 
 impl From<Failure> for Unfit {
     fn from(failure: Failure) -> Unfit {
         Unfit::Invalid(failure)
     }
+}
+
+/// What identifies a document, unless the server chooses its id.
+pub struct Address<'a> {
+    pub index: &'a str,
+    pub id: Option<Cow<'a, str>>,
+    pub routing: Option<Cow<'a, str>>,
+}
+
+impl Address<'_> {
+    pub fn write(&self, out: &mut Vec<u8>) {
+        write_string(out, self.index);
+        if let Some(id) = &self.id {
+            out.extend_from_slice(br#","_id":"#);
+            write_string(out, id);
+        }
+        if let Some(routing) = &self.routing {
+            out.extend_from_slice(br#","routing":"#);
+            write_string(out, routing);
+        }
+    }
+}
+
+pub struct Action<'a> {
+    pub operation: Operation,
+    pub address: Address<'a>,
+    pub version: Option<i64>,
+    pub types: Types,
+    /// The fields that the document still lacks, because the record has placeholders for them.
+    pub unchanged: Vec<String>,
 }
 
 pub struct Actions {
@@ -46,52 +82,65 @@ pub struct Actions {
 }
 
 impl Actions {
-    pub fn new(options: &Options) -> Actions {
-        Actions { documents: Documents::new(options.has_compact_maps), document: Vec::new() }
+    pub fn new(options: &Options, warnings: Warnings) -> Actions {
+        Actions { documents: Documents::new(options, warnings), document: Vec::new() }
     }
 
-    /// Appends the lines of a record, and returns their item, whose field `record` the caller must set.
-    /// Nothing is appended for a tombstone without an effect, or for an unfit record.
-    pub fn write(
+    /// Returns the action of a write or a delete. The value of a write becomes the current document.
+    pub fn begin<'a>(
         &mut self,
-        out: &mut Vec<u8>,
-        mut record: Record,
+        change: Change,
+        record: &'a mut Record,
         origin: &Origin,
-        target: &Target,
+        target: &'a Target,
         options: &Options,
-    ) -> Result<Option<Item>, Unfit> {
-        let Some(operation) = operation(&record, target, options)? else { return Ok(None) };
+    ) -> Result<Action<'a>, Unfit> {
+        let operation = match change {
+            Change::Delete => Operation::Delete,
+            _ if options.destination.data_stream.is_some() => Operation::Create,
+            _ if options.is_upsert => Operation::Update,
+            _ => Operation::Index,
+        };
+        let can_replace = options.can_replace(target.ids);
+        let types = options.types_of(&record.key.value, target.ids);
+        let mut unchanged = Vec::new();
         self.document.clear();
         if operation != Operation::Delete {
-            self.write_document(&mut record, target, options)?;
+            if can_replace {
+                unchanged = options.changes.placeholders.fields_of(&record.value.value);
+            }
+            self.write_document(record, &unchanged, types, target, options)?;
         }
-        let id = id(&record, origin, target.ids)?;
-        let routing = self.routing(&record, &options.routing)?;
+        let record: &'a Record = record;
+        let id = id(record, origin, target.ids)?;
+        let routing = self.routing(record, &options.routing)?;
         // Upserts have the server's versions, which cannot be compared with offsets.
-        let has_version = target.ids == IdSource::Key && !options.is_upsert && operation != Operation::Create;
-        let version = if has_version { Some(version(&record, origin, options)?) } else { None };
+        let has_version = can_replace && !options.is_upsert;
+        let version = if has_version { Some(version(record, origin, options)?) } else { None };
+        let address = Address { index: &target.index, id, routing };
+        Ok(Action { operation, address, version, types, unchanged })
+    }
 
-        let begin = out.len();
-        out.extend_from_slice(opening(operation));
-        let address_begin = out.len();
-        write_string(out, &target.index);
-        if let Some(id) = &id {
-            out.extend_from_slice(br#","_id":"#);
-            write_string(out, id);
+    pub fn document(&self) -> &[u8] {
+        &self.document
+    }
+
+    /// Adds a field at the end of the current document, in place of its closing brace.
+    pub fn add_field(&mut self, name: &str, value: &Json) {
+        self.document.pop();
+        if self.document.len() > 1 {
+            self.document.push(b',');
         }
-        if let Some(routing) = &routing {
-            out.extend_from_slice(br#","routing":"#);
-            write_string(out, routing);
-        }
-        // Index, id and routing identify the document, unless the server chooses the id.
-        let document = if id.is_some() { Some(address_begin..out.len()) } else { None };
-        self.write_rest(out, operation, version, options);
-        Ok(Some(Item { record: 0, operation, version, lines: begin..out.len(), document }))
+        write_string(&mut self.document, name);
+        // Writing to a vector cannot fail.
+        let _ = write!(self.document, ":{value}}}");
     }
 
     fn write_document(
         &mut self,
         record: &mut Record,
+        unchanged: &[String],
+        types: Types,
         target: &Target,
         options: &Options,
     ) -> Result<(), Unfit> {
@@ -99,7 +148,8 @@ impl Actions {
         let needs_timestamp = data_stream.is_some_and(|stream| stream.timestamp_field == TIMESTAMP_FIELD);
         let lacks_timestamp = needs_timestamp && record.value.value.get(TIMESTAMP_FIELD).is_none();
         let type_name = record.value.value.type_name();
-        self.documents.write(&mut self.document, std::mem::take(&mut record.value), target.ignores_schema)?;
+        let data = without_fields(std::mem::take(&mut record.value), unchanged);
+        self.documents.write(&mut self.document, data, types, target.ignores_schema)?;
         if !self.document.starts_with(b"{") {
             return Err(Unfit::Malformed(format!(
                 "a document must be a JSON object, but the value is of type {type_name}; check value.converter"
@@ -108,33 +158,9 @@ impl Actions {
         if lacks_timestamp {
             let timestamp =
                 record.timestamp_ms.ok_or_else(|| Failure::bad_record("a data stream needs a timestamp"))?;
-            // The field is added at the end of the object, in place of its closing brace.
-            self.document.pop();
-            let comma = if self.document.len() > 1 { "," } else { "" };
-            // Writing to a vector cannot fail.
-            let _ = write!(self.document, r#"{comma}"{TIMESTAMP_FIELD}":{timestamp}}}"#);
+            self.add_field(TIMESTAMP_FIELD, &timestamp.into());
         }
         Ok(())
-    }
-
-    /// Appends what follows the address in the line of the action, and then the line of the document.
-    fn write_rest(&self, out: &mut Vec<u8>, operation: Operation, version: Option<i64>, options: &Options) {
-        if let Some(version) = version {
-            // A change by another client adds 1 to the version, which may be the offset of the key's next
-            // record. With `external_gte`, that record is written all the same.
-            let kind = if options.version_header.is_some() { "external" } else { "external_gte" };
-            let _ = write!(out, r#","version":{version},"version_type":"{kind}""#);
-        }
-        let parts: [&[u8]; 3] = match operation {
-            Operation::Delete => [b"}}\n", b"", b""],
-            Operation::Update => {
-                [b",\"retry_on_conflict\":3}}\n{\"doc\":", &self.document, b",\"doc_as_upsert\":true}\n"]
-            }
-            Operation::Index | Operation::Create => [b"}}\n", &self.document, b"\n"],
-        };
-        for part in parts {
-            out.extend_from_slice(part);
-        }
     }
 
     fn routing<'a>(&self, record: &'a Record, routing: &Routing) -> Result<Option<Cow<'a, str>>, Failure> {
@@ -154,27 +180,37 @@ impl Actions {
     }
 }
 
-/// Returns `None` for a tombstone without an effect.
-fn operation(record: &Record, target: &Target, options: &Options) -> Result<Option<Operation>, Failure> {
-    let is_tombstone = record.value.value.is_null();
-    if !is_tombstone {
-        let operation = match options.destination.data_stream {
-            Some(_) => Operation::Create,
-            None if options.is_upsert => Operation::Update,
-            None => Operation::Index,
-        };
-        return Ok(Some(operation));
+/// Appends the lines of an action, and returns their item, whose field `record` the caller must set.
+pub fn write_item(
+    out: &mut Vec<u8>,
+    operation: Operation,
+    address: &Address<'_>,
+    version: Option<i64>,
+    document: &[u8],
+    options: &Options,
+) -> Item {
+    let begin = out.len();
+    out.extend_from_slice(opening(operation));
+    let address_begin = out.len();
+    address.write(out);
+    let address_range = if address.id.is_some() { Some(address_begin..out.len()) } else { None };
+    if let Some(version) = version {
+        // A change by another client adds 1 to the version, which may be the offset of the key's next record.
+        // With `external_gte`, that record is written all the same.
+        let kind = if options.version_header.is_some() { "external" } else { "external_gte" };
+        let _ = write!(out, r#","version":{version},"version_type":"{kind}""#);
     }
-    match options.on_null {
-        OnNull::Fail => {
-            Err(Failure::bad_record("the value is null; set behavior.on.null.values to ignore or delete"))
+    let parts: [&[u8]; 3] = match operation {
+        Operation::Delete => [b"}}\n", b"", b""],
+        Operation::Update => {
+            [b",\"retry_on_conflict\":3}}\n{\"doc\":", document, b",\"doc_as_upsert\":true}\n"]
         }
-        OnNull::Delete if target.ids == IdSource::Key && !record.key.value.is_null() => {
-            Ok(Some(Operation::Delete))
-        }
-        // Only a key can identify an earlier document.
-        OnNull::Delete | OnNull::Ignore => Ok(None),
+        Operation::Index | Operation::Create => [b"}}\n", document, b"\n"],
+    };
+    for part in parts {
+        out.extend_from_slice(part);
     }
+    Item { record: 0, operation, version, lines: begin..out.len(), document: address_range }
 }
 
 /// The beginning of an action's line, up to the name of the index.
@@ -200,20 +236,6 @@ fn id<'a>(record: &'a Record, origin: &Origin, ids: IdSource) -> Result<Option<C
         length => {
             Err(Unfit::Malformed(format!("an id must have 1 to {ID_BYTES_MAX} bytes, but has {length}")))
         }
-    }
-}
-
-fn key_text(key: &Value) -> Result<Cow<'_, str>, Failure> {
-    match key {
-        Value::String(text) => Ok(Cow::Borrowed(text)),
-        Value::Null => {
-            Err(Failure::bad_record("the key is null, but the document needs it; consider key.ignore=true"))
-        }
-        _ if key.as_i64().or(key.as_millis()).is_some() => Ok(key.to_string().into()),
-        _ => Err(Failure::bad_record(format!(
-            "the key must be a string or an integer, but is of type {}; consider the transform ExtractField$Key",
-            key.type_name()
-        ))),
     }
 }
 

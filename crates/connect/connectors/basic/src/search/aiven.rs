@@ -19,10 +19,6 @@ const ID_STRATEGY: Setting = Setting::string("key.ignore.id.strategy")
     .default("topic.partition.offset")
     .rule(Rule::OneOfAnyCase(&["none", "record.key", "topic.partition.offset"]))
     .doc("The id of a document with key.ignore. With none, the server chooses it.");
-const ON_CONFLICT: Setting = Setting::string("behavior.on.version.conflict")
-    .default("warn")
-    .rule(BEHAVIORS)
-    .doc("What follows a record whose document has a higher version. With a data stream, the default is report.");
 const ROUTING_TYPE: Setting = Setting::string("routing.type")
     .default("none")
     .rule(Rule::OneOfAnyCase(&["none", "key", "value"]))
@@ -72,6 +68,11 @@ const TABLE: &[Setting] = &[
     CLASS.on_null,
     ON_MALFORMED,
     ON_CONFLICT,
+    CHANGE_EVENTS,
+    TYPES,
+    TRUNCATE,
+    PLACEHOLDER,
+    TYPE_NAME,
     ROUTING_TYPE,
     ROUTING_PATH,
     DATA_STREAM,
@@ -99,6 +100,7 @@ pub struct Aiven3;
 
 impl Dialect for Aiven {
     const SETTINGS: &'static [Setting] = TABLE;
+    const WRITE_METHOD: Setting = CLASS.write_method;
 
     fn options(settings: &Settings) -> Result<Options, Problem> {
         Ok(Options { maps_at_creation: true, ..Aiven3::options(settings)? })
@@ -107,22 +109,23 @@ impl Dialect for Aiven {
 
 impl Dialect for Aiven3 {
     const SETTINGS: &'static [Setting] = TABLE;
+    const WRITE_METHOD: Setting = CLASS.write_method;
 
     fn options(settings: &Settings) -> Result<Options, Problem> {
         let mut options = Options {
             ids_without_key: id_strategy(settings),
             routing: routing(settings)?,
             destination: destination(settings)?,
-            on_conflict: Behavior::from_settings(settings, &ON_CONFLICT),
             ..Options::common(settings, &CLASS)?
         };
         // A data stream has no versions, so a later record of a key looks like a repeated one.
         if options.destination.data_stream.is_some() && !settings.is_set(&ON_CONFLICT) {
             options.on_conflict = Behavior::Report;
+            options.confirms_conflicts = false;
         }
         match contradiction(&options) {
             Some((setting, reason)) => Err(Problem::invalid(&setting, settings.text(&setting), reason)),
-            None => Ok(options),
+            None => options.checked(),
         }
     }
 }
@@ -164,7 +167,7 @@ fn destination(settings: &Settings) -> Result<Destination, Problem> {
         timestamp_field: settings.text(&STREAM_TIMESTAMP).to_owned(),
         template: settings.optional(&STREAM_TEMPLATE).filter(|name| !name.is_empty()).map(str::to_owned),
     });
-    Ok(Destination { existing, data_stream })
+    Ok(Destination { existing, renamed: Vec::new(), data_stream })
 }
 
 /// Finds settings that exclude each other. Returns the one to report, and the reason.

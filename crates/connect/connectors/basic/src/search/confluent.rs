@@ -34,6 +34,8 @@ const EXISTING_TYPE: Setting = Setting::string("external.resource.usage")
     .doc("The kind of the names in topic.to.external.resource.mapping.");
 const EXISTING: Setting = Setting::list("topic.to.external.resource.mapping")
     .doc("For each topic, topic:name of the existing index or alias that it is written to.");
+const INDEX_MAP: Setting =
+    Setting::list("topic.index.map").doc("topic:index for the topics whose indices have other names.");
 const NO_DATA_STREAMS: &str = "data.stream.type must be NONE";
 
 const TABLE: &[Setting] = &[
@@ -62,6 +64,13 @@ const TABLE: &[Setting] = &[
     DROP_INVALID,
     CLASS.on_null,
     ON_MALFORMED,
+    ON_CONFLICT,
+    CHANGE_EVENTS,
+    TYPES,
+    TRUNCATE,
+    PLACEHOLDER,
+    TYPE_NAME,
+    INDEX_MAP,
     EXISTING_TYPE,
     EXISTING,
     PROXY_HOST,
@@ -78,12 +87,12 @@ const TABLE: &[Setting] = &[
     Setting::boolean("log.sensitive.data", false)
         .no_effect("the log has the server's reason for a refusal, but no documents"),
     Setting::int("max.external.resource.mappings").no_effect("the number of topics is not limited"),
-    Setting::string("type.name").no_effect("current servers have no mapping types"),
+    Setting::boolean("auto.create.indices.at.start", true)
+        .no_effect("an index is created for its first record"),
     Setting::string("data.stream.type").default("NONE").unsupported(),
     Setting::string("data.stream.dataset").no_effect(NO_DATA_STREAMS),
     Setting::string("data.stream.namespace").no_effect(NO_DATA_STREAMS),
     Setting::list("data.stream.timestamp.field").no_effect(NO_DATA_STREAMS),
-    Setting::list("topic.index.map").unsupported(),
     Setting::string("proxy.username").unsupported(),
     Setting::password("proxy.password").unsupported(),
     Setting::string("kerberos.user.principal").unsupported(),
@@ -95,12 +104,16 @@ pub struct Confluent;
 
 impl Dialect for Confluent {
     const SETTINGS: &'static [Setting] = TABLE;
+    const WRITE_METHOD: Setting = CLASS.write_method;
 
     fn options(settings: &Settings) -> Result<Options, Problem> {
         let mut options = Options::common(settings, &CLASS)?;
         let non_empty =
             |setting| settings.optional(setting).filter(|text| !text.is_empty()).map(str::to_owned);
         options.version_header = non_empty(&VERSION_HEADER);
+        // With versions of their own, records are expected to arrive out of order.
+        options.confirms_conflicts &= options.version_header.is_none();
+        options.destination.renamed = index_names(settings)?;
         options.connection.proxy =
             non_empty(&PROXY_HOST).map(|host| (host, settings.number(&PROXY_PORT) as u16));
         if settings.number(&IDLE_TIME_MS) > 0 {
@@ -126,6 +139,17 @@ impl Dialect for Confluent {
                 "connection.url must begin with https://",
             ));
         }
-        Ok(options)
+        options.checked()
     }
+}
+
+fn index_names(settings: &Settings) -> Result<Vec<(String, String)>, Problem> {
+    let mut names = Vec::new();
+    for entry in settings.list(&INDEX_MAP) {
+        let Some((topic, index)) = entry.split_once(':') else {
+            return Err(Problem::invalid(&INDEX_MAP, entry, "each entry must be of the form topic:index"));
+        };
+        names.push((topic.trim().to_owned(), index.trim().to_lowercase()));
+    }
+    Ok(names)
 }

@@ -1,23 +1,35 @@
 //! The value of a record as a document.
 //!
 //! It is the JSON of `JsonConverter`. Unless schemas are ignored, decimals become floating-point numbers, and maps that
-//! cannot be objects become arrays of objects with `key` and `value`.
+//! cannot be objects become arrays of objects with `key` and `value`. Readable types are described in `types`.
 
+use klamm_connect_api::plugin::Warnings;
 use klamm_connect_api::{
     Failure, Field, Logical, Schema, SchemaAndValue, SchemaBuilder, SchemaCache, Struct, Type, Value,
 };
 use klamm_connect_converters::json;
 
+use super::options::{Options, Types};
+use super::types::{Meaning, is_misread};
+
 /// Converts values, and keeps what it has derived from their schemas.
 pub struct Documents {
     has_compact_maps: bool,
-    /// The schema of the documents for each schema of the records.
-    schemas: SchemaCache<Schema>,
+    /// The schema of the documents for each schema of the records, for both forms of types.
+    original: SchemaCache<Schema>,
+    readable: SchemaCache<Schema>,
+    /// `None` if the user has chosen the form of types.
+    warnings: Option<Warnings>,
 }
 
 impl Documents {
-    pub fn new(has_compact_maps: bool) -> Documents {
-        Documents { has_compact_maps, schemas: SchemaCache::default() }
+    pub fn new(options: &Options, warnings: Warnings) -> Documents {
+        Documents {
+            has_compact_maps: options.has_compact_maps,
+            original: SchemaCache::default(),
+            readable: SchemaCache::default(),
+            warnings: options.types.is_none().then_some(warnings),
+        }
     }
 
     /// Appends one line of JSON without its end. After a failure, a part of it may have been appended.
@@ -25,21 +37,52 @@ impl Documents {
         &mut self,
         out: &mut Vec<u8>,
         mut data: SchemaAndValue,
+        types: Types,
         ignores_schema: bool,
     ) -> Result<(), Failure> {
-        if !ignores_schema && let Some(schema) = data.schema.as_ref() {
-            let target =
-                self.schemas.get_or_derive(schema, || Ok(document_schema(schema, self.has_compact_maps)))?;
-            data = SchemaAndValue::new(target, convert(data.value, schema, target));
+        let is_readable = types == Types::Readable;
+        if let Some(schema) = data.schema.as_ref() {
+            let schemas = if is_readable { &mut self.readable } else { &mut self.original };
+            let target = schemas.get_or_derive(schema, || {
+                if !is_readable && let Some(warnings) = &self.warnings {
+                    warn_about_types(schema, warnings);
+                }
+                Ok(document_schema(schema, types, self.has_compact_maps))
+            })?;
+            if is_readable || !ignores_schema {
+                data = SchemaAndValue::new(target, convert(data.value, schema, target));
+            }
         }
-        json::write_value(out, &data, &json::Options::default())
+        let decimal_format =
+            if is_readable { json::DecimalFormat::Numeric } else { json::DecimalFormat::Base64 };
+        json::write_value(out, &data, &json::Options { decimal_format, replaces_null_with_default: false })
     }
 }
 
-/// The schema of the documents for a schema of records. It is the same schema if the values need no change. A
-/// changed one has no default: [`convert`] inserts it.
-fn document_schema(schema: &Schema, has_compact_maps: bool) -> Schema {
-    let nested = |schema| document_schema(schema, has_compact_maps);
+fn warn_about_types(schema: &Schema, warnings: &Warnings) {
+    let Some(field) = schema.fields().iter().find(|field| is_misread(&field.schema)) else { return };
+    let message = format!(
+        "the field {} is written as by the original connector, so dates and times are plain numbers, and decimals \
+         are rounded or encoded. Set klamm.document.types=readable for a new index, or original to keep these forms",
+        field.name
+    );
+    warnings.set("types", message);
+}
+
+/// The schema of the documents for a schema of records. It is the same schema if the values need no change.
+fn document_schema(schema: &Schema, types: Types, has_compact_maps: bool) -> Schema {
+    if types == Types::Readable
+        && let Some(meaning) = Meaning::of(schema)
+    {
+        let readable = match meaning {
+            Meaning::Decimal | Meaning::TimestampText => return schema.clone(),
+            // A decimal that is written as a number has the scale of its value.
+            Meaning::VariableDecimal => SchemaBuilder::decimal(0),
+            _ => SchemaBuilder::new(Type::String),
+        };
+        return SchemaBuilder { is_optional: schema.is_optional, ..readable }.build();
+    }
+    let nested = |schema| document_schema(schema, types, has_compact_maps);
     let kind = match &schema.kind {
         _ if schema.logical() == Some(Logical::Decimal) => Type::Float64,
         Type::Array(element) => Type::Array(nested(element)),
@@ -69,7 +112,11 @@ fn convert(value: Value, from: &Schema, to: &Schema) -> Value {
     if from == to {
         return value;
     }
-    let value = if value.is_null() { from.default.clone().unwrap_or_default() } else { value };
+    if to.kind != Type::Float64
+        && let Some(meaning) = Meaning::of(from)
+    {
+        return meaning.readable(value);
+    }
     match (value, &from.kind, &to.kind) {
         (Value::Decimal(number), _, Type::Float64) => Value::Float64(number.to_f64()),
         (Value::Array(values), Type::Array(from), Type::Array(to)) => {

@@ -8,7 +8,7 @@ use tracing::info;
 
 use super::cluster::Cluster;
 use super::mapping::mapping;
-use super::options::{DataStream, Destination, Options};
+use super::options::{DataStream, Destination, Options, Types};
 use super::outcome::ServerError;
 
 const NAME_BYTES_MAX: usize = 255;
@@ -24,7 +24,7 @@ pub enum Need<'a> {
     /// A document whose schema is ignored needs no particular mapping.
     AnyMapping,
     /// Any other document needs a mapping. A missing one is derived from this schema, if the record has one.
-    Mapping(Option<&'a Schema>),
+    Mapping(Option<&'a Schema>, Types),
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -37,7 +37,8 @@ enum State {
 /// The name of the index, alias or data stream for a topic. A failure would concern all its records, so it is fatal.
 pub fn name_of(topic: &str, destination: &Destination) -> Result<String, Failure> {
     let prefix = destination.data_stream.as_ref().and_then(|stream| stream.prefix.as_ref());
-    let name = match destination.existing.iter().find(|(listed, _)| listed == topic) {
+    let mut names = destination.existing.iter().chain(&destination.renamed);
+    let name = match names.find(|(listed, _)| listed == topic) {
         Some((_, name)) => name.clone(),
         None if !destination.existing.is_empty() => {
             return Err(Failure::fatal(format!(
@@ -95,7 +96,7 @@ impl Index<'_> {
             state = self.create(need).await?;
         }
         match need {
-            Need::Mapping(schema) if state == State::Unmapped => self.put_mapping(schema).await,
+            Need::Mapping(schema, types) if state == State::Unmapped => self.put_mapping(schema, types).await,
             _ => Ok(()),
         }
     }
@@ -125,7 +126,9 @@ impl Index<'_> {
             return self.create_stream(stream).await;
         }
         let mapping = match need {
-            Need::Mapping(schema) if self.options.maps_at_creation => Some(self.mapping(schema)?),
+            Need::Mapping(schema, types) if self.options.maps_at_creation => {
+                Some(self.mapping(schema, types)?)
+            }
             Need::AnyMapping if self.options.maps_at_creation => Some(json!({ "dynamic": "true" })),
             _ => None,
         };
@@ -169,8 +172,8 @@ impl Index<'_> {
         }
     }
 
-    async fn put_mapping(&self, schema: Option<&Schema>) -> Result<(), Failure> {
-        let mapping = self.mapping(schema)?;
+    async fn put_mapping(&self, schema: Option<&Schema>, types: Types) -> Result<(), Failure> {
+        let mapping = self.mapping(schema, types)?;
         match self.cluster.call(Put, &self.path("/_mapping"), Some(&mapping)).await? {
             Ok(_) => Ok(()),
             Err(error) => Err(error.failure()),
@@ -184,14 +187,14 @@ impl Index<'_> {
         }
     }
 
-    fn mapping(&self, schema: Option<&Schema>) -> Result<Json, Failure> {
+    fn mapping(&self, schema: Option<&Schema>, types: Types) -> Result<Json, Failure> {
         let Some(schema) = schema else {
             return Err(Failure::fatal(
                 "the record has no schema to derive a mapping from; set schema.ignore=true, or create the \
                  mapping",
             ));
         };
-        let mut mapping = mapping(schema);
+        let mut mapping = mapping(schema, types);
         if let Some(stream) = &self.options.destination.data_stream
             && let Some(properties) = mapping.get_mut("properties").and_then(Json::as_object_mut)
         {

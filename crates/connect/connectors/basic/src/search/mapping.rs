@@ -1,12 +1,26 @@
 //! The mapping of an index for the documents of a schema.
 
-use klamm_connect_api::{Logical, Schema, Type, Value};
+use klamm_connect_api::{Logical, Schema, Type};
 use serde_json::{Map, Value as Json, json};
+
+use super::options::Types;
+use super::types::Meaning;
 
 /// Longer texts are searchable by their words, but not as a whole.
 const KEYWORD_CHARS_MAX: u32 = 256;
 
-pub fn mapping(schema: &Schema) -> Json {
+/// A default is not mapped as `null_value`, because a search for it would then find the nulls.
+pub fn mapping(schema: &Schema, types: Types) -> Json {
+    if types == Types::Readable
+        && let Some(meaning) = Meaning::of(schema)
+    {
+        return match meaning {
+            Meaning::Decimal | Meaning::VariableDecimal => json!({ "type": "double" }),
+            Meaning::Time(_) => json!({ "type": "keyword" }),
+            // The server has no date for `infinity`, which then is only in the document.
+            _ => json!({ "type": "date", "ignore_malformed": true }),
+        };
+    }
     let name = match (&schema.kind, schema.logical()) {
         (_, Some(Logical::Decimal)) | (Type::Float64, None) => "double",
         (_, Some(_)) => "date",
@@ -22,33 +36,17 @@ pub fn mapping(schema: &Schema) -> Json {
             return json!({ "type": "text", "fields": { "keyword": keyword } });
         }
         // The server has no type for arrays: each field may have several values.
-        (Type::Array(element), _) => return mapping(element),
+        (Type::Array(element), _) => return mapping(element, types),
         (Type::Map(key, value), _) => {
-            return json!({ "properties": { "key": mapping(key), "value": mapping(value) } });
+            return json!({ "properties": { "key": mapping(key, types), "value": mapping(value, types) } });
         }
         (Type::Struct(fields), _) => {
             let mut properties = Map::new();
             for field in fields {
-                properties.insert(field.name.to_string(), mapping(&field.schema));
+                properties.insert(field.name.to_string(), mapping(&field.schema, types));
             }
             return json!({ "properties": properties });
         }
     };
-    match schema.default.as_ref().and_then(null_value) {
-        Some(default) => json!({ "type": name, "null_value": default }),
-        None => json!({ "type": name }),
-    }
-}
-
-/// A field's default as `null_value`, which the server indexes in place of null. It allows none for text and
-/// bytes.
-fn null_value(default: &Value) -> Option<Json> {
-    let number = |number: f64| serde_json::Number::from_f64(number).map(Json::Number);
-    match default {
-        Value::Boolean(flag) => Some(Json::Bool(*flag)),
-        Value::Float32(float) => number((*float).into()),
-        Value::Float64(float) => number(*float),
-        Value::Decimal(decimal) => number(decimal.to_f64()),
-        other => other.as_i64().or(other.as_millis()).map(Json::from),
-    }
+    json!({ "type": name })
 }

@@ -4,12 +4,14 @@ use std::time::Duration;
 
 use klamm_base::base64;
 use klamm_config::tls::TlsOptions;
-use klamm_connect_api::{Problem, Setting, Settings};
+use klamm_connect_api::{Problem, Setting, Settings, Value};
 use klamm_http::client::Url;
 
 use super::bulk::RequestLimits;
+use super::key::has_fields;
 use super::retries::Retries;
 use super::settings::*;
+use super::unchanged::Placeholders;
 use crate::web;
 
 /// A timeout of 0 is no limit in Java. Here every wait has one.
@@ -18,6 +20,7 @@ const TIMEOUT_FOR_ZERO: Duration = Duration::from_secs(300);
 /// The settings of one connector class, and their translation into [`Options`].
 pub trait Dialect: 'static {
     const SETTINGS: &'static [Setting];
+    const WRITE_METHOD: Setting;
 
     fn options(settings: &Settings) -> Result<Options, Problem>;
 }
@@ -40,8 +43,30 @@ pub struct Options {
     pub maps_at_creation: bool,
     pub drops_invalid: bool,
     pub on_null: OnNull,
+    /// Whether the user has left `on_null` to the class.
+    pub has_default_on_null: bool,
     pub on_malformed: Behavior,
     pub on_conflict: Behavior,
+    /// Whether a conflict fails the task unless a later record replaces the document.
+    pub confirms_conflicts: bool,
+    /// `None` if the form depends on the record.
+    pub types: Option<Types>,
+    pub changes: Changes,
+}
+
+/// How Debezium's events are treated.
+pub struct Changes {
+    /// `None` if those with a struct key are applied.
+    pub applies_events: Option<bool>,
+    pub truncates: bool,
+    pub placeholders: Placeholders,
+}
+
+/// The form of dates, times and decimals in documents.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Types {
+    Original,
+    Readable,
 }
 
 pub struct Connection {
@@ -85,6 +110,8 @@ pub enum Routing {
 pub struct Destination {
     /// Topics and the indices, aliases or data streams that exist for them. If it is empty, the task creates them.
     pub existing: Vec<(String, String)>,
+    /// Topics whose indices have other names, and are created by the task.
+    pub renamed: Vec<(String, String)>,
     pub data_stream: Option<DataStream>,
 }
 
@@ -127,6 +154,10 @@ impl Options {
         let backoff = settings.millis(&RETRY_BACKOFF_MS);
         // -1 means that there is no limit.
         let bytes_max = usize::try_from(settings.number(&BULK_SIZE_BYTES)).unwrap_or(usize::MAX);
+        let has_on_conflict = settings.is_set(&ON_CONFLICT);
+        let on_conflict =
+            if has_on_conflict { Behavior::from_settings(settings, &ON_CONFLICT) } else { Behavior::Warn };
+        let types = if settings.is(&TYPES, "readable") { Types::Readable } else { Types::Original };
         Ok(Options {
             connection: Connection::from_settings(settings, &class.tls)?,
             retries: Retries::new(retries, backoff, settings.millis(&class.flush_timeout)),
@@ -143,12 +174,68 @@ impl Options {
             drops_invalid: settings.flag(&DROP_INVALID),
             on_null: OnNull::from_settings(settings, &class.on_null),
             on_malformed: Behavior::from_settings(settings, &ON_MALFORMED),
-            on_conflict: Behavior::Warn,
+            has_default_on_null: !settings.is_set(&class.on_null),
+            on_conflict,
+            confirms_conflicts: !has_on_conflict,
+            types: if settings.is(&TYPES, "auto") { None } else { Some(types) },
+            changes: Changes::from_settings(settings)?,
         })
+    }
+
+    /// Whether a record can replace or delete the document of an earlier one.
+    pub fn can_replace(&self, ids: IdSource) -> bool {
+        ids == IdSource::Key && self.destination.data_stream.is_none()
+    }
+
+    /// Whether a change event with this key is applied. The originals refuse a key with fields as an id, so no
+    /// index of theirs changes its form by default.
+    pub fn applies_events(&self, key: &Value, ids: IdSource) -> bool {
+        self.can_replace(ids) && self.changes.applies_events.unwrap_or(has_fields(key))
+    }
+
+    pub fn types_of(&self, key: &Value, ids: IdSource) -> Types {
+        match self.types {
+            Some(types) => types,
+            None if self.applies_events(key, ids) => Types::Readable,
+            None => Types::Original,
+        }
+    }
+
+    /// Refuses settings for change events that the other options would leave without effect.
+    pub fn checked(self) -> Result<Options, Problem> {
+        let ids = if matches!(self.ignores_key, Topics::All) { self.ids_without_key } else { IdSource::Key };
+        let Changes { applies_events, truncates, .. } = self.changes;
+        if applies_events == Some(true) && !self.can_replace(ids) {
+            return Err(Problem::invalid(&CHANGE_EVENTS, "apply", "it needs an index with the keys as ids"));
+        }
+        let can_truncate =
+            self.can_replace(ids) && applies_events != Some(false) && self.version_header.is_none();
+        if truncates && !can_truncate {
+            let reason = "it needs applied change events, with keys as ids and no external.version.header";
+            return Err(Problem::invalid(&TRUNCATE, "true", reason));
+        }
+        Ok(self)
     }
 
     pub fn ids_of(&self, topic: &str) -> IdSource {
         if self.ignores_key.contains(topic) { self.ids_without_key } else { IdSource::Key }
+    }
+}
+
+impl Changes {
+    fn from_settings(settings: &Settings) -> Result<Changes, Problem> {
+        let truncates = settings.flag(&TRUNCATE);
+        // Only a task that has all partitions knows whether a topic has several.
+        let tasks_max = settings.optional_number(&Setting::int("tasks.max")).unwrap_or(1);
+        if truncates && tasks_max > 1 {
+            return Err(Problem::invalid(&TRUNCATE, "true", "it needs tasks.max=1"));
+        }
+        let is_automatic = settings.is(&CHANGE_EVENTS, "auto");
+        Ok(Changes {
+            applies_events: if is_automatic { None } else { Some(settings.is(&CHANGE_EVENTS, "apply")) },
+            truncates,
+            placeholders: Placeholders::new(settings.text(&PLACEHOLDER)),
+        })
     }
 }
 

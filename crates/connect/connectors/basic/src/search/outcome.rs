@@ -108,9 +108,7 @@ impl ServerError {
     }
 
     fn conflict_outcome(&self, operation: Operation, version: Option<i64>) -> Outcome {
-        if let Some(version) = version
-            && self.reason.contains(&format!("current version [{version}]"))
-        {
+        if version.is_some() && version == current_version(&self.reason) {
             return Outcome::Repeated;
         }
         if version.is_some() || operation == Operation::Create {
@@ -136,6 +134,12 @@ impl ServerError {
         let concerns_document = MAPPING_ERRORS.contains(&kind) || SYNTAX_ERRORS.contains(&kind);
         self.status == 400 && (concerns_document || (kind == "illegal_argument_exception" && concerns_field))
     }
+}
+
+/// The version of the stored document, from the reason for a conflict.
+pub fn current_version(reason: &str) -> Option<i64> {
+    let (_, rest) = reason.rsplit_once("current version [")?;
+    rest.split_once(']')?.0.parse().ok()
 }
 
 /// A text of the server, shortened and on one line.

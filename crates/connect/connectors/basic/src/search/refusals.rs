@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use klamm_connect_api::{Context, Failure, Origin};
+use klamm_connect_api::{Context, Failure, FailureKind, Origin};
 use tracing::{debug, warn};
 
 use super::options::{Behavior, IdSource, Options};
@@ -24,12 +24,15 @@ impl Refusals {
         Refusals { context: context.clone(), conflicts: 0, last_warning: None }
     }
 
-    /// Handles a record that cannot be converted.
+    /// Handles a record that cannot be converted, or whose index cannot be prepared.
     pub async fn invalid(&self, origin: &Origin, failure: Failure, options: &Options) -> Result<(), Failure> {
-        if options.drops_invalid {
-            self.apply(Behavior::Warn, origin, failure.message).await
-        } else {
-            self.context.reject(origin, failure).await
+        match failure.kind {
+            FailureKind::Transient => Err(failure),
+            FailureKind::BadRecord if options.drops_invalid => {
+                self.apply(Behavior::Warn, origin, failure.message).await
+            }
+            // A fatal failure is never skipped, but the worker learns which topic must stop.
+            _ => self.context.reject(origin, failure).await,
         }
     }
 
@@ -53,24 +56,29 @@ impl Refusals {
             Outcome::Conflict(reason) if is_strict && ids == IdSource::Key => {
                 let reason = match options.destination.data_stream {
                     Some(_) => {
-                        format!("{reason}; a data stream takes each key once, consider key.ignore=true")
+                        format!(
+                            "{reason}; a data stream takes each key once, and every record with key.ignore=true"
+                        )
                     }
                     None => reason,
                 };
                 self.apply(options.on_conflict, origin, reason).await
+            }
+            Outcome::Stop(failure) if failure.kind == FailureKind::Fatal => {
+                self.context.reject(origin, failure.context(place(origin))).await
             }
             Outcome::Stop(failure) | Outcome::Retry(failure) => Err(failure.context(place(origin))),
             Outcome::Done | Outcome::Repeated | Outcome::Conflict(_) => Ok(()),
         }
     }
 
-    /// Logs the number of conflicts if it has grown, but not too often.
+    /// Logs the number of conflicts if it has grown, but not too often. Confirmed ones are harmless.
     pub fn warn_about_conflicts(&mut self, options: &Options) {
         let is_due = match self.last_warning {
             Some((reported, time)) => self.conflicts > reported && time.elapsed() >= WARNING_INTERVAL,
             None => self.conflicts > 0,
         };
-        if is_due && options.on_conflict != Behavior::Ignore {
+        if is_due && !options.confirms_conflicts && options.on_conflict != Behavior::Ignore {
             warn!(
                 "connector {}: {} records since the task's start were not written, because their documents have the same \
                  or a higher version. That is normal after a restart or a rebalance. If the number keeps growing, a topic \

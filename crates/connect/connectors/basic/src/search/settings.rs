@@ -71,3 +71,22 @@ pub const WRITE_METHOD: Setting = Setting::string("")
     .default("insert")
     .rule(Rule::OneOfAnyCase(&["insert", "upsert"]))
     .doc("insert replaces a document; upsert changes only the fields that the record has.");
+pub const ON_CONFLICT: Setting = Setting::string("behavior.on.version.conflict").rule(BEHAVIORS).doc(
+    "What follows a record whose document has a higher version. By default the task fails, unless it is a repetition.",
+);
+pub const TYPE_NAME: Setting =
+    Setting::string("type.name").no_effect("current servers have no mapping types");
+
+pub const CHANGE_EVENTS: Setting = Setting::string("klamm.change.events")
+    .default("auto")
+    .rule(Rule::OneOfAnyCase(&["auto", "apply", "index"]))
+    .doc("Whether Debezium's events change the documents of rows, or are documents. auto applies them if the id is a struct key.");
+pub const TYPES: Setting = Setting::string("klamm.document.types")
+    .default("auto")
+    .rule(Rule::OneOfAnyCase(&["auto", "readable", "original"]))
+    .doc("readable writes times in ISO 8601, and decimals with all digits. auto does so where change events are applied.");
+pub const TRUNCATE: Setting = Setting::boolean("klamm.truncate.enabled", false)
+    .doc("Whether a TRUNCATE deletes all earlier documents of its index. Otherwise it is a bad record.");
+pub const PLACEHOLDER: Setting = Setting::string("klamm.unavailable.value.placeholder")
+    .default("__debezium_unavailable_value")
+    .doc("Debezium's text for an unchanged large value. A field with it keeps its value; empty for none.");

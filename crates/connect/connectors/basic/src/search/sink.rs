@@ -3,14 +3,15 @@
 use std::marker::PhantomData;
 
 use klamm_connect_api::{
-    Connector, Context, Failure, FailureKind, LocalFuture, Problem, Setting, Settings, Sink, SinkRecord,
+    Connector, Context, Failure, FailureKind, LocalFuture, Problem, Setting, Settings, Sink, SinkOffsets,
+    SinkRecord, TopicPartition,
 };
 use klamm_http::Method;
 
 use super::cluster::Servers;
-use super::options::{Dialect, Options};
+use super::options::{Dialect, IdSource, Options};
 use super::outcome::ServerError;
-use super::settings::{URLS, USERNAME};
+use super::settings::{KEY_IGNORE, URLS, USERNAME};
 use super::writer::Writer;
 
 pub struct SearchSink<D> {
@@ -28,6 +29,22 @@ impl<D: Dialect> Connector for SearchSink<D> {
         }
     }
 
+    fn warnings(settings: &Settings) -> Vec<Problem> {
+        let Ok(options) = D::options(settings) else { return Vec::new() };
+        let mut warnings = Vec::new();
+        if options.ids_without_key == IdSource::Server && !options.ignores_key.is_empty() {
+            let message = "the server chooses the ids, so retries and restarts duplicate documents; they do not \
+                           with key.ignore=true and its default ids";
+            warnings.push(Problem::new(&KEY_IGNORE, message));
+        }
+        if options.is_upsert {
+            let message = "upserts have no versions, so a request that the server executes late can undo a later \
+                           change; if each record has all fields of its document, use the write method insert";
+            warnings.push(Problem::new(&D::WRITE_METHOD, message));
+        }
+        warnings
+    }
+
     async fn probe(settings: &Settings, _: &Context) -> Vec<Problem> {
         let Ok(options) = D::options(settings) else { return Vec::new() };
         match log_in(&options).await {
@@ -42,10 +59,26 @@ impl<D: Dialect> Connector for SearchSink<D> {
 }
 
 impl<D: Dialect> Sink for SearchSink<D> {
+    // `WRITES_IN_PUT` stays off: the worker would commit the offsets of unconfirmed records.
     const FLUSHES_CHEAPLY: bool = true;
+
+    async fn assigned(&mut self, partitions: &[TopicPartition], _: &mut SinkOffsets) -> Result<(), Failure> {
+        self.writer.assign(partitions);
+        Ok(())
+    }
 
     async fn put(&mut self, records: Vec<SinkRecord>) -> Result<(), Failure> {
         self.writer.put(records).await
+    }
+
+    async fn flush(&mut self, offsets: &mut SinkOffsets) -> Result<(), Failure> {
+        self.writer.sender.unconfirmed.hold_back(offsets);
+        Ok(())
+    }
+
+    async fn revoked(&mut self, partitions: &[TopicPartition]) -> Result<(), Failure> {
+        self.writer.revoke(partitions);
+        Ok(())
     }
 }
 

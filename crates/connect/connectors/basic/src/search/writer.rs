@@ -1,22 +1,23 @@
 //! A task of a search sink. When [`Writer::put`] returns, the server has all its records.
 
-use std::collections::HashMap;
+use std::cell::Cell;
 use std::collections::hash_map::Entry;
+use std::collections::{BTreeSet, HashMap};
+use std::rc::Rc;
 use std::sync::Arc;
 
-use klamm_connect_api::{Context, Failure, LocalFuture, Origin, Record, SinkRecord};
-use klamm_http::Method;
+use klamm_connect_api::{Context, Failure, LocalFuture, Origin, Record, SinkRecord, TopicPartition};
 
-use super::action::{Actions, Target, Unfit};
-use super::bulk::{Bulk, Item};
-use super::cluster::{Servers, pause_after};
+use super::action::{Actions, Address, Target, Unfit, write_item};
+use super::bulk::Item;
+use super::change::{self, Change};
+use super::cluster::Servers;
 use super::index::{Index, Need, name_of};
-use super::options::{IdSource, Options};
-use super::outcome::{Operation, Outcome, ServerError, item_errors};
-use super::refusals::Refusals;
+use super::options::{IdSource, OnNull, Options};
+use super::outcome::Outcome;
+use super::sender::Sender;
+use super::{stored, truncate};
 
-/// The filter makes the response small, and keeps one entry for each item.
-const BULK_PATH: &str = "/_bulk?filter_path=errors,items.*.status,items.*.error";
 /// Maximum number of topics whose targets are kept. A transform may make a topic for each day.
 const TOPICS_MAX: usize = 10_000;
 
@@ -24,13 +25,17 @@ pub struct Writer {
     options: Options,
     servers: Servers,
     actions: Actions,
-    topics: HashMap<Arc<str>, TopicState>,
-    pub refusals: Refusals,
+    topics: HashMap<Arc<str>, Rc<TopicState>>,
+    assigned: BTreeSet<TopicPartition>,
+    context: Context,
+    /// Whether the next tombstone that is ignored causes a warning.
+    warns_of_tombstone: bool,
+    pub sender: Sender,
 }
 
 struct TopicState {
     target: Target,
-    prepared: Prepared,
+    prepared: Cell<Prepared>,
 }
 
 /// For what an index is known to be ready. Each variant includes those before it.
@@ -41,151 +46,198 @@ enum Prepared {
     Documents,
 }
 
-/// The records of one call of [`Writer::put`].
-struct Work {
-    bulk: Bulk,
-    /// Where each record is from, and where the id of its document is from. [`Item::record`] is an index into
-    /// this list.
-    origins: Vec<(Origin, IdSource)>,
-}
-
 impl Writer {
     pub fn new(options: Options, context: &Context) -> Result<Writer, Failure> {
-        let servers = Servers::new(&options.connection, context.task.unwrap_or_default())?;
-        let actions = Actions::new(&options);
-        let refusals = Refusals::new(context);
-        Ok(Writer { options, servers, actions, topics: HashMap::new(), refusals })
+        Ok(Writer {
+            servers: Servers::new(&options.connection, context.task.unwrap_or_default())?,
+            actions: Actions::new(&options, context.warnings.clone()),
+            topics: HashMap::new(),
+            assigned: BTreeSet::new(),
+            context: context.clone(),
+            warns_of_tombstone: options.has_default_on_null,
+            sender: Sender::new(&options, context),
+            options,
+        })
+    }
+
+    pub fn assign(&mut self, partitions: &[TopicPartition]) {
+        self.assigned.extend(partitions.iter().cloned());
+        if !self.options.changes.truncates {
+            return;
+        }
+        for partition in partitions {
+            if let Err(failure) = truncate::check_order(partition, &self.assigned) {
+                self.context.warn(&format!("truncate {}", partition.topic), failure);
+            }
+        }
+    }
+
+    pub fn revoke(&mut self, partitions: &[TopicPartition]) {
+        for partition in partitions {
+            self.assigned.remove(partition);
+            self.sender.unconfirmed.forget(partition);
+        }
     }
 
     pub fn put(&mut self, records: Vec<SinkRecord>) -> LocalFuture<'_, Result<(), Failure>> {
         Box::pin(async move {
-            let mut work = Work {
-                bulk: Bulk::new(self.options.request_limits),
-                origins: Vec::with_capacity(records.len()),
-            };
+            // The conflicts of a call are judged in the next one. If they are due to a successor of this
+            // task, the partition has been revoked by then.
+            for partition in self.sender.unconfirmed.partitions() {
+                if let Some(end) = self.context.end_offset(&partition).await {
+                    self.sender.unconfirmed.check(&partition, end)?;
+                }
+            }
             let mut added = Ok(());
             for SinkRecord { record, origin } in records {
-                added = self.add(record, origin, &mut work).await;
+                added = self.add(record, origin).await;
                 if added.is_err() {
                     break;
                 }
             }
             // The records before a failed one are sent all the same: an operator who skips the failed record
             // must not lose them.
-            self.send(work).await?;
-            self.refusals.warn_about_conflicts(&self.options);
+            self.sender.send(&self.servers.cluster(&self.options), &self.options).await?;
+            self.sender.refusals.warn_about_conflicts(&self.options);
             added
         })
     }
 
-    /// Adds the item of a record, and prepares its index if that is needed.
-    async fn add(&mut self, record: Record, origin: Origin, work: &mut Work) -> Result<(), Failure> {
-        let options = &self.options;
-        let schema = record.value.schema.clone();
-        let TopicState { target, prepared } = topic_state(&mut self.topics, &record.topic, options)?;
-        let item = match self.actions.write(&mut work.bulk.text, record, &origin, target, options) {
-            Ok(Some(item)) => item,
-            Ok(None) => return Ok(()),
-            Err(Unfit::Invalid(failure)) => return self.refusals.invalid(&origin, failure, options).await,
+    /// Adds the item of a record, or reports why it has none.
+    async fn add(&mut self, mut record: Record, origin: Origin) -> Result<(), Failure> {
+        let topic = match self.topic_state(&record.topic) {
+            Ok(topic) => topic,
+            Err(failure) => return self.context.reject(&origin, failure).await,
+        };
+        let ids = topic.target.ids;
+        let result = match change::open(&mut record, ids, &self.options) {
+            Change::Tombstone => self.skip_tombstone(&record, ids).map_err(Unfit::from),
+            Change::Truncate => Box::pin(self.truncate(&topic, &origin)).await,
+            change => match self.item(change, record, &origin, &topic).await {
+                Ok((item, missing)) => {
+                    self.sender.push(item, origin, ids, missing);
+                    return Ok(());
+                }
+                Err(unfit) => Err(unfit),
+            },
+        };
+        let refusals = &mut self.sender.refusals;
+        match result {
+            Ok(()) => Ok(()),
+            Err(Unfit::Invalid(failure)) => refusals.invalid(&origin, failure, &self.options).await,
             Err(Unfit::Malformed(reason)) => {
-                return self.refusals.refused(&origin, target.ids, Outcome::Malformed(reason), options).await;
+                refusals.refused(&origin, ids, Outcome::Malformed(reason), &self.options).await
             }
+            Err(Unfit::Failed(failure)) => Err(failure),
+        }
+    }
+
+    /// Writes the lines of a record. Also returns the name of an unchanged field that the index lacks.
+    async fn item(
+        &mut self,
+        change: Change,
+        mut record: Record,
+        origin: &Origin,
+        topic: &TopicState,
+    ) -> Result<(Item, Option<String>), Unfit> {
+        let target = &topic.target;
+        let schema = record.value.schema.clone();
+        let action = self.actions.begin(change, &mut record, origin, target, &self.options)?;
+        let need = match change {
+            Change::Delete => Need::Existence,
+            _ if target.ignores_schema => Need::AnyMapping,
+            _ => Need::Mapping(schema.as_ref(), action.types),
         };
-        let (need, needed) = match item.operation {
-            Operation::Delete => (Need::Existence, Prepared::Deletes),
-            _ if target.ignores_schema => (Need::AnyMapping, Prepared::Documents),
-            _ => (Need::Mapping(schema.as_ref()), Prepared::Documents),
-        };
-        if *prepared < needed {
-            let index = Index { name: &target.index, cluster: self.servers.cluster(options), options };
+        self.prepare(topic, need).await?;
+        let mut missing = None;
+        if !action.unchanged.is_empty() {
+            missing = Box::pin(self.add_unchanged(&action.address, action.unchanged))
+                .await
+                .map_err(Unfit::Failed)?;
+        }
+        let text = &mut self.sender.bulk.text;
+        let document = self.actions.document();
+        let item =
+            write_item(text, action.operation, &action.address, action.version, document, &self.options);
+        Ok((item, missing))
+    }
+
+    /// Copies these fields of the stored document to the current one. Returns the name of one that it lacks.
+    async fn add_unchanged(
+        &mut self,
+        address: &Address<'_>,
+        fields: Vec<String>,
+    ) -> Result<Option<String>, Failure> {
+        let cluster = self.servers.cluster(&self.options);
+        let mut address_text = Vec::new();
+        address.write(&mut address_text);
+        if self.sender.has(&address_text) {
+            self.sender.send(&cluster, &self.options).await?;
+        }
+        let stored = stored::document(&cluster, address).await?;
+        let mut missing = None;
+        for name in fields {
+            match stored.get(&name) {
+                Some(value) => self.actions.add_field(&name, value),
+                None => missing = Some(name),
+            }
+        }
+        Ok(missing)
+    }
+
+    fn skip_tombstone(&mut self, record: &Record, ids: IdSource) -> Result<(), Failure> {
+        const CHOICE: &str = "with behavior.on.null.values=delete, a tombstone deletes the document of its key; \
+                              with ignore, that document stays in the index";
+        if self.options.on_null == OnNull::Fail {
+            return Err(Failure::bad_record(format!("the value is null; {CHOICE}")));
+        }
+        if self.warns_of_tombstone && self.options.can_replace(ids) && !record.key.value.is_null() {
+            self.warns_of_tombstone = false;
+            self.context.warn("tombstones", format_args!("tombstones are ignored by default; {CHOICE}"));
+        }
+        Ok(())
+    }
+
+    async fn truncate(&mut self, topic: &TopicState, origin: &Origin) -> Result<(), Unfit> {
+        if !self.options.changes.truncates {
+            return Err(Failure::bad_record(truncate::NOT_ENABLED).into());
+        }
+        truncate::check_order(&origin.partition, &self.assigned)?;
+        self.prepare(topic, Need::Existence).await?;
+        let cluster = self.servers.cluster(&self.options);
+        truncate::delete_documents(&topic.target.index, origin, &mut self.sender, &cluster, &self.options)
+            .await
+            .map_err(Unfit::Failed)
+    }
+
+    async fn prepare(&self, topic: &TopicState, need: Need<'_>) -> Result<(), Failure> {
+        let needed = if matches!(need, Need::Existence) { Prepared::Deletes } else { Prepared::Documents };
+        if topic.prepared.get() < needed {
+            let options = &self.options;
+            let index = Index { name: &topic.target.index, cluster: self.servers.cluster(options), options };
             Box::pin(index.prepare(need)).await?;
-            *prepared = needed;
-        }
-        work.bulk.push(Item { record: work.origins.len(), ..item });
-        work.origins.push((origin, target.ids));
-        Ok(())
-    }
-
-    /// Sends requests until each item is written or refused. The retries begin again whenever a request makes
-    /// progress.
-    async fn send(&mut self, work: Work) -> Result<(), Failure> {
-        let Work { mut bulk, origins } = work;
-        let mut retries = self.options.retries;
-        while let Some((items, body)) = bulk.next_request() {
-            let count = items.len();
-            let settled = match self.request(&items, body).await {
-                Ok(Some(outcomes)) => bulk.settle(outcomes),
-                Ok(None) => {
-                    bulk.halve(count);
-                    continue;
-                }
-                Err(failure) => {
-                    pause_after(failure, &mut retries).await?;
-                    continue;
-                }
-            };
-            for (record, outcome) in settled.refused {
-                let (origin, ids) = &origins[record];
-                self.refusals.refused(origin, *ids, outcome, &self.options).await?;
-            }
-            if settled.has_progress {
-                retries = self.options.retries;
-            }
-            if let Some(failure) = settled.retry {
-                pause_after(failure, &mut retries).await?;
-            }
+            topic.prepared.set(needed);
         }
         Ok(())
     }
 
-    /// Sends one request, and returns the outcome of each item. Returns `None` if one of several items may
-    /// have caused the refusal of all.
-    async fn request(&self, items: &[&Item], body: Vec<u8>) -> Result<Option<Vec<Outcome>>, Failure> {
-        let body = Some(("application/x-ndjson", body.into()));
-        let response = self.servers.cluster(&self.options).send(Method::Post, BULK_PATH, body).await?;
-        if response.status != 200 {
-            let error = ServerError::from_response(&response);
-            if !error.may_be_caused_by_one_document() {
-                return Err(error.failure().context("a bulk request has failed"));
-            }
-            if items.len() == 1 {
-                return Ok(Some(vec![Outcome::Malformed(error.describe())]));
-            }
-            return Ok(None);
+    /// Returns the state of a topic, and adds it if it is new. Forgetting a state is harmless: its index is
+    /// only checked again.
+    fn topic_state(&mut self, topic: &Arc<str>) -> Result<Rc<TopicState>, Failure> {
+        if self.topics.len() >= TOPICS_MAX {
+            self.topics.clear();
         }
-        let errors = item_errors(&response.body, items.len()).ok_or_else(|| {
-            Failure::fatal("the response to a bulk request does not list its items; check connection.url")
-        })?;
-        let mut outcomes = Vec::with_capacity(items.len());
-        for (item, error) in items.iter().zip(errors) {
-            outcomes.push(match error {
-                Some(error) => error.outcome(item.operation, item.version),
-                None => Outcome::Done,
-            });
-        }
-        Ok(Some(outcomes))
-    }
-}
-
-/// Returns the state of a topic, and adds it if it is new. Forgetting a state is harmless: its index is only
-/// checked again.
-fn topic_state<'a>(
-    topics: &'a mut HashMap<Arc<str>, TopicState>,
-    topic: &Arc<str>,
-    options: &Options,
-) -> Result<&'a mut TopicState, Failure> {
-    if topics.len() >= TOPICS_MAX {
-        topics.clear();
-    }
-    match topics.entry(topic.clone()) {
-        Entry::Occupied(entry) => Ok(entry.into_mut()),
-        Entry::Vacant(entry) => {
-            let target = Target {
-                index: name_of(topic, &options.destination)?,
-                ids: options.ids_of(topic),
-                ignores_schema: options.ignores_schema.contains(topic),
-            };
-            Ok(entry.insert(TopicState { target, prepared: Prepared::Nothing }))
+        match self.topics.entry(topic.clone()) {
+            Entry::Occupied(entry) => Ok(entry.get().clone()),
+            Entry::Vacant(entry) => {
+                let target = Target {
+                    index: name_of(topic, &self.options.destination)?,
+                    ids: self.options.ids_of(topic),
+                    ignores_schema: self.options.ignores_schema.contains(topic),
+                };
+                let state = TopicState { target, prepared: Cell::new(Prepared::Nothing) };
+                Ok(entry.insert(Rc::new(state)).clone())
+            }
         }
     }
 }

@@ -2,8 +2,10 @@
 //!
 //! - `requests`: what records become; `responses`: what errors cause; `connections`: servers, TLS and credentials
 //! - `order`: retries against a model of the server; `validation`: settings
+//! - `changes`: Debezium's events, and repeated records
 //! - `real_server`: all of it against OpenSearch
 
+mod changes;
 mod connections;
 mod order;
 mod real_server;
@@ -128,7 +130,7 @@ fn all_types() -> SchemaAndValue {
         ("float64", plain(Type::Float64), Value::Float64(1e10)),
         ("text", plain(Type::String).with_default("none".into()), "a \"b\"\né".into()),
         ("bytes", plain(Type::Bytes), Bytes::from_static(b"abc").into()),
-        ("price", price.clone().optional().with_default(cents(150)), Value::Null),
+        ("price", price.clone().optional().with_default(cents(1)), cents(150)),
         ("prices", plain(Type::Array(price.clone().build())), Value::Array(vec![cents(1), cents(-250)])),
         ("date", logical(Logical::Date), Value::Date(19_000)),
         ("time", logical(Logical::Time), Value::Time(5)),
@@ -152,7 +154,7 @@ fn all_types() -> SchemaAndValue {
 
 fn document_of_all_types() -> Json {
     json!({
-        "flag": true, "int8": -8, "int16": 16, "int32": 32, "int64": null, "float32": 0.5, "float64": 1e10,
+        "flag": null, "int8": -8, "int16": 16, "int32": 32, "int64": null, "float32": 0.5, "float64": 1e10,
         "text": "a \"b\"\né", "bytes": "YWJj", "price": 1.5, "prices": [0.01, -2.5], "date": 19_000, "time": 5,
         "at": 1_700_000_000_000_i64, "tags": { "a": 0.25 }, "names": [{ "key": 1, "value": "one" }],
     })
@@ -160,13 +162,12 @@ fn document_of_all_types() -> Json {
 
 fn mapping_of_all_types() -> Json {
     let of = |name: &str| json!({ "type": name });
-    let or = |name: &str, default: Json| json!({ "type": name, "null_value": default });
     let text = json!({ "type": "text", "fields": { "keyword": { "type": "keyword", "ignore_above": 256 } } });
     json!({ "properties": {
-        "flag": or("boolean", json!(true)), "int8": of("byte"), "int16": of("short"), "int32": or("integer", json!(3)),
+        "flag": of("boolean"), "int8": of("byte"), "int16": of("short"), "int32": of("integer"),
         "int64": of("long"), "float32": of("float"), "float64": of("double"), "text": text, "bytes": of("binary"),
-        "price": or("double", json!(1.5)), "prices": of("double"), "date": of("date"), "time": of("date"),
-        "at": or("date", json!(7)), "tags": { "properties": { "key": text, "value": of("double") } },
+        "price": of("double"), "prices": of("double"), "date": of("date"), "time": of("date"),
+        "at": of("date"), "tags": { "properties": { "key": text, "value": of("double") } },
         "names": { "properties": { "key": of("integer"), "value": text } },
     } })
 }

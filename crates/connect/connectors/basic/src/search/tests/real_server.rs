@@ -4,6 +4,7 @@
 use klamm_http::Method::{self, Delete, Get, Post, Put};
 use klamm_http::client::{Fetch, Url};
 
+use super::changes::{PLACEHOLDER, event};
 use super::*;
 
 fn url() -> String {
@@ -39,10 +40,9 @@ async fn check_all_types<D: Dialect>(index: &str) {
     let mut task = Task::start::<D>(&url(), &[DELETES]).await;
     task.put([sink_record(&index.to_uppercase(), 1, "k", all_types())]).await.unwrap();
     assert_eq!(documents(index).await, json!({ "k": document_of_all_types() }));
-    // The server adds the keys of a compact map, and returns the default of a date as a text.
+    // The server adds the keys of a compact map.
     let mut expected = mapping_of_all_types()["properties"].take();
     expected["tags"]["properties"]["a"] = json!({ "type": "float" });
-    expected["at"]["null_value"] = json!("7");
     assert_eq!(properties(index).await, expected);
 }
 
@@ -71,7 +71,10 @@ async fn opensearch_has_the_same_documents_after_a_replay() {
                 Task::start::<Confluent>(&url(), &[NO_SCHEMA, DELETES, ("write.method", method)]).await;
             task.put(changes(topic)).await.unwrap();
             assert_eq!(documents(topic).await, json!({ "a\"\n😀": document }));
-            assert_eq!((task.writer.refusals.conflicts, task.rejected()), (expected_conflicts, vec![]));
+            assert_eq!(
+                (task.writer.sender.refusals.conflicts, task.rejected()),
+                (expected_conflicts, vec![])
+            );
         }
     }
     let mut strict =
@@ -159,7 +162,7 @@ async fn opensearch_has_each_record_once_in_a_data_stream() {
     for conflicts in [0, 2] {
         let mut task = Task::start::<Aiven>(&url(), &more).await;
         task.put(records.clone()).await.unwrap();
-        assert_eq!((task.writer.refusals.conflicts, task.rejected()), (conflicts, vec![]));
+        assert_eq!((task.writer.sender.refusals.conflicts, task.rejected()), (conflicts, vec![]));
     }
     let mut first = document_of_all_types();
     first["@timestamp"] = json!(1000);
@@ -208,5 +211,34 @@ async fn opensearch_keeps_templates_and_existing_aliases() {
     assert_eq!(documents("klamm-real").await, json!({ "k": { "n": 1 } }));
     for (topic, reason) in [("b", "does not exist"), ("c", "no write index"), ("d", "not in the list")] {
         assert_fails(task.put([record(topic, 0, "k", "n", 1)]).await, FailureKind::Fatal, reason);
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs the server that KLAMM_TEST_OPENSEARCH names"]
+async fn opensearch_equals_the_table_wherever_a_repetition_begins() {
+    let changes = [
+        ("r", 1, "old"),
+        ("u", 1, PLACEHOLDER),
+        ("r", 2, "old"),
+        ("t", 0, ""),
+        ("c", 2, "long"),
+        ("u", 2, PLACEHOLDER),
+        ("c", 3, "long"),
+        ("u", 3, PLACEHOLDER),
+        ("d", 3, ""),
+    ];
+    for method in ["insert", "upsert"] {
+        let topic = &format!("klamm-changes-{method}");
+        let records: Vec<_> =
+            (0..).zip(changes).map(|(offset, (op, id, text))| event(topic, offset, op, id, text)).collect();
+        for first in 0..records.len() {
+            let more = [("klamm.truncate.enabled", "true"), ("write.method", method)];
+            let mut task = Task::start::<Confluent>(&url(), &more).await;
+            task.put(&records[first..]).await.unwrap();
+            let row = json!({ "text": "long", "day": "1970-01-06", "price": 1.25, "consent": null });
+            assert_eq!(documents(topic).await, json!({ "2": row }), "{method} from {first}");
+            assert!(task.rejected().is_empty() && task.writer.sender.unconfirmed.partitions().is_empty());
+        }
     }
 }

@@ -61,7 +61,10 @@ async fn conflicts_are_counted_and_only_a_higher_version_can_fail() {
         [(6, &[][..], &[][..]), (5, &behavior("fail"), &[]), (6, &behavior("report"), &[5])]
     {
         let (result, task, _) = answered(conflict(current), more).await;
-        assert_eq!((result, task.writer.refusals.conflicts, &task.rejected()[..]), (Ok(()), 1, rejected));
+        assert_eq!(
+            (result, task.writer.sender.refusals.conflicts, &task.rejected()[..]),
+            (Ok(()), 1, rejected)
+        );
     }
     assert_fails(answered(conflict(6), &behavior("fail")).await.0, FailureKind::Fatal, "current version [6]");
     assert_fails(
