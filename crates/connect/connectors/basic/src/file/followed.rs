@@ -4,6 +4,7 @@ use std::fs::File;
 use std::io::ErrorKind;
 use std::os::unix::fs::FileExt;
 
+use klamm_base::murmur2;
 use klamm_connect_api::Failure;
 use tracing::{info, warn};
 
@@ -13,6 +14,8 @@ use super::location::{Location, PathTarget};
 /// Number of bytes at the end of each read that the next one reads again and compares. They reveal a file
 /// that was truncated and has grown again.
 const TAIL_BYTES: usize = 64;
+/// Number of bytes at the beginning of the file, and before a position, that its checksum covers.
+const CHECKED_BYTES: u64 = 1024;
 const RESET: &str = "stop the connector and reset its offsets to read the file from its beginning";
 
 /// A file that is read as it grows, like `tail -f` does, and the position in it. The file need not exist yet.
@@ -20,6 +23,8 @@ pub struct FollowedFile {
     location: Location,
     /// `None` until the file exists.
     file: Option<File>,
+    /// The checksum of the stored offset. Those of Java have none.
+    stored_checksum: Option<i64>,
     lines: Lines,
     /// Begins with the tail, which is the last bytes that were read, and has room for the next ones.
     buffer: Vec<u8>,
@@ -28,10 +33,15 @@ pub struct FollowedFile {
 }
 
 impl FollowedFile {
-    pub fn new(location: Location, position: u64) -> Result<FollowedFile, Failure> {
+    pub fn new(
+        location: Location,
+        position: u64,
+        stored_checksum: Option<i64>,
+    ) -> Result<FollowedFile, Failure> {
         let lines = Lines::new(position, LINE_BYTES_MAX);
         let buffer = vec![0; TAIL_BYTES + READ_BYTES];
-        let mut followed = FollowedFile { location, file: None, lines, buffer, tail_bytes: 0 };
+        let mut followed =
+            FollowedFile { location, file: None, stored_checksum, lines, buffer, tail_bytes: 0 };
         followed.open()?;
         if followed.file.is_none() {
             info!("the file {} does not exist; waiting for it", followed.location.name);
@@ -44,13 +54,18 @@ impl FollowedFile {
         self.lines.position()
     }
 
+    /// Identifies the content up to a position. `None` if it cannot be read, which the next read reports.
+    pub fn checksum(&self, position: u64) -> Option<i64> {
+        checksum(self.file.as_ref()?, position)
+    }
+
     /// Returns `None` while the file has no further complete line. A failure is repeated by the next call.
     pub fn next_line(&mut self) -> Result<Option<Line>, Failure> {
         loop {
             let line = self.lines.next_line().map_err(|failure| {
                 let name = &self.location.name;
                 Failure::fatal(format!(
-                    "file {name}: {failure}; stop the connector and set its offset after the line"
+                    "file {name}: {failure}; to leave the line out, stop the connector and set its offset after the line"
                 ))
             })?;
             if line.is_some() {
@@ -76,6 +91,13 @@ impl FollowedFile {
             )),
             _ => self.location.failure("read", &error),
         })?;
+        if position > 0 && self.stored_checksum.is_some() && self.stored_checksum != checksum(&file, position)
+        {
+            return Err(Failure::fatal(format!(
+                "the file {name} has other content before the stored position {position}, so it was replaced; \
+                 {RESET}, or set an offset that has only a position"
+            )));
+        }
         let is_at_line_start = matches!(tail.last(), None | Some(b'\n' | b'\r'));
         if !is_at_line_start {
             warn!(
@@ -128,4 +150,13 @@ impl FollowedFile {
         self.buffer.copy_within(count - self.tail_bytes..count, 0);
         Ok(has_new_bytes)
     }
+}
+
+fn checksum(file: &File, position: u64) -> Option<i64> {
+    let len = position.min(CHECKED_BYTES);
+    let mut bytes = vec![0; 2 * len as usize];
+    let (head, tail) = bytes.split_at_mut(len as usize);
+    file.read_exact_at(head, 0).ok()?;
+    file.read_exact_at(tail, position - len).ok()?;
+    Some(murmur2(&bytes).into())
 }

@@ -10,7 +10,7 @@ use klamm_connect_api::{
 };
 use tracing::warn;
 
-use super::location::Location;
+use super::location::{Location, PathTarget};
 
 const FILE: Setting = Setting::string("file")
     .importance(Importance::High)
@@ -37,7 +37,10 @@ impl Connector for FileSink {
 
     async fn open(settings: &Settings, context: &Context) -> Result<FileSink, Failure> {
         let output = match Location::from_settings(settings, &FILE, context) {
-            Some(location) => Some(open_file(location)?),
+            Some(location) => {
+                let file = open_file(&location)?;
+                Some((location, file))
+            }
             None => None,
         };
         Ok(FileSink { output, text: Vec::new(), needs_sync: false })
@@ -51,6 +54,7 @@ impl Sink for FileSink {
         if records.is_empty() {
             return Ok(());
         }
+        self.follow_name()?;
         self.text.clear();
         for sink_record in &records {
             match &sink_record.record.value.value {
@@ -80,11 +84,23 @@ impl Sink for FileSink {
     }
 }
 
-fn open_file(location: Location) -> Result<(Location, File), Failure> {
+impl FileSink {
+    /// Opens the file that has the name now, if the open one was renamed or deleted.
+    fn follow_name(&mut self) -> Result<(), Failure> {
+        let Some((location, file)) = &mut self.output else { return Ok(()) };
+        if location.target(file)? != PathTarget::SameFile {
+            // The next commit also covers the lines in the old file.
+            file.sync_data().map_err(|error| location.failure("sync", &error))?;
+            *file = open_file(location)?;
+        }
+        Ok(())
+    }
+}
+
+fn open_file(location: &Location) -> Result<File, Failure> {
     location.create()?;
     let file = location.open(File::options().read(true).append(true))?;
-    let file = file.ok_or_else(|| Failure::transient(format!("the file {} was deleted", location.name)))?;
-    Ok((location, file))
+    file.ok_or_else(|| Failure::transient(format!("the file {} was deleted", location.name)))
 }
 
 /// Ends the last line of the file if it is incomplete. After a crash or a full disk, any task can leave a

@@ -25,9 +25,14 @@ const BATCH_SIZE: Setting = Setting::int("batch.size")
     .default("2000")
     .importance(Importance::Low)
     .doc("Maximum number of lines in one poll.");
+const INVALID_TEXT: Setting =
+    Setting::string("klamm.invalid.utf8").default("fail").rule(Rule::OneOfAnyCase(&["fail", "replace"])).doc(
+        "Whether a line of the file that is not UTF-8 stops the task, or gets U+FFFD for its invalid bytes.",
+    );
 
 const FILENAME: &str = "filename";
 const POSITION: &str = "position";
+const CHECKSUM: &str = "checksum";
 /// A poll ends when its lines have this size.
 const BATCH_BYTES: usize = 4 << 20;
 /// Time between two reads at the end of a file.
@@ -54,10 +59,13 @@ struct Records {
     name: String,
     /// Number of lines that were not UTF-8.
     damaged: u64,
+    replaces_invalid: bool,
+    /// The position of the line that is not UTF-8 and stops the task.
+    refused_at: Option<u64>,
 }
 
 impl Connector for FileSource {
-    const SETTINGS: &'static [Setting] = &[FILE, TOPIC, BATCH_SIZE];
+    const SETTINGS: &'static [Setting] = &[FILE, TOPIC, BATCH_SIZE, INVALID_TEXT];
 
     async fn probe(settings: &Settings, context: &Context) -> Vec<Problem> {
         Location::problems(settings, &FILE, context)
@@ -89,7 +97,8 @@ impl Connector for FileSource {
             None | Some(Value::Null) => 0,
             Some(value) => parse_position(value)?,
         };
-        let file = FollowedFile::new(location, position)?;
+        let checksum = stored.as_ref().and_then(|offset| offset.get(CHECKSUM)).and_then(Value::as_i64);
+        let file = FollowedFile::new(location, position, checksum)?;
         Ok(FileSource::new(settings, Input::File(file)))
     }
 }
@@ -100,13 +109,18 @@ impl Source for FileSource {
     }
 
     async fn poll(&mut self, batch: &mut Batch) -> Result<(), Failure> {
+        self.records.check_refused()?;
+        let mut checksum = None;
         let position = match &mut self.input {
             Input::File(file) => {
                 self.records.fill(batch, &mut || file.next_line())?;
+                let position = self.records.refused_at.unwrap_or(file.position());
                 if batch.records.is_empty() {
                     sleep(PAUSE).await;
+                } else {
+                    checksum = file.checksum(position);
                 }
-                Value::Int64(file.position().cast_signed())
+                Value::Int64(position.cast_signed())
             }
             Input::Standard(input) => {
                 // If no line arrives in time, the batch stays empty.
@@ -118,7 +132,11 @@ impl Source for FileSource {
             }
         };
         if !batch.records.is_empty() {
-            batch.set_offset(&self.partition, Fields::default().with(POSITION, position));
+            let mut offset = Fields::default().with(POSITION, position);
+            if let Some(checksum) = checksum {
+                offset = offset.with(CHECKSUM, checksum);
+            }
+            batch.set_offset(&self.partition, offset);
         }
         Ok(())
     }
@@ -136,6 +154,9 @@ impl FileSource {
             count_max: settings.number(&BATCH_SIZE).max(1) as usize,
             name: name.to_owned(),
             damaged: 0,
+            // A line of standard input cannot be read again, so a failure would lose it.
+            replaces_invalid: settings.is(&INVALID_TEXT, "replace") || matches!(input, Input::Standard(_)),
+            refused_at: None,
         };
         FileSource { input, partition: partition(settings), records }
     }
@@ -156,6 +177,10 @@ impl Records {
                 Ok(None) | Err(_) => break,
             };
             if line.has_replacements {
+                if !self.replaces_invalid {
+                    self.refused_at = Some(line.begin);
+                    break;
+                }
                 self.count_damaged(&line);
             }
             bytes += line.text.len();
@@ -163,6 +188,15 @@ impl Records {
             batch.push(Record { timestamp_ms, ..record });
         }
         Ok(())
+    }
+
+    fn check_refused(&self) -> Result<(), Failure> {
+        let Some(position) = self.refused_at else { return Ok(()) };
+        Err(Failure::fatal(format!(
+            "the line at position {position} of {} is not valid UTF-8; convert the file from there on and restart \
+             the task, or set klamm.invalid.utf8=replace, which loses the invalid bytes",
+            self.name
+        )))
     }
 
     /// Waits until standard input has at least one line, and adds the lines that have arrived.

@@ -85,10 +85,9 @@ async fn records_and_offsets_have_the_form_of_java() {
     assert_eq!(record.value, SchemaAndValue::new(&Schema::required(Type::String), "one"));
     assert!(record.timestamp_ms.is_some());
     let partition = Fields::default().with("filename", worker.path("in").to_str());
-    assert_eq!(
-        batch.offsets,
-        [SourceOffset { partition, offset: Some(Fields::default().with("position", 5)) }]
-    );
+    let checksum = i64::from(klamm_base::murmur2(b"one\r\none\r\n"));
+    let offset = Some(Fields::default().with("position", 5).with("checksum", checksum));
+    assert_eq!(batch.offsets, [SourceOffset { partition, offset }]);
 }
 
 #[tokio::test(start_paused = true)]
@@ -102,7 +101,13 @@ async fn a_missing_file_is_awaited_and_a_new_task_continues_at_the_byte() {
     let mut source = worker.source("later/in").await.unwrap();
     assert_eq!(worker.poll(&mut source).await.unwrap(), ["4"]);
     worker.append("later/in", b"f\n\xe9!\n");
-    assert_eq!(worker.poll(&mut source).await.unwrap(), ["half", "\u{fffd}!"]);
+    assert_eq!(worker.poll(&mut source).await.unwrap(), ["half"]);
+    assert_fatal(worker.poll(&mut source).await, "not valid UTF-8");
+    let mut properties = worker.settings("later/in").properties().clone();
+    properties.insert("klamm.invalid.utf8".to_owned(), "replace".to_owned());
+    let settings = Settings::new(FileSource::SETTINGS, properties).unwrap();
+    let mut source = FileSource::open(&settings, &worker.context).await.unwrap();
+    assert_eq!(worker.poll(&mut source).await.unwrap(), ["\u{fffd}!"]);
 }
 
 #[tokio::test(start_paused = true)]
@@ -122,6 +127,8 @@ async fn a_file_that_does_not_only_grow_stops_the_task() {
         fs::write(worker.path("in"), text).unwrap();
         assert_fatal(worker.poll(&mut source).await, &format!("was {change}"));
         assert_fatal(worker.poll(&mut source).await, &format!("was {change}"));
+        fs::write(worker.path("in"), "a longer file\n").unwrap();
+        assert_fatal(worker.source("in").await, "has other content");
         fs::write(worker.path("in"), "").unwrap();
         assert_fatal(worker.source("in").await, "is shorter than the stored position");
     }
@@ -245,4 +252,13 @@ async fn an_open_task_does_not_continue_the_partial_line_of_another() {
     worker.append("out", "part");
     sink.put(vec![sink_record("t", 0, Value::Null, SchemaAndValue::schemaless("whole"))]).await.unwrap();
     assert_eq!(fs::read_to_string(worker.path("out")).unwrap(), "part\nwhole\n");
+}
+
+#[tokio::test]
+async fn a_deleted_file_is_created_again() {
+    let worker = Worker::new();
+    let mut sink = worker.sink("out").await.unwrap();
+    fs::remove_file(worker.path("out")).unwrap();
+    sink.put(vec![sink_record("t", 0, Value::Null, SchemaAndValue::schemaless("kept"))]).await.unwrap();
+    assert_eq!(fs::read_to_string(worker.path("out")).unwrap(), "kept\n");
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use klamm_connect_api::{
     Batch, Connector, Context, Failure, Fields, Header, LocalFuture, Problem, Record, Schema, SchemaAndValue,
-    Setting, Settings, Source, SourceOffset, Type, Value,
+    Setting, Settings, Source, SourceOffset, Type, Value, Warnings,
 };
 use klamm_http::client::StreamedBody;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
@@ -42,6 +42,8 @@ pub struct SseSource {
     /// Number of connections that have ended since the last event.
     empty_connections: u32,
     options: Options,
+    /// Taken when the first event without an id causes its warning.
+    warnings: Option<Warnings>,
 }
 
 struct Options {
@@ -120,6 +122,7 @@ impl Connector for SseSource {
             retry,
             empty_connections: 0,
             options,
+            warnings: Some(context.warnings.clone()),
         })
     }
 }
@@ -190,7 +193,10 @@ impl SseSource {
         while let Some(item) = self.items.pop_front() {
             match item {
                 Item::Event { kind, data, id } => {
-                    batch.records.extend(self.options.record(kind, data));
+                    if let Some(record) = self.options.record(kind, data) {
+                        self.check_id(&id);
+                        batch.push(record);
+                    }
                     self.last_id = id;
                     self.empty_connections = 0;
                 }
@@ -205,12 +211,27 @@ impl SseSource {
                     break;
                 }
                 Item::TooLarge => {
-                    let remedy = "raise the limit, or set behavior.on.oversized.events=warn";
+                    let remedy =
+                        "raise the limit; behavior.on.oversized.events=warn drops such events for good";
                     return Err(Failure::fatal(format!("{}; {remedy}", self.describe_oversized())));
                 }
             }
         }
         Ok(())
+    }
+
+    /// Warns of an event that a new connection could not continue after. Stopping would lose more events.
+    fn check_id(&mut self, id: &str) {
+        if id.is_empty()
+            && let Some(warnings) = self.warnings.take()
+        {
+            let message = format!(
+                "{} sends events without an id, so each interruption can lose or repeat events; only a server \
+                 that sends ids and continues after Last-Event-ID prevents that",
+                self.request.url
+            );
+            warnings.set("ids", message);
+        }
     }
 
     fn describe_oversized(&self) -> String {

@@ -267,3 +267,15 @@ async fn altered_offsets_are_checked() {
         );
     }
 }
+
+#[tokio::test]
+async fn events_without_ids_cause_a_warning() {
+    for (id, warnings) in [("", 1), ("id: 1\n", 0)] {
+        let server = Server::start(move |_| Reply::Close(format!("{HEAD}\r\n{id}data: a\n\n"))).await;
+        let host = Rc::new(MemoryHost::default());
+        let context = Context::new("sse", host.clone());
+        let source = SseSource::open(&settings(&server.url, &[]), &context).await.unwrap();
+        assert_eq!(Task { source, host }.values(1).await, ["a"]);
+        assert_eq!(context.warnings.all().len(), warnings);
+    }
+}
