@@ -21,7 +21,7 @@ pub fn backend(settings: &Settings) -> Result<Backend, Problem> {
         (Some(access_key_id), Some(secret_access_key)) => {
             CredentialSource::Static { access_key_id, secret_access_key, session_token: None }
         }
-        (None, None) => CredentialSource::Chain,
+        (None, None) => credential_source(settings.text(&PROVIDER)),
         _ => {
             return Err(Problem::new(
                 &KEY_ID,
@@ -41,6 +41,19 @@ pub fn backend(settings: &Settings) -> Result<Backend, Problem> {
         proxy: proxy(settings)?,
         ..S3Settings::default()
     })))
+}
+
+/// The classes of both versions of Amazon's SDK have nearly the same names.
+fn credential_source(class: &str) -> CredentialSource {
+    let name = class.rsplit('.').next().unwrap_or_default().to_ascii_lowercase();
+    match name.trim_end_matches("credentialsprovider") {
+        "environmentvariable" => CredentialSource::Environment,
+        "webidentitytoken" | "webidentitytokenfile" => CredentialSource::WebIdentity,
+        "profile" => CredentialSource::Profile,
+        "container" => CredentialSource::Container,
+        "instanceprofile" => CredentialSource::Instance,
+        _ => CredentialSource::Chain,
+    }
 }
 
 fn given(settings: &Settings, setting: &Setting) -> Option<String> {

@@ -5,7 +5,6 @@
 //! | head | the magic bytes; a map with the schema and the codec; the marker |
 //! | each block | the number of its records; the size of their compressed bytes; those bytes; the marker |
 
-use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io::{self, Read, Write};
 
 use flate2::read::DeflateDecoder;
@@ -103,14 +102,11 @@ impl Container {
 }
 
 /// The marker is derived from the key instead of being random, so that a repeated upload has the same bytes.
+/// It is FNV-1a with 128 bits, which unlike Rust's own hashers is the same in every build.
 fn marker_of(key: &str) -> [u8; MARKER_BYTES] {
-    let hash_of_half = |half: u8| {
-        let mut hasher = DefaultHasher::new();
-        (half, key).hash(&mut hasher);
-        u128::from(hasher.finish())
-    };
-    let marker = (hash_of_half(0) << 64) | hash_of_half(1);
-    marker.to_be_bytes()
+    const BASIS: u128 = 0x6c62_272e_07bb_0142_62b8_2175_6295_c58d;
+    const PRIME: u128 = (1 << 88) + 0x13b;
+    key.bytes().fold(BASIS, |hash, byte| (hash ^ u128::from(byte)).wrapping_mul(PRIME)).to_be_bytes()
 }
 
 /// Returns the first `len` bytes of the records in a file that [`Container`] has written with this codec, or

@@ -73,6 +73,16 @@ impl Packed {
 pub fn conflict(location: &str) -> Failure {
     Failure::fatal(format!(
         "{location} exists with other content, and is not replaced. If the topic was created again or its log was truncated, \
-         change topics.dir, or move the old objects. If you write the same records again, set klamm.existing.objects=replace"
+         change topics.dir, or move the old objects. After a reset of the offsets, do the same: objects that end \
+         elsewhere than the old ones would overlap them"
+    ))
+}
+
+/// The failure of a repetition whose object has another name than that of its predecessor.
+pub fn overlap(location: &str) -> Failure {
+    Failure::fatal(format!(
+        "an interrupted upload has left {location}, and the topic has lost its first record since, to compaction or \
+         retention. Repeating the upload would store its other records twice. Move that object out of topics.dir, \
+         keep it for the records that the topic has lost, and restart the task"
     ))
 }

@@ -28,13 +28,14 @@ impl Format {
             let is_numeric = settings.is(&DECIMALS, "NUMERIC");
             let decimal_format =
                 if is_numeric { json::DecimalFormat::Numeric } else { json::DecimalFormat::Base64 };
-            return Ok(Format::Json(json::Options { decimal_format, ..json::Options::default() }));
+            return Ok(Format::Json(json::Options { decimal_format, replaces_null_with_default: false }));
         }
         if settings.is(&FORMAT, AVRO) {
             let options = avro::Options {
                 has_connect_metadata: settings.flag(&HAS_METADATA),
                 is_enhanced: settings.flag(&IS_ENHANCED),
                 scrubs_names: settings.flag(&SCRUBS_NAMES),
+                keeps_null: true,
                 ..avro::Options::default()
             };
             return Ok(Format::Avro(Encoders {

@@ -6,6 +6,7 @@ use klamm_connect_api::{Failure, Origin, Problem, Settings, SinkRecord, Value};
 use klamm_connect_transforms::date_pattern;
 use klamm_time::{DAY_MS, DatePattern};
 
+use crate::field;
 use crate::settings::{
     BY_DAY, BY_FIELDS, BY_HOUR, BY_PARTITION, DURATION, FIELDS, FOLDER_DELIMITER, LOCALE, NAME_DELIMITER,
     OFFSET_WIDTH, PARTITIONER, PATH_FORMAT, TOP_FOLDER,
@@ -131,6 +132,13 @@ impl Layout {
         }
         Ok(key)
     }
+
+    /// Divides a key into its offset, and the part before it that names the folder and the partition.
+    pub fn split_key<'a>(&self, key: &'a str) -> Option<(&'a str, i64)> {
+        let name = key.strip_suffix(self.extension.as_str())?;
+        let stem = name.trim_end_matches(|character: char| character.is_ascii_digit());
+        Some((stem, name[stem.len()..].parse().ok()?))
+    }
 }
 
 fn has_relative_part(path: &str) -> bool {
@@ -139,7 +147,7 @@ fn has_relative_part(path: &str) -> bool {
 
 /// Returns the value of a field, if a folder can be named after its type.
 fn folder_field<'a>(record_value: &'a Value, name: &str) -> Result<&'a Value, Failure> {
-    match record_value.get(name) {
+    match field::find(record_value, name).map(|(_, value)| value) {
         Some(value @ (Value::Null | Value::Boolean(_) | Value::String(_))) => Ok(value),
         Some(value) if value.as_i64().is_some() => Ok(value),
         _ => Err(Failure::bad_record(format!(

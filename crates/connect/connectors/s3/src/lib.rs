@@ -3,12 +3,13 @@
 //! - `settings`: its table; `bucket`: those that the object store takes
 //! - `sink`: the task, which commits offsets and uploads; `existing`: protects the objects in the bucket
 //! - `writer`: decides which records form which objects; `window`: those of one partition; `plan`: their range in an offset
-//! - `layout`: the names of objects; `times`: the times of records; `zone`: time zones
+//! - `layout`: the names of objects; `times`: the times of records; `field`: their fields; `zone`: time zones
 //! - `format`: records as bytes; `object`: the content of an object; `container`: Avro's files
 
 mod bucket;
 mod container;
 mod existing;
+mod field;
 mod format;
 #[cfg(feature = "fuzzing")]
 #[doc(hidden)]

@@ -4,7 +4,8 @@
 //! A task that finds a plan repeats the upload with the same records and the same clock. So it replaces the
 //! objects of its predecessor with equal ones, even if that one is still uploading them.
 //!
-//! A repetition that ends early commits that offset as a cut, and successors end there too. So a late upload
+//! A repetition ends early only after a change of the settings, or before a record that stops the task. It
+//! then commits that offset as a cut, and successors end there too. So a late upload
 //! never replaces an object with a shorter one.
 
 use klamm_connect_api::SinkOffset;

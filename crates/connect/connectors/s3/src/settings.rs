@@ -1,7 +1,7 @@
 //! The settings of the sink.
 
-use klamm_connect_api::Setting;
 use klamm_connect_api::settings::{Kind, Rule};
+use klamm_connect_api::{Setting, Settings};
 
 pub const BUCKET: Setting =
     Setting::string("s3.bucket.name").required().rule(Rule::NotEmpty).doc("The bucket, which must exist.");
@@ -23,9 +23,19 @@ pub const PROVIDER: Setting = Setting::new("s3.credentials.provider.class", Kind
     .supports(&[
         "com.amazonaws.auth.DefaultAWSCredentialsProviderChain",
         "software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider",
+        "com.amazonaws.auth.EnvironmentVariableCredentialsProvider",
+        "com.amazonaws.auth.WebIdentityTokenCredentialsProvider",
+        "com.amazonaws.auth.profile.ProfileCredentialsProvider",
+        "com.amazonaws.auth.ContainerCredentialsProvider",
+        "com.amazonaws.auth.InstanceProfileCredentialsProvider",
+        "software.amazon.awssdk.auth.credentials.EnvironmentVariableCredentialsProvider",
+        "software.amazon.awssdk.auth.credentials.WebIdentityTokenFileCredentialsProvider",
+        "software.amazon.awssdk.auth.credentials.ProfileCredentialsProvider",
+        "software.amazon.awssdk.auth.credentials.ContainerCredentialsProvider",
+        "software.amazon.awssdk.auth.credentials.InstanceProfileCredentialsProvider",
         ASSUME_ROLE,
     ])
-    .doc("Whether the credentials are used directly, or to assume a role.");
+    .doc("Where the credentials are from, or that they assume a role.");
 pub const ROLE: Setting =
     Setting::string("s3.credentials.provider.sts.role.arn").doc("The role that is assumed.");
 pub const SESSION_NAME: Setting =
@@ -82,7 +92,17 @@ pub const NULLS: Setting = Setting::string("behavior.on.null.values")
     .default("fail")
     .supports(&["fail", "ignore"])
     .doc("Whether a record without a value is a bad record, or is left out.");
+const REPORTS_NULLS: Setting = Setting::boolean("report.null.values.to.dlq", true).doc(
+    "Whether ignored tombstones go to the dead letter queue, if there is one and errors.tolerance is all.",
+);
 
+pub const COMPATIBILITY: Setting = Setting::string("schema.compatibility")
+    .default("NONE")
+    .rule(Rule::OneOfAnyCase(&["NONE", "BACKWARD", "FORWARD", "FULL"]))
+    .doc("With NONE, another schema ends the objects of a partition. Otherwise each schema has its own objects.");
+pub const ROTATES_BY_FOLDER: Setting = Setting::boolean("rotate.file.on.partition.change", true).doc(
+    "With rotate.interval.ms, whether a record for another folder by time ends the objects of its partition.",
+);
 pub const FLUSH_SIZE: Setting = Setting::int("flush.size")
     .required()
     .at_least(1)
@@ -94,7 +114,7 @@ pub const SCHEDULE: Setting = Setting::long("rotate.schedule.interval.ms")
     .default("-1")
     .doc("If it is positive, objects are uploaded at these intervals of the clock, counted from midnight in timezone.");
 pub const EXISTING: Setting = Setting::string("klamm.existing.objects")
-    .default("auto")
+    .default("fail")
     .rule(Rule::OneOfAnyCase(&["auto", "fail", "replace"]))
     .doc("What happens if an object exists with other content. auto is fail if the credentials may read the bucket.");
 pub const BUFFER: Setting = Setting::long("klamm.buffer.bytes")
@@ -111,8 +131,9 @@ pub const PARTITIONER: Setting = Setting::new("partitioner.class", Kind::Class)
     .default(BY_PARTITION)
     .supports(&[BY_PARTITION, BY_FIELDS, BY_TIME, BY_DAY, BY_HOUR])
     .doc("What the folders of a topic are named after.");
-pub const FIELDS: Setting =
-    Setting::list("partition.field.name").default("").doc("The fields of the value for FieldPartitioner.");
+pub const FIELDS: Setting = Setting::list("partition.field.name")
+    .default("")
+    .doc("The fields of the value for FieldPartitioner. Dots separate nested ones.");
 pub const DURATION: Setting = Setting::long("partition.duration.ms")
     .default("-1")
     .doc("The time that a folder of TimeBasedPartitioner covers.");
@@ -198,23 +219,22 @@ pub const SETTINGS: &[Setting] = &[
         .default("io.confluent.connect.s3.storage.S3Storage")
         .unsupported(),
     Setting::prefix("s3.credentials.provider.").unsupported(),
-    Setting::string("schema.compatibility").default("NONE").unsupported(),
+    COMPATIBILITY,
     Setting::string("s3.schema.partition.affix.type").default("NONE").unsupported(),
     Setting::boolean("store.kafka.keys", false).unsupported(),
     Setting::boolean("store.kafka.headers", false).unsupported(),
     Setting::boolean("s3.object.tagging", false).unsupported(),
     Setting::boolean("allow.optional.map.keys", false).unsupported(),
-    Setting::boolean("rotate.file.on.partition.change", true).unsupported(),
+    ROTATES_BY_FOLDER,
     Setting::int("partitioner.max.open.files").default("-1").unsupported(),
-    Setting::string("s3.acl.canned").unsupported(),
+    Setting::string("s3.acl.canned").supports(&["", "private"]).doc("Objects get S3's default ACL, private."),
     Setting::password("s3.sse.customer.key").unsupported(),
     Setting::list("s3.object.tagging.key.value.pairs").no_effect("objects get no tags"),
     Setting::string("s3.object.behavior.on.tagging.error").no_effect("objects get no tags"),
     Setting::string("keys.format.class").no_effect(NOT_WRITTEN),
     Setting::string("headers.format.class").no_effect(NOT_WRITTEN),
     Setting::string("tombstone.encoded.partition").no_effect("tombstones are not written"),
-    Setting::boolean("report.null.values.to.dlq", true)
-        .no_effect("with behavior.on.null.values=ignore, no tombstone is reported"),
+    REPORTS_NULLS,
     Setting::boolean("enable.conditional.writes", false).unsupported(),
     Setting::int("max.files.scan.limit").no_effect("it concerns only conditional writes"),
     Setting::string("parquet.codec").no_effect("Parquet is not supported"),
@@ -232,3 +252,9 @@ pub const SETTINGS: &[Setting] = &[
     Setting::boolean("s3.elastic.buffer.enable", false).no_effect("buffers always grow with their records"),
     Setting::int("s3.elastic.buffer.init.capacity").no_effect("buffers always grow with their records"),
 ];
+
+/// Whether an ignored tombstone is reported. Without tolerance, a report would stop the task.
+pub fn reports_nulls(settings: &Settings) -> bool {
+    let has_queue = !settings.text(&Setting::string("errors.deadletterqueue.topic.name")).is_empty();
+    has_queue && settings.is(&Setting::string("errors.tolerance"), "all") && settings.flag(&REPORTS_NULLS)
+}

@@ -1,6 +1,5 @@
 //! The task: it passes records to the writer, and carries out its uploads.
 
-use std::cell::Cell;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use klamm_config::store::Backend;
@@ -12,7 +11,7 @@ use klamm_store::{Environment, Store};
 use klamm_store_requests::{StoreFault, StoreFaultKind, StoreRequest};
 
 use crate::bucket::backend;
-use crate::existing::{Existing, Packed, conflict};
+use crate::existing::{Existing, Packed, conflict, overlap};
 use crate::object::Object;
 use crate::plan;
 use crate::settings::{EXISTING, SETTINGS};
@@ -27,7 +26,6 @@ pub struct S3Sink {
     replaces: bool,
     /// Whether credentials that may not read the bucket fail the task.
     must_read: bool,
-    has_warned_of_reading: Cell<bool>,
     /// Set during `put` and `flush`, and cleared when they succeed. If it is set when a call begins, an
     /// earlier call has failed or its future was dropped, and the writer no longer knows what is stored.
     is_interrupted: bool,
@@ -50,7 +48,6 @@ impl S3Sink {
             context: context.clone(),
             replaces: settings.is(&EXISTING, "replace"),
             must_read: settings.is(&EXISTING, "fail"),
-            has_warned_of_reading: Cell::new(false),
             is_interrupted: false,
         })
     }
@@ -67,7 +64,10 @@ impl S3Sink {
     ///
     /// The commit of the plan also fails if another task has the partition by now, so nothing is stored then.
     async fn upload(&self, upload: Upload) -> Result<(), Failure> {
-        let Upload { partition, is_repetition, before, objects, after } = upload;
+        let Upload { partition, is_repetition, has_gaps, before, objects, after } = upload;
+        if is_repetition && has_gaps && !self.replaces {
+            self.check_names(&objects, before.offset).await?;
+        }
         let commit = async |offset| self.context.commit(&[(partition.clone(), offset)].into()).await;
         let mut missing = Vec::new();
         for object in self.pack(objects).await? {
@@ -90,6 +90,29 @@ impl S3Sink {
             self.store.execute(request).await.map_err(store_failure)?;
         }
         commit(after).await?;
+        Ok(())
+    }
+
+    /// Fails if the predecessor has stored one of these objects under the name of an earlier record, at or
+    /// after the offset `start`.
+    async fn check_names(&self, objects: &[Object], start: i64) -> Result<(), Failure> {
+        let layout = &self.writer.layout;
+        for object in objects {
+            let parts = layout.split_key(&object.key).filter(|(_, first)| *first > start);
+            let Some((stem, first)) = parts else { continue };
+            let listing = match self.store.execute(StoreRequest::List { prefix: stem.to_owned() }).await {
+                Ok(listing) => listing,
+                Err(fault) if fault.kind == StoreFaultKind::Refused && !self.must_read => return Ok(()),
+                Err(fault) => return Err(store_failure(fault)),
+            };
+            for key in String::from_utf8_lossy(&listing).lines() {
+                let Some((other_stem, offset)) = layout.split_key(key) else { continue };
+                let is_earlier = other_stem == stem && (start..first).contains(&offset);
+                if is_earlier && objects.iter().all(|own| own.key != key) {
+                    return Err(overlap(&self.store.location(key)));
+                }
+            }
+        }
         Ok(())
     }
 
@@ -133,8 +156,10 @@ impl S3Sink {
     /// reads a key that has no object. If only `key` is refused, its object exists and must not be replaced.
     /// It is then for instance in an archive, or encrypted with another key.
     async fn accept_refusal(&self, key: &str, refusal: StoreFault) -> Result<(), Failure> {
-        let refusal =
-            store_failure(refusal).remedy("with klamm.existing.objects=replace, the bucket is not read");
+        let refusal = store_failure(refusal).remedy(
+            "allow s3:GetObject and s3:ListBucket. klamm.existing.objects=replace needs neither, but a topic that \
+             is created again then overwrites the objects of the old one",
+        );
         if self.must_read {
             return Err(refusal);
         }
@@ -145,11 +170,9 @@ impl S3Sink {
             // The credentials can read other keys.
             _ => return Err(refusal),
         }
-        if !self.has_warned_of_reading.get() {
-            self.has_warned_of_reading.set(true);
-            let connector = &self.context.connector;
-            tracing::warn!("connector {connector} uploads without looking for existing objects: {refusal}");
-        }
+        let message = "the credentials may not read the bucket, so a topic that is created again overwrites the \
+                       objects of the old one; allow s3:GetObject and s3:ListBucket";
+        self.context.warn("reading", message);
         Ok(())
     }
 }

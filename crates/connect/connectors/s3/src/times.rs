@@ -1,13 +1,10 @@
 //! The time of a record, which selects its folder and ends objects.
 
-use klamm_connect_api::{Failure, Record, Settings, Value};
-use klamm_time::DatePattern;
+use klamm_connect_api::{Failure, Record, Schema, Settings, Value};
+use klamm_connect_transforms::times::{millis_of, parse_iso};
 
+use crate::field;
 use crate::settings::{EXTRACTOR, TIME_FIELD};
-
-/// The present time for `DatePattern::parse`. It only matters for years of two digits, which are not used
-/// here.
-const UNUSED_NOW_MS: i64 = 0;
 
 /// Where the time of a record comes from (`timestamp.extractor`).
 pub enum Times {
@@ -15,22 +12,17 @@ pub enum Times {
     Clock,
     /// The timestamp of the record.
     Timestamp,
-    /// A field of the value: its path, and the pattern for a text without its fraction of a second.
-    Field(String, DatePattern),
+    /// The field of the value with this path.
+    Field(String),
 }
 
 impl Times {
-    /// # Errors
-    /// None with valid settings.
-    pub fn new(settings: &Settings) -> Result<Times, Failure> {
-        Ok(match settings.text(&EXTRACTOR).to_ascii_lowercase().as_str() {
+    pub fn new(settings: &Settings) -> Times {
+        match settings.text(&EXTRACTOR).to_ascii_lowercase().as_str() {
             "record" => Times::Timestamp,
-            "recordfield" => Times::Field(
-                settings.text(&TIME_FIELD).to_owned(),
-                DatePattern::constant("yyyy-MM-dd'T'HH:mm:ssXXX"),
-            ),
+            "recordfield" => Times::Field(settings.text(&TIME_FIELD).to_owned()),
             _ => Times::Clock,
-        })
+        }
     }
 
     /// # Errors
@@ -41,13 +33,9 @@ impl Times {
             Times::Timestamp => {
                 record.timestamp_ms.ok_or_else(|| Failure::bad_record("the record has no timestamp"))
             }
-            Times::Field(path, pattern) => {
-                let field = path.split('.').try_fold(&record.value.value, Value::get);
-                let time = match field {
-                    Some(Value::String(text)) => parse(text, pattern),
-                    Some(value) => value.as_millis().or_else(|| value.as_i64()),
-                    None => None,
-                };
+            Times::Field(path) => {
+                let time =
+                    field::find(&record.value.value, path).and_then(|(schema, value)| millis(schema, value));
                 time.ok_or_else(|| {
                     Failure::bad_record(format!(
                         "the field {path} must have a timestamp, milliseconds since 1970, or a text such as 2024-01-31T10:00:00.000Z"
@@ -58,14 +46,11 @@ impl Times {
     }
 }
 
-/// Parses a time in ISO 8601. Its fraction of a second is optional and can have any length, which a pattern
-/// cannot express. So the fraction is cut out, and added afterwards.
-fn parse(text: &str, pattern: &DatePattern) -> Option<i64> {
-    let Some((whole, rest)) = text.split_once('.') else { return pattern.parse(text, UNUSED_NOW_MS) };
-    let digits = rest.bytes().take_while(u8::is_ascii_digit).count();
-    let (fraction, zone) = rest.split_at(digits);
-    // This cuts the fraction to three digits, or pads it with zeros on the right.
-    let millis: i64 = format!("{fraction:0<3.3}").parse().ok()?;
-    let whole_ms = pattern.parse(&[whole, zone].concat(), UNUSED_NOW_MS)?;
-    whole_ms.checked_add(millis)
+fn millis(schema: Option<&Schema>, value: &Value) -> Option<i64> {
+    match value {
+        Value::String(text) => text.parse().ok().or_else(|| parse_iso(text)),
+        Value::Float64(number) if number.is_finite() => Some(*number as i64),
+        Value::Decimal(number) => Some(number.to_f64() as i64),
+        _ => millis_of(schema, value),
+    }
 }

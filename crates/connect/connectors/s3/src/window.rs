@@ -2,7 +2,6 @@
 //! so one offset tells what is stored.
 
 use std::collections::HashMap;
-use std::sync::Arc;
 
 use klamm_connect_api::{Schema, SinkOffset, TopicPartition};
 
@@ -22,12 +21,19 @@ pub struct Window {
     pub period: i64,
     /// The clock's time at which the schedule ends the window.
     pub due_at_ms: i64,
-    /// The schema that all records have.
+    /// The schema of the first record.
     pub schema: Option<Schema>,
-    /// That schema as the head of each object has it.
-    pub schema_text: Arc<str>,
-    /// One object for each folder, by the name of the folder.
-    pub objects: HashMap<String, Object>,
+    pub objects: Vec<Object>,
+    /// For each folder, the schemas of its records, each with the index of its object.
+    pub folders: HashMap<String, Vec<(Option<Schema>, usize)>>,
+}
+
+impl Window {
+    /// The index of the object for the records of a folder with this schema.
+    pub fn find(&self, folder: &str, schema: Option<&Schema>) -> Option<usize> {
+        let found = self.folders.get(folder)?.iter().find(|entry| entry.0.as_ref() == schema)?;
+        Some(found.1)
+    }
 }
 
 /// A window that has ended. The task commits `before`, stores the objects, and then commits `after`.
@@ -35,6 +41,8 @@ pub struct Upload {
     pub partition: TopicPartition,
     /// Whether it repeats the plan of a predecessor, or a part of it.
     pub is_repetition: bool,
+    /// Whether some offsets from `before` to `after` are in no object.
+    pub has_gaps: bool,
     /// The offset of the first record, with the plan of this upload.
     pub before: SinkOffset,
     pub objects: Vec<Object>,
@@ -47,6 +55,8 @@ pub struct Upload {
 pub struct Progress {
     /// The upload of a predecessor that is being repeated.
     pub plan: Option<Plan>,
+    /// Where the rest of that plan begins, even if the topic has lost the record there.
+    pub plan_start: i64,
     /// The offsets within the plan at which a window must end, in ascending order.
     pub cuts: Vec<i64>,
     /// The lowest offset that the next record can have, unless the log has begun again.
@@ -59,6 +69,7 @@ impl Progress {
     pub fn at(committed: &SinkOffset) -> Progress {
         Progress {
             plan: Plan::of(committed),
+            plan_start: committed.offset,
             cuts: plan::cuts(committed),
             next: committed.offset,
             window: None,
@@ -69,6 +80,8 @@ impl Progress {
     pub fn close(&mut self, partition: &TopicPartition) -> Option<Upload> {
         let window = self.window.take()?;
         let is_repetition = self.plan.is_some();
+        let start = if is_repetition { self.plan_start } else { window.start };
+        self.plan_start = window.end;
         let plan = self.plan.unwrap_or(Plan { end: window.end, time_ms: window.time_ms });
         if plan.end <= window.end {
             self.plan = None;
@@ -84,8 +97,9 @@ impl Progress {
         Some(Upload {
             partition: partition.clone(),
             is_repetition,
-            before: plan::at(window.start, Some(plan), &cuts_before),
-            objects: window.objects.into_values().collect(),
+            has_gaps: window.count < window.end - start,
+            before: plan::at(start, Some(plan), &cuts_before),
+            objects: window.objects,
             after: plan::at(window.end, self.plan, &self.cuts),
         })
     }
@@ -104,6 +118,7 @@ impl Progress {
     /// What can be committed when all records before `position` have been added.
     pub fn durable(&self, position: i64) -> SinkOffset {
         let first_not_uploaded = self.window.as_ref().map_or(position, |window| window.start);
-        plan::at(first_not_uploaded, self.plan, &self.cuts)
+        let offset = if self.plan.is_some() { self.plan_start } else { first_not_uploaded };
+        plan::at(offset, self.plan, &self.cuts)
     }
 }

@@ -5,13 +5,12 @@
 //!
 //! | The window of a partition ends | when |
 //! |---|---|
-//! | before a record | its schema differs; or `rotate.interval.ms` has passed; or its time belongs to another folder, with that interval or with the clock as its time |
-//! | after a record | it has `flush.size` records or 500 objects; or it is the largest, and the task keeps more than `klamm.buffer.bytes` |
+//! | before a record | its schema differs, with `schema.compatibility=NONE`; or `rotate.interval.ms` has passed; or its time belongs to another folder, with that interval and `rotate.file.on.partition.change` or with the clock as its time |
+//! | after a record, unless a plan is being repeated | it has `flush.size` records or 500 objects; or it is the largest, and the task keeps more than `klamm.buffer.bytes` |
 //! | by the clock | `rotate.schedule.interval.ms` says so, and no plan is being repeated |
 //! | at a cut or the end of a plan | a record or the consumer's position has reached it |
 
 use std::collections::{HashMap, VecDeque};
-use std::sync::Arc;
 
 use klamm_connect_api::{
     Failure, Problem, Record, Settings, SinkOffset, SinkOffsets, SinkRecord, TopicPartition,
@@ -21,7 +20,9 @@ use crate::format::Format;
 use crate::layout::Layout;
 use crate::object::{Object, Packing};
 use crate::plan::Plan;
-use crate::settings::{BUFFER, EXTRACTOR, FLUSH_SIZE, INTERVAL, NULLS, SCHEDULE};
+use crate::settings::{
+    BUFFER, COMPATIBILITY, FLUSH_SIZE, INTERVAL, NULLS, ROTATES_BY_FOLDER, SCHEDULE, reports_nulls,
+};
 use crate::times::Times;
 use crate::window::{Progress, Upload, Window};
 use crate::zone::Zone;
@@ -41,7 +42,11 @@ struct Rules {
     schedule: Option<Schedule>,
     /// Maximum memory of all windows (`klamm.buffer.bytes`).
     bytes_max: usize,
+    rotates_by_schema: bool,
+    rotates_by_folder: bool,
     ignores_nulls: bool,
+    /// Whether ignored tombstones become dead letters.
+    reports_nulls: bool,
     /// `None` if nothing depends on the times of records.
     times: Option<Times>,
 }
@@ -55,7 +60,7 @@ struct Schedule {
 pub struct Writer {
     pub packing: Packing,
     rules: Rules,
-    layout: Layout,
+    pub layout: Layout,
     format: Format,
     partitions: HashMap<TopicPartition, Progress>,
     /// The memory of all windows.
@@ -76,26 +81,41 @@ impl Rules {
             Some(millis) => Some(Schedule { interval_ms: millis, zone: Zone::new(settings, SCHEDULE.name)? }),
             None => None,
         };
-        let times = if layout.uses_times() || interval_ms.is_some() {
-            Some(Times::new(settings).map_err(|failure| Problem::new(&EXTRACTOR, failure))?)
-        } else {
-            None
-        };
+        let times =
+            if layout.uses_times() || interval_ms.is_some() { Some(Times::new(settings)) } else { None };
         Ok(Rules {
             flush_size: settings.number(&FLUSH_SIZE),
             interval_ms,
             schedule,
             bytes_max: settings.number(&BUFFER) as usize,
             ignores_nulls: settings.is(&NULLS, "ignore"),
+            reports_nulls: reports_nulls(settings),
+            rotates_by_schema: settings.is(&COMPATIBILITY, "NONE"),
+            rotates_by_folder: interval_ms.is_some() && settings.flag(&ROTATES_BY_FOLDER),
             times,
         })
     }
 
+    fn skip_tombstone(&self) -> Result<(), Failure> {
+        if !self.ignores_nulls {
+            return Err(Failure::bad_record(
+                "the record has no value; behavior.on.null.values=ignore leaves such records out, so the bucket \
+                 does not show that their keys were deleted",
+            ));
+        }
+        if self.reports_nulls {
+            return Err(Failure::bad_record(
+                "the record has no value, and report.null.values.to.dlq is true",
+            ));
+        }
+        Ok(())
+    }
+
     /// Whether the window must end before this record is added.
     fn ends_before(&self, window: &Window, record: &Record, time_ms: i64, period: i64) -> bool {
-        let is_other_schema = window.schema != record.value.schema;
+        let is_other_schema = self.rotates_by_schema && window.schema != record.value.schema;
         // A plan has one time, so folders that depend on the clock need a window each.
-        let has_one_period = self.interval_ms.is_some() || matches!(self.times, Some(Times::Clock));
+        let has_one_period = self.rotates_by_folder || matches!(self.times, Some(Times::Clock));
         let is_other_period = has_one_period && period != window.period;
         let elapsed_ms = time_ms.saturating_sub(window.time_ms);
         let has_interval_passed = self.interval_ms.is_some_and(|interval_ms| elapsed_ms >= interval_ms);
@@ -162,12 +182,7 @@ impl Writer {
         self.check_order(partition, offset)?;
         let plan = self.reach(partition, offset);
         if record.record.value.value.is_null() {
-            if self.rules.ignores_nulls {
-                return Ok(());
-            }
-            return Err(Failure::bad_record(
-                "the record has no value; behavior.on.null.values=ignore leaves such records out",
-            ));
+            return self.rules.skip_tombstone();
         }
         // A repetition uses the time of its plan, so that the records get the same folders as the first time.
         let clock_ms = plan.map_or(now_ms, |plan| plan.time_ms);
@@ -184,8 +199,8 @@ impl Writer {
             self.close(partition);
         }
         let is_full = self.append(record, time_ms, period, now_ms)?;
-        let is_last_of_plan = plan.is_some_and(|plan| plan.end == offset + 1);
-        if is_full || is_last_of_plan {
+        let is_last = plan.map_or(is_full, |plan| plan.end == offset + 1);
+        if is_last {
             self.close(partition);
         }
         self.limit_memory();
@@ -250,7 +265,7 @@ impl Writer {
         if offset < progress.next {
             return Err(Failure::fatal(format!(
                 "the offsets of {partition} have gone back from {} to {offset}, because the topic was created again or its log \
-                 was truncated. New objects would replace old ones. Change topics.dir, and set the connector's offsets",
+                 was truncated. New objects would replace old ones. Change topics.dir, and set the connector's offset to {offset}",
                 progress.next
             )));
         }
@@ -274,9 +289,13 @@ impl Writer {
         let schema = &record.record.value.schema;
         let progress = self.partitions.entry(origin.partition.clone()).or_default();
         let slot = &mut progress.window;
-        let has_object = slot.as_ref().is_some_and(|window| window.objects.contains_key(&self.folder));
-        // The key is made before the window changes, because the record is in no object if that fails.
-        let new_key = if has_object { None } else { Some(self.layout.key(&self.folder, origin)?) };
+        let found = slot.as_ref().and_then(|window| window.find(&self.folder, schema.as_ref()));
+        // The object is made before the window changes, because the record is in no object if that fails.
+        let mut new_object = None;
+        if found.is_none() {
+            let key = self.layout.key(&self.folder, origin)?;
+            new_object = Some(Object::new(key, self.format.schema_text(schema.as_ref())?.into()));
+        }
         let window = match slot {
             Some(window) => window,
             None => slot.insert(Window {
@@ -288,20 +307,19 @@ impl Writer {
                 period,
                 due_at_ms: self.rules.due_at_ms(now_ms),
                 schema: schema.clone(),
-                schema_text: self.format.schema_text(schema.as_ref())?.into(),
-                objects: HashMap::new(),
+                objects: Vec::new(),
+                folders: HashMap::new(),
             }),
         };
+        let index = found.unwrap_or(window.objects.len());
         let mut bytes = self.encoded.len();
-        if let Some(key) = new_key {
+        if let Some(object) = new_object {
             // The key counts twice, because its folder is kept as well.
-            bytes += OBJECT_BYTES + 2 * key.len();
-            let object = Object::new(key, Arc::clone(&window.schema_text));
-            window.objects.insert(self.folder.clone(), object);
+            bytes += OBJECT_BYTES + 2 * object.key.len();
+            window.objects.push(object);
+            window.folders.entry(self.folder.clone()).or_default().push((schema.clone(), index));
         }
-        if let Some(object) = window.objects.get_mut(&self.folder) {
-            object.append(&self.encoded);
-        }
+        window.objects[index].append(&self.encoded);
         window.end = origin.offset + 1;
         window.count += 1;
         window.bytes += bytes;
@@ -310,12 +328,18 @@ impl Writer {
     }
 
     /// Ends the largest windows until the others fit into `klamm.buffer.bytes`.
+    ///
+    /// Repetitions neither count nor end: a predecessor that is still uploading could replace their shorter
+    /// objects with its longer ones. Each of them has once fitted into the buffer.
     fn limit_memory(&mut self) {
         while self.bytes > self.rules.bytes_max {
             let sizes = self.partitions.iter().filter_map(|(partition, progress)| {
-                let window = progress.window.as_ref()?;
+                let window = progress.window.as_ref().filter(|_| progress.plan.is_none())?;
                 Some((window.bytes, partition))
             });
+            if sizes.clone().map(|(bytes, _)| bytes).sum::<usize>() <= self.rules.bytes_max {
+                return;
+            }
             let Some((_, largest)) = sizes.max() else { return };
             let largest = largest.clone();
             self.close(&largest);

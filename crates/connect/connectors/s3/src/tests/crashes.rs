@@ -104,6 +104,7 @@ fn each_record_is_stored_once_randomized() {
             options
                 .into_iter()
                 .chain([("rotate.interval.ms", "1500000"), ("flush.size", "4")])
+                .chain([("rotate.file.on.partition.change", "false")])
                 .filter(|_| rng.below(2) == 0),
         );
         let has_memory_pressure = rng.below(2) == 0;
@@ -129,6 +130,6 @@ fn each_record_is_stored_once_randomized() {
             "{pairs:?}"
         );
         assert!(world.bucket.iter().all(|(key, text)| text.len() <= world.shortest[key]), "{pairs:?}");
-        assert!(has_memory_pressure || !world.has_changed_object, "{pairs:?}");
+        assert!(!world.has_changed_object, "{pairs:?}");
     }
 }

@@ -82,3 +82,17 @@ async fn a_repetition_replaces_only_an_object_with_its_own_first_record() {
         assert_eq!(contents(folder.path()), contents(alone.path()), "{pairs:?}");
     }
 }
+
+#[tokio::test]
+async fn a_repetition_without_its_first_record_does_not_store_the_others_twice() {
+    let folder = tempfile::tempdir().unwrap();
+    write(&Rc::default(), folder.path(), &[], &["a", "b"]).await.unwrap();
+    let host = Rc::new(MemoryHost::default());
+    let plan = SinkOffset { offset: 0, metadata: "klamm-s3:2:0".to_owned() };
+    host.sink_offsets.borrow_mut().insert(partition(0), plan);
+    let failure = open_with(&host, folder.path(), &[]).await.put(vec![row(1, "b")]).await.unwrap_err();
+    assert!(failure.kind == FailureKind::Fatal && failure.message.contains("0000000000.json"), "{failure}");
+    std::fs::remove_file(folder.path().join("topics/t/partition=0/t+0+0000000000.json")).unwrap();
+    open_with(&host, folder.path(), &[]).await.put(vec![row(1, "b")]).await.unwrap();
+    assert_eq!(host.sink_offsets.take(), position(2));
+}

@@ -49,6 +49,9 @@ fn a_routed_record_has_its_original_topic_in_the_name() {
 fn folders_are_named_after_fields() {
     let by = |names| [("partitioner.class", BY_FIELDS), ("partition.field.name", names)];
     assert_eq!(folder(&by("kind,n"), &row(5, "é")).unwrap(), "kind=é/n=5");
+    let nested = Value::Map(vec![("b".into(), Value::Int64(5))]);
+    let nested = SchemaAndValue::schemaless(Value::Map(vec![("a".into(), nested)]));
+    assert_eq!(folder(&by("a.b"), &record_in(0, 0, nested)).unwrap(), "a.b=5");
     assert_eq!(folder(&by("missing"), &row(5, "a")), None);
     for kind in ["a/../../other", "a\nb", "x".repeat(1024).as_str()] {
         assert_eq!(folder(&by("kind"), &row(5, kind)), None, "{kind}");
@@ -87,6 +90,11 @@ fn the_time_can_be_a_field() {
         Value::Int64(1_735_689_599_999),
         "2024-12-31T23:59:59.999999Z".into(),
         "2025-01-01T01:00:00+02:00".into(),
+        "2025-01-01T01:00:00.000+0200".into(),
+        "2025-01-01T00:15+01".into(),
+        "2024-12-31 23:15:00.123456".into(),
+        "1735689599999".into(),
+        Value::Float64(1_735_689_599_999.0),
     ] {
         assert_eq!(of(time).unwrap(), "year=2024/month=12/day=31/hour=23");
     }
@@ -115,6 +123,16 @@ fn a_tombstone_is_a_bad_record_unless_it_is_ignored() {
     let tombstone = record_in(0, 0, SchemaAndValue::NULL);
     assert_eq!(alone(&[], &tombstone), None);
     assert_eq!(alone(&[("behavior.on.null.values", "IGNORE")], &tombstone).unwrap(), "");
+    let with_queue = [
+        ("behavior.on.null.values", "ignore"),
+        ("errors.deadletterqueue.topic.name", "dead"),
+        ("errors.tolerance", "all"),
+        ("report.null.values.to.dlq", "false"),
+    ];
+    assert_eq!(
+        [2, 3, 4].map(|count| alone(&with_queue[..count], &tombstone).is_none()),
+        [false, true, false]
+    );
 }
 
 fn packed(pairs: Pairs) -> (String, Vec<u8>) {
@@ -141,6 +159,7 @@ fn gzip_adds_its_extension() {
 fn an_avro_file_has_the_same_bytes_each_time() {
     let (key, content) = packed(&[("format.class", AVRO)]);
     let marker = &content[content.len() - 16..];
+    assert_eq!(marker, 0x9c75_7714_3d15_5fd8_0445_10d2_f45f_759f_u128.to_be_bytes());
     assert!(key.ends_with("0.avro") && content.starts_with(b"Obj\x01\x04\x16avro.schema"));
     assert!(
         content.ends_with(&[b"\x08null\x00", marker, b"\x04\x10\x00\x02\x02a\x02\x02\x02a", marker].concat())

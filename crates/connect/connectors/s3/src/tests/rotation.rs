@@ -110,3 +110,20 @@ fn other_metadata_is_no_plan() {
         assert_eq!(durable(&writer, 4).metadata, "");
     }
 }
+
+#[test]
+fn alternating_schemas_and_late_records_can_share_a_window() {
+    let mut writer = writer(&[
+        ("partitioner.class", BY_HOUR),
+        ("timezone", "UTC"),
+        ("timestamp.extractor", "Record"),
+        ("rotate.interval.ms", "600000"),
+        ("rotate.file.on.partition.change", "false"),
+        ("schema.compatibility", "BACKWARD"),
+    ]);
+    for record in [at(0, 0), at(1, -60), row(2, "a"), at(3, 1), at(4, -60)] {
+        writer.add(&record, NOW_MS).unwrap();
+    }
+    writer.close_all();
+    assert_eq!(due_texts(&mut writer), ["1\n4\n", "0\n3\n", "{\"n\":2,\"kind\":\"a\"}\n"]);
+}

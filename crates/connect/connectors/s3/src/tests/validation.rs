@@ -18,7 +18,6 @@ fn unsupported_settings_are_named() {
     for pair in [
         ("format.class", "io.confluent.connect.s3.format.parquet.ParquetFormat"),
         ("partitioner.class", "com.example.Partitioner"),
-        ("schema.compatibility", "BACKWARD"),
         ("store.kafka.keys", "true"),
         ("behavior.on.null.values", "write"),
         ("enable.conditional.writes", "true"),
