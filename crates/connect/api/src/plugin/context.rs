@@ -4,6 +4,9 @@ use std::fmt;
 use std::path::PathBuf;
 use std::pin::Pin;
 use std::rc::Rc;
+use std::sync::Arc;
+
+use klamm_base::TopicPartition;
 
 use super::metrics::Metrics;
 use super::warnings::Warnings;
@@ -26,6 +29,10 @@ pub trait Host {
     fn reject<'a>(&'a self, origin: &'a Origin, cause: Failure) -> LocalFuture<'a, Result<(), Failure>>;
 
     fn commit<'a>(&'a self, offsets: &'a SinkOffsets) -> LocalFuture<'a, Result<(), Failure>>;
+
+    fn end_offset<'a>(&'a self, _partition: &'a TopicPartition) -> LocalFuture<'a, Option<i64>> {
+        Box::pin(std::future::ready(None))
+    }
 }
 
 /// The surroundings of a connector or a task. A task may keep a clone.
@@ -47,6 +54,8 @@ pub struct Context {
     /// All properties of the connector, with the values of their placeholders. `key.converter`, `value.converter`
     /// and their settings are the worker's if the connector names no converter.
     pub properties: Properties,
+    /// For a source that fills `Batch::offset_topics`: the topics for which this task must return neither records nor offsets.
+    pub stopped_topics: Vec<Arc<str>>,
     host: Rc<dyn Host>,
 }
 
@@ -60,6 +69,7 @@ impl Context {
             metrics: Metrics::default(),
             warnings: Warnings::default(),
             properties: Properties::new(),
+            stopped_topics: Vec::new(),
             host,
         }
     }
@@ -95,11 +105,17 @@ impl Context {
     }
 
     /// For a sink: reports a record that it can never write. The worker skips it, and writes it to the dead letter queue.
+    /// A fatal cause stops only the record's topic.
     ///
     /// # Errors
     /// The task must stop, because `errors.tolerance` is `none` or `cause` is not a bad record. Return the failure.
     pub async fn reject(&self, origin: &Origin, cause: Failure) -> Result<(), Failure> {
         self.host.reject(origin, cause).await
+    }
+
+    /// For a sink, in `put`: the offset after the last readable record of one of its partitions, as of the last fetch.
+    pub async fn end_offset(&self, partition: &TopicPartition) -> Option<i64> {
+        self.host.end_offset(partition).await
     }
 
     /// For a sink, in `put`, `flush` or `assigned`: commits offsets now, after the dead letters before them are written.

@@ -136,6 +136,9 @@ impl<T: Source> SourceTask for T {
 
 /// A task of any sink.
 pub trait SinkTask {
+    fn writes_in_put(&self) -> bool {
+        false
+    }
     fn assigned<'a>(
         &'a mut self,
         partitions: &'a [TopicPartition],
@@ -151,6 +154,10 @@ pub trait SinkTask {
 }
 
 impl<T: Sink> SinkTask for T {
+    fn writes_in_put(&self) -> bool {
+        T::WRITES_IN_PUT
+    }
+
     fn assigned<'a>(
         &'a mut self,
         partitions: &'a [TopicPartition],

@@ -19,6 +19,10 @@ pub trait Sink: Connector {
     /// `offset.flush.interval.ms` is set.
     const FLUSHES_CHEAPLY: bool = false;
 
+    /// Whether the records of each successful [`Sink::put`] are durable without a flush. After a failure, the worker then
+    /// commits their offsets, so that the next task repeats only the call that has failed.
+    const WRITES_IN_PUT: bool = false;
+
     /// Divides the work into tasks. By default there are `tasks.max` equal ones, which share the partitions.
     async fn plan(_settings: &Settings, _context: &Context, tasks: &Tasks) -> Result<(), Failure> {
         tasks.set(vec![Properties::new(); tasks.max()]);

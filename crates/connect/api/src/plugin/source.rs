@@ -1,5 +1,6 @@
 //! Connectors that write to Kafka (Kafka: `SourceConnector`, `SourceTask`).
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use super::connector::{Connector, Tasks};
@@ -66,6 +67,9 @@ pub struct Batch {
     pub records: Vec<Record>,
     /// The offsets after the records, at most one for each partition.
     pub offsets: Vec<SourceOffset>,
+    /// Empty, or for each of `offsets` the only topic that gets the records of its partition. A source that fills it must
+    /// obey [`Context::stopped_topics`]. A record that the broker refuses then stops only its topic.
+    pub offset_topics: Vec<Arc<str>>,
     /// The index in `records` and the token of each record that gets a receipt.
     pub tracked: Vec<(usize, u64)>,
     pub ends_transaction: bool,
