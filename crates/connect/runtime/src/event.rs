@@ -76,6 +76,12 @@ pub enum Event {
         connector: String,
         configs: Vec<Properties>,
     },
+    /// All current warnings of a connector or of one of its tasks.
+    Warnings {
+        connector: String,
+        task: Option<u32>,
+        warnings: Vec<String>,
+    },
     /// A task has read or written this topic for the first time.
     TopicUsed {
         id: TaskId,

@@ -6,12 +6,14 @@
 //!
 //! - `config`: the settings of workers and connectors, classes, clients; `validation`: the rows of the REST API
 //! - `worker`: starts and stops; `event`: what it reports; `requests`: its calls of connectors that are not started
+//! - `action`: what users ask a connector to do; `warnings`: what it tells them
 //! - `instance`: threads, commands and restarts; `setup`: what they start with; `metrics`: their counters
 //! - `planner`: a connector; `task`: a task; `source`, `sink`: its two kinds; `stages`: its converters and transforms
 //! - `errors`: bad records and retries; `offsets`: the positions of sources; `topics`: compacted topics
 //!
 //! Not in this crate: plug-ins, the group of workers, the topics of configurations and statuses, HTTP.
 
+mod action;
 mod config;
 mod errors;
 mod event;
@@ -32,6 +34,7 @@ mod task;
 mod tests;
 mod topics;
 mod validation;
+mod warnings;
 mod worker;
 
 pub use config::classes::{ConnectorType, connector_type, find_class};

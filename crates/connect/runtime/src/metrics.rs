@@ -56,6 +56,7 @@ const TASK_SERIES: &[TaskSeries] = &[
 
 const TASK_STATUS: &str = "kafka_connect_connector_status";
 const CONNECTOR_STATUS: &str = "klamm_connect_connector_status";
+const WARNINGS: &str = "klamm_connect_warnings";
 const REFUSED: &str = "klamm_connect_task_refused_metrics_total";
 
 /// The labels and the value of a line.
@@ -79,6 +80,9 @@ pub fn text(instances: &[Arc<Instance>]) -> String {
     for series in TASK_SERIES {
         push(&mut text, series.name, task_samples(series, &tasks));
     }
+    let warnings =
+        instances.iter().map(|instance| (labels(instance), instance.warnings().all().len() as u64));
+    push(&mut text, WARNINGS, warnings.collect());
     push(&mut text, REFUSED, refusals(instances));
     text + &published(instances)
 }
@@ -149,7 +153,7 @@ fn published(instances: &[Arc<Instance>]) -> String {
 /// Whether the worker has a series with this name.
 fn is_reserved(name: &str) -> bool {
     name.starts_with("kafka_connect_worker_")
-        || [TASK_STATUS, CONNECTOR_STATUS, REFUSED].contains(&name)
+        || [TASK_STATUS, CONNECTOR_STATUS, WARNINGS, REFUSED].contains(&name)
         || TASK_SERIES.iter().any(|series| series.name == name)
 }
 

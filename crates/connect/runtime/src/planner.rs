@@ -13,6 +13,7 @@ use crate::instance::Command;
 use crate::instance::restarts::Job;
 use crate::offsets::connector::ConnectorOffsets;
 use crate::setup::Setup;
+use crate::validation::warnings_of;
 
 /// The job of a connector: it calls the plug-in's `plan`, and reports the tasks that this sets.
 pub struct Planner {
@@ -40,6 +41,9 @@ impl Planner {
     async fn plan(&self) -> Result<(), Failure> {
         let Setup { environment, instance, .. } = &self.setup;
         let (config, remarks) = self.setup.configure()?;
+        for message in warnings_of(&config) {
+            instance.warnings().set(&message, &message);
+        }
         // After a failure, the connector stays RESTARTING until a plan shows that the cause is gone.
         if instance.state() != State::Restarting {
             for remark in &remarks {

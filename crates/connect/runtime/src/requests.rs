@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use klamm_client_core::admin::transactions::terminate_transaction;
 use klamm_client_core::runtime::BoxFuture;
-use klamm_connect_api::{Failure, Problem, Properties};
+use klamm_connect_api::{Failure, Problem, Properties, Warnings};
 use serde_json::Value;
 
 use crate::config::clients::Client;
@@ -20,6 +20,7 @@ use crate::offsets::fault::OffsetsFault;
 use crate::offsets::rest;
 use crate::setup::Environment;
 use crate::validation::{self, Validation, ValidationFault};
+use crate::warnings::shown;
 
 /// Maximum time for checking a configuration against the connector's system.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(20);
@@ -39,10 +40,13 @@ pub fn validate(
             let mut validation = validation::validate(&config, Vec::new());
             validation.refuse_misspellings();
             if should_probe && validation.problems().is_empty() {
-                let probed = probe(&environment, &config).await;
+                let warnings = Warnings::default();
+                let probed = probe(&environment, &config, &warnings).await;
                 if !probed.is_empty() {
                     return Ok(validation::validate(&config, probed));
                 }
+                let messages = [validation::warnings_of(&config), warnings.all()].concat();
+                validation.warnings = shown(&messages, &config.secrets);
             }
             Ok(validation)
         })
@@ -54,9 +58,10 @@ pub fn validate(
     })
 }
 
-async fn probe(environment: &Environment, config: &ConnectorConfig<'_>) -> Vec<Problem> {
+async fn probe(environment: &Environment, config: &ConnectorConfig<'_>, warnings: &Warnings) -> Vec<Problem> {
     let offsets = ConnectorOffsets::of_worker(config.name(), environment.offsets.clone());
-    let context = config.context(None, Rc::new(offsets));
+    let mut context = config.context(None, Rc::new(offsets));
+    context.warnings = warnings.clone();
     let probing = (config.functions.probe)(&config.settings, &context);
     match tokio::time::timeout(PROBE_TIMEOUT, probing).await {
         Ok(problems) => problems,

@@ -49,10 +49,11 @@ impl Setup {
         Ok((config, remarks))
     }
 
-    /// A context whose metrics the worker shows.
+    /// A context whose metrics and warnings the worker shows.
     pub fn context(&self, config: &ConnectorConfig<'_>, host: Rc<dyn Host>) -> Context {
         let mut context = config.context(self.instance.task, host);
         context.metrics = self.instance.counters.published.clone();
+        context.warnings = self.instance.warnings();
         context
     }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use klamm_base::lock::Mutex;
 use klamm_client_core::runtime::BoxFuture;
-use klamm_connect_api::{Failure, Plugins, Properties, Role};
+use klamm_connect_api::{Action, Failure, Plugins, Properties, Role};
 use serde_json::Value;
 use tokio::runtime::Handle;
 use tokio::sync::mpsc::UnboundedSender;
@@ -30,7 +30,7 @@ use crate::stages::find_converter;
 use crate::task::{TaskJob, TaskStart};
 use crate::topics::access::{Access, InternalTopic};
 use crate::validation::{Validation, ValidationFault};
-use crate::{metrics, requests};
+use crate::{action, metrics, requests};
 
 /// The name of a connector, and the number of a task. The connector itself has no number.
 type Key = (String, Option<u32>);
@@ -269,6 +269,20 @@ impl Worker {
         request: Option<Value>,
     ) -> BoxFuture<'static, Result<String, OffsetsFault>> {
         requests::modify_offsets(self.0.environment.clone(), named(name, config), request)
+    }
+
+    /// Lets a connector perform an action, whose sources have their placeholders. It begins with the call, has no
+    /// time limit, and ends when the future is dropped.
+    ///
+    /// # Errors
+    /// The configuration is invalid, the class lacks the action, or it has failed.
+    pub fn act(
+        &self,
+        name: &str,
+        config: Properties,
+        action: Action,
+    ) -> BoxFuture<'static, Result<Value, Failure>> {
+        action::act(self.0.environment.clone(), named(name, config), action)
     }
 
     /// The states and counters of connectors and tasks, in Prometheus's format.

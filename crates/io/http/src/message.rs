@@ -37,6 +37,7 @@ impl Request {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Response {
     pub status: Status,
+    /// If it is empty, the response has no such field.
     pub content_type: &'static str,
     /// Further header fields. Names are in lower case, and satisfy [`is_field_name`](crate::is_field_name).
     pub fields: Vec<(&'static str, String)>,

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use klamm_base::lock::Mutex;
-use klamm_connect_api::{Failure, Properties};
+use klamm_connect_api::{Failure, Properties, Warnings};
 use tokio::sync::mpsc::UnboundedSender;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -15,6 +15,7 @@ use super::counters::Counters;
 use crate::config::classes::ConnectorType;
 use crate::config::secrets::Secrets;
 use crate::event::{Event, State, Target, TaskId};
+use crate::warnings::shown;
 
 /// The last part of a lease, in which tasks commit often. An idle sink needs a second to notice it.
 const LEASE_END: Duration = Duration::from_secs(2);
@@ -55,9 +56,10 @@ pub struct Instance {
     pub kind: Option<ConnectorType>,
     pub counters: Counters,
     pub lease: Lease,
+    warnings: Warnings,
     command: watch::Sender<Command>,
     has_ended: watch::Sender<bool>,
-    reports: Mutex<Reports>,
+    reports: Arc<Mutex<Reports>>,
 }
 
 struct Reports {
@@ -78,6 +80,13 @@ impl Instance {
         target: Target,
         events: UnboundedSender<Event>,
     ) -> Instance {
+        let reports = Arc::new(Mutex::new(Reports {
+            events: Some(events),
+            state: State::Unassigned,
+            trace: None,
+            topics: BTreeSet::default(),
+            secrets: Arc::default(),
+        }));
         Instance {
             connector: connector.to_owned(),
             task,
@@ -86,13 +95,8 @@ impl Instance {
             lease: Lease::default(),
             command: watch::Sender::new(Command::Run(target)),
             has_ended: watch::Sender::new(false),
-            reports: Mutex::new(Reports {
-                events: Some(events),
-                state: State::Unassigned,
-                trace: None,
-                topics: BTreeSet::default(),
-                secrets: Arc::default(),
-            }),
+            warnings: reported_warnings(connector.to_owned(), task, reports.clone()),
+            reports,
         }
     }
 
@@ -211,6 +215,11 @@ impl Instance {
         tracing::warn!("{self}: {}", self.hide(message));
     }
 
+    /// Its warnings are logged and shown in the status, and are kept after a transient failure.
+    pub fn warnings(&self) -> Warnings {
+        self.warnings.clone()
+    }
+
     pub fn state(&self) -> State {
         self.reports.lock().state
     }
@@ -268,9 +277,30 @@ impl Instance {
 
 impl fmt::Display for Instance {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.id() {
-            Some(id) => write!(f, "task {id}"),
-            None => write!(f, "connector {}", self.connector),
-        }
+        f.write_str(&label(&self.connector, self.task))
     }
+}
+
+fn label(connector: &str, task: Option<u32>) -> String {
+    match task {
+        Some(task) => format!("task {connector}-{task}"),
+        None => format!("connector {connector}"),
+    }
+}
+
+/// Warnings that are logged when they are new, and sent as an event after each change.
+fn reported_warnings(connector: String, task: Option<u32>, reports: Arc<Mutex<Reports>>) -> Warnings {
+    let unreported = Warnings::default();
+    let current = unreported.clone();
+    unreported.with_listener(move |new| {
+        // The warnings are read under this lock, so that the last event has the latest ones.
+        let reports = reports.lock();
+        if let Some(message) = new {
+            tracing::warn!("{}: {}", label(&connector, task), reports.secrets.hide(message));
+        }
+        if let Some(events) = &reports.events {
+            let warnings = shown(&current.all(), &reports.secrets);
+            let _ = events.send(Event::Warnings { connector: connector.clone(), task, warnings });
+        }
+    })
 }

@@ -22,6 +22,9 @@ const CHECKED_ELSEWHERE: &[Setting] = &[
     Setting::prefix("producer.override."),
     Setting::prefix("consumer.override."),
     Setting::prefix("admin.override."),
+    Setting::string("topic.creation.enable").no_effect(
+        "it is a setting of the worker; set topic.creation.default.partitions and .replication.factor",
+    ),
     Setting::prefix("topic.creation."),
     Setting::prefix(PROVIDERS).no_effect("only the worker's file defines providers"),
     TASK_CLASS,
@@ -66,7 +69,9 @@ impl<'a> Checker<'a> {
                 let name = remark.name.clone();
                 let question = format!("did you mean {prefix}{meant}?");
                 remark.message += &format!("; {question}");
-                let message = format!("{name} is not a known setting; {question} Correct or remove it.");
+                let message = format!(
+                    "{name} is not a known setting; {question} Correct it, or put _ before it if it is meant to have no effect."
+                );
                 self.report.misspellings.push(Problem { name, message });
             }
             self.report.remarks.push(remark);

@@ -2,9 +2,11 @@
 //!
 //! - `report`: the result; `definitions`: the rows of a class; `checker`: fills the rows
 //! - `stages`: transforms, predicates and converters; `rules`: what concerns several settings
+//! - `placeholders`: those that only Strimzi resolves
 
 mod checker;
 mod definitions;
+mod placeholders;
 mod report;
 mod rules;
 mod stages;
@@ -17,6 +19,7 @@ pub use report::{Definition, Row, Validation};
 use crate::config::connector::{ConnectorConfig, Placeholders};
 use crate::config::refused;
 use crate::config::worker::WorkerConfig;
+use crate::warnings::shown;
 use checker::Checker;
 
 /// Why a worker has no result of a validation.
@@ -50,7 +53,18 @@ pub(crate) fn validate(config: &ConnectorConfig<'_>, probed: Vec<Problem>) -> Va
     let is_valid = checker.add_class();
     rules::check(&mut checker, is_valid);
     stages::add_converters(&mut checker);
+    placeholders::check(&mut checker);
+    if checker.report.problems().is_empty() {
+        checker.report.warnings = shown(&warnings_of(config), &config.secrets);
+    }
     checker.finish(probed)
+}
+
+/// The warnings about a valid configuration that need no I/O. They may contain secrets.
+pub(crate) fn warnings_of(config: &ConnectorConfig<'_>) -> Vec<String> {
+    let Some(extensions) = config.plugins.extensions(config.class.name) else { return Vec::new() };
+    let problems = (extensions.warnings)(&config.settings);
+    problems.into_iter().map(|problem| problem.message).collect()
 }
 
 /// Returns the remarks of a valid configuration.

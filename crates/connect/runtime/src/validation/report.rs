@@ -69,6 +69,8 @@ pub struct Validation {
     pub class: String,
     pub groups: Vec<String>,
     pub rows: Vec<Row>,
+    /// What users must know about a valid configuration.
+    pub warnings: Vec<String>,
     /// The settings without effect.
     pub remarks: Vec<Problem>,
     /// The unknown settings that are very close to known ones. They are errors only in a new configuration.

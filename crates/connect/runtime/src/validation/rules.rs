@@ -80,7 +80,9 @@ fn remark_unlisted_groups(checker: &mut Checker<'_>) {
     let prefix = topic_creation::PREFIX;
     let mut groups = settings.list(&CREATION_GROUPS);
     groups.push("default");
-    for name in settings.with_prefix(prefix).keys().filter(|name| *name != "groups") {
+    for name in
+        settings.with_prefix(prefix).keys().filter(|name| !matches!(name.as_str(), "groups" | "enable"))
+    {
         if !is_below_alias(name, &groups) {
             checker.remark(&format!("{prefix}{name}"), "its group is not listed in topic.creation.groups");
         }

@@ -69,6 +69,9 @@ impl Herder {
         if let Some(message) = validation.refusal() {
             return Err(Refusal::bad_request(message));
         }
+        for warning in &validation.warnings {
+            warn!("connector {name}: {warning}");
+        }
         for remark in &validation.remarks {
             warn!("connector {name}: {}", remark.message);
         }

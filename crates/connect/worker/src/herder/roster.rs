@@ -34,6 +34,7 @@ pub struct RunningJob {
     pub is_stopping: bool,
     /// Its last state and error.
     pub reported: Option<(State, Option<String>)>,
+    pub warnings: Vec<String>,
     /// For a connector: the tasks that it wants.
     pub plan: Option<Vec<Properties>>,
     target: Target,

@@ -14,6 +14,7 @@ use klamm_transport::TlsConnector;
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
+use super::actions::Actions;
 use super::roster::Roster;
 use crate::changes::Changes;
 use crate::configs::{ConfigRecord, ConfigState, ConfigStore};
@@ -54,6 +55,7 @@ pub struct Herder {
     pub membership: RefCell<Membership>,
     pub(super) assignor: RefCell<Assignor>,
     pub(super) roster: RefCell<Roster>,
+    pub(super) actions: Actions,
     pub(super) is_stopping: Cell<bool>,
     /// Held from a decision until its records are read back, so that the next decision sees them.
     pub(super) writing: Mutex<()>,
@@ -80,6 +82,7 @@ impl Herder {
             started: Instant::now(),
             assignor: RefCell::default(),
             roster: RefCell::default(),
+            actions: Actions::default(),
             is_stopping: Cell::default(),
             writing: Mutex::default(),
             fencings: RefCell::default(),

@@ -134,6 +134,9 @@ impl Herder {
                 }
                 self.changes.notify();
             }
+            Event::Warnings { connector, task, warnings } => {
+                self.note_warnings(Job { connector, task }, warnings)
+            }
             Event::TopicUsed { id, topic } => self.note_topic(id, topic),
         }
     }
@@ -156,7 +159,18 @@ impl Herder {
         let Some(run) = roster.runs.get_mut(&job) else { return };
         let trace: Option<String> = trace.map(|trace| trace.chars().take(TRACE_CHARS_MAX).collect());
         run.reported = Some((state, trace.clone()));
+        drop(roster);
         self.report(job, state, trace);
+    }
+
+    fn note_warnings(&self, job: Job, warnings: Vec<String>) {
+        match self.roster.borrow_mut().runs.get_mut(&job) {
+            Some(run) if run.warnings != warnings => run.warnings = warnings,
+            _ => return,
+        }
+        if let Some((state, trace)) = self.last_report(&job) {
+            self.report(job, state, trace);
+        }
     }
 
     /// Writes the last status of a job that has stopped, or removes its status if the job no longer exists.
@@ -181,7 +195,10 @@ impl Herder {
     fn report(&self, job: Job, state: State, trace: Option<String>) {
         let worker_id = self.worker_id.clone();
         let generation = self.membership.borrow().generation;
-        let status = Status { state, trace, worker_id, generation, version: Some(VERSION.to_owned()) };
+        let warnings =
+            self.roster.borrow().runs.get(&job).map(|run| run.warnings.clone()).unwrap_or_default();
+        let status =
+            Status { state, trace, worker_id, generation, version: Some(VERSION.to_owned()), warnings };
         // The owner may write even if the stored status has a later generation, because generations begin
         // again when a group has expired.
         if self.membership.borrow().owns(&job) || self.statuses.state().may_write(&job, &status) {

@@ -11,10 +11,10 @@ use klamm_http::{Method, Request, Response, Status};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::browser::BrowserRules;
-use super::route::{Route, flag};
+use super::route::{Route, flag, wants_warnings};
 use super::server::BrokerCheck;
 use super::views::{Views, empty, respond};
-use super::{connectors, internal, plugins, server};
+use super::{actions, connectors, internal, plugins, server};
 use crate::brokers::Brokers;
 use crate::herder::Herder;
 use crate::options::{Access, LocalApi, Rights};
@@ -121,7 +121,7 @@ impl Api {
         let phase = self.phase.borrow().clone();
         let (word, message) = match phase {
             Phase::Ready(herder, cluster_id) => {
-                let views = Views { herder: &herder, rights };
+                let views = Views { herder: &herder, rights, has_warnings: wants_warnings(&request.head) };
                 return handle_or_forward(views, request, route, &self.broker_check, cluster_id.as_deref())
                     .await;
             }
@@ -192,6 +192,10 @@ async fn handle(
             return Ok(empty(Status::NoContent));
         }
         Route::SetLogger(name) => return server::set_logger(herder, request, name).await,
+        Route::StartAction { connector, action } => {
+            return actions::start(herder, request, connector, action).await;
+        }
+        Route::PollAction { connector, action, id } => actions::poll(herder, connector, action, id).await?,
         Route::Root => server::root(cluster_id),
         Route::Plugins => plugins::list(herder.worker.plugins(), request),
         Route::Definitions(class) => plugins::definitions(herder.worker.plugins(), class)?,
@@ -229,6 +233,9 @@ fn forwarded(request: &Request, may_forward_again: bool) -> Call {
 async fn relay(herder: &Herder, response: Response) -> Response {
     if response.status.code() < 300 {
         let _ = timeout(herder.settings.millis(&SYNC_TIMEOUT), herder.configs.refresh()).await;
+    }
+    if response.body.is_empty() {
+        return empty(response.status);
     }
     if response.status != Status::Created {
         return response;

@@ -2,8 +2,9 @@
 //!
 //! - `listeners`: sockets, TLS and the advertised URL; `browser`: other sites, and further fields of responses
 //! - `api`: handles a request, including rights and forwarding; `route`: its resource; `body`: its JSON
-//! - `connectors`, `plugins`, `internal`, `server`: the resources; `views`: the JSON of connectors; `secrets`: masks passwords
+//! - `connectors`, `actions`, `plugins`, `internal`, `server`: the resources; `views`: the JSON of connectors; `secrets`: masks passwords
 
+mod actions;
 mod api;
 pub mod body;
 mod browser;

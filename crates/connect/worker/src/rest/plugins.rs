@@ -8,7 +8,7 @@ use klamm_http::Request;
 use serde_json::{Value, json};
 
 use super::body;
-use super::route::flag;
+use super::route::{flag, wants_warnings};
 use crate::herder::{Herder, Probe, VERSION};
 use crate::refusal::Refusal;
 
@@ -45,7 +45,11 @@ pub async fn validate(herder: &Herder, request: &Request, name: &str) -> Result<
         )));
     }
     let validation = herder.validate(&config.values, &config.nulls, Probe::ExternalSystem).await?;
-    Ok(validation.to_json())
+    let mut response = validation.to_json();
+    if wants_warnings(&request.head) {
+        response["warnings"] = json!(validation.warnings);
+    }
+    Ok(response)
 }
 
 /// A class may be named without the suffix `Connector`.

@@ -20,6 +20,16 @@ pub enum Route {
     PutTasks(String),
     /// The signed request with which another worker has producers fenced.
     Fence(String),
+    StartAction {
+        connector: String,
+        action: String,
+    },
+    /// Its method is PUT, because it keeps the run alive, and a result can have data that is not for every reader.
+    PollAction {
+        connector: String,
+        action: String,
+        id: String,
+    },
     Plugins,
     Definitions(String),
     Validate(String),
@@ -93,6 +103,14 @@ fn find(method: Method, segments: &[&str]) -> Option<Route> {
         (_, [_, "", ..]) => return None,
         (Post, ["connectors", name, "tasks"]) => Route::PutTasks((*name).to_owned()),
         (Put, ["connectors", name, "fence"]) => Route::Fence((*name).to_owned()),
+        (Post, ["connectors", name, "actions", action]) => {
+            Route::StartAction { connector: (*name).to_owned(), action: (*action).to_owned() }
+        }
+        (Put, ["connectors", name, "actions", action, id]) => Route::PollAction {
+            connector: (*name).to_owned(),
+            action: (*action).to_owned(),
+            id: (*id).to_owned(),
+        },
         (_, ["connectors", name, rest @ ..]) => Route::Connector((*name).to_owned(), action(method, rest)?),
         (Get, ["connector-plugins"]) => Route::Plugins,
         (Get, ["connector-plugins", class, "config"]) => Route::Definitions((*class).to_owned()),
@@ -137,6 +155,11 @@ pub fn values(head: &klamm_http::Head, name: &str) -> Vec<String> {
 /// A parameter as Java reads booleans: only `true`, in any case, is true.
 pub fn flag(head: &klamm_http::Head, name: &str) -> Option<bool> {
     head.parameter(name).filter(|value| !value.is_empty()).map(|value| value.eq_ignore_ascii_case("true"))
+}
+
+/// Warnings are only sent on request, because some clients refuse fields that Java's responses lack.
+pub fn wants_warnings(head: &klamm_http::Head) -> bool {
+    flag(head, "warnings") == Some(true)
 }
 
 #[cfg(test)]

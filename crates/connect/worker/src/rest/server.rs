@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use klamm_connect_runtime::State;
 use klamm_http::{Request, Response, Status};
 use serde_json::{Value, json};
 use tokio::time::timeout;
@@ -20,6 +21,8 @@ use crate::refusal::Refusal;
 const HEALTH_TIME_MAX: Duration = Duration::from_secs(10);
 /// Maximum time for which it waits for a broker. Kubernetes gives a probe one second.
 const BROKER_TIME_MAX: Duration = Duration::from_millis(500);
+/// Maximum number of failed connectors that a health check names.
+const NAMES_MAX: usize = 10;
 const LEVELS: [&str; 8] = ["OFF", "FATAL", "ERROR", "WARN", "INFO", "DEBUG", "TRACE", "ALL"];
 
 pub fn root(cluster_id: Option<&str>) -> Value {
@@ -30,7 +33,7 @@ pub fn root(cluster_id: Option<&str>) -> Value {
 pub struct BrokerCheck {
     pub brokers: Brokers,
     /// False if the API has logins: `/health` needs none, and the cause of an outage can reveal addresses and
-    /// the name of the worker's user.
+    /// the name of the worker's user. The names of connectors are then left out too.
     pub shows_cause: bool,
 }
 
@@ -55,7 +58,33 @@ pub async fn health(herder: &Herder, check: &BrokerCheck) -> Response {
              It cannot join its group.",
         ),
     };
-    health_response(status, word, message, check).await
+    let message = format!("{message}{}", failures(herder, check.shows_cause));
+    health_response(status, word, &message, check).await
+}
+
+/// A sentence about the connectors of the group that have failed or have a failed task, if there are any. The
+/// status stays, because a restart of the worker would not repair them, and would interrupt the others.
+fn failures(herder: &Herder, shows_names: bool) -> String {
+    let configs = herder.configs.state();
+    let statuses = herder.statuses.state();
+    let mut names = Vec::new();
+    for (job, status) in &statuses.jobs {
+        if status.state == State::Failed && configs.version_of(job).is_some() {
+            names.push(job.connector.as_str());
+        }
+    }
+    names.dedup();
+    let counted = match names.len() {
+        0 => return String::new(),
+        1 => " It knows of 1 failed connector".to_owned(),
+        count => format!(" It knows of {count} failed connectors"),
+    };
+    if !shows_names {
+        return format!("{counted}.");
+    }
+    let more = if names.len() > NAMES_MAX { " and others" } else { "" };
+    names.truncate(NAMES_MAX);
+    format!("{counted}: {}{more}.", names.join(", "))
 }
 
 pub fn metrics(herder: &Herder) -> Response {

@@ -17,8 +17,9 @@ pub fn respond(status: Status, body: &Value) -> Response {
     Response::new(status, "application/json", body.to_string())
 }
 
+/// It has no content type, because some clients parse whatever is declared as JSON.
 pub fn empty(status: Status) -> Response {
-    Response::new(status, "application/json", "")
+    Response::new(status, "", "")
 }
 
 /// Shows connectors to one user. If the user may only read, their secrets are masked.
@@ -26,6 +27,8 @@ pub fn empty(status: Status) -> Response {
 pub struct Views<'a> {
     pub herder: &'a Herder,
     pub rights: Rights,
+    /// Whether statuses include their warnings.
+    pub has_warnings: bool,
 }
 
 impl Views<'_> {
@@ -68,7 +71,7 @@ impl Views<'_> {
             let restarts =
                 restart.is_some_and(|restart| restart.applies_to(job, status.state == State::Failed));
             let state = if restarts { State::Restarting } else { status.state };
-            job_status(job, state, status)
+            job_status(job, state, status, self.has_warnings)
         });
         // The connector's own status comes before those of its tasks.
         let connector = shown.next()?;
@@ -83,7 +86,7 @@ impl Views<'_> {
         }
         let statuses = self.herder.statuses.state();
         let status = statuses.jobs.get(job)?;
-        Some(job_status(job, status.state, status))
+        Some(job_status(job, status.state, status, self.has_warnings))
     }
 
     pub fn topics(self, name: &str) -> Value {
@@ -107,7 +110,7 @@ impl Views<'_> {
     }
 }
 
-fn job_status(job: &Job, state: State, status: &statuses::Status) -> Value {
+fn job_status(job: &Job, state: State, status: &statuses::Status, has_warnings: bool) -> Value {
     let mut json = json!({"state": state.name(), "worker_id": status.worker_id});
     if let Some(task) = job.task {
         json["id"] = task.into();
@@ -117,6 +120,9 @@ fn job_status(job: &Job, state: State, status: &statuses::Status) -> Value {
     }
     if status.version.as_deref() != Some("undefined") {
         json["version"] = json!(status.version);
+    }
+    if has_warnings {
+        json["warnings"] = json!(status.warnings);
     }
     json
 }

@@ -91,7 +91,22 @@ mod tests {
     use crate::statuses::record::Discovery;
 
     fn status(state: State, worker_id: &str, generation: i32) -> Status {
-        Status { state, trace: None, worker_id: worker_id.to_owned(), generation, version: None }
+        Status {
+            state,
+            trace: None,
+            worker_id: worker_id.to_owned(),
+            generation,
+            version: None,
+            warnings: Vec::new(),
+        }
+    }
+
+    #[test]
+    fn warnings_reach_other_workers() {
+        let status = Status { warnings: vec!["no key".to_owned()], ..status(State::Running, "a", 1) };
+        let record = StatusRecord::Job(Job::task("a", 0), Some(status));
+        let decoded = StatusRecord::decode(&record.key(), record.value().as_deref().map(str::as_bytes));
+        assert_eq!(decoded, Some(record));
     }
 
     #[test]

@@ -2,8 +2,9 @@
 //!
 //! - `recorded`: Java's bytes; `standalone`: the REST API without a broker; `worker_group`, `paused_broker`: groups, with a broker
 //! - `plugins`, `harness`, `running`: their plug-ins, their client and their workers
-//! - `mutated`: damaged input of the parsers
+//! - `mutated`: damaged input of the parsers; `additions`: what Java's API lacks
 
+mod additions;
 pub mod harness;
 mod mutated;
 mod paused_broker;

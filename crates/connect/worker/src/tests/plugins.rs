@@ -14,6 +14,7 @@ const COUNT: Setting = Setting::long("count").default("0");
 /// The task with this number fails at its first start.
 const FAILING: Setting = Setting::int("failing");
 const PIN: Setting = Setting::password("pin");
+const WARNING: Setting = Setting::string("warning");
 const CLOSE_TIME: Setting = Setting::long("close.ms").default("0");
 
 pub fn all() -> Plugins {
@@ -66,8 +67,31 @@ fn partition(task: u32) -> Fields {
     Fields::default().with("task", i64::from(task))
 }
 
+fn warn(place: &str, settings: &Settings, context: &Context) {
+    if settings.is_set(&WARNING) {
+        context.warn("configured", format!("{place}: {}", settings.text(&WARNING)));
+    }
+}
+
 impl Connector for Counter {
-    const SETTINGS: &'static [Setting] = &[TOPIC, COUNT, FAILING, PIN, CLOSE_TIME];
+    const SETTINGS: &'static [Setting] = &[TOPIC, COUNT, FAILING, PIN, CLOSE_TIME, WARNING];
+
+    fn warnings(settings: &Settings) -> Vec<Problem> {
+        let problem = Problem::new(&WARNING, format!("settings: {}", settings.text(&WARNING)));
+        Vec::from_iter(settings.is_set(&WARNING).then_some(problem))
+    }
+
+    async fn probe(settings: &Settings, context: &Context) -> Vec<Problem> {
+        warn("probe", settings, context);
+        Vec::new()
+    }
+
+    async fn act(action: &Action, _: &Settings, _: &Context) -> Result<serde_json::Value, Failure> {
+        if action.name != "verify" {
+            return Err(action.unknown());
+        }
+        Ok(action.sources.iter().map(|(name, properties)| format!("{name} {}", properties["pin"])).collect())
+    }
 
     async fn open(settings: &Settings, context: &Context) -> Result<Counter, Failure> {
         let (connector, task) = (context.connector.clone(), context.task.unwrap());
@@ -76,6 +100,7 @@ impl Connector for Counter {
             note(&connector, "failed".to_owned());
             return Err(Failure::fatal("as configured"));
         }
+        warn("task", settings, context);
         let offset = context.offset(&partition(task)).await?;
         note(&connector, format!("task {task} opened"));
         Ok(Counter {

@@ -19,7 +19,7 @@ use crate::statuses::StatusStore;
 
 const RUNNING: &str = "RUNNING";
 
-fn with_worker(more: &[(&str, &str)], test: impl AsyncFnOnce(Client)) {
+pub fn with_worker(more: &[(&str, &str)], test: impl AsyncFnOnce(Client)) {
     let (folder, broker) =
         (tempfile::tempdir().unwrap(), std::net::TcpListener::bind("127.0.0.1:0").unwrap());
     let (file, address) =

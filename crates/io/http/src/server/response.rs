@@ -56,7 +56,7 @@ fn head(response: &Response) -> hyper::Response<()> {
     let mut head = hyper::Response::new(());
     *head.status_mut() = StatusCode::from_u16(response.status.code()).expect("each code has three digits");
     let headers = head.headers_mut();
-    if has_body(response.status) {
+    if has_body(response.status) && !response.content_type.is_empty() {
         headers.insert(CONTENT_TYPE, fields::value(response.content_type));
     }
     for (name, value) in &response.fields {
