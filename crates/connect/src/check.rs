@@ -3,7 +3,7 @@
 use std::io::Write;
 
 use klamm_connect_api::settings::Support;
-use klamm_connect_api::{Plugins, Problem};
+use klamm_connect_api::{Plugins, Problem, Properties};
 use klamm_connect_runtime::{self as runtime, Validation, WorkerConfig};
 use klamm_connect_worker::{StoredConnector, read_connectors};
 use klamm_process::java_options;
@@ -43,7 +43,7 @@ fn report(config: &WorkerConfig, plugins: &Plugins, connectors: &[StoredConnecto
     let mut lines = Vec::new();
     let mut movable = 0;
     for connector in connectors {
-        let Findings { obstacles, notes } = examine(config, plugins, connector);
+        let Findings { obstacles, warnings, notes } = examine(config, plugins, connector);
         if obstacles.is_empty() {
             movable += 1;
             lines.push(format!("{}: can move", connector.name));
@@ -51,6 +51,7 @@ fn report(config: &WorkerConfig, plugins: &Plugins, connectors: &[StoredConnecto
             lines.push(format!("{}: cannot move", connector.name));
         }
         lines.extend(obstacles.iter().map(|obstacle| format!("  {obstacle}")));
+        lines.extend(warnings.iter().map(|warning| format!("  warning: {warning}")));
         lines.extend(notes.iter().map(|note| format!("  note: {}", note.message)));
     }
     lines.push(format!("{movable} of {} connectors can move.", connectors.len()));
@@ -63,22 +64,43 @@ fn report(config: &WorkerConfig, plugins: &Plugins, connectors: &[StoredConnecto
 struct Findings {
     /// The reasons why it cannot move.
     obstacles: Vec<String>,
+    warnings: Vec<String>,
     /// Its settings that would have no effect.
     notes: Vec<Problem>,
 }
 
 fn examine(config: &WorkerConfig, plugins: &Plugins, connector: &StoredConnector) -> Findings {
     match runtime::check(config, plugins, &connector.config) {
-        Ok(validation) => Findings { obstacles: obstacles(&validation), notes: validation.remarks },
+        Ok(validation) => {
+            let mut obstacles = obstacles(&validation);
+            obstacles.extend(unreadable_slot(plugins, &connector.config));
+            Findings { obstacles, warnings: validation.warnings, notes: validation.remarks }
+        }
         // The class is missing or unknown.
         Err(message) => {
             let obstacle = match connector.config.get("connector.class") {
                 Some(class) => format!("this worker has no connector {class}"),
                 None => message,
             };
-            Findings { obstacles: vec![obstacle], notes: Vec::new() }
+            Findings { obstacles: vec![obstacle], warnings: Vec::new(), notes: Vec::new() }
         }
     }
+}
+
+/// A new source may name any plug-in of PostgreSQL, because this worker creates its slot with `pgoutput`. One that
+/// Debezium runs already has a slot with the plug-in that it names.
+fn unreadable_slot(plugins: &Plugins, config: &Properties) -> Option<String> {
+    let class = runtime::find_class(plugins, config.get("connector.class")?.trim())?;
+    let plugin = config.get("plugin.name").map_or("decoderbufs", |name| name.trim());
+    let may_be_readable = plugin.eq_ignore_ascii_case("pgoutput") || plugin.contains("${");
+    if class.name != "io.debezium.connector.postgresql.PostgresConnector" || may_be_readable {
+        return None;
+    }
+    Some(format!(
+        "plugin.name: Debezium has created its slot with {plugin}, and this worker reads only pgoutput. A new slot \
+         lacks the changes that the old one has not delivered, so replace it only while the application does not \
+         write and the connector has caught up"
+    ))
 }
 
 /// The errors of a validation. For a value that is not supported, it adds the setting's description, because

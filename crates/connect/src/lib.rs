@@ -79,6 +79,7 @@
 mod access;
 mod arguments;
 mod check;
+mod debezium_image;
 mod describe;
 mod files;
 mod log_levels;
@@ -93,6 +94,8 @@ use clap::Parser;
 pub use klamm_connect_api::plugin::MemoryHost;
 pub use klamm_connect_api::settings::{Kind, Rule};
 pub use klamm_connect_api::*;
+/// The arguments and results of actions.
+pub use serde_json;
 /// The runtime on which tasks run.
 pub use tokio;
 

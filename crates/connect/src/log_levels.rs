@@ -7,6 +7,8 @@ use klamm_client_core::runtime::now_ms;
 use klamm_connect_worker::{LogLevels, LoggerLevel};
 use klamm_process::logging::{self, Level, Levels, parse_level};
 
+use crate::debezium_image;
+
 const ROOT: &str = "root";
 
 /// Beginnings of the names of our modules, and their loggers. The first one that fits counts.
@@ -38,7 +40,11 @@ impl Loggers {
         // A variable with `CONNECT_` takes precedence over the same one with `KAFKA_`.
         let variable =
             |name: &str| variables.get(&name.replacen("KAFKA_", "CONNECT_", 1)).or(variables.get(name));
-        let levels = Levels::of_variables(|name| variable(name).map(String::as_str));
+        let of_debezium = variables.get("LOG_LEVEL").filter(|_| debezium_image::is_used(variables));
+        let levels = Levels::of_variables(|name| {
+            let fallback = of_debezium.filter(|_| name == "KAFKA_LOG4J_ROOT_LOGLEVEL");
+            variable(name).or(fallback).map(String::as_str)
+        });
         let loggers = Loggers::new(&levels);
         let shared = loggers.clone();
         logging::filter_by(Box::new(move |module| shared.level_of(module)));

@@ -12,7 +12,7 @@ use klamm_connect_mirror::dedicated::{Flow, flows};
 use klamm_connect_runtime::{self as runtime, WorkerConfig};
 use klamm_connect_worker::{LocalApi, Mode, NewConnector, Options};
 use klamm_process::signals::StopSignals;
-use klamm_process::{heap, java_options, logging};
+use klamm_process::{heap, java_options, logging, open_files};
 use tokio::sync::watch;
 use tokio::task::{JoinSet, LocalSet};
 use tracing::{error, info, warn};
@@ -106,6 +106,8 @@ fn serve(workers: Vec<Planned>, monitor: Option<Monitor>, plugins: &Plugins) -> 
         }
     }
     java_options::apply(workers.iter().flat_map(|worker| worker.properties.values()), None)?;
+    // Each connector and each task has a runtime and connections of its own.
+    open_files::raise_limit();
     block_on(async {
         let signals = StopSignals::catch().map_err(system_error)?;
         tokio::task::spawn_local(heap::trim_after_work());
