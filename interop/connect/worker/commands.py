@@ -86,12 +86,28 @@ def states(shell: Shell, sink: str, produce_three: Callable[[], object]) -> None
     produce_three()
     shell.wait(sink, lag=3)
     assert shell.describe(sink)["positions"][0]["partitions"][0]["lag"] == 3
+    offsets(shell, sink)
     assert "is stopped" in shell.connector("restart", sink, status=1)
     shell.connector("resume", sink)
     for flags in (["--task", "0"], ["--all"], []):
         shell.wait(sink, state="running", tasks_running=1, lag=0)
         shell.connector("restart", sink, *flags)
     assert f"Did you mean {sink}?" in shell.connector("pause", sink + "t", status=1)
+
+
+def offsets(shell: Shell, sink: str) -> None:
+    """The sink is stopped after two records."""
+    def stored() -> list[int]:
+        return [entry["offset"]["kafka_offset"] for entry in json.loads(shell.connector("offsets", sink, "-o", "json"))]
+
+    place = (sink, "--yes", "--topic", shell.describe(sink)["config"]["topics"], "--partition", "0", "--offset")
+    assert "skipped too" in shell.connector("skip", *place, "4", status=1)
+    shell.connector("skip", *place, "2")
+    assert stored() == [3]
+    shell.connector("reset-offsets", sink, "--yes")
+    assert stored() == []
+    shell.connector("set-offset", *place, "2")
+    assert stored() == [2]
 
 
 def odd_names(shell: Shell, is_java: bool) -> None:

@@ -65,6 +65,12 @@ def without_starts(request: Request, response: Response) -> Any:
     return {"offsets": [entry for entry in response.body["offsets"] if entry != start]}
 
 
+def without_failures(request: Request, response: Response) -> Any:
+    if request.path != "/health" or not isinstance(response.body, dict):
+        return response.body
+    return {**response.body, "message": response.message.partition(" It knows of ")[0]}
+
+
 def without_descriptions(request: Request, response: Response) -> Any:
     if response.status != 200 or not request.path.startswith("/connector-plugins/") or not response.body:
         return response.body
@@ -150,6 +156,7 @@ VIEWS: dict[str, View] = {
     "`trace` is a message": lambda _, response: masked({"trace"}, response.body),
     "lists can have another order": in_order,
     "commits the start of a partition": without_starts,
+    "also reports failed connectors": without_failures,
     "descriptions of settings": without_descriptions,
     "Klamm's classes": common_classes,
     "Klamm's loggers": common_loggers,

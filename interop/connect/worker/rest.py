@@ -12,8 +12,8 @@ from wait import wait_for
 
 SOURCE = "org.apache.kafka.connect.file.FileStreamSourceConnector"
 SINK = "org.apache.kafka.connect.file.FileStreamSinkConnector"
-# Members whose values differ between any two workers or releases.
-VARIABLE = {"version", "commit", "trace"}
+# Members whose values differ between any two workers or releases, and the checksum that only Klamm adds to the offset of a file.
+VARIABLE = {"version", "commit", "trace", "checksum"}
 
 Call = Callable[..., Any]
 

@@ -66,7 +66,11 @@ fn receive(socket: &TcpStream) -> Received {
     let mut body = vec![0; field("content-length").map_or(0, |length| length.parse().expect("a length"))];
     reader.read_exact(&mut body).expect("a body");
     Received {
-        line: head[0].trim_end_matches(" HTTP/1.1").to_owned(),
+        line: head[0]
+            .trim_end_matches(" HTTP/1.1")
+            .trim_end_matches("warnings=true")
+            .trim_end_matches(['?', '&'])
+            .to_owned(),
         authorization: field("authorization"),
         body: serde_json::from_slice(&body).unwrap_or_default(),
     }

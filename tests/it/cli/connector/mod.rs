@@ -3,6 +3,7 @@
 mod changes;
 mod connections;
 mod questions;
+mod repairs;
 mod worker;
 
 use crate::cli::harness::Shell;

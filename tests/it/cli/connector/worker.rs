@@ -73,7 +73,12 @@ fn serve(mut stream: &TcpStream, state: &Mutex<State>) {
     let field = |name: &str| head.iter().find_map(|line| line.strip_prefix(name)).map(str::to_owned);
     let mut body = vec![0; field("Content-Length: ").map_or(0, |length| length.parse().unwrap())];
     reader.read_exact(&mut body).unwrap();
-    let request = head[0].trim_end_matches(" HTTP/1.1").to_owned();
+    // Java's worker ignores the parameter.
+    let request = head[0]
+        .trim_end_matches(" HTTP/1.1")
+        .trim_end_matches("warnings=true")
+        .trim_end_matches(['?', '&'])
+        .to_owned();
 
     let mut state = state.lock().unwrap();
     let (status, text) = match state.scripted.iter_mut().find(|it| it.0 == request && it.1 > 0) {

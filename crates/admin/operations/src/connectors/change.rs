@@ -2,6 +2,7 @@
 
 use schemars::JsonSchema;
 use serde::Serialize;
+use serde_json::Value;
 
 use super::client::Connect;
 use super::secrets::Secrets;
@@ -30,6 +31,7 @@ pub struct ChangedConnector {
     /// Null for a new connector.
     pub previous_state: Option<ConnectorState>,
     pub settings: Vec<ChangedSetting>,
+    pub offsets: Vec<ChangedOffset>,
     /// The tasks that are paused, resumed, stopped, restarted or deleted.
     pub tasks: Vec<i32>,
     pub warnings: Vec<String>,
@@ -44,6 +46,15 @@ pub struct ChangedSetting {
     pub name: String,
     pub old: Option<String>,
     pub new: Option<String>,
+}
+
+/// The connector's class defines these objects. Null is no offset.
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+#[schemars(rename = "ChangedConnectorOffset")]
+pub struct ChangedOffset {
+    pub partition: Value,
+    pub old: Value,
+    pub new: Value,
 }
 
 /// Runs a change, and adds its command to the outcome.

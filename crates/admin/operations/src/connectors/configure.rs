@@ -42,13 +42,26 @@ pub struct SetConnector {
 }
 
 impl CreateConnector {
-    /// Reads JSON, with `name` and `config` or with only the settings, or a properties file. The name may be empty.
+    /// Reads JSON, with `name` and `config` or with only the settings, a properties file, or Strimzi's YAML.
+    /// The name may be empty.
     ///
     /// # Errors
     /// The text is malformed. The message does not quote values.
     pub fn parse(text: &str) -> Result<CreateConnector> {
         let file::Content { name, config, initial_state } = file::parse(text)?;
         Ok(CreateConnector { name, config, initial_state })
+    }
+
+    /// Lets a worker validate the settings, whether or not the connector exists. Returns the warnings.
+    ///
+    /// # Errors
+    /// The settings are invalid, or the workers refuse the request or cannot be reached.
+    pub fn validate<'a>(&'a self, connect: &'a Connect) -> LocalBoxFuture<'a, Result<Vec<String>>> {
+        Box::pin(async move {
+            let config = self.checked()?;
+            let outcome = validate(connect, self.name.trim(), &Properties::new(), &config).await?;
+            Ok(outcome.warnings)
+        })
     }
 
     /// The configuration with the name, which workers trim.
@@ -168,7 +181,7 @@ impl ConnectorChange for SetConnector {
             let status =
                 Status::of(&self.name, &info, &Status::fetch(connect, &path).await?, &outcome.secrets);
             outcome.previous_state = Some(status.summary.state);
-            outcome.warnings = warnings;
+            outcome.warnings.extend(warnings);
             if mode.is_dry_run() || outcome.settings.is_empty() {
                 return Ok(outcome);
             }
@@ -196,7 +209,7 @@ fn validate<'a>(
 ) -> LocalBoxFuture<'a, Result<ChangedConnector>> {
     Box::pin(async move {
         let class = new.get(CLASS).map_or("", String::as_str);
-        let path = format!("{}/config/validate", plugins::path(class)?);
+        let path = format!("{}/config/validate?warnings=true", plugins::path(class)?);
         let response = match connect.check(&path, &object(new)).await {
             Ok(response) if response["configs"].is_array() => response,
             Ok(_) => return Err(connect.unexpected()),
@@ -220,7 +233,14 @@ fn validate<'a>(
         let secrets = Secrets::new(declared, &[old, new]);
         check_errors(name, &response).map_err(|fault| without(&secrets, fault))?;
         let settings = differences(old, new, &secrets);
-        Ok(ChangedConnector { name: name.to_owned(), settings, secrets, ..ChangedConnector::default() })
+        let warnings = items(&response["warnings"]).iter().map(|it| secrets.hide(text(it))).collect();
+        Ok(ChangedConnector {
+            name: name.to_owned(),
+            settings,
+            warnings,
+            secrets,
+            ..ChangedConnector::default()
+        })
     })
 }
 

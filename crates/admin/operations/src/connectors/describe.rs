@@ -85,7 +85,7 @@ fn names(list: &Value) -> Vec<String> {
 }
 
 /// The partition of a source may be its URL, with a login.
-fn offset(reported: &Value, secrets: &Secrets) -> ConnectorOffset {
+pub(super) fn offset(reported: &Value, secrets: &Secrets) -> ConnectorOffset {
     let mut partition = reported["partition"].clone();
     for value in partition.as_object_mut().into_iter().flat_map(|members| members.values_mut()) {
         if let Value::String(text) = value {

@@ -1,5 +1,6 @@
 //! Reads the configuration of a connector from the files in which people keep it.
 
+use klamm_config::strimzi::{self, KafkaConnector};
 use klamm_config::{Properties, parse_unicode_properties};
 use serde_json::Value;
 
@@ -20,6 +21,7 @@ pub fn parse(text: &str) -> Result<Content> {
     let strict = strict_json(text);
     let mut content = match strict.trim_start().starts_with(['{', '[']) {
         true => of_json(&strict)?,
+        false if strimzi::is_resource(text) => of_resource(text)?,
         false => Content { config: of_properties(text)?, ..Content::default() },
     };
     match content.config.remove("name") {
@@ -32,6 +34,16 @@ pub fn parse(text: &str) -> Result<Content> {
     Ok(content)
 }
 
+fn of_resource(text: &str) -> Result<Content> {
+    let KafkaConnector { name, config, state } = strimzi::parse(text).map_err(Fault::invalid)?;
+    let initial_state = state.map(|state| match state {
+        strimzi::State::Running => ConnectorState::Running,
+        strimzi::State::Paused => ConnectorState::Paused,
+        strimzi::State::Stopped => ConnectorState::Stopped,
+    });
+    Ok(Content { name, config, initial_state })
+}
+
 fn of_properties(text: &str) -> Result<Properties> {
     let config = parse_unicode_properties(text);
     let config = config.map_err(|fault| Fault::invalid(format_args!("line {}: {fault}", fault.line)))?;
@@ -41,7 +53,9 @@ fn of_properties(text: &str) -> Result<Properties> {
     };
     if config.iter().any(is_foreign) {
         let fault = Fault::invalid("the text is neither JSON nor properties");
-        return Err(fault.with_remedy("Remove what stands before and after the JSON. YAML is not read."));
+        return Err(
+            fault.with_remedy("Remove what stands before and after the JSON. YAML must be a KafkaConnector.")
+        );
     }
     Ok(config)
 }

@@ -44,7 +44,7 @@ pub fn all<'a>(
     Box::pin(async move {
         // With both in one request, Java's worker leaves out the connectors that have no status yet.
         let infos = connect.get("/connectors?expand=info").await?;
-        let statuses = connect.get("/connectors?expand=status").await?;
+        let statuses = connect.get("/connectors?expand=status&warnings=true").await?;
         let mut connectors = Vec::new();
         let mut declarations = Declarations::default();
         for (name, expanded) in infos.as_object().ok_or_else(|| connect.unexpected())? {
@@ -52,9 +52,9 @@ pub fn all<'a>(
             let config = config(info);
             let summary =
                 |secrets: &Secrets| Status::of(name, info, &statuses[name]["status"], secrets).summary;
-            // Only an error can quote a secret.
+            // Only an error or a warning can quote a secret.
             let summary = match summary(&Secrets::default()) {
-                plain if plain.last_error.is_none() => plain,
+                plain if plain.last_error.is_none() && plain.warnings.is_empty() => plain,
                 _ => summary(&Secrets::new(declarations.passwords(connect, &config).await, &[&config])),
             };
             connectors.push(Lagging { summary, config, positions: Vec::new() });

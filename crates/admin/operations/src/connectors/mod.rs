@@ -5,7 +5,9 @@
 //! - `status`: states of a connector and its tasks; `trace`: a stack trace in one line; `lag`: the groups of sinks
 //! - `list`: all connectors; `describe`: one; `plugins`: the classes and their settings
 //! - `change`: what changes have in common; `configure`: create and set; `file`: their input; `control`: the other changes
+//! - `offsets`: shows and changes them; `actions`: snapshots and comparisons
 
+mod actions;
 mod change;
 mod client;
 mod configure;
@@ -15,18 +17,21 @@ mod describe;
 mod file;
 mod lag;
 mod list;
+mod offsets;
 mod plugins;
 mod secrets;
 mod status;
 mod trace;
 mod workers;
 
-pub use change::{ChangedConnector, ChangedSetting, ConnectorChange, perform};
+pub use actions::{DifferentRow, Snapshot, Verification, VerifiedTable, VerifyQuery, snapshot, verify};
+pub use change::{ChangedConnector, ChangedOffset, ChangedSetting, ConnectorChange, perform};
 pub use client::Connect;
 pub use configure::{CreateConnector, SetConnector};
 pub use control::{DeleteConnector, PauseConnector, RestartConnector, ResumeConnector, StopConnector};
 pub use describe::{Connector, ConnectorOffset, describe};
 pub use list::{ConnectorQuery, ConnectorSort, all, list};
+pub use offsets::{AlterOffsets, OffsetEdit, SinkPosition, offsets};
 pub use plugins::{Plugin, PluginSetting, plugin_settings, plugins};
 pub use secrets::HIDDEN;
 pub use status::{ConnectorState, ConnectorSummary, ConnectorTask, ConnectorType};

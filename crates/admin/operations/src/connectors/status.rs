@@ -60,6 +60,8 @@ pub struct ConnectorSummary {
     pub lag_unknown: Option<String>,
     /// The error of the connector, or else that of a task, in one line.
     pub last_error: Option<String>,
+    /// The warnings of the connector and its tasks. Java's workers report none.
+    pub warnings: Vec<String>,
 }
 
 #[derive(Clone, Debug, Serialize, JsonSchema)]
@@ -91,7 +93,7 @@ impl Status {
     /// Asks for the status at the path of a connector. A new connector has none.
     pub fn fetch<'a>(connect: &'a Connect, path: &'a str) -> LocalBoxFuture<'a, Result<Value>> {
         Box::pin(async move {
-            match connect.get(&format!("{path}/status")).await {
+            match connect.get(&format!("{path}/status?warnings=true")).await {
                 Err(fault) if fault.kind == FaultKind::NotFound => Ok(Value::Null),
                 result => result,
             }
@@ -128,9 +130,23 @@ impl Status {
             is_lag_partial: false,
             lag_unknown: None,
             last_error,
+            warnings: warnings(status, secrets),
         };
         Status { summary, trace: own.trace, tasks }
     }
+}
+
+/// Tasks often have the same warning, which is listed once.
+fn warnings(status: &Value, secrets: &Secrets) -> Vec<String> {
+    let jobs = std::iter::once(&status["connector"]).chain(items(&status["tasks"]));
+    let mut warnings = Vec::new();
+    for warning in jobs.flat_map(|job| items(&job["warnings"])) {
+        let warning = secrets.hide(text(warning));
+        if !warnings.contains(&warning) {
+            warnings.push(warning);
+        }
+    }
+    warnings
 }
 
 fn instance(status: &Value, secrets: &Secrets) -> ConnectorTask {

@@ -11,8 +11,8 @@ use crate::exit::Exit;
 use crate::{input, parse};
 
 #[derive(Args)]
-pub struct CreateFlags {
-    /// JSON or properties with the settings, or - for standard input
+pub struct NewConnector {
+    /// JSON, properties or Strimzi's YAML with the settings, or - for standard input
     #[arg(required_unless_present = "set")]
     file: Option<PathBuf>,
     /// Name of the connector [default: that in the file]
@@ -21,6 +21,12 @@ pub struct CreateFlags {
     /// A setting, which overrides the file; may be repeated
     #[arg(short = 'c', long, visible_alias = "config", value_name = "NAME=VALUE", value_parser = parse::pair)]
     set: Vec<(String, String)>,
+}
+
+#[derive(Args)]
+pub struct CreateFlags {
+    #[command(flatten)]
+    connector: NewConnector,
     /// The state in which the connector begins
     #[arg(long, value_name = "STATE")]
     #[arg(value_parser = parse::choice::<ConnectorState>(&["running", "paused", "stopped"]))]
@@ -31,6 +37,14 @@ pub struct CreateFlags {
 
 impl CreateFlags {
     pub fn change(&self) -> Result<CreateConnector> {
+        let mut create = self.connector.read()?;
+        create.initial_state = self.initial_state.or(create.initial_state);
+        Ok(create)
+    }
+}
+
+impl NewConnector {
+    pub fn read(&self) -> Result<CreateConnector> {
         let mut create = match self.file.as_deref() {
             Some(path) if path != Path::new("-") && !path.exists() => {
                 let fault = Fault::invalid(format_args!("the file {} does not exist", path.display()));
@@ -41,7 +55,6 @@ impl CreateFlags {
         create.config.extend(self.set.iter().cloned());
         let named = self.name.clone().or(create.config.remove("name"));
         create.name = named.unwrap_or(create.name);
-        create.initial_state = self.initial_state.or(create.initial_state);
         if create.name.trim().is_empty() {
             return Err(Fault::invalid("the connector has no name").with_remedy("add --name NAME"));
         }
@@ -56,7 +69,7 @@ pub struct SetFlags {
     /// Settings, which override the file
     #[arg(value_name = "NAME=VALUE", value_parser = parse::pair)]
     settings: Vec<(String, String)>,
-    /// JSON or properties with settings, or - for standard input
+    /// JSON, properties or Strimzi's YAML with settings, or - for standard input
     #[arg(short, long)]
     file: Option<PathBuf>,
     /// Remove a setting; may be repeated

@@ -1,6 +1,8 @@
 //! `klamm connector`
 
+mod actions;
 mod flags;
+mod offsets;
 mod view;
 
 use std::time::Duration;
@@ -9,16 +11,19 @@ use clap::{Args, Subcommand};
 use klamm_client_core::Cluster;
 use klamm_operations::brokers::ask::within;
 use klamm_operations::connectors::{
-    self, ConnectorChange, ConnectorQuery, ConnectorSort, DeleteConnector, PauseConnector, RestartConnector,
-    ResumeConnector, StopConnector,
+    self, AlterOffsets, ConnectorChange, ConnectorQuery, ConnectorSort, DeleteConnector, OffsetEdit,
+    PauseConnector, RestartConnector, ResumeConnector, StopConnector,
 };
 use klamm_operations::{Fault, Mode, Result};
+use serde_json::json;
 
 use crate::change::ChangeFlags;
 use crate::context::Context;
 use crate::exit::Done;
 use crate::parse;
-use flags::{CreateFlags, SetFlags};
+use actions::{SnapshotFlags, VerifyFlags};
+use flags::{CreateFlags, NewConnector, SetFlags};
+use offsets::{SetOffsetFlags, SkipFlags};
 use view::Action;
 
 /// Maximum time for the connection to the brokers, which only the lag needs.
@@ -48,6 +53,8 @@ pub enum Verb {
     #[command(after_help = "Examples:\n  klamm connector create orders-sink.json --set tasks.max=4\n  \
         klamm connector create --name lines -c connector.class=FileStreamSource -c file=in.txt -c topic=lines")]
     Create(CreateFlags),
+    /// Show the errors and warnings of a configuration
+    Validate(NewConnector),
     /// Change settings of a connector, which restarts it
     #[command(visible_alias = "alter")]
     #[command(after_help = "Examples:\n  klamm connector set orders-sink tasks.max=4 --unset batch.size\n  \
@@ -72,6 +79,21 @@ pub enum Verb {
     },
     /// Delete a connector; its offsets stay
     Delete(Named),
+    /// Show the committed offsets of a connector
+    Offsets {
+        /// Name of the connector
+        name: String,
+    },
+    /// Set the offset of one partition of a stopped connector
+    SetOffset(SetOffsetFlags),
+    /// Remove all offsets of a stopped connector
+    ResetOffsets(Named),
+    /// Let a stopped sink continue after the record at which it has failed
+    Skip(SkipFlags),
+    /// Let a PostgreSQL source copy tables again while it runs
+    Snapshot(SnapshotFlags),
+    /// Compare the tables of a PostgreSQL sink with their source
+    Verify(VerifyFlags),
     /// List the classes of connectors, or the settings of one class
     Plugins {
         /// Name of the class
@@ -115,6 +137,23 @@ pub async fn run(verb: Verb, context: &Context) -> Done {
             let found = connectors::plugin_settings(&connect, &class).await?;
             return context.show(&found, |page| view::plugin_settings(page, &found));
         }
+        Verb::Validate(given) => {
+            let new = given.read()?;
+            let warnings = new.validate(&connect).await?;
+            let result = json!({"name": new.name, "warnings": warnings});
+            return context.show(&result, |page| view::valid(page, &new.name, &warnings));
+        }
+        Verb::Offsets { name } => {
+            let found = connectors::offsets(&connect, &name).await?;
+            return context.show(&found, |page| view::stored_offsets(page, &found));
+        }
+        Verb::Snapshot(given) => return actions::snapshot(given, &connect, context).await,
+        Verb::Verify(given) => return actions::verify(given, &connect, context).await,
+        Verb::SetOffset(given) => (Box::new(given.change()?), given.flags, Action::AlterOffsets),
+        Verb::Skip(given) => (Box::new(given.change()), given.flags, Action::AlterOffsets),
+        Verb::ResetOffsets(Named { name, flags }) => {
+            (Box::new(AlterOffsets { name, edit: OffsetEdit::Reset }), flags, Action::AlterOffsets)
+        }
         Verb::Create(given) => (Box::new(given.change()?), given.flags, Action::Create),
         Verb::Set(given) => (Box::new(given.change()?), given.flags, Action::Set),
         Verb::Pause(Named { name, flags }) => (Box::new(PauseConnector { name }), flags, Action::Pause),
@@ -127,7 +166,11 @@ pub async fn run(verb: Verb, context: &Context) -> Done {
         }
     };
     let perform = async |mode: Mode| connectors::perform(&*change, &connect, mode).await;
-    let question = (action == Action::Delete).then_some("Delete this connector?");
+    let question = match action {
+        Action::Delete => Some("Delete this connector?"),
+        Action::AlterOffsets => Some("Change these offsets?"),
+        _ => None,
+    };
     context.change_with(perform, flags, question, |page, outcome| view::changed(page, outcome, action)).await
 }
 

@@ -1,7 +1,8 @@
 //! Connectors, their changes and their classes as tables.
 
 use klamm_operations::connectors::{
-    ChangedConnector, Connector, ConnectorState, ConnectorSummary, ConnectorType, Plugin, PluginSetting,
+    ChangedConnector, Connector, ConnectorOffset, ConnectorState, ConnectorSummary, ConnectorType, Plugin,
+    PluginSetting,
 };
 
 use crate::output::{Cell, Page, Tone};
@@ -16,6 +17,7 @@ pub enum Action {
     Restart,
     RestartTask,
     Delete,
+    AlterOffsets,
 }
 
 pub fn list(page: &mut Page, connectors: &[ConnectorSummary]) {
@@ -44,6 +46,11 @@ pub fn list(page: &mut Page, connectors: &[ConnectorSummary]) {
         let more = if names.len() > 1 { format!(" and {} more", names.len() - 1) } else { String::new() };
         page.note(format_args!("the lag of {}{more} is unknown: {reason}", names[0]));
     }
+    for ConnectorSummary { name, warnings, .. } in connectors {
+        let Some((first, others)) = warnings.split_first() else { continue };
+        let more = if others.is_empty() { String::new() } else { format!(" (and {} more)", others.len()) };
+        page.warn(format_args!("{name}: {first}{more}"));
+    }
     if connectors.is_empty() {
         page.note("no connectors found");
     }
@@ -62,6 +69,9 @@ pub fn connector(page: &mut Page, connector: &Connector) {
         .field("Group", &summary.group)
         .field("Lag", unknown.unwrap_or_else(|| lag(summary)))
         .field("Last error", &summary.last_error);
+    if !summary.warnings.is_empty() {
+        page.section("Warnings").text(&summary.warnings.join("\n"));
+    }
     if !connector.tasks.is_empty() {
         page.section("Tasks")
             .table(&connector.tasks)
@@ -88,11 +98,22 @@ fn offsets(page: &mut Page, connector: &Connector) {
             .column("END", |(_, at)| at.end_offset)
             .column("LAG", |(_, at)| at.lag);
     } else if !connector.offsets.is_empty() {
-        page.section("Offsets")
-            .table(&connector.offsets)
-            .column("PARTITION", |it| it.partition.to_string())
-            .column("OFFSET", |it| it.offset.to_string());
+        stored_offsets(page.section("Offsets"), &connector.offsets);
     }
+}
+
+pub fn stored_offsets(page: &mut Page, offsets: &[ConnectorOffset]) {
+    page.table(offsets)
+        .column("PARTITION", |it| it.partition.to_string())
+        .column("OFFSET", |it| it.offset.to_string());
+    if offsets.is_empty() {
+        page.note("the connector has no committed offsets");
+    }
+}
+
+pub fn valid(page: &mut Page, name: &str, warnings: &[String]) {
+    page.line(format_args!("The configuration of connector {name} is valid.")).names([name]);
+    page.warn_all(warnings);
 }
 
 /// Tasks often fail for one reason, whose trace is printed once.
@@ -120,18 +141,27 @@ pub fn changed(page: &mut Page, outcome: &ChangedConnector, action: Action) {
         Action::Stop => ("Stopping", "Would stop"),
         Action::Restart | Action::RestartTask => ("Restarting", "Would restart"),
         Action::Delete => ("Deleted", "Would delete"),
+        Action::AlterOffsets => ("Changed the offsets of", "Would change the offsets of"),
     };
     let what = match action {
         Action::RestartTask => format!("{} of connector {name}", task_list(tasks)),
         _ if tasks.is_empty() => format!("connector {name}"),
         _ => format!("connector {name} and {}", task_list(tasks)),
     };
-    let more = if action == Action::Delete { " Its offsets stay." } else { "" };
+    let more = match action {
+        Action::Delete => " Its offsets stay.",
+        Action::AlterOffsets => " It stays stopped until it is resumed.",
+        _ => "",
+    };
     page.line(format_args!("{} {what}.{more}", page.tense(applied, tried))).names([name]);
     page.table(settings)
         .column("SETTING", |it| &it.name)
         .column_if(action == Action::Set, "OLD", |it| &it.old)
         .column(if action == Action::Set { "NEW" } else { "VALUE" }, |it| &it.new);
+    page.table(&outcome.offsets)
+        .column("PARTITION", |it| it.partition.to_string())
+        .column("OLD", |it| it.old.to_string())
+        .column("NEW", |it| it.new.to_string());
     page.warn_all(&outcome.warnings);
 }
 
