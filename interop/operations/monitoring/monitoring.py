@@ -1,4 +1,4 @@
-"""promtool shows that each alert fires for its cause. Prometheus scrapes three nodes: every metric of the rules and the dashboard
+"""promtool shows that each alert fires for its cause. Prometheus scrapes three nodes: each of their metrics in the rules and the dashboard
 exists, every panel has data, and no alert is pending."""
 import json
 import os
@@ -49,14 +49,15 @@ CASES = {
     "KlammRemoteReadsFailing": of(REMOTE % "fetcherrors", "0x83 3x15", "0x75 1+1x23"),
     "KlammRemoteDeletionFailing": of(REMOTE % "deleteerrors", "0x60 1+1x38", "0+1x99"),
     "KlammBackupBehind": of("klamm_remote_backup_age_seconds", "120x80 180+60x18", "0+60x99", {"klamm_remote_backup_interval_seconds": "60x99"}),
+    "KlammConnectorFailed": of('kafka_connect_connector_status,connector="c",status="failed"', "1x60 stale", "1x99"),
 }
 
 
 def test_rules(home: pathlib.Path) -> None:
     def case(series: dict[str, str], firing: list[str]) -> object:
-        inputs = [{"series": re.sub(r"^(\w+)(.*)", r'\1{job="klamm",instance="a"\2}', name), "values": values} for name, values in series.items()]
+        inputs = [{"series": re.sub(r"^(\w+)(.*)", r'\1{job="klamm-connect",instance="a"\2}', name), "values": values} for name, values in series.items()]
         # Another node answers.
-        inputs += [{"series": 'up{job="klamm",instance="b"}', "values": "1x99"}] if series else []
+        inputs += [{"series": 'up{job="klamm-connect",instance="b"}', "values": "1x99"}] if series else []
         samples = [{"labels": f'{{alertname="{alert}"}}', "value": 1} for alert in firing]
         query = {"expr": 'count by (alertname) (ALERTS{alertstate="firing"})', "eval_time": "90m", "exp_samples": samples}
         return {"interval": "1m", "input_series": inputs, "promql_expr_test": [query]}

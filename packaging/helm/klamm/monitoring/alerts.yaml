@@ -214,3 +214,16 @@ groups:
           description: >-
             A restore would lack newer records and group offsets. `klamm doctor` and the node's log have the cause, such
             as wrong credentials or a topic that another cluster owns. The first copy of a large topic can also take this long.
+      # The name of the job that scrapes the workers of Kafka Connect must contain "connect".
+      - alert: KlammConnectorFailed
+        expr: >-
+          max by (job, connector) (
+          kafka_connect_connector_status{status="failed", job=~".*connect.*"}
+          or klamm_connect_connector_status{status="failed", job=~".*connect.*"}) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Connector {{ $labels.connector }} or one of its tasks has failed"
+          description: >-
+            `klamm connector describe` has the cause. Remove it, and run `klamm connector restart`. Meanwhile retention can
+            delete records that a sink has not read, and the slot of a PostgreSQL source keeps the database's log.

@@ -18,7 +18,8 @@ kind: PrometheusRule
 metadata: {{ toJson $metadata }}
 {{- /* The operator names the job of a PodMonitor after it. */}}
 {{- $job := printf "job=\"%s/%s\"" .Release.Namespace $metadata.name }}
-spec: {{- .Files.Get "monitoring/alerts.yaml" | replace "job=~\".*klamm.*\"" $job | nindent 2 }}
+{{- $workers := printf "job=\"%s/%s-connect\"" .Release.Namespace $metadata.name }}
+spec: {{- .Files.Get "monitoring/alerts.yaml" | replace "job=~\".*klamm.*\"" $job | replace "job=~\".*connect.*\"" $workers | nindent 2 }}
 {{- end }}
 {{- if .Values.monitoring.dashboard }}
 ---

@@ -50,7 +50,7 @@ struct NewConnector {
     config: Properties,
     /// Running, paused or stopped.
     initial_state: Option<ConnectorState>,
-    /// The content of a connector's file: JSON or properties.
+    /// The content of a connector's file: JSON, properties or Strimzi's YAML.
     text: Option<String>,
 }
 

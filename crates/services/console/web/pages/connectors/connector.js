@@ -11,7 +11,7 @@ import { empty, missingNotice } from '../../kit/states.js';
 import { path } from '../../kit/url.js';
 import { lag, shortened, topicLink } from '../groups/cells.js';
 import { partitionTable } from '../groups/tables.js';
-import { deleteDialog, isHalted, restartDialog, stateDialog } from './dialogs.js';
+import { deleteDialog, isHalted, restartDialog, stateDialog, warningsOf } from './dialogs.js';
 import { editDialog } from './settings.js';
 import { capitalized, condition, errorCell, stateCell, valueCell, withoutConnect } from './terms.js';
 
@@ -113,7 +113,7 @@ function content(connector, chosen) {
   ];
   const shown = views.find(({ tab }) => tab === chosen) ?? views[0];
   const links = views.map((view) => ({ ...view, href: path`/connectors/${connector.summary.name}/${view.tab}`, current: view === shown }));
-  return [missingNotice(connector.missing), figures(connector.summary), tabs('Views of the connector', links), shown.draw(connector)];
+  return [missingNotice(connector.missing), warningsOf(connector.summary), figures(connector.summary), tabs('Views of the connector', links), shown.draw(connector)];
 }
 
 /** @param {import('../../kit/parts.js').Page} page */

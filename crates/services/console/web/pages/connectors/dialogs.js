@@ -20,7 +20,7 @@ const EFFECTS = {
 /** @param {Summary} connector */
 export const isHalted = ({ state }) => state === 'paused' || state === 'stopped';
 
-/** @param {Outcome} outcome */
+/** @param {{ warnings: string[] }} subject */
 export const warningsOf = ({ warnings }) => warnings.map((message) => faultNotice({ message }, 'warning'));
 
 /** @param {Outcome} outcome */

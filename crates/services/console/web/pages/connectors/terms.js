@@ -21,6 +21,7 @@ import { card, pageHeader, status } from '../../kit/parts.js';
  * @property {boolean} is_lag_partial
  * @property {string | null} lag_unknown
  * @property {string | null} last_error
+ * @property {string[]} warnings
  */
 /** @typedef {{ id: number, state: string, worker: string | null, last_error: string | null, trace: string | null }} Task */
 /**
@@ -49,9 +50,10 @@ export const capitalized = (word) => word.charAt(0).toUpperCase() + word.slice(1
 /** @param {string} state */
 export const stateCell = (state) => status(capitalized(state), TONES[state] ?? 'neutral');
 
-/** The state, unless failed tasks matter more. @param {Summary} connector @returns {[string, Tone]} */
-export function condition({ state, tasks_failed: failed }) {
+/** The state, unless failed tasks or warnings matter more. @param {Summary} connector @returns {[string, Tone]} */
+export function condition({ state, tasks_failed: failed, warnings }) {
   if (failed > 0 && state === 'running') return [failed > 1 ? 'Tasks failed' : 'Task failed', 'danger'];
+  if (warnings.length > 0 && state === 'running') return ['Running with warnings', 'warning'];
   return [capitalized(state), TONES[state] ?? 'neutral'];
 }
 

@@ -8,6 +8,7 @@ import { live } from '../../kit/live.js';
 import { badge, button, card, columns, pageHeader, stat, stats, status } from '../../kit/parts.js';
 import { missingNotice } from '../../kit/states.js';
 import { table } from '../../kit/table.js';
+import { failedConnectors } from './connectors.js';
 import { POLL_MS, diskMeter, forecastText, liveOverview, nodeState, problemList, roles, throughput } from './shared.js';
 
 /** @import { Tone } from '../../kit/parts.js' */
@@ -108,6 +109,7 @@ function render(overview) {
   return [
     pageHeader({ title: 'Overview', badges: verdict(overview), actions: h('span', { class: 'muted small' }, 'Cluster ', name(session.cluster_id)) }),
     problems.length > 0 && problemList(problems),
+    session.has_connect && failedConnectors(),
     counts(overview),
     overview.topics === 0 && isComplete && h('div', { key: 'first steps' }, firstSteps(overview.nodes)),
     live({ load: (signal) => api.get('/cluster/history', {}, signal), render: throughput, every: POLL_MS }),
