@@ -3,10 +3,12 @@
 //! - [`json`]: `JsonConverter`, and values as JSON for sinks
 //! - [`avro`]: Confluent's `AvroConverter`, and values as Avro for sinks
 //! - `string`, `binary`: strings, bytes, booleans and numbers; `header`: `SimpleHeaderConverter`
+//! - `binary_data`: Debezium's converter for bytes
 //! - `charset`: texts as bytes; `logical`: decimals and times as they are stored
 
 pub mod avro;
 mod binary;
+mod binary_data;
 mod charset;
 mod header;
 pub mod json;
@@ -22,6 +24,18 @@ const ALL_ROLES: &[Role] = &[Role::Key, Role::Value, Role::Header];
 
 /// Adds all converters under the names of their Java classes.
 pub fn register(plugins: Plugins) -> Plugins {
+    let mut plugins = register_delegates(plugins);
+    for class in ["io.debezium.converters.BinaryDataConverter", "io.debezium.converters.ByteBufferConverter"]
+    {
+        plugins = plugins.converter(class, binary_data::SETTINGS, ALL_ROLES, |settings, role| {
+            binary_data::make(settings, role, &register_delegates(Plugins::default()))
+        });
+    }
+    plugins
+}
+
+/// Adds the converters that need no other one.
+fn register_delegates(plugins: Plugins) -> Plugins {
     let json = "org.apache.kafka.connect.json.JsonConverter";
     let string = "org.apache.kafka.connect.storage.StringConverter";
     let header = "org.apache.kafka.connect.storage.SimpleHeaderConverter";

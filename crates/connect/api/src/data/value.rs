@@ -76,6 +76,14 @@ impl Value {
             _ => None,
         }
     }
+
+    /// Like [`Value::get`], but a field that is null stays null even if it has a default.
+    pub fn get_without_default(&self, name: &str) -> Option<&Value> {
+        match self {
+            Value::Struct(fields) => fields.get_without_default(name),
+            other => other.get(name),
+        }
+    }
 }
 
 macro_rules! value_from {
@@ -134,6 +142,11 @@ impl Struct {
     /// Each field with its value, without defaults.
     pub fn iter(&self) -> impl Iterator<Item = (&Field, &Value)> {
         self.schema.fields().iter().zip(&self.values)
+    }
+
+    /// The value of a field; `None` without such a field.
+    pub fn get_without_default(&self, name: &str) -> Option<&Value> {
+        self.values.get(self.schema.index_of(name)?)
     }
 
     /// The value of a field, or the field's default instead of null; `None` without such a field.

@@ -9,8 +9,12 @@ use super::binary::Input;
 use super::from_avro::from_avro;
 use super::layout::{Form, Layout};
 use super::options::Options;
+use super::recursive::without_schema;
 use crate::charset::utf8;
 use crate::logical::{decimal, in_field, is_decimal, restored};
+
+/// Maximum number of records, arrays, maps and unions around a record that contains itself. It bounds the stack.
+const DEPTH_MAX: usize = 200;
 
 type Read = Result<Value, Failure>;
 
@@ -18,6 +22,15 @@ type Read = Result<Value, Failure>;
 pub(super) struct Decoder {
     /// `None` for the schema `Anything`, whose values have no schema in Connect.
     layout: Option<Layout>,
+    is_recursive: bool,
+}
+
+/// The position of a value within its record.
+#[derive(Clone, Copy, Default)]
+struct Scope<'a> {
+    /// The innermost Avro record around the value's type, and the scope of that record.
+    record: Option<(&'a Layout, &'a Scope<'a>)>,
+    depth: usize,
 }
 
 impl Decoder {
@@ -30,11 +43,11 @@ impl Decoder {
     ) -> Result<Decoder, Failure> {
         let text = avro.resolved().ok_or_else(|| Failure::bad_record("the schema is nested too deeply"))?;
         if text == anything::schema_text() {
-            return Ok(Decoder { layout: None });
+            return Ok(Decoder { layout: None, is_recursive: false });
         }
         let json = Document::parse(&text).map_err(Failure::bad_record)?;
         let layout = from_avro(&json, version, options)?;
-        Ok(Decoder { layout: Some(layout) })
+        Ok(Decoder { is_recursive: layout.is_recursive(), layout: Some(layout) })
     }
 
     /// Reads what follows the schema id in a record. As in Java, bytes after the value are ignored, and null
@@ -44,8 +57,11 @@ impl Decoder {
         let value = match &self.layout {
             None => anything::read(input, 0)?,
             Some(layout) if layout.is_only_bytes() => bytes(&layout.schema, payload)?,
-            Some(layout) => read(input, layout)?,
+            Some(layout) => read(input, layout, &Scope::default())?,
         };
+        if self.is_recursive {
+            return Ok(SchemaAndValue::schemaless(without_schema(value)));
+        }
         let schema = match &self.layout {
             Some(layout) if !value.is_null() => Some(layout.schema.clone()),
             _ => None,
@@ -54,9 +70,10 @@ impl Decoder {
     }
 }
 
-fn read(input: &mut Input<'_>, layout: &Layout) -> Read {
+fn read(input: &mut Input<'_>, layout: &Layout, outer: &Scope<'_>) -> Read {
     let schema = &layout.schema;
     input.count_values(1)?;
+    let scope = &Scope { depth: outer.depth + 1, ..*outer };
     match &layout.form {
         Form::Primitive => primitive(input, schema),
         Form::Fixed(size) => bytes(schema, input.take(*size)?),
@@ -66,31 +83,34 @@ fn read(input: &mut Input<'_>, layout: &Layout) -> Read {
         }
         Form::Optional { null, other } => {
             let branch = input.position(2)?;
-            if branch == *null { Ok(Value::Null) } else { read(input, other) }
+            if branch == *null { Ok(Value::Null) } else { read(input, other, scope) }
         }
         Form::Single(branch) => {
             // The position is encoded although there is only one branch.
             input.position(1)?;
-            read(input, branch)
+            read(input, branch, scope)
         }
-        Form::Union { null, others } => union(input, schema, *null, others),
-        Form::Record(layouts) => record(input, schema, layouts),
+        Form::Union { null, others } => union(input, schema, *null, others, scope),
+        Form::Record(layouts) => {
+            record(input, schema, layouts, &Scope { record: Some((layout, outer)), ..*scope })
+        }
+        Form::Recursive(distance) => enclosing_record(input, *distance, outer),
         Form::Array(element) => {
             let mut values = Vec::new();
             input.items(&mut |input| {
-                values.push(read(input, element)?);
+                values.push(read(input, element, scope)?);
                 Ok(())
             })?;
             Ok(Value::Array(values))
         }
         Form::Map(values) => map(input, &|input| {
             let key = Value::from(&*utf8(input.bytes()?));
-            let value = read(input, values)?;
+            let value = read(input, values, scope)?;
             Ok((key, value))
         }),
         Form::Entries { fields, is_key_first } => map(input, &|input| {
-            let first = read(input, &fields[0])?;
-            let second = read(input, &fields[1])?;
+            let first = read(input, &fields[0], scope)?;
+            let second = read(input, &fields[1], scope)?;
             Ok(if *is_key_first { (first, second) } else { (second, first) })
         }),
     }
@@ -119,16 +139,33 @@ fn bytes(schema: &Schema, bytes: &[u8]) -> Read {
     }
 }
 
-fn record(input: &mut Input<'_>, schema: &Schema, layouts: &[Layout]) -> Read {
+fn record(input: &mut Input<'_>, schema: &Schema, layouts: &[Layout], scope: &Scope<'_>) -> Read {
     let mut values = Vec::with_capacity(layouts.len());
     for (field, layout) in schema.fields().iter().zip(layouts) {
-        values.push(read(input, layout).map_err(|failure| in_field(failure, field))?);
+        values.push(read(input, layout, scope).map_err(|failure| in_field(failure, field))?);
     }
     Ok(Value::Struct(Struct::new(schema.clone(), values)))
 }
 
+/// Reads a value whose type is one of the records around it; see [`Form::Recursive`].
+fn enclosing_record(input: &mut Input<'_>, distance: usize, scope: &Scope<'_>) -> Read {
+    let mut records = std::iter::successors(scope.record, |(_, outer)| outer.record);
+    match records.nth(distance) {
+        Some((layout, outer)) if scope.depth <= DEPTH_MAX => {
+            read(input, layout, &Scope { depth: scope.depth, ..*outer })
+        }
+        _ => Err(Failure::bad_record(format!("the value is nested more than {DEPTH_MAX} levels deep"))),
+    }
+}
+
 /// Reads a union as a struct in which only the field of one branch is set.
-fn union(input: &mut Input<'_>, schema: &Schema, null: Option<usize>, others: &[Layout]) -> Read {
+fn union(
+    input: &mut Input<'_>,
+    schema: &Schema,
+    null: Option<usize>,
+    others: &[Layout],
+    scope: &Scope<'_>,
+) -> Read {
     let branch_count = others.len() + usize::from(null.is_some());
     let branch = input.position(branch_count)?;
     if Some(branch) == null {
@@ -140,7 +177,7 @@ fn union(input: &mut Input<'_>, schema: &Schema, null: Option<usize>, others: &[
     let is_after_null = null.is_some_and(|null| null < branch);
     let index = if is_after_null { branch - 1 } else { branch };
     let mut values = vec![Value::Null; others.len()];
-    values[index] = read(input, &others[index])?;
+    values[index] = read(input, &others[index], scope)?;
     Ok(Value::Struct(Struct::new(schema.clone(), values)))
 }
 

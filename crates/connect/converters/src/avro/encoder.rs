@@ -11,6 +11,9 @@ use super::options::Options;
 use super::to_avro::to_avro;
 use crate::logical::{in_field, is_decimal, is_scalar_of, mismatch, stored};
 
+const NAME_REMEDY: &str = "; set scrub.invalid.names=true, or in Debezium's source \
+    schema.name.adjustment.mode=avro and field.name.adjustment.mode=avro";
+
 type Written = Result<(), Failure>;
 
 /// Writes the values of one schema.
@@ -38,8 +41,7 @@ impl Encoder {
             |fault, remedy| Failure::bad_record(format!("the schema is not valid in Avro: {fault}{remedy}"));
         let avro =
             klamm_schema::Schema::parse(Format::Avro, &text, &[]).map_err(|fault| refused(fault, ""))?;
-        avro.check_without_defaults()
-            .map_err(|fault| refused(fault, "; rename it, or set scrub.invalid.names=true"))?;
+        avro.check_without_defaults().map_err(|fault| refused(fault, NAME_REMEDY))?;
         Ok(Encoder { avro, layout, keeps_null: options.keeps_null })
     }
 

@@ -159,10 +159,9 @@ impl<'a> FromAvro<'a> {
 
     fn record(&mut self, avro: AvroType<'a>) -> Base {
         let name = avro.full_name().unwrap_or_default();
-        if self.open_records.contains(&name) {
-            return Err(Failure::bad_record(format!(
-                "the record {name} contains itself, which Klamm does not support"
-            )));
+        if let Some(distance) = self.open_records.iter().rev().position(|open| *open == name) {
+            // This schema only fills the place: the decoder drops the schemas of a recursive type.
+            return Ok((SchemaBuilder::new(Type::Struct(Vec::new())), Form::Recursive(distance)));
         }
         self.open_records.push(name);
         let mut docs = Vec::new();

@@ -38,6 +38,19 @@ impl Layout {
         }
     }
 
+    /// Whether a record in the type contains itself.
+    pub fn is_recursive(&self) -> bool {
+        match &self.form {
+            Form::Recursive(_) => true,
+            Form::Primitive | Form::Fixed(_) | Form::Enum(_) => false,
+            Form::Array(part) | Form::Map(part) | Form::Single(part) | Form::Optional { other: part, .. } => {
+                part.is_recursive()
+            }
+            Form::Entries { fields, .. } => fields.iter().any(Layout::is_recursive),
+            Form::Record(parts) | Form::Union { others: parts, .. } => parts.iter().any(Layout::is_recursive),
+        }
+    }
+
     /// Whether the Avro type is `bytes`.
     pub fn is_only_bytes(&self) -> bool {
         matches!((&self.form, &self.schema.kind), (Form::Primitive, Type::Bytes))
@@ -59,6 +72,8 @@ pub(super) enum Form {
         is_key_first: bool,
     },
     Record(Vec<Layout>),
+    /// One of the records around this type: 0 is the innermost. It is never written.
+    Recursive(usize),
     /// A union of null and one type. `null` is the position of its branch.
     Optional {
         null: usize,

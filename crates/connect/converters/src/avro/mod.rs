@@ -5,6 +5,7 @@
 //! - `to_avro`, `annotations`: Avro's schema for one of Connect; `encoder`: values in it
 //! - `from_avro`, `properties`: Connect's schema for one of Avro; `decoder`: values from it
 //! - `layout`: how the values of a schema are encoded; `anything`: values without a schema
+//! - `recursive`: values of records that contain themselves
 
 mod annotations;
 mod anything;
@@ -22,6 +23,7 @@ mod names;
 mod options;
 mod properties;
 mod reading;
+mod recursive;
 mod settings;
 #[cfg(test)]
 pub(crate) mod tests;

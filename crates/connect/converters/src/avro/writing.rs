@@ -71,7 +71,8 @@ impl Serializer {
 
 impl WriterConfig {
     fn writer_for(&self, schema: Option<&Schema>) -> Result<RecordWriter, Failure> {
-        let encoder = Encoder::new(schema, &self.options)?;
+        // All records with this schema fail alike. As bad records, a whole table could be skipped.
+        let encoder = Encoder::new(schema, &self.options).map_err(Failure::fatal)?;
         let text = SchemaText::new(Format::Avro, encoder.schema_text());
         let ids =
             SchemaWriter::new(&self.properties, Format::Avro, Some(text), None).map_err(registry_failure)?;

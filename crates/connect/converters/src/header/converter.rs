@@ -5,7 +5,6 @@ use klamm_connect_api::{Bytes, ConvertFault, Converter, Failure, Role, SchemaAnd
 use super::guess::Schemas;
 use super::parse::parse;
 use super::print::print;
-use crate::charset::utf8;
 
 struct SimpleHeaderConverter {
     schemas: Schemas,
@@ -15,10 +14,36 @@ pub(crate) fn make(_: &Settings, _: Role) -> Result<Box<dyn Converter>, Failure>
     Ok(Box::new(SimpleHeaderConverter { schemas: Schemas::new() }))
 }
 
-/// Returns the value that a header with this text has (Kafka: `Values.parseString`), or `None` if the text is
-/// nested more than 100 levels deep.
+/// Returns the value that a constant in a setting stands for (Kafka: `Values.parseString`), or `None` if the
+/// text is nested more than 100 levels deep. A scalar that would be written differently, such as `007`, stays
+/// text.
 pub fn parse_literal(text: &str) -> Option<SchemaAndValue> {
+    let schemas = Schemas::new();
+    let guess = parse(text, &schemas)?;
+    match guess.value {
+        Value::Null | Value::Array(_) | Value::Map(_) => Some(guess),
+        _ => Some(guess_or_text(guess, text, &schemas)),
+    }
+}
+
+/// Java's guess, whether or not it keeps the text.
+#[cfg(test)]
+pub(crate) fn unchecked_guess(text: &str) -> Option<SchemaAndValue> {
     parse(text, &Schemas::new())
+}
+
+/// Returns the guessed value only if it is written as `text` again, so that nothing of a header is lost.
+fn guess_or_text(guess: SchemaAndValue, text: &str, schemas: &Schemas) -> SchemaAndValue {
+    let keeps_text = match &guess.value {
+        Value::Null => false,
+        Value::String(string) => **string == *text,
+        value => {
+            let mut written = Vec::with_capacity(text.len());
+            print(&mut written, value);
+            written == text.as_bytes()
+        }
+    };
+    if keeps_text { guess } else { schemas.scalar(text.into()) }
 }
 
 impl Converter for SimpleHeaderConverter {
@@ -30,10 +55,14 @@ impl Converter for SimpleHeaderConverter {
         Ok(true)
     }
 
-    /// A text that is nested too deeply stays bytes, as it does in Java when the stack overflows.
+    /// What is not UTF-8 stays bytes. So does a text that is nested too deeply, as in Java.
     fn decode(&mut self, _: &str, bytes: Option<&Bytes>) -> Result<SchemaAndValue, ConvertFault> {
         let Some(bytes) = bytes else { return Ok(SchemaAndValue::NULL) };
-        let parsed = parse(&utf8(bytes), &self.schemas);
-        Ok(parsed.unwrap_or_else(|| self.schemas.scalar(Value::Bytes(bytes.clone()))))
+        if let Ok(text) = str::from_utf8(bytes)
+            && let Some(guess) = parse(text, &self.schemas)
+        {
+            return Ok(guess_or_text(guess, text, &self.schemas));
+        }
+        Ok(self.schemas.scalar(Value::Bytes(bytes.clone())))
     }
 }

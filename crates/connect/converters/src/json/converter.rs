@@ -12,9 +12,10 @@ use super::encodings::in_utf8;
 use super::known_schemas::{ENVELOPE_START, KnownSchemas};
 use super::node::Node;
 use super::options::{DecimalFormat, Options};
-use super::read::{Reader, schemaless};
+use super::read::Reader;
 use super::schema_read::read_schema;
 use super::schema_text::schema_text;
+use super::schemaless::schemaless;
 use super::tokens::Tokens;
 use super::write::{Writer, write_value};
 use crate::binary::CONVERTER_TYPE;
@@ -35,7 +36,7 @@ const DECIMAL_FORMAT: Setting = Setting::string("decimal.format")
     .doc("How decimals are written. Both forms are read.");
 const REPLACE_NULL: Setting = Setting::boolean("replace.null.with.default", true)
     .importance(Importance::Low)
-    .doc("Whether null becomes the default of its schema.");
+    .doc("Whether null becomes the default of its schema. Unless it is set, null is read as null.");
 
 pub(crate) const SETTINGS: &[Setting] =
     &[SCHEMAS_ENABLE, CACHE_SIZE, SCHEMA_CONTENT, DECIMAL_FORMAT, REPLACE_NULL, CONVERTER_TYPE];
@@ -46,6 +47,8 @@ const NO_ENVELOPE: &str = "JsonConverter with schemas.enable requires \"schema\"
 struct JsonConverter {
     options: Options,
     has_schemas: bool,
+    /// Only writing needs Java's default of `replace.null.with.default`, so that topics keep their bytes.
+    keeps_written_null: bool,
     /// The schema of the setting `schema.content`. With it, records that are read have no envelope.
     configured_schema: Option<Schema>,
     /// The JSON of each schema that was written.
@@ -66,6 +69,7 @@ pub(crate) fn make(settings: &Settings, _: Role) -> Result<Box<dyn Converter>, F
     Ok(Box::new(JsonConverter {
         options,
         has_schemas: settings.flag(&SCHEMAS_ENABLE),
+        keeps_written_null: !settings.is_set(&REPLACE_NULL),
         configured_schema,
         schema_texts: SchemaCache::default(),
         known_schemas: KnownSchemas::new(cache_size),
@@ -125,12 +129,12 @@ impl Converter for JsonConverter {
         let implied_left = &Cell::new(values_max(bytes.len()));
         let reader = Reader {
             replaces_null_with_default: self.options.replaces_null_with_default,
-            is_checked: false,
+            keeps_written_null: self.keeps_written_null,
             implied_left,
         };
         let value = match &schema {
             Some(schema) => reader.value(schema, Some(payload))?,
-            None => schemaless(payload),
+            None => schemaless(payload)?,
         };
         Ok(SchemaAndValue { schema, value })
     }

@@ -3,7 +3,8 @@
 //! - `converter`: the converter and its settings; `options`: those that affect values
 //! - `write`: values as text; `text`: strings and bytes as text
 //! - `encodings`: input as UTF-8; `tokens`: its syntax; `strings`: its escapes; `node`: access to its parts
-//! - `read`: values from it; `schema_text`, `schema_read`: schemas as text, and from it; `known_schemas`: their cache
+//! - `read`, `schemaless`: values from it, with and without a schema; `scalars`: their numbers
+//! - `schema_text`, `schema_read`: schemas as text, and from it; `known_schemas`: their cache
 
 mod converter;
 mod encodings;
@@ -11,8 +12,10 @@ mod known_schemas;
 mod node;
 mod options;
 mod read;
+mod scalars;
 mod schema_read;
 mod schema_text;
+mod schemaless;
 mod strings;
 mod text;
 mod tokens;
@@ -20,5 +23,6 @@ mod write;
 
 pub(crate) use converter::{SETTINGS, make};
 pub use options::{DecimalFormat, Options};
+pub use schemaless::read_in_order;
 pub use text::write_string;
 pub use write::write_value;

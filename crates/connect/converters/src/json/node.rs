@@ -83,15 +83,6 @@ impl<'a> Node<'a> {
         str::from_utf8(self.source()).ok()
     }
 
-    /// Returns the text from which to parse a floating-point number. It is "0" for values of other kinds, and
-    /// also for a negative zero: Java reads a decimal first, whose zero has no sign.
-    pub fn floating(self) -> &'a str {
-        match self.number() {
-            Some(text) if !is_zero(text) => text,
-            _ => "0",
-        }
-    }
-
     /// Returns the elements of an array, or the names and values of an object in turn.
     pub fn children(self) -> impl Iterator<Item = Node<'a>> {
         let mut rest = &self.tokens[1..=self.tokens[0].inner as usize];
@@ -147,10 +138,4 @@ fn parse_wrapping(digits: &[u8]) -> i64 {
         number = number.wrapping_mul(10).wrapping_add(i64::from(digit - b'0'));
     }
     number
-}
-
-/// Whether all digits before the exponent of a number are zeros.
-fn is_zero(number: &str) -> bool {
-    let mut mantissa = number.bytes().take_while(|byte| !matches!(byte, b'e' | b'E'));
-    !mantissa.any(|byte| matches!(byte, b'1'..=b'9'))
 }

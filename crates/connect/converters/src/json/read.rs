@@ -1,7 +1,4 @@
-//! Values from JSON (Kafka: `JsonConverter.convertToConnect`).
-//!
-//! As in Java, a scalar of another type becomes zero, false or null, and an integer that is too large loses
-//! its highest bits.
+//! Values with a schema from JSON (Kafka: `JsonConverter.convertToConnect`).
 
 use std::cell::Cell;
 use std::collections::HashMap;
@@ -10,6 +7,7 @@ use klamm_connect_api::data::in_hash_order;
 use klamm_connect_api::{Failure, Field, Logical, Schema, Struct, Type, Value};
 
 use super::node::Node;
+use super::scalars::{boolean, float, integer, would_change};
 use super::strings::from_base64;
 use super::tokens::Kind;
 use crate::logical::{self, count_values};
@@ -17,51 +15,13 @@ use crate::logical::{self, count_values};
 /// Maximum number of fields among which a name is searched one by one. Larger structs use a hash map.
 const SEARCHED_FIELDS_MAX: usize = 100;
 
-/// Reads a value without a schema. Integers have 64 bits, other numbers are `FLOAT64`, and objects are maps.
-pub(super) fn schemaless(node: Node<'_>) -> Value {
-    match node.kind() {
-        Kind::Array => Value::Array(schemaless_array(node)),
-        Kind::Object => Value::Map(schemaless_map(node)),
-        _ => schemaless_scalar(node),
-    }
-}
-
-fn schemaless_array(node: Node<'_>) -> Vec<Value> {
-    let mut values = Vec::with_capacity(node.children().count());
-    for child in node.children() {
-        values.push(schemaless(child));
-    }
-    values
-}
-
-fn schemaless_map(node: Node<'_>) -> Vec<(Value, Value)> {
-    let mut entries = Vec::with_capacity(node.members().count());
-    for (name, value) in node.members() {
-        entries.push((string(name), schemaless(value)));
-    }
-    in_hash_order(entries)
-}
-
-fn schemaless_scalar(node: Node<'_>) -> Value {
-    match node.kind() {
-        Kind::True | Kind::False => Value::Boolean(node.kind() == Kind::True),
-        Kind::Integer => Value::Int64(node.wrapping_i64()),
-        Kind::Fraction => Value::Float64(node.floating().parse().unwrap_or_default()),
-        _ => string(node),
-    }
-}
-
-fn string(node: Node<'_>) -> Value {
-    node.text().map_or(Value::Null, |text| Value::from(&*text))
-}
-
 /// Reads values that have a schema.
 #[derive(Clone, Copy)]
 pub(super) struct Reader<'a> {
     pub replaces_null_with_default: bool,
-    /// Whether a required string or bytes must be a string in JSON. Otherwise a scalar of another type
-    /// becomes null. Java notices that null only within the fields of structs, and in defaults.
-    pub is_checked: bool,
+    /// Whether a null in the text stays null if its schema is optional. A missing field can still get its
+    /// default.
+    pub keeps_written_null: bool,
     /// Number of values that may still be created for nulls and missing fields. Defaults can contain
     /// defaults, so without this limit a short text could need any amount of memory.
     pub implied_left: &'a Cell<usize>,
@@ -74,6 +34,7 @@ impl Reader<'_> {
     pub fn value(self, schema: &Schema, node: Option<Node<'_>>) -> Read {
         let node = match node {
             Some(node) if node.kind() != Kind::Null => node,
+            Some(_) if self.keeps_written_null && schema.is_optional => return Ok(Value::Null),
             _ => return self.null(schema),
         };
         match (schema.logical(), &schema.kind) {
@@ -82,7 +43,7 @@ impl Reader<'_> {
             (_, Type::Map(keys, values)) if matches!(keys.kind, Type::String) => self.object(values, node),
             (_, Type::Map(keys, values)) => self.pairs(keys, values, node),
             (_, Type::Struct(fields)) => self.fields(schema, fields, node),
-            _ => self.scalar(schema, node),
+            _ => scalar(schema, node),
         }
     }
 
@@ -106,37 +67,13 @@ impl Reader<'_> {
         }
     }
 
-    fn scalar(self, schema: &Schema, node: Node<'_>) -> Read {
-        let value = match schema.kind {
-            Type::Boolean => Value::Boolean(node.kind() == Kind::True),
-            Type::Int8 => Value::Int8(node.wrapping_i64() as i8),
-            Type::Int16 => Value::Int16(node.wrapping_i64() as i16),
-            Type::Int32 => Value::Int32(node.wrapping_i64() as i32),
-            Type::Int64 => Value::Int64(node.wrapping_i64()),
-            Type::Float32 => Value::Float32(node.floating().parse().unwrap_or_default()),
-            Type::Float64 => Value::Float64(node.floating().parse().unwrap_or_default()),
-            Type::Bytes => bytes(node)?.map_or(Value::Null, |bytes| Value::Bytes(bytes.into())),
-            _ => string(node),
-        };
-        if value.is_null() && self.is_checked && !schema.is_optional {
-            Err(unexpected(node, "a string"))
-        } else {
-            Ok(value)
-        }
-    }
-
-    /// Reads an array. As in Java, the values of an object also count as elements.
     fn array(self, element: &Schema, node: Node<'_>) -> Read {
-        let mut values = Vec::new();
-        if node.kind() == Kind::Object {
-            for (_, child) in node.unique_members() {
-                values.push(self.value(element, Some(child))?);
-            }
-        } else {
-            values.reserve_exact(node.children().count());
-            for child in node.children() {
-                values.push(self.value(element, Some(child))?);
-            }
+        if node.kind() != Kind::Array {
+            return Err(would_change(node, "an array"));
+        }
+        let mut values = Vec::with_capacity(node.children().count());
+        for child in node.children() {
+            values.push(self.value(element, Some(child))?);
         }
         Ok(Value::Array(values))
     }
@@ -173,7 +110,6 @@ impl Reader<'_> {
         if node.kind() != Kind::Object {
             return Err(unexpected(node, "an object for a struct"));
         }
-        let reader = Reader { is_checked: true, ..self };
         let mut values = Vec::with_capacity(fields.len());
         let by_field = unordered_members(fields, node);
         let mut in_order = node.members().map(|(_, value)| value);
@@ -182,7 +118,7 @@ impl Reader<'_> {
                 Some(members) => members[index],
                 None => in_order.next(),
             };
-            let value = reader.value(&field.schema, member);
+            let value = self.value(&field.schema, member);
             values.push(value.map_err(|failure| logical::in_field(failure, field))?);
         }
         Ok(Value::Struct(Struct::new(schema.clone(), values)))
@@ -230,6 +166,21 @@ fn unordered_members<'a>(fields: &[Field], node: Node<'a>) -> Option<Vec<Option<
     Some(members)
 }
 
+fn scalar(schema: &Schema, node: Node<'_>) -> Read {
+    let no_string = || would_change(node, "a string");
+    match schema.kind {
+        Type::Boolean => boolean(node).map(Value::Boolean),
+        Type::Int8 => integer(node).map(Value::Int8),
+        Type::Int16 => integer(node).map(Value::Int16),
+        Type::Int32 => integer(node).map(Value::Int32),
+        Type::Int64 => integer(node).map(Value::Int64),
+        Type::Float32 => float(node).map(Value::Float32),
+        Type::Float64 => float(node).map(Value::Float64),
+        Type::Bytes => bytes(node)?.map(|bytes| Value::Bytes(bytes.into())).ok_or_else(no_string),
+        _ => node.text().map(|text| Value::from(&*text)).ok_or_else(no_string),
+    }
+}
+
 fn logical_value(schema: &Schema, logical: Logical, node: Node<'_>) -> Read {
     match logical {
         Logical::Decimal => match (node.decimal(), bytes(node)?) {
@@ -237,7 +188,7 @@ fn logical_value(schema: &Schema, logical: Logical, node: Node<'_>) -> Read {
             (_, Some(unscaled)) => logical::decimal(schema, &unscaled),
             _ => Err(unexpected(node, "a number or a string for a Decimal")),
         },
-        Logical::Timestamp if node.kind() == Kind::Integer => Ok(Value::Timestamp(node.wrapping_i64())),
+        Logical::Timestamp if node.kind() == Kind::Integer => integer(node).map(Value::Timestamp),
         Logical::Timestamp => Err(unexpected(node, "an integer for a Timestamp")),
         Logical::Date | Logical::Time => match node.number().and_then(|text| text.parse().ok()) {
             Some(number) => logical::restored(schema, Value::Int32(number)),

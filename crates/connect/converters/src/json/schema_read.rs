@@ -38,7 +38,7 @@ pub(super) fn read_schema(node: Node<'_>, options: Options) -> Result<(Option<Sc
     let implied_left = &Cell::new(implied_max);
     let defaults = Reader {
         replaces_null_with_default: options.replaces_null_with_default,
-        is_checked: true,
+        keeps_written_null: false,
         implied_left,
     };
     let schema = SchemaReader { defaults, depth: 0 }.schema(node)?;

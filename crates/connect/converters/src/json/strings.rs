@@ -85,7 +85,7 @@ fn multi_byte_character(bytes: &[u8], first_bits: u8, length: usize) -> Option<(
     Some((code, length))
 }
 
-/// Decodes the bytes between the quotation marks of a valid string. A single surrogate becomes U+FFFD.
+/// Decodes the bytes between the quotation marks of a valid string. A code outside Unicode becomes U+FFFD.
 pub(super) fn unescaped(mut bytes: &[u8]) -> Cow<'_, str> {
     if let Ok(text) = str::from_utf8(bytes)
         && !text.contains('\\')

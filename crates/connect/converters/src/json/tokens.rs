@@ -159,7 +159,7 @@ impl Scanner<'_> {
         let first = self.peek_after_spaces();
         let start = self.at;
         let kind = match first {
-            Some(b'"') => self.string()?,
+            Some(b'"') => self.string_value()?,
             Some(b'-' | b'0'..=b'9') => self.number()?,
             Some(b'n') => self.word(b"null", Kind::Null)?,
             Some(b't') => self.word(b"true", Kind::True)?,
@@ -170,6 +170,19 @@ impl Scanner<'_> {
         };
         self.push(kind, start);
         Ok(matches!(kind, Kind::Array | Kind::Object))
+    }
+
+    /// Scans a string that is a value. UTF-8 has no form for half of a surrogate pair, which an escape can be.
+    fn string_value(&mut self) -> Scanned<Kind> {
+        let start = self.at;
+        let kind = self.string()?;
+        if kind == Kind::String {
+            let content = &self.bytes[start + 1..self.at - 1];
+            if content.contains(&b'\\') && !has_whole_characters(content) {
+                return Err("a string without single surrogates");
+            }
+        }
+        Ok(kind)
     }
 
     fn open(&mut self, kind: Kind) -> Scanned<Kind> {

@@ -131,3 +131,42 @@ fn members_of_a_wide_struct_are_found_in_any_order() {
     let data = decode(&mut *converter("JsonConverter", &[]), text).unwrap();
     assert!((0..300).all(|n| data.value.get(&format!("f{n}")) == Some(&Value::Int32(n))));
 }
+
+#[test]
+fn null_is_read_as_null_unless_the_default_is_requested() {
+    let schema = r#"{"type":"struct","fields":[{"type":"int32","optional":true,"default":7,"field":"a"}]}"#;
+    let read = |settings: &[(&str, &str)], payload: &str| {
+        let text = format!(r#"{{"schema":{schema},"payload":{payload}}}"#);
+        decode(&mut *converter("JsonConverter", settings), text).unwrap().value.to_string()
+    };
+    assert_eq!(read(&[], r#"{"a":null}"#), "Struct{}");
+    assert_eq!(read(&[], "{}"), "Struct{a=7}");
+    assert_eq!(read(&[("replace.null.with.default", "true")], r#"{"a":null}"#), "Struct{a=7}");
+}
+
+#[test]
+fn a_scalar_is_read_unchanged_or_refused() {
+    let json = &mut *converter("JsonConverter", &[]);
+    for (kind, payload, expected) in [
+        ("int8", "-128", Some("-128")),
+        ("int8", "128", None),
+        ("int32", "1.0e3", Some("1000")),
+        ("int32", "1.5", None),
+        ("int32", r#""12""#, None),
+        ("int64", "9223372036854775807", Some("9223372036854775807")),
+        ("int64", "9223372036854775808", None),
+        ("float", "1e39", None),
+        ("float", r#""NaN""#, Some("NaN")),
+        ("double", r#""-Infinity""#, Some("-Infinity")),
+        ("double", "-0.0", Some("-0.0")),
+        ("boolean", "1", None),
+        ("string", "1", None),
+        ("string", r#""\ud83d""#, None),
+        ("string", r#""\ud83d\ude00""#, Some("\u{1f600}")),
+    ] {
+        let text = format!(r#"{{"schema":{{"type":"{kind}","optional":true}},"payload":{payload}}}"#);
+        let found = decode(json, text).ok().map(|data| data.value.to_string());
+        assert_eq!(found.as_deref(), expected, "{kind} {payload}");
+    }
+    assert!(decode(&mut *converter("JsonConverter", SCHEMALESS), "[9223372036854775808]").is_err());
+}

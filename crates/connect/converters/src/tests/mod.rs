@@ -1,9 +1,11 @@
 //! Tests of the converters, and what they share.
 //!
 //! - `java`: replays cases that Java has recorded; `notation`: their schemas and values
+//! - `intended`: the results that differ from those on purpose
 //! - `json`: settings, caches and limits of `JsonConverter`; `others`: those of the other converters
 //! - `mutated`: damaged JSON and headers
 
+mod intended;
 mod java;
 mod json;
 mod mutated;

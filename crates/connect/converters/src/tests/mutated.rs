@@ -34,7 +34,7 @@ fn damaged_json_does_not_depend_on_caches_and_is_written_as_valid_json_randomize
             rewritten(used, valid);
             let shown = |json: &mut dyn Converter| format!("{:?}", decode(json, &text));
             assert_eq!(shown(used), shown(&mut *make()), "{}", text.escape_ascii());
-            // The first two passes can change a value: an infinite number is written as a string, which is read as zero.
+            // The first two passes can change a value: null is written as its default, which a map may have as a key.
             let Some(first) = rewritten(used, &text) else { continue };
             assert!(decode(used, &first).is_ok(), "{}", first.escape_ascii());
             let Some(second) = rewritten(used, &first) else { continue };

@@ -119,6 +119,7 @@ async fn a_failure_of_the_registry_is_never_a_bad_record_and_is_not_kept() {
             avro.read("t", &[0, 0, 0, 0, 1, 2]).await.unwrap_err(),
         ] {
             assert!(failure.kind == kind && !failure.message.contains("secret"), "{status}: {failure:?}");
+            assert_eq!(failure.message.contains("set-compatibility"), status == 409);
         }
         registry.state().refusal = None;
         let bytes = avro.write("t", &order(1)).await.unwrap();
@@ -230,4 +231,14 @@ async fn a_missing_reference_makes_bad_records_until_it_is_repaired() {
     assert!(failure.kind == BadRecord && failure.message.contains("reference Part"), "{failure:?}");
     registry.state().references.take();
     assert_eq!(avro.read("t", b"\0\0\0\0\x01\x02").await.unwrap().value, Value::Int32(1));
+}
+
+#[tokio::test]
+async fn a_name_that_avro_refuses_is_never_a_bad_record() {
+    let registry = MockRegistry::start();
+    let mut avro = Avro::new(&registry, Role::Value, &[]);
+    let schema = SchemaBuilder::new(Type::Struct(Vec::new())).named("my-shop.Value").build();
+    let data = SchemaAndValue::new(&schema, Struct::new(schema.clone(), Vec::new()));
+    let failure = avro.write("t", &data).await.unwrap_err();
+    assert!(failure.kind == Fatal && failure.message.contains("adjustment.mode=avro"), "{failure:?}");
 }

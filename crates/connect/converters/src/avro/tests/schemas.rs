@@ -46,12 +46,34 @@ fn fixed_decimals_of_a_second_size_are_bytes() {
 }
 
 #[test]
-fn a_recursive_record_is_refused() {
-    let list = r#"{"type":"record","name":"a.List","fields":[{"name":"next","type":["null","List"]}]}"#;
-    assert_eq!(
-        refusal_of_text(list),
-        "field next: the record a.List contains itself, which Klamm does not support"
-    );
+fn records_that_contain_each_other_are_read_as_maps() {
+    let text = r#"{"type":"record","name":"A","fields":[{"name":"day","type":{"type":"int","logicalType":"date"}},
+        {"name":"b","type":["null",{"type":"record","name":"B","fields":[
+            {"name":"all","type":{"type":"array","items":"A"}},{"name":"next","type":["null","B"]}]}]}]}"#;
+    let data = decoder(text, Options::default()).unwrap().decode(&[2, 2, 0, 2, 2, 4, 0, 0, 0]).unwrap();
+    assert_eq!(data.schema, None);
+    assert_eq!(data.value.to_string(), "{day=1, b={all=[], next={all=[{day=2, b=null}], next=null}}}");
+}
+
+#[test]
+fn the_depth_of_a_recursive_value_is_limited() {
+    let text = r#"{"type":"record","name":"a.List","fields":[{"name":"next","type":["null","List"]}]}"#;
+    let list = decoder(text, Options::default()).unwrap();
+    assert!(list.decode(&[&[2_u8; 100][..], &[0]].concat()).is_ok());
+    assert!(list.decode(&[2; 10_000]).unwrap_err().message.ends_with("200 levels deep"));
+}
+
+#[test]
+fn null_in_a_field_with_a_default_is_written_on_request_and_always_read() {
+    let credit = SchemaBuilder::new(Type::Int32).optional().with_default(Value::Int32(100));
+    let schema = record("Account", vec![Field::new("credit", credit)]);
+    for (keeps_null, expected) in [(true, Value::Null), (false, Value::Int32(100))] {
+        let encoder = Encoder::new(Some(&schema), &Options { keeps_null, ..Options::default() }).unwrap();
+        let mut out = Vec::new();
+        encoder.encode(&mut out, &Struct::new(schema.clone(), vec![Value::Null]).into()).unwrap();
+        let read = decoder(encoder.schema_text(), Options::default()).unwrap().decode(&out).unwrap();
+        assert_eq!(read.value.get_without_default("credit"), Some(&expected));
+    }
 }
 
 #[test]

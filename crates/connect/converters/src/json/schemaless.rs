@@ -1,0 +1,73 @@
+//! Values from JSON without a schema. Integers have 64 bits, other numbers are `FLOAT64`, and objects are
+//! maps.
+
+use klamm_connect_api::data::in_hash_order;
+use klamm_connect_api::{Failure, Value};
+
+use super::node::Node;
+use super::scalars::{float, integer};
+use super::tokens::{Kind, Tokens};
+
+type Read = Result<Value, Failure>;
+type ReadObject = fn(Node<'_>) -> Read;
+
+/// Reads a value as `JsonConverter` does, whose maps have the order of Java's `HashMap`.
+pub(super) fn schemaless(node: Node<'_>) -> Read {
+    value(node, hashed_object)
+}
+
+/// Reads the JSON value at the beginning of a text. Maps have the order of the text.
+///
+/// # Errors
+/// A bad record if the text is not JSON, or has a number beyond 64 bits.
+pub fn read_in_order(text: &str) -> Result<Value, Failure> {
+    let bytes = text.as_bytes();
+    let mut tokens = Tokens::default();
+    let root = Node { bytes, tokens: tokens.scan(bytes, None)? };
+    value(root, ordered_object)
+}
+
+fn value(node: Node<'_>, read_object: ReadObject) -> Read {
+    match node.kind() {
+        Kind::Array => array(node, read_object),
+        Kind::Object => read_object(node),
+        _ => scalar(node),
+    }
+}
+
+fn array(node: Node<'_>, read_object: ReadObject) -> Read {
+    let mut values = Vec::with_capacity(node.children().count());
+    for child in node.children() {
+        values.push(value(child, read_object)?);
+    }
+    Ok(Value::Array(values))
+}
+
+fn hashed_object(node: Node<'_>) -> Read {
+    let mut entries = Vec::with_capacity(node.members().count());
+    for (name, member) in node.members() {
+        entries.push((string(name), value(member, hashed_object)?));
+    }
+    Ok(Value::Map(in_hash_order(entries)))
+}
+
+fn ordered_object(node: Node<'_>) -> Read {
+    let mut entries = Vec::new();
+    for (name, member) in node.unique_members() {
+        entries.push((Value::from(&*name), value(member, ordered_object)?));
+    }
+    Ok(Value::Map(entries))
+}
+
+fn scalar(node: Node<'_>) -> Read {
+    match node.kind() {
+        Kind::True | Kind::False => Ok(Value::Boolean(node.kind() == Kind::True)),
+        Kind::Integer => integer(node).map(Value::Int64),
+        Kind::Fraction => float(node).map(Value::Float64),
+        _ => Ok(string(node)),
+    }
+}
+
+fn string(node: Node<'_>) -> Value {
+    node.text().map_or(Value::Null, |text| Value::from(&*text))
+}
