@@ -1,4 +1,5 @@
-// Generates cases for transforms, predicates and date patterns, and prints them with Java's results: Transforms SEED ROUNDS.
+// Generates cases for transforms, predicates and date patterns, and prints them with Java's results: Transforms SEED ROUNDS [outbox].
+// With the third argument, the cases are events of an outbox table.
 // The tests of crates/connect/transforms replay them. Lines, whose words have %XX for special bytes:
 //
 //   valid|invalid CLASS NAME=VALUE...      a new instance, or settings that are refused
@@ -47,6 +48,8 @@ public class Transforms {
         "{name}", "{\"a\": 1, \"b\": 2, \"a\": 3}", "{\"k\":\"v\"}", "[\"2024-01-01\"]", "[1.5]x", "\"quoted\"", "a:b", "0", "1e-50",
         "[1", "[1,300]", "[1,2.5]", "[[1],[2]]", "{\"a\":[1]}", "[1,null]", "{1:2 3:4}"};
     static Random random;
+    /** Debezium's EventRouter and PartitionRouting refuse the records of a sink. */
+    static boolean isOnlySource;
     static final StringBuilder out = new StringBuilder();
 
     public static void main(String[] arguments) throws Exception {
@@ -56,6 +59,12 @@ public class Transforms {
         System.out.printf("# Recorded by interop/connect/formats/Transforms.java from Kafka %s and Debezium %s with Java %d.%n",
             ((Versioned) make("Filter")).version(), ((Versioned) make("ExtractNewRecordState")).version(),
             Runtime.version().feature());
+        if (arguments.length > 2) {
+            isOnlySource = true;
+            for (int round = Integer.parseInt(arguments[1]); round > 0; round--) outboxCases(round);
+            System.out.print(out);
+            return;
+        }
         for (int round = Integer.parseInt(arguments[1]); round > 0; round--) {
             fieldCases(round % 2 == 0 ? "$Key" : "$Value");
             otherCases();
@@ -138,6 +147,43 @@ public class Transforms {
             "schema.name.adjustment.mode", pick(null, "avro", "avro_unicode"));
     }
 
+    static void outboxCases(int round) throws Exception {
+        boolean expands = chance(60);
+        run("outbox.EventRouter", outboxEvents(), "table.expand.json.payload", "" + expands, "table.field.event.key", maybe(20, "part"),
+            "table.field.event.timestamp", maybe(50, "at"), "route.tombstone.on.empty.payload", pick(null, "true"),
+            "table.fields.additional.placement", pick(null, "type:header", "type:envelope:kind, part:partition", "at:HEADER:t,id:envelope"),
+            // With a version, Debezium keeps the schema of the first payload for all others.
+            "table.field.event.schema.version", expands ? null : maybe(50, "part"), "table.op.invalid.behavior", pick(null, "error", "fatal"),
+            "table.json.payload.null.behavior", maybe(50, "optional_bytes"), "table.json.payload.empty.array.behavior", maybe(50, "optional_string"),
+            "route.topic.regex", maybe(20, "O(?<routedByValue>.*)"), "route.topic.replacement", maybe(30, "$1.events"));
+        if (round % 3 != 0) return;
+        run("partitions.PartitionRouting", outboxEvents(), "partition.topic.num", "7",
+            "partition.payload.fields", pick("change.id", "change.at,source.connector", "change.type,change.missing"));
+        run("ExtractChangedRecordState", outboxEvents(), "header.changed.name", "changed", "header.unchanged.name", maybe(50, "same"));
+    }
+
+    static Supplier<SchemaAndValue> outboxEvents() {
+        Schema text = Schema.OPTIONAL_STRING_SCHEMA;
+        Schema row = SchemaBuilder.struct().name("t.Value").optional().field("id", Schema.INT64_SCHEMA).field("aggregatetype", text)
+            .field("aggregateid", text).field("type", SchemaBuilder.string().optional().defaultValue("none").build()).field("payload", text)
+            .field("part", Schema.INT32_SCHEMA).field("at", SchemaBuilder.int64().optional().name("io.debezium.time.MicroTimestamp").build()).build();
+        Schema source = SchemaBuilder.struct().field("connector", text).build();
+        Schema envelope = SchemaBuilder.struct().name("t.Envelope").field("before", row).field("after", row).field("source", source)
+            .field("op", text).field("ts_ms", Schema.INT64_SCHEMA).build();
+        // Debezium names all envelopes after the first route.
+        String route = pick("Order", "user");
+        Supplier<Struct> rows = () -> new Struct(row).put("id", integer()).put("aggregatetype", route).put("aggregateid", maybe(80, "k"))
+            .put("type", maybe(70, "Paid")).put("part", random.nextInt(3)).put("at", pick(null, 1_700_000_000_123_456L))
+            .put("payload", chance(30) ? pick(null, " ", "text", "{", "{}", "{\"a\":[1,true]}") : pick("{\"z\":1,\"a\":5000000000,\"f\":1.50}",
+                "{\"n\":null,\"e\":[],\"o\":{\"b\":true}}", "{\"l\":[{\"s\":\"x\"},null,{\"s\":\"y\"}],\"m\":[[1],[2,null]]}"));
+        return () -> {
+            if (chance(10)) return pick(SchemaAndValue.NULL, new SchemaAndValue(text, "heartbeat"));
+            String op = pick("c", "c", "c", "r", "u", "d");
+            return new SchemaAndValue(envelope, new Struct(envelope).put("op", op).put("ts_ms", 5L).put("before", op.matches("u|d") ? rows.get() : null)
+                .put("after", op.equals("d") ? null : rows.get()).put("source", new Struct(source).put("connector", "postgresql")));
+        };
+    }
+
     /** A class with its settings, of which those with null are left out, and a few records. */
     static void run(String name, Supplier<SchemaAndValue> data, String... pairs) throws Exception {
         Map<String, String> settings = new LinkedHashMap<>();
@@ -173,13 +219,13 @@ public class Transforms {
     }
 
     static Configurable make(String name) throws Exception {
-        String prefix = name.matches("ExtractNew.*|.*Logical.*") ? "io.debezium.transforms." : "org.apache.kafka.connect.transforms.";
+        String prefix = name.matches("Extract.*State|.*Logical.*|outbox.*|partitions.*") ? "io.debezium.transforms." : "org.apache.kafka.connect.transforms.";
         return (Configurable) Class.forName(prefix + name).getConstructor().newInstance();
     }
 
     static ConnectRecord record(String topic, SchemaAndValue key, SchemaAndValue value, boolean hasList) {
         Long time = chance(15) ? null : Math.abs(millis());
-        ConnectRecord record = chance(70)
+        ConnectRecord record = !isOnlySource && chance(70)
             ? new SinkRecord(topic, 3, key.schema(), key.value(), value.schema(), value.value(), random.nextInt(99), time, TimestampType.CREATE_TIME)
             : new SourceRecord(null, null, topic, pick(null, 0), key.schema(), key.value(), value.schema(), value.value(), time);
         while (chance(25)) record.headers().addInt(pick("h", "g"), random.nextInt(9));

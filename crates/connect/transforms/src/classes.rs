@@ -3,11 +3,12 @@
 use klamm_connect_api::Plugins;
 
 use crate::common::Part;
-use crate::debezium::{logical_topic, new_state};
+use crate::common::nulls::kept_in_sinks;
+use crate::debezium::{changed_fields, logical_topic, new_state, outbox, partitions};
 use crate::fields::{
     cast, extract, flatten, hoist, insert, mask, replace, schema_metadata, timestamp, value_to_key,
 };
-use crate::{headers, predicates, routers};
+use crate::{confluent, headers, predicates, routers};
 
 /// The whole name of one of Kafka's classes.
 macro_rules! kafka {
@@ -18,14 +19,22 @@ macro_rules! kafka {
 macro_rules! with_both_parts {
     ($plugins:expr, $($name:literal: $settings:expr, $make:path;)+) => {
         $plugins$(
-            .transform(kafka!($name, "$Key"), $settings, |settings| $make(settings, Part::Key))
-            .transform(kafka!($name, "$Value"), $settings, |settings| $make(settings, Part::Value))
+            .transform(kafka!($name, "$Key"), $settings, |settings| {
+                kept_in_sinks(settings, &|settings| $make(settings, Part::Key))
+            })
+            .transform(kafka!($name, "$Value"), $settings, |settings| {
+                kept_in_sinks(settings, &|settings| $make(settings, Part::Value))
+            })
         )+
     };
 }
 
 /// Adds all transforms and predicates.
 pub fn register(plugins: Plugins) -> Plugins {
+    register_confluent(register_debezium(register_kafka(plugins)))
+}
+
+fn register_kafka(plugins: Plugins) -> Plugins {
     let plugins = with_both_parts!(plugins,
         "Cast": cast::SETTINGS, cast::make;
         "ExtractField": extract::SETTINGS, extract::make;
@@ -44,11 +53,34 @@ pub fn register(plugins: Plugins) -> Plugins {
         .transform(kafka!("InsertHeader"), headers::INSERT_SETTINGS, headers::inserting)
         .transform(kafka!("RegexRouter"), routers::REGEX_SETTINGS, routers::by_regex)
         .transform(kafka!("TimestampRouter"), routers::TIMESTAMP_SETTINGS, routers::by_timestamp)
-        .transform(kafka!("ValueToKey"), value_to_key::SETTINGS, value_to_key::make)
+        .transform(kafka!("ValueToKey"), value_to_key::SETTINGS, |settings| {
+            kept_in_sinks(settings, &value_to_key::make)
+        })
         .predicate(kafka!("predicates.HasHeaderKey"), &[predicates::NAME], predicates::has_header)
         .predicate(kafka!("predicates.RecordIsTombstone"), &[], predicates::is_tombstone)
         .predicate(kafka!("predicates.TopicNameMatches"), &[predicates::PATTERN], predicates::topic_matches)
-        .transform("io.debezium.transforms.ExtractNewRecordState", new_state::SETTINGS, new_state::make)
+}
+
+fn register_debezium(mut plugins: Plugins) -> Plugins {
+    for class in ["io.debezium.transforms.ExtractNewRecordState", "io.debezium.transforms.UnwrapFromEnvelope"]
+    {
+        plugins = plugins
+            .transform(class, new_state::SETTINGS, |settings| kept_in_sinks(settings, &new_state::make));
+    }
+    plugins
+        .transform("io.debezium.transforms.outbox.EventRouter", outbox::SETTINGS, |settings| {
+            kept_in_sinks(settings, &outbox::make)
+        })
+        .transform(
+            "io.debezium.transforms.partitions.PartitionRouting",
+            partitions::SETTINGS,
+            partitions::make,
+        )
+        .transform(
+            "io.debezium.transforms.ExtractChangedRecordState",
+            changed_fields::SETTINGS,
+            changed_fields::make,
+        )
         .transform(
             "io.debezium.transforms.ByLogicalTableRouter",
             logical_topic::TABLE_SETTINGS,
@@ -59,4 +91,19 @@ pub fn register(plugins: Plugins) -> Plugins {
             logical_topic::TOPIC_SETTINGS,
             logical_topic::to_topic,
         )
+}
+
+fn register_confluent(plugins: Plugins) -> Plugins {
+    use confluent::{BEHAVIOR, TOPIC_SETTINGS, extract_topic, handle_tombstones};
+    plugins
+        .transform("io.confluent.connect.transforms.ExtractTopic$Key", TOPIC_SETTINGS, |settings| {
+            extract_topic(settings, Some(Part::Key))
+        })
+        .transform("io.confluent.connect.transforms.ExtractTopic$Value", TOPIC_SETTINGS, |settings| {
+            extract_topic(settings, Some(Part::Value))
+        })
+        .transform("io.confluent.connect.transforms.ExtractTopic$Header", TOPIC_SETTINGS, |settings| {
+            extract_topic(settings, None)
+        })
+        .transform("io.confluent.connect.transforms.TombstoneHandler", &[BEHAVIOR], handle_tombstones)
 }

@@ -3,11 +3,12 @@
 //! - `classes`: their names; `common`: what several of them need
 //! - `fields`: changes of keys and values; `headers`: of headers
 //! - `routers`: changes of topics; `predicates`: tests of records, and `Filter`
-//! - `debezium`: transforms of change events
-//! - [`date_pattern`]: settings that are patterns of dates
+//! - `debezium`: transforms of change events; `confluent`: two of Confluent's transforms
+//! - [`date_pattern`]: settings that are patterns of dates; [`times`]: the usual forms of times
 
 mod classes;
 mod common;
+mod confluent;
 pub mod date_pattern;
 mod debezium;
 mod fields;
@@ -16,5 +17,6 @@ mod predicates;
 mod routers;
 #[cfg(test)]
 mod tests;
+pub mod times;
 
 pub use classes::register;

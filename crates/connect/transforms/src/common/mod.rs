@@ -2,13 +2,17 @@
 //!
 //! - `part`: the key or the value; `path`: nested fields; [`lists`]: lists in settings
 //! - [`structs`]: values with a schema; [`maps`]: values without one
-//! - `replacement`: regular expressions that replace
+//! - `replacement`: regular expressions that replace; [`settings`]: older names, and derived settings
+//! - [`nested`]: changes of nested fields; [`nulls`]: whether null gets its default
 
 pub mod lists;
 pub mod maps;
+pub mod nested;
+pub mod nulls;
 mod part;
 mod path;
 mod replacement;
+pub mod settings;
 pub mod structs;
 
 pub use part::{Change, Made, Part};

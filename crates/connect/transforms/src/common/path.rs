@@ -34,7 +34,7 @@ impl Path {
     }
 
     /// Returns the names of the parents, and then that of the field.
-    fn steps(&self) -> impl Iterator<Item = &String> {
+    pub fn steps(&self) -> impl Iterator<Item = &String> {
         self.parents.iter().chain([&self.last])
     }
 

@@ -5,7 +5,7 @@ use klamm_connect_api::{
 };
 
 pub const USES_DEFAULTS: Setting = Setting::boolean("replace.null.with.default", true)
-    .doc("Whether a field that is null gets the default of its schema.");
+    .doc("Whether a field that is null gets the default of its schema. Unless it is set, a sink keeps null.");
 
 /// Takes the struct out of a value that has `schema`, and leaves null. `purpose` names the transform in the
 /// failure's message.

@@ -24,6 +24,7 @@ pub struct DroppedFields {
     /// Whether the fields are removed from the key too.
     is_for_key: bool,
     keeps_required: bool,
+    uses_defaults: bool,
     /// A transform for each list of names. It is kept because it caches the new schemas.
     removals: HashMap<Vec<Arc<str>>, ReplaceField>,
 }
@@ -34,6 +35,7 @@ impl DroppedFields {
             header: settings.text(&HEADER).to_owned(),
             is_for_key: settings.flag(&FROM_KEY),
             keeps_required: settings.flag(&KEEPS_REQUIRED),
+            uses_defaults: settings.flag(&structs::USES_DEFAULTS),
             removals: HashMap::new(),
         }
     }
@@ -73,8 +75,10 @@ impl DroppedFields {
         if self.removals.len() >= LISTS_MAX {
             self.removals.clear();
         }
-        let removal =
-            self.removals.entry(names).or_insert_with_key(|names| ReplaceField::excluding(names.clone()));
+        let removal = self
+            .removals
+            .entry(names)
+            .or_insert_with_key(|names| ReplaceField::excluding(names.clone(), self.uses_defaults));
         removal.change(data)
     }
 }

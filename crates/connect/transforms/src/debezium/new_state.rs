@@ -2,16 +2,17 @@
 
 use std::sync::Arc;
 
-use klamm_connect_api::settings::Rule;
+use klamm_connect_api::settings::{Kind, Rule};
 use klamm_connect_api::{
     Failure, Header, Origin, Record, Schema, SchemaAndValue, SchemaCache, Setting, Settings, Struct,
     Transform, Type, Value, Verdict,
 };
 
 use super::dropped_fields::{self, DroppedFields};
-use super::envelope::{self, AFTER, BEFORE};
+use super::envelope::{self, AFTER, BEFORE, OPERATION};
 use super::metadata::Metadata;
-use crate::common::{Made, structs};
+use crate::common::Made;
+use crate::common::structs::{self, USES_DEFAULTS};
 use crate::fields::insert::InsertField;
 
 const MODE: Setting = Setting::string("delete.tombstone.handling.mode")
@@ -29,13 +30,11 @@ const HEADERS: Setting =
     Setting::list("add.headers").default("").doc("Fields of the event that are added as headers.");
 const HEADERS_PREFIX: Setting =
     Setting::string("add.headers.prefix").default("__").doc("The beginning of the names of added headers.");
-const USES_DEFAULTS: Setting = structs::USES_DEFAULTS
-    .doc("In the modes that rewrite, whether a field that is null gets the default of its schema.");
-/// Debezium 2 had this setting and the next.
 const OLD_DELETE_MODE: Setting = Setting::string("delete.handling.mode")
-    .no_effect("as in Debezium 3.7, only delete.tombstone.handling.mode decides");
-const OLD_DROPS_TOMBSTONES: Setting = Setting::string("drop.tombstones")
-    .no_effect("as in Debezium 3.7, only delete.tombstone.handling.mode decides");
+    .rule(Rule::OneOfAnyCase(&["drop", "none", "rewrite"]))
+    .doc("Without delete.tombstone.handling.mode: whether a delete is dropped, has a null value, or is rewritten.");
+const OLD_DROPS_TOMBSTONES: Setting = Setting::new("drop.tombstones", Kind::Boolean)
+    .doc("Without delete.tombstone.handling.mode: whether tombstones are dropped.");
 pub const SETTINGS: &[Setting] = &[
     MODE,
     ROUTE,
@@ -82,16 +81,34 @@ struct ExtractNewRecordState {
     schemas: SchemaCache<SchemaCache<Schema>>,
 }
 
+/// Returns what a delete becomes, and whether tombstones are kept.
+///
+/// The two older settings mean what they did up to Debezium 3.1, where each drops by default.
+fn handling_of_deletes(settings: &Settings) -> (Deletes, bool) {
+    let has_older = settings.is_set(&OLD_DELETE_MODE) || settings.is_set(&OLD_DROPS_TOMBSTONES);
+    if has_older && !settings.is_set(&MODE) {
+        let deletes = match settings.text(&OLD_DELETE_MODE).to_ascii_lowercase().as_str() {
+            "none" => Deletes::NullWithSchema,
+            "rewrite" => Deletes::OldRow,
+            _ => Deletes::Dropped,
+        };
+        return (deletes, settings.is(&OLD_DROPS_TOMBSTONES, "false"));
+    }
+    let deletes = match settings.text(&MODE).to_ascii_lowercase().as_str() {
+        "drop" => Deletes::Dropped,
+        "tombstone" => Deletes::NullWithSchema,
+        "delete-to-tombstone" => Deletes::NullWithoutSchema,
+        _ => Deletes::OldRow,
+    };
+    (deletes, settings.is(&MODE, "rewrite-with-tombstone"))
+}
+
 pub fn make(settings: &Settings) -> Made {
     let uses_defaults = settings.flag(&USES_DEFAULTS);
+    let (deletes, keeps_tombstones) = handling_of_deletes(settings);
     Ok(Box::new(ExtractNewRecordState {
-        deletes: match settings.text(&MODE).to_ascii_lowercase().as_str() {
-            "drop" => Deletes::Dropped,
-            "tombstone" => Deletes::NullWithSchema,
-            "delete-to-tombstone" => Deletes::NullWithoutSchema,
-            _ => Deletes::OldRow,
-        },
-        keeps_tombstones: settings.is(&MODE, "rewrite-with-tombstone"),
+        deletes,
+        keeps_tombstones,
         deleted_marker: InsertField::constant("__deleted", "true", uses_defaults),
         not_deleted_marker: InsertField::constant("__deleted", "false", uses_defaults),
         route_field: settings.text(&ROUTE).to_owned(),
@@ -122,6 +139,14 @@ impl Transform for ExtractNewRecordState {
         let row = if is_delete { structs::index_of(&schema, BEFORE)? } else { after };
         // A truncation has no row.
         if event.values()[row].is_null() {
+            if event.get(OPERATION).and_then(Value::as_str) == Some("t") {
+                tracing::warn!(
+                    "ExtractNewRecordState drops a TRUNCATE in {}, so a copy keeps its rows; \
+                     io.debezium.connector.jdbc.JdbcSinkConnector applies it with truncate.enabled=true \
+                     and without this transform",
+                    record.topic
+                );
+            }
             return Ok(Verdict::Drop);
         }
         if is_delete && self.deletes == Deletes::Dropped {

@@ -10,14 +10,15 @@ use klamm_java::{JavaHashMap, java_trim};
 
 use super::conversion::{TARGETS, cast};
 use crate::common::maps::{self, HashedMap};
+use crate::common::nested::{self, FieldChange, Names};
 use crate::common::structs::{self, USES_DEFAULTS};
-use crate::common::{Change, Made, Part, lists};
+use crate::common::{Change, Made, Part, SYNTAX_VERSION, lists};
 
 const SPEC: Setting = Setting::list("spec")
     .required()
     .rule(Rule::Custom(|spec| parse(spec).err()))
     .doc("Entries field:type, or one type for the whole key or value: int8 to int64, float32, float64, boolean or string.");
-pub const SETTINGS: &[Setting] = &[SPEC, USES_DEFAULTS];
+pub const SETTINGS: &[Setting] = &[SPEC, USES_DEFAULTS, SYNTAX_VERSION];
 const PURPOSE: &str = "cast types";
 
 // The two values of the last argument of `cast`.
@@ -34,9 +35,13 @@ enum Spec {
 }
 
 pub fn make(settings: &Settings, part: Part) -> Made {
+    nested::make(settings, part, &[(SPEC, Names::Pairs)], of_one_level)
+}
+
+fn of_one_level(settings: &Settings) -> Result<Box<dyn FieldChange>, Failure> {
     let text = settings.text(&SPEC);
     let spec = parse(text).map_err(|reason| Problem::invalid(&SPEC, text, reason))?;
-    let change: Box<dyn Change> = match spec {
+    let change: Box<dyn FieldChange> = match spec {
         Spec::Whole(target) => Box::new(CastWhole { target, schemas: SchemaCache::default() }),
         Spec::Fields(targets) => Box::new(CastFields {
             targets,
@@ -44,7 +49,7 @@ pub fn make(settings: &Settings, part: Part) -> Made {
             plans: SchemaCache::default(),
         }),
     };
-    Ok(part.changed_by(change))
+    Ok(change)
 }
 
 fn parse(spec: &str) -> Result<Spec, String> {
@@ -90,6 +95,12 @@ struct CastWhole {
     schemas: SchemaCache<Schema>,
 }
 
+impl FieldChange for CastWhole {
+    fn schema_after(&self, old: &Schema) -> Result<Schema, Failure> {
+        with_default_of(old, structs::like(old, self.target.clone()))
+    }
+}
+
 impl Change for CastWhole {
     fn change(&mut self, data: &mut SchemaAndValue) -> Result<(), Failure> {
         if data.value.is_null() {
@@ -116,6 +127,12 @@ struct Plan {
     schema: Schema,
     /// The positions of the fields that are cast.
     positions: Vec<usize>,
+}
+
+impl FieldChange for CastFields {
+    fn schema_after(&self, old: &Schema) -> Result<Schema, Failure> {
+        Ok(Plan::new(old, &self.targets)?.schema)
+    }
 }
 
 impl Change for CastFields {

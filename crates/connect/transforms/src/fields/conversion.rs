@@ -1,4 +1,4 @@
-//! The cast of one value to another type, with Java's rules for numbers.
+//! The cast of one value to another type. A cast to an integer drops the fraction, as in Java.
 
 use klamm_base::base64;
 use klamm_connect_api::{Failure, Type, Value};
@@ -20,8 +20,12 @@ pub const TARGETS: [Type; 8] = [
 /// Casts a value to one of [`TARGETS`]. Decimals, dates and times can only be cast if the value `has_schema`.
 ///
 /// # Errors
-/// A bad record, if the value's type or text has no such cast.
+/// A bad record, if the value's type or text has no such cast, or if a number is too large for the target.
 pub fn cast(value: &Value, target: &Type, has_schema: bool) -> Result<Value, Failure> {
+    if !is_in_range(value, target) {
+        let message = format!("this {} is out of range for {}", value.type_name(), target.name());
+        return Err(Failure::bad_record(message).remedy("cast it to a larger type"));
+    }
     let result = match *value {
         Value::Null => Some(Value::Null),
         Value::Array(_) | Value::Map(_) | Value::Struct(_) => None,
@@ -49,7 +53,36 @@ pub fn cast(value: &Value, target: &Type, has_schema: bool) -> Result<Value, Fai
     })
 }
 
-/// Keeps the lowest bits of a number that is too large.
+/// Whether the target can hold a number of this size. Java drops the highest bits, or takes the largest value.
+fn is_in_range(value: &Value, target: &Type) -> bool {
+    let maximum = match (target, value) {
+        (Type::Int8, _) => i128::from(i8::MAX),
+        (Type::Int16, _) => i128::from(i16::MAX),
+        (Type::Int32, _) => i128::from(i32::MAX),
+        (Type::Int64, _) => i128::from(i64::MAX),
+        (Type::Float32, Value::Float64(number)) => return (*number as f32).is_finite() == number.is_finite(),
+        _ => return true,
+    };
+    let whole = match *value {
+        Value::Float32(number) if number.is_nan() => return false,
+        Value::Float64(number) if number.is_nan() => return false,
+        Value::Float32(number) => number as i128,
+        Value::Float64(number) => number as i128,
+        Value::Decimal(ref number) => {
+            // Lost bits make a difference of at least 2^64, and rounding one of a few thousand.
+            let low = number.wrapping_i64();
+            if (number.to_f64() - low as f64).abs() > i64::MAX as f64 {
+                return false;
+            }
+            i128::from(low)
+        }
+        Value::Date(number) | Value::Time(number) => i128::from(number),
+        Value::Timestamp(millis) => i128::from(millis),
+        _ => value.as_i64().map_or(0, i128::from),
+    };
+    (-maximum - 1..=maximum).contains(&whole)
+}
+
 fn cast_integer(number: i64, target: &Type) -> Value {
     match target {
         Type::Int8 => Value::Int8(number as i8),
@@ -62,13 +95,11 @@ fn cast_integer(number: i64, target: &Type) -> Value {
     }
 }
 
-/// Java limits a float to the range of an `int` before it makes a smaller integer of it.
 fn cast_float(number: f64, target: &Type) -> Value {
     match target {
         Type::Float32 => Value::Float32(number as f32),
         Type::Float64 => Value::Float64(number),
-        Type::Int64 | Type::Boolean => cast_integer(number as i64, target),
-        _ => cast_integer(i64::from(number as i32), target),
+        _ => cast_integer(number as i64, target),
     }
 }
 
@@ -103,8 +134,8 @@ fn text_of(value: &Value) -> Value {
     match (value, value.as_millis()) {
         (Value::String(_), _) => value.clone(),
         (Value::Bytes(bytes), _) => base64::encode(bytes).into(),
-        // The value selects the form, not the schema. So everything before 1970 is a time of day.
-        (_, Some(millis)) if millis < DAY_MS => DatePattern::iso_time().format(millis).into(),
+        (Value::Time(_), Some(millis)) if millis < DAY_MS => DatePattern::iso_time().format(millis).into(),
+        // As in Java, a timestamp at midnight has only its date.
         (_, Some(millis)) if millis % DAY_MS == 0 => DatePattern::iso_date().format(millis).into(),
         (_, Some(millis)) => DatePattern::iso_timestamp().format(millis).into(),
         _ => value.to_string().into(),

@@ -12,13 +12,12 @@ use crate::common::{Change, Made, Part, maps, structs};
 
 const DELIMITER: Setting =
     Setting::string("delimiter").default(".").doc("The text between the names of nested fields.");
-pub const SETTINGS: &[Setting] = &[DELIMITER];
+pub const SETTINGS: &[Setting] = &[DELIMITER, structs::USES_DEFAULTS];
 const PURPOSE: &str = "flattening";
-/// This transform has no setting `replace.null.with.default`: a null that is no struct gets the default of its field.
-const USES_DEFAULTS: bool = true;
 
 struct Flatten {
     names: Names,
+    uses_defaults: bool,
     schemas: SchemaCache<Schema>,
 }
 
@@ -31,7 +30,8 @@ struct Names {
 
 pub fn make(settings: &Settings, part: Part) -> Made {
     let names = Names { delimiter: settings.text(&DELIMITER).to_owned(), positions: HashMap::new() };
-    Ok(part.changed_by(Box::new(Flatten { names, schemas: SchemaCache::default() })))
+    let uses_defaults = settings.flag(&structs::USES_DEFAULTS);
+    Ok(part.changed_by(Box::new(Flatten { names, uses_defaults, schemas: SchemaCache::default() })))
 }
 
 impl Change for Flatten {
@@ -53,7 +53,7 @@ impl Change for Flatten {
             Ok(structs::like(old, structs::type_of(flat)?).build())
         })?;
         let mut values = Vec::with_capacity(schema.fields().len());
-        add_values(nested, schema.fields(), &mut values)?;
+        add_values(nested, schema.fields(), self.uses_defaults, &mut values)?;
         *data = structs::data(schema, values);
         Ok(())
     }
@@ -132,7 +132,12 @@ impl Names {
 }
 
 /// Appends the values of a struct to `values`, in the order of `flat`, which has the fields of the result.
-fn add_values(nested: Struct, flat: &[Field], values: &mut Vec<Value>) -> Result<(), Failure> {
+fn add_values(
+    nested: Struct,
+    flat: &[Field],
+    uses_defaults: bool,
+    values: &mut Vec<Value>,
+) -> Result<(), Failure> {
     let schema = nested.schema().clone();
     for (field, mut value) in schema.fields().iter().zip(nested.into_values()) {
         match (&field.schema.kind, &value) {
@@ -142,10 +147,10 @@ fn add_values(nested: Struct, flat: &[Field], values: &mut Vec<Value>) -> Result
             }
             (Type::Struct(_), _) => {
                 let inner = structs::take(&mut value, &field.schema, PURPOSE)?;
-                add_values(inner, flat, values)?;
+                add_values(inner, flat, uses_defaults, values)?;
             }
             _ => {
-                structs::fill(field, &mut value, USES_DEFAULTS);
+                structs::fill(field, &mut value, uses_defaults);
                 structs::check(&flat[values.len()], &value)?;
                 values.push(value);
             }

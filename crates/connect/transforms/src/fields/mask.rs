@@ -3,19 +3,20 @@
 use std::sync::Arc;
 
 use klamm_connect_api::settings::Rule;
-use klamm_connect_api::{Decimal, Failure, SchemaAndValue, Setting, Settings, Struct, Value};
+use klamm_connect_api::{Decimal, Failure, Schema, SchemaAndValue, Setting, Settings, Struct, Value};
 use klamm_java::hash_order_from;
 
 use crate::common::maps::{self, HashedMap};
+use crate::common::nested::{self, FieldChange, Names};
 use crate::common::structs::{self, USES_DEFAULTS};
-use crate::common::{Change, Made, Part, lists};
+use crate::common::{Change, Made, Part, SYNTAX_VERSION, lists};
 
 const FIELDS: Setting =
     Setting::list("fields").required().rule(lists::SOME_NAMES).doc("The fields that are masked.");
 const REPLACEMENT: Setting = Setting::string("replacement")
     .rule(Rule::NotEmpty)
     .doc("The new value of masked strings and numbers. Without it, they are empty or zero.");
-pub const SETTINGS: &[Setting] = &[FIELDS, REPLACEMENT, USES_DEFAULTS];
+pub const SETTINGS: &[Setting] = &[FIELDS, REPLACEMENT, USES_DEFAULTS, SYNTAX_VERSION];
 const PURPOSE: &str = "mask fields";
 
 struct MaskField {
@@ -37,6 +38,10 @@ struct Number {
 }
 
 pub fn make(settings: &Settings, part: Part) -> Made {
+    nested::make(settings, part, &[(FIELDS, Names::List)], of_one_level)
+}
+
+fn of_one_level(settings: &Settings) -> Result<Box<dyn FieldChange>, Failure> {
     let mut names = lists::distinct(settings.text(&FIELDS));
     // This is the capacity of Java's `new HashSet<>(names)`.
     let capacity = (names.len() * 4 / 3 + 1).max(16);
@@ -49,7 +54,7 @@ pub fn make(settings: &Settings, part: Part) -> Made {
     });
     let text = settings.text(&REPLACEMENT).into();
     let uses_defaults = settings.flag(&USES_DEFAULTS);
-    Ok(part.changed_by(Box::new(MaskField { names, text, number, uses_defaults })))
+    Ok(Box::new(MaskField { names, text, number, uses_defaults }))
 }
 
 impl MaskField {
@@ -82,8 +87,18 @@ impl MaskField {
     }
 }
 
+impl FieldChange for MaskField {
+    fn schema_after(&self, old: &Schema) -> Result<Schema, Failure> {
+        Ok(old.clone())
+    }
+}
+
 impl Change for MaskField {
     fn change(&mut self, data: &mut SchemaAndValue) -> Result<(), Failure> {
+        // Java refuses a tombstone, and a user who tolerates that loses the delete.
+        if data.value.is_null() {
+            return Ok(());
+        }
         let Some(schema) = &data.schema else {
             let mut map = HashedMap::copy_of(maps::take(&mut data.value, PURPOSE)?);
             for name in &self.names {

@@ -9,8 +9,10 @@ use klamm_connect_api::{
 use klamm_java::JavaHashMap;
 
 use crate::common::maps::{self, HashedMap};
+use crate::common::nested::{self, FieldChange, Names};
+use crate::common::settings::text_or_older;
 use crate::common::structs::{self, Selection, USES_DEFAULTS};
-use crate::common::{Change, Made, Part, lists};
+use crate::common::{Change, Made, Part, SYNTAX_VERSION, lists};
 
 const EXCLUDE: Setting = Setting::list("exclude")
     .default("")
@@ -24,7 +26,10 @@ const RENAMES: Setting = Setting::list("renames")
     .default("")
     .rule(Rule::Custom(|list| parse_renames(list).err()))
     .doc("Entries old:new with the names of fields.");
-pub const SETTINGS: &[Setting] = &[EXCLUDE, INCLUDE, RENAMES, USES_DEFAULTS];
+const OLD_EXCLUDE: Setting = Setting { name: "blacklist", ..EXCLUDE }.doc("The older name of exclude.");
+const OLD_INCLUDE: Setting = Setting { name: "whitelist", ..INCLUDE }.doc("The older name of include.");
+pub const SETTINGS: &[Setting] =
+    &[EXCLUDE, INCLUDE, OLD_EXCLUDE, OLD_INCLUDE, RENAMES, USES_DEFAULTS, SYNTAX_VERSION];
 const PURPOSE: &str = "field replacement";
 
 /// Pairs of an old and a new name. They are in the order of Java's `HashMap`, which decides between two old
@@ -45,14 +50,29 @@ struct Rules {
 }
 
 pub fn make(settings: &Settings, part: Part) -> Made {
+    nested::make(
+        settings,
+        part,
+        &[
+            (EXCLUDE, Names::List),
+            (OLD_EXCLUDE, Names::List),
+            (INCLUDE, Names::Kept),
+            (OLD_INCLUDE, Names::Kept),
+            (RENAMES, Names::Pairs),
+        ],
+        of_one_level,
+    )
+}
+
+fn of_one_level(settings: &Settings) -> Result<Box<dyn FieldChange>, Failure> {
     let renames = settings.text(&RENAMES);
     let rules = Rules {
-        excluded: lists::distinct(settings.text(&EXCLUDE)),
-        included: lists::distinct(settings.text(&INCLUDE)),
+        excluded: lists::distinct(text_or_older(settings, &EXCLUDE, &OLD_EXCLUDE)),
+        included: lists::distinct(text_or_older(settings, &INCLUDE, &OLD_INCLUDE)),
         renames: parse_renames(renames).map_err(|reason| Problem::invalid(&RENAMES, renames, reason))?,
     };
     let uses_defaults = settings.flag(&USES_DEFAULTS);
-    Ok(part.changed_by(Box::new(ReplaceField { rules, uses_defaults, selections: SchemaCache::default() })))
+    Ok(Box::new(ReplaceField { rules, uses_defaults, selections: SchemaCache::default() }))
 }
 
 fn parse_renames(list: &str) -> Result<Renames, String> {
@@ -68,12 +88,18 @@ fn parse_renames(list: &str) -> Result<Renames, String> {
 
 impl ReplaceField {
     /// Makes the transform that only removes these fields.
-    pub fn excluding(excluded: Vec<Arc<str>>) -> ReplaceField {
+    pub fn excluding(excluded: Vec<Arc<str>>, uses_defaults: bool) -> ReplaceField {
         ReplaceField {
             rules: Rules { excluded, ..Rules::default() },
-            uses_defaults: true,
+            uses_defaults,
             selections: SchemaCache::default(),
         }
+    }
+}
+
+impl FieldChange for ReplaceField {
+    fn schema_after(&self, old: &Schema) -> Result<Schema, Failure> {
+        Ok(self.rules.selection(old)?.schema)
     }
 }
 

@@ -1,19 +1,21 @@
 //! `TimestampConverter`: converts between texts, numbers since 1970, and Connect's dates and times.
 
 use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use klamm_connect_api::settings::Rule;
 use klamm_connect_api::{
     Failure, Logical, Schema, SchemaAndValue, SchemaBuilder, SchemaCache, Setting, Settings, Struct, Type,
     Value,
 };
-use klamm_java::time::{DAY_MS, DatePattern};
+use klamm_java::time::DAY_MS;
 
+use super::time_format::TimeFormat;
 use crate::common::maps::{self, HashedMap};
+use crate::common::nested::{self, FieldChange, Names};
 use crate::common::structs::{self, USES_DEFAULTS};
-use crate::common::{Change, Made, Part};
+use crate::common::{Change, Made, Part, SYNTAX_VERSION};
 use crate::date_pattern;
+use crate::times::{self, Unit};
 
 const FIELD: Setting = Setting::string("field")
     .default("")
@@ -29,8 +31,8 @@ const FORMAT: Setting = Setting::string("format")
 const PRECISION: Setting = Setting::string("unix.precision")
     .default("milliseconds")
     .rule(Rule::OneOf(&["nanoseconds", "microseconds", "milliseconds", "seconds"]))
-    .doc("The unit of times that are read or written as numbers.");
-pub const SETTINGS: &[Setting] = &[FIELD, TARGET, FORMAT, PRECISION, USES_DEFAULTS];
+    .doc("The unit of times that are read or written as numbers. Unless it is set, Debezium's types are read in their own.");
+pub const SETTINGS: &[Setting] = &[FIELD, TARGET, FORMAT, PRECISION, USES_DEFAULTS, SYNTAX_VERSION];
 const PURPOSE: &str = "converting timestamp formats";
 
 struct TimestampConverter {
@@ -52,46 +54,20 @@ struct Conversion {
     /// The schema of the result, for an input that is required and for one that is optional.
     required_target: Schema,
     optional_target: Schema,
-    pattern: Option<DatePattern>,
-    precision: Precision,
-    /// The time at which the transform was created. It decides the century of years with two digits.
-    started_at_ms: i64,
+    pattern: Option<TimeFormat>,
+    /// The setting `unix.precision`, if the user has given it.
+    precision: Option<Unit>,
     uses_defaults: bool,
 }
 
-/// The unit of times that are numbers (`unix.precision`).
-#[derive(Clone, Copy)]
-enum Precision {
-    Seconds,
-    Milliseconds,
-    Microseconds,
-    Nanoseconds,
-}
-
-impl Precision {
-    fn number_to_millis(self, number: i64) -> i64 {
-        match self {
-            Precision::Seconds => number.saturating_mul(1000),
-            Precision::Milliseconds => number,
-            Precision::Microseconds => number / 1000,
-            Precision::Nanoseconds => number / 1_000_000,
-        }
-    }
-
-    fn millis_to_number(self, millis: i64) -> i64 {
-        match self {
-            Precision::Seconds => millis / 1000,
-            Precision::Milliseconds => millis,
-            Precision::Microseconds => millis.saturating_mul(1000),
-            Precision::Nanoseconds => millis.saturating_mul(1_000_000),
-        }
-    }
-}
-
 pub fn make(settings: &Settings, part: Part) -> Made {
+    nested::make(settings, part, &[(FIELD, Names::Single)], of_one_level)
+}
+
+fn of_one_level(settings: &Settings) -> Result<Box<dyn FieldChange>, Failure> {
     let pattern = match settings.text(&FORMAT) {
         "" => None,
-        text => Some(date_pattern::parse(text)?),
+        text => Some(TimeFormat::new(text, klamm_time::now_ms())?),
     };
     let target = match settings.text(&TARGET) {
         "string" if pattern.is_none() => {
@@ -109,15 +85,20 @@ pub fn make(settings: &Settings, part: Part) -> Made {
         optional_target: target.optional().build(),
         pattern,
         precision: match settings.text(&PRECISION) {
-            "seconds" => Precision::Seconds,
-            "microseconds" => Precision::Microseconds,
-            "nanoseconds" => Precision::Nanoseconds,
-            _ => Precision::Milliseconds,
+            "seconds" => Some(Unit::Seconds),
+            "microseconds" => Some(Unit::Microseconds),
+            "nanoseconds" => Some(Unit::Nanoseconds),
+            _ => settings.is_set(&PRECISION).then_some(Unit::Milliseconds),
         },
-        started_at_ms: SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis() as i64,
         uses_defaults: settings.flag(&USES_DEFAULTS),
     };
-    Ok(part.changed_by(Box::new(TimestampConverter { conversion, plans: SchemaCache::default() })))
+    Ok(Box::new(TimestampConverter { conversion, plans: SchemaCache::default() }))
+}
+
+impl FieldChange for TimestampConverter {
+    fn schema_after(&self, old: &Schema) -> Result<Schema, Failure> {
+        Ok(self.conversion.plan(old)?.schema)
+    }
 }
 
 impl Change for TimestampConverter {
@@ -125,16 +106,15 @@ impl Change for TimestampConverter {
         let conversion = &self.conversion;
         match &data.schema {
             None if conversion.field.is_empty() || data.value.is_null() => {
-                conversion.convert(&mut data.value)?
+                conversion.convert(&mut data.value, None)?
             }
             None => {
                 let mut map = HashedMap::copy_of(maps::take(&mut data.value, PURPOSE)?);
-                conversion.convert(map.entry(&conversion.field))?;
+                conversion.convert(map.entry(&conversion.field), None)?;
                 data.value = map.into_value();
             }
             Some(old) if conversion.field.is_empty() => {
-                check_schema(old)?;
-                conversion.convert(&mut data.value)?;
+                conversion.convert(&mut data.value, Some(old))?;
                 data.schema = Some(conversion.target_for(old));
             }
             Some(old) => {
@@ -179,19 +159,30 @@ impl Conversion {
         let source = structs::take(value, old, PURPOSE)?;
         let mut values = structs::copied(source, self.uses_defaults)?;
         if let Some(position) = position {
-            check_schema(&old.fields()[position].schema)?;
-            self.convert(&mut values[position])?;
+            self.convert(&mut values[position], Some(&old.fields()[position].schema))?;
         }
         Ok(Struct::new(new.clone(), values).into())
     }
 
     /// Converts one time in place: first to milliseconds since 1970, and from those to the target.
-    fn convert(&self, value: &mut Value) -> Result<(), Failure> {
-        let millis = match &*value {
-            Value::Null => return Ok(()),
-            Value::Int64(number) => self.precision.number_to_millis(*number),
-            Value::String(text) => self.parse(text)?,
-            other => other.as_millis().ok_or_else(|| no_time(other.type_name()))?,
+    fn convert(&self, value: &mut Value, schema: Option<&Schema>) -> Result<(), Failure> {
+        let own_unit = schema.and_then(Unit::of_debezium);
+        if let Some(schema) = schema
+            && own_unit.is_none()
+        {
+            check_schema(schema)?;
+        }
+        let millis = match (&*value, own_unit) {
+            (Value::Null, _) => return Ok(()),
+            (Value::Int32(number), Some(unit)) => {
+                unit.number_to_millis((*number).into()).ok_or_else(too_large)?
+            }
+            (Value::Int64(number), _) => {
+                let unit = self.precision.or(own_unit).unwrap_or(Unit::Milliseconds);
+                unit.number_to_millis(*number).ok_or_else(too_large)?
+            }
+            (Value::String(text), _) => self.parse(text)?,
+            (other, _) => other.as_millis().ok_or_else(|| no_time(other.type_name()))?,
         };
         let target = &self.required_target;
         *value = match (target.logical(), &self.pattern) {
@@ -206,22 +197,26 @@ impl Conversion {
             (Some(Logical::Time), _) => Value::Time(millis.rem_euclid(DAY_MS) as i32),
             (Some(_), _) => Value::Timestamp(millis),
             (None, Some(pattern)) if target.kind == Type::String => pattern.format(millis).into(),
-            (None, _) => Value::Int64(self.precision.millis_to_number(millis)),
+            (None, _) => {
+                let unit = self.precision.unwrap_or(Unit::Milliseconds);
+                Value::Int64(unit.millis_to_number(millis).ok_or_else(too_large)?)
+            }
         };
         Ok(())
     }
 
     fn parse(&self, text: &str) -> Result<i64, Failure> {
-        let Some(pattern) = &self.pattern else {
-            return Err(Failure::bad_record("a time as text needs the setting format"));
-        };
-        pattern.parse(text, self.started_at_ms).ok_or_else(|| {
-            Failure::bad_record(format!(
-                "Could not parse timestamp: the value does not match pattern ({})",
-                pattern.text()
-            ))
-        })
+        match &self.pattern {
+            Some(pattern) => pattern.parse(text),
+            None => times::parse_iso(text).ok_or_else(|| {
+                Failure::bad_record("a time that is not in ISO 8601 needs the setting format")
+            }),
+        }
     }
+}
+
+fn too_large() -> Failure {
+    Failure::bad_record("the time is out of range for 64 bits; check unix.precision")
 }
 
 /// Refuses a schema whose values cannot be times.

@@ -3,11 +3,11 @@
 use super::read::Words;
 use super::replay::{Instance, instance};
 
-fn refusal(line: &str) -> String {
+pub fn refusal(line: &str) -> String {
     instance(line).err().expect(line)
 }
 
-fn answer(line: &str, input: &str) -> String {
+pub fn answer(line: &str, input: &str) -> String {
     instance(line).expect(line).answer(input)
 }
 
@@ -63,4 +63,29 @@ fn records_with_equal_schemas_share_the_derived_one() {
         });
         assert!(std::ptr::eq(&*first, &*second), "{line}");
     }
+}
+
+#[test]
+fn a_literal_keeps_its_text() {
+    assert_eq!(
+        answer("InsertHeader header=h value.literal=007", "- t - - - _ - _"),
+        "t - - = = h STRING s007"
+    );
+}
+
+#[test]
+fn the_topic_is_taken_from_a_key_a_field_or_a_header() {
+    let input = "- t - - - sk - { sf sv } h - sx";
+    assert_eq!(answer("ExtractTopic$Key", input), "k - - = = h - sx");
+    assert_eq!(answer("ExtractTopic$Value field=f", input), "v - - = = h - sx");
+    assert_eq!(answer("ExtractTopic$Header field=h", input), "x - - = = h - sx");
+    assert_eq!(answer("ExtractTopic$Value field=g", input), "refused");
+    assert_eq!(answer("ExtractTopic$Value field=g skip.missing.or.null=true", input), "t - - = = h - sx");
+}
+
+#[test]
+fn only_tombstones_are_handled() {
+    assert_eq!(answer("TombstoneHandler", "- t - - - sk - _"), "dropped");
+    assert_eq!(answer("TombstoneHandler behavior=fail", "- t - - - sk - _"), "refused");
+    assert_eq!(answer("TombstoneHandler behavior=fail", "- t - - - _ - sv"), "t - - = =");
 }

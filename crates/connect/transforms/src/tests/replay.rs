@@ -5,6 +5,7 @@ use klamm_connect_api::{
     FailureKind, Origin, Plugins, Predicate, Settings, TopicPartition, Transform, Verdict,
 };
 
+use super::intended::{Difference, with_javas_defaults};
 use super::read::{Words, text};
 use super::write;
 use klamm_java::time::DatePattern;
@@ -32,7 +33,11 @@ pub fn instance(line: &str) -> Result<Instance, String> {
             .map_err(|failure| failure.message);
     }
     let plugins = crate::register(Plugins::default());
-    let packages = ["org.apache.kafka.connect.transforms.", "io.debezium.transforms."];
+    let packages = [
+        "org.apache.kafka.connect.transforms.",
+        "io.debezium.transforms.",
+        "io.confluent.connect.transforms.",
+    ];
     let class = packages.iter().find_map(|package| plugins.get(&format!("{package}{name}"))).expect(name);
     let pairs: Vec<_> = pairs.iter().map(|(name, value)| (*name, value.as_str())).collect();
     let settings = Settings::of(class.settings, &pairs).map_err(|problems| problems[0].message.clone())?;
@@ -95,12 +100,22 @@ fn replay(cases: &str) -> usize {
             ("out", _) if current.is_err() => continue,
             ("out", expected) => (expected, current.as_mut().unwrap().answer(input)),
             (validity, rest) => {
-                (case, input, current) = (rest, "", instance(rest));
+                (case, input, current) = (rest, "", instance(&with_javas_defaults(rest)));
                 (validity, if current.is_ok() { "valid" } else { "invalid" }.to_owned())
             }
         };
         count += 1;
-        if expected != actual {
+        if expected == actual {
+            continue;
+        }
+        let is_intended = match &mut current {
+            Ok(Instance::Transform(transform)) if !input.is_empty() => {
+                let failure = transform.apply(&mut Words::new(input).record().1, None).err();
+                Difference { case, input, java: expected, klamm: &actual, failure }.is_intended()
+            }
+            _ => false,
+        };
+        if !is_intended {
             differences.push(format!("{case}\n  input: {input}\n   Java: {expected}\n  Klamm: {actual}"));
         }
     }
@@ -115,17 +130,22 @@ fn replay(cases: &str) -> usize {
 }
 
 pub const RECORDED: &str = include_str!("recorded.txt");
+const RECORDED_OUTBOX: &str = include_str!("recorded-outbox.txt");
 
 #[test]
 fn results_equal_those_recorded_from_java() {
     assert!(replay(RECORDED) > 500);
+    assert!(replay(RECORDED_OUTBOX) > 100);
 }
 
 #[test]
 fn every_class_has_recorded_cases() {
     for class in crate::register(Plugins::default()).classes() {
         let (_, name) = class.name.split_once("transforms.").unwrap();
-        assert!(RECORDED.contains(&format!("\nvalid {name}")), "{name}");
+        let is_recorded =
+            [RECORDED, RECORDED_OUTBOX].iter().any(|cases| cases.contains(&format!("\nvalid {name}")));
+        let lacks_original = class.name.starts_with("io.confluent.") || name == "UnwrapFromEnvelope";
+        assert!(is_recorded || lacks_original, "{name}");
     }
 }
 
@@ -134,6 +154,6 @@ fn every_class_has_recorded_cases() {
 fn fresh_transform_cases_have_javas_results() {
     let file = std::env::var("KLAMM_TEST_TRANSFORM_CASES").expect("KLAMM_TEST_TRANSFORM_CASES is set");
     let count = replay(&std::fs::read_to_string(file).unwrap());
-    println!("{count} results are equal");
+    println!("{count} results are equal, or differ on purpose");
     assert!(count > 0);
 }
