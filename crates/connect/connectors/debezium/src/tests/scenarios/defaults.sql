@@ -20,7 +20,7 @@ CREATE TABLE defaults (id serial PRIMARY KEY, big bigserial, counted int GENERAT
   span interval DEFAULT '1 day 2 hours', made interval DEFAULT make_interval(1), one bit DEFAULT B'1',
   several bit(3) DEFAULT B'101', some_bits varbit(8) DEFAULT B'11', mood mood NOT NULL DEFAULT 'happy',
   size other."Size" DEFAULT 'm', score score, own_score score DEFAULT 4, list int[] DEFAULT '{1}', blob bytea DEFAULT '\x01',
-  amount money DEFAULT 1);
+  amount money DEFAULT 1, doubled int GENERATED ALWAYS AS (negative * 2) STORED);
 INSERT INTO defaults DEFAULT VALUES;
 -- step
 INSERT INTO defaults (flag, day) VALUES (NULL, NULL);
