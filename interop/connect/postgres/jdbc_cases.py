@@ -41,6 +41,9 @@ DECIMAL = logical("Decimal", "bytes", parameters={"scale": "2"})
 # 2020-07-01 23:30:00.123 and 2020-01-01 00:00:00 in UTC.
 SUMMER, WINTER = 1_593_646_200_123, 1_577_836_800_000
 CREATE = {"auto.create": "true"}
+# What Aiven's sink always does.
+DEFAULTS = {**CREATE, "replace.null.with.default": "true"}
+ROUNDS = {"klamm.allow.rounding": "true"}
 BY_KEY = {**CREATE, "insert.mode": "upsert", "pk.mode": "record_key"}
 
 
@@ -50,7 +53,8 @@ def change(key: int, text: str | None, **more: tuple[Json, object]) -> Record:
 
 def times(zone: str) -> Case:
     schemas = {"d": {**DATE, "default": 1}, "t": {**TIME, "default": 1}, "ts": {**TIMESTAMP, "default": 1}}
-    return Case({**CREATE, "db.timezone": zone}, columns((18_444, 84_600_123, SUMMER), (18_262, 0, WINTER), **schemas))
+    return Case({**CREATE, "db.timezone": zone, "date.timezone": "DB_TIMEZONE"},
+                columns((18_444, 84_600_123, SUMMER), (18_262, 0, WINTER), **schemas))
 
 
 ITEMS = [(row(k=(ID, n % 3), a=(TEXT, "x")), row(id=(ID, n % 2), Name=(TEXT, f"n{n}"), n=(INT, n))) for n in range(4)]
@@ -65,21 +69,23 @@ CASES = {
     "old_dates": Case(CREATE, columns((-719_162, -62_135_596_800_000), (-141_427, -12_219_292_800_000), d=DATE, ts=TIMESTAMP)),
     "arrays": Case(CREATE, columns(([1], [2], [3], [0.5], [0.1], [True], ["a\"\\", "NULL", None]), [[]] * 7, [None] * 7, **{
         kind: of("array", items=of(kind)) for kind in ("int8", "int32", "int64", "float", "double", "boolean", "string")})),
-    "defaults": Case(CREATE, columns([None] * 7, (1, 2.5, "b", "AQ==", 2, 2, 2), i=of("int32", default=7), f=of("double", default=1.5),
+    "defaults": Case(DEFAULTS, columns([None] * 7, (1, 2.5, "b", "AQ==", 2, 2, 2), i=of("int32", default=7), f=of("double", default=1.5),
                                      s=of("string", default="a"), n={**DECIMAL, "default": "BNI="}, d={**DATE, "default": 1},
                                      t={**TIME, "default": 1}, ts={**TIMESTAMP, "default": 1}), hands_over=True),
-    "other_defaults": Case(CREATE, columns([None] * 3, b=of("boolean", default=True), s=of("string", default="it's"),
+    "other_defaults": Case(DEFAULTS, columns([None] * 3, b=of("boolean", default=True), s=of("string", default="it's"),
                                            y=of("bytes", default="AQ=="))),
     "nested": Case(CREATE, columns(({"a": 1}, {"k": 2}), s=of("struct", fields=[{**INT, "field": "a"}]), m=of("map", keys=TEXT, values=INT))),
     "zone_east": times("Asia/Kolkata"),
     "zone_west": times("America/New_York"),
     "zone_offset": times("GMT+08:00"),
-    "zone_columns": Case({"db.timezone": "Europe/Vienna"}, columns([SUMMER] * 3 + [0], a=TIMESTAMP, b=TIMESTAMP, c=TIMESTAMP, d=TIME),
+    "zone_columns": Case({**ROUNDS, "db.timezone": "Europe/Vienna"},
+                         columns([SUMMER] * 3 + [0], a=TIMESTAMP, b=TIMESTAMP, c=TIMESTAMP, d=TIME),
                          "CREATE TABLE t (a timestamptz, b timestamp(0), c date, d time)"),
     "casts": Case({}, columns((5, 5, True, "AfQ=", "AfQ=", '{"a": 1}', "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11", "ab", 18_444),
                               a=INT, b=INT, c=of("boolean"), d=DECIMAL, e=DECIMAL, f=TEXT, g=TEXT, h=TEXT, i=DATE),
                   "CREATE TABLE t (a text, b numeric(5,1), c text, d int, e float8, f jsonb, g uuid, h char(3), i timestamp, z int DEFAULT 9)"),
-    "float_casts": Case({}, columns((0.1, 2.5, 0.1 + 0.2, 1e20), (1.5, 3.5, 1.0, 1.0), a=of("float"), b=of("double"), c=of("double"), d=of("double")),
+    "float_casts": Case(ROUNDS,
+                        columns((0.1, 2.5, 0.1 + 0.2, 1e20), (1.5, 3.5, 1.0, 1.0), a=of("float"), b=of("double"), c=of("double"), d=of("double")),
                         "CREATE TABLE t (a float8, b int, c numeric, d text)"),
     "too_long": Case({}, columns(["abcd"], v=TEXT), "CREATE TABLE t (v varchar(3))"),
     "multi": Case({**CREATE, "insert.mode": "multi"}, ITEMS),
@@ -120,6 +126,8 @@ DIFFERENT = {
                        r"""(t,it's,"\\x01")"""],
     "nested": ["t_nested: s jsonb, m jsonb", '("{""a"": 1}","{""k"": 2}")'],
     "recreated": ["t_recreated: v text, id integer NOT NULL, PRIMARY KEY (id)", "(b,1)", "(c,2)"],
+    "float_casts": ["t: a double precision, b integer, c numeric, d text", "(0.10000000149011612,2,0.30000000000000004,1e+20)",
+                    "(1.5,4,1,1)"],
     "tombstone": ["FAILED"],
     "evolve_three": ["t_evolve_three: v text, id integer NOT NULL, z integer, y integer, x integer, PRIMARY KEY (id)", "(a,1,,,)",
                      "(b,2,1,2,3)"],

@@ -7,6 +7,10 @@ use klamm_connect_api::{Failure, FailureKind};
 use klamm_transport::HandshakeFault;
 use postgres_protocol::message::backend::ErrorFields;
 
+/// How the names of the server's source files begin that report a malformed value as an error of SQL's syntax.
+const VALUE_PARSERS: [&str; 7] =
+    ["hstore", "jsonpath", "ltree", "ltxtquery", "segscan", "tsquery", "tsvector"];
+
 /// Why a call has failed. Only after a [`ServerError`] that does not end the session can the connection be used again.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Error {
@@ -28,6 +32,8 @@ pub struct ServerError {
     pub hint: Option<String>,
     /// The server's function that has reported it. Unlike the message, it is not translated.
     pub routine: String,
+    /// The source file of that function.
+    pub file: String,
     /// The severity is FATAL or PANIC.
     pub ends_session: bool,
 }
@@ -45,6 +51,7 @@ impl ServerError {
                 b'M' => error.message = text,
                 b'D' => error.detail = Some(text),
                 b'R' => error.routine = text,
+                b'F' => error.file = text,
                 b'H' => error.hint = Some(text),
                 _ => {}
             }
@@ -66,7 +73,13 @@ impl ServerError {
     }
 
     fn kind(&self) -> FailureKind {
+        let is_from_value = VALUE_PARSERS.iter().any(|name| self.file.starts_with(name));
+        // A synchronised slot can be read once its standby is promoted. The function's other errors with this
+        // SQLSTATE are permanent, and have no hint.
+        let awaits_promotion = self.routine == "CreateDecodingContext" && self.hint.is_some();
         match (self.code.get(..2).unwrap_or_default(), self.code.as_str()) {
+            (_, "42601" | "42622" | "XX000") if is_from_value && !self.ends_session => FailureKind::BadRecord,
+            (_, "55000") if awaits_promotion => FailureKind::Transient,
             // Invalid values, violated constraints and check options, and values that are too large or too deep.
             ("22" | "23" | "44", _) | (_, "54000" | "54001") if !self.ends_session => FailureKind::BadRecord,
             // Connections, deadlocks, resources, shutdowns and timeouts, and the server's system.
@@ -186,6 +199,18 @@ mod tests {
             ("_bt_check_third_page", FailureKind::BadRecord),
         ] {
             assert_eq!(response(&format!("SERROR\0C54000\0R{routine}\0\0")).kind(), kind, "{routine}");
+        }
+    }
+
+    #[test]
+    fn errors_with_one_sqlstate_are_told_apart_by_their_origin() {
+        for (fields, kind) in [
+            ("C42601\0Fltree_io.c", FailureKind::BadRecord),
+            ("C42601\0Fscan.l", FailureKind::Fatal),
+            ("C55000\0RCreateDecodingContext\0HUse another.", FailureKind::Transient),
+            ("C55000\0RCreateDecodingContext", FailureKind::Fatal),
+        ] {
+            assert_eq!(response(&format!("SERROR\0{fields}\0\0")).kind(), kind, "{fields}");
         }
     }
 

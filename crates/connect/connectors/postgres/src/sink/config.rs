@@ -4,11 +4,12 @@ use std::rc::Rc;
 
 use klamm_connect_api::{Problem, Setting, Settings};
 
+use super::format::Encoding;
 use super::names::Names;
 use super::placeholder::Placeholders;
 use super::settings::{
     BATCH_SIZE, CREATES, DEBEZIUM_TYPES, DELETES, EVOLVES, INSERT_MODE, OFFSETS_TABLE, PK_FIELDS, PK_MODE,
-    PLACEHOLDER, TRIMS_LOG, USES_DEFAULTS, WHITELIST,
+    PLACEHOLDER, ROUNDS, TRIMS_LOG, USES_DEFAULTS, WHITELIST,
 };
 use super::zone::Zone;
 
@@ -33,7 +34,36 @@ pub enum KeyMode {
     RecordValue,
 }
 
+/// The connector's class, which decides how settings are named in messages.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Class {
+    /// Confluent's or Aiven's.
+    Jdbc,
+    /// The topic of each record that reaches the writer is the quoted name of its table.
+    Debezium,
+}
+
+impl Class {
+    /// What precedes `.mode` and `.fields` in the settings of the key.
+    pub fn key_prefix(self) -> &'static str {
+        if self == Class::Debezium { "primary.key" } else { "pk" }
+    }
+
+    pub fn setting_to_create(self) -> &'static str {
+        if self == Class::Debezium { "schema.evolution=basic" } else { "auto.create=true" }
+    }
+
+    pub fn setting_to_evolve(self) -> &'static str {
+        if self == Class::Debezium { "schema.evolution=basic" } else { "auto.evolve=true" }
+    }
+}
+
 pub struct Config {
+    pub class: Class,
+    /// How the source has written bytes; `None` if it has not turned them into texts.
+    pub encoding: Option<Encoding>,
+    /// `klamm.allow.rounding`.
+    pub rounds: bool,
     /// The action for records with a value, from `insert.mode`.
     pub action: Action,
     pub key_mode: KeyMode,
@@ -67,6 +97,9 @@ impl Config {
         let list = |setting: &Setting| settings.list(setting).into_iter().map(str::to_owned).collect();
         let names = Names::new(settings)?;
         let config = Config {
+            class: Class::Jdbc,
+            encoding: None,
+            rounds: settings.flag(&ROUNDS),
             action: action(settings),
             key_mode: key_mode(settings),
             key_fields: list(&PK_FIELDS),

@@ -31,8 +31,9 @@ pub fn change(
         return alter(table, &missing, config).map(Some);
     }
     Err(Failure::fatal(format!(
-        "the table {table} has no column {:?}; add it, or set auto.evolve=true or fields.whitelist",
-        first.name
+        "the table {table} has no column {:?}; add it, or set {}",
+        first.name,
+        config.class.setting_to_evolve()
     )))
 }
 
@@ -43,7 +44,8 @@ fn create(
     config: &Config,
 ) -> Result<String, Failure> {
     if !config.creates || fields.iter().any(|field| field.schema.is_none()) {
-        let remedy = "create it, or set auto.create=true and use records with schemas";
+        let remedy =
+            format!("create it, or set {} and use records with schemas", config.class.setting_to_create());
         return Err(Failure::fatal(format!("the table {table} does not exist; {remedy}")));
     }
     // The columns have the order of the JDBC sinks: Kafka's coordinates, the fields of the value, and the
@@ -86,6 +88,15 @@ fn alter(table: &str, missing: &[&SelectedField], config: &Config) -> Result<Str
     Ok(format!("ALTER TABLE {table} {}", additions.join(", ")))
 }
 
+/// The warning for a column that a table has got for a field with a default.
+pub fn default_warning(table: &str, column: &str) -> String {
+    format!(
+        "The table {table} has the new column {}. Its earlier rows differ from their source if the default there \
+         is an expression, such as now(); copy them again with `klamm connector snapshot`",
+        quote_identifier(column)
+    )
+}
+
 fn is_required(field: &SelectedField, schema: &Schema) -> bool {
     field.is_key || !schema.is_optional
 }
@@ -94,9 +105,7 @@ fn is_required(field: &SelectedField, schema: &Schema) -> bool {
 fn definition(table: &str, field: &SelectedField, config: &Config) -> Result<String, Failure> {
     let name = quote_identifier(&field.name);
     let Some(schema) = &field.schema else {
-        return Err(Failure::bad_record(format!(
-            "the table {table} has no column {name}; add it, or set fields.whitelist"
-        )));
+        return Err(Failure::bad_record(format!("the table {table} has no column {name}; add it")));
     };
     let column_type = column_type(schema, config.has_debezium_types);
     let Some(default) = &schema.default else {
@@ -109,7 +118,7 @@ fn definition(table: &str, field: &SelectedField, config: &Config) -> Result<Str
 }
 
 /// A field's default in SQL: a number, or else a quoted text.
-fn default_literal(
+pub fn default_literal(
     default: &Value,
     schema: &Schema,
     column_type: &str,

@@ -60,7 +60,7 @@ fn value_fields(shape: &Shape, config: &Config) -> Result<Vec<SelectedField>, Fa
     match shape {
         Shape::Null if config.deletes => Ok(Vec::new()),
         Shape::Null => {
-            Err(Failure::bad_record("the record is a tombstone; set delete.enabled=true, or filter it out"))
+            Err(Failure::bad_record("the record is a tombstone; set delete.enabled=true to delete its row"))
         }
         _ => all_fields(shape, Source::Value).ok_or_else(|| {
             Failure::bad_record("the value is neither a struct nor a JSON object; check value.converter")
@@ -83,13 +83,17 @@ fn key_fields(
     value_fields: &[SelectedField],
     config: &Config,
 ) -> Result<Vec<SelectedField>, Failure> {
+    let prefix = config.class.key_prefix();
     match (&shapes.key, config.key_mode) {
-        (Some(Shape::Null), _) => {
-            Err(Failure::bad_record("the record has no key, but pk.mode is record_key"))
-        }
+        (Some(Shape::Null), _) => Err(Failure::bad_record(format!(
+            "the record has no key, but {prefix}.mode needs one; give its source a key, or write this topic \
+                 with a connector that has {prefix}.mode=none and only adds rows"
+        ))),
         (Some(Shape::Single(schema)), _) => match &config.key_fields[..] {
             [name] => Ok(vec![key_field(name, schema.clone(), Source::WholeKey)]),
-            _ => Err(Failure::bad_record("the key has no fields, so pk.fields must name exactly one column")),
+            _ => Err(Failure::bad_record(format!(
+                "the key has no fields, so {prefix}.fields must name one column"
+            ))),
         },
         (Some(shape), _) => {
             let fields = all_fields(shape, Source::Key).unwrap_or_default();
@@ -118,8 +122,10 @@ fn apply_pk_fields(
     }
     let mut keys = Vec::new();
     for name in &config.key_fields {
-        let Some(field) = fields.iter().find(|field| *field.name == **name) else {
-            return Err(Failure::bad_record(format!("the {part} lacks the field {name} of pk.fields")));
+        let column = config.names.stored(name);
+        let Some(field) = fields.iter().find(|field| config.names.stored(&field.name) == column) else {
+            let prefix = config.class.key_prefix();
+            return Err(Failure::bad_record(format!("the {part} lacks the field {name} of {prefix}.fields")));
         };
         keys.push(as_key(field));
     }

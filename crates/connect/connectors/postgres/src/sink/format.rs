@@ -3,6 +3,18 @@
 
 use klamm_connect_api::{Logical, Schema, Type};
 
+use super::fit::Limit;
+
+/// The name of the schema of a string that is PostgreSQL's own text of a value.
+pub const POSTGRES_TEXT: &str = "klamm.postgresql.Text";
+
+/// How bytes are written as a text.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Encoding {
+    Base64,
+    Hex,
+}
+
 /// What a field's values mean, beyond their type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Meaning {
@@ -18,9 +30,17 @@ pub enum Meaning {
     /// A date or timestamp in ISO 8601, whose year may have a sign.
     IsoMoment,
     VariableDecimal,
-    /// This number of bits, with the lowest byte first.
+    /// This number of bits, with the lowest byte first; 0 if the number is unknown.
     Bits(usize),
     Point,
+    /// Another geometric type, or one of PostGIS.
+    Figure,
+    SparseVector,
+    /// A text that contains JSON.
+    Json,
+    /// Bytes, or a text that encodes them. For other columns than `bytea`, they are the text of a type that
+    /// the source does not know.
+    Binary(Option<Encoding>),
 }
 
 /// The types of columns that need texts of their own.
@@ -31,7 +51,16 @@ pub enum Target {
     Json,
     Bytes,
     Bit,
+    VaryingBit,
+    Numeric,
     Point,
+    Box,
+    /// The other geometric types of PostgreSQL.
+    Figure,
+    Postgis,
+    /// The dense vectors of pgvector, whose text is a JSON array.
+    Vector,
+    SparseVector,
     Hstore,
     Other,
 }
@@ -42,6 +71,8 @@ pub struct Format {
     pub meaning: Meaning,
     pub target: Target,
     pub is_array: bool,
+    /// `None` if the column rounds no value, or may do so.
+    pub limit: Option<Limit>,
 }
 
 // The number of digits after the seconds in each unit.
@@ -69,7 +100,7 @@ const DEBEZIUM: [(&str, Meaning, &str); 20] = [
     ("time.IsoTime", Meaning::Plain, "time"),
     ("time.IsoTimestamp", Meaning::IsoMoment, "timestamp"),
     ("data.Uuid", Meaning::Plain, "uuid"),
-    ("data.Json", Meaning::Plain, "jsonb"),
+    ("data.Json", Meaning::Json, "jsonb"),
     ("data.Bits", Meaning::Bits(0), "bytea"),
     ("data.VariableScaleDecimal", Meaning::VariableDecimal, "decimal"),
     ("data.geometry.Point", Meaning::Point, "point"),
@@ -79,21 +110,29 @@ impl Format {
     /// `column_type` is a name without a length, as PostgreSQL's `format_type` or [`column_type`] returns it.
     pub fn new(schema: Option<&Schema>, column_type: &str) -> Format {
         let first_word = column_type.split([' ', '[']).next().unwrap_or_default();
-        let target = match first_word {
+        // The type of an extension may have the name of its schema before it.
+        let target = match first_word.rsplit('.').next().unwrap_or_default() {
             "date" | "time" | "timetz" | "timestamp" | "timestamptz" | "interval" => Target::Temporal,
             "smallint" | "integer" | "bigint" => Target::Integer,
             "json" | "jsonb" => Target::Json,
             "bytea" => Target::Bytes,
             "\"bit\"" => Target::Bit,
             "point" => Target::Point,
-            // The type of an extension may have the name of its schema before it.
-            name if name.rsplit('.').next() == Some("hstore") => Target::Hstore,
+            "bit" => Target::VaryingBit,
+            "numeric" => Target::Numeric,
+            "box" => Target::Box,
+            "lseg" | "path" | "polygon" | "circle" | "line" => Target::Figure,
+            "geometry" | "geography" => Target::Postgis,
+            "vector" | "halfvec" => Target::Vector,
+            "sparsevec" => Target::SparseVector,
+            "hstore" => Target::Hstore,
             _ => Target::Other,
         };
         Format {
             meaning: schema.map_or(Meaning::Unknown, meaning),
             target,
             is_array: column_type.ends_with("[]"),
+            limit: None,
         }
     }
 }
@@ -106,7 +145,7 @@ pub fn is_local(column_type: &str) -> bool {
 
 /// The meaning and the column type of a schema that is one of Debezium's logical types.
 fn debezium_type(schema: &Schema) -> Option<(Meaning, &'static str)> {
-    let name = schema.name.as_deref()?.strip_prefix("io.debezium.")?;
+    let name = debezium_name(schema)?;
     let (_, meaning, column_type) = DEBEZIUM.iter().find(|(known, ..)| *known == name)?;
     Some((*meaning, *column_type))
 }
@@ -120,12 +159,41 @@ fn meaning(schema: &Schema) -> Meaning {
             let length = schema.parameter("length").and_then(|length| length.parse::<usize>().ok());
             match length {
                 Some(length) if length <= BITS_MAX => Meaning::Bits(length),
-                _ => Meaning::Plain,
+                _ => Meaning::Bits(0),
             }
         }
         Some((meaning, _)) => meaning,
-        None => Meaning::Plain,
+        None => match debezium_name(schema) {
+            Some("data.SparseDoubleVector") => Meaning::SparseVector,
+            Some(name) if name.starts_with("data.geometry.") => Meaning::Figure,
+            _ => Meaning::Plain,
+        },
     }
+}
+
+/// The name of one of Debezium's logical types, without its prefix.
+pub fn debezium_name(schema: &Schema) -> Option<&str> {
+    schema.name.as_deref()?.strip_prefix("io.debezium.")
+}
+
+/// The schema of an array's elements, or the schema itself.
+pub fn element(schema: &Schema) -> &Schema {
+    if let Type::Array(inner) = &schema.kind { element(inner) } else { schema }
+}
+
+/// The type of the source's column in lower case, if `column.propagate.source.type` has added it. The name of
+/// an array begins with `_`.
+pub fn source_type(schema: &Schema) -> Option<String> {
+    let base = schema.parameter("__klamm.source.column.base.type");
+    base.or(schema.parameter("__debezium.source.column.type")).map(str::to_ascii_lowercase)
+}
+
+/// Whether Debezium writes the values of this type of PostgreSQL as plain strings, whatever
+/// `binary.handling.mode` is.
+pub fn is_plain_string(name: &str) -> bool {
+    const NAMES: &str = "text varchar bpchar char name citext isbn inet cidr macaddr macaddr8 numeric money \
+                         int4range int8range numrange tsrange tstzrange daterange";
+    NAMES.split(' ').any(|known| known == name)
 }
 
 /// The type of a new column.

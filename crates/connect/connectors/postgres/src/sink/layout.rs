@@ -7,11 +7,14 @@ use std::sync::Arc;
 use klamm_connect_api::{Logical, Schema, Type, Value};
 
 use super::catalog::Columns;
-use super::config::{Action, Config};
+use super::config::{Action, Class, Config};
 use super::fields::{SelectedField, Source};
-use super::format::{Format, Meaning, Target, is_local};
+use super::fit::Limit;
+use super::format::{
+    Format, Meaning, POSTGRES_TEXT, Target, element, is_local, is_plain_string, source_type,
+};
 use super::shape::{RecordShape, Shape};
-use super::sql::{Column, statement};
+use super::sql::{Column, lookup, statement};
 use super::zone::Zone;
 use crate::connection::quote_identifier;
 
@@ -38,6 +41,10 @@ pub struct Layout {
     pub bindings: Vec<Binding>,
     pub key_count: usize,
     pub sql: String,
+    /// See [`lookup`].
+    pub lookup: String,
+    /// Whether the table has a NOT NULL column without a default that gets no value.
+    pub lacks_required: bool,
     /// The columns that are left out because their fields hold the placeholder. The list is emptied when a
     /// warning names them, so that each layout warns only once.
     unavailable: Cell<Vec<Arc<str>>>,
@@ -52,7 +59,7 @@ impl Layout {
         fields: &[SelectedField],
         config: &Config,
     ) -> Option<Layout> {
-        let mut bindings = Vec::new();
+        let mut bindings: Vec<Binding> = Vec::new();
         let mut sql_columns = Vec::new();
         let mut unavailable = Vec::new();
         for field in fields {
@@ -64,7 +71,8 @@ impl Layout {
             bindings.push(binding);
             sql_columns.push(column);
         }
-        let lacks_required = columns.required().any(|name| fields.iter().all(|field| *field.name != *name));
+        let lacks_required =
+            columns.required().any(|name| bindings.iter().all(|binding| *binding.name != *name));
         let lacks_unchanged = bindings.len() < fields.len();
         let action = match (&shapes.value, config.action) {
             (Shape::Null, _) => Action::Delete,
@@ -86,6 +94,8 @@ impl Layout {
             bindings,
             key_count,
             sql,
+            lookup: lookup(table, &sql_columns[..key_count]),
+            lacks_required,
             unavailable: Cell::new(unavailable),
         })
     }
@@ -102,8 +112,9 @@ impl Layout {
             return None;
         }
         Some(format!(
-            "New rows of {} lack the values of {columns:?}, because their records have Debezium's placeholder there, as \
-             after a change of the key; set REPLICA IDENTITY FULL for the source's table",
+            "New rows of {} lack the values of {columns:?}, because their records have Debezium's placeholder there. \
+             Unless a snapshot is running, copy the table again with `klamm connector snapshot`; REPLICA IDENTITY \
+             FULL for the source's table prevents this",
             self.table
         ))
     }
@@ -132,18 +143,31 @@ fn holds_placeholder(field: &SelectedField, shapes: &RecordShape) -> bool {
 fn bind(field: &SelectedField, columns: &Columns, config: &Config) -> (Binding, Column) {
     let schema = field.schema.as_ref();
     let column_type = columns.type_of(&field.name).unwrap_or("text");
-    let format = Format::new(schema, column_type);
+    let existing = columns.get(&field.name);
+    let mut format = Format::new(schema, column_type);
+    if config.class == Class::Debezium && is_binary(schema, format, config) {
+        format.meaning = Meaning::Binary(config.encoding);
+    }
+    let uses_default = config.uses_defaults
+        || (config.class == Class::Jdbc && existing.is_some_and(|column| column.is_not_null));
     let default = match schema {
-        Some(schema) if config.uses_defaults => schema.default.clone().unwrap_or_default(),
+        Some(schema) if uses_default || !schema.is_optional => schema.default.clone().unwrap_or_default(),
         _ => Value::Null,
     };
     let first_cast = schema.and_then(|schema| first_cast(schema, format, column_type));
+    // An amount that was `money` has the digits of its currency, which may be three.
+    let stays_money =
+        column_type == "money" && schema.and_then(source_type).is_some_and(|name| name == "money");
+    if !config.rounds && !stays_money {
+        format.limit = existing.and_then(|column| Limit::of(column, first_cast.is_some()));
+    }
     let column = Column {
         name: quote_identifier(&field.name),
         cast: format!("{}::{column_type}", first_cast.unwrap_or_default()),
         is_generated: columns.is_generated(&field.name),
     };
-    let is_text_field = schema.is_some_and(|schema| matches!(schema.kind, Type::String));
+    let is_text_field =
+        schema.is_some_and(|schema| matches!(schema.kind, Type::String) && !is_integer_text(schema));
     let is_text_column = matches!(column_type, "text" | "character varying");
     // A text such as `01`, or a fraction that is rounded, would be another spelling of an integer.
     let is_plain_integer = format.target == Target::Integer && first_cast.is_none() && !is_text_field;
@@ -154,14 +178,39 @@ fn bind(field: &SelectedField, columns: &Columns, config: &Config) -> (Binding, 
     (binding, column)
 }
 
+/// Whether a field has PostgreSQL's own text of an integer, which has only one spelling.
+fn is_integer_text(schema: &Schema) -> bool {
+    schema.name.as_deref() == Some(POSTGRES_TEXT)
+        && matches!(source_type(schema).as_deref(), Some("int2" | "int4" | "int8"))
+}
+
+/// Whether the source's `binary.handling.mode` has applied to a field.
+fn is_binary(schema: Option<&Schema>, format: Format, config: &Config) -> bool {
+    let is_for_bytes = format.target == Target::Bytes;
+    let Some(schema) = schema else { return is_for_bytes && config.encoding.is_some() };
+    let is_unknown = source_type(schema).is_some_and(|name| !is_plain_string(name.trim_start_matches('_')));
+    let element = element(schema);
+    match element.kind {
+        _ if element.name.is_some() => false,
+        Type::Bytes => true,
+        Type::String => is_for_bytes || (is_unknown && config.encoding.is_some()),
+        _ => false,
+    }
+}
+
 /// The cast to the field's own type, if one must precede that to the column's type. As with JDBC, PostgreSQL
-/// then converts a fraction as a number and not as text, so that 5.00 fits an integer column.
+/// then converts a fraction as a number and not as text, so that 5.00 fits an integer column. A `numeric` column
+/// reads the text of a float, because the conversion would keep only 15 digits.
 fn first_cast(schema: &Schema, format: Format, column_type: &str) -> Option<&'static str> {
     let is_integer = format.target == Target::Integer && !format.is_array;
-    let takes_floats = is_integer
-        || matches!(column_type, "real" | "double precision" | "numeric" | "text" | "character varying");
+    let takes_floats =
+        is_integer || matches!(column_type, "real" | "double precision" | "text" | "character varying");
     let is_decimal = schema.logical() == Some(Logical::Decimal) || format.meaning == Meaning::VariableDecimal;
+    let is_number_text = schema.name.is_none() && source_type(schema).is_some();
+    let is_number = schema.kind != Type::String || is_number_text;
     match schema.kind {
+        // As a text, an amount would be read by the rules of the server's locale.
+        _ if column_type == "money" && is_number => Some("::numeric"),
         Type::Float32 | Type::Float64 if !takes_floats => None,
         Type::Float32 => Some("::real"),
         Type::Float64 => Some("::double precision"),

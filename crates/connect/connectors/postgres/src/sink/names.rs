@@ -61,16 +61,22 @@ impl Names {
 
     /// Quotes each part of a name such as `schema.table`. A part in double quotes may contain dots. Returns
     /// `None` if the name is invalid.
-    pub fn qualified(&self, mut rest: &str) -> Option<String> {
+    pub fn qualified(&self, name: &str) -> Option<String> {
+        Some(self.quoted_parts(name, &|part| part.to_owned())?.join("."))
+    }
+
+    /// The parts of [`Names::qualified`]. `expand` replaces the variables of a part, so dots and quotes in
+    /// their values do not divide the name.
+    pub fn quoted_parts(&self, mut rest: &str, expand: &dyn Fn(&str) -> String) -> Option<Vec<String>> {
         let mut parts = Vec::new();
         while parts.len() < PARTS_MAX {
             let (part, after) = match rest.strip_prefix('"') {
                 Some(quoted) => quoted.split_once('"')?,
                 None => rest.split_at(rest.find('.').unwrap_or(rest.len())),
             };
-            parts.push(quote_identifier(&self.stored(part)?));
+            parts.push(quote_identifier(&self.stored(&expand(part))?));
             if after.is_empty() {
-                return Some(parts.join("."));
+                return Some(parts);
             }
             rest = after.strip_prefix('.')?;
         }

@@ -8,7 +8,8 @@ use super::config::Action;
 use super::fields::Source;
 use super::layout::{Binding, Layout};
 use super::shape::field;
-use super::text::{Unfit, write_element};
+use super::text::{ROUNDED, Unfit, write_element};
+use crate::connection::quote_identifier;
 
 pub struct Row {
     pub layout: Rc<Layout>,
@@ -37,13 +38,11 @@ impl Rows {
         for (column, binding) in layout.bindings.iter().enumerate() {
             // Only an insert does not look its row up by the key.
             let is_required = column < layout.key_count && layout.action != Action::Insert;
-            if let Err(Unfit(reason)) = self.push_element(record, binding, is_required) {
+            if let Err(unfit) = self.push_element(record, binding, is_required) {
                 self.starts.truncate(first_element);
                 self.text.truncate(text_length);
-                return Err(Failure::bad_record(format!(
-                    "the column {:?} of {}: {reason}",
-                    binding.name, layout.table
-                )));
+                let place = format!("the column {} of {}", quote_identifier(&binding.name), layout.table);
+                return Err(failure_of(&unfit).context(place));
             }
         }
         self.rows.push(Row { layout, record: index, first_element });
@@ -104,4 +103,13 @@ impl Rows {
         let end = self.starts.get(first + count).copied().unwrap_or(self.text.len());
         &self.text[start..end]
     }
+}
+
+fn failure_of(unfit: &Unfit) -> Failure {
+    if *unfit != ROUNDED {
+        return Failure::bad_record(unfit.0);
+    }
+    // The column is at fault, so skipping the record would lose a valid row, and usually all later ones.
+    Failure::fatal(unfit.0)
+        .remedy("widen the column's type, or accept changed values with klamm.allow.rounding=true")
 }

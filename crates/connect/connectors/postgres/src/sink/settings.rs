@@ -46,14 +46,14 @@ pub const AIVEN_QUOTES: Setting =
 pub const CREATES: Setting =
     Setting::boolean("auto.create", false).doc("Whether missing tables are created.");
 pub const EVOLVES: Setting = Setting::boolean("auto.evolve", false).doc("Whether missing columns are added.");
-pub const USES_DEFAULTS: Setting = Setting::boolean("replace.null.with.default", true)
-    .doc("Whether the default of a field is written instead of null.");
+pub const USES_DEFAULTS: Setting = Setting::boolean("replace.null.with.default", false)
+    .doc("Whether the default of an optional field replaces null, also in a column that allows NULL.");
 pub const ZONE: Setting = Setting::string("db.timezone")
     .default("UTC")
     .doc("The zone in which Connect's dates, times and timestamps are written to columns without one.");
 pub const DATE_ZONE: Setting = Setting::string("date.timezone")
-    .default("DB_TIMEZONE")
-    .doc("With UTC, db.timezone does not apply to dates.");
+    .default("UTC")
+    .doc("With DB_TIMEZONE, db.timezone also applies to dates, which become the day before west of UTC.");
 pub const TRIMS_LOG: Setting = Setting::boolean("trim.sensitive.log", false)
     .doc("Whether the error of a refused row has only the SQLSTATE, because PostgreSQL's message may quote a value.");
 pub const OFFSETS_TABLE: Setting = Setting::string("klamm.offsets.table").doc(
@@ -65,8 +65,10 @@ pub const DEBEZIUM_TYPES: Setting = Setting::boolean("klamm.debezium.column.type
 pub const PLACEHOLDER: Setting = Setting::string("klamm.unavailable.value.placeholder")
     .default("__debezium_unavailable_value")
     .doc("Debezium's text for an unchanged value, which is not written. If it is empty, all values are written.");
+pub const ROUNDS: Setting = Setting::boolean("klamm.allow.rounding", false)
+    .doc("Whether a value may be rounded or cut to fit its column. Otherwise it stops the task.");
 
-const RETRIES: &str = "the worker restarts the task after a transient failure, without a limit";
+pub const RETRIES: &str = "the worker restarts the task after a transient failure, without a limit";
 const ATTEMPTS: Setting = Setting::int("connection.attempts").default("3").no_effect(RETRIES);
 const BACKOFF: Setting = Setting::long("connection.backoff.ms").default("10000").no_effect(RETRIES);
 
@@ -96,6 +98,7 @@ pub const TABLE: &[Setting] = &[
     OFFSETS_TABLE,
     DEBEZIUM_TYPES,
     PLACEHOLDER,
+    ROUNDS,
     ATTEMPTS,
     BACKOFF,
     Setting::int("max.retries").default("10").no_effect(RETRIES),

@@ -39,6 +39,12 @@ pub fn statement(action: Action, table: &str, columns: &[Column], key_count: usi
     }
 }
 
+/// What follows `SELECT` and its columns in a query for the rows with the keys in the parameters.
+pub fn lookup(table: &str, keys: &[Column]) -> String {
+    let rows = parameter_rows(Action::Delete, keys, keys.len());
+    format!("FROM {table} t, {rows} WHERE {}", same_key_condition(keys))
+}
+
 /// The subquery `r`, which turns the arrays of the parameters into rows with the types of the columns.
 fn parameter_rows(action: Action, columns: &[Column], key_count: usize) -> String {
     let mut values = Vec::new();

@@ -4,10 +4,10 @@ use std::collections::HashMap;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use klamm_connect_api::{Failure, Record};
+use klamm_connect_api::{Context, Failure, Record};
 
 use super::catalog::{Columns, define};
-use super::config::Config;
+use super::config::{Class, Config};
 use super::ddl;
 use super::fields::select;
 use super::layout::Layout;
@@ -42,8 +42,12 @@ impl Tables {
         record: &Record,
         config: &Config,
         connection: &mut Connection,
+        context: &Context,
     ) -> Result<Option<Rc<Layout>>, Failure> {
-        let name = config.names.table(&record.topic)?;
+        let name = match config.class {
+            Class::Jdbc => config.names.table(&record.topic)?,
+            Class::Debezium => record.topic.to_string(),
+        };
         let shapes = RecordShape::new(record, config);
         let fields = select(&shapes, config)?;
         let table = self.0.entry(record.topic.clone()).or_default();
@@ -64,6 +68,12 @@ impl Tables {
             define(connection, &sql)
                 .await
                 .map_err(|error| Failure::from(error).context(format!("defining {name}")))?;
+            for field in &fields {
+                let is_added = table.columns.table_exists() && table.columns.get(&field.name).is_none();
+                if is_added && field.schema.as_ref().is_some_and(|schema| schema.default.is_some()) {
+                    context.warn(&format!("{name}.{}", field.name), ddl::default_warning(&name, &field.name));
+                }
+            }
             table.columns = Columns::load(connection, &name).await?;
         }
         let layout = Layout::new(shapes, &name, &table.columns, &fields, config).map(Rc::new);

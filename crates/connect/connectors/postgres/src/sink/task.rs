@@ -7,7 +7,7 @@ use klamm_connect_api::{
 
 use super::config::Config;
 use super::offsets::OffsetsTable;
-use super::settings::{PASSWORD, TABLE, URL};
+use super::settings::{INSERT_MODE, OFFSETS_TABLE, PASSWORD, TABLE, URL};
 use super::url;
 use super::writer::Writer;
 use crate::connection::Connection;
@@ -32,6 +32,16 @@ impl Connector for PostgresSink {
             problems.push(problem);
         }
         problems
+    }
+
+    fn warnings(settings: &Settings) -> Vec<Problem> {
+        let inserts = settings.is(&INSERT_MODE, "insert") || settings.is(&INSERT_MODE, "multi");
+        if !inserts || !settings.text(&OFFSETS_TABLE).is_empty() {
+            return Vec::new();
+        }
+        let message = "With insert.mode=insert, the records that are read again after a crash become duplicate rows \
+                       or violate the table's key; klamm.offsets.table=connect_offsets prevents that";
+        vec![Problem::new(&INSERT_MODE, message)]
     }
 
     async fn probe(settings: &Settings, _context: &Context) -> Vec<Problem> {
@@ -69,6 +79,7 @@ impl Connector for PostgresSink {
 impl Sink for PostgresSink {
     /// Each `put` commits its records.
     const FLUSHES_CHEAPLY: bool = true;
+    const WRITES_IN_PUT: bool = true;
 
     async fn assigned(
         &mut self,
@@ -82,10 +93,8 @@ impl Sink for PostgresSink {
     }
 
     async fn put(&mut self, records: Vec<SinkRecord>) -> Result<(), Failure> {
-        for batch in records.chunks(self.writer.config.batch_size) {
-            self.writer.write(batch).await?;
-        }
-        Ok(())
+        let result = self.writer.write(&records).await;
+        self.writer.end_put(result).await
     }
 }
 

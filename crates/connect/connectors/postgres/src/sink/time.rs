@@ -54,6 +54,12 @@ pub fn write_instant(out: &mut String, ticks: i64, digits: u32) {
 /// Appends a date or timestamp that is given in ISO 8601. PostgreSQL reads no sign before a year, and has no
 /// year 0: the years 0 and -1 are its 1 BC and 2 BC.
 pub fn write_iso(out: &mut String, text: &str) {
+    // Debezium's infinite dates and timestamps are beyond PostgreSQL's range.
+    let text = match text.get(..11) {
+        Some("+5877611-06" | "+292278994-" | "+999999999-") => "infinity",
+        Some("-5877611-06" | "-292275055-" | "-292275054-" | "-999999999-") => "-infinity",
+        _ => text,
+    };
     let unsigned = text.strip_prefix(['+', '-']).unwrap_or(text);
     let is_bc = text.starts_with('-') || text.starts_with("0000-");
     if !is_bc {

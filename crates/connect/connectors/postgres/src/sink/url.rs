@@ -10,8 +10,18 @@ use crate::connection::{Options, Password, SslMode};
 
 const DEFAULT_PORT: u16 = 5432;
 const MALFORMED: &str = "expected jdbc:postgresql://host:port/database?name=value, with one host";
-/// Parameters that tune the JDBC driver and change no row. Texts are always converted to the column's type.
-const WITHOUT_EFFECT: [&str; 9] = [
+/// Parameters that change no row: those that tune the JDBC driver, and those of MySQL's driver, which
+/// PostgreSQL's ignores. Texts are always converted to the column's type.
+const WITHOUT_EFFECT: &[&str] = &[
+    "allowPublicKeyRetrieval",
+    "autoReconnect",
+    "autosave",
+    "characterEncoding",
+    "preferQueryMode",
+    "preparedStatementCacheSizeMiB",
+    "rewriteBatchedStatements",
+    "serverTimezone",
+    "useUnicode",
     "assumeMinServerVersion",
     "binaryTransfer",
     "defaultRowFetchSize",
@@ -38,7 +48,8 @@ pub fn options(settings: &Settings) -> Result<Options, Problem> {
         parameters.remove(&setting.name[DRIVER.name.len()..]);
     }
     for value in parameters.values_mut() {
-        *value = value.trim().to_owned();
+        // As in Java, other spaces than those of ASCII stay: they can be part of a password.
+        *value = value.trim_matches(|character| character <= ' ').to_owned();
     }
     parameters.extend(url_parameters);
     // The parameters are applied in the order of their names. So `sslmode` overrides `ssl`, and `sslfactory`
@@ -48,7 +59,9 @@ pub fn options(settings: &Settings) -> Result<Options, Problem> {
             .map_err(|reason| invalid(format!("the parameter {name} {reason}")))?;
     }
     if options.user.is_empty() {
-        return Err(invalid("no user is given; set connection.user".into()));
+        return Err(invalid(
+            "no user is given; set connection.user, or connection.username for Debezium's sink".into(),
+        ));
     }
     options.parameters.push(("TimeZone".into(), "UTC".into()));
     Ok(options)
@@ -104,6 +117,10 @@ fn apply(options: &mut Options, name: &str, value: &str) -> Result<(), &'static 
         }
         "socketTimeout" => options.timeout = seconds(value, options.timeout)?,
         "tcpKeepAlive" => options.keepalive = flag(value)?,
+        // A standby refuses writes, which is a transient failure.
+        "targetServerType" if matches!(value, "any" | "primary" | "master" | "preferPrimary") => {}
+        "channelBinding" | "gssEncMode" if matches!(value, "disable" | "allow" | "prefer") => {}
+        "useSSL" if value.eq_ignore_ascii_case("false") => {}
         _ if WITHOUT_EFFECT.contains(&name) => {}
         _ => return apply_ssl(options, name, value),
     }
@@ -133,7 +150,11 @@ fn apply_ssl(options: &mut Options, name: &str, value: &str) -> Result<(), &'sta
         ("sslcert", _) => ssl.certificate = Some(value.into()),
         ("sslkey", _) => ssl.key = Some(value.into()),
         ("sslpassword", _) => ssl.key_password = Some(Password::new(value)),
-        _ => return Err("is not supported by Klamm; remove it"),
+        _ => {
+            return Err(
+                "is not supported by Klamm; if it protects the connection, use sslmode=verify-full instead",
+            );
+        }
     }
     Ok(())
 }
@@ -183,6 +204,14 @@ mod tests {
             parse("jdbc:postgresql:d?sslmode=verify-ca&ssl=true").unwrap().ssl.mode,
             SslMode::VerifyCa
         );
+    }
+
+    #[test]
+    fn a_password_keeps_spaces_outside_ascii() {
+        let pairs =
+            [("connection.url", "jdbc:postgresql:d?user=a"), ("connection.password", " \u{a0}x\u{3000}\n")];
+        let options = options(&Settings::of(TABLE, &pairs).unwrap()).unwrap();
+        assert_eq!(options.password, Some(Password::new("\u{a0}x\u{3000}")));
     }
 
     #[test]

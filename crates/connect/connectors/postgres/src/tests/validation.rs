@@ -2,7 +2,7 @@
 
 use klamm_connect_api::{Connector, Settings};
 
-use crate::PostgresSink;
+use crate::{DebeziumSink, PostgresSink};
 
 fn problems(pairs: &[(&str, &str)]) -> Vec<String> {
     let base = [("connection.url", "jdbc:postgresql://127.0.0.1/shop"), ("connection.user", "ann")];
@@ -33,8 +33,23 @@ fn a_problem_names_its_setting() {
         (&[("dialect.name", "MySqlDatabaseDialect")], "dialect.name"),
         (&[("topics.to.tables.mapping", "a")], "topics.to.tables.mapping"),
         (&[("klamm.offsets.table", "a..b")], "klamm.offsets.table"),
-        (&[("connection.targetServerType", "primary")], "connection.url"),
+        (&[("connection.targetServerType", "secondary")], "connection.url"),
     ] {
         assert_eq!(problems(pairs), [name]);
+    }
+}
+
+#[test]
+fn a_problem_of_debeziums_sink_has_its_own_name_of_the_setting() {
+    let base = [("connection.url", "jdbc:postgresql://127.0.0.1/shop"), ("connection.username", "ann")];
+    for (pair, expected) in [
+        (("connection.pool.max_size", "5"), None),
+        (("table.name.format", "${source.schema}.${source.table}"), None),
+        (("insert.mode", "upsert"), Some("primary.key.mode")),
+        (("database.time_zone", "Europe/Atlantis"), Some("database.time_zone")),
+        (("collection.name.format", "${table}"), Some("collection.name.format")),
+    ] {
+        let settings = Settings::of(DebeziumSink::SETTINGS, &[base[0], base[1], pair]).unwrap();
+        assert_eq!(DebeziumSink::check(&settings).first().map(|it| it.name.as_str()), expected);
     }
 }

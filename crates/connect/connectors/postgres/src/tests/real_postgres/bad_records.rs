@@ -113,3 +113,24 @@ async fn a_trimmed_error_does_not_quote_the_value() {
         assert!(message.contains("22P02") && message.contains("private") == is_quoted, "{message}");
     }
 }
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn a_violated_deferred_constraint_spares_a_row_that_refers_to_a_later_one() {
+    let sql = "CREATE TABLE t (id int UNIQUE, parent int REFERENCES t (id) DEFERRABLE INITIALLY DEFERRED)";
+    let mut database = Database::new("forward", sql).await;
+    database.host.skips_bad_records.set(true);
+    database.write(&[], vec![json("parent", 1), json("parent", 9), json("id", 1)]).await.unwrap();
+    assert_eq!(database.rejected(), [1]);
+    assert_eq!(database.rows("SELECT * FROM t ORDER BY id").await, ["1|NULL", "NULL|1"]);
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn a_value_is_neither_rounded_nor_skipped() {
+    let mut database = Database::new("rounding", "CREATE TABLE t (v numeric(5, 1))").await;
+    database.host.skips_bad_records.set(true);
+    assert_eq!(database.write(&[], vec![json("v", "1.25")]).await.unwrap_err().kind, FailureKind::Fatal);
+    database.write(&[("klamm.allow.rounding", "true")], vec![json("v", "1.25")]).await.unwrap();
+    assert_eq!(database.rows("SELECT * FROM t").await, ["1.3"]);
+}

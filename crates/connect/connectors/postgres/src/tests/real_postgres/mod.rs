@@ -2,9 +2,10 @@
 //!
 //! - `database`: a database for each test
 //! - `logins`, `protocol`: the connection
-//! - `modes`, `tables`, `types`, `bad_records`, `exactly_once`: the sink
+//! - `modes`, `tables`, `types`, `bad_records`, `exactly_once`: the sink; `changes`: Debezium's sink
 
 mod bad_records;
+mod changes;
 mod database;
 mod exactly_once;
 mod logins;

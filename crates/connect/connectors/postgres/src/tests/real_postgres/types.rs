@@ -197,7 +197,7 @@ async fn json_needs_no_schema() {
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL"]
-async fn null_becomes_the_default_unless_that_is_disabled() {
+async fn null_becomes_the_default_only_if_that_is_enabled() {
     let mut database = Database::new("defaults", "CREATE TABLE t (a int)").await;
     for replaces in ["true", "false"] {
         let value = row(vec![("a", optional(Type::Int32).with_default(3.into()), Value::Null)]);

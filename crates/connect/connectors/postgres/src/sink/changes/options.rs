@@ -1,0 +1,165 @@
+//! The values of the settings. Those for the connection and the writer are translated into the settings of the
+//! other JDBC sinks.
+
+use klamm_connect_api::{Problem, Properties, Setting, Settings};
+
+use super::routing::Routing;
+use super::settings::{
+    ALLOWS_MISSING, BINARY_MODE, DELETES, DRIVER, DROPS, EVOLUTION, EXCLUDED, FORMAT, INCLUDED, INSERT_MODE,
+    KEY_FIELDS, KEY_MODE, OLD_FORMAT, OLD_ZONE, POSTGIS_SCHEMA, QUOTES, SHARED, STATE_TABLE, TRUNCATES, USER,
+    ZONE,
+};
+use crate::sink::config::{Class, Config};
+use crate::sink::format::Encoding;
+use crate::sink::names::Names;
+use crate::sink::settings as jdbc;
+
+/// What replaces the key of each record.
+#[derive(Clone, Copy)]
+pub enum KeyReplacement {
+    Coordinates,
+    Headers,
+}
+
+pub struct Options {
+    pub routing: Routing,
+    pub key_replacement: Option<KeyReplacement>,
+    pub deletes: bool,
+    pub truncates: bool,
+    pub evolves: bool,
+    pub drops: bool,
+    pub allows_missing: bool,
+    pub postgis_schema: String,
+    /// The quoted name.
+    pub state_table: String,
+    included: Vec<String>,
+    excluded: Vec<String>,
+}
+
+impl Options {
+    pub fn new(settings: &Settings) -> Result<Options, Problem> {
+        let names = Names::new(&translate(settings)?)?;
+        let list = |setting: &Setting| settings.list(setting).into_iter().map(str::to_owned).collect();
+        let Some(state_table) = names.qualified(settings.text(&STATE_TABLE)) else {
+            return Err(Problem::invalid(
+                &STATE_TABLE,
+                settings.text(&STATE_TABLE),
+                "expected table or schema.table",
+            ));
+        };
+        let format = if settings.is_set(&FORMAT) { FORMAT } else { OLD_FORMAT };
+        let Some(routing) = Routing::new(settings.text(&format), names) else {
+            let reason = "expected table or schema.table, with the variables ${topic} and ${source.NAME}";
+            return Err(Problem::invalid(&format, settings.text(&format), reason));
+        };
+        Ok(Options {
+            routing,
+            key_replacement: key_replacement(settings),
+            deletes: settings.flag(&DELETES),
+            truncates: settings.flag(&TRUNCATES),
+            evolves: settings.is(&EVOLUTION, "basic"),
+            drops: settings.flag(&DROPS),
+            allows_missing: settings.flag(&ALLOWS_MISSING),
+            postgis_schema: settings.text(&POSTGIS_SCHEMA).to_owned(),
+            state_table,
+            included: list(&INCLUDED),
+            excluded: list(&EXCLUDED),
+        })
+    }
+
+    /// Applies `field.include.list` and `field.exclude.list`. A topic that no included field applies to keeps
+    /// all its fields.
+    pub fn writes_field(&self, topic: &str, field: &str) -> bool {
+        let mut included = self.included.iter().filter_map(|entry| field_for(entry, topic)).peekable();
+        let is_included = included.peek().is_none() || included.any(|name| name == field);
+        is_included && self.excluded.iter().all(|entry| field_for(entry, topic) != Some(field))
+    }
+}
+
+/// The field of the entry `field` or `topic:field`, if that applies to the topic.
+fn field_for<'a>(entry: &'a str, topic: &str) -> Option<&'a str> {
+    match entry.split_once(':') {
+        Some((named, field)) => (named == topic).then_some(field),
+        None => Some(entry),
+    }
+}
+
+fn key_replacement(settings: &Settings) -> Option<KeyReplacement> {
+    if settings.is(&KEY_MODE, "kafka") {
+        return Some(KeyReplacement::Coordinates);
+    }
+    settings.is(&KEY_MODE, "record_header").then_some(KeyReplacement::Headers)
+}
+
+/// The configuration of the writer, which never changes a table itself.
+pub fn writer_config(settings: &Settings) -> Result<Config, Problem> {
+    let encoding = match settings.text(&BINARY_MODE).to_ascii_lowercase().as_str() {
+        "bytes" => None,
+        "hex" => Some(Encoding::Hex),
+        _ => Some(Encoding::Base64),
+    };
+    Ok(Config { class: Class::Debezium, encoding, ..Config::new(&translate(settings)?)? })
+}
+
+/// The settings with which the other JDBC sinks connect to the same database, and write rows in the same way.
+pub fn translate(settings: &Settings) -> Result<Settings, Problem> {
+    check(settings)?;
+    let mut properties = Properties::new();
+    for (name, value) in &settings.with_prefix(DRIVER.name) {
+        if name != "driver_class" {
+            properties.insert(format!("{}{name}", jdbc::DRIVER.name), value.clone());
+        }
+    }
+    let mut set = |setting: &Setting, value: &str| {
+        properties.insert(setting.name.to_owned(), value.to_owned());
+    };
+    for setting in SHARED.iter().filter(|setting| settings.is_set(setting)) {
+        set(setting, settings.text(setting));
+    }
+    if settings.is_set(&USER) {
+        set(&jdbc::USER, settings.text(&USER));
+    }
+    if key_replacement(settings).is_some() || settings.is(&KEY_MODE, "record_key") {
+        set(&jdbc::PK_MODE, "record_key");
+        // Only the tombstones that are meant to delete reach the writer.
+        set(&jdbc::DELETES, "true");
+    } else {
+        set(&jdbc::PK_MODE, settings.text(&KEY_MODE));
+    }
+    set(&jdbc::PK_FIELDS, settings.text(&KEY_FIELDS));
+    set(&jdbc::AIVEN_QUOTES, settings.text(&QUOTES));
+    set(&jdbc::ZONE, settings.text(&zone_setting(settings)));
+    Settings::new(jdbc::TABLE, properties).map_err(|mut problems| problems.remove(0))
+}
+
+fn zone_setting(settings: &Settings) -> Setting {
+    if settings.is_set(&ZONE) { ZONE } else { OLD_ZONE }
+}
+
+fn check(settings: &Settings) -> Result<(), Problem> {
+    let has_key_in_deletes = settings.is(&KEY_MODE, "record_key") || settings.is(&KEY_MODE, "record_header");
+    if settings.flag(&DELETES) && !has_key_in_deletes {
+        return Err(Problem::new(&KEY_MODE, "delete.enabled=true needs primary.key.mode=record_key"));
+    }
+    if !settings.is(&INSERT_MODE, "insert") && settings.is(&KEY_MODE, "none") {
+        return Err(Problem::new(
+            &KEY_MODE,
+            "insert.mode upsert and update need a primary.key.mode other than none",
+        ));
+    }
+    if settings.is(&KEY_MODE, "kafka") && !settings.list(&KEY_FIELDS).is_empty() {
+        return Err(Problem::new(
+            &KEY_FIELDS,
+            "primary.key.mode=kafka has fixed columns, and takes no primary.key.fields",
+        ));
+    }
+    if settings.flag(&DROPS) && !settings.is(&EVOLUTION, "basic") {
+        return Err(Problem::new(&DROPS, "klamm.drop.columns=true needs schema.evolution=basic"));
+    }
+    let zone = zone_setting(settings);
+    if klamm_time::Zone::parse(settings.text(&zone)).is_none() {
+        let reason = format!("expected {}", klamm_time::Zone::EXPECTED);
+        return Err(Problem::invalid(&zone, settings.text(&zone), reason));
+    }
+    Ok(())
+}

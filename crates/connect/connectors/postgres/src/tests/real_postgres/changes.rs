@@ -1,0 +1,124 @@
+//! Change events with Debezium's sink: changed tables, repeated events, and several partitions.
+
+use klamm_connect_api::{
+    Connector, Failure, FailureKind, Header, Record, SchemaAndValue, Settings, Sink, SinkRecord, Type, Value,
+};
+
+use super::database::Database;
+use crate::DebeziumSink;
+use crate::tests::records::{at_offset, object, optional, row};
+
+const COPY: [(&str, &str); 7] = [
+    ("insert.mode", "upsert"),
+    ("primary.key.mode", "record_key"),
+    ("delete.enabled", "true"),
+    ("truncate.enabled", "true"),
+    ("schema.evolution", "basic"),
+    ("klamm.drop.columns", "true"),
+    ("collection.name.format", "${source.schema}.${source.table}"),
+];
+
+/// An event of the table `s.t`. Each word of `columns` is `name:type:value`, and the key's begins with `*`.
+fn event(lsn: i64, operation: &str, columns: &str) -> SinkRecord {
+    let (mut key, mut fields) = (Vec::new(), Vec::new());
+    for word in columns.split_whitespace() {
+        let parts: Vec<&str> = word.trim_start_matches('*').split(':').collect();
+        let schema = optional(Type::String).named("klamm.postgresql.Text");
+        let schema = schema.with_parameter("__debezium.source.column.type", parts[1]);
+        let field = (parts[0], schema, Value::from(parts.get(2).copied()));
+        if word.starts_with('*') {
+            key.push(field.clone());
+        }
+        fields.push(field);
+    }
+    let source = object(&[
+        ("connector", "postgresql".into()),
+        ("schema", "s".into()),
+        ("table", "t".into()),
+        ("ts_us", lsn.into()),
+        ("lsn", lsn.into()),
+    ]);
+    let part = if operation == "d" { "before" } else { "after" };
+    let value = object(&[("op", operation.into()), ("source", source), (part, row(fields).value)]);
+    at_offset(lsn, Record { key: row(key), ..Record::new("t", SchemaAndValue::schemaless(value)) })
+}
+
+fn in_other_partition(mut event: SinkRecord) -> SinkRecord {
+    event.origin.partition.partition = 1;
+    event
+}
+
+/// Applies events with a new task.
+async fn apply(database: &Database, events: &[SinkRecord]) -> Result<(), Failure> {
+    let options = &database.options;
+    let url =
+        format!("jdbc:postgresql://{}:{}/{}?user=postgres", options.host, options.port, options.database);
+    let pairs = [&COPY[..], &[("connection.url", url.as_str())]].concat();
+    let settings = Settings::of(DebeziumSink::SETTINGS, &pairs).unwrap();
+    let mut sink = DebeziumSink::open(&settings, &database.context()).await?;
+    sink.put(events.to_vec()).await
+}
+
+/// The rows are the expected ones after all events, and after they are repeated from each one on.
+async fn check_with_repeats(name: &str, events: &[SinkRecord], expected: &[&str]) {
+    let mut database = Database::new(name, "").await;
+    for first in (0..1).chain(0..events.len()) {
+        apply(&database, &events[first..]).await.unwrap();
+        assert_eq!(database.rows("SELECT * FROM s.t ORDER BY 1").await, expected, "from {first}");
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn repeated_events_undo_no_change_of_the_columns() {
+    let events = [
+        event(1, "c", "*id:INT4:9 a:TEXT:gone n:INT4:9 x:TEXT:x"),
+        event(2, "t", ""),
+        event(3, "c", "*id:INT4:1 a:TEXT:one n:INT4:1 x:TEXT:x"),
+        event(4, "c", "*id:INT8:2 b:TEXT:two n:NUMERIC:2.50"),
+        event(5, "c", "*id:INT8:3 b:TEXT n:NUMERIC:NaN x:TEXT:y"),
+        event(6, "u", "*id:INT8:3 b:TEXT n:NUMERIC:NaN x:_INT4:{3}"),
+    ];
+    check_with_repeats("columns", &events, &["1|one|1|NULL", "2|two|2.50|NULL", "3|NULL|NaN|{3}"]).await;
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn a_table_follows_its_new_primary_key() {
+    let events = [
+        event(1, "t", ""),
+        event(2, "c", "*a:INT4:1 b:INT4:1"),
+        event(3, "u", "*a:INT4:1 b:INT4:2"),
+        event(4, "c", "a:INT4 *b:INT4:3"),
+    ];
+    check_with_repeats("new_key", &events, &["1|2", "NULL|3"]).await;
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn rows_that_swap_their_keys_keep_their_large_values() {
+    let mut events = vec![event(1, "c", "*id:INT4:1 v:TEXT:one"), event(2, "c", "*id:INT4:2 v:TEXT:two")];
+    for (lsn, from, to) in [(3, 1, 3), (4, 2, 1), (5, 3, 2)] {
+        for (operation, id, header) in [("d", from, "__debezium.newkey"), ("c", to, "__debezium.oldkey")] {
+            let mut half =
+                event(lsn, operation, &format!("*id:INT4:{id} v:TEXT:__debezium_unavailable_value"));
+            half.record.headers.push(Header { key: header.into(), value: SchemaAndValue::NULL });
+            events.push(half);
+        }
+    }
+    check_with_repeats("swap", &events, &["1|two", "2|one"]).await;
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn a_late_partition_removes_neither_a_column_nor_rows() {
+    let mut database = Database::new("late", "").await;
+    apply(&database, &[event(5, "c", "*id:INT4:1 v:TEXT:new")]).await.unwrap();
+    let late = [event(1, "c", "*id:INT4:2"), event(2, "t", "")].map(in_other_partition);
+    let failure = apply(&database, &late).await.unwrap_err();
+    assert!(
+        failure.kind == FailureKind::Fatal && failure.message.contains("several partitions"),
+        "{failure}"
+    );
+    assert_eq!(database.rows("SELECT * FROM s.t ORDER BY 1").await, ["1|new", "2|NULL"]);
+}
